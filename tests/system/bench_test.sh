@@ -2,7 +2,7 @@
 # rkv bench: what it measures adds up, it leaves no key behind, and what is wrong is said. No speed
 # is tested.
 # needs: script terminals
-# timeout: 120
+# timeout: 180
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 . "$(dirname "${BASH_SOURCE[0]}")/terminal.sh"
@@ -176,7 +176,10 @@ wait_until "$deadline" all_connected || fail 'the replicas do not find one anoth
 eval "'$RKV' $command" >/dev/null || fail "this does not remove the keys: $command"
 expect_no_keys
 
-# There, ranges can be read as one replica has them, and cannot be removed.
+# There, ranges can be read as one replica has them, and cannot be removed. That replica may lag.
+are_keys_removed() {
+  left=$("$RKV" "${replicas[@]}" --consistency eventual ls) && [[ $left == connected ]]
+}
 for replication in 2pc forward; do
   step "$replication"
   kv_r stop >/dev/null || fail 'stop'
@@ -184,6 +187,5 @@ for replication in 2pc forward; do
   start_cluster 3 --replication "$replication"
   expect_status 0 "$RKV" "${replicas[@]}" -w json bench --operations 100 --keys 10
   expect_result "r['operations'] == 100 and r['keys_left'] == 0"
-  expect_equal 'the keys that are left' \
-    "$("$RKV" "${replicas[@]}" --consistency eventual ls)" connected
+  wait_until "$deadline" are_keys_removed || fail "these keys are left: $left"
 done

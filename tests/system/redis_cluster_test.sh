@@ -4,7 +4,7 @@
 #
 # KEYS=1000000 SLOTS=4096 TIMEOUT_FACTOR=4 has so many keys, and moves so many slots.
 # needs: redis-server redis-cli
-# timeout: 150
+# timeout: 180
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/redis_lib.sh"
 
@@ -95,10 +95,35 @@ expect_status 0 "$BUILD/tests" check-history history.?
 printf '  %s\n' "$output"
 expect_equal 'the number of keys' "$(count)" "$keys"
 (($(redis "${ports[6]}" dbsize) > 100)) || fail 'the new server has no keys'
-for port in "$one" "$two"; do
-  at "$port" -w json status | grep -oE '"redis_redirections": [1-9][0-9]*' | sed 's/^/  /' ||
-    fail 'no call was redirected'
-done
+
+# A gateway may learn of moved slots before it is asked for one of their keys. So the load above
+# need not meet a redirection, but this step must.
+step 'calls for a slot that is half moved wait, and end at its new server'
+key='{moves}' from=${ports[1]} to=${ports[6]}   # the slot of this key is of the second primary
+slot=$(redis "$from" cluster keyslot "$key")
+set_slot() {   # port, state, port of the server that the state names
+  expect_equal "setslot $2" \
+    "$(redis "$1" cluster setslot "$slot" "$2" "$(redis "$3" cluster myid)")" OK
+}
+has_redirected() { [[ $(redis "$from" info errorstats) == *errorstat_ASK:* ]]; }
+redirections() { json_field "$(at "$one" -w json status | json_objects)" redis_redirections; }
+expect_status 0 at "$one" incr "$key"
+before=$(redirections)
+set_slot "$to" importing "$from"
+set_slot "$from" migrating "$to"
+mapfile -t moved < <(redis "$from" cluster getkeysinslot "$slot" "$keys")
+expect_equal 'migrate' "$(redis "$from" migrate 127.0.0.1 "$to" '' 0 10000 keys "${moved[@]}")" OK
+expect_equal 'resetstat' "$(redis "$from" config resetstat)" OK
+start_process incr.log "$RKV" -s "127.0.0.1:$one" --timeout "$deadline" incr "$key"
+wait_until "$deadline" has_redirected || fail 'no call was redirected'
+set_slot "$to" node "$to"
+set_slot "$from" node "$to"
+wait_for_end "$pid"
+# "Partly applied", because the new server has no replica to confirm the write.
+((ended_with == 8)) || fail "the incr: $(<incr.log)"
+(($(redirections) > before)) || fail 'the gateway has counted no redirection'
+expect_status 0 at "$two" get "$key"
+expect_equal 'the value' "$output" 2
 
 step 'kill -9 of a primary: its replica takes over'
 kill_redis "${ports[0]}"

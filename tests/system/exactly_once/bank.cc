@@ -33,7 +33,7 @@ std::int64_t number_of(const std::string& text) {
 // The values of one read of all accounts.
 struct Balances {
   Status status;
-  std::vector<std::int64_t> amounts;
+  std::vector<std::int64_t> amounts;  // of the accounts that exist
   Position position = 0;
 };
 
@@ -43,6 +43,13 @@ struct Way {
   client::Consistency consistency = client::Consistency::kLinearizable;
   bool lists = false;  // page by page; else all keys in one read
 };
+
+// Whether a read may show the state before the accounts were opened, as a lagging replica has it.
+// `seen` is the position of the client's last sum, or 0.
+bool may_precede_opening(const Way& way, Position seen) {
+  return way.consistency == client::Consistency::kEventual ||
+         (way.consistency == client::Consistency::kSequential && seen == 0);
+}
 
 class Bank {
  public:
@@ -125,6 +132,7 @@ class Bank {
     while (!is_over()) {
       const Balances balances = way.lists ? list(client, call) : read(client, call);
       if (!balances.status.ok()) continue;
+      if (balances.amounts.empty() && may_precede_opening(way, seen)) continue;
       std::int64_t sum = 0;
       for (const std::int64_t amount : balances.amounts) sum += amount;
       const bool is_right = sum == options_.balance * static_cast<std::int64_t>(options_.accounts);
@@ -150,7 +158,7 @@ class Bank {
     const client::ReadManyOutcome outcome = client.get_many(keys, call);
     Balances balances{outcome.status, {}, outcome.position};
     for (const std::optional<client::Entry>& entry : outcome.entries) {
-      balances.amounts.push_back(entry ? number_of(entry->value) : 0);
+      if (entry) balances.amounts.push_back(number_of(entry->value));
     }
     return balances;
   }
