@@ -10,7 +10,7 @@
 step 'make install'
 # What has been built is installed as it is.
 make -s -C "$repository" -o all -o "$BUILD/rkv" BUILD="$BUILD" DESTDIR="$test_directory/root" \
-  "$BUILD/rkv.1" install || fail 'make install'
+  PREFIX=/usr/local "$BUILD/rkv.1" install || fail 'make install'
 share=$test_directory/root/usr/local/share
 grep -q '^.SS ls' "$share/man/man1/rkv.1" || fail 'the man page lacks the commands'
 

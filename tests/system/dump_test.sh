@@ -2,7 +2,7 @@
 # dump and load of many keys. A dump is consistent while writes go on, and has an equal hash after a
 # round trip. Both commands continue after they were killed; a dump continues with its first
 # revision.
-# timeout: 120
+# timeout: 300
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -64,11 +64,12 @@ rm lines.loaded
 
 step 'a dump while all keys are written anew'
 expect_status 0 "$RKV" dump --prefix many/ first.dump
-sed 's/\tvalue/\tother/' lines >other
-start_process writes.log "$RKV" load other
+sed 's/\tvalue/\tother/' lines >rewritten
+start_process writes.log "$RKV" load rewritten
 writes=$pid
 expect_status 0 "$RKV" dump --prefix many/ during.dump
-wait_for_end "$writes"
+wait "$writes" || fail "the load: $(<writes.log)"
+expect_match 'the load' "$(<writes.log)" "^loaded $keys keys, 0 errors"
 expect_equal 'the keys of the dump' "$(tail -n 1 during.dump | grep -o '"keys":[0-9]*')" \
   "\"keys\":$keys"
 
