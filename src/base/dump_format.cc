@@ -5,9 +5,11 @@
 #define XXH_STATIC_LINKING_ONLY  // for a complete XXH3_state_t
 #include <xxhash.h>
 
+#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/check.h"
 #include "base/counted.h"
 
 namespace rkv {
@@ -71,7 +73,7 @@ Result<std::optional<DumpReader::Entry>> DumpReader::take(std::string_view line)
   ++line_;
   if (line.find_first_not_of(" \t\r") == std::string_view::npos) return std::optional<Entry>();
   if (ended_ && !ignores_hash_) return failure("there is text after the end of the dump");
-  const Json json = Json::parse(line, nullptr, false);
+  const Json json = parse_json(line);
   if (!json.is_object())
     return failure("this is not a JSON object in UTF-8; is the dump cut off here?");
   return take_json(json);
@@ -79,7 +81,7 @@ Result<std::optional<DumpReader::Entry>> DumpReader::take(std::string_view line)
 
 Result<std::optional<DumpReader::Entry>> DumpReader::take_json(const Json& json) {
   const std::optional<Entry> nothing;
-  const bool is_header = ignores_hash_ ? json.contains("rkv_dump") : header_.is_null();
+  const bool is_header = ignores_hash_ ? json.contains("rkv_dump") : header_ == nullptr;
   if (is_header) {
     Status status = take_header(json);
     if (!status.ok()) return status;
@@ -101,6 +103,11 @@ Result<std::optional<DumpReader::Entry>> DumpReader::take_json(const Json& json)
   return std::optional(Entry{*std::move(key), *std::move(value)});
 }
 
+const Json& DumpReader::header() const {
+  RKV_CHECK(header_ != nullptr, "the header has been read");
+  return *header_;
+}
+
 Status DumpReader::take_header(const Json& json) {
   const std::optional<std::uint64_t> version = find_number(json, "rkv_dump");
   if (!version) return failure(fmt::format("this is not the header of a dump{}", kIfEdited));
@@ -108,7 +115,7 @@ Status DumpReader::take_header(const Json& json) {
     return failure(
         fmt::format("this is version {} of the format, which this rkv does not know", *version));
   }
-  header_ = json;
+  header_ = std::make_shared<const Json>(json);
   return Status();
 }
 

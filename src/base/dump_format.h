@@ -3,7 +3,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -68,8 +67,8 @@ class DumpReader {
   Status finish() const;
 
   const DumpHash& hash() const { return hash_; }
-  // The fields of the header.
-  const Json& header() const { return header_; }
+  // The fields of the header, which must have been read.
+  const Json& header() const;
 
  private:
   Result<std::optional<Entry>> take_json(const Json& json);
@@ -80,7 +79,7 @@ class DumpReader {
   const bool ignores_hash_;
   std::uint64_t line_ = 0;
   bool ended_ = false;
-  Json header_;
+  std::shared_ptr<const Json> header_;  // null until it is read
   DumpHash hash_;
 };
 

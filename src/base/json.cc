@@ -31,6 +31,8 @@ std::optional<std::uint64_t> find_number(const Json& object, const std::string& 
   return found->get<std::uint64_t>();
 }
 
+Json parse_json(std::string_view text) { return Json::parse(text, nullptr, false); }
+
 std::string to_text(const Json& json) {
   return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }

@@ -21,6 +21,9 @@ std::optional<std::string> find_bytes(const Json& object, const std::string& nam
 // A field that is an unsigned 64-bit number; nothing if there is none.
 std::optional<std::uint64_t> find_number(const Json& object, const std::string& name);
 
+// The value of a JSON text. If the text is not valid, is_discarded() is true of the result.
+Json parse_json(std::string_view text);
+
 // Indented over several lines, with a newline at the end.
 std::string to_text(const Json& json);
 // On one line, without a newline.

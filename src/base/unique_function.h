@@ -14,9 +14,9 @@ template <typename Result, typename... Args>
 class UniqueFunction<Result(Args...)> {
  public:
   UniqueFunction() = default;
+  // make_unique would instantiate a unique_ptr for every lambda, which takes long to compile.
   template <typename Callable>
-  UniqueFunction(Callable callable)
-      : target_(std::make_unique<Holder<Callable>>(std::move(callable))) {}
+  UniqueFunction(Callable callable) : target_(new Holder<Callable>(std::move(callable))) {}
 
   explicit operator bool() const { return target_ != nullptr; }
   Result operator()(Args... args) { return target_->call(std::forward<Args>(args)...); }

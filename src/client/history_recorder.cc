@@ -212,7 +212,7 @@ class HistoryRecorder::State {
     if (outcome == "ok") line["result"] = std::move(result);
     if (call.replica.value != 0) line["replica"] = call.replica.value;
     if (call.has_slots && slot > 0) line["slot"] = slot;
-    append(line.dump() + "\n");
+    append(to_line(line) + "\n");
   }
 
   Status status() const {

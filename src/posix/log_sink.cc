@@ -1,5 +1,7 @@
 #include "posix/log_sink.h"
 
+// Without this, the headers bring a copy of the whole library.
+#define SPDLOG_COMPILED_LIB
 #include <spdlog/logger.h>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/stdout_sinks.h>

@@ -61,7 +61,7 @@ Status sync_folder_of(const std::string& path) {
 bool exists(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
 
 std::optional<DumpCheckpoint> parse_checkpoint(const std::string& text) {
-  const Json json = Json::parse(text, nullptr, false);
+  const Json json = parse_json(text);
   if (!json.is_object()) return std::nullopt;
   const std::optional<std::string> token = find_bytes(json, "token");
   const std::optional<std::string> server = find_bytes(json, "server");

@@ -35,7 +35,7 @@ Status LoadCheckpoint::read() {
     return Status::invalid(
         fmt::format("{} {}: remove it to start again", printable(checkpoint_path_, 300), why));
   };
-  const Json json = Json::parse(text.value(), nullptr, false);
+  const Json json = parse_json(text.value());
   const bool is_known =
       json.is_object() && find_number(json, "rkv_load_place") == kLoadCheckpointVersion;
   const std::optional<std::uint64_t> keys = is_known ? find_number(json, "keys") : std::nullopt;

@@ -1,11 +1,11 @@
 #include "rkvd/daemon_options.h"
 
 #include <fmt/format.h>
+#include <fnmatch.h>
 
 #include <algorithm>
 #include <boost/program_options.hpp>
 #include <cctype>
-#include <regex>
 #include <sstream>
 #include <string_view>
 #include <typeinfo>
@@ -235,11 +235,11 @@ std::string option_of_variable(std::string_view name) {
 // Kubernetes gives each container the addresses of all services, those named rkvd... too:
 // RKVD_PORT=tcp://10.0.0.1:7411, RKVD_SERVICE_HOST, RKVD_PORT_7411_TCP_ADDR and so on.
 bool is_of_kubernetes(const std::string& option, std::string_view value) {
-  static const std::regex kNames(
-      "(.+-)?(service-host|service-port(-.+)?|port-[0-9]+-(tcp|udp|sctp)(-(proto|port|addr))?)");
+  constexpr const char* kNames =
+      "?(?*-)@(service-host|service-port?(-?*)|port-+([0-9])-@(tcp|udp|sctp)?(-proto|-port|-addr))";
   const bool is_port = option == "port" || option.ends_with("-port");
   return (is_port && value.find("://") != std::string_view::npos) ||
-         std::regex_match(option, kNames);
+         fnmatch(kNames, option.c_str(), FNM_EXTMATCH) == 0;
 }
 
 Status store_environment(const char* const* environment, const po::options_description& known,

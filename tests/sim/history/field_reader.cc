@@ -1,8 +1,16 @@
 #include "field_reader.h"
 
+#include <nlohmann/json.hpp>
 #include <utility>
 
 namespace rkv::history {
+
+FieldReader::FieldReader(const Json& object, Failure& failure)
+    : object_(object), failure_(failure) {
+  if (!object.is_object()) fail("this is no JSON object");
+}
+
+bool FieldReader::has(const char* name) const { return ok() && object_.contains(name); }
 
 const Json* FieldReader::find(const char* name) {
   if (!ok()) return nullptr;

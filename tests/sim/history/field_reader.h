@@ -18,11 +18,9 @@ using Failure = std::string;
 class FieldReader {
  public:
   // Both arguments must outlive the reader.
-  FieldReader(const Json& object, Failure& failure) : object_(object), failure_(failure) {
-    if (!object.is_object()) fail("this is no JSON object");
-  }
+  FieldReader(const Json& object, Failure& failure);
 
-  bool has(const char* name) const { return ok() && object_.contains(name); }
+  bool has(const char* name) const;
   std::uint64_t number(const char* name);
   std::int64_t signed_number(const char* name);
   bool boolean(const char* name);

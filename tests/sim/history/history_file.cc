@@ -1,5 +1,6 @@
 #include "history_file.h"
 
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 
@@ -309,7 +310,7 @@ std::string to_line(const Operation& operation, std::string_view replica) {
   if (operation.outcome == Outcome::kOk) line["result"] = result_of(operation);
   if (!replica.empty()) line["replica"] = replica;
   add_if_told(line, "slot", operation.position);
-  return line.dump();
+  return rkv::to_line(line);
 }
 
 Result<History> parse_history(std::string_view text, std::string_view name) {
@@ -322,7 +323,7 @@ Result<History> parse_history(std::string_view text, std::string_view name) {
     ++number;
     if (line.find_first_not_of(" \t\r") == std::string_view::npos || line.front() == '#') continue;
     Failure failure;
-    history.push_back(read_operation(Json::parse(line, nullptr, false), failure));
+    history.push_back(read_operation(parse_json(line), failure));
     if (!failure.empty()) {
       return Status::invalid(std::string(name) + ":" + std::to_string(number) + ": " + failure);
     }

@@ -1,6 +1,7 @@
 #include "json_bytes.h"
 
 #include <cstdint>
+#include <nlohmann/json.hpp>
 
 #include "base/bytes.h"
 

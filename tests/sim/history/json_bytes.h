@@ -1,14 +1,12 @@
 #pragma once
 
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
 
-namespace rkv::history {
+#include "base/json.h"
 
-// Objects keep the order in which their fields were added.
-using Json = nlohmann::ordered_json;
+namespace rkv::history {
 
 // Base64 of RFC 4648, section 4, with padding. from_base64() returns nothing if the text is not
 // valid.

@@ -146,6 +146,10 @@ class OptionsTest : public CppUnit::TestFixture {
                "RKVD_PORT_7411_TCP=tcp://10.0.0.1:7411", "RKVD_PORT_7411_TCP_PROTO=tcp",
                "RKVD_PORT_7411_TCP_PORT=7411", "RKVD_PORT_7411_TCP_ADDR=10.0.0.1",
                "RKVD_PEER_SERVICE_HOST=10.0.0.2", "RKVD_PEER_PORT=tcp://10.0.0.2:7412"});
+    for (const char* other : {"RKVD_SERVICE_HOSTS=a", "RKVD_MYSERVICE_HOST=a", "RKVD_PORT_X_TCP=a",
+                              "RKVD_PORT_7411_TCP_NAME=a"}) {
+      CPPUNIT_ASSERT_MESSAGE(other, !read({}, {other}).ok());
+    }
     const Result<OptionsOutcome> outcome = read({}, {"RKVD_PORT=7500"});
     CPPUNIT_ASSERT(!outcome.ok());
     CPPUNIT_ASSERT_EQUAL(std::string("environment variable RKVD_PORT: there is no option --port"),
