@@ -86,7 +86,7 @@ class TxnConduct {
     std::map<protocol::CallId, Checking> checks;
     std::set<protocol::ProposalId> known;  // the state has reported that they were committed before
     std::map<twopc::TxnId, Voting> voting;
-    std::map<twopc::TxnId, Told> told;
+    ByTxn<Told> told;
     std::set<ReplicaId> up;
     protocol::SetMembers members;                // without this replica; none: all others
     std::set<std::string, std::less<>> stopped;  // roles

@@ -36,14 +36,17 @@ void Transactions::fail(std::string_view invariant, ReplicaId replica, const Txn
 }
 
 Transactions::Entry& Transactions::at(const TxnId& id) {
-  Entry& entry = entries_[id];
-  if (entry.copies.empty()) entry.copies.resize(replicas_.size());
-  return entry;
+  Entry*& entry = index_[id];
+  if (entry == nullptr) {
+    entry = &entries_[id];
+    entry->copies.resize(replicas_.size());
+  }
+  return *entry;
 }
 
 const Transactions::Entry* Transactions::find(const TxnId& id) const {
-  const auto found = entries_.find(id);
-  return found == entries_.end() ? nullptr : &found->second;
+  const auto found = index_.find(id);
+  return found == index_.end() ? nullptr : found->second;
 }
 
 Transactions::Has Transactions::has(ReplicaId replica, const TxnId& id) const {
@@ -328,7 +331,8 @@ void Transactions::finished_below(ReplicaId coordinator, const twopc::TxnMark& m
   if (mark <= last) return;
   auto it = entries_.lower_bound({coordinator, last.incarnation, last.number});
   last = mark;
-  for (; it != entries_.lower_bound({coordinator, mark.incarnation, mark.number}); ++it) {
+  const auto end = entries_.lower_bound({coordinator, mark.incarnation, mark.number});
+  for (; it != end; ++it) {
     const auto& [id, entry] = *it;
     if (copy(entry, coordinator).written != Has::kCommitted) {
       aborted(coordinator, id);

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -20,6 +21,16 @@
 #include "twopc/twopc_transaction.h"
 
 namespace rkv::sim {
+
+struct TxnIdHash {
+  std::size_t operator()(const twopc::TxnId& id) const noexcept {
+    return id.number ^ std::size_t{id.incarnation} << 24U ^
+           std::size_t{id.coordinator.value} << 48U;
+  }
+};
+// For lookups alone: a run must not depend on the order of its elements.
+template <typename Value>
+using ByTxn = std::unordered_map<twopc::TxnId, Value, TxnIdHash>;
 
 // The records that every replica has written about every transaction, over all crashes. They give
 // the true outcome of each transaction, which no replica needs to know. Checks that
@@ -183,6 +194,7 @@ class Transactions {
   std::vector<Replica> replicas_;
   std::vector<ReplicaId> members_;
   std::map<twopc::TxnId, Entry> entries_;
+  ByTxn<Entry*> index_;  // of entries_, which nearly every event looks up
   std::map<OriginKey, twopc::TxnId> first_tries_;
   // By the incarnation of the coordinator, because writes of an earlier incarnation are over after
   // a restart.

@@ -106,7 +106,7 @@ class TxnStates {
   std::map<std::uint64_t, Session> sessions_;  // by client
   std::uint64_t epoch_ = 0;                    // the highest epoch that any replica has begun
   std::map<std::string, Key, std::less<>> keys_;
-  std::map<twopc::TxnId, Effect> effects_;
+  ByTxn<Effect> effects_;
 };
 
 }  // namespace rkv::sim
