@@ -53,15 +53,17 @@ LIBS := -lrocksdb -ltirpc -lhiredis -labsl_throw_delegate -lspdlog -lfmt -lboost
 
 # $(call objects,FOLDER,SOURCES): the objects of C++ sources, below a folder of $(BUILD). With
 # UNITY=1 all sources of a folder make one. These are compiled as always: each main.cc, some that
-# use the names of others in their folder, and those of librkv that must not need what their
-# neighbours need.
+# use the names of others in their folder, and some that would bring needless libraries into rkv or
+# librkv.
 LIBRKV := base client kv librkv rpc
-SEPARATE := %/main.cc src/librkv/% src/base/dump_format.cc \
+SEPARATE := %/main.cc src/librkv/% src/base/dump_format.cc src/posix/log_sink.cc \
             $(addprefix src/kv/,command.cc range.cc transaction.cc) \
             tests/fuzz/% tests/unit/admission/% \
             tests/unit/service/twopc_messages_test.cc tests/unit/sim/invariants_txn_test.cc
 united = $(if $(UNITY),$(filter-out $(SEPARATE),$(1)))
-object = $(BUILD)/$(if $(call united,$(2)),unity/$(1)/$(patsubst %/,%,$(dir $(2))),$(1)/$(2:.cc=)).o
+# UNIT_FOLDER/ names the object of a folder that shares it with others (tests/tests.mk).
+unit = $(or $(UNIT_$(dir $(1))),$(patsubst %/,%,$(dir $(1))))
+object = $(BUILD)/$(if $(call united,$(2)),unity/$(1)/$(call unit,$(2)),$(1)/$(2:.cc=)).o
 objects = $(sort $(foreach source,$(2),$(call object,$(1),$(source))\
                                        $(eval $(call object,$(1),$(source)): $(source))))
 
@@ -183,7 +185,7 @@ $(BUILD)/src.h $(BUILD)/pic.h: INCLUDED := $(PRECOMPILED)
 # The first line makes all sources be compiled again when the flags are others.
 $(BUILD)/src.h $(BUILD)/pic.h $(BUILD)/tests.h: FORCE | $(BUILD)/packages
 	@echo '// $(subst ','\'',$(CXX) $(INCLUDE) $(SANITIZE) $(CPPFLAGS) $(CXXFLAGS))' >$@.now
-	@printf '#include <%s>\n' $(INCLUDED) >>$@.now
+	@printf '#include "%s"\n' $(INCLUDED) >>$@.now
 	@if cmp -s $@.now $@; then rm $@.now; else mv $@.now $@; fi
 $(BUILD)/src.h.gch $(BUILD)/pic.h.gch $(BUILD)/tests.h.gch: %.gch: %
 	$(call SAY,C++)

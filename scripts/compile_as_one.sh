@@ -50,5 +50,9 @@ compile() {   # sources...
 }
 
 compile "${sources[@]}"
-ld -r -o "$object" "$parts"/*.o
-rm "$parts"/*.o
+if ((count == 1)); then
+  mv "$parts/1.o" "$object"
+else
+  ld -r -o "$object" "$parts"/*.o
+  rm "$parts"/*.o
+fi

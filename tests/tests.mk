@@ -30,28 +30,36 @@ TEST_FOLDERS := tests tests/unit tests/unit/* tests/contract tests/sim tests/sim
 TEST_SOURCES := $(sort $(wildcard $(TEST_FOLDERS:%=%/*.cc) tests/unit/*/*.c))
 TEST_SOURCES := $(filter-out %/attacks/stock_server.cc %/mutants/main.cc,$(TEST_SOURCES))
 TEST_STUBS := $(GEN)/ledger_xdr.c $(GEN)/ledger_svc.c $(GEN)/ledger_clnt.c
-SIM_OBJECTS := $(call objects,obj,$(filter tests/sim/%.cc,$(TEST_SOURCES)))
-OTHER_TEST_OBJECTS := $(call objects,obj,$(filter-out tests/sim/% %.c,$(TEST_SOURCES)))
+# With UNITY=1, folders of unit tests that read the same headers are compiled as one.
+share_unit = $(foreach folder,$(2),$(eval UNIT_tests/unit/$(folder)/ := tests/unit/$(1)))
+$(call share_unit,protocols,forward paxos replica sim twopc)
+$(call share_unit,data,history kv posix storage)
+$(call share_unit,daemon,redis rkvd rpc service)
+$(call share_unit,clients,client rkv)
+SIM_SOURCES := $(filter-out tests/sim/scenario/%,$(filter tests/sim/%.cc,$(TEST_SOURCES)))
+SIM_OBJECTS := $(call objects,obj,$(SIM_SOURCES))
+OTHER_TEST_OBJECTS := $(call objects,obj,$(filter-out $(SIM_SOURCES) %.c,$(TEST_SOURCES)))
 TEST_OBJECTS := $(SIM_OBJECTS) $(OTHER_TEST_OBJECTS) $(TEST_STUBS:%.c=%.o) \
                 $(patsubst %.c,$(BUILD)/obj/%.c.o,$(filter %.c,$(TEST_SOURCES)))
 
-$(BUILD)/tests: $(TEST_OBJECTS) $(BUILD)/src.a $(BUILD)/sources
+# The linker keeps the first copy of an inline function, so the optimized objects come first.
+$(BUILD)/tests: $(LIBRARY_OBJECTS) $(TEST_OBJECTS) $(BUILD)/sources
 	$(call SAY,link)
-	$(LINK) -o $@ $(TEST_OBJECTS) $(BUILD)/src.a $(LIBS) $(ALLOCATOR) -ledit -lcppunit
+	$(LINK) -o $@ $(LIBRARY_OBJECTS) $(TEST_OBJECTS) $(LIBS) $(ALLOCATOR) -ledit -lcppunit
 
 TEST_HEADERS := $(GEN)/kv.h $(GEN)/ledger.h $(GEN)/kv_types.inc
 # Most run for a few seconds, so what counts is the time to compile them.
 # GCC 12 takes std::string's + for an overflow when its header is precompiled.
-TEST_CXXFLAGS := $(if $(SAN),,-O1) -Wno-array-bounds -Wno-stringop-overflow
+TEST_CXXFLAGS := $(if $(SAN),,-Og) -Wno-array-bounds -Wno-stringop-overflow
 # Several suites in one unit may be registered in lines of the same number.
 TEST_CXXFLAGS += -DCPPUNIT_UNIQUE_COUNTER=__COUNTER__
 $(BUILD)/tests.h.gch: CXXFLAGS += $(TEST_CXXFLAGS)
-$(BUILD)/tests.h: INCLUDED = $(PRECOMPILED) cppunit/extensions/HelperMacros.h
+$(BUILD)/tests.h: INCLUDED = $(PRECOMPILED) unit/compact_cppunit.h
 $(OTHER_TEST_OBJECTS): HEADER := $(BUILD)/tests.h
 $(OTHER_TEST_OBJECTS): FLAGS := $(TEST_CXXFLAGS)
 $(OTHER_TEST_OBJECTS): | $(BUILD)/tests.h.gch $(TEST_HEADERS)
 	$(COMPILE)
-$(OTHER_TEST_OBJECTS): $(BUILD)/tests.h
+$(OTHER_TEST_OBJECTS): $(BUILD)/tests.h tests/unit/compact_cppunit.h
 # The simulator and the benches are optimized as the programs are.
 $(SIM_OBJECTS): | $(BUILD)/src.h.gch $(TEST_HEADERS)
 	$(COMPILE)

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Builds rkvd and rkv of a released version from the history of this repository, for tests of
 # upgrades: DIRECTORY/rkvd and DIRECTORY/rkv. Every clean run of the tests does this, so it must be
-# quick: no optimization, and all sources of a folder compiled as one.
+# quick: several folders are compiled as one, with -Og, which takes less time than -O0.
 #
 #   build.sh COMMIT DIRECTORY
 set -euo pipefail
@@ -19,7 +19,8 @@ make -s "${stubs[@]}" OPTIMIZE=-O0 >log 2>&1 || { cat log; exit 1; }
 
 compile() {   # name, sources...
   bash "$top/scripts/compile_as_one.sh" "$1.o" "${@:2}" -- \
-    g++ -std=c++20 -O0 -w -pthread -iquote src -isystem build/gen -isystem /usr/include/tirpc -MD
+    g++ -std=c++20 -Og -w -pthread -DSPDLOG_COMPILED_LIB -iquote src -isystem build/gen \
+    -isystem /usr/include/tirpc -MD
 }
 
 # Several folders make one unit. These sources define the same names as others of their folder.

@@ -461,7 +461,7 @@ class InvariantsTest : public CppUnit::TestFixture {
   }
   template <typename MessageType>
   static protocol::MessagePtr message(
-      decltype(fields_of(std::declval<const MessageType*>())) fields) {
+      decltype(sim::fields_of(std::declval<const MessageType*>())) fields) {
     return std::make_shared<MessageType>(std::move(fields));
   }
   static protocol::Respond responding(protocol::MessagePtr answer) {

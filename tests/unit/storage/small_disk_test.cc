@@ -11,7 +11,7 @@
 namespace rkv::storage {
 namespace {
 
-constexpr std::uint64_t kStateSize = 64U << 20U;
+constexpr std::uint64_t kLargeStateSize = 64U << 20U;
 constexpr std::uint64_t kLargeWrite = 1U << 20U;  // bytes of the values in one write
 constexpr std::uint64_t kSmallWrite = 1U << 17U;
 constexpr std::uint64_t kRoom = 8U << 20U;  // for compactions, at first
@@ -33,7 +33,7 @@ class SmallDiskTest : public StoreFixture {
     for (std::uint64_t written = 0; written < size; written += value_size) {
       std::string value(value_size, '\0');
       for (char& each : value) each = static_cast<char>(random_.below(256));
-      put(store, "key " + std::to_string(next_++ % (kStateSize / value_size)), value);
+      put(store, "key " + std::to_string(next_++ % (kLargeStateSize / value_size)), value);
     }
     write_all(store);
   }
@@ -43,7 +43,7 @@ class SmallDiskTest : public StoreFixture {
     const auto disk = std::make_shared<SmallDisk>(std::uint64_t{1} << 40U);
     const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(disk);
     const std::unique_ptr<RocksStore> store = open(env.get());
-    for (std::uint64_t i = 0; i < kStateSize / kLargeWrite; ++i) {
+    for (std::uint64_t i = 0; i < kLargeStateSize / kLargeWrite; ++i) {
       write_some(*store, kLargeWrite, value_size);
     }
     disk->resize(kDiskReserve + kRoom);

@@ -9,9 +9,9 @@
 namespace rkv::storage {
 namespace {
 
-constexpr int kKeys = 4000;
-constexpr std::size_t kValueSize = 2000;  // a small value, which is in a table
-constexpr int kWrites = 300;              // each makes a table
+constexpr int kTableKeys = 4000;
+constexpr std::size_t kSmallValueSize = 2000;  // a small value, which is in a table
+constexpr int kWrites = 300;                   // each makes a table
 constexpr std::size_t kTablesMax = 60;
 
 class SmallTablesTest : public FlushedStoreFixture {
@@ -22,7 +22,7 @@ class SmallTablesTest : public FlushedStoreFixture {
  private:
   // Random values cannot be compressed.
   void put_random(const std::string& key) {
-    std::string value(kValueSize, '\0');
+    std::string value(kSmallValueSize, '\0');
     for (char& each : value) each = static_cast<char>(random_.below(256));
     put(*store_, key, value);
   }
@@ -35,11 +35,11 @@ class SmallTablesTest : public FlushedStoreFixture {
   }
 
   void writes_go_on_without_room_to_merge_tables() {
-    for (int i = 0; i < kKeys; ++i) put_random("key " + std::to_string(i));
+    for (int i = 0; i < kTableKeys; ++i) put_random("key " + std::to_string(i));
     write_all(*store_);
     disk_->set_free_bytes(kDiskReserve / 2 + (1U << 16));
     for (int i = 0; i < kWrites; ++i) {
-      put_random("key " + std::to_string(i % kKeys));
+      put_random("key " + std::to_string(i % kTableKeys));
       write_all(*store_);
     }
     wait_until([this] { return tables() <= kTablesMax; });
