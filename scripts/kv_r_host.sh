@@ -105,7 +105,7 @@ is_local_address() {
 
 is_local() {
   local address rest
-  if [[ $1 == localhost || $1 == "$(hostname)" ]] || is_local_address "$1"; then
+  if [[ $1 == localhost ]] || is_local_address "$1" || [[ $1 == "$(hostname)" ]]; then
     return 0
   fi
   [[ $1 =~ ^[0-9.]+$ || $1 == *:* ]] && return 1
@@ -149,9 +149,11 @@ pid_of() {
   [[ -f $dir/$1/pid ]] || return 1
   pid=$(<"$dir/$1/pid")
   [[ $pid =~ ^[0-9]+$ && -d /proc/$pid ]] || return 1
-  program=$(readlink "/proc/$pid/exe") || return 1
-  program=${program% (deleted)}
-  [[ ${program##*/} == rkvd || $program == "$rkvd" ]] || return 1
+  if [[ ! /proc/$pid/exe -ef $rkvd ]]; then   # it may be another version
+    program=$(readlink "/proc/$pid/exe") || return 1
+    program=${program% (deleted)}
+    [[ ${program##*/} == rkvd || $program == "$rkvd" ]] || return 1
+  fi
   # A gateway to Redis has no data directory.
   if uses_redis && [[ $(readlink "/proc/$pid/fd/1") == "$dir/$1/log" ]]; then
     echo "$pid"

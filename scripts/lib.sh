@@ -19,13 +19,13 @@ wait_until() {
 
 # Prints so many ports that nobody uses now, below those that the system gives to clients.
 free_ports() {
-  local count=$1 port used
-  used=$(sed -n 's/^ *[0-9]*: [0-9A-F]*:\([0-9A-F]*\) .*/\1/p' /proc/net/tcp /proc/net/tcp6 \
-    2>/dev/null)
+  local count=$1 port used hex
+  used=$(awk '{ printf "%s ", $2 }' /proc/net/tcp /proc/net/tcp6 2>/dev/null)   # ADDRESS:PORT
   port=$((20000 + RANDOM % 8000))
   while ((count > 0)); do
     ((++port))
-    if ! grep -q "^$(printf %04X $port)\$" <<<"$used"; then
+    printf -v hex %04X $port
+    if [[ $used != *":$hex "* ]]; then
       echo $port
       ((--count))
     fi

@@ -12,7 +12,8 @@ The first lines of a test say what it is about:
 
     # needs: root rpcinfo     what it cannot do without: root, programs, or terminals (/dev/pts).
                               As root, a program that is missing is a failure: deps.sh installs it.
-    # timeout: 60             seconds that it may take (120)
+    # timeout: 60             seconds that it may take (120). This limit is for a test that hangs:
+                              at least three times what it takes on a busy machine.
     # only computes           it runs beside the JOBS others, and takes the processor time that they
                               leave
 
@@ -305,7 +306,7 @@ def main():
     cores = os.cpu_count() or 1
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('-j', '--jobs', type=int, default=2 * cores, help='(twice the cores)')
+    parser.add_argument('-j', '--jobs', type=int, default=3 * cores, help='(3 for each core)')
     parser.add_argument('names', nargs='*')
     arguments = parser.parse_args()
     prepare_environment()

@@ -3,7 +3,7 @@
 # back byte for byte at each other replica: everything with a dump, and some files with a get each.
 # Repeats that after a kill -9 of one replica.
 # needs: python3
-# timeout: 200
+# timeout: 240
 . "$(dirname "$0")/lib.sh"
 
 single_gets=40   # at each replica
@@ -100,12 +100,7 @@ done
 wait "${writers[@]}"
 kv_r start || fail 'start after all were killed'
 wait_until "$deadline" all_connected || fail 'the replicas do not find one another again'
-while read -r key value; do
-  for id in 1 2 3 4 5; do
-    found=$(rkv_at "$id" get "$key") || fail "$key was acknowledged and is lost at replica $id"
-    expect_equal "$key at replica $id" "$found" "$value"
-  done
-done <acknowledged
+for id in 1 2 3 4 5; do expect_values_at "$id" acknowledged; done
 echo "  $(wc -l <acknowledged) acknowledged writes are there"
 
 # If a write was under way when they were killed, either all replicas have it or none does.

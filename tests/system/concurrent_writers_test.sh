@@ -28,12 +28,8 @@ done
 
 step 'all of them are there, at another replica'
 expect_equal_hashes
-for name in left right; do
-  while IFS=$'\t' read -r key value; do
-    found=$(rkv_at 3 get "$key") || fail "$key is not there"
-    expect_equal "$key" "$found" "$value"
-  done <$name.tsv
-done
+expect_values_at 3 left.tsv
+expect_values_at 3 right.tsv
 
 step 'all replicas at once'
 writers=()

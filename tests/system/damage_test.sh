@@ -3,7 +3,7 @@
 # after bytes of a table were flipped while it was stopped or while it runs, and after it has missed
 # a write. Without an equal majority the replicas say so, and go on.
 # needs: python3
-# timeout: 200
+# timeout: 300
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/chaos/lib.sh"

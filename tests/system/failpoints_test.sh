@@ -3,7 +3,7 @@
 # afterwards. The phases are: a log alone, the creation of a replica, a single replica, one replica
 # of a paxos cluster, and one of a 2pc cluster. Each failpoint must be reached in one of them.
 # Phases whose processes wait for one another run at the same time.
-# timeout: 300
+# timeout: 660
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/chaos/lib.sh"
 

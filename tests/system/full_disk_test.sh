@@ -2,7 +2,7 @@
 # Disks that are nearly full. A leader without room steps down, deletes are accepted although puts
 # are not, and a start without room logs the reason. Under 2pc deletes free space too.
 # needs: root unshare mount
-# timeout: 120
+# timeout: 360
 # shellcheck disable=SC2154 # variables of lib.sh
 [[ -n ${FULL_DISK_INSIDE:-} ]] || FULL_DISK_INSIDE=1 exec unshare --mount bash "$0"
 . "$(dirname "$0")/lib.sh"

@@ -2,7 +2,7 @@
 # kv_r.sh --ssh: controls three hosts from a fourth one. Each host is a network namespace with its
 # own sshd and disk. All of them are in a process namespace, so that no process outlives the test.
 # needs: root unshare nsenter ip sshd ssh ssh-keygen
-# timeout: 180
+# timeout: 300
 if [[ -z ${KV_R_SSH_TEST_INSIDE:-} ]]; then
   export KV_R_SSH_TEST_INSIDE=1
   exec unshare --net --mount --pid --fork --kill-child --mount-proc bash "$0"
@@ -132,6 +132,8 @@ GlobalKnownHostsFile /dev/null
 StrictHostKeyChecking yes
 BatchMode yes
 ConnectTimeout 10
+# The default takes a third of a second of processor time for each connection.
+KexAlgorithms curve25519-sha256
 CONF
 for number in 1 2 3; do
   make_host "$number"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # The launcher: every command, in the order in which a person might try them, and the errors that it
 # reports.
-# timeout: 180
+# timeout: 240
 . "$(dirname "$0")/lib.sh"
 
 prepare_cluster 3

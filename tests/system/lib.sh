@@ -42,8 +42,8 @@ expect_status() {   # status, command...
   shift
   "$@" >"$test_directory/.stdout" 2>"$test_directory/.stderr"
   status=$?
-  output=$(tr -d '\0' <"$test_directory/.stdout")
-  error=$(tr -d '\0' <"$test_directory/.stderr")
+  # bash drops null bytes, and warns of that.
+  { output=$(<"$test_directory/.stdout") error=$(<"$test_directory/.stderr"); } 2>/dev/null
   ((status == expected)) ||
     fail "exit status $status instead of $expected: ${*:0:12}"$'\n'"$output"$'\n'"$error"
 }
@@ -154,15 +154,25 @@ all_connected() {
     grep -oE '"up": *true' | wc -l) == cluster_size * (cluster_size - 1)))
 }
 
+# Gets each key of a file at a replica, and fails unless it has the value of the file.
+expect_values_at() {   # id, file with lines of a key, a blank or tab, and a value
+  local wrong
+  wrong=$(awk '{ print "get", $1 }' "$2" | rkv_at "$1" shell 2>&1 |
+    diff <(sed 's/^[^[:blank:]]*.//' "$2") -) ||
+    fail "replica $1 does not have the values of $2: ${wrong:0:1000}"
+}
+
 takes_a_put() {   # id
   rkv_at "$1" put probe value >/dev/null 2>&1
 }
 
 # The objects of rkv's JSON list, one on each line, without white space outside of strings.
 json_objects() {
-  tr -d '\n' | sed -E 's/("([^"\\]|\\.)*")|[[:space:]]+/\1/g; s/^\[//; s/\]$//' |
-    sed -E 's/\},\{("id":[0-9]+,"address":)/}\n{\1/g'
-  echo
+  # rkv prints each field on a line of its own, and indents the objects of the list by two blanks.
+  awk '/^\[?\]?$/ { next }
+    /^  },$/ { print "}"; next }
+    { sub(/^ +/, ""); sub(/": /, "\":"); printf "%s", $0 }
+    END { print "" }'
 }
 
 # A field of such an object: a number, true, false, null, or the text between the quotes of a

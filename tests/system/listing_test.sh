@@ -1,7 +1,7 @@
 #!/bin/bash
 # Lists and dumps many keys while writes go on. The listing must show one revision, and its server
 # must need far less memory for it than a copy of the state.
-# timeout: 120
+# timeout: 300
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/chaos/lib.sh"
 

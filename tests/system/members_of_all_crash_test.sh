@@ -2,7 +2,7 @@
 # Replication 2pc and forward: a replica is killed at each step of a change of members: the one that
 # drives it, another member, or the new one. Afterwards all have the old list or all have the new
 # one, and the change can be made.
-# timeout: 240
+# timeout: 420
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/chaos/lib.sh"

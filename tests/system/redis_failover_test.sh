@@ -3,7 +3,7 @@
 # the history is in order, and every client that had seen a lost write was told. Once with copies,
 # and once with a replica that had been cut off.
 # needs: redis-server redis-cli
-# timeout: 120
+# timeout: 180
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/redis_lib.sh"
 

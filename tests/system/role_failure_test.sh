@@ -7,7 +7,7 @@
 # successes says nothing. There all coordinators fail, then all participants, and both.
 #
 # CHAOS_ROUNDS (1): rounds over all roles. ROLE_SECONDS (4): duration of the load for each role.
-# timeout: 200
+# timeout: 240
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/chaos/lib.sh"
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # A replica that has missed more writes than any log keeps fetches the whole state of another one by
 # itself. Either side may be killed at each step.
-# timeout: 300
+# timeout: 360
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/chaos/lib.sh"

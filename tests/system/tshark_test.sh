@@ -104,11 +104,15 @@ expect_equal 'a byte that belongs to no record' "$(read_capture \
   'tcp.len > 0 && !rpc && !tcp.reassembled_in && !tcp.analysis.retransmission' frame.number |
   head)" ''
 
+read_capture rpc rpc.msgtyp rpc.program rpc.repframe rpc.fraglen tcp.srcport tcp.dstport >packets
+packets_at() {   # port
+  awk -F '\t' -v port="$1" '$5 == port || $6 == port' packets
+}
+
 all_calls=0
 for id in 1 2 3; do
   step "client port of replica $id: ${calls_at[id]} calls by its own count"
-  read_capture "rpc && tcp.port == ${port_of_replica[id]}" \
-    rpc.msgtyp rpc.program rpc.repframe rpc.fraglen >messages
+  packets_at "${port_of_replica[id]}" >messages
   expect_equal 'calls' "$(count_values 1 0)" "${calls_at[id]}"
   expect_equal 'replies' "$(count_values 1 1)" "${calls_at[id]}"
   expect_equal 'replies that belong to a call' "$(count_values 3 '[0-9]+')" "${calls_at[id]}"
@@ -124,8 +128,7 @@ done
 
 for id in 1 2 3; do
   step "peer port of replica $id"
-  read_capture "rpc && tcp.port == ${peer_port_of_replica[id]}" \
-    rpc.msgtyp rpc.program rpc.repframe rpc.fraglen >messages
+  packets_at "${peer_port_of_replica[id]}" >messages
   calls=$(count_values 1 0) replies=$(count_values 1 1)
   ((calls > 100)) || fail "there are $calls calls only"
   # One call of each of the other two replicas may have been under way at the end.
