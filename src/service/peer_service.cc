@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/check.h"
 #include "base/failpoint.h"
 #include "service/peer_checks.h"
 #include "service/wire.h"
@@ -139,6 +140,7 @@ void PeerService::state_files(const StateFilesArgs& args, rpc::Reply<StateFilesR
     return reply.send(refusal<StateFilesResult>(cluster_, check.status, check.reason));
   }
   const ReplicaId receiver = args.envelope.sender;
+  RKV_CHECK(state_sender_ != nullptr, "check_receiver() refuses the call otherwise");
   state_sender_->files(receiver, args.content, replying(cluster_, receiver, std::move(reply)));
 }
 
@@ -148,6 +150,7 @@ void PeerService::state_part(const StatePartArgs& args, rpc::Reply<StatePartResu
     return reply.send(refusal<StatePartResult>(cluster_, check.status, check.reason));
   }
   const ReplicaId receiver = args.envelope.sender;
+  RKV_CHECK(state_sender_ != nullptr, "check_receiver() refuses the call otherwise");
   state_sender_->part(receiver, args.content, replying(cluster_, receiver, std::move(reply)));
 }
 
@@ -156,6 +159,7 @@ void PeerService::hash_state(const HashStateArgs& args, rpc::Reply<HashStateResu
   if (check.status != KV_OK) {
     return reply.send(refusal<HashStateResult>(cluster_, check.status, check.reason));
   }
+  RKV_CHECK(state_comparer_ != nullptr, "check_receiver() refuses the call otherwise");
   state_comparer_->hash(args.envelope.sender, args.content.position,
                         replying(cluster_, args.envelope.sender, std::move(reply)));
 }
@@ -166,6 +170,7 @@ void PeerService::change_list(const ChangeListArgs& args, rpc::Reply<ChangeListR
     return reply.send(refusal<ChangeListResult>(cluster_, check.status, check.reason));
   }
   const ReplicaId sender = args.envelope.sender;
+  RKV_CHECK(list_driver_ != nullptr, "check_receiver() refuses the call otherwise");
   list_driver_->take(sender, args.content,
                      [this, sender, reply = std::move(reply)](ListAnswer answer) mutable {
                        reply.send(answer_to<ChangeListResult>(cluster_, sender, std::move(answer)));
