@@ -456,7 +456,8 @@ bool Daemon::clients_are_silent() {
   const std::uint64_t calls = client_server_.counters().calls;
   if (calls != calls_seen_ || calls_grew_ == TimePoint()) {
     calls_seen_ = calls;
-    calls_grew_ = loop_.now();
+    // The turn may have been long, and clients have had their replies only since its end.
+    calls_grew_ = rpc::EventLoop::read_clock();
     loop_.add_timer(calls_grew_ + kSilence, [] {});
   }
   return loop_.now() >= calls_grew_ + kSilence;

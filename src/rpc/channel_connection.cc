@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
@@ -21,6 +22,9 @@ namespace {
 constexpr int kReadsPerTurnMax = 16;
 constexpr std::uint32_t kDoublingsMax = 20;
 constexpr int kSilenceChecks = 8;  // within ChannelOptions::silence_timeout
+// A server that stops, or that limits idle time, closes a connection in a pause between calls. So
+// the first write after a pause of this length checks that the connection is still open.
+constexpr Duration kPauseBeforeCheck = milliseconds(10);
 
 void set_option(int descriptor, int level, int name, std::int64_t value) {
   const int number = static_cast<int>(std::clamp<std::int64_t>(value, 1, INT32_MAX));
@@ -49,6 +53,12 @@ bool is_silent(int descriptor, Duration limit) {
   constexpr int kTriesMin = 2;
   return (about.tcpi_retransmits >= kTriesMin || about.tcpi_probes >= kTriesMin) &&
          about.tcpi_last_ack_recv >= limit.ms();
+}
+
+// True if the server's end of the connection has arrived, even behind replies that are not read.
+bool is_closed_by_server(int descriptor) {
+  pollfd asked = {descriptor, POLLRDHUP, 0};
+  return poll(&asked, 1, 0) > 0 && (asked.revents & POLLRDHUP) != 0;
 }
 
 }  // namespace
@@ -105,7 +115,7 @@ void Channel::Connection::connect_ended(const Connector::Outcome& outcome) {
   reader_.emplace(RecordReader::Limits{options_.record_size_max, options_.fragments_max},
                   &scratch_);
   state_ = State::kConnected;
-  connected_at_ = EventLoop::read_clock();
+  connected_at_ = written_at_ = EventLoop::read_clock();
   was_answered_ = false;
   is_writable_ = true;
   watches_output_ = false;
@@ -260,6 +270,10 @@ bool Channel::Connection::encode_call(PendingCall& call, std::uint32_t xid, AUTH
 void Channel::Connection::flush() {
   flushed_in_turn_ = loop_.now();
   if (state_ != State::kConnected || !is_writable_ || output_.size() == 0) return;
+  // The next turn reads the end of a closed connection. The calls then count as not sent.
+  const TimePoint now = EventLoop::read_clock();
+  if (now - written_at_ >= kPauseBeforeCheck && is_closed_by_server(stream_->descriptor())) return;
+  written_at_ = now;
   const IoResult result = output_.write(*stream_);
   is_writable_ = result.kind == IoResult::Kind::kBytes;
   if (result.kind == IoResult::Kind::kError) {

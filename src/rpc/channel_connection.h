@@ -100,6 +100,7 @@ class Channel::Connection final : public EventLoop::Handler {
   std::unique_ptr<ByteStream> stream_;
   std::optional<RecordReader> reader_;
   TimePoint connected_at_;
+  TimePoint written_at_;       // the last write, or connected_at_
   bool was_answered_ = false;  // a reply came over this connection
   bool is_writable_ = false;   // as far as is known
   bool watches_output_ = false;

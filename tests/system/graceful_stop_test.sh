@@ -1,5 +1,5 @@
 #!/bin/bash
-# timeout: 150
+# timeout: 240
 # SIGTERM in the middle of a load: every call is answered or refused, no outcome stays unknown, and
 # acknowledged writes are present after the next start.
 . "$(dirname "$0")/lib.sh"
@@ -18,7 +18,8 @@ keys() {
 }
 
 start() {
-  "$RKVD" --data-dir "data-$protocol" --replication "$protocol" --listen "$address" 2>>log &
+  "$RKVD" --data-dir "data-$protocol" --replication "$protocol" --listen "$address" \
+    --stop-timeout-ms 30000 2>>log &
   pid=$!
   wait_until "$deadline" answers || fail "no answer: $(tail -n 1 log)"
 }
@@ -34,7 +35,8 @@ has_keys() {
 stop_under_load() {   # round
   local round=$1 loader status acknowledged found
   start
-  "$RKV" -s "$address" --timeout 1 load lines >loaded 2>errors &
+  # The timeout must outlast a slow sync: a write that times out has an unknown outcome.
+  "$RKV" -s "$address" --timeout 4 load lines >loaded 2>errors &
   loader=$!
   wait_until "$deadline" has_keys $((before + 2000)) || fail 'the load does not get going'
   kill -TERM "$pid"

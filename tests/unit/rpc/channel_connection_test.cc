@@ -67,6 +67,7 @@ class ChannelConnectionTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(pauses_longer_and_longer);
   CPPUNIT_TEST(does_not_storm_a_server_that_hangs_up);
   CPPUNIT_TEST(reconnects_when_it_is_called);
+  CPPUNIT_TEST(sends_nothing_over_a_connection_closed_during_a_pause);
   CPPUNIT_TEST(stays_connected_and_tells_of_it);
   CPPUNIT_TEST(tells_unknown_wherever_a_reply_is_cut);
   CPPUNIT_TEST(takes_the_replies_that_came_before_the_end);
@@ -206,6 +207,24 @@ class ChannelConnectionTest : public CppUnit::TestFixture {
     }
     world.run_turns();
     CPPUNIT_ASSERT_EQUAL(std::size_t{5}, world.server.accepted());
+  }
+
+  // The connection ends after the loop has looked for events, and before the call is written.
+  void sends_nothing_over_a_connection_closed_during_a_pause() {
+    ChannelWorld world;
+    world.server.on_call = [&](const ScriptedServer::Call& call) { world.server.answer(call, {}); };
+    world.open();
+    world.call_and_be_answered();
+    const Ended* result = nullptr;
+    world.loop.post([&] {
+      world.server.close(0);
+      const TimePoint end_of_pause = EventLoop::read_clock() + milliseconds(50);
+      while (EventLoop::read_clock() < end_of_pause) continue;
+      result = &world.call();
+    });
+    CPPUNIT_ASSERT(world.run_until([&] { return result != nullptr && result->times > 0; }));
+    CPPUNIT_ASSERT_EQUAL_MESSAGE(result->reason, RPC_SUCCESS, result->status);
+    CPPUNIT_ASSERT_EQUAL(std::size_t{2}, world.server.accepted());
   }
 
   void stays_connected_and_tells_of_it() {
