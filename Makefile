@@ -61,7 +61,10 @@ SEPARATE := %/main.cc src/librkv/% src/base/dump_format.cc src/posix/log_sink.cc
             tests/fuzz/% tests/unit/admission/% \
             tests/unit/service/twopc_messages_test.cc tests/unit/sim/invariants_txn_test.cc
 united = $(if $(UNITY),$(filter-out $(SEPARATE),$(1)))
-# UNIT_FOLDER/ names the object of a folder that shares it with others (tests/tests.mk).
+# $(call share_unit,NAME,FOLDERS): folders that read the same headers make one object together.
+share_unit = $(foreach folder,$(2),$(eval UNIT_$(folder)/ := $(1)))
+$(call share_unit,src/protocols,$(addprefix src/,admission forward paxos replica twopc))
+$(call share_unit,src/daemon,$(addprefix src/,rkvd service storage))
 unit = $(or $(UNIT_$(dir $(1))),$(patsubst %/,%,$(dir $(1))))
 object = $(BUILD)/$(if $(call united,$(2)),unity/$(1)/$(call unit,$(2)),$(1)/$(2:.cc=)).o
 objects = $(sort $(foreach source,$(2),$(call object,$(1),$(source))\

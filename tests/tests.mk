@@ -30,12 +30,11 @@ TEST_FOLDERS := tests tests/unit tests/unit/* tests/contract tests/sim tests/sim
 TEST_SOURCES := $(sort $(wildcard $(TEST_FOLDERS:%=%/*.cc) tests/unit/*/*.c))
 TEST_SOURCES := $(filter-out %/attacks/stock_server.cc %/mutants/main.cc,$(TEST_SOURCES))
 TEST_STUBS := $(GEN)/ledger_xdr.c $(GEN)/ledger_svc.c $(GEN)/ledger_clnt.c
-# With UNITY=1, folders of unit tests that read the same headers are compiled as one.
-share_unit = $(foreach folder,$(2),$(eval UNIT_tests/unit/$(folder)/ := tests/unit/$(1)))
-$(call share_unit,protocols,forward paxos replica sim twopc)
-$(call share_unit,data,history kv posix storage)
-$(call share_unit,daemon,redis rkvd rpc service)
-$(call share_unit,clients,client rkv)
+$(call share_unit,tests/unit/protocols,$(addprefix tests/unit/,forward paxos replica sim twopc))
+$(call share_unit,tests/unit/data,$(addprefix tests/unit/,history kv posix storage))
+$(call share_unit,tests/unit/daemon,$(addprefix tests/unit/,redis rkvd rpc service))
+$(call share_unit,tests/unit/clients,$(addprefix tests/unit/,client rkv))
+$(call share_unit,tests/simulator,tests/sim tests/sim/history)
 SIM_SOURCES := $(filter-out tests/sim/scenario/%,$(filter tests/sim/%.cc,$(TEST_SOURCES)))
 SIM_OBJECTS := $(call objects,obj,$(SIM_SOURCES))
 OTHER_TEST_OBJECTS := $(call objects,obj,$(filter-out $(SIM_SOURCES) %.c,$(TEST_SOURCES)))
