@@ -306,7 +306,8 @@ def main():
     cores = os.cpu_count() or 1
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('-j', '--jobs', type=int, default=3 * cores, help='(3 for each core)')
+    parser.add_argument('-j', '--jobs', type=int, default=2 * cores + 1,
+                        help='(2 for each core, and 1)')
     parser.add_argument('names', nargs='*')
     arguments = parser.parse_args()
     prepare_environment()

@@ -38,7 +38,7 @@ for replication in paxos 2pc; do
 
   step "$replication: a write is tried again until it is refused"
   expect_status 0 env PYTHONDONTWRITEBYTECODE=1 \
-    python3 "$repository/tests/system/kv_client_check.py" expired \
+    python3 "$repository/tests/system/kv_client_check.py" expired "$replication" \
     "${address_of_replica[1]}" "${address_of_replica[3]}"
 
   step "$replication: after a restart of all the epoch is the same, or a later one"

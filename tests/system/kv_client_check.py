@@ -7,7 +7,8 @@
     kv_client_check.py resent HOST:PORT HOST:PORT     writes over UDP whose datagrams come
                                                       twice to the first replica, and then to the
                                                       other one
-    kv_client_check.py expired HOST:PORT HOST:PORT    a write that is retried at both replicas
+    kv_client_check.py expired REPLICATION HOST:PORT HOST:PORT
+                                                      a write that is retried at both replicas
                                                       until its epoch is over; needs epochs of
                                                       some seconds
     kv_client_check.py threads COUNT OPERATIONS HOST:PORT...
@@ -195,31 +196,48 @@ PAUSE_S = 0.05
 
 
 def answers_until_expired(writer, readers, key):
-    """Puts the key, and repeats the same call until it is refused. Returns the answers."""
+    """Puts the key, and repeats the same call until it is refused.
+
+    Returns pairs of a client and its answer; none if the epoch was over before the first call.
+    """
     args = kv_client.encode_key(writer.operation(), key).opaque(b"first").extension().bytes()
-    first = kv_client.decode_result(writer.call(kv_client.PUT, args), kv_client.decode_written)
+    answers = []
+
+    def is_answered(client):
+        result = client.call(kv_client.PUT, args)
+        try:
+            answers.append((client, kv_client.decode_result(result, kv_client.decode_written)))
+        except KvError as error:
+            expect_equal(error.status, kv_client.KV_EXPIRED, f"the status of {error}")
+            return False
+        return True
+
+    is_answered(writer)
     readers[-1].put(key, b"later")   # which the copies to come must not undo
-    answers = [first]
-    while True:
-        for client in readers:
-            result = client.call(kv_client.PUT, args)
-            try:
-                answers.append(kv_client.decode_result(result, kv_client.decode_written))
-            except KvError as error:
-                expect_equal(error.status, kv_client.KV_EXPIRED, f"the status of {error}")
-                return answers
+    while answers and all(map(is_answered, readers)):
         time.sleep(PAUSE_S)
+    return answers
+
+
+def expect_one_write(answers, replication):
+    """Copies of a write get one answer. But only under paxos do replicas agree on its position."""
+    first_of = {}
+    for client, written in answers:
+        expect_equal(written.key_version, answers[0][1].key_version, "the version of a copy")
+        first = first_of.setdefault("any" if replication == "paxos" else client, written)
+        expect_equal(written.position, first.position, "the position of a copy")
 
 
 def check_expired(arguments):
-    first, second = (KvClient(*address_of(word)) for word in arguments)
+    replication, *addresses = arguments
+    first, second = (KvClient(*address_of(word)) for word in addresses)
     with first, second:
         key = b"tried again"
         for _ in range(10):   # if the machine stalls for an epoch, no copy is answered
             first.sequence = None
             epoch = first.session() >> EPOCH_BITS
             answers = answers_until_expired(first, (first, second), key)
-            expect_equal(set(answers), {answers[0]}, "the answers to copies of one write")
+            expect_one_write(answers, replication)
             # Under 2pc an epoch begins at one replica before the other.
             second.sequence = None
             latest = max(first.session(), second.session()) >> EPOCH_BITS

@@ -123,8 +123,8 @@ void slow_loris(Scene& scene) {
   };
   scene.hold_while(send_a_byte);
   const Deadline deadline(kRecordDeadline);
-  while (!scene.failed() && !deadline.passed() && !sockets.back().closed()) send_a_byte();
   for (Socket& socket : sockets) {
+    while (!scene.failed() && !deadline.passed() && !socket.closed()) send_a_byte();
     if (scene.failed()) break;
     scene.expect(socket.closed(), "not closed for a record that does not end", Verdict::kHeld);
   }
