@@ -77,9 +77,9 @@ void Delivery::send(Operation& operation) {
 
 // True if a write cannot have been applied, every server has been tried, and a copy that is sent
 // now would probably get no answer in time. Then the write ends, so that the caller knows that
-// nothing happened.
+// nothing happened. A change of the members counts as a write here.
 bool Delivery::would_end_in_doubt(const Operation& operation) const {
-  if (operation.effect != Effect::kWrites || operation.may_have_run || operation.rounds == 0) {
+  if (!operation.can_end_in_doubt() || operation.may_have_run || operation.rounds == 0) {
     return false;
   }
   const Duration least = std::min(kAnswerTimeout, (operation.deadline - operation.begun) / 4);
@@ -99,7 +99,7 @@ TimePoint Delivery::answer_deadline(const Operation& operation) const {
   const Duration longest = kAnswerTimeout * (std::int64_t{1} << doublings);
   // Every server has had its share. From now on a write gets more time: if it is cut off while a
   // server works on it, its outcome is in doubt.
-  const bool has_shared = operation.rounds > 0 && operation.effect == Effect::kWrites;
+  const bool has_shared = operation.rounds > 0 && operation.can_end_in_doubt();
   return start + std::min(has_shared ? operation.deadline - start : share, longest);
 }
 

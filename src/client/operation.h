@@ -57,6 +57,8 @@ class Operation {
   virtual void end(const Status& status, const Answerer& answerer) = 0;
   // Records how it ended, before end().
   virtual void record(HistoryRecorder&, const HistoryRecorder::Call&) const {}
+  // True if a copy without an answer makes the outcome unknown.
+  virtual bool can_end_in_doubt() const { return effect == Effect::kWrites; }
 
   const Effect effect;
   const std::size_t size;  // bytes of keys and values

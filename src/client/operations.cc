@@ -287,6 +287,7 @@ class ChangeMembersOperation final : public Operation {
       done_(status);
     }
   }
+  bool can_end_in_doubt() const override { return true; }
 
  private:
   const MemberChange change_;

@@ -86,7 +86,7 @@ try_replication() {   # replication
 
   step "$1: a replica whose disk is lost is replaced"
   kill_replicas 3
-  expect_status 3 "$RKV" -s "${address_of_replica[4]}" --timeout 2 member remove 3
+  expect_status 3 "$RKV" -s "${address_of_replica[4]}" --timeout 4 member remove 3
   expect_match 'stderr' "$error" 'replica 3 is down.* --lost'
   name_member 5 4 replace 3 --lost
   expect_status 0 rkv_at 4 --timeout "$deadline" put without 3

@@ -2,9 +2,11 @@
 
 #include <cppunit/extensions/HelperMacros.h>
 
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "client/operations.h"
 #include "dead_server.h"
 #include "fake_operation.h"
 #include "fake_replica.h"
@@ -32,6 +34,7 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
   CPPUNIT_TEST(repeats_a_write_in_doubt_only_if_its_id_protects);
   CPPUNIT_TEST(an_expired_write_needs_a_new_id_unless_a_copy_may_have_run);
   CPPUNIT_TEST(an_expired_write_over_udp_has_ended);
+  CPPUNIT_TEST(does_not_retry_a_refused_change_just_before_its_deadline);
   CPPUNIT_TEST_SUITE_END();
 
  public:
@@ -116,6 +119,21 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
     send(delivery, write);
     write.answer(failing(StatusCode::kExpired));
     CPPUNIT_ASSERT(events_ == std::vector<std::string>{ended_as_expired_});
+  }
+
+  void does_not_retry_a_refused_change_just_before_its_deadline() {
+    FakeOperation write(Effect::kWrites);
+    write.sequence = ids_.begin();
+    const std::unique_ptr<Operation> change = make_change_members({}, {}, {});
+    Delivery delivery(loop_, both(), options(), ids_, *this);
+    for (Operation* operation : std::vector<Operation*>{&write, change.get()}) {
+      operation->deadline = rpc::EventLoop::read_clock() + seconds(1);
+      operation->begun = TimePoint{operation->deadline.ns - kTimeout.ns};
+      operation->rounds = 1;
+      delivery.send(*operation);
+      CPPUNIT_ASSERT(operation->tried.empty());
+    }
+    CPPUNIT_ASSERT(events_ == (std::vector<std::string>{"gave up", "gave up"}));
   }
 
  private:

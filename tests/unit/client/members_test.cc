@@ -100,7 +100,7 @@ class MembersTest : public CppUnit::TestFixture {
 
   void a_change_without_an_answer_is_unknown() {
     FakeReplica replica(1);
-    Client client({replica.address()}, {milliseconds(200)});
+    Client client({replica.address()}, {seconds(2)});
     replica.always({Kind::kFail, kUnavailableOnWire, "no majority"});
     CPPUNIT_ASSERT(code_of(client.change_members(adding("kv4"))) == StatusCode::kUnavailable);
     replica.always({Kind::kHold, 0, {}});
