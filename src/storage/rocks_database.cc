@@ -233,6 +233,8 @@ Result<std::unique_ptr<RocksDatabase>> RocksDatabase::open(const Options& option
   std::unique_ptr<RocksDatabase> database(
       new RocksDatabase(options, env, std::make_shared<Listener>()));
   rocksdb::Options settings = database_options(options.create);
+  // RocksDB preallocates 35 MiB for its write-ahead log. With kFlush that log stays nearly empty.
+  settings.allow_fallocate = options.durability == Durability::kWriteAheadLog;
   settings.env = env;
   settings.listeners.push_back(database->listener_);
   settings.sst_file_manager = database->space_.files();
