@@ -74,7 +74,8 @@ class AsyncClient {
   // The members of the cluster, as the first server that answers knows them.
   void members(MembersDone done, const CallOptions& options = {});
   // Success: the change is in force. It is sent until there is an answer other than kUnavailable or
-  // kBusy, or its time is over. A change may be repeated: if it is in force already, it succeeds.
+  // kBusy, or until too little time is left for another attempt. A change may be repeated: if it is
+  // in force already, it succeeds.
   void change_members(MemberChange change, ChangeMembersDone done, const CallOptions& options = {});
 
   std::size_t operations_under_way() const;

@@ -456,7 +456,7 @@ bool Daemon::clients_are_silent() {
   const std::uint64_t calls = client_server_.counters().calls;
   if (calls != calls_seen_ || calls_grew_ == TimePoint()) {
     calls_seen_ = calls;
-    // The turn may have been long, and clients have had their replies only since its end.
+    // Replies leave at the end of a turn, so the silence counts from now.
     calls_grew_ = rpc::EventLoop::read_clock();
     loop_.add_timer(calls_grew_ + kSilence, [] {});
   }

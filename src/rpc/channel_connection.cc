@@ -55,7 +55,7 @@ bool is_silent(int descriptor, Duration limit) {
          about.tcpi_last_ack_recv >= limit.ms();
 }
 
-// True if the server's end of the connection has arrived, even behind replies that are not read.
+// True if the server has closed the connection, even if some of its replies are still unread.
 bool is_closed_by_server(int descriptor) {
   pollfd asked = {descriptor, POLLRDHUP, 0};
   return poll(&asked, 1, 0) > 0 && (asked.revents & POLLRDHUP) != 0;
@@ -270,7 +270,7 @@ bool Channel::Connection::encode_call(PendingCall& call, std::uint32_t xid, AUTH
 void Channel::Connection::flush() {
   flushed_in_turn_ = loop_.now();
   if (state_ != State::kConnected || !is_writable_ || output_.size() == 0) return;
-  // The next turn reads the end of a closed connection. The calls then count as not sent.
+  // If the server has closed the connection, the calls stay unsent and wait for the next one.
   const TimePoint now = EventLoop::read_clock();
   if (now - written_at_ >= kPauseBeforeCheck && is_closed_by_server(stream_->descriptor())) return;
   written_at_ = now;

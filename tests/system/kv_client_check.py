@@ -220,7 +220,7 @@ def answers_until_expired(writer, readers, key):
 
 
 def expect_one_write(answers, replication):
-    """Copies of a write get one answer. But only under paxos do replicas agree on its position."""
+    """Copies of a write get one answer. Replicas agree on its position only under paxos."""
     first_of = {}
     for client, written in answers:
         expect_equal(written.key_version, answers[0][1].key_version, "the version of a copy")

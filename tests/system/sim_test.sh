@@ -15,6 +15,7 @@ if ! patch -s -p1 -d src <"$repository/tests/sim/mutants/planted.patch"; then
 fi
 
 # Each worker has a fixed share of the seeds. With more workers than cores, no core waits for long.
+# --workers takes 64 at most.
 workers=$(($(nproc) > 16 ? 64 : 4 * $(nproc)))
 run() {   # protocol, replicas, seeds, further options
   "$BUILD/tests" sim --from 1 --count "$3" --replication "$1" --replicas "$2" --workers $workers \
