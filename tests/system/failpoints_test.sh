@@ -235,11 +235,23 @@ is_up_or_ended() {   # id
   process_ended "${pid_of_replica[$1]}" || rkv_at "$1" --timeout 1 status >/dev/null 2>&1
 }
 
+# Writes at a replica. Succeeds if a write was acknowledged, or if replica 2 has ended.
+writes_or_ended() {   # id
+  local before
+  before=$(<recent)
+  write_keys "${address_of_replica[$1]}"
+  [[ $(<recent) != "$before" ]] || process_ended "${pid_of_replica[2]}"
+}
+
 kill_one_of_cluster() {   # failpoint, hit
+  local id
   : >replicas/2/log
   restart_replica 2 "$1=kill@$2"
   wait_until "$deadline" is_up_or_ended 2 || fail "replica 2 does not answer with $1=kill@$2"
-  write_at_all
+  # Under 2pc, writes are refused until all are connected again. Those reach no failpoint.
+  for id in 2 1 3; do
+    wait_until "$deadline" writes_or_ended "$id" || fail "replica $id takes no write with $1"
+  done
   restart_replica 2
   check_cluster "$1=kill@$2"
   killed_at "$1" replicas/2/log

@@ -13,7 +13,7 @@ export RKVD_RPCBIND=off   # replicas of tests are not registered with this machi
 test_directory=$PWD
 [[ -z $(ls -A) ]] || { echo 'a system test runs in an empty directory; see tests/run.py'; exit 1; }
 
-# Generous, because it is reached only after an error.
+# Seconds. Generous, because it is reached only after an error.
 deadline=$((20 * ${TIMEOUT_FACTOR:-1}))
 
 # Whether the programs are built with a sanitizer, which makes them slower and larger.
@@ -31,6 +31,18 @@ fail() {
     kv_r logs
   fi
   exit 1
+}
+
+# Whether a command succeeds in time. Only an attempt that began after that time can disprove it, so
+# a slow attempt on a busy machine fails no test.
+holds_within() {   # milliseconds, command...
+  local began_us=${EPOCHREALTIME/./}
+  local end_us=$((began_us + $1 * 1000 * ${TIMEOUT_FACTOR:-1}))
+  until "${@:2}"; do
+    ((began_us <= end_us)) || return 1
+    pause_briefly
+    began_us=${EPOCHREALTIME/./}
+  done
 }
 
 # ---- exit statuses and output -------------------------------------------------------------------
@@ -73,12 +85,17 @@ start_process() {   # log, command...; sets $pid
 # Whether a process that this shell has started has ended. The shell knows that by itself; the
 # number may belong to another program by now, so nothing must be sent to it.
 process_ended() {
+  local fields=()
+  # A living child of this shell is found without a fork.
+  { read -ra fields <"/proc/$1/stat"; } 2>/dev/null
+  [[ ${fields[2]:-Z} == [ZX] || ${fields[3]} != "$BASHPID" ]] || return 1
   [[ $'\n'$(jobs -pr)$'\n' != *$'\n'"$1"$'\n'* ]]
 }
 
 # Waits for the end of a process that start_process has started; its exit status is in $ended_with.
+# The process may still have all its work to do, so it has more time than a single event.
 wait_for_end() {   # pid
-  wait_until "$deadline" process_ended "$1" || fail "process $1 does not end"
+  wait_until $((3 * deadline)) process_ended "$1" || fail "process $1 does not end"
   wait "$1" 2>/dev/null
   ended_with=$?
 }
@@ -201,12 +218,8 @@ no_open_transactions() {
 
 # Fails unless this is true within a second.
 expect_no_open_transactions() {
-  local began=${EPOCHREALTIME/./} open=''
-  until no_open_transactions; do
-    ((${EPOCHREALTIME/./} - began <= 1000000 * ${TIMEOUT_FACTOR:-1})) ||
-      fail "transactions are open, or in doubt: $open"
-    pause_briefly
-  done
+  local open=''
+  holds_within 1000 no_open_transactions || fail "transactions are open, or in doubt: $open"
 }
 
 # Sets $hashes to the state hashes of all replicas. Under paxos, where a replica may lag some writes

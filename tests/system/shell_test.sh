@@ -9,7 +9,7 @@
 
 start_cluster 1
 export RKV_SERVERS=${address_of_replica[1]}
-export XDG_STATE_HOME=$test_directory/state HOME=$test_directory
+export XDG_STATE_HOME=$test_directory/state HOME=$test_directory LC_ALL=C.UTF-8
 history_file=$XDG_STATE_HOME/rkv/history
 
 step 'commands at a prompt'
@@ -92,13 +92,16 @@ expect_equal 'the status of the shell' "$(<shell.status)" 143
 cmp before after || fail 'the terminal is left in another state'
 
 step 'the progress bar'
-seq 300000 | sed 's/.*/k&\tv&/' >lines
+seq 5000 | sed 's/.*/k&\tv&/' >lines
+# A load that ends within 0.1 s has no bar. Slow syncs make this one longer on any machine.
+kv_r stop >/dev/null || fail 'stop'
+RKVD=$BUILD/failpoints/rkvd RKVD_FAILPOINTS=disk_before_sync=delay:30 kv_r start || fail 'start'
 start_on_terminal "$RKV load lines"
 leave 0
 expect_match 'the terminal' "$(<"$screen")" $'\r''\[#*\.*\] +[0-9]+%  [0-9]+ keys, [0-9]+ keys/s'
 text=$(tr '\r' '\n' <"$screen" | grep -a 'loaded')
 expect_match 'what is shown after the bar is erased' "$text" \
-  $'^\x1b''\[Kloaded 300000 keys, 0 errors'
+  $'^\x1b''\[Kloaded 5000 keys, 0 errors'
 seconds=$(sed -E 's/.* in ([0-9]+)\..*/\1/' <<<"$text")
 drawn=$(tr '\r' '\n' <"$screen" | grep -ac 'keys/s')
 ((drawn <= 10 * (seconds + 1) + 1)) || fail "the bar is drawn $drawn times in $seconds s"

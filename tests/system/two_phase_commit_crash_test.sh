@@ -5,10 +5,11 @@
 # replicas must reach the same state. Transactions in doubt must be decided soon after the replicas
 # are back, and no lock may be left.
 # timeout: 150
+# on disk
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/chaos/lib.sh"
 
-in_doubt_ms_max=$((1000 * ${TIMEOUT_FACTOR:-1}))   # from when the replicas answer again
+in_doubt_ms_max=1000   # from when the replicas answer again
 
 # Number of transactions in doubt, at all replicas that answer.
 in_doubt() {
@@ -28,10 +29,9 @@ kill_and_restart() {   # id...
   for id; do launch "$id"; done
   wait_until "$deadline" answer "$@" || fail "replicas $* do not answer"
   began=${EPOCHREALTIME/./}
-  wait_until "$deadline" nothing_in_doubt || fail "in doubt for good: $(statuses)"
+  holds_within "$in_doubt_ms_max" nothing_in_doubt || fail "still in doubt: $(statuses)"
   took_ms=$(((${EPOCHREALTIME/./} - began) / 1000))
   echo "  kill -9 of $*: $left in doubt at the others, none $took_ms ms after their return"
-  ((took_ms <= in_doubt_ms_max)) || fail 'that is too late'
   wait_for_cluster
 }
 
