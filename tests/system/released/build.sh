@@ -1,7 +1,7 @@
 #!/bin/bash
 # Builds rkvd and rkv of a released version from the history of this repository, for tests of
 # upgrades: DIRECTORY/rkvd and DIRECTORY/rkv. Every clean run of the tests does this, so it must be
-# quick: several folders are compiled as one, with -Og, which takes less time than -O0.
+# quick: several folders are compiled as one, and common headers are compiled once.
 #
 #   build.sh COMMIT DIRECTORY
 set -euo pipefail
@@ -17,10 +17,17 @@ cd "$directory/source"
 stubs=(build/gen/kv_{xdr,svc,clnt}.o)
 make -s "${stubs[@]}" OPTIMIZE=-O0 >log 2>&1 || { cat log; exit 1; }
 
+# clang comes with the packages of the lint, and is quicker. GCC is quicker with -Og than with -O0.
+compiler=(g++ -Og)
+! command -v clang++-14 >/dev/null || compiler=(clang++-14 -O0 -fpch-instantiate-templates)
+compiler+=(-std=c++20 -w -pthread -DSPDLOG_COMPILED_LIB -iquote src -isystem build/gen
+  -isystem /usr/include/tirpc)
+printf '#include <%s>\n' algorithm chrono deque filesystem fmt/format.h functional map memory \
+  mutex optional set string thread variant vector >common.h
+"${compiler[@]}" -x c++-header -o common.h.gch common.h
+
 compile() {   # name, sources...
-  bash "$top/scripts/compile_as_one.sh" "$1.o" "${@:2}" -- \
-    g++ -std=c++20 -Og -w -pthread -DSPDLOG_COMPILED_LIB -iquote src -isystem build/gen \
-    -isystem /usr/include/tirpc -MD
+  bash "$top/scripts/compile_as_one.sh" "$1.o" "${@:2}" -- "${compiler[@]}" -include common.h -MD
 }
 
 # Several folders make one unit. These sources define the same names as others of their folder.
