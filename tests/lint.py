@@ -103,18 +103,33 @@ class Tree:
         return [path for path in sorted(self.contents) if path.endswith('.cc')]
 
 
-def passed_before():
-    """The fingerprints of what has passed."""
+def recorded_tree():
+    """The files of the commit in .ci/linted, or None."""
+    if not os.path.exists(RECORD):
+        return None
+    with open(RECORD, encoding='utf-8') as file:
+        commit = file.read().strip()
+    if git('cat-file', '-t', commit) != b'commit\n':
+        print(f'lint: {RECORD} names a commit that is not in this clone; all are checked')
+        return None
+    return Tree(commit)
+
+
+def passed_before(recorded):
+    """The fingerprints of the sources that have passed."""
     passed = set(os.listdir(STAMPS))
-    if os.path.exists(RECORD):
-        with open(RECORD, encoding='utf-8') as file:
-            commit = file.read().strip()
-        if git('cat-file', '-t', commit) == b'commit\n':
-            tree = Tree(commit)
-            passed |= {tree.fingerprint(path) for path in tree.sources()}
-        else:
-            print(f'lint: {RECORD} names a commit that is not in this clone; all are checked')
+    if recorded:
+        passed |= {recorded.fingerprint(path) for path in recorded.sources()}
     return passed
+
+
+def is_formatted(tree, recorded):
+    """Whether clang-format accepts the files that differ from the recorded ones."""
+    files = [path for path in tree.contents if path.endswith(('.h', '.cc'))]
+    if recorded and recorded.hash_of('.clang-format') == tree.hash_of('.clang-format'):
+        files = [path for path in files if recorded.hash_of(path) != tree.hash_of(path)]
+    return not files or subprocess.run([FORMAT, '--dry-run', '--Werror', *files],
+                                       check=False).returncode == 0
 
 
 def check(tree, path, flags):
@@ -144,13 +159,12 @@ def main():
         flags.remove('--record')
     os.chdir(TOP)
     os.makedirs(STAMPS, exist_ok=True)
-    tree = Tree()
+    tree, recorded = Tree(), recorded_tree()
     # This takes seconds and clang-tidy minutes, so a wrong format is said first.
-    files = [path for path in tree.contents if path.endswith(('.h', '.cc'))]
-    if subprocess.run([FORMAT, '--dry-run', '--Werror', *files], check=False).returncode != 0:
+    if not is_formatted(tree, recorded):
         print('lint: "make format" mends the format; clang-tidy was not started')
         return 1
-    passed = passed_before()
+    passed = passed_before(recorded)
     sources = [path for path in tree.sources() if tree.fingerprint(path) not in passed]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         results = list(pool.map(lambda path: check(tree, path, flags), sources))
