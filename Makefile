@@ -9,7 +9,7 @@
 #
 #   CXXFLAGS, CFLAGS, LDFLAGS, CXX, CC     as usual: make CXXFLAGS="-O0 -g" for a debugger
 #   SAN=address,undefined or SAN=thread    with sanitizers, in a folder of its own
-#   UNITY=1                                compiles the sources of a folder as one: a whole build
+#   UNITY=1                                compiles related sources as one unit: a whole build
 #                                          takes a third less time, the next one after a change more
 #   V=1                                    shows the commands
 #   FAILPOINTS=1                           also build/failpoints/rkvd, in which RKVD_FAILPOINTS has
@@ -52,13 +52,12 @@ LIBS := -lrocksdb -ltirpc -lhiredis -labsl_throw_delegate -lspdlog -lfmt -lboost
         -lxxhash -lz -lzstd
 
 # $(call objects,FOLDER,SOURCES): the objects of C++ sources, below a folder of $(BUILD). With
-# UNITY=1 all sources of a folder make one. These are compiled as always: each main.cc, some that
-# use the names of others in their folder, and some that would bring needless libraries into rkv or
-# librkv.
+# UNITY=1 a folder makes one object, or shares one with others. These sources are compiled alone:
+# each main.cc, some that use the names of others in their unit, and some that would bring needless
+# libraries into rkv or librkv.
 LIBRKV := base client kv librkv rpc
 SEPARATE := %/main.cc src/librkv/% src/base/dump_format.cc src/posix/log_sink.cc \
             $(addprefix src/kv/,command.cc range.cc transaction.cc) \
-            tests/fuzz/% tests/unit/admission/% \
             tests/unit/service/twopc_messages_test.cc tests/unit/sim/invariants_txn_test.cc
 united = $(if $(UNITY),$(filter-out $(SEPARATE),$(1)))
 # $(call share_unit,NAME,FOLDERS): folders that read the same headers make one object together.

@@ -30,15 +30,19 @@ TEST_FOLDERS := tests tests/unit tests/unit/* tests/contract tests/sim tests/sim
 TEST_SOURCES := $(sort $(wildcard $(TEST_FOLDERS:%=%/*.cc) tests/unit/*/*.c))
 TEST_SOURCES := $(filter-out %/attacks/stock_server.cc %/mutants/main.cc,$(TEST_SOURCES))
 TEST_STUBS := $(GEN)/ledger_xdr.c $(GEN)/ledger_svc.c $(GEN)/ledger_clnt.c
-$(call share_unit,tests/unit/protocols,$(addprefix tests/unit/,forward paxos replica sim twopc))
-$(call share_unit,tests/unit/data,$(addprefix tests/unit/,history kv posix storage))
+$(call share_unit,tests/unit/protocols,\
+  $(addprefix tests/unit/,admission forward paxos replica sim twopc))
+$(call share_unit,tests/unit/data,tests/contract $(addprefix tests/unit/,history kv posix storage))
 $(call share_unit,tests/unit/daemon,$(addprefix tests/unit/,redis rkvd rpc service))
-$(call share_unit,tests/unit/clients,$(addprefix tests/unit/,client rkv))
+$(call share_unit,tests/unit/clients,tests/unit $(addprefix tests/unit/,base client rkv))
+$(call share_unit,tests/tools,tests/fuzz tests/sim/scenario $(wildcard tests/system/*))
 $(call share_unit,tests/simulator,tests/sim tests/sim/history)
 SIM_SOURCES := $(filter-out tests/sim/scenario/%,$(filter tests/sim/%.cc,$(TEST_SOURCES)))
 SIM_OBJECTS := $(call objects,obj,$(SIM_SOURCES))
 OTHER_TEST_OBJECTS := $(call objects,obj,$(filter-out $(SIM_SOURCES) %.c,$(TEST_SOURCES)))
-TEST_OBJECTS := $(SIM_OBJECTS) $(OTHER_TEST_OBJECTS) $(TEST_STUBS:%.c=%.o) \
+# The large units come before single sources, so that no core is idle at the end of a build.
+TEST_OBJECTS := $(SIM_OBJECTS) $(filter $(BUILD)/unity/%,$(OTHER_TEST_OBJECTS)) \
+                $(filter-out $(BUILD)/unity/%,$(OTHER_TEST_OBJECTS)) $(TEST_STUBS:%.c=%.o) \
                 $(patsubst %.c,$(BUILD)/obj/%.c.o,$(filter %.c,$(TEST_SOURCES)))
 
 # The linker keeps the first copy of an inline function, so the optimized objects come first.

@@ -160,7 +160,7 @@ void check_credential(std::string_view body) {
             "libtirpc reads the same groups");
 }
 
-void run(std::string_view record) {
+void run_call_header(std::string_view record) {
   CallHeader header;
   const CallParse parsed = rpc::parse_call(record, &header);
   StockCall stock(record);
@@ -177,4 +177,4 @@ void run(std::string_view record) {
 }  // namespace
 }  // namespace rkv::fuzz
 
-RKV_FUZZ_TARGET(call_header, rkv::fuzz::run)
+RKV_FUZZ_TARGET(call_header, rkv::fuzz::run_call_header)

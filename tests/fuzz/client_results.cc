@@ -103,7 +103,7 @@ void check_replica_status(std::string_view bytes) {
   }
 }
 
-void run(std::string_view input) {
+void run_client_results(std::string_view input) {
   Taker taker(input);
   const std::uint8_t procedure = taker.take_byte();
   const ExactCopy copy(taker.rest());
@@ -124,4 +124,4 @@ void run(std::string_view input) {
 }  // namespace
 }  // namespace rkv::fuzz
 
-RKV_FUZZ_TARGET(client_results, rkv::fuzz::run)
+RKV_FUZZ_TARGET(client_results, rkv::fuzz::run_client_results)

@@ -239,7 +239,7 @@ void check_replies(const Script& script, const rpc::ServerLimits& limits) {
   RKV_CHECK(!is_whole || unanswered.empty(), "every call is answered");
 }
 
-void run(std::string_view input) {
+void run_connection(std::string_view input) {
   static World& world = *new World;  // lives as long as the process
   Taker taker(input);
   const unsigned kind = taker.take_byte();
@@ -255,4 +255,4 @@ void run(std::string_view input) {
 }  // namespace
 }  // namespace rkv::fuzz
 
-RKV_FUZZ_TARGET(connection, rkv::fuzz::run)
+RKV_FUZZ_TARGET(connection, rkv::fuzz::run_connection)

@@ -258,7 +258,7 @@ void check_command(std::string_view bytes) {
       "both encode a command alike");
 }
 
-void run(std::string_view input) {
+void run_peer_messages(std::string_view input) {
   Taker taker(input);
   const std::uint8_t kind = taker.take_byte();
   const ExactCopy copy(taker.rest());
@@ -275,4 +275,4 @@ void run(std::string_view input) {
 }  // namespace
 }  // namespace rkv::fuzz
 
-RKV_FUZZ_TARGET(peer_messages, rkv::fuzz::run)
+RKV_FUZZ_TARGET(peer_messages, rkv::fuzz::run_peer_messages)

@@ -136,7 +136,7 @@ std::string_view described_stream(std::string_view description, std::size_t size
   return stream;
 }
 
-void run(std::string_view input) {
+void run_record_stream(std::string_view input) {
   constexpr std::array<std::size_t, 4> kRecordSizes = {4 << 20, 100, 20000, 12};
   constexpr std::array<std::size_t, 4> kFragments = {1024, 1, 2, 5};
   static ReadScratch scratch;
@@ -165,4 +165,4 @@ void run(std::string_view input) {
 }  // namespace
 }  // namespace rkv::fuzz
 
-RKV_FUZZ_TARGET(record_stream, rkv::fuzz::run)
+RKV_FUZZ_TARGET(record_stream, rkv::fuzz::run_record_stream)

@@ -122,7 +122,7 @@ void check_success_header(std::uint32_t xid, std::size_t room, std::size_t offse
             "both encode a success alike");
 }
 
-void run(std::string_view record) {
+void run_reply_header(std::string_view record) {
   ReplyHeader header;
   const bool accepted = rpc::parse_reply(record, &header);
   StockReply stock(record);
@@ -137,4 +137,4 @@ void run(std::string_view record) {
 }  // namespace
 }  // namespace rkv::fuzz
 
-RKV_FUZZ_TARGET(reply_header, rkv::fuzz::run)
+RKV_FUZZ_TARGET(reply_header, rkv::fuzz::run_reply_header)

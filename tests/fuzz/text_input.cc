@@ -37,7 +37,7 @@ void check_reason(const Status& status) {
 
 // ---- replicas files -----------------------------------------------------------------------------
 
-void check_replicas(std::string_view text) {
+void check_replicas_file(std::string_view text) {
   const auto replicas = parse_replicas(text, "file");
   if (!replicas.ok()) {
     check_reason(replicas.status());
@@ -242,10 +242,10 @@ void check_line_reader(std::string_view text, std::string_view sizes) {
   RKV_CHECK(end.ok() && !end.value(), "nothing comes behind the last line");
 }
 
-void run(std::string_view input) {
+void run_text_input(std::string_view input) {
   Taker taker(input);
   const unsigned kind = taker.take_byte() % 5;
-  if (kind == 0) return check_replicas(taker.rest());
+  if (kind == 0) return check_replicas_file(taker.rest());
   if (kind == 1) return check_host_port(taker.rest());
   if (kind == 2) return check_shell_line(taker.rest());
   const std::string_view sizes = taker.take(taker.take_byte() % 64);
@@ -256,4 +256,4 @@ void run(std::string_view input) {
 }  // namespace
 }  // namespace rkv::fuzz
 
-RKV_FUZZ_TARGET(text_input, rkv::fuzz::run)
+RKV_FUZZ_TARGET(text_input, rkv::fuzz::run_text_input)

@@ -83,9 +83,9 @@ constexpr std::size_t kAnnouncedMax =
     KV_STATE_FILES_MAX * sizeof(kv_state_file) + KV_ENTRIES_MAX * sizeof(kv_range_entry) +
     KV_COMPARES_MAX * sizeof(kv_compare) +
     2 * KV_STEPS_MAX * (sizeof(kv_step) + sizeof(kv_step_result)) + 4096;
-constexpr std::size_t kMemoryFactor = 8;
+constexpr std::size_t kXdrMemoryFactor = 8;
 
-void run(std::string_view input) {
+void run_xdr_types(std::string_view input) {
   Taker taker(input);
   const std::uint16_t place = taker.take_uint16();
   const Type& type = type_at(place);
@@ -96,7 +96,7 @@ void run(std::string_view input) {
   {
     Value value(type);
     const bool ok = value.decode(encoded.view(), &size);
-    RKV_CHECK(heap_in_use() <= before + kAnnouncedMax + kMemoryFactor * input.size(),
+    RKV_CHECK(heap_in_use() <= before + kAnnouncedMax + kXdrMemoryFactor * input.size(),
               "memory is bounded by the input and the limits of kv.x");
     if (ok) {
       RKV_CHECK(size <= encoded.view().size(), "a value ends within its bytes");
@@ -121,4 +121,4 @@ void run(std::string_view input) {
 }  // namespace
 }  // namespace rkv::fuzz
 
-RKV_FUZZ_TARGET(xdr_types, rkv::fuzz::run)
+RKV_FUZZ_TARGET(xdr_types, rkv::fuzz::run_xdr_types)

@@ -14,7 +14,7 @@
 namespace rkv::admission {
 namespace {
 
-constexpr Duration kPatience = milliseconds(150);
+constexpr Duration kReplicaPatience = milliseconds(150);
 
 // A machine's data directory: its record, and the writes that its log has.
 struct Directory {
@@ -138,8 +138,8 @@ class AdmissionRandomTest : public CppUnit::TestFixture {
       if (each.process && other != id) each.process->lost(id, "gone", now_);
     }
     machine.directory.record.begin(random_.next() | 1, machine.directory.batches);
-    machine.process.emplace(Admission::Options{id, ids_, kPatience, {}}, machine.directory.record,
-                            now_);
+    machine.process.emplace(Admission::Options{id, ids_, kReplicaPatience, {}},
+                            machine.directory.record, now_);
     save();
   }
   void pass(Duration time) {
