@@ -84,7 +84,8 @@ usage_error() {
 }
 
 # The other files are beside this one, or where make install puts them.
-here=$(dirname "$(readlink -f "$0")")
+script=$(readlink -f "$0")
+here=${script%/*}
 parts=$here
 [[ -f $parts/kv_r_host.sh ]] || parts=$here/../share/rkv
 [[ -r $parts/kv_r_host.sh && -r $parts/kv_r_ssh.sh && -r $parts/kv_r_redis.sh ]] ||

@@ -62,9 +62,8 @@ replicas_text() {
 # Becomes kv_r.sh on a host, with these arguments. Its stdin there never ends: when it does, ssh is
 # gone (see end_with_ssh).
 become_kv_r_at() {   # host, argument...
-  local host=$1 script name words settings
+  local host=$1 name words settings
   shift
-  script=$(readlink -f "$0")
   settings=(KV_R_SSH=0 KV_R_STEP=1 "KV_R_TIMEOUT=$timeout")
   if [[ $host == "$this_host" ]]; then
     exec env "${settings[@]}" bash "$script" -f "$replicas_file" -d "$dir" "$@" </dev/null

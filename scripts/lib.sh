@@ -7,13 +7,14 @@ pause_briefly() {
   sleep 0.05
 }
 
-# Runs a command again and again until it succeeds, or the deadline (in seconds) has passed.
+# Runs a command again and again until it succeeds, or the deadline (in seconds) has passed. After
+# the first attempts the pauses are longer, so that a long wait takes little processor time.
 wait_until() {
-  local end=$((SECONDS + $1))
+  local end=$((SECONDS + $1)) quick_attempts=6
   shift
   until "$@"; do
     ((SECONDS < end)) || return 1
-    pause_briefly
+    if ((--quick_attempts > 0)); then pause_briefly; else sleep 0.2; fi
   done
 }
 

@@ -16,6 +16,8 @@ The first lines of a test say what it is about:
                               at least three times what it takes on a busy machine.
     # only computes           it runs beside the JOBS others, and takes the processor time that they
                               leave
+    # on disk                 its directory is on a disk. Other tests get one in memory, unless
+                              TMPDIR is set or /dev/shm is too small.
 
 TIMEOUT_FACTOR=4 gives every test four times as long: for sanitizers and slow machines. A test fails
 when the sanitizer of any program that it ran has something to report.
@@ -39,6 +41,8 @@ IS_ROOT = os.geteuid() == 0
 UNIT_TIMEOUT = 600
 DEFAULT_TIMEOUT = 120
 GRACE = 15  # seconds between SIGTERM and SIGKILL
+MEMORY = '/dev/shm'
+MEMORY_FREE_MIN = 8 << 30  # bytes
 COUNTS = re.compile(r'(\d+) passed, (\d+) failed')
 
 
@@ -70,6 +74,15 @@ def has_history():
     return runs('git', '-C', TOP, 'cat-file', '-e', '59fe9ec')
 
 
+def memory_folder():
+    """A folder in memory that suits the files and programs of tests, or None."""
+    if 'TMPDIR' in os.environ or not os.access(MEMORY, os.W_OK):
+        return None
+    suits = shutil.disk_usage(MEMORY).free >= MEMORY_FREE_MIN and \
+        not os.statvfs(MEMORY).f_flag & os.ST_NOEXEC
+    return MEMORY if suits else None
+
+
 # The only tests that may be skipped as root, and what a machine must have for them.
 MACHINE_NEEDS = {
     'failed_write_back_test': ('a loop device', has_loop_device),
@@ -82,12 +95,14 @@ MACHINE_NEEDS = {
 class Test:
     """A command, and what is known of it before it runs."""
 
-    def __init__(self, name, command, timeout=DEFAULT_TIMEOUT, needs=(), only_computes=False):
+    def __init__(self, name, command, timeout=DEFAULT_TIMEOUT, needs=(), only_computes=False,
+                 on_disk=False):
         self.name = name
         self.command = ['nice', '-n', '19', *command] if only_computes else command
         self.only_computes = only_computes
         self.timeout = timeout * int(os.environ['TIMEOUT_FACTOR'])
         self.needs = needs
+        self.on_disk = on_disk
 
     def missing(self):
         """What it needs and is not here, and whether that is a failure; or None."""
@@ -114,7 +129,7 @@ def read_test(path):
     needs = ' '.join(line[9:] for line in head if line.startswith('# needs: ')).split()
     timeouts = [int(line[11:]) for line in head if line.startswith('# timeout: ')]
     return Test(os.path.basename(path)[:-3], ['bash', path], *timeouts[:1] or [DEFAULT_TIMEOUT],
-                needs, '# only computes\n' in head)
+                needs, '# only computes\n' in head, '# on disk\n' in head)
 
 
 def all_tests(unit_parts):
@@ -124,7 +139,7 @@ def all_tests(unit_parts):
         tests.append(Test(f'unit_{part}_of_{unit_parts}',
                           [f'{os.environ["BUILD"]}/tests', 'unit', '--part',
                            f'{part}/{unit_parts}'],
-                          UNIT_TIMEOUT))
+                          UNIT_TIMEOUT, on_disk=True))
     for name in ('include_rules', 'include_rules_test'):
         tests.append(Test(name, ['python3', f'{TOP}/tests/{name}.py'], 60))
     return sorted(tests, key=lambda test: (-test.timeout, test.name))
@@ -171,10 +186,11 @@ def end_processes(directory):
 
 
 class Runner:
-    """Runs tests in folders below one of its own."""
+    """Runs tests in folders below two of its own: one on disk, and one in memory if possible."""
 
     def __init__(self):
-        self.scratch = os.path.realpath(tempfile.mkdtemp(prefix='rkv-tests.'))
+        self.disk, self.memory = (os.path.realpath(tempfile.mkdtemp(prefix='rkv-tests.', dir=place))
+                                  for place in (None, memory_folder()))
         self.lock = threading.Lock()
         self.running = set()
         self.is_interrupted = False
@@ -183,10 +199,14 @@ class Runner:
         self.network = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh']
         self.has_networks = IS_ROOT and runs(*self.network, 'true')
 
+    def directory(self, test):
+        """The working directory of a test."""
+        return f'{self.disk if test.on_disk else self.memory}/{test.name}'
+
     def environment(self, test):
         """Of the test: sanitizers write their reports beside its output."""
-        reports = f'{self.scratch}/{test.name}.sanitizer'
-        environment = dict(os.environ, TMPDIR=f'{self.scratch}/{test.name}')
+        reports = f'{self.directory(test)}.sanitizer'
+        environment = dict(os.environ, TMPDIR=self.directory(test))
         for name, options in (('ASAN', ''), ('UBSAN', ':print_stacktrace=1'), ('TSAN', '')):
             before = environment.get(f'{name}_OPTIONS')
             environment[f'{name}_OPTIONS'] = (f'{before}:' if before else '') + \
@@ -208,7 +228,7 @@ class Runner:
 
     def execute(self, test):
         """Runs a test: whether it succeeded, what it has said, and its counts if it ends so."""
-        directory = f'{self.scratch}/{test.name}'
+        directory = self.directory(test)
         os.mkdir(directory)
         command = (self.network if self.has_networks else []) + test.command
         with open(f'{directory}.out', 'w+', encoding='utf-8', errors='replace') as output:
@@ -239,7 +259,7 @@ class Runner:
             return
         succeeded, lines, counts = self.execute(test)
         more = f'{time.monotonic() - began:.0f} s' + (f', {counts[0]}' if counts else '')
-        directory = f'{self.scratch}/{test.name}'
+        directory = self.directory(test)
         if succeeded:
             shutil.rmtree(directory)
             os.remove(f'{directory}.out')
@@ -273,24 +293,24 @@ class Runner:
                 process.wait(GRACE)
             except subprocess.TimeoutExpired:
                 process.kill()
-        end_processes(self.scratch)
-        shutil.rmtree(self.scratch, ignore_errors=True)
+        for scratch in (self.disk, self.memory):
+            end_processes(scratch)
+            shutil.rmtree(scratch, ignore_errors=True)
 
     def summary(self):
         """The last line."""
-        try:
-            os.rmdir(self.scratch)
-        except OSError:  # files of tests that failed
-            pass
+        for scratch in (self.disk, self.memory):
+            if not os.listdir(scratch):  # tests that failed keep their files
+                os.rmdir(scratch)
         skipped = f', {self.skipped} skipped' if self.skipped else ''
         return f'{self.passed} passed, {self.failed} failed{skipped}'
 
 
 def prepare_environment():
-    """Sets what tests/system/lib.sh expects, and removes what would change options."""
+    """Sets what tests/system/lib.sh expects, and removes the locale and options of rkv."""
     build = os.path.abspath(os.path.join(TOP, os.environ.get('BUILD') or 'build'))
     for name in list(os.environ):
-        if name.startswith(('RKV_', 'RKVD_', 'KV_R_')):
+        if name.startswith(('RKV_', 'RKVD_', 'KV_R_', 'LANG', 'LC_')):
             del os.environ[name]
     # The Python that runs this one, first: what stands in its place may be a slow wrapper.
     path = [os.path.dirname(sys.executable), os.environ['PATH'], '/usr/sbin', '/sbin']
@@ -307,7 +327,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument('-j', '--jobs', type=int, default=2 * cores + 1,
-                        help='(2 for each core, and 1)')
+                        help='tests at once; by default one more than twice the cores')
     parser.add_argument('names', nargs='*')
     arguments = parser.parse_args()
     prepare_environment()

@@ -2,6 +2,7 @@
 # Data directories that rkvd must refuse with a line that names the reason: without a log, or of
 # another replication protocol. (failpoints_test has interrupted creations.)
 # timeout: 90
+# on disk
 . "$(dirname "$0")/lib.sh"
 
 mapfile -t ports < <(free_ports 2)

@@ -3,6 +3,7 @@
 # continue, and it works again after a restart without disk errors.
 # needs: strace
 # timeout: 120
+# on disk
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/chaos/lib.sh"
 

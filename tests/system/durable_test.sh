@@ -2,6 +2,7 @@
 # A write is on disk before it is acknowledged: the system calls of rkvd must show a sync for each
 # of several consecutive writes, and none for reads.
 # needs: strace
+# on disk
 . "$(dirname "$0")/lib.sh"
 
 # The leak check of the address sanitizer does not work under strace.

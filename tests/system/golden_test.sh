@@ -45,14 +45,14 @@ normalized() {
 
 # Runs a line and prints its output and exit status.
 run_line() {
-  local status
+  local status parts=()
   printf '$ %s\n' "$1"
   (eval "$1") </dev/null >line.stdout 2>line.stderr
   status=$?
-  tr -d '\0' <line.stdout
-  [[ ! -s line.stdout || $(tail -c 1 line.stdout | od -An -tx1) == ' 0a' ]] ||
-    printf '\n\\ no newline at the end\n'
-  tr -d '\0' <line.stderr | sed 's/^/! /'
+  mapfile -d '' parts <line.stdout   # the text between null bytes
+  printf %s "${parts[@]}"
+  [[ ! -s line.stdout || ${parts[-1]} == *$'\n' ]] || printf '\n\\ no newline at the end\n'
+  [[ ! -s line.stderr ]] || tr -d '\0' <line.stderr | sed 's/^/! /'
   echo "exit $status"
 }
 
@@ -63,7 +63,7 @@ run_file() {   # without its ending
     [[ -n $lines || ($line != '#'* && -n $line) ]] || continue
     lines+=$line
     # An open quote makes the next line part of this one.
-    if ! bash -nc "$lines" 2>/dev/null; then
+    if ! (eval "parsed() { $lines"$'\n}') 2>/dev/null; then
       lines+=$'\n'
       continue
     fi

@@ -2,6 +2,7 @@
 # timeout: 240
 # SIGTERM in the middle of a load: every call is answered or refused, no outcome stays unknown, and
 # acknowledged writes are present after the next start.
+# on disk
 . "$(dirname "$0")/lib.sh"
 
 mapfile -t ports < <(free_ports 1)
@@ -24,9 +25,7 @@ start() {
   wait_until "$deadline" answers || fail "no answer: $(tail -n 1 log)"
 }
 
-for ((i = 0; i < 300000; ++i)); do
-  printf 'key-%d\tvalue %d\n' "$i" "$i"
-done >lines
+seq 0 299999 | awk '{ print "key-" $1 "\tvalue " $1 }' >lines
 
 has_keys() {
   (($(keys) > $1))

@@ -4,6 +4,7 @@
 # replica. Under 2pc it does not start, because other replicas may not know them.
 # needs: python3
 # timeout: 90
+# on disk
 . "$(dirname "$0")/lib.sh"
 
 python=(env PYTHONDONTWRITEBYTECODE=1 python3)

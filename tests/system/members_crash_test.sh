@@ -2,6 +2,7 @@
 # A new replica is killed at each step while it joins, and the leader while the members change. Each
 # time the same commands, repeated, bring the cluster to the new members.
 # timeout: 240
+# on disk
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/chaos/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # rkvd must open data directories and dumps of a released version without loss.
 # tests/system/released/write_directories.sh writes them.
+# on disk
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/chaos/lib.sh"

@@ -21,12 +21,11 @@ constexpr std::size_t kCallHeaderSizeMax = 1024;  // bytes; more than any of RPC
 
 template <typename T>
 std::string encoded(rpc::XdrRoutine<T> routine, const T& value) {
-  std::string bytes(kPeerRecordSizeMax, '\0');
+  static std::string bytes(kPeerRecordSizeMax, '\0');  // too large to clear for each message
   XDR xdr;
   xdrmem_create(&xdr, bytes.data(), static_cast<u_int>(bytes.size()), XDR_ENCODE);
   CPPUNIT_ASSERT(routine(&xdr, const_cast<T*>(&value)) != FALSE);
-  bytes.resize(XDR_GETPOS(&xdr));
-  return bytes;
+  return bytes.substr(0, XDR_GETPOS(&xdr));
 }
 
 // The value after a way over the wire.

@@ -3,6 +3,7 @@
 #include "small_disk.h"
 
 #include <string>
+#include <vector>
 
 #include "base/limits.h"
 #include "base/random.h"
@@ -31,8 +32,9 @@ class SmallDiskTest : public StoreFixture {
 
   void write_some(RocksStore& store, std::uint64_t size, std::uint64_t value_size) {
     for (std::uint64_t written = 0; written < size; written += value_size) {
-      std::string value(value_size, '\0');
-      for (char& each : value) each = static_cast<char>(random_.below(256));
+      std::vector<std::uint64_t> words(value_size / sizeof(std::uint64_t) + 1);
+      for (std::uint64_t& word : words) word = random_.next();
+      const std::string value(reinterpret_cast<const char*>(words.data()), value_size);
       put(store, "key " + std::to_string(next_++ % (kLargeStateSize / value_size)), value);
     }
     write_all(store);
