@@ -2,21 +2,19 @@
 # dump and load of many keys. A dump is consistent while writes go on, and has an equal hash after a
 # round trip. Both commands continue after they were killed; a dump continues with its first
 # revision.
+# needs: strace
 # timeout: 300
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 keys=200000
 
-# Runs rkv until the file exists, and then kills it. Fails if it has ended before.
-kill_when_there() {   # file, arguments...
+# Runs rkv, and kills it when it is about to replace its checkpoint file by the second one.
+kill_after_checkpoint() {   # file, arguments...
   local file=$1
   shift
-  start_process killed.log "$RKV" "$@"
-  wait_until "$deadline" test -e "$file" || fail "rkv $* makes no $file: $(<killed.log)"
-  kill -KILL "$pid"
-  wait_for_end "$pid"
-  expect_equal "the status of rkv $*" "$ended_with" 137
+  expect_status 137 strace -e trace=/^rename -e inject=/^rename:signal=KILL:when=2 "$RKV" "$@"
+  [[ -e $file ]] || fail "rkv $* makes no $file: $error"
 }
 
 start_cluster 3
@@ -24,7 +22,7 @@ export RKV_SERVERS=${address_of_replica[1]}
 
 step 'a load that is killed goes on'
 seq "$keys" | sed 's/.*/many\/&\tvalue &/' >lines
-kill_when_there lines.loaded load --resume lines
+kill_after_checkpoint lines.loaded load --resume lines
 # Not into another cluster, which has none of the keys.
 other=127.0.0.1:$(free_ports 1)
 start_process other.log "$RKVD" --data-dir other --listen "$other"
@@ -80,7 +78,7 @@ expect_equal 'the end of the dump' "$(tail -n 1 again.dump)" "$(tail -n 1 first.
 cmp <(tail -n +2 first.dump) <(tail -n +2 again.dump) || fail 'the dumps differ'
 
 step 'a dump that is killed goes on with its revision'
-kill_when_there killed.dump.part.place dump --prefix many/ killed.dump
+kill_after_checkpoint killed.dump.part.place dump --prefix many/ killed.dump
 [[ ! -e killed.dump ]] || fail 'killed.dump has its name before it is whole'
 "$RKV" put many/1 changed >/dev/null || fail 'put'
 expect_status 0 "$RKV" dump --prefix many/ --resume killed.dump
@@ -89,7 +87,7 @@ expect_equal 'the end of the dump' "$(tail -n 1 killed.dump)" "$(tail -n 1 first
 [[ ! -e killed.dump.part && ! -e killed.dump.part.place ]] || fail 'something is left behind'
 
 step 'a dump of a revision that is gone'
-kill_when_there gone.dump.part.place dump --prefix many/ gone.dump
+kill_after_checkpoint gone.dump.part.place dump --prefix many/ gone.dump
 kv_r kill 1 >/dev/null || fail 'kill'
 kv_r restart 1 >/dev/null || fail 'restart'
 wait_until "$deadline" all_connected || fail 'the replicas do not find one another'

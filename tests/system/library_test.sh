@@ -60,8 +60,17 @@ expect_status 0 ./hello 127.0.0.1 "${port_of_replica[1]}" 127.0.0.1 "${port_of_r
 expect_equal 'what it has put' "$(rkv_at 3 get hello)" world
 
 step 'visits are counted once each, while every replica is killed'
-start_process visits.log env LD_LIBRARY_PATH="$prefix/lib" \
-  ./visits "${address_of_replica[1]}" index.html 3000
+# Runs the program again and again until there is a file "stop", and checks the sum after each run.
+visit() {
+  local sum=0 said servers=${address_of_replica[1]}
+  until [[ -e stop ]]; do
+    ((sum += 3000))
+    said=$(LD_LIBRARY_PATH=$prefix/lib ./visits "$servers" index.html 3000) || exit 1
+    expect_equal 'what it says' "$said" "$sum index.html"
+    servers=$(IFS=,; echo "${address_of_replica[*]:1}")   # replica 1 may be down now
+  done
+}
+start_process visits.log visit
 visits=$pid
 visits_exceed() {   # number
   (($(rkv_at "$2" get visits/index.html 2>/dev/null || echo 0) > $1))
@@ -71,9 +80,9 @@ for id in 1 2 3; do
   kv_r kill "$id" >/dev/null || fail "kill $id"
   kv_r restart "$id" >/dev/null || fail "restart $id"
 done
-! process_ended "$visits" || fail 'the visits had ended before the last replica was killed'
+touch stop
 wait_for_end "$visits"
-expect_equal 'what it says' "$ended_with $(<visits.log)" '0 3000 index.html'
+((ended_with == 0)) || fail "the visits: $(<visits.log)"
 
 step 'make uninstall'
 make_there uninstall
