@@ -105,7 +105,7 @@ is_local_address() {
 
 is_local() {
   local address rest
-  if [[ $1 == localhost || $1 == "$(</proc/sys/kernel/hostname)" ]] || is_local_address "$1"; then
+  if [[ $1 == localhost ]] || is_local_address "$1" || [[ $1 == "$(hostname)" ]]; then
     return 0
   fi
   [[ $1 =~ ^[0-9.]+$ || $1 == *:* ]] && return 1
