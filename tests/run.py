@@ -186,7 +186,7 @@ def end_processes(directory):
 
 
 class Runner:
-    """Runs tests in folders below two of its own: one on disk, and one in memory if possible."""
+    """Runs each test in a temporary directory, on disk or in memory."""
 
     def __init__(self):
         self.disk, self.memory = (os.path.realpath(tempfile.mkdtemp(prefix='rkv-tests.', dir=place))
@@ -307,7 +307,7 @@ class Runner:
 
 
 def prepare_environment():
-    """Sets what tests/system/lib.sh expects, and removes the locale and options of rkv."""
+    """Sets the variables of tests/system/lib.sh. Removes the user's locale and rkv options."""
     build = os.path.abspath(os.path.join(TOP, os.environ.get('BUILD') or 'build'))
     for name in list(os.environ):
         if name.startswith(('RKV_', 'RKVD_', 'KV_R_', 'LANG', 'LC_')):

@@ -9,7 +9,7 @@
 
 keys=200000
 
-# Runs rkv, and kills it when it is about to replace its checkpoint file by the second one.
+# Runs rkv, and kills it just before it saves its second checkpoint.
 kill_after_checkpoint() {   # file, arguments...
   local file=$1
   shift

@@ -248,7 +248,7 @@ kill_one_of_cluster() {   # failpoint, hit
   : >replicas/2/log
   restart_replica 2 "$1=kill@$2"
   wait_until "$deadline" is_up_or_ended 2 || fail "replica 2 does not answer with $1=kill@$2"
-  # Under 2pc, writes are refused until all are connected again. Those reach no failpoint.
+  # 2pc refuses writes until all replicas are connected. A refused write reaches no failpoint.
   for id in 2 1 3; do
     wait_until "$deadline" writes_or_ended "$id" || fail "replica $id takes no write with $1"
   done

@@ -62,7 +62,7 @@ run_file() {   # without its ending
   while IFS= read -r line || [[ -n $line ]]; do
     [[ -n $lines || ($line != '#'* && -n $line) ]] || continue
     lines+=$line
-    # An open quote makes the next line part of this one.
+    # An open quote makes the next line part of this one. The definition only checks the syntax.
     if ! (eval "parsed() { $lines"$'\n}') 2>/dev/null; then
       lines+=$'\n'
       continue

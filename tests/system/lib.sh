@@ -33,8 +33,8 @@ fail() {
   exit 1
 }
 
-# Whether a command succeeds in time. Only an attempt that began after that time can disprove it, so
-# a slow attempt on a busy machine fails no test.
+# Whether a command succeeds in time. The last attempt begins after the limit, so a slow attempt
+# fails no test. TIMEOUT_FACTOR multiplies the limit.
 holds_within() {   # milliseconds, command...
   local began_us=${EPOCHREALTIME/./}
   local end_us=$((began_us + $1 * 1000 * ${TIMEOUT_FACTOR:-1}))
@@ -86,14 +86,14 @@ start_process() {   # log, command...; sets $pid
 # number may belong to another program by now, so nothing must be sent to it.
 process_ended() {
   local fields=()
-  # A living child of this shell is found without a fork.
+  # /proc shows a running child without a fork. The fields are pid, name, state and parent.
   { read -ra fields <"/proc/$1/stat"; } 2>/dev/null
   [[ ${fields[2]:-Z} == [ZX] || ${fields[3]} != "$BASHPID" ]] || return 1
   [[ $'\n'$(jobs -pr)$'\n' != *$'\n'"$1"$'\n'* ]]
 }
 
 # Waits for the end of a process that start_process has started; its exit status is in $ended_with.
-# The process may still have all its work to do, so it has more time than a single event.
+# The timeout is longer than usual, because the process may have only just begun its work.
 wait_for_end() {   # pid
   wait_until $((3 * deadline)) process_ended "$1" || fail "process $1 does not end"
   wait "$1" 2>/dev/null
