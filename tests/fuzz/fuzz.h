@@ -1,7 +1,5 @@
 #pragma once
 
-#include <malloc.h>
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -15,9 +13,6 @@
 
 // What the fuzz targets share. A target is a file that ends with RKV_FUZZ_TARGET(): it checks its
 // properties with RKV_CHECK, which aborts, for libFuzzer and for main.cc alike.
-
-// Of AddressSanitizer's runtime, where there is one.
-extern "C" __attribute__((weak)) std::size_t __sanitizer_get_current_allocated_bytes();
 
 namespace rkv::fuzz {
 
@@ -81,16 +76,6 @@ class ExactCopy {
   std::unique_ptr<char[]> block_;
   std::string_view view_;
 };
-
-// Bytes of heap in use. Exact with AddressSanitizer; otherwise as malloc counts them, which
-// includes what it keeps for later.
-inline std::size_t heap_in_use() {
-  if (&__sanitizer_get_current_allocated_bytes != nullptr) {
-    return __sanitizer_get_current_allocated_bytes();
-  }
-  const struct mallinfo2 info = mallinfo2();
-  return info.uordblks + info.hblkhd;
-}
 
 }  // namespace rkv::fuzz
 

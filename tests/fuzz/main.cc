@@ -34,6 +34,7 @@
 
 #include "corpus.h"
 #include "fuzz.h"
+#include "heap.h"
 #include "programs.h"
 
 namespace rkv::fuzz {
@@ -138,11 +139,21 @@ Result<std::vector<Input>> all_inputs(const Target& target, const std::string& c
   return inputs;
 }
 
+// If heap_in_use() asks the wrong allocator, the memory checks of the targets cannot fail.
+bool is_heap_counted() {
+  const std::size_t before = heap_in_use();
+  void* volatile block = std::malloc(kInputSizeMax);  // volatile: the compiler must keep the call
+  const std::size_t after = heap_in_use();
+  std::free(block);
+  return after >= before + kInputSizeMax;
+}
+
 int replay(const Target& target, const std::vector<Input>& inputs, std::string_view count) {
   std::size_t mutations = 0;
   if (std::from_chars(count.data(), count.data() + count.size(), mutations).ec != std::errc()) {
     return fail("MUTATIONS is a number", kUsage);
   }
+  if (!is_heap_counted()) return fail("heap.h does not know the allocator of this program");
   for (const int number : {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL}) {
     std::signal(number, keep_input);
   }

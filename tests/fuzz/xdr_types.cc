@@ -15,6 +15,7 @@
 #include <string_view>
 
 #include "fuzz.h"
+#include "heap.h"
 #include "rpc/xdr_stream.h"
 
 namespace rkv::fuzz {
@@ -113,9 +114,7 @@ void run_xdr_types(std::string_view input) {
     const bool is_whole = rpc::decode_all(encoded.view(), type.routine, whole.get());
     RKV_CHECK(is_whole == (ok && size == encoded.view().size()), "decode_all() takes whole values");
   }
-  if (&__sanitizer_get_current_allocated_bytes != nullptr) {
-    RKV_CHECK(heap_in_use() == before, "freeing frees all");
-  }
+  if (is_heap_count_exact()) RKV_CHECK(heap_in_use() == before, "freeing frees all");
 }
 
 }  // namespace
