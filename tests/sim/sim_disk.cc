@@ -1,6 +1,7 @@
 #include "sim_disk.h"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include "base/check.h"
@@ -39,7 +40,10 @@ Result<env::Disk::Content> SimDisk::read(const std::string& name) {
   }
   RKV_CHECK(found->second.changes.empty(), "reading comes before any change");
   const std::string& content = found->second.content;
-  const std::size_t used = content.find_last_not_of('\0') + 1;
+  static const std::string kEmptySector(kSectorSize, '\0');
+  std::string_view written = content;
+  while (written.ends_with(kEmptySector)) written.remove_suffix(kSectorSize);
+  const std::size_t used = written.find_last_not_of('\0') + 1;
   const std::size_t sectors = (used + kSectorSize - 1) / kSectorSize;
   return Content{content.substr(0, sectors * kSectorSize), content.size()};
 }
