@@ -117,12 +117,12 @@ BenchPhaseEnd BenchLoad::end_of_phase(const BenchPhase& phase) const {
   end.is_abandoned = under_way_ > 0;
   end.elapsed = last_end_ - started_;
   if (phase.rate == 0) return end;
-  // The last operation stands for the time up to the next one.
-  end.elapsed = std::max(end.elapsed, due_time(begun_, phase.rate) - started_);
   const auto span_ns = static_cast<std::uint64_t>((stopped_ - started_).ns);
   const std::uint64_t due =
       span_ns / kSecondNs * phase.rate + span_ns % kSecondNs * phase.rate / kSecondNs;
   end.not_begun = std::max(std::min(due, phase.operations), begun_) - begun_;
+  // Each operation that was due stands for the time up to the next one, even if it was not begun.
+  end.elapsed = std::max(end.elapsed, due_time(begun_ + end.not_begun, phase.rate) - started_);
   return end;
 }
 

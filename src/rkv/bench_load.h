@@ -41,8 +41,8 @@ struct BenchPhase {
 };
 
 struct BenchPhaseEnd {
-  Duration elapsed;             // until the last operation ended
-  std::uint64_t not_begun = 0;  // operations that were due, but found no room
+  Duration elapsed;             // until the last operation ended, or the next one would be due
+  std::uint64_t not_begun = 0;  // operations that were due, but found no room or no processor
   bool is_abandoned = false;    // a second signal came: operations may still be under way
 };
 

@@ -118,7 +118,7 @@ std::string bench_text(const BenchRun& run, OutputFormat format) {
       counted(figures.operations(), "operation"), static_cast<double>(figures.elapsed.ns) / 1e9,
       figures.operations_per_second(), counted(figures.error_count(), "error"));
   if (figures.not_begun > 0) {
-    text += fmt::format("{} due, but not begun: there were always {} in flight\n",
+    text += fmt::format("{} due, but not begun: {} were in flight, or rkv itself was too slow\n",
                         counted(figures.not_begun, "more operation"), run.options.in_flight);
   }
   if (figures.operations() == 0) return text;

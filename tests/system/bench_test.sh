@@ -71,6 +71,21 @@ paths = [each.get('d') for each in root.iter('{http://www.w3.org/2000/svg}path')
 sys.exit(not (root.tag.endswith('}svg') and len(paths) == 4 and all(paths)))
 END
 
+step 'operations that rkv is too slow to begin lower the rate'
+start_process stopped.json "$RKV" "${replicas[@]}" -w json bench put --rate 100 --duration 2 \
+  --key-prefix stopped/ --connections 1 --keys 1
+is_overwritten() {   # the first put comes before the run
+  [[ $("$RKV" "${replicas[@]}" -w json get stopped/00000000 2>&1) =~ \"version\":\ ([0-9]+) ]] &&
+    ((BASH_REMATCH[1] > 1)) || process_ended "$pid"
+}
+wait_until "$deadline" is_overwritten || fail 'the run does not begin'
+kill -STOP "$pid" 2>/dev/null   # on a very slow machine it has ended
+sleep 2   # the duration of the run
+kill -CONT "$pid" 2>/dev/null
+wait_for_end "$pid"
+output=$(<stopped.json)
+expect_result "r['operations'] + r['not_begun'] == 200 and r['seconds'] >= 2"
+
 step 'sizes, connections and those in flight'
 "$RKV" "${replicas[@]}" --history calls bench put --value-size 1000 --keys 3 --key-prefix my/ \
   --operations 9 --connections 5 --in-flight 2 >text || fail 'bench put'
