@@ -35,6 +35,7 @@ find_programs() {   # name...
 # ---- the replicas file -------------------------------------------------------------------------
 
 declare -a ids=() local_ids=()
+own_list='' own_name=''   # the addresses and the name of this host, once they were needed
 declare -A host_of=() client_port_of=()
 
 find_replicas_file() {
@@ -99,15 +100,16 @@ is_local_address() {
   case $1 in
     127.* | ::1 | ::ffff:127.*) return 0 ;;
   esac
-  [[ -n ${own_list:-} ]] || own_list=$(own_addresses)
+  [[ -n $own_list ]] || own_list=$(own_addresses)
   [[ $own_list == *" $1 "* ]]
 }
 
 is_local() {
   local address rest
-  if [[ $1 == localhost ]] || is_local_address "$1" || [[ $1 == "$(hostname)" ]]; then
+  if [[ $1 == localhost ]] || is_local_address "$1"; then
     return 0
   fi
+  [[ $1 != "${own_name:=$(hostname)}" ]] || return 0
   [[ $1 =~ ^[0-9.]+$ || $1 == *:* ]] && return 1
   while read -r address rest; do
     is_local_address "$address" && return 0
@@ -155,7 +157,7 @@ pid_of() {
     [[ ${program##*/} == rkvd || $program == "$rkvd" ]] || return 1
   fi
   # A gateway to Redis has no data directory.
-  if uses_redis && [[ $(readlink "/proc/$pid/fd/1") == "$dir/$1/log" ]]; then
+  if uses_redis && [[ /proc/$pid/fd/1 -ef $dir/$1/log ]]; then
     echo "$pid"
     return 0
   fi

@@ -86,7 +86,7 @@ redis_pid_of() {   # id, redis or sentinel
   local pid
   [[ -f $dir/$1/$2.pid ]] || return 1
   pid=$(<"$dir/$1/$2.pid")
-  [[ $pid =~ ^[0-9]+$ && $(readlink "/proc/$pid/fd/1") == "$dir/$1/$2.log" ]] || return 1
+  [[ $pid =~ ^[0-9]+$ && -f $dir/$1/$2.log && /proc/$pid/fd/1 -ef $dir/$1/$2.log ]] || return 1
   echo "$pid"
 } 2>/dev/null
 
