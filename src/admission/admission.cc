@@ -35,8 +35,8 @@ Admission::Admission(const Options& options, Record record, TimePoint now)
   settle(now);
 }
 
-Meeting Admission::meeting_for(ReplicaId peer, StartId present, std::uint64_t batch) const {
-  const Peer& known = peers_.at(peer);
+// The fields that are the same for every recipient.
+Meeting Admission::meeting_for_all(std::uint64_t batch) const {
   Meeting meeting;
   meeting.disk = record_.disk;
   meeting.is_upgraded = record_.is_upgraded;
@@ -45,13 +45,23 @@ Meeting Admission::meeting_for(ReplicaId peer, StartId present, std::uint64_t ba
   meeting.replicas = options_.replicas;
   meeting.disks = durable_.disks;
   meeting.is_founded = durable_.is_founded;
-  const auto remembered = durable_.peers.find(peer);
-  if (remembered != durable_.peers.end()) meeting.known = remembered->second;
+  meeting.problem = problem_;
+  meeting.members = members_;
+  return meeting;
+}
+
+Progress Admission::remembered(ReplicaId peer) const {
+  const auto found = durable_.peers.find(peer);
+  return found == durable_.peers.end() ? Progress() : found->second;
+}
+
+Meeting Admission::meeting_for(ReplicaId peer, StartId present, std::uint64_t batch) const {
+  const Peer& known = peers_.at(peer);
+  Meeting meeting = meeting_for_all(batch);
+  meeting.known = remembered(peer);
   meeting.has_other_start = known.is_met && present != 0 && present != known.meeting.self.start;
   meeting.accepts = !meeting.has_other_start && accepts(peer, known);
   meeting.refusal = known.refusal;
-  meeting.problem = problem_;
-  meeting.members = members_;
   return meeting;
 }
 
@@ -173,13 +183,13 @@ void Admission::settle(TimePoint now) {
   is_ready_ = is_ready(now);
   problem_ = find_problem();
   for (auto& [id, peer] : peers_) peer.is_accepted = accepts(id, peer);
-  std::vector<std::pair<Meeting, std::string>> messages;
+  Summary summary{meeting_for_all(0), {}};
+  summary.peers.reserve(peers_.size());
   for (const auto& [id, peer] : peers_) {
-    messages.emplace_back(meeting_for(id, 0, 0), why_down(id));
-    messages.back().first.known.batch = 0;  // changes with each batch of the peer: not news
+    summary.peers.push_back({remembered(id).start, peer.is_accepted, peer.refusal, why_down(id)});
   }
-  if (messages == messages_) return;
-  messages_ = std::move(messages);
+  if (summary == summary_) return;
+  summary_ = std::move(summary);
   ++news_;
 }
 

@@ -4,7 +4,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "admission/disk_record.h"
@@ -106,6 +105,23 @@ class Admission {
     bool is_accepted = false;  // the result of accepts(), cached because each message needs it
   };
 
+  // The meetings for all peers, and why each peer is down. A change of it is news. Batches are left
+  // out, because they change with each write.
+  struct Summary {
+    struct OfPeer {
+      StartId known = 0;
+      bool is_accepted = false;
+      std::string refusal;
+      std::string why_down;
+      bool operator==(const OfPeer&) const = default;
+    };
+    Meeting for_all;
+    std::vector<OfPeer> peers;
+    bool operator==(const Summary&) const = default;
+  };
+
+  Meeting meeting_for_all(std::uint64_t batch) const;
+  Progress remembered(ReplicaId peer) const;
   void settle(TimePoint now);
   std::string judge(ReplicaId id, const Peer& peer) const;
   void found();
@@ -133,8 +149,7 @@ class Admission {
   bool is_ready_ = false;
   TimePoint settled_at_;
   std::string problem_;  // why it works with no peers either; empty: it does
-  // The message for each peer, without the batch, and why the peer is down.
-  std::vector<std::pair<Meeting, std::string>> messages_;
+  Summary summary_;      // as of the last settle()
   std::uint64_t news_ = 0;
 };
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <vector>
 
 #include "base/time.h"
@@ -32,22 +31,27 @@ class LeaderLease {
 
   // A member has answered, as a follower, a message that was sent at this time.
   void heard_from(std::size_t member, TimePoint sent_at) {
-    heard_[member] = std::max(heard_[member], sent_at);
+    if (sent_at <= heard_[member]) return;
+    heard_[member] = sent_at;
+    const auto has_majority = [this](TimePoint time) {
+      const auto count = std::count_if(heard_.begin(), heard_.end(),
+                                       [time](TimePoint other) { return other >= time; });
+      return static_cast<std::size_t>(count) >= majority_;
+    };
+    for (const TimePoint time : heard_) {
+      if (time > majority_heard_at_ && has_majority(time)) majority_heard_at_ = time;
+    }
   }
 
   // The latest time such that a majority has answered messages sent then or later.
-  TimePoint majority_heard_at() const {
-    std::vector<TimePoint> times = heard_;
-    const auto last = times.begin() + static_cast<std::ptrdiff_t>(majority_) - 1;
-    std::nth_element(times.begin(), last, times.end(), std::greater<>());
-    return *last;
-  }
+  TimePoint majority_heard_at() const { return majority_heard_at_; }
   TimePoint holds_until() const { return majority_heard_at() + length_; }
 
  private:
   const Duration length_;
   const std::size_t majority_;
   std::vector<TimePoint> heard_;
+  TimePoint majority_heard_at_ = kLongAgo;  // kept up to date, because each event asks for it
 };
 
 }  // namespace rkv::paxos

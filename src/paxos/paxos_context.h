@@ -80,12 +80,12 @@ class Context {
   }
   // Why this replica, as a leader, should take no more writes; empty: it may take them.
   std::string overload_reason() const {
-    const std::string self = "replica " + std::to_string(options.self.value);
-    if (!log_has_room) return "the disk of " + self + " is nearly full";
+    const auto self = [this] { return "replica " + std::to_string(options.self.value); };
+    if (!log_has_room) return "the disk of " + self() + " is nearly full";
     if (is_unsaved_full()) {
-      return self + " has too many writes that are not saved in its state yet";
+      return self() + " has too many writes that are not saved in its state yet";
     }
-    if (is_unwritten_full()) return self + " cannot log chosen values";
+    if (is_unwritten_full()) return self() + " cannot log chosen values";
     if (!majority_has_room()) return "no majority of the replicas has room for writes";
     return {};
   }

@@ -241,12 +241,13 @@ void TxnConduct::check_cause(ReplicaId replica, const TxnId& id, TimePoint now) 
 
 void TxnConduct::persists(ReplicaId replica, const protocol::Persist& persist) {
   for (const LogRecord& bytes : persist.batch.records) {
-    const std::optional<Record> record = twopc::decode_record(bytes);
-    const bool is_end = record && (record->type == Record::Type::kCommitted ||
-                                   record->type == Record::Type::kAborted);
+    const std::optional<Record> record = transactions_.decode(replica, bytes);
+    if (!record) continue;
+    const bool is_end =
+        record->type == Record::Type::kCommitted || record->type == Record::Type::kAborted;
     if (is_end) check_end(replica, *record);
-    transactions_.written(replica, bytes);
-    if (!record || record->type != Record::Type::kPrepared) continue;
+    transactions_.written(replica, *record);
+    if (record->type != Record::Type::kPrepared) continue;
     // It may be told the outcome in the same turn in which it has voted.
     const auto told = processes_[replica].told.find(record->id);
     const bool is_aborted =

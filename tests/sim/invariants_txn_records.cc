@@ -205,20 +205,18 @@ std::optional<Record> Transactions::decode(ReplicaId replica, const LogRecord& r
   return decoded;
 }
 
-void Transactions::written(ReplicaId replica, const LogRecord& bytes) {
-  const std::optional<Record> record = decode(replica, bytes);
-  if (!record) return;
-  switch (record->type) {
+void Transactions::written(ReplicaId replica, const Record& record) {
+  switch (record.type) {
     case Record::Type::kPrepared:
-      return prepares(replica, *record);
+      return prepares(replica, record);
     case Record::Type::kDecided:
-      return decides(replica, *record);
+      return decides(replica, record);
     case Record::Type::kCommitted:
     case Record::Type::kAborted:
     case Record::Type::kRefused:
-      return learns(replica, *record);
+      return learns(replica, record);
     case Record::Type::kFinished:
-      return finishes(replica, *record);
+      return finishes(replica, record);
   }
 }
 

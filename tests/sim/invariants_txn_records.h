@@ -64,8 +64,10 @@ class Transactions {
   void named(ReplicaId by, const twopc::Txn& transaction);
   // Its coordinator begins the transaction, or continues it.
   void begun(ReplicaId by, const twopc::Txn& transaction);
+  // Decodes a record of a replica's log; reports a violation if it is not valid.
+  std::optional<twopc::Record> decode(ReplicaId replica, const LogRecord& record);
   // A replica has given this record to its log.
-  void written(ReplicaId replica, const LogRecord& record);
+  void written(ReplicaId replica, const twopc::Record& record);
   // From now on this record would survive a crash.
   void durable(ReplicaId replica, const LogRecord& record);
   // A replica has started with these records in its log, and with the state of position `saved`.
@@ -173,7 +175,6 @@ class Transactions {
   static const Copy& copy(const Entry& entry, ReplicaId replica) {
     return entry.copies[replica.value - 1];
   }
-  std::optional<twopc::Record> decode(ReplicaId replica, const LogRecord& record);
   void lock(ReplicaId replica, const twopc::TxnId& id, const Entry& entry);
   static void forget(Keys& keys, const twopc::TxnId& id, const Entry& entry);
   void prepares(ReplicaId replica, const twopc::Record& record);

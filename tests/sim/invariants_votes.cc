@@ -295,13 +295,14 @@ void Votes::keeps_behind(ReplicaId replica, Slot truncated) {
 void Votes::check_kept(ReplicaId replica, const RecoveredLog& log) {
   const ReplicaState& state = of(replica);
   std::vector<DurableRecord> found(state.records.size());
-  DurableRecord it;
   for (const LogRecord& each : log.records) {
-    if (!decode(each, &it)) {
+    const std::optional<SlotRecord> it = paxos::decode_record(each);
+    if (!it) {
       fail("the log can be read", replica, each.slot, "a record cannot be understood");
       return;
     }
-    if (it.slot <= found.size()) found[it.slot - 1] = it;
+    if (it->slot > found.size()) continue;
+    found[it->slot - 1] = {it->type, it->slot, it->ballot, hash_of(it->value)};
   }
   const Slot first = std::max(state.truncated, log.lost_up_to.value_or(0)) + 1;
   for (Slot slot = first; slot <= found.size(); ++slot) {
