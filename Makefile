@@ -34,7 +34,8 @@ GEN := $(BUILD)/gen
 CXXFLAGS ?= -O2 -g1
 CFLAGS ?= -O2 -g1
 
-PIC :=
+# librkv.so needs this. All sources get it, so that they can share a precompiled header.
+PIC := -fPIC -fno-semantic-interposition
 SANITIZE := $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer)
 WARN := -Wall -Wextra -Wconversion -Wshadow -Winvalid-pch -Werror
 # GCC warns of what the code of a sanitizer may leave uninitialized, not the program.
@@ -51,23 +52,22 @@ LINK = $(CXX) $(SANITIZE) -pthread $(LDFLAGS)
 LIBS := -lrocksdb -ltirpc -lhiredis -labsl_throw_delegate -lspdlog -lfmt -lboost_program_options \
         -lxxhash -lz -lzstd
 
-# $(call objects,FOLDER,SOURCES): the objects of C++ sources, below a folder of $(BUILD). With
-# UNITY=1 a folder makes one object, or shares one with others. These sources are compiled alone:
-# each main.cc, some that use the names of others in their unit, and some that would bring needless
-# libraries into rkv or librkv.
-LIBRKV := base client kv librkv rpc
-SEPARATE := %/main.cc src/librkv/% src/base/dump_format.cc src/posix/log_sink.cc \
-            $(addprefix src/kv/,command.cc range.cc transaction.cc) \
-            tests/unit/service/twopc_messages_test.cc tests/unit/sim/invariants_txn_test.cc
+# $(call objects,SOURCES): the objects of C++ sources. With UNITY=1 a folder makes one object, or
+# shares one with others. The entry points of src are compiled alone.
+SEPARATE := src/%/main.cc src/librkv/%
 united = $(if $(UNITY),$(filter-out $(SEPARATE),$(1)))
-# $(call share_unit,NAME,FOLDERS): folders that read the same headers make one object together.
-share_unit = $(foreach folder,$(2),$(eval UNIT_$(folder)/ := $(1)))
+# $(call share_unit,NAME,PATHS): these folders and sources make one object together. The linker
+# takes an object whole, so a unit must not bring needless libraries into rkv or librkv.
+share_unit = $(foreach path,$(2),$(eval UNIT_$(path)/ := $(1)))
 $(call share_unit,src/protocols,$(addprefix src/,admission forward paxos replica twopc))
-$(call share_unit,src/daemon,$(addprefix src/,rkvd service storage))
-unit = $(or $(UNIT_$(dir $(1))),$(patsubst %/,%,$(dir $(1))))
-object = $(BUILD)/$(if $(call united,$(2)),unity/$(1)/$(call unit,$(2)),$(1)/$(2:.cc=)).o
-objects = $(sort $(foreach source,$(2),$(call object,$(1),$(source))\
-                                       $(eval $(call object,$(1),$(source)): $(source))))
+$(call share_unit,src/daemon,$(addprefix src/,redis rkvd service storage posix/log_sink.cc))
+$(call share_unit,src/common,\
+  $(addprefix src/,base client rpc kv/command.cc kv/range.cc kv/transaction.cc))
+$(call share_unit,src/kv,src/base/dump_format.cc)
+unit = $(or $(UNIT_$(1)/),$(UNIT_$(dir $(1))),$(patsubst %/,%,$(dir $(1))))
+object = $(BUILD)/$(if $(call united,$(1)),unity/$(call unit,$(1)),obj/$(1:.cc=)).o
+objects = $(sort $(foreach source,$(1),$(call object,$(source))\
+                                       $(eval $(call object,$(source)): $(source))))
 
 # Their recipe. HEADER is the precompiled header, and FLAGS come after those of all objects.
 HEADER := $(BUILD)/src.h
@@ -85,12 +85,9 @@ COMPILE_UNIT = $(COMPILE_CXX) $(FLAGS) -include $(HEADER) -MD -MP
 LIBRARY_SOURCES := $(sort $(wildcard src/*/*.cc))
 LIBRARY_SOURCES := $(filter-out src/rkvd/main.cc src/rkv/main.cc,$(LIBRARY_SOURCES))
 STUBS := $(GEN)/kv_xdr.c $(GEN)/kv_svc.c $(GEN)/kv_clnt.c
-# librkv.so takes what it needs too. So these folders are compiled for any address.
-PIC_SOURCES := $(filter $(foreach folder,$(LIBRKV),src/$(folder)/%),$(LIBRARY_SOURCES))
-PIC_OBJECTS := $(call objects,pic,$(PIC_SOURCES))
-OTHER_OBJECTS := $(call objects,obj,$(filter-out $(PIC_SOURCES),$(LIBRARY_SOURCES)))
-LIBRARY_OBJECTS := $(PIC_OBJECTS) $(OTHER_OBJECTS) $(STUBS:%.c=%.o)
-MAINS := $(call objects,obj,src/rkvd/main.cc src/rkv/main.cc)
+SOURCE_OBJECTS := $(call objects,$(LIBRARY_SOURCES))
+LIBRARY_OBJECTS := $(SOURCE_OBJECTS) $(STUBS:%.c=%.o)
+MAINS := $(call objects,src/rkvd/main.cc src/rkv/main.cc)
 
 # A line for each file that is made; V=1 shows the commands.
 ifeq ($(V),)
@@ -168,28 +165,23 @@ $(BUILD)/sources: FORCE
 	@if cmp -s $@.now $@; then rm $@.now; else mv $@.now $@; fi
 
 # -MD, not -MMD: what rpcgen makes is among the system's headers, and changes.
-$(OTHER_OBJECTS) $(MAINS) $(FAILPOINT_MAIN): | $(BUILD)/src.h.gch $(GEN)/kv.h
+$(SOURCE_OBJECTS) $(MAINS) $(FAILPOINT_MAIN): | $(BUILD)/src.h.gch $(GEN)/kv.h
 	$(COMPILE)
-$(OTHER_OBJECTS) $(MAINS) $(FAILPOINT_MAIN): $(BUILD)/src.h
-
-$(PIC_OBJECTS) $(BUILD)/pic.h.gch: PIC := -fPIC -fno-semantic-interposition
-$(PIC_OBJECTS): HEADER := $(BUILD)/pic.h
-$(PIC_OBJECTS): | $(BUILD)/pic.h.gch $(GEN)/kv.h
-	$(COMPILE)
-$(PIC_OBJECTS): $(BUILD)/pic.h
+$(SOURCE_OBJECTS) $(MAINS) $(FAILPOINT_MAIN): $(BUILD)/src.h
 
 # Headers of libraries that many sources read, compiled once. Each source includes what it needs all
 # the same: make lint reads it without this.
 PRECOMPILED := algorithm array charconv chrono cstddef cstdint cstring deque filesystem \
                fmt/format.h functional map memory mutex optional set string string_view thread \
                utility variant vector
-$(BUILD)/src.h $(BUILD)/pic.h: INCLUDED := $(PRECOMPILED)
+$(BUILD)/src.h: INCLUDED := $(PRECOMPILED)
 # The first line makes all sources be compiled again when the flags are others.
-$(BUILD)/src.h $(BUILD)/pic.h $(BUILD)/tests.h: FORCE | $(BUILD)/packages
-	@echo '// $(subst ','\'',$(CXX) $(INCLUDE) $(SANITIZE) $(CPPFLAGS) $(CXXFLAGS))' >$@.now
+$(BUILD)/src.h $(BUILD)/tests.h: FORCE | $(BUILD)/packages
+	@echo '// $(subst ','\'',$(CXX) $(INCLUDE) $(SANITIZE) $(PIC) $(CPPFLAGS) $(CXXFLAGS))' \
+	  >$@.now
 	@printf '#include "%s"\n' $(INCLUDED) >>$@.now
 	@if cmp -s $@.now $@; then rm $@.now; else mv $@.now $@; fi
-$(BUILD)/src.h.gch $(BUILD)/pic.h.gch $(BUILD)/tests.h.gch: %.gch: %
+$(BUILD)/src.h.gch $(BUILD)/tests.h.gch: %.gch: %
 	$(call SAY,C++)
 	$(COMPILE_CXX) -x c++-header -MD -MP -o $@ $<
 
@@ -243,7 +235,10 @@ include tests/tests.mk
 
 # How many times as long as they say the tests may take.
 TIMEOUT_FACTOR ?= $(if $(SAN),4,1)
-check: all $(CHECK_PROGRAMS)
+# make begins with these units, the largest first, so that no core is idle at the end of the build.
+UNITS_BY_SIZE := src/daemon tests/programs tests/core tests/simulator src/common src/protocols \
+                 src/rkv src/kv src/posix
+check: $(if $(UNITY),$(UNITS_BY_SIZE:%=$(BUILD)/unity/%.o)) all $(CHECK_PROGRAMS)
 	BUILD=$(BUILD) TIMEOUT_FACTOR=$(TIMEOUT_FACTOR) python3 tests/run.py
 
 lint: $(TEST_HEADERS)

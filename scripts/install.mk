@@ -20,7 +20,8 @@ VERSION := $(shell sed -n 's/.*kSoftwareVersion = "\(.*\)".*/\1/p' src/base/vers
 SONAME := librkv.so.0
 SHARED_LIBRARY := $(BUILD)/lib/librkv.so.$(VERSION)
 STATIC_LIBRARY := $(BUILD)/lib/librkv.a
-LIBRKV_OBJECT := $(call object,pic,src/librkv/librkv.cc)
+LIBRKV_OBJECT := $(call object,src/librkv/librkv.cc)
+LIBRKV_SOURCES := $(filter $(patsubst %,src/%/%,base client kv librkv rpc),$(LIBRARY_SOURCES))
 all: $(SHARED_LIBRARY) $(STATIC_LIBRARY)
 
 # The linker takes from src.a what these functions need, and no more.
@@ -30,7 +31,7 @@ $(SHARED_LIBRARY): src/librkv/librkv.map $(LIBRKV_OBJECT) $(BUILD)/src.a
 	$(LINK) -shared -Wl,-soname,$(SONAME) -Wl,--version-script=$< $(if $(SAN),,-Wl,-z,defs) \
 	  -o $@ $(LIBRKV_OBJECT) $(BUILD)/src.a -lfmt -ltirpc
 # A program takes what it needs from it in the same way.
-$(STATIC_LIBRARY): $(PIC_OBJECTS) $(GEN)/kv_xdr.o
+$(STATIC_LIBRARY): $(call objects,$(LIBRKV_SOURCES)) $(GEN)/kv_xdr.o
 	@mkdir -p $(@D)
 	rm -f $@
 	$(AR) rcs $@ $^

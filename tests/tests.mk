@@ -30,19 +30,18 @@ TEST_FOLDERS := tests tests/unit tests/unit/* tests/contract tests/sim tests/sim
 TEST_SOURCES := $(sort $(wildcard $(TEST_FOLDERS:%=%/*.cc) tests/unit/*/*.c))
 TEST_SOURCES := $(filter-out %/attacks/stock_server.cc %/mutants/main.cc,$(TEST_SOURCES))
 TEST_STUBS := $(GEN)/ledger_xdr.c $(GEN)/ledger_svc.c $(GEN)/ledger_clnt.c
-$(call share_unit,tests/unit/protocols,\
-  $(addprefix tests/unit/,admission forward paxos replica sim twopc))
-$(call share_unit,tests/unit/data,tests/contract $(addprefix tests/unit/,history kv posix storage))
-$(call share_unit,tests/unit/daemon,$(addprefix tests/unit/,redis rkvd rpc service))
-$(call share_unit,tests/unit/clients,tests/unit $(addprefix tests/unit/,base client rkv))
-$(call share_unit,tests/tools,tests/fuzz tests/sim/scenario $(wildcard tests/system/*))
+# A source that is named alone defines the same names as another source of the other unit.
+$(call share_unit,tests/core,tests/contract tests/system/exactly_once/main.cc \
+  $(addprefix tests/unit/,admission forward history kv paxos posix replica sim storage twopc \
+    service/twopc_messages_test.cc))
+$(call share_unit,tests/programs,tests tests/fuzz tests/sim/scenario $(wildcard tests/system/*) \
+  tests/unit $(addprefix tests/unit/,base client redis rkv rkvd rpc service \
+    sim/invariants_txn_test.cc))
 $(call share_unit,tests/simulator,tests/sim tests/sim/history)
 SIM_SOURCES := $(filter-out tests/sim/scenario/%,$(filter tests/sim/%.cc,$(TEST_SOURCES)))
-SIM_OBJECTS := $(call objects,obj,$(SIM_SOURCES))
-OTHER_TEST_OBJECTS := $(call objects,obj,$(filter-out $(SIM_SOURCES) %.c,$(TEST_SOURCES)))
-# The large units come before single sources, so that no core is idle at the end of a build.
-TEST_OBJECTS := $(SIM_OBJECTS) $(filter $(BUILD)/unity/%,$(OTHER_TEST_OBJECTS)) \
-                $(filter-out $(BUILD)/unity/%,$(OTHER_TEST_OBJECTS)) $(TEST_STUBS:%.c=%.o) \
+SIM_OBJECTS := $(call objects,$(SIM_SOURCES))
+OTHER_TEST_OBJECTS := $(call objects,$(filter-out $(SIM_SOURCES) %.c,$(TEST_SOURCES)))
+TEST_OBJECTS := $(SIM_OBJECTS) $(OTHER_TEST_OBJECTS) $(TEST_STUBS:%.c=%.o) \
                 $(patsubst %.c,$(BUILD)/obj/%.c.o,$(filter %.c,$(TEST_SOURCES)))
 
 # The linker keeps the first copy of an inline function, so the optimized objects come first.
@@ -63,10 +62,12 @@ $(OTHER_TEST_OBJECTS): FLAGS := $(TEST_CXXFLAGS)
 $(OTHER_TEST_OBJECTS): | $(BUILD)/tests.h.gch $(TEST_HEADERS)
 	$(COMPILE)
 $(OTHER_TEST_OBJECTS): $(BUILD)/tests.h tests/unit/compact_cppunit.h
-# The simulator and the benches are optimized as the programs are.
+# With -O1 the simulator compiles in two thirds of the time, and runs 1.5 % more instructions.
+$(SIM_OBJECTS): FLAGS := $(if $(filter -O2,$(CXXFLAGS)),-O1)
 $(SIM_OBJECTS): | $(BUILD)/src.h.gch $(TEST_HEADERS)
 	$(COMPILE)
 $(SIM_OBJECTS): $(BUILD)/src.h
+# The benches are optimized as the programs are.
 $(BUILD)/obj/tests/%.o: tests/%.cc $(BUILD)/src.h | $(BUILD)/src.h.gch $(TEST_HEADERS)
 	$(COMPILE)
 
@@ -86,7 +87,7 @@ CHECK_PROGRAMS := $(addprefix $(BUILD)/,tests failpoints/rkvd stock_client stock
 RELEASED := 59fe9ec
 CHECK_PROGRAMS += $(if $(shell git cat-file -e $(RELEASED) 2>&1 || echo none),, \
                     build/released/$(RELEASED)/rkv)
-build/released/%/rkv: tests/system/released/build.sh
+build/released/%/rkv: tests/system/released/build.sh tests/system/released/%.names
 	$(call SAY,old)
 	bash $< $* $(@D)
 
@@ -228,7 +229,7 @@ fuzz-merge: $(TARGETS:%=$(FUZZ)/%) $(BUILD)/tests
 BENCH := $(BUILD)/bench
 BENCH_OBJ := $(BUILD)/obj/tests/bench
 BENCH_SERVER_OBJECTS := $(BENCH_OBJ)/server_process.o $(BENCH_OBJ)/workload.o $(GEN)/kv_xdr.o
-BENCH_RPC_OBJECTS := $(call objects,pic,$(filter src/base/% src/rpc/%,$(PIC_SOURCES)))
+BENCH_RPC_OBJECTS := $(call objects,$(filter src/base/% src/rpc/%,$(LIBRARY_SOURCES)))
 
 $(BENCH)/bench: $(addprefix $(BENCH_OBJ)/,main.o child.o load.o loopback.o workload.o) \
                 $(GEN)/kv_xdr.o

@@ -1,0 +1,49 @@
+#include "rkvd/program.h"
+
+#include <cstdio>
+#include <cstdlib>
+#include <memory>
+
+#include "base/log.h"
+#include "posix/log_sink.h"
+#include "posix/service_manager.h"
+#include "posix/system.h"
+#include "rkvd/daemon.h"
+#include "rkvd/daemon_options.h"
+#include "rkvd/recover_alone.h"
+
+namespace rkv::daemon {
+
+int refuse_to_start(const Status& status) {
+  constexpr int kExitUsage = 2;
+  std::fprintf(stderr, "rkvd: %s\n", status.reason().c_str());
+  return status.code() == StatusCode::kInvalid ? kExitUsage : EXIT_FAILURE;
+}
+
+int run_program(int argument_count, char** arguments, char** environment) {
+  const Result<OptionsOutcome> outcome = read_options(argument_count, arguments, environment);
+  if (!outcome.ok()) return refuse_to_start(outcome.status());
+  if (!outcome.value().options) {
+    std::fputs(outcome.value().text.c_str(), stdout);
+    return EXIT_SUCCESS;
+  }
+  Options options = *outcome.value().options;
+  if (options.recover_alone) {
+    const Status recovered = recover_alone(options);
+    return recovered.ok() ? EXIT_SUCCESS : refuse_to_start(recovered);
+  }
+  Result<posix::ServiceManager> manager = posix::ServiceManager::take_environment();
+  if (!manager.ok()) return refuse_to_start(manager.status());
+  const std::unique_ptr<Logger> logger = posix::make_stderr_logger(options.log_level);
+  posix::raise_descriptor_limit();
+  bool starts_again = true;
+  while (starts_again) {
+    Result<std::unique_ptr<Daemon>> daemon = Daemon::start(options, *logger, manager.value());
+    if (!daemon.ok()) return refuse_to_start(daemon.status());
+    options.restore_file.clear();  // the replica has data now
+    starts_again = daemon.value()->run();
+  }
+  return EXIT_SUCCESS;
+}
+
+}  // namespace rkv::daemon
