@@ -98,7 +98,7 @@ SAY = :
 endif
 
 .DEFAULT_GOAL := all
-.PHONY: all check lint format install clean help include-rules FORCE
+.PHONY: all check headers lint format install clean help include-rules FORCE
 .DELETE_ON_ERROR:
 # Rules of one kind for several files name the files: what is met in pattern rules only is
 # "intermediate" to make, which removes it and does not miss it.
@@ -235,10 +235,12 @@ include tests/tests.mk
 
 # How many times as long as they say the tests may take.
 TIMEOUT_FACTOR ?= $(if $(SAN),4,1)
-# make begins with these units, the largest first, so that no core is idle at the end of the build.
+# After `make headers`, make starts the long jobs in this order. So no core is idle at the end.
 UNITS_BY_SIZE := src/daemon tests/programs tests/core tests/simulator src/common src/protocols \
                  src/rkv src/kv src/posix
-check: $(if $(UNITY),$(UNITS_BY_SIZE:%=$(BUILD)/unity/%.o)) all $(CHECK_PROGRAMS)
+headers: $(BUILD)/src.h.gch $(BUILD)/tests.h.gch $(TEST_HEADERS)
+check: $(RELEASED_PROGRAMS) $(if $(UNITY),$(UNITS_BY_SIZE:%=$(BUILD)/unity/%.o)) \
+       all $(CHECK_PROGRAMS)
 	BUILD=$(BUILD) TIMEOUT_FACTOR=$(TIMEOUT_FACTOR) python3 tests/run.py
 
 lint: $(TEST_HEADERS)

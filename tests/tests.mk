@@ -85,8 +85,9 @@ CHECK_PROGRAMS := $(addprefix $(BUILD)/,tests failpoints/rkvd stock_client stock
                   stock_server service_launcher attacks_stock_server)
 # Programs of a release, for tests of upgrades; a clone without history does without them.
 RELEASED := 59fe9ec
-CHECK_PROGRAMS += $(if $(shell git cat-file -e $(RELEASED) 2>&1 || echo none),, \
-                    build/released/$(RELEASED)/rkv)
+RELEASED_PROGRAMS := $(if $(shell git cat-file -e $(RELEASED) 2>&1 || echo none),, \
+                       build/released/$(RELEASED)/rkv)
+CHECK_PROGRAMS += $(RELEASED_PROGRAMS)
 build/released/%/rkv: tests/system/released/build.sh tests/system/released/%.names
 	$(call SAY,old)
 	bash $< $* $(@D)
