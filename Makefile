@@ -175,15 +175,17 @@ PRECOMPILED := algorithm array charconv chrono cstddef cstdint cstring deque fil
                fmt/format.h functional map memory mutex optional set string string_view thread \
                utility variant vector
 $(BUILD)/src.h: INCLUDED := $(PRECOMPILED)
+# Without this line, the header would inherit the FLAGS of the first object that needs it.
+$(BUILD)/src.h $(BUILD)/src.h.gch: FLAGS :=
 # The first line makes all sources be compiled again when the flags are others.
 $(BUILD)/src.h $(BUILD)/tests.h: FORCE | $(BUILD)/packages
 	@echo '// $(subst ','\'',$(CXX) $(INCLUDE) $(SANITIZE) $(PIC) $(CPPFLAGS) $(CXXFLAGS))' \
-	  >$@.now
+	  $(FLAGS) >$@.now
 	@printf '#include "%s"\n' $(INCLUDED) >>$@.now
 	@if cmp -s $@.now $@; then rm $@.now; else mv $@.now $@; fi
 $(BUILD)/src.h.gch $(BUILD)/tests.h.gch: %.gch: %
 	$(call SAY,C++)
-	$(COMPILE_CXX) -x c++-header -MD -MP -o $@ $<
+	$(COMPILE_CXX) $(FLAGS) -x c++-header -MD -MP -o $@ $<
 
 $(BUILD)/obj/%.c.o: %.c | $(GEN)/kv.h
 	@mkdir -p $(@D)

@@ -55,7 +55,7 @@ TEST_HEADERS := $(GEN)/kv.h $(GEN)/ledger.h $(GEN)/kv_types.inc
 TEST_CXXFLAGS := $(if $(SAN),,-Og) -Wno-array-bounds -Wno-stringop-overflow
 # Several suites in one unit may be registered in lines of the same number.
 TEST_CXXFLAGS += -DCPPUNIT_UNIQUE_COUNTER=__COUNTER__
-$(BUILD)/tests.h.gch: CXXFLAGS += $(TEST_CXXFLAGS)
+$(BUILD)/tests.h $(BUILD)/tests.h.gch: FLAGS := $(TEST_CXXFLAGS)
 $(BUILD)/tests.h: INCLUDED = $(PRECOMPILED) unit/compact_cppunit.h
 $(OTHER_TEST_OBJECTS): HEADER := $(BUILD)/tests.h
 $(OTHER_TEST_OBJECTS): FLAGS := $(TEST_CXXFLAGS)
