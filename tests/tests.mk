@@ -186,7 +186,9 @@ FUZZ_TARGETS := record_stream call_header reply_header connection xdr_types clie
 FUZZ_CXX ?= clang++
 FUZZ_CC ?= clang
 FUZZ := build/fuzz
-FUZZ_SANITIZE := -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
+# Without the check of function types: ONC RPC calls every XDR routine as an xdrproc_t.
+FUZZ_SANITIZE := -fsanitize=address,undefined -fno-sanitize=function -fno-sanitize-recover=all \
+                 -fno-omit-frame-pointer
 FUZZ_FLAGS := -O1 -g $(INCLUDE) $(FUZZ_SANITIZE) -fsanitize=fuzzer-no-link -pthread
 FUZZ_LIBRARY := $(wildcard src/base/*.cc src/rpc/*.cc) tests/unit/rpc/ledger_service.cc \
                 src/kv/command.cc \
@@ -196,7 +198,8 @@ FUZZ_LIBRARY := $(wildcard src/base/*.cc src/rpc/*.cc) tests/unit/rpc/ledger_ser
                 $(addprefix src/service/,cluster.cc peer_checks.cc peer_messages.cc \
                   transaction_codec.cc wire.cc) \
                 $(addprefix src/rkv/,words.cc shell_line.cc command_options.cc option_table.cc \
-                  command_table.cc load_source.cc files.cc)
+                  command_table.cc files.cc load_source.cc load_json_forms.cc load_lines_form.cc \
+                  text_input.cc unpacked_input.cc)
 FUZZ_OBJECTS := $(FUZZ_LIBRARY:%.cc=$(FUZZ)/obj/%.o) \
                 $(addprefix $(FUZZ)/obj/,kv_xdr.o ledger_xdr.o ledger_svc.o)
 
@@ -204,7 +207,7 @@ $(FUZZ_TARGETS:%=$(FUZZ)/%): $(FUZZ)/%: $(FUZZ)/obj/tests/fuzz/%.o \
                               $(FUZZ)/obj/tests/fuzz/reference_records.o $(FUZZ)/src.a
 	$(call SAY,C++)
 	$(FUZZ_CXX) $(FUZZ_SANITIZE) -fsanitize=fuzzer -pthread -o $@ $^ \
-	  -ltirpc -lfmt -lxxhash
+	  -ltirpc -lfmt -lxxhash -lz -lzstd
 $(FUZZ)/src.a: $(FUZZ_OBJECTS)
 	rm -f $@
 	ar rcs $@ $^
