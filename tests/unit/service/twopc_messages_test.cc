@@ -6,12 +6,14 @@
 #include <limits>
 #include <memory>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/limits.h"
+#include "base/xdr.h"
 #include "kv/command.h"
 #include "paxos/paxos_messages.h"
 #include "service/cluster.h"
@@ -86,6 +88,21 @@ Result<protocol::MessagePtr> sent_with(const std::function<void(Txn&)>& change) 
   return sent_prepare({shared(std::move(transaction))});
 }
 
+// Why these values, one after another, are no `Fields`.
+template <typename Fields>
+std::string why_unreadable(const auto&... each) {
+  Fields fields;
+  return xdr::decode(xdr::encode(each...), fields).reason();
+}
+
+// Checks the limit of the length that follows these values. At the limit, the reader goes on.
+template <typename Fields>
+void assert_limit(std::size_t limit, const auto&... before) {
+  const auto length = static_cast<std::uint32_t>(limit);
+  CPPUNIT_ASSERT_EQUAL(std::string("it is cut short"), why_unreadable<Fields>(before..., length));
+  CPPUNIT_ASSERT(why_unreadable<Fields>(before..., length + 1).ends_with("is over its limit"));
+}
+
 class TwoPcMessagesTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(TwoPcMessagesTest);
   CPPUNIT_TEST(a_prepare_survives_the_wire);
@@ -106,6 +123,8 @@ class TwoPcMessagesTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(commands_are_validated);
   CPPUNIT_TEST(the_key_is_that_of_the_command);
   CPPUNIT_TEST(a_late_vote_does_not_wait);
+  CPPUNIT_TEST(more_than_a_message_may_carry_does_not_decode);
+  CPPUNIT_TEST(unknown_enumerators_are_refused);
   CPPUNIT_TEST(a_phase_of_another_protocol_is_refused);
   CPPUNIT_TEST(an_answer_is_of_the_phase_of_its_request);
   CPPUNIT_TEST_SUITE_END();
@@ -401,6 +420,31 @@ class TwoPcMessagesTest : public CppUnit::TestFixture {
   void a_late_vote_does_not_wait() {
     assert_refused(sent<twopc::TxnVotes>({kClock, {{kOther, Vote::kWaits}}, ""}),
                    "a late vote that still waits");
+  }
+
+  void more_than_a_message_may_carry_does_not_decode() {
+    assert_limit<twopc::TxnPrepareFields>(kBatchCommandsMax, kClock, twopc::TxnMark{});
+    assert_limit<twopc::TxnDecideFields>(twopc::kDecisionsMax, kClock, twopc::TxnMark{});
+    assert_limit<twopc::TxnQueryFields>(twopc::kQueriesMax, kClock);
+    assert_limit<twopc::TxnVotesFields>(kBatchCommandsMax, kClock);
+    const Txn it = write(kOwn);
+    assert_limit<Txn>(kTxnKeysMax, it.id, it.timestamp, it.origin, it.operation);
+    const std::uint32_t keys = 1;
+    assert_limit<Txn>(kKeySizeMax, it.id, it.timestamp, it.origin, it.operation, keys);
+  }
+
+  void unknown_enumerators_are_refused() {
+    const auto assert_unknown = [](const auto& fields) {
+      CPPUNIT_ASSERT_EQUAL(std::string("a field has a number that this version does not know"),
+                           why_unreadable<std::remove_cvref_t<decltype(fields)>>(fields));
+    };
+    for (const std::uint32_t number : {0U, 5U, 99U, UINT32_MAX}) {
+      assert_unknown(twopc::TxnVotesFields{kClock, {{kOther, Vote{number}}}, ""});
+      assert_unknown(twopc::TxnDecideFields{kClock, {}, {{kOwn, Decision{number}}}});
+      assert_unknown(twopc::TxnEndedFields{kClock, 5, {{31, What{number}, ""}}});
+      assert_unknown(twopc::TxnPreparedFields{kClock, {Vote{number}}, ""});
+      assert_unknown(twopc::TxnOutcomeFields{kClock, {KnownOutcome{number}}});
+    }
   }
 
   void a_phase_of_another_protocol_is_refused() {
