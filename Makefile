@@ -51,6 +51,8 @@ COMPILE_C = $(CC) -Wall -Wextra -Werror -Wno-unused-variable -Wno-unused-paramet
 LINK = $(CXX) $(SANITIZE) -pthread $(LDFLAGS)
 LIBS := -lrocksdb -ltirpc -lhiredis -labsl_throw_delegate -lspdlog -lfmt -lboost_program_options \
         -lxxhash -lz -lzstd
+# With a sanitizer, Abseil's B-tree checks its iterators and reports errors through this library.
+LIBS += $(if $(SAN),-labsl_raw_logging_internal)
 
 # $(call objects,SOURCES): the objects of C++ sources. With UNITY=1 a folder makes one object, or
 # shares one with others. The entry points of src are compiled alone.
