@@ -2,6 +2,7 @@
 
 #include <cppunit/extensions/HelperMacros.h>
 
+#include <cstring>
 #include <future>
 #include <span>
 #include <thread>
@@ -310,7 +311,7 @@ PageAnswer ServedClient::range(const RangeQuestion& question) {
   args.first = bound_of(question.first);
   args.end = bound_of(question.end);
   args.reverse = question.reverse ? TRUE : FALSE;
-  args.what = question.what;
+  std::memcpy(&args.what, &question.what, sizeof args.what);  // a test may send an unknown kind
   args.limit = question.limit;
   args.size_max = question.size_max;
   args.options = question.options;
