@@ -1,10 +1,14 @@
 #!/bin/bash
 # Roles of all five replicas fail, each for a tenth of the time, while clients write at all replicas
 # (rkvd --fail). Acknowledged writes must be present, and all replicas must reach the same state.
+#
 # Under paxos nearly every operation must succeed within the 10 s of its timeout while all acceptors
-# fail, then all proposers, all learners, and every role. Under 2pc a write needs every replica: it
-# succeeds if all roles run when it comes, and is refused at once otherwise, so the number of
-# successes says nothing. There all coordinators fail, then all participants, and both.
+# fail, then all proposers, all learners, and every role. The clients retry, as rkv does: elections
+# can fail for seconds here, and a replica refuses calls at once after 1.5 s without a leader.
+#
+# Under 2pc a write needs every replica: it succeeds if all roles run when it comes, and is refused
+# at once otherwise, so the number of successes says nothing. There all coordinators fail, then all
+# participants, and both.
 #
 # CHAOS_ROUNDS (1): rounds over all roles. ROLE_SECONDS (4): duration of the load for each role.
 # timeout: 240
@@ -26,15 +30,16 @@ role_failures() {
 }
 
 fail_roles() {   # replication, role...
-  local replication=$1 role succeeded needed=50
+  local replication=$1 role succeeded needed=50 retry=()
   shift
   step "$replication, roles of all replicas fail: $*"
   rm -rf replicas record
   rkvd_options=(--replication "$replication" --fail-seed "$SRANDOM")
   for role; do rkvd_options+=(--fail "$role:$up_seconds:$down_seconds"); done
+  [[ $replication == 2pc ]] || retry=(--retry)
   launch_all
   expect_status 0 "$BUILD/tests" load record --record record --servers "$servers" --clients 20 \
-    --pause-ms 5 --timeout-ms 10000 --seconds "$seconds"
+    --pause-ms 5 --timeout-ms 10000 --seconds "$seconds" "${retry[@]}"
   echo "  load: ${output%%,\"servers\"*}}"
   succeeded=$(field acknowledged)
   [[ $replication == 2pc ]] || needed=$(($(field operations) * 95 / 100))

@@ -104,6 +104,16 @@ void Load::begin(std::size_t index) {
   client.operation.process = client.process;
   client.invoked = now();
   client.operation.invoked = time_of(client.invoked);
+  client.is_in_doubt = false;
+  if (client.operation.kind != Kind::kGet) {
+    ++client.identity.sequence;
+    client.identity.first_outstanding = client.identity.sequence;
+  }
+  send(index);
+}
+
+void Load::send(std::size_t index) {
+  const Client& client = clients_[index];
   const TimePoint deadline = client.invoked + options_.timeout;
   rpc::Channel& channel = *channels_[client.server];
   if (client.operation.kind == Kind::kGet) {
@@ -116,8 +126,6 @@ void Load::begin(std::size_t index) {
         });
     return;
   }
-  ++client.identity.sequence;
-  client.identity.first_outstanding = client.identity.sequence;
   kv_put_args args;
   client::fill_put(client.identity, client.operation.key, client.operation.argument, 0, &args);
   channel.call<kv_put_args, kv_put_result>(
@@ -135,19 +143,19 @@ void Load::put_ended(std::size_t index, const rpc::CallOutcome& outcome,
                      const kv_put_result& result) {
   Client& client = clients_[index];
   if (!outcome.answered()) {
-    ended(index, client::failure_of(outcome, client::Effect::kWrites));
+    attempt_ended(index, client::failure_of(outcome, client::Effect::kWrites));
     return;
   }
   const client::WriteOutcome write = client::outcome_of(result, channels_[client.server]->name());
   if (write.status.ok()) client.operation.version = write.key_version;
-  ended(index, write.status);
+  attempt_ended(index, write.status);
 }
 
 void Load::get_ended(std::size_t index, const rpc::CallOutcome& outcome,
                      const kv_get_result& result) {
   Client& client = clients_[index];
   if (!outcome.answered()) {
-    ended(index, client::failure_of(outcome, client::Effect::kReads));
+    attempt_ended(index, client::failure_of(outcome, client::Effect::kReads));
     return;
   }
   client::ReadOutcome read = client::outcome_of(result, channels_[client.server]->name());
@@ -155,7 +163,24 @@ void Load::get_ended(std::size_t index, const rpc::CallOutcome& outcome,
     client.operation.version = read.entry.version;
     client.operation.value = std::move(read.entry.value);
   }
-  ended(index, read.status);
+  attempt_ended(index, read.status);
+}
+
+// A retry has the same operation id, so the write is applied at most once.
+void Load::attempt_ended(std::size_t index, const Status& status) {
+  Client& client = clients_[index];
+  const StatusCode code = status.code();
+  const bool may_succeed_later =
+      code == StatusCode::kUnavailable || code == StatusCode::kBusy || code == StatusCode::kUnknown;
+  const TimePoint retry_at = now() + kPauseAfterRefusal;
+  if (options_.retry && may_succeed_later && retry_at < client.invoked + options_.timeout) {
+    client.is_in_doubt |= code == StatusCode::kUnknown;
+    if (!options_.pinned) client.server = (client.server + 1) % channels_.size();
+    loop_.add_timer(retry_at, [this, index] { send(index); });
+    return;
+  }
+  const bool is_refused = outcome_of(status, client.operation.kind) == Outcome::kRefused;
+  ended(index, is_refused && client.is_in_doubt ? Status::unknown(status.reason()) : status);
 }
 
 void Load::ended(std::size_t index, const Status& status) {

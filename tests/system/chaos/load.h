@@ -24,7 +24,7 @@ struct kv_get_result;
 namespace rkv::chaos {
 
 // Many clients that share one connection to each server. Each client has one operation under way at
-// a time, which is sent to one server once: a failed operation is not retried.
+// a time, which is sent to one server once. Only with Options::retry is a failed operation retried.
 class Load {
  public:
   // The arguments passed by reference must outlive the load.
@@ -45,14 +45,17 @@ class Load {
     std::size_t server = 0;     // index of the server to ask
     TimePoint home_again;       // when it returns to its usual server
     bool busy = false;
+    bool is_in_doubt = false;  // an earlier attempt of the operation may have been applied
     TimePoint invoked;
     history::Operation operation;
   };
 
   void begin(std::size_t client);
   void begin_later(std::size_t client, Duration pause);
+  void send(std::size_t client);
   void put_ended(std::size_t client, const rpc::CallOutcome& outcome, const kv_put_result& result);
   void get_ended(std::size_t client, const rpc::CallOutcome& outcome, const kv_get_result& result);
+  void attempt_ended(std::size_t client, const Status& status);
   void ended(std::size_t client, const Status& status);
   void become_another(Client& client);
 

@@ -59,6 +59,8 @@ std::optional<Options> read_options(int argc, char** argv) {
       "timeout-ms", po::value(&timeout_ms)->default_value(timeout_ms), "for one operation")(
       "pause-ms", po::value(&pause_ms)->default_value(pause_ms), "between two of a client")(
       "pinned", po::bool_switch(&options.pinned), "clients never leave their servers")(
+      "retry", po::bool_switch(&options.retry),
+      "retry an operation until --timeout-ms if a server cannot do it now, or its end is unknown")(
       "keys", po::value(&options.keys)->default_value(options.keys), "register: in use at once")(
       "read-percent", po::value(&options.read_percent)->default_value(options.read_percent),
       "register: how many are gets")(

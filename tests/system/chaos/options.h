@@ -26,6 +26,7 @@ struct Options {
   Duration timeout = seconds(2);  // for one operation
   Duration pause;                 // of a client between two operations
   bool pinned = false;            // a client always uses the same server
+  bool retry = false;             // an operation is retried until its timeout
   std::size_t keys = 8;
   std::uint64_t read_percent = 50;
   std::size_t value_size = 100;  // bytes
