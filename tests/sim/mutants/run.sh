@@ -10,6 +10,9 @@
 # that are not compared. The unit tests of the log, of recovery, of the acceptor, of the session
 # table and of the admission find these.
 #
+# One bug is too rare for these seeds: a new leader proposes a list of members before an entry of
+# its own ballot is chosen. The unit test MembersTest finds it.
+#
 #   run.sh build/mutants/sim [BUG...]
 set -u
 sim=$1
