@@ -77,6 +77,12 @@ void Load::become_another(Client& client) {
   client.identity = {client::draw_client_id(), 0, 0};
 }
 
+void Load::leave_server(Client& client) const {
+  if (options_.pinned) return;
+  client.server = (client.server + 1) % channels_.size();
+  client.home_again = now() + kAway;
+}
+
 Summary Load::run(const std::function<bool()>& stop) {
   std::vector<std::string> names;
   names.reserve(channels_.size());
@@ -175,7 +181,7 @@ void Load::attempt_ended(std::size_t index, const Status& status) {
   const TimePoint retry_at = now() + kPauseAfterRefusal;
   if (options_.retry && may_succeed_later && retry_at < client.invoked + options_.timeout) {
     client.is_in_doubt |= code == StatusCode::kUnknown;
-    if (!options_.pinned) client.server = (client.server + 1) % channels_.size();
+    leave_server(client);
     loop_.add_timer(retry_at, [this, index] { send(index); });
     return;
   }
@@ -198,10 +204,7 @@ void Load::ended(std::size_t index, const Status& status) {
   if (operation.outcome == Outcome::kUnknown) become_another(client);
   const bool failed =
       operation.outcome == Outcome::kUnknown || operation.outcome == Outcome::kRefused;
-  if (failed && !options_.pinned) {
-    client.server = (client.server + 1) % channels_.size();
-    client.home_again = at + kAway;
-  }
+  if (failed) leave_server(client);
   const Duration pause = failed ? std::max(options_.pause, kPauseAfterRefusal) : options_.pause;
   if (pause > Duration()) {
     begin_later(index, pause);

@@ -58,6 +58,7 @@ class Load {
   void attempt_ended(std::size_t client, const Status& status);
   void ended(std::size_t client, const Status& status);
   void become_another(Client& client);
+  void leave_server(Client& client) const;
 
   const Options& options_;
   Workload& workload_;
