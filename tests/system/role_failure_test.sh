@@ -3,8 +3,9 @@
 # (rkvd --fail). Acknowledged writes must be present, and all replicas must reach the same state.
 #
 # Under paxos nearly every operation must succeed within the 10 s of its timeout while all acceptors
-# fail, then all proposers, all learners, and every role. The clients retry, as rkv does: elections
-# can fail for seconds here, and a replica refuses calls at once after 1.5 s without a leader.
+# fail, then all proposers, all learners, and every role. The clients retry, as rkv does. They must,
+# because elections can fail for seconds here. After 1.5 s without a leader, a replica refuses calls
+# at once.
 #
 # Under 2pc a write needs every replica: it succeeds if all roles run when it comes, and is refused
 # at once otherwise, so the number of successes says nothing. There all coordinators fail, then all

@@ -24,7 +24,7 @@ struct kv_get_result;
 namespace rkv::chaos {
 
 // Many clients that share one connection to each server. Each client has one operation under way at
-// a time, which is sent to one server once. Only with Options::retry is a failed operation retried.
+// a time. A client sends an operation once, unless Options::retry is set.
 class Load {
  public:
   // The arguments passed by reference must outlive the load.

@@ -60,7 +60,7 @@ std::optional<Options> read_options(int argc, char** argv) {
       "pause-ms", po::value(&pause_ms)->default_value(pause_ms), "between two of a client")(
       "pinned", po::bool_switch(&options.pinned), "clients never leave their servers")(
       "retry", po::bool_switch(&options.retry),
-      "retry an operation until --timeout-ms if a server cannot do it now, or its end is unknown")(
+      "retry until --timeout-ms if a server is unavailable or busy, or the outcome is unknown")(
       "keys", po::value(&options.keys)->default_value(options.keys), "register: in use at once")(
       "read-percent", po::value(&options.read_percent)->default_value(options.read_percent),
       "register: how many are gets")(
