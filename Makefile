@@ -62,9 +62,11 @@ united = $(if $(UNITY),$(filter-out $(SEPARATE),$(1)))
 # takes an object whole, so a unit must not bring needless libraries into rkv or librkv.
 share_unit = $(foreach path,$(2),$(eval UNIT_$(path)/ := $(1)))
 $(call share_unit,src/protocols,$(addprefix src/,admission forward paxos replica twopc))
-$(call share_unit,src/daemon,$(addprefix src/,redis rkvd service storage posix/log_sink.cc))
+$(call share_unit,src/daemon,$(addprefix src/,api datadir members peers redis rkvd service \
+  storage transfer wire posix/log_sink.cc))
+$(call share_unit,src/rkv,$(patsubst %/,%,$(wildcard src/rkv/*/)))
 $(call share_unit,src/common,\
-  $(addprefix src/,base client rpc kv/command.cc kv/range.cc kv/transaction.cc))
+  $(addprefix src/,base client net rpc rpc/rpcbind kv/command.cc kv/range.cc kv/transaction.cc))
 $(call share_unit,src/kv,src/base/dump_format.cc)
 unit = $(or $(UNIT_$(1)/),$(UNIT_$(dir $(1))),$(patsubst %/,%,$(dir $(1))))
 object = $(BUILD)/$(if $(call united,$(1)),unity/$(call unit,$(1)),obj/$(1:.cc=)).o
@@ -84,7 +86,7 @@ endef
 COMPILE_UNIT = $(COMPILE_CXX) $(FLAGS) -include $(HEADER) -MD -MP
 
 # All sources but those with a main() are in build/src.a, of which the programs take what they need.
-LIBRARY_SOURCES := $(sort $(wildcard src/*/*.cc))
+LIBRARY_SOURCES := $(sort $(wildcard src/*/*.cc src/*/*/*.cc))
 LIBRARY_SOURCES := $(filter-out src/rkvd/main.cc src/rkv/main.cc,$(LIBRARY_SOURCES))
 STUBS := $(GEN)/kv_xdr.c $(GEN)/kv_svc.c $(GEN)/kv_clnt.c
 SOURCE_OBJECTS := $(call objects,$(LIBRARY_SOURCES))
@@ -209,7 +211,7 @@ $(GEN)/%_xdr.c: $(GEN)/%.x $(GEN)/%.h
 	rm -f $@ && cd $(GEN) && $(RPCGEN) -M -c -o $(@F) $(<F)
 $(GEN)/%_svc.c: $(GEN)/%.x $(GEN)/%.h
 	rm -f $@ && cd $(GEN) && $(RPCGEN) -M -m -o $(@F) $(<F)
-# Without KV_PEER_PROG, whose messages rkvd reads itself (src/service/peer_procedures.cc).
+# Without KV_PEER_PROG, whose messages rkvd reads itself (src/peers/peer_service.h).
 $(GEN)/kv_svc.c: $(GEN)/kv.x $(GEN)/kv.h
 	mkdir -p $(GEN)/svc && sed '/^program KV_PEER_PROG/,$$d' $< >$(GEN)/svc/kv.x
 	rm -f $@ && cd $(GEN)/svc && $(RPCGEN) -M -m -o ../kv_svc.c kv.x

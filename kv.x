@@ -1504,7 +1504,7 @@ default:
 /*
  * CHANGE_LIST: under replication 2pc and forward, the members agree on a new member list. Releases
  * without this procedure keep the members that they were created with.
- * src/service/list_change.h has the rules.
+ * src/protocol/list_change.h has the rules.
  */
 
 const KV_LIST_IN_DOUBT_MAX = 65536;

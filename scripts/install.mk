@@ -21,7 +21,7 @@ SONAME := librkv.so.0
 SHARED_LIBRARY := $(BUILD)/lib/librkv.so.$(VERSION)
 STATIC_LIBRARY := $(BUILD)/lib/librkv.a
 LIBRKV_OBJECT := $(call object,src/librkv/librkv.cc)
-LIBRKV_SOURCES := $(filter $(patsubst %,src/%/%,base client kv librkv rpc),$(LIBRARY_SOURCES))
+LIBRKV_SOURCES := $(filter $(patsubst %,src/%/%,base client kv librkv net rpc),$(LIBRARY_SOURCES))
 all: $(SHARED_LIBRARY) $(STATIC_LIBRARY)
 
 # The linker takes from src.a what these functions need, and no more.

@@ -33,10 +33,10 @@ TEST_STUBS := $(GEN)/ledger_xdr.c $(GEN)/ledger_svc.c $(GEN)/ledger_clnt.c
 # A source that is named alone defines the same names as another source of the other unit.
 $(call share_unit,tests/core,tests/contract tests/system/exactly_once/main.cc \
   $(addprefix tests/unit/,admission forward history kv paxos posix replica sim storage twopc \
-    service/twopc_messages_test.cc))
+    wire/twopc_messages_test.cc))
 $(call share_unit,tests/programs,tests tests/fuzz tests/sim/scenario $(wildcard tests/system/*) \
-  tests/unit $(addprefix tests/unit/,base client redis rkv rkvd rpc service \
-    sim/invariants_txn_test.cc))
+  tests/unit $(addprefix tests/unit/,api base client datadir members net peers redis rkv rkvd \
+    rpc service transfer wire sim/invariants_txn_test.cc))
 $(call share_unit,tests/simulator,tests/sim tests/sim/history)
 SIM_SOURCES := $(filter-out tests/sim/scenario/%,$(filter tests/sim/%.cc,$(TEST_SOURCES)))
 SIM_OBJECTS := $(call objects,$(SIM_SOURCES))
@@ -190,16 +190,17 @@ FUZZ := build/fuzz
 FUZZ_SANITIZE := -fsanitize=address,undefined -fno-sanitize=function -fno-sanitize-recover=all \
                  -fno-omit-frame-pointer
 FUZZ_FLAGS := -O1 -g $(INCLUDE) $(FUZZ_SANITIZE) -fsanitize=fuzzer-no-link -pthread
-FUZZ_LIBRARY := $(wildcard src/base/*.cc src/rpc/*.cc) tests/unit/rpc/ledger_service.cc \
+FUZZ_LIBRARY := $(wildcard src/base/*.cc src/net/*.cc src/rpc/*.cc) tests/unit/rpc/ledger_service.cc \
                 src/kv/command.cc \
                 src/kv/transaction.cc \
                 src/client/server.cc src/client/client_wire.cc src/client/wire_transaction.cc \
                 src/paxos/paxos_messages.cc src/twopc/twopc_messages.cc \
-                $(addprefix src/service/,cluster.cc peer_checks.cc peer_messages.cc \
-                  transaction_codec.cc wire.cc) \
-                $(addprefix src/rkv/,words.cc shell_line.cc command_options.cc option_table.cc \
-                  command_table.cc files.cc load_source.cc load_json_forms.cc load_lines_form.cc \
-                  text_input.cc unpacked_input.cc)
+                src/peers/peer_checks.cc src/rkv/shell_line.cc \
+                $(addprefix src/wire/,peer_messages.cc transaction_codec.cc wire.cc) \
+                $(addprefix src/rkv/syntax/,words.cc command_options.cc option_table.cc \
+                  command_table.cc files.cc) \
+                $(addprefix src/rkv/bulk/,load_source.cc load_json_forms.cc load_lines_form.cc) \
+                $(addprefix src/rkv/io/,text_input.cc unpacked_input.cc)
 FUZZ_OBJECTS := $(FUZZ_LIBRARY:%.cc=$(FUZZ)/obj/%.o) \
                 $(addprefix $(FUZZ)/obj/,kv_xdr.o ledger_xdr.o ledger_svc.o)
 
@@ -233,7 +234,7 @@ fuzz-merge: $(TARGETS:%=$(FUZZ)/%) $(BUILD)/tests
 BENCH := $(BUILD)/bench
 BENCH_OBJ := $(BUILD)/obj/tests/bench
 BENCH_SERVER_OBJECTS := $(BENCH_OBJ)/server_process.o $(BENCH_OBJ)/workload.o $(GEN)/kv_xdr.o
-BENCH_RPC_OBJECTS := $(call objects,$(filter src/base/% src/rpc/%,$(LIBRARY_SOURCES)))
+BENCH_RPC_OBJECTS := $(call objects,$(filter src/base/% src/net/% src/rpc/%,$(LIBRARY_SOURCES)))
 
 $(BENCH)/bench: $(addprefix $(BENCH_OBJ)/,main.o child.o load.o loopback.o workload.o) \
                 $(GEN)/kv_xdr.o

@@ -41,7 +41,7 @@ Status with_certainty(const Status& status) {
 // session, the delivery sends it until it ends, and ended() takes it out of the table.
 class AsyncClient::State final : private Delivery::Listener {
  public:
-  State(rpc::EventLoop& loop, std::vector<Server> servers, const ClientOptions& options)
+  State(net::EventLoop& loop, std::vector<Server> servers, const ClientOptions& options)
       : records_(options.recorder != nullptr),
         operations_(loop, options),
         delivery_(loop, std::move(servers), options, ids_, *this),
@@ -134,7 +134,7 @@ void AsyncClient::State::ended(Operation& operation, const Status& status) {
   session_.go_on();
 }
 
-AsyncClient::AsyncClient(rpc::EventLoop& loop, std::vector<Server> servers,
+AsyncClient::AsyncClient(net::EventLoop& loop, std::vector<Server> servers,
                          const ClientOptions& options)
     : state_(std::make_unique<State>(loop, std::move(servers), options)) {}
 

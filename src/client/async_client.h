@@ -13,7 +13,7 @@
 #include "client/range_query.h"
 #include "client/results.h"
 #include "client/server.h"
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 
 namespace rkv::client {
 
@@ -52,7 +52,7 @@ class AsyncClient {
   using ChangeMembersDone = UniqueFunction<void(Result<ChangedMembers>)>;
 
   // `servers`: at least one. `loop` must outlive the client.
-  AsyncClient(rpc::EventLoop& loop, std::vector<Server> servers, const ClientOptions& options = {});
+  AsyncClient(net::EventLoop& loop, std::vector<Server> servers, const ClientOptions& options = {});
   // Ends all operations under way before it returns: a write that may have been applied as
   // kUnknown, every other one as kUnavailable. Must not be called from a callback of this client.
   ~AsyncClient();

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 
 namespace rkv::client {
 namespace {
@@ -68,7 +68,7 @@ class Client::State {
   AsyncClient& client() { return client_; }
 
  private:
-  rpc::EventLoop loop_;
+  net::EventLoop loop_;
   AsyncClient client_;
 };
 

@@ -5,7 +5,7 @@
 
 #include "base/time.h"
 #include "kv/read_options.h"
-#include "rpc/endpoint.h"
+#include "net/endpoint.h"
 
 namespace rkv::client {
 
@@ -30,7 +30,7 @@ struct CallOptions {
 struct ClientOptions {
   Duration timeout = seconds(10);  // for operations without a timeout of their own
   // kUdp: a call or answer that is too long for a datagram is kOverLimit.
-  rpc::Transport transport = rpc::Transport::kTcp;
+  net::Transport transport = net::Transport::kTcp;
   // Retry an operation until its time is over. If false, an operation that cannot have been applied
   // ends when each server has been tried once, so that a server that is down is reported at once.
   bool retry_until_deadline = true;

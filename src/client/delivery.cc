@@ -34,7 +34,7 @@ ServerPoolOptions pool_options(const ClientOptions& options) {
 
 }  // namespace
 
-Delivery::Delivery(rpc::EventLoop& loop, std::vector<Server> servers, const ClientOptions& options,
+Delivery::Delivery(net::EventLoop& loop, std::vector<Server> servers, const ClientOptions& options,
                    const WriteIds& ids, Listener& listener)
     : loop_(loop), options_(options), ids_(ids), listener_(listener) {
   pool_.emplace(loop, std::move(servers), pool_options(options));
@@ -56,7 +56,7 @@ void Delivery::send(Operation& operation) {
     listener_.gave_up(operation);
     return;
   }
-  if (!server || rpc::EventLoop::read_clock() >= operation.deadline) {
+  if (!server || net::EventLoop::read_clock() >= operation.deadline) {
     ++operation.rounds;
     operation.tried.clear();
     pause(operation);
@@ -83,7 +83,7 @@ bool Delivery::would_end_in_doubt(const Operation& operation) const {
     return false;
   }
   const Duration least = std::min(kAnswerTimeout, (operation.deadline - operation.begun) / 4);
-  return operation.deadline - rpc::EventLoop::read_clock() < least;
+  return operation.deadline - net::EventLoop::read_clock() < least;
 }
 
 // Each server that has not been tried keeps its share of the time. If there is only one server, its
@@ -91,7 +91,7 @@ bool Delivery::would_end_in_doubt(const Operation& operation) const {
 TimePoint Delivery::answer_deadline(const Operation& operation) const {
   const std::size_t servers = pool_->size();
   if (servers == 1) return operation.deadline;
-  const TimePoint start = rpc::EventLoop::read_clock();
+  const TimePoint start = net::EventLoop::read_clock();
   const auto left = static_cast<std::int64_t>(servers - operation.tried.size() + 1);
   const Duration share = (operation.deadline - start) / left;
   if (operation.is_slow) return start + share;
@@ -108,10 +108,10 @@ void Delivery::pause(Operation& operation) {
   for (int i = 0; i < operation.pauses && duration < kPauseMax; ++i) duration = duration * 2;
   ++operation.pauses;
   const TimePoint until =
-      rpc::EventLoop::read_clock() + pool_->jittered(std::min(duration, kPauseMax));
+      net::EventLoop::read_clock() + pool_->jittered(std::min(duration, kPauseMax));
   operation.timer = loop_.add_timer(std::min(until, operation.deadline), [this, &operation] {
     operation.timer = 0;
-    if (rpc::EventLoop::read_clock() >= operation.deadline) {
+    if (net::EventLoop::read_clock() >= operation.deadline) {
       listener_.gave_up(operation);
     } else {
       send(operation);
@@ -163,7 +163,7 @@ void Delivery::not_answered(Operation& operation, ServerPool::Index server,
 // A copy may have been run. Another one is sent if the operation id protects the write from
 // duplicates.
 void Delivery::go_on_in_doubt(Operation& operation) {
-  if (rpc::EventLoop::read_clock() >= operation.deadline || !ids_.protect()) {
+  if (net::EventLoop::read_clock() >= operation.deadline || !ids_.protect()) {
     listener_.gave_up(operation);
   } else {
     send(operation);
@@ -216,7 +216,7 @@ void Delivery::busy(Operation& operation, ServerPool::Index server) {
 // This copy was not run. The operation starts again with a new id if no other copy can have been
 // run. Over UDP the network may have made more copies than were sent here.
 void Delivery::expired(Operation& operation, const Status& status) {
-  if (operation.may_have_run || options_.transport == rpc::Transport::kUdp) {
+  if (operation.may_have_run || options_.transport == net::Transport::kUdp) {
     listener_.ended(operation, status);
     return;
   }

@@ -11,8 +11,8 @@
 #include "client/server.h"
 #include "client/server_pool.h"
 #include "client/write_ids.h"
+#include "net/event_loop.h"
 #include "rpc/call_channel.h"
-#include "rpc/event_loop.h"
 
 namespace rkv::client {
 
@@ -33,7 +33,7 @@ class Delivery {
   };
 
   // `ids` has the id of each write that is sent.
-  Delivery(rpc::EventLoop& loop, std::vector<Server> servers, const ClientOptions& options,
+  Delivery(net::EventLoop& loop, std::vector<Server> servers, const ClientOptions& options,
            const WriteIds& ids, Listener& listener);
   Delivery(const Delivery&) = delete;
   Delivery& operator=(const Delivery&) = delete;
@@ -66,7 +66,7 @@ class Delivery {
   void expired(Operation& operation, const Status& status);
   void go_on_in_doubt(Operation& operation);
 
-  rpc::EventLoop& loop_;
+  net::EventLoop& loop_;
   const ClientOptions options_;
   const WriteIds& ids_;
   Listener& listener_;

@@ -12,7 +12,7 @@
 
 #include "base/check.h"
 #include "base/json.h"
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 
 namespace rkv::client {
 namespace {
@@ -203,7 +203,7 @@ class HistoryRecorder::State {
     line["invoked_us"] = call.begun.ns / 1000;
     if (outcome != "unknown") {
       // Rounded up: the answer came no later than this.
-      line["returned_us"] = (rpc::EventLoop::read_clock().ns + 999) / 1000;
+      line["returned_us"] = (net::EventLoop::read_clock().ns + 999) / 1000;
     }
     line["operation"] = operation;
     line["arguments"] = std::move(arguments);

@@ -9,7 +9,7 @@
 
 #include "client/async_client.h"
 #include "client/request_check.h"
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 
 namespace rkv::client {
 namespace {
@@ -87,7 +87,7 @@ class Loader::State {
   std::size_t bunch_calls_ = 0;  // begun since the last turn
   std::size_t bunch_bytes_ = 0;
 
-  rpc::EventLoop loop_;
+  net::EventLoop loop_;
   AsyncClient client_;
 };
 
@@ -104,12 +104,12 @@ bool Loader::State::has_room(std::size_t size) const {
 }
 
 void Loader::State::adapt_window(std::size_t size, TimePoint begun) {
-  const Duration took = rpc::EventLoop::read_clock() - begun;
+  const Duration took = net::EventLoop::read_clock() - begun;
   if (took < kQuick) {
     window_bytes_ = std::min(window_bytes_ + size, options_.bytes_max);
   } else if (took > kSlow && begun >= narrowed_at_) {
     window_bytes_ = std::max(window_bytes_ / 2, std::min(kWindowBytesMin, options_.bytes_max));
-    narrowed_at_ = rpc::EventLoop::read_clock();
+    narrowed_at_ = net::EventLoop::read_clock();
   }
 }
 
@@ -142,7 +142,7 @@ void Loader::State::begin(const std::string& key, Value value) {
   std::string bytes = std::exchange(value.bytes, {});
   client_.put(
       key, std::move(bytes),
-      [this, key, value, size, begun = rpc::EventLoop::read_clock()](const WriteOutcome& outcome) {
+      [this, key, value, size, begun = net::EventLoop::read_clock()](const WriteOutcome& outcome) {
         if (!stopping_) ended(key, value, size, begun, outcome.status);
       });
 }
@@ -174,12 +174,12 @@ void Loader::State::ended(const std::string& key, const Value& value, std::size_
   bytes_ -= size;
   adapt_window(size, begun);
   if (status.ok()) {
-    stored_at_ = rpc::EventLoop::read_clock();
+    stored_at_ = net::EventLoop::read_clock();
     totals_.stored += value.puts;
     totals_.value_bytes += value.size_all;
   } else {
     if (!given_up_ && stored_at_ < begun &&
-        rpc::EventLoop::read_clock() >= begun + options_.timeout * 3 / 4) {
+        net::EventLoop::read_clock() >= begun + options_.timeout * 3 / 4) {
       given_up_ =
           Status::unavailable(fmt::format("not tried, the load was given up: {}", status.reason()));
     }

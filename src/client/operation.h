@@ -15,8 +15,8 @@
 #include "client/history_recorder.h"
 #include "client/outcome.h"
 #include "client/server_pool.h"
+#include "net/event_loop.h"
 #include "rpc/call_channel.h"
-#include "rpc/event_loop.h"
 
 namespace rkv::client {
 
@@ -67,7 +67,7 @@ class Operation {
   // State that the AsyncClient keeps for it.
   TimePoint begun;
   TimePoint deadline;
-  rpc::EventLoop::TimerId timer = 0;     // while it waits for anything but an answer
+  net::EventLoop::TimerId timer = 0;     // while it waits for anything but an answer
   std::uint64_t sequence = 0;            // of its operation id; 0: it has none
   std::uint64_t session = 0;             // number of the session that the sequence belongs to
   bool may_have_run = false;             // a copy of a write that ended without a clear answer

@@ -9,7 +9,7 @@
 
 namespace rkv::client {
 
-OperationTable::OperationTable(rpc::EventLoop& loop, const ClientOptions& options)
+OperationTable::OperationTable(net::EventLoop& loop, const ClientOptions& options)
     : loop_(loop), options_(options) {}
 
 Operation* OperationTable::accept(std::unique_ptr<Operation> operation, const Status& refused) {
@@ -41,7 +41,7 @@ Status OperationTable::check_room(const Operation& operation) const {
 Operation& OperationTable::add(std::unique_ptr<Operation> operation) {
   Operation& taken = *operation;
   const Duration timeout = taken.options.timeout;
-  taken.begun = rpc::EventLoop::read_clock();
+  taken.begun = net::EventLoop::read_clock();
   taken.deadline = taken.begun + (timeout.ns > 0 ? timeout : options_.timeout);
   operations_.emplace(&taken, std::move(operation));
   return taken;
@@ -69,7 +69,7 @@ void OperationTable::end(Operation& operation, const Status& status, bool has_sl
 }
 
 void OperationTable::refuse(std::unique_ptr<Operation> operation, const Status& status) {
-  operation->begun = rpc::EventLoop::read_clock();
+  operation->begun = net::EventLoop::read_clock();
   refused_.push_back({std::move(operation), status});
   if (refused_.size() > 1 || is_closed_) return;
   loop_.post([this, alive = std::weak_ptr<bool>(alive_)] {

@@ -8,7 +8,7 @@
 #include "base/status.h"
 #include "client/client_options.h"
 #include "client/operation.h"
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 
 namespace rkv::client {
 
@@ -16,7 +16,7 @@ namespace rkv::client {
 // over a limit of the client. For the loop's thread.
 class OperationTable {
  public:
-  OperationTable(rpc::EventLoop& loop, const ClientOptions& options);
+  OperationTable(net::EventLoop& loop, const ClientOptions& options);
   OperationTable(const OperationTable&) = delete;
   OperationTable& operator=(const OperationTable&) = delete;
 
@@ -51,7 +51,7 @@ class OperationTable {
   Status check_room(const Operation& operation) const;
   void refuse(std::unique_ptr<Operation> operation, const Status& status);
 
-  rpc::EventLoop& loop_;
+  net::EventLoop& loop_;
   const ClientOptions options_;
   bool is_closed_ = false;
   // Posted tasks hold a weak pointer to it.

@@ -7,20 +7,20 @@
 
 #include "base/bytes.h"
 #include "base/limits.h"
-#include "rpc/address.h"
+#include "net/address.h"
 
 namespace rkv::client {
 
-std::string Server::name() const { return rpc::join_host_port(host, port); }
+std::string Server::name() const { return net::join_host_port(host, port); }
 
 Result<std::vector<Server>> parse_servers(std::string_view text) {
   std::vector<Server> servers;
   while (true) {
     const std::size_t end = std::min(text.find(','), text.size());
     const std::string_view item = text.substr(0, end);
-    Result<rpc::HostPort> split = rpc::split_host_port(item, kDefaultClientPort);
+    Result<net::HostPort> split = net::split_host_port(item, kDefaultClientPort);
     if (!split.ok()) return Status::invalid(printable(split.status().reason(), 300));
-    rpc::HostPort server = std::move(split).value();
+    net::HostPort server = std::move(split).value();
     if (server.host.size() > kHostSizeMax) {
       return Status::invalid(fmt::format("a host name has {} bytes, {} are allowed",
                                          server.host.size(), kHostSizeMax));

@@ -24,7 +24,7 @@ constexpr Duration kLearnAfter = milliseconds(5);
 
 }  // namespace
 
-ServerPool::ServerPool(rpc::EventLoop& loop, std::vector<Server> servers,
+ServerPool::ServerPool(net::EventLoop& loop, std::vector<Server> servers,
                        const ServerPoolOptions& options)
     : loop_(loop),
       options_(options),
@@ -85,7 +85,7 @@ rpc::CallChannel& ServerPool::channel(Index index) {
   Entry& entry = *entries_[index];
   if (!entry.channel) {
     const auto& [host, port] = entry.server;
-    if (options_.transport == rpc::Transport::kUdp) {
+    if (options_.transport == net::Transport::kUdp) {
       entry.channel = std::make_unique<rpc::DatagramChannel>(loop_, resolver_, host, port,
                                                              rpc::DatagramChannelOptions());
     } else {
@@ -124,7 +124,7 @@ void ServerPool::failed(Index index) {
     for (const auto& each : entries_) each->ask_after = {};
   }
   entry.has_failed = true;
-  entry.failed_at = rpc::EventLoop::read_clock();
+  entry.failed_at = net::EventLoop::read_clock();
   loop_.cancel_timer(std::exchange(entry.learn_timer, 0));
   entry.is_asking = false;
   if (is_first && options_.discover) ask(index, false);
@@ -147,7 +147,7 @@ Duration ServerPool::jittered(Duration duration) {
 void ServerPool::ask(Index index, bool is_probe) {
   entries_[index]->is_asking = true;
   channel(index).call<kv_replicas_args, kv_replicas_result>(
-      kReplicasProcedure, {}, rpc::EventLoop::read_clock() + kAskTimeout,
+      kReplicasProcedure, {}, net::EventLoop::read_clock() + kAskTimeout,
       [this, index, is_probe](const rpc::CallOutcome& outcome, kv_replicas_result& result) {
         if (is_closing_) return;
         Entry& entry = *entries_[index];
@@ -157,7 +157,7 @@ void ServerPool::ask(Index index, bool is_probe) {
           if (entry.has_failed && is_probe) failed(index);
           return;
         }
-        entry.ask_after = rpc::EventLoop::read_clock() + options_.ask_again;
+        entry.ask_after = net::EventLoop::read_clock() + options_.ask_again;
         if (is_probe) entry.has_failed = false;
         take_replicas(index, result);
       });

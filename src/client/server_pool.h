@@ -13,17 +13,17 @@
 #include "base/time.h"
 #include "client/results.h"
 #include "client/server.h"
+#include "net/endpoint.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
 #include "rpc/call_channel.h"
-#include "rpc/endpoint.h"
-#include "rpc/event_loop.h"
-#include "rpc/resolver.h"
 
 struct kv_replicas_result;
 
 namespace rkv::client {
 
 struct ServerPoolOptions {
-  rpc::Transport transport = rpc::Transport::kTcp;
+  net::Transport transport = net::Transport::kTcp;
   bool discover = true;
   Duration connect_timeout = seconds(5);     // over TCP, for one attempt
   Duration probe_first = milliseconds(500);  // pause before a server that failed is probed; doubled
@@ -46,7 +46,7 @@ class ServerPool {
   using Index = std::size_t;
   static constexpr std::size_t kLearntMax = 64;  // servers in addition to those given
 
-  ServerPool(rpc::EventLoop& loop, std::vector<Server> servers, const ServerPoolOptions& options);
+  ServerPool(net::EventLoop& loop, std::vector<Server> servers, const ServerPoolOptions& options);
   // Ends the calls under way, as ~Channel() or ~DatagramChannel() describes.
   ~ServerPool();
   ServerPool(const ServerPool&) = delete;
@@ -87,8 +87,8 @@ class ServerPool {
     bool has_failed = false;
     TimePoint failed_at;
     Duration pause;  // before the next probe; 0: it has not failed lately
-    rpc::EventLoop::TimerId probe_timer = 0;
-    rpc::EventLoop::TimerId learn_timer = 0;
+    net::EventLoop::TimerId probe_timer = 0;
+    net::EventLoop::TimerId learn_timer = 0;
   };
 
   void add(Server server);
@@ -99,11 +99,11 @@ class ServerPool {
   bool is_known(const ReplicaAddress& replica) const;
   void learn(Server server, ReplicaId replica, Index answering);
 
-  rpc::EventLoop& loop_;
+  net::EventLoop& loop_;
   const ServerPoolOptions options_;
   const std::size_t given_;  // the number of servers that were given; they come first
   NullLogger logger_;
-  rpc::Resolver resolver_;
+  net::Resolver resolver_;
   Random random_;
   bool is_closing_ = false;
   std::vector<std::unique_ptr<Entry>> entries_;

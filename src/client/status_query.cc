@@ -10,10 +10,10 @@
 #include "base/log.h"
 #include "client/client_wire.h"
 #include "client/outcome.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
 #include "rpc/channel.h"
 #include "rpc/datagram_channel.h"
-#include "rpc/event_loop.h"
-#include "rpc/resolver.h"
 
 namespace rkv::client {
 namespace {
@@ -28,22 +28,22 @@ template <typename T, typename Args, typename Results>
 std::vector<Result<T>> ask_all(const rpc::Procedure<Args, Results>& procedure, const Args& args,
                                Result<T> (*read)(const Results&, const std::string&),
                                const std::vector<Server>& servers, Duration timeout,
-                               rpc::Transport transport) {
+                               net::Transport transport) {
   std::vector<Result<T>> results(servers.size(), Result<T>(Status::unavailable("no answer")));
   std::size_t waiting = servers.size();
   NullLogger logger;
-  rpc::EventLoop loop;
-  rpc::Resolver resolver(loop);
+  net::EventLoop loop;
+  net::Resolver resolver(loop);
   rpc::ChannelOptions options;
   options.connect_timeout = std::min(options.connect_timeout, timeout);
-  const TimePoint deadline = rpc::EventLoop::read_clock() + timeout;
+  const TimePoint deadline = net::EventLoop::read_clock() + timeout;
 
   // Declared last, so that the channels are destroyed first: their callbacks use the variables
   // above.
   std::vector<std::unique_ptr<rpc::CallChannel>> channels;
   for (std::size_t i = 0; i < servers.size(); ++i) {
     const auto& [host, port] = servers[i];
-    if (transport == rpc::Transport::kUdp) {
+    if (transport == net::Transport::kUdp) {
       channels.push_back(std::make_unique<rpc::DatagramChannel>(loop, resolver, host, port,
                                                                 rpc::DatagramChannelOptions()));
     } else {
@@ -67,14 +67,14 @@ std::vector<Result<T>> ask_all(const rpc::Procedure<Args, Results>& procedure, c
 }  // namespace
 
 std::vector<Result<ReplicaStatus>> ask_status(const std::vector<Server>& servers, bool state_hash,
-                                              Duration timeout, rpc::Transport transport) {
+                                              Duration timeout, net::Transport transport) {
   kv_status_args args{};
   args.state_hash = state_hash ? TRUE : FALSE;
   return ask_all(kStatusProcedure, args, status_of, servers, timeout, transport);
 }
 
 Result<Members> ask_members(const std::vector<Server>& servers, Duration timeout,
-                            rpc::Transport transport) {
+                            net::Transport transport) {
   Result<Members> newest = Status::unavailable("no server was named");
   std::string reasons;
   for (Result<Members>& each :

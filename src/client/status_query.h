@@ -7,7 +7,7 @@
 #include "client/members.h"
 #include "client/results.h"
 #include "client/server.h"
-#include "rpc/endpoint.h"
+#include "net/endpoint.h"
 
 namespace rkv::client {
 
@@ -17,12 +17,12 @@ namespace rkv::client {
 // kOverLimit.
 std::vector<Result<ReplicaStatus>> ask_status(const std::vector<Server>& servers, bool state_hash,
                                               Duration timeout,
-                                              rpc::Transport transport = rpc::Transport::kTcp);
+                                              net::Transport transport = net::Transport::kTcp);
 
 // Asks all these servers for the members of the cluster at once, and returns the newest list: a
 // replica that lags, or has been removed, may answer with an old one. Fails if no server has a
 // list.
 Result<Members> ask_members(const std::vector<Server>& servers, Duration timeout,
-                            rpc::Transport transport = rpc::Transport::kTcp);
+                            net::Transport transport = net::Transport::kTcp);
 
 }  // namespace rkv::client

@@ -17,7 +17,7 @@ constexpr Duration kRenewalPause = milliseconds(500);
 
 }  // namespace
 
-WriteSession::WriteSession(rpc::EventLoop& loop, const ClientOptions& options,
+WriteSession::WriteSession(net::EventLoop& loop, const ClientOptions& options,
                            OperationTable& operations, WriteIds& ids, Delivery& delivery,
                            Delivery::Listener& listener)
     : loop_(loop),
@@ -49,7 +49,7 @@ void WriteSession::send_again(Operation& write) {
     return;
   }
   // The session that a lagging replica opens may be expired from the start.
-  const TimePoint until = rpc::EventLoop::read_clock() + delivery_.jittered(kRenewalPause);
+  const TimePoint until = net::EventLoop::read_clock() + delivery_.jittered(kRenewalPause);
   write.timer = loop_.add_timer(std::min(until, write.deadline), [this, &write] {
     write.timer = 0;
     send(write);
@@ -71,7 +71,7 @@ void WriteSession::go_on() {
 }
 
 bool WriteSession::is_open() const {
-  return number_ > 0 && !is_over_ && rpc::EventLoop::read_clock() - opened_at_ < kSessionAgeMax;
+  return number_ > 0 && !is_over_ && net::EventLoop::read_clock() - opened_at_ < kSessionAgeMax;
 }
 
 void WriteSession::send_with_id(Operation& write) {
@@ -84,9 +84,9 @@ void WriteSession::ask() {
   if (question_ != nullptr) return;
   CallOptions options;
   if (!waiting_.empty()) {
-    TimePoint deadline = rpc::EventLoop::read_clock();
+    TimePoint deadline = net::EventLoop::read_clock();
     for (const Operation* each : waiting_) deadline = std::max(deadline, each->deadline);
-    options.timeout = std::max(deadline - rpc::EventLoop::read_clock(), milliseconds(1));
+    options.timeout = std::max(deadline - net::EventLoop::read_clock(), milliseconds(1));
   }
   question_ = &operations_.add(
       make_session(options, [this](const Result<Session>& session) { take(session); }));
@@ -105,7 +105,7 @@ void WriteSession::take(const Result<Session>& session) {
   ids_.open(*cluster_);
   ++number_;
   is_over_ = false;
-  opened_at_ = rpc::EventLoop::read_clock();
+  opened_at_ = net::EventLoop::read_clock();
 }
 
 // There is no session, for this reason. Writes that came after the call for it have time left, so
@@ -116,7 +116,7 @@ void WriteSession::fail_waiting(const Status& status) {
   std::list<Operation*> failed = std::exchange(waiting_, {});
   for (auto each = failed.begin(); each != failed.end();) {
     const auto next = std::next(each);
-    const bool has_time = (*each)->deadline > rpc::EventLoop::read_clock();
+    const bool has_time = (*each)->deadline > net::EventLoop::read_clock();
     if (!is_final && has_time) waiting_.splice(waiting_.end(), failed, each);
     each = next;
   }

@@ -12,7 +12,7 @@
 #include "client/operation.h"
 #include "client/operation_table.h"
 #include "client/write_ids.h"
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 
 namespace rkv::client {
 
@@ -23,7 +23,7 @@ namespace rkv::client {
 class WriteSession {
  public:
   // `listener` learns of writes that end while they wait here.
-  WriteSession(rpc::EventLoop& loop, const ClientOptions& options, OperationTable& operations,
+  WriteSession(net::EventLoop& loop, const ClientOptions& options, OperationTable& operations,
                WriteIds& ids, Delivery& delivery, Delivery::Listener& listener);
   WriteSession(const WriteSession&) = delete;
   WriteSession& operator=(const WriteSession&) = delete;
@@ -48,7 +48,7 @@ class WriteSession {
   void take(const Result<Session>& session);
   void fail_waiting(const Status& status);
 
-  rpc::EventLoop& loop_;
+  net::EventLoop& loop_;
   const bool retry_until_deadline_;
   OperationTable& operations_;
   WriteIds& ids_;

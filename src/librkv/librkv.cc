@@ -40,7 +40,7 @@ class Client::State {
     if (!status_.ok()) return;
     rkv::client::ClientOptions its_options;
     its_options.timeout = rkv::library::duration_of(options.timeout);
-    if (options.udp) its_options.transport = rkv::rpc::Transport::kUdp;
+    if (options.udp) its_options.transport = rkv::net::Transport::kUdp;
     client_.emplace(std::move(servers).value(), its_options);
   }
 

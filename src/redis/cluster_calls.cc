@@ -31,7 +31,7 @@ bool is_passing(std::string_view error) {
 
 }  // namespace
 
-ClusterCalls::ClusterCalls(rpc::EventLoop& loop, const Options& options, Shards& shards)
+ClusterCalls::ClusterCalls(net::EventLoop& loop, const Options& options, Shards& shards)
     : loop_(loop), options_(options), shards_(shards) {}
 
 ClusterCalls::~ClusterCalls() { loop_.cancel_timer(timer_); }

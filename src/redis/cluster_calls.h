@@ -12,11 +12,11 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "base/unique_function.h"
+#include "net/event_loop.h"
 #include "redis/link.h"
 #include "redis/options.h"
 #include "redis/scripts.h"
 #include "redis/shards.h"
-#include "rpc/event_loop.h"
 
 namespace rkv::redis {
 
@@ -44,7 +44,7 @@ class ClusterCalls {
   };
 
   // All references must outlive the object.
-  ClusterCalls(rpc::EventLoop& loop, const Options& options, Shards& shards);
+  ClusterCalls(net::EventLoop& loop, const Options& options, Shards& shards);
   ~ClusterCalls();
   ClusterCalls(const ClusterCalls&) = delete;
   ClusterCalls& operator=(const ClusterCalls&) = delete;
@@ -66,12 +66,12 @@ class ClusterCalls {
   void hold(Call call, const Status& status);
   void wait_for_copies(Server& server, std::shared_ptr<Batch> batch);
 
-  rpc::EventLoop& loop_;
+  net::EventLoop& loop_;
   const Options& options_;
   Shards& shards_;
   std::vector<Call> waiting_;
   std::vector<Call> held_;  // until the timer
-  rpc::EventLoop::TimerId timer_ = 0;
+  net::EventLoop::TimerId timer_ = 0;
   std::size_t under_way_ = 0;
   std::uint64_t redirections_ = 0;
 };

@@ -36,7 +36,7 @@ Status several_slots() {
 
 }  // namespace
 
-ClusterGateway::ClusterGateway(rpc::EventLoop& loop, rpc::Resolver& resolver,
+ClusterGateway::ClusterGateway(net::EventLoop& loop, net::Resolver& resolver,
                                const Options& options, const ClusterId& own_id,
                                Identified identified)
     : loop_(loop),
@@ -295,7 +295,7 @@ replica::ManagerCounters ClusterGateway::counters() const {
 
 // Returns the last count of the keys, and has them counted for the next call: that takes some ten
 // milliseconds.
-service::Progress ClusterGateway::progress() const {
+api::Progress ClusterGateway::progress() const {
   wants_count_ = true;
   return {0, 0, keys_};
 }

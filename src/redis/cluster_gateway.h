@@ -6,12 +6,12 @@
 #include <string>
 
 #include "base/ids.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
 #include "redis/cluster_calls.h"
 #include "redis/options.h"
 #include "redis/shards.h"
 #include "redis/store_gateway.h"
-#include "rpc/event_loop.h"
-#include "rpc/resolver.h"
 
 namespace rkv::redis {
 
@@ -21,7 +21,7 @@ namespace rkv::redis {
 class ClusterGateway final : public StoreGateway {
  public:
   // As for Gateway.
-  ClusterGateway(rpc::EventLoop& loop, rpc::Resolver& resolver, const Options& options,
+  ClusterGateway(net::EventLoop& loop, net::Resolver& resolver, const Options& options,
                  const ClusterId& own_id, Identified identified);
   ClusterGateway(const ClusterGateway&) = delete;
   ClusterGateway& operator=(const ClusterGateway&) = delete;
@@ -40,7 +40,7 @@ class ClusterGateway final : public StoreGateway {
   bool lists_in_order() const override { return false; }
   protocol::Role role() const override;
   replica::ManagerCounters counters() const override;
-  service::Progress progress() const override;
+  api::Progress progress() const override;
   std::vector<std::pair<std::string, std::uint64_t>> own_counters() const override;
 
  private:
@@ -51,7 +51,7 @@ class ClusterGateway final : public StoreGateway {
   void gathered(const std::shared_ptr<PartialPage>& partial);
   void count_keys();
 
-  rpc::EventLoop& loop_;
+  net::EventLoop& loop_;
   const Options& options_;
   const ClusterId own_id_;
   const protocol::Guarantees guarantees_{

@@ -9,7 +9,7 @@
 
 namespace rkv::redis {
 
-Gateway::Gateway(rpc::EventLoop& loop, rpc::Resolver& resolver, const Options& options,
+Gateway::Gateway(net::EventLoop& loop, net::Resolver& resolver, const Options& options,
                  const ClusterId& own_id, Identified identified)
     : loop_(loop),
       options_(options),
@@ -120,7 +120,7 @@ std::vector<std::pair<std::string, std::uint64_t>> Gateway::own_counters() const
           {"redis_reads_at_replicas", reads_.at_replicas()}};
 }
 
-service::Progress Gateway::progress() const {
+api::Progress Gateway::progress() const {
   const Server* const primary = servers_.primary();
   if (primary == nullptr) return {writes_.position(), writes_.copied(), 0};
   return {std::max(primary->position(), writes_.position()), writes_.copied(), primary->keys()};

@@ -6,13 +6,13 @@
 #include <string>
 
 #include "base/ids.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
 #include "redis/options.h"
 #include "redis/reads.h"
 #include "redis/servers.h"
 #include "redis/store_gateway.h"
 #include "redis/writes.h"
-#include "rpc/event_loop.h"
-#include "rpc/resolver.h"
 
 namespace rkv::redis {
 
@@ -22,7 +22,7 @@ class Gateway final : public StoreGateway {
  public:
   // `identified` is called once, when Redis has answered for the first time. `own_id` is the id of
   // a new store. All references must outlive the object.
-  Gateway(rpc::EventLoop& loop, rpc::Resolver& resolver, const Options& options,
+  Gateway(net::EventLoop& loop, net::Resolver& resolver, const Options& options,
           const ClusterId& own_id, Identified identified);
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;
@@ -40,7 +40,7 @@ class Gateway final : public StoreGateway {
   const protocol::Guarantees& guarantees() const override { return guarantees_; }
   protocol::Role role() const override;
   replica::ManagerCounters counters() const override;
-  service::Progress progress() const override;
+  api::Progress progress() const override;
 
   std::vector<std::pair<std::string, std::uint64_t>> own_counters() const override;
 
@@ -48,7 +48,7 @@ class Gateway final : public StoreGateway {
   void primary_changed();
   void identify();
 
-  rpc::EventLoop& loop_;
+  net::EventLoop& loop_;
   const Options& options_;
   const ClusterId own_id_;
   Identified identified_;  // empty when it has been called

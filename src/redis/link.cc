@@ -37,7 +37,7 @@ struct Link::Callbacks {
   }
 };
 
-Link::Link(rpc::EventLoop& loop, const rpc::Address& address, std::function<void()> ended)
+Link::Link(net::EventLoop& loop, const net::Address& address, std::function<void()> ended)
     : loop_(loop), ended_(std::move(ended)) {
   context_ = redisAsyncConnect(address.host().c_str(), address.port());
   RKV_CHECK(context_ != nullptr, "there is memory for a connection");

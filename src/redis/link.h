@@ -9,9 +9,9 @@
 
 #include "base/time.h"
 #include "base/unique_function.h"
+#include "net/address.h"
+#include "net/event_loop.h"
 #include "redis/reply.h"
-#include "rpc/address.h"
-#include "rpc/event_loop.h"
 
 struct redisAsyncContext;
 
@@ -22,7 +22,7 @@ using Arguments = std::vector<std::string>;
 
 // One connection to a Redis server, from its beginning to its end; it does not connect again.
 // hiredis does the protocol. For the loop's thread.
-class Link final : private rpc::EventLoop::Handler {
+class Link final : private net::EventLoop::Handler {
  public:
   // Runs once for each command, in their order. The reply is missing if the connection ended
   // before it came: then it is not known whether the command was run.
@@ -30,7 +30,7 @@ class Link final : private rpc::EventLoop::Handler {
 
   // Begins to connect. `ended` runs once, after the callbacks of all commands, when the connection
   // is lost or cannot be made. It must not destroy the object. The loop must outlive the object.
-  Link(rpc::EventLoop& loop, const rpc::Address& address, std::function<void()> ended);
+  Link(net::EventLoop& loop, const net::Address& address, std::function<void()> ended);
   // Drops the callbacks that have not run.
   ~Link() override;
   Link(const Link&) = delete;
@@ -63,13 +63,13 @@ class Link final : private rpc::EventLoop::Handler {
   void look_at_time();
   void end(const char* reason);
 
-  rpc::EventLoop& loop_;
+  net::EventLoop& loop_;
   std::function<void()> ended_;
   redisAsyncContext* context_ = nullptr;  // until the end; hiredis frees it
   int descriptor_ = -1;
   std::uint32_t events_ = 0;
   std::deque<Waiting> waiting_;
-  rpc::EventLoop::TimerId timer_ = 0;
+  net::EventLoop::TimerId timer_ = 0;
   std::string reason_;
   bool is_dropping_ = false;  // the destructor runs
 };

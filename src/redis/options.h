@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "base/time.h"
-#include "rpc/address.h"
+#include "net/address.h"
 
 namespace rkv::redis {
 
 struct Options {
-  std::vector<rpc::HostPort> servers;  // the primary and its replicas, or their Sentinels
+  std::vector<net::HostPort> servers;  // the primary and its replicas, or their Sentinels
   bool is_cluster = false;             // they are some servers of a Redis Cluster
   std::string sentinel_name;  // the name of the primary at the Sentinels; empty: no Sentinels
   std::string user;           // empty: Redis's default user

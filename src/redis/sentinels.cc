@@ -17,13 +17,13 @@ Reply value_of(const Reply& fields, std::string_view name) {
   return Reply(nullptr);
 }
 
-rpc::HostPort address_in(const Reply& host, const Reply& port) {
+net::HostPort address_in(const Reply& host, const Reply& port) {
   return {std::string(host.text()), static_cast<std::uint16_t>(port.number())};
 }
 
 }  // namespace
 
-Sentinels::Sentinels(rpc::EventLoop& loop, rpc::Resolver& resolver, const Options& options,
+Sentinels::Sentinels(net::EventLoop& loop, net::Resolver& resolver, const Options& options,
                      Found found)
     : loop_(loop), resolver_(resolver), options_(options), found_(std::move(found)) {
   connect();
@@ -40,11 +40,11 @@ void Sentinels::set_timer(std::function<void()> task) {
 }
 
 void Sentinels::connect() {
-  const rpc::HostPort& address = options_.servers[next_++ % options_.servers.size()];
-  name_ = rpc::join_host_port(address.host, address.port);
+  const net::HostPort& address = options_.servers[next_++ % options_.servers.size()];
+  name_ = net::join_host_port(address.host, address.port);
   const std::weak_ptr<bool> alive = alive_;
   resolver_.resolve(address.host, address.port,
-                    [this, alive](const Result<std::vector<rpc::Address>>& found) {
+                    [this, alive](const Result<std::vector<net::Address>>& found) {
                       if (alive.expired()) return;
                       if (!found.ok()) {
                         fail(found.status().reason());

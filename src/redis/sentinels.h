@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "net/event_loop.h"
+#include "net/resolver.h"
 #include "redis/link.h"
 #include "redis/options.h"
-#include "rpc/event_loop.h"
-#include "rpc/resolver.h"
 
 namespace rkv::redis {
 
@@ -19,8 +19,8 @@ class Sentinels {
  public:
   // `found` gets the primary and then its replicas. It is called after each answer, and with an
   // empty list when no primary is known any more. All references must outlive the object.
-  using Found = std::function<void(const std::vector<rpc::HostPort>& servers)>;
-  Sentinels(rpc::EventLoop& loop, rpc::Resolver& resolver, const Options& options, Found found);
+  using Found = std::function<void(const std::vector<net::HostPort>& servers)>;
+  Sentinels(net::EventLoop& loop, net::Resolver& resolver, const Options& options, Found found);
   ~Sentinels();
   Sentinels(const Sentinels&) = delete;
   Sentinels& operator=(const Sentinels&) = delete;
@@ -36,15 +36,15 @@ class Sentinels {
   void fail(const std::string& problem);
   void set_timer(std::function<void()> task);
 
-  rpc::EventLoop& loop_;
-  rpc::Resolver& resolver_;
+  net::EventLoop& loop_;
+  net::Resolver& resolver_;
   const Options& options_;
   const Found found_;
   std::size_t next_ = 0;  // of options_.servers
   std::string name_;      // of the one that is asked
   std::unique_ptr<Link> link_;
-  rpc::EventLoop::TimerId timer_ = 0;
-  std::vector<rpc::HostPort> servers_;  // of the answer that is coming
+  net::EventLoop::TimerId timer_ = 0;
+  std::vector<net::HostPort> servers_;  // of the answer that is coming
   bool is_new_ = true;
   std::string problem_ = "no Sentinel has been asked yet";
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

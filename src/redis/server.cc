@@ -43,13 +43,13 @@ std::string reason_of(std::string_view error) {
   return std::string(error.substr(0, error.find('\n')));
 }
 
-Server::Server(rpc::EventLoop& loop, rpc::Resolver& resolver, const Options& options,
-               rpc::HostPort address, std::function<void()> changed)
+Server::Server(net::EventLoop& loop, net::Resolver& resolver, const Options& options,
+               net::HostPort address, std::function<void()> changed)
     : loop_(loop),
       resolver_(resolver),
       options_(options),
       address_(std::move(address)),
-      name_(rpc::join_host_port(address_.host, address_.port)),
+      name_(net::join_host_port(address_.host, address_.port)),
       changed_(std::move(changed)) {
   connect();
 }
@@ -68,7 +68,7 @@ void Server::connect() {
   is_failing_ = false;
   resolver_.resolve(
       address_.host, address_.port,
-      [this, alive = std::weak_ptr<bool>(alive_)](const Result<std::vector<rpc::Address>>& found) {
+      [this, alive = std::weak_ptr<bool>(alive_)](const Result<std::vector<net::Address>>& found) {
         if (alive.expired()) return;
         if (found.ok()) {
           connected_to(found.value().front());
@@ -78,7 +78,7 @@ void Server::connect() {
       });
 }
 
-void Server::connected_to(const rpc::Address& address) {
+void Server::connected_to(const net::Address& address) {
   const auto end = [this, alive = std::weak_ptr<bool>(alive_)] {
     if (!alive.expired()) ended();
   };

@@ -9,12 +9,12 @@
 
 #include "base/ids.h"
 #include "base/time.h"
+#include "net/address.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
 #include "redis/link.h"
 #include "redis/options.h"
 #include "redis/scripts.h"
-#include "rpc/address.h"
-#include "rpc/event_loop.h"
-#include "rpc/resolver.h"
 
 namespace rkv::redis {
 
@@ -29,8 +29,8 @@ class Server {
 
   // `changed` is called when role() or other answers below may have changed. The options and the
   // other references must outlive the object.
-  Server(rpc::EventLoop& loop, rpc::Resolver& resolver, const Options& options,
-         rpc::HostPort address, std::function<void()> changed);
+  Server(net::EventLoop& loop, net::Resolver& resolver, const Options& options,
+         net::HostPort address, std::function<void()> changed);
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
@@ -67,7 +67,7 @@ class Server {
 
  private:
   void connect();
-  void connected_to(const rpc::Address& address);
+  void connected_to(const net::Address& address);
   void greet(Link& link);
   void ask_version();
   void load_scripts();
@@ -77,15 +77,15 @@ class Server {
   void fail(std::string problem);
   void set_timer(Duration after, std::function<void()> task);
 
-  rpc::EventLoop& loop_;
-  rpc::Resolver& resolver_;
+  net::EventLoop& loop_;
+  net::Resolver& resolver_;
   const Options& options_;
-  const rpc::HostPort address_;
+  const net::HostPort address_;
   const std::string name_;
   const std::function<void()> changed_;
   std::unique_ptr<Link> writes_;
   std::unique_ptr<Link> reads_;
-  rpc::EventLoop::TimerId timer_ = 0;
+  net::EventLoop::TimerId timer_ = 0;
   std::array<std::string, kScripts> script_ids_;
   std::string look_error_;  // while it looks: the first error
   bool is_new_ = true;

@@ -7,7 +7,7 @@ namespace rkv::redis {
 
 using Role = Server::Role;
 
-Servers::Servers(rpc::EventLoop& loop, rpc::Resolver& resolver, const Options& options,
+Servers::Servers(net::EventLoop& loop, net::Resolver& resolver, const Options& options,
                  std::function<void()> primary_changed)
     : loop_(loop),
       resolver_(resolver),
@@ -19,14 +19,14 @@ Servers::Servers(rpc::EventLoop& loop, rpc::Resolver& resolver, const Options& o
   }
   sentinels_ = std::make_unique<Sentinels>(
       loop, resolver, options,
-      [this](const std::vector<rpc::HostPort>& addresses) { use(addresses); });
+      [this](const std::vector<net::HostPort>& addresses) { use(addresses); });
 }
 
 // Keeps the connections to servers that are known already.
-void Servers::use(const std::vector<rpc::HostPort>& addresses) {
+void Servers::use(const std::vector<net::HostPort>& addresses) {
   std::vector<std::unique_ptr<Server>> before = std::exchange(servers_, {});
-  for (const rpc::HostPort& address : addresses) {
-    const std::string name = rpc::join_host_port(address.host, address.port);
+  for (const net::HostPort& address : addresses) {
+    const std::string name = net::join_host_port(address.host, address.port);
     const auto known = std::find_if(before.begin(), before.end(),
                                     [&](const auto& each) { return each->name() == name; });
     if (known == before.end()) {

@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
 #include "redis/options.h"
 #include "redis/sentinels.h"
 #include "redis/server.h"
-#include "rpc/event_loop.h"
-#include "rpc/resolver.h"
 
 namespace rkv::redis {
 
@@ -20,7 +20,7 @@ class Servers {
  public:
   // `primary_changed` is called when primary() is another one, or none. All references must outlive
   // the object.
-  Servers(rpc::EventLoop& loop, rpc::Resolver& resolver, const Options& options,
+  Servers(net::EventLoop& loop, net::Resolver& resolver, const Options& options,
           std::function<void()> primary_changed);
   Servers(const Servers&) = delete;
   Servers& operator=(const Servers&) = delete;
@@ -39,13 +39,13 @@ class Servers {
   void flush();
 
  private:
-  void use(const std::vector<rpc::HostPort>& addresses);
+  void use(const std::vector<net::HostPort>& addresses);
   void look();
   Server* choose();
   Server* latest_primary();
 
-  rpc::EventLoop& loop_;
-  rpc::Resolver& resolver_;
+  net::EventLoop& loop_;
+  net::Resolver& resolver_;
   const Options& options_;
   const std::function<void()> primary_changed_;
   std::vector<std::unique_ptr<Server>> servers_;  // with Sentinels the primary is the first one

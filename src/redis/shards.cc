@@ -15,11 +15,11 @@ bool is_up(const Server& server) { return server.role() != Server::Role::kDown; 
 
 }  // namespace
 
-Shards::Shards(rpc::EventLoop& loop, rpc::Resolver& resolver, const Options& options,
+Shards::Shards(net::EventLoop& loop, net::Resolver& resolver, const Options& options,
                std::function<void()> changed)
     : loop_(loop), resolver_(resolver), options_(options), changed_(std::move(changed)) {
-  for (const rpc::HostPort& each : options.servers) {
-    find(rpc::join_host_port(each.host, each.port));
+  for (const net::HostPort& each : options.servers) {
+    find(net::join_host_port(each.host, each.port));
   }
   look();
 }
@@ -29,7 +29,7 @@ Shards::~Shards() { loop_.cancel_timer(timer_); }
 Server* Shards::find(const std::string& name) {
   const auto known = servers_.find(name);
   if (known != servers_.end()) return known->second.get();
-  const Result<rpc::HostPort> address = rpc::split_host_port(name, kNoPort);
+  const Result<net::HostPort> address = net::split_host_port(name, kNoPort);
   if (!address.ok() || servers_.size() >= kServersMax) return nullptr;
   auto made = std::make_unique<Server>(loop_, resolver_, options_, address.value(), [this] {
     is_problem_old_ = true;
@@ -77,10 +77,10 @@ void Shards::take(const Server& from, const Reply& slots) {
     const Reply primary = part[2];
     // A server that does not know its own address leaves the host out.
     const std::string host = primary[0].text().empty()
-                                 ? rpc::split_host_port(from.name(), kNoPort).value().host
+                                 ? net::split_host_port(from.name(), kNoPort).value().host
                                  : std::string(primary[0].text());
     const auto port = static_cast<std::uint16_t>(primary[1].number());
-    Server* const owner = find(rpc::join_host_port(host, port));
+    Server* const owner = find(net::join_host_port(host, port));
     const auto last = std::min<std::int64_t>(part[1].number(), kSlots - 1);
     for (std::int64_t slot = std::max<std::int64_t>(part[0].number(), 0); slot <= last; ++slot) {
       Server*& known = owners_[static_cast<std::size_t>(slot)];

@@ -9,11 +9,11 @@
 #include <string>
 #include <string_view>
 
+#include "net/event_loop.h"
+#include "net/resolver.h"
 #include "redis/options.h"
 #include "redis/server.h"
 #include "redis/slots.h"
-#include "rpc/event_loop.h"
-#include "rpc/resolver.h"
 
 namespace rkv::redis {
 
@@ -25,7 +25,7 @@ class Shards {
 
   // `changed` is called when a server has come up, or slots have another owner. All references must
   // outlive the object.
-  Shards(rpc::EventLoop& loop, rpc::Resolver& resolver, const Options& options,
+  Shards(net::EventLoop& loop, net::Resolver& resolver, const Options& options,
          std::function<void()> changed);
   ~Shards();
   Shards(const Shards&) = delete;
@@ -50,13 +50,13 @@ class Shards {
   void look();
   void take(const Server& from, const Reply& slots);
 
-  rpc::EventLoop& loop_;
-  rpc::Resolver& resolver_;
+  net::EventLoop& loop_;
+  net::Resolver& resolver_;
   const Options& options_;
   const std::function<void()> changed_;
   std::map<std::string, std::unique_ptr<Server>> servers_;  // by name; none is ever removed
   std::array<Server*, kSlots> owners_{};
-  rpc::EventLoop::TimerId timer_ = 0;
+  net::EventLoop::TimerId timer_ = 0;
   std::size_t next_ = 0;  // of the servers to ask
   bool is_known_ = false;
   mutable std::string problem_;

@@ -7,14 +7,14 @@
 #include <utility>
 #include <vector>
 
+#include "api/backend.h"
 #include "base/ids.h"
 #include "base/status.h"
-#include "service/backend.h"
 
 namespace rkv::redis {
 
 // A gateway to Redis as the daemon uses it, with the parts that all gateways share.
-class StoreGateway : public service::Backend {
+class StoreGateway : public api::Backend {
  public:
   // Is called once, with the id of the store. The first gateway draws it.
   using Identified = std::function<void(const ClusterId& store)>;

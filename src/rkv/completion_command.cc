@@ -13,9 +13,9 @@
 #include "base/bytes.h"
 #include "client/client.h"
 #include "client/listing.h"
-#include "rkv/completion.h"
-#include "rkv/output.h"
-#include "rkv/words.h"
+#include "rkv/io/output.h"
+#include "rkv/syntax/completion.h"
+#include "rkv/syntax/words.h"
 
 namespace rkv::cli {
 namespace {

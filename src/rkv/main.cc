@@ -1,10 +1,10 @@
 #include <fmt/format.h>
 
-#include "rkv/command_options.h"
 #include "rkv/commands.h"
-#include "rkv/exit_status.h"
-#include "rkv/output.h"
-#include "rkv/session.h"
+#include "rkv/io/exit_status.h"
+#include "rkv/io/output.h"
+#include "rkv/io/session.h"
+#include "rkv/syntax/command_options.h"
 
 namespace rkv::cli {
 namespace {

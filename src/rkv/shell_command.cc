@@ -13,14 +13,14 @@
 
 #include "base/version.h"
 #include "rkv/commands.h"
-#include "rkv/files.h"
-#include "rkv/help.h"
-#include "rkv/history_file.h"
-#include "rkv/line_editor.h"
-#include "rkv/line_source.h"
-#include "rkv/output.h"
+#include "rkv/io/history_file.h"
+#include "rkv/io/line_editor.h"
+#include "rkv/io/line_source.h"
+#include "rkv/io/output.h"
+#include "rkv/keys/txn_command.h"
 #include "rkv/shell_line.h"
-#include "rkv/txn_command.h"
+#include "rkv/syntax/files.h"
+#include "rkv/syntax/help.h"
 
 namespace rkv::cli {
 namespace {

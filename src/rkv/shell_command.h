@@ -1,8 +1,8 @@
 #pragma once
 
-#include "rkv/command_options.h"
-#include "rkv/exit_status.h"
-#include "rkv/session.h"
+#include "rkv/io/exit_status.h"
+#include "rkv/io/session.h"
+#include "rkv/syntax/command_options.h"
 
 namespace rkv::cli {
 

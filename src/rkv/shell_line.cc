@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "rkv/command_table.h"
-#include "rkv/option_table.h"
-#include "rkv/words.h"
+#include "rkv/syntax/command_table.h"
+#include "rkv/syntax/option_table.h"
+#include "rkv/syntax/words.h"
 
 namespace rkv::cli {
 namespace {

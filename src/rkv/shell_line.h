@@ -3,7 +3,7 @@
 #include <string_view>
 
 #include "base/status.h"
-#include "rkv/command_options.h"
+#include "rkv/syntax/command_options.h"
 
 namespace rkv::cli {
 

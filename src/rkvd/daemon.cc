@@ -32,7 +32,7 @@ rpc::ServerLimits peer_limits() {
   limits.connections_max = 1024;
   limits.calls_per_connection_max = 16384;
   limits.output_per_connection_max = 64 << 20;
-  limits.record_size_max = service::kPeerRecordSizeMax;
+  limits.record_size_max = peers::kPeerRecordSizeMax;
   limits.idle_timeout = seconds(60);
   return limits;
 }
@@ -72,9 +72,9 @@ Status check_coordinator(const Options& options, const std::vector<ReplicaAddres
                          std::to_string(*options.coordinator) + " (--coordinator) in it");
 }
 
-std::string list_of(const std::vector<rpc::Address>& addresses) {
+std::string list_of(const std::vector<net::Address>& addresses) {
   std::string text;
-  for (const rpc::Address& address : addresses) {
+  for (const net::Address& address : addresses) {
     text += (text.empty() ? "" : " and ") + address.to_string();
   }
   return text;
@@ -83,7 +83,7 @@ std::string list_of(const std::vector<rpc::Address>& addresses) {
 }  // namespace
 
 // Calls stop() on the loop's thread when a signal to stop arrives.
-class Daemon::SignalHandler final : public rpc::EventLoop::Handler {
+class Daemon::SignalHandler final : public net::EventLoop::Handler {
  public:
   explicit SignalHandler(Daemon& daemon)
       : daemon_(daemon), descriptor_(posix::take_over_signals()) {
@@ -112,7 +112,7 @@ Result<std::unique_ptr<Daemon>> Daemon::start(const Options& options, Logger& lo
   Status status = check_coordinator(options, replicas.value());
   if (!status.ok()) return status;
   const Status fits_file = check_own_id(options, replicas.value());
-  service::Cluster cluster;
+  Cluster cluster;
   cluster.replicas = std::move(replicas).value();
   std::unique_ptr<Daemon> daemon(new Daemon(options, logger, manager, std::move(cluster)));
   const bool is_gateway = uses_redis(options);
@@ -133,7 +133,7 @@ Result<std::unique_ptr<Daemon>> Daemon::start(const Options& options, Logger& lo
 }
 
 Daemon::Daemon(const Options& options, Logger& logger, posix::ServiceManager& manager,
-               service::Cluster cluster)
+               Cluster cluster)
     : options_(options),
       logger_(logger),
       service_manager_(manager),
@@ -150,24 +150,25 @@ Daemon::~Daemon() {
 }
 
 Status Daemon::open_data(const Status& fits_file) {
-  Result<std::unique_ptr<ReplicaData>> data =
-      ReplicaData::open(options_, cluster_.replicas, fits_file, loop_, logger_);
+  Result<std::unique_ptr<datadir::ReplicaData>> data =
+      datadir::ReplicaData::open(options_, cluster_.replicas, fits_file, loop_, logger_);
   if (!data.ok()) return data.status();
   data_ = std::move(data).value();
-  const Identity& identity = data_->identity();
+  const datadir::Identity& identity = data_->identity();
   cluster_.id = identity.cluster;
   cluster_.self = identity.replica;
   cluster_.incarnation = data_->incarnation();
   cluster_.start = data_->record().starts.back().id;
   cluster_.replication = identity.replication;
-  cluster_.replication_name = name_of(identity.replication);
+  cluster_.replication_name = datadir::name_of(identity.replication);
   if (identity.single && data_->members().slot == 0) cluster_.replicas.front().id = cluster_.self;
   in_force_ = data_->members_in_force(cluster_.replicas);
   if (data_->newest_members().slot != 0) {
     cluster_.members = data_->newest_members().list;
-    cluster_.replicas = addresses_of(replicas_to_meet(cluster_.members, in_force_));
+    cluster_.replicas =
+        members::addresses_of(members::replicas_to_meet(cluster_.members, in_force_));
   }
-  if (identity.replication == service::Replication::kPaxos) {
+  if (identity.replication == Replication::kPaxos) {
     cluster_.lease_ms = static_cast<std::uint32_t>(options_.paxos.lease.ms());
   }
   cluster_.coordinator.value = options_.coordinator.value_or(0);
@@ -181,7 +182,7 @@ std::unique_ptr<protocol::Protocol> Daemon::make_protocol() {
     const bool takes_part = member.votes || data_->has_common_log();
     if (member.address.id != cluster_.self && takes_part) peers.push_back(member.address.id);
   }
-  if (cluster_.replication == service::Replication::kForward) {
+  if (cluster_.replication == Replication::kForward) {
     forward::Forward::Options options;
     options.self = cluster_.self;
     options.answer_timeout = options_.answer_timeout;
@@ -190,7 +191,7 @@ std::unique_ptr<protocol::Protocol> Daemon::make_protocol() {
   }
   std::vector<ReplicaId> all = std::move(peers);
   all.push_back(cluster_.self);
-  if (cluster_.replication == service::Replication::kTwoPc) {
+  if (cluster_.replication == Replication::kTwoPc) {
     twopc::Options options = options_.twopc;
     options.frees_space = kv::frees_space;
     options.self = cluster_.self;
@@ -220,12 +221,12 @@ void Daemon::make_meetings() {
   options.self = cluster_.self;
   for (const ReplicaAddress& replica : cluster_.replicas) options.replicas.push_back(replica.id);
   std::sort(options.replicas.begin(), options.replicas.end());
-  const bool has_lease = cluster_.replication == service::Replication::kPaxos;
+  const bool has_lease = cluster_.replication == Replication::kPaxos;
   options.patience = has_lease ? data_->record().lease : kPatienceWithoutLease;
   options.lease = options_.paxos.lease;
-  meetings_ = std::make_unique<service::Meetings>(
+  meetings_ = std::make_unique<peers::Meetings>(
       options, data_->record(),
-      service::Meetings::Environment{
+      peers::Meetings::Environment{
           [this](const admission::Record& record, std::function<void()> done) {
             data_->save(record, std::move(done));
           },
@@ -234,14 +235,14 @@ void Daemon::make_meetings() {
 }
 
 void Daemon::wire() {
-  service::Peers::Options peers;
+  peers::Peers::Options peers;
   if (has_peers()) {
-    members_ = std::make_unique<MemberAddresses>(cluster_.replicas, cluster_.self, loop_, resolver_,
-                                                 logger_);
+    members_ = std::make_unique<peers::MemberAddresses>(cluster_.replicas, cluster_.self, loop_,
+                                                        resolver_, logger_);
   }
-  peers.source = [this](const rpc::Address& to) { return members_->source_for(to); };
+  peers.source = [this](const net::Address& to) { return members_->source_for(to); };
   make_meetings();
-  peers_ = std::make_unique<service::Peers>(cluster_, *meetings_, loop_, resolver_, logger_, peers);
+  peers_ = std::make_unique<peers::Peers>(cluster_, *meetings_, loop_, resolver_, logger_, peers);
   replica::Manager::Limits limits;
   limits.writes_waiting_max = options_.client_limits.calls_max;
   limits.reads_waiting_max = options_.client_limits.calls_max;
@@ -251,28 +252,29 @@ void Daemon::wire() {
       replica::Manager::Environment{data_->store(), *peers_, data_->log(), cluster_.self,
                                     cluster_.incarnation, draw_first_number(), data_->received(),
                                     data_->lost().has_value()},
-      limits, rpc::EventLoop::read_clock(), [this] { loop_.request_turn(); });
+      limits, net::EventLoop::read_clock(), [this] { loop_.request_turn(); });
   client_service_ = std::make_unique<service::ClientService>(
       cluster_, *manager_, data_->store(), *peers_, *meetings_, client_server_, loop_, logger_);
   if (paxos_ != nullptr) client_service_->show_paxos(*paxos_, *data_->log());
   if (twopc_ != nullptr) client_service_->show_twopc(*twopc_, *data_->log());
   peer_service_ =
-      std::make_unique<service::PeerService>(cluster_, *meetings_, *manager_, *peers_, logger_);
+      std::make_unique<peers::PeerService>(cluster_, *meetings_, *manager_, *peers_, logger_);
   peer_service_->serve_on(peer_server_);
   if (paxos_ != nullptr && members_ != nullptr) {
-    state_transfer_ = std::make_unique<StateTransfer>(StateTransfer::Environment{
-        cluster_, *data_, *manager_, *peers_, loop_, resolver_, logger_, peers.source,
-        options_.state_bytes_per_second, options_.compare_interval,
-        [this](const char* why) { restart(why); }});
+    state_transfer_ =
+        std::make_unique<transfer::StateTransfer>(transfer::StateTransfer::Environment{
+            cluster_, *data_, *manager_, *peers_, loop_, resolver_, logger_, peers.source,
+            options_.state_bytes_per_second, options_.compare_interval,
+            [this](const char* why) { restart(why); }});
     state_transfer_->serve(*peer_service_, *client_service_);
   }
   if (!data_->has_common_log()) {
-    member_changes_ = std::make_unique<MemberChanges>(MemberChanges::Environment{
+    member_changes_ = std::make_unique<members::MemberChanges>(members::MemberChanges::Environment{
         cluster_, *data_, *manager_, *meetings_, *peers_, loop_, resolver_, logger_, peers.source,
         [this](const char* why) { restart(why); }});
     member_changes_->serve(*peer_service_, *client_service_);
   }
-  membership_ = std::make_unique<Membership>(Membership::Environment{
+  membership_ = std::make_unique<members::Membership>(members::Membership::Environment{
       cluster_, *data_, *meetings_, *peers_, members_.get(), in_force_, logger_,
       [this] { restart("to start again as a member of a cluster"); },
       // Writes that wait here might wait long, and the clients shall
@@ -294,8 +296,8 @@ void Daemon::add_turn_hooks() {
   });
   // Added after the hooks of the servers, so that calls are processed in the turn in which they are
   // read.
-  loop_.add_turn_hook(rpc::EventLoop::TurnPhase::kStep, [this] { turn(); });
-  loop_.add_turn_hook(rpc::EventLoop::TurnPhase::kFlush, [this] { stop_further(); });
+  loop_.add_turn_hook(net::EventLoop::TurnPhase::kStep, [this] { turn(); });
+  loop_.add_turn_hook(net::EventLoop::TurnPhase::kFlush, [this] { stop_further(); });
 }
 
 Status Daemon::listen() {
@@ -303,7 +305,7 @@ Status Daemon::listen() {
   const ReplicaAddress own = known != nullptr ? *known : ReplicaAddress{cluster_.self, kSingleHost};
   if (has_peers()) {
     peer_server_.set_accept_filter(
-        [this](const rpc::Address& from) { return members_->admits(from); });
+        [this](const net::Address& from) { return members_->admits(from); });
   }
   Result<Ports> opened = open_ports(options_, own, service_manager_.take_sockets(),
                                     {client_server_, has_peers() ? &peer_server_ : nullptr});
@@ -340,7 +342,7 @@ Status Daemon::begin_role_failures() {
       options_.role_failures, manager_->roles(), options_.fail_seed, cluster_.self,
       {[this](std::string_view role) { return manager_->stop_role(role); },
        [this](std::string_view role) { return manager_->start_role(role); },
-       [] { return rpc::EventLoop::read_clock(); },
+       [] { return net::EventLoop::read_clock(); },
        [this](TimePoint when, std::function<void()> task) {
          loop_.add_timer(when, std::move(task));
        },
@@ -367,10 +369,10 @@ void Daemon::announce() {
 
 void Daemon::announce_replica(const std::string& clients) {
   peers_->start(this);
-  const std::vector<rpc::Endpoint> endpoints = client_server_.endpoints();
+  const std::vector<net::Endpoint> endpoints = client_server_.endpoints();
   const bool takes_udp =
       std::any_of(endpoints.begin(), endpoints.end(),
-                  [](const rpc::Endpoint& each) { return each.transport == rpc::Transport::kUdp; });
+                  [](const net::Endpoint& each) { return each.transport == net::Transport::kUdp; });
   logger_.info(
       "replica {} of cluster {}, replication {}, has started (start number {}): {} keys, "
       "clients at {} ({}){}{}",
@@ -404,7 +406,7 @@ void Daemon::turn() {
     role_log_.log_problem(gateway_->role());
     return;
   }
-  manager_->turn(rpc::EventLoop::read_clock());
+  manager_->turn(net::EventLoop::read_clock());
   if (member_changes_ != nullptr) member_changes_->follow();
   membership_->follow();
   client_service_->members()->promote();
@@ -457,7 +459,7 @@ bool Daemon::clients_are_silent() {
   if (calls != calls_seen_ || calls_grew_ == TimePoint()) {
     calls_seen_ = calls;
     // Replies leave at the end of a turn, so the silence counts from now.
-    calls_grew_ = rpc::EventLoop::read_clock();
+    calls_grew_ = net::EventLoop::read_clock();
     loop_.add_timer(calls_grew_ + kSilence, [] {});
   }
   return loop_.now() >= calls_grew_ + kSilence;

@@ -5,37 +5,37 @@
 #include <string>
 #include <vector>
 
+#include "base/cluster.h"
 #include "base/log.h"
 #include "base/status.h"
+#include "datadir/replica_data.h"
+#include "members/member_changes.h"
+#include "members/membership.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
 #include "paxos/paxos.h"
+#include "peers/meetings.h"
+#include "peers/member_addresses.h"
+#include "peers/peer_service.h"
+#include "peers/peers.h"
 #include "posix/service_manager.h"
 #include "redis/store_gateway.h"
 #include "replica/manager.h"
 #include "rkvd/daemon_options.h"
-#include "rkvd/member_addresses.h"
-#include "rkvd/member_changes.h"
-#include "rkvd/membership.h"
 #include "rkvd/ports.h"
-#include "rkvd/replica_data.h"
 #include "rkvd/role_failures.h"
 #include "rkvd/role_log.h"
-#include "rkvd/state_transfer.h"
 #include "rkvd/watchdog.h"
-#include "rpc/event_loop.h"
-#include "rpc/resolver.h"
-#include "rpc/rpcbind_registration.h"
+#include "rpc/rpcbind/rpcbind_registration.h"
 #include "rpc/server.h"
 #include "service/client_service.h"
-#include "service/cluster.h"
-#include "service/meetings.h"
-#include "service/peer_service.h"
-#include "service/peers.h"
+#include "transfer/state_transfer.h"
 #include "twopc/twopc.h"
 
 namespace rkv::daemon {
 
 // One replica: opens its data, connects its parts, and serves until it is told to stop.
-class Daemon final : public service::Peers::Listener {
+class Daemon final : public peers::Peers::Listener {
  public:
   // Takes over SIGTERM and SIGINT of the process. Listens on the sockets that the service manager
   // handed over; the options give the other addresses. Fails with a reason for people. Then nothing
@@ -62,8 +62,7 @@ class Daemon final : public service::Peers::Listener {
   enum class Stage { kServing, kDrainingClients, kDrainingPeers, kClosing };
   class SignalHandler;
 
-  Daemon(const Options& options, Logger& logger, posix::ServiceManager& manager,
-         service::Cluster cluster);
+  Daemon(const Options& options, Logger& logger, posix::ServiceManager& manager, Cluster cluster);
   Status open_data(const Status& fits_file);
   Status name_gateway(const Status& fits_file);
   std::unique_ptr<protocol::Protocol> make_protocol();
@@ -92,36 +91,36 @@ class Daemon final : public service::Peers::Listener {
   const Options options_;
   Logger& logger_;
   posix::ServiceManager& service_manager_;
-  service::Cluster cluster_;
+  Cluster cluster_;
   std::vector<Member> in_force_;  // where this replica starts
   Stage stage_ = Stage::kServing;
   bool restarts_ = false;  // it stops only to be started again
 
   // Each member uses earlier ones only, because later ones are destroyed first.
-  rpc::EventLoop loop_;
+  net::EventLoop loop_;
   std::unique_ptr<SignalHandler> signals_;
-  rpc::Resolver resolver_;
+  net::Resolver resolver_;
   rpc::Server client_server_;
   rpc::Server peer_server_;
   Ports ports_;  // where the servers listen
-  std::unique_ptr<MemberAddresses> members_;
-  std::unique_ptr<ReplicaData> data_;
-  std::unique_ptr<service::Meetings> meetings_;
-  std::unique_ptr<service::Peers> peers_;
+  std::unique_ptr<peers::MemberAddresses> members_;
+  std::unique_ptr<datadir::ReplicaData> data_;
+  std::unique_ptr<peers::Meetings> meetings_;
+  std::unique_ptr<peers::Peers> peers_;
   std::unique_ptr<replica::Manager> manager_;
   const paxos::Paxos* paxos_ = nullptr;  // the manager's protocol if it is paxos, else null
   const twopc::TwoPc* twopc_ = nullptr;  // the manager's protocol if it is 2pc, else null
   // With --replication redis; then this and the client service are all that there is.
   std::unique_ptr<redis::StoreGateway> gateway_;
   std::unique_ptr<service::ClientService> client_service_;
-  std::unique_ptr<service::PeerService> peer_service_;
-  std::unique_ptr<StateTransfer> state_transfer_;  // null unless the protocol is paxos
-  std::unique_ptr<MemberChanges> member_changes_;  // null if the protocol is paxos
-  std::unique_ptr<Membership> membership_;
+  std::unique_ptr<peers::PeerService> peer_service_;
+  std::unique_ptr<transfer::StateTransfer> state_transfer_;  // null unless the protocol is paxos
+  std::unique_ptr<members::MemberChanges> member_changes_;   // null if the protocol is paxos
+  std::unique_ptr<members::Membership> membership_;
   std::unique_ptr<rpc::RpcbindRegistration> registration_;  // null with --rpcbind=off
   std::unique_ptr<RoleFailures> role_failures_;             // null without --fail
   std::optional<Watchdog> watchdog_;                        // while it serves
-  rpc::EventLoop::TimerId turn_timer_ = 0;
+  net::EventLoop::TimerId turn_timer_ = 0;
   TimePoint turn_timer_at_ = kNever;
   RoleLog role_log_;
 

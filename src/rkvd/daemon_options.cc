@@ -13,9 +13,9 @@
 #include "base/bytes.h"
 #include "base/replicas_config.h"
 #include "base/version.h"
+#include "net/listen_address.h"
 #include "posix/system.h"
 #include "rkvd/daemon_redis_options.h"
-#include "rkvd/listen_address.h"
 #include "rkvd/options_text.h"
 
 namespace po = boost::program_options;
@@ -369,7 +369,7 @@ Status take_replication(const Raw& raw, Options& options) {
 
 Status check_listen(const char* name, const std::string& option) {
   if (option.empty()) return {};
-  const Status status = split_listen_option(option, kDefaultClientPort).status();
+  const Status status = net::split_listen_option(option, kDefaultClientPort).status();
   return status.ok() ? status : Status::invalid(name + (" " + status.reason()));
 }
 

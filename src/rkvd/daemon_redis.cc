@@ -2,20 +2,20 @@
 
 #include <utility>
 
+#include "datadir/identity.h"
 #include "posix/system.h"
 #include "redis/cluster_gateway.h"
 #include "redis/gateway.h"
 #include "rkvd/daemon.h"
-#include "rkvd/identity.h"
 
 namespace rkv::daemon {
 
 // What Redis does not know of this gateway: the others, which clients may ask as well.
 Status Daemon::name_gateway(const Status& fits_file) {
   cluster_.self.value = options_.id.value_or(1);
-  cluster_.replication = options_.redis.is_cluster ? service::Replication::kRedisCluster
-                                                   : service::Replication::kRedis;
-  cluster_.replication_name = name_of(cluster_.replication);
+  cluster_.replication =
+      options_.redis.is_cluster ? Replication::kRedisCluster : Replication::kRedis;
+  cluster_.replication_name = datadir::name_of(cluster_.replication);
   return fits_file;
 }
 
@@ -44,8 +44,8 @@ void Daemon::wire_gateway() {
 
 void Daemon::announce_gateway(const std::string& clients) {
   std::string servers;
-  for (const rpc::HostPort& server : options_.redis.servers) {
-    servers += (servers.empty() ? "" : ", ") + rpc::join_host_port(server.host, server.port);
+  for (const net::HostPort& server : options_.redis.servers) {
+    servers += (servers.empty() ? "" : ", ") + net::join_host_port(server.host, server.port);
   }
   const char* const kind = options_.redis.is_cluster              ? "the Redis Cluster with"
                            : options_.redis.sentinel_name.empty() ? "Redis at"

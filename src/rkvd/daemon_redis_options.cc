@@ -3,7 +3,7 @@
 #include <string_view>
 #include <utility>
 
-#include "rpc/address.h"
+#include "net/address.h"
 
 namespace po = boost::program_options;
 
@@ -27,13 +27,13 @@ bool is_given(const po::variables_map& values, const char* name) {
   return values.contains(name) && !values[name].defaulted();
 }
 
-Result<std::vector<rpc::HostPort>> servers_in(const std::string& option, std::string_view list,
+Result<std::vector<net::HostPort>> servers_in(const std::string& option, std::string_view list,
                                               std::uint16_t default_port) {
-  std::vector<rpc::HostPort> servers;
+  std::vector<net::HostPort> servers;
   while (!list.empty()) {
     const std::string_view text = list.substr(0, list.find(','));
     list.remove_prefix(std::min(list.size(), text.size() + 1));
-    const Result<rpc::HostPort> server = rpc::split_host_port(text, default_port);
+    const Result<net::HostPort> server = net::split_host_port(text, default_port);
     if (!server.ok()) return Status::invalid(option + " " + server.status().reason());
     servers.push_back(server.value());
   }
@@ -88,7 +88,7 @@ Status take_redis_options(const po::variables_map& values, const RedisOptionText
   if (is_cluster && (has_sentinels || !texts.servers.empty())) {
     return Status::invalid("--redis-cluster goes without --redis and --redis-sentinel");
   }
-  Result<std::vector<rpc::HostPort>> servers =
+  Result<std::vector<net::HostPort>> servers =
       is_cluster ? servers_in("--redis-cluster", texts.cluster, kRedisPort)
                  : servers_in("--redis", texts.servers, has_sentinels ? kSentinelPort : kRedisPort);
   if (!servers.ok()) return servers.status();

@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "rkvd/listen_address.h"
-#include "rpc/rpcbind_address.h"
+#include "net/listen_address.h"
+#include "rpc/rpcbind/rpcbind_address.h"
 
 namespace rkv::daemon {
 namespace {
@@ -34,7 +34,7 @@ Status take_inherited(const std::vector<posix::InheritedSocket>& sockets,
       if (status.ok()) status = no_use_for(socket);
       continue;
     }
-    const Result<rpc::Address> bound =
+    const Result<net::Address> bound =
         (is_client ? servers.clients : *servers.peers).listen_on(socket.descriptor);
     status = bound.status();
     if (!bound.ok() || socket.is_datagram) continue;
@@ -44,18 +44,18 @@ Status take_inherited(const std::vector<posix::InheritedSocket>& sockets,
   return status;
 }
 
-Result<std::vector<rpc::Address>> listen_at(const std::vector<ListenAddress>& addresses, bool udp,
-                                            rpc::Server& server) {
-  std::vector<rpc::Address> bound;
-  for (const ListenAddress& wanted : addresses) {
-    const Result<rpc::Address> address = server.listen(wanted.address);
+Result<std::vector<net::Address>> listen_at(const std::vector<net::ListenAddress>& addresses,
+                                            bool udp, rpc::Server& server) {
+  std::vector<net::Address> bound;
+  for (const net::ListenAddress& wanted : addresses) {
+    const Result<net::Address> address = server.listen(wanted.address);
     if (!address.ok()) {
       if (wanted.optional) continue;
       return address.status();
     }
     bound.push_back(address.value());
     if (!udp) continue;
-    const Result<rpc::Address> same = server.listen(address.value(), rpc::Transport::kUdp);
+    const Result<net::Address> same = server.listen(address.value(), net::Transport::kUdp);
     if (!same.ok() && !wanted.optional) return same.status();
   }
   return bound;
@@ -70,26 +70,26 @@ Result<Ports> open_ports(const Options& options, const ReplicaAddress& own,
   const Status taken = take_inherited(inherited, servers, ports);
   if (!taken.ok()) return taken;
   if (ports.clients.empty()) {
-    const Result<std::vector<ListenAddress>> addresses =
-        listen_addresses(options.listen, own.host, own.client_port);
+    const Result<std::vector<net::ListenAddress>> addresses =
+        net::listen_addresses(options.listen, own.host, own.client_port);
     if (!addresses.ok()) return addresses.status();
-    Result<std::vector<rpc::Address>> bound =
+    Result<std::vector<net::Address>> bound =
         listen_at(addresses.value(), options.udp, servers.clients);
     if (!bound.ok()) return bound.status();
     ports.clients = std::move(bound).value();
   }
   if (ports.peers.empty() && servers.peers != nullptr) {
-    Result<std::vector<rpc::Address>> bound = listen_for_peers(options, own, *servers.peers);
+    Result<std::vector<net::Address>> bound = listen_for_peers(options, own, *servers.peers);
     if (!bound.ok()) return bound.status();
     ports.peers = std::move(bound).value();
   }
   return ports;
 }
 
-Result<std::vector<rpc::Address>> listen_for_peers(const Options& options,
+Result<std::vector<net::Address>> listen_for_peers(const Options& options,
                                                    const ReplicaAddress& own, rpc::Server& server) {
-  const Result<std::vector<ListenAddress>> addresses =
-      listen_addresses(options.peer_listen, own.host, own.peer_port);
+  const Result<std::vector<net::ListenAddress>> addresses =
+      net::listen_addresses(options.peer_listen, own.host, own.peer_port);
   if (!addresses.ok()) return addresses.status();
   return listen_at(addresses.value(), false, server);
 }
@@ -97,18 +97,20 @@ Result<std::vector<rpc::Address>> listen_for_peers(const Options& options,
 Result<ReplicaAddress> address_from_ports(const Options& options, const Ports& ports,
                                           ReplicaAddress own) {
   if (ports.clients_are_inherited) {
-    const rpc::Address& bound = ports.clients.front();
+    const net::Address& bound = ports.clients.front();
     if (!rpc::is_wildcard(bound)) own.host = bound.host();
     own.client_port = bound.port();
   } else if (!options.listen.empty()) {
-    const Result<rpc::HostPort> given = split_listen_option(options.listen, kDefaultClientPort);
+    const Result<net::HostPort> given =
+        net::split_listen_option(options.listen, kDefaultClientPort);
     if (!given.ok()) return given.status();
-    if (given.value().host != kEveryHost) own.host = given.value().host;
+    if (given.value().host != net::kEveryHost) own.host = given.value().host;
     own.client_port = given.value().port;
   }
   // For the time when it is not alone any more.
   if (!options.peer_listen.empty()) {
-    const Result<rpc::HostPort> given = split_listen_option(options.peer_listen, kDefaultPeerPort);
+    const Result<net::HostPort> given =
+        net::split_listen_option(options.peer_listen, kDefaultPeerPort);
     if (!given.ok()) return given.status();
     own.peer_port = given.value().port;
   }

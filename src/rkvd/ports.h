@@ -4,17 +4,17 @@
 
 #include "base/replicas_config.h"
 #include "base/status.h"
+#include "net/address.h"
 #include "posix/service_manager.h"
 #include "rkvd/daemon_options.h"
-#include "rpc/address.h"
 #include "rpc/server.h"
 
 namespace rkv::daemon {
 
 // Where a replica listens.
 struct Ports {
-  std::vector<rpc::Address> clients;
-  std::vector<rpc::Address> peers;     // empty if no other replica may connect
+  std::vector<net::Address> clients;
+  std::vector<net::Address> peers;     // empty if no other replica may connect
   bool clients_are_inherited = false;  // the service manager has chosen their address
 };
 
@@ -33,7 +33,7 @@ Result<Ports> open_ports(const Options& options, const ReplicaAddress& own,
 
 // Makes a server for other replicas listen, without a socket of the service manager. Returns its
 // addresses.
-Result<std::vector<rpc::Address>> listen_for_peers(const Options& options,
+Result<std::vector<net::Address>> listen_for_peers(const Options& options,
                                                    const ReplicaAddress& own, rpc::Server& server);
 
 // The address to report for a replica that no replicas file names: where it listens. What the ports

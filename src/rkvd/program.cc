@@ -5,12 +5,12 @@
 #include <memory>
 
 #include "base/log.h"
+#include "datadir/recover_alone.h"
 #include "posix/log_sink.h"
 #include "posix/service_manager.h"
 #include "posix/system.h"
 #include "rkvd/daemon.h"
 #include "rkvd/daemon_options.h"
-#include "rkvd/recover_alone.h"
 
 namespace rkv::daemon {
 
@@ -29,7 +29,7 @@ int run_program(int argument_count, char** arguments, char** environment) {
   }
   Options options = *outcome.value().options;
   if (options.recover_alone) {
-    const Status recovered = recover_alone(options);
+    const Status recovered = datadir::recover_alone(options);
     return recovered.ok() ? EXIT_SUCCESS : refuse_to_start(recovered);
   }
   Result<posix::ServiceManager> manager = posix::ServiceManager::take_environment();

@@ -9,7 +9,7 @@ constexpr int kFeedsPerTime = 3;
 
 }  // namespace
 
-Watchdog::Watchdog(rpc::EventLoop& loop, Logger& logger, const posix::ServiceManager& manager)
+Watchdog::Watchdog(net::EventLoop& loop, Logger& logger, const posix::ServiceManager& manager)
     : loop_(loop), logger_(logger), manager_(manager) {
   if (manager_.watchdog_time() == Duration()) return;
   report(manager_.watch(true));

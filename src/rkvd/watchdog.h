@@ -1,8 +1,8 @@
 #pragma once
 
 #include "base/log.h"
+#include "net/event_loop.h"
 #include "posix/service_manager.h"
-#include "rpc/event_loop.h"
 
 namespace rkv::daemon {
 
@@ -11,7 +11,7 @@ namespace rkv::daemon {
 class Watchdog {
  public:
   // The arguments must outlive it.
-  Watchdog(rpc::EventLoop& loop, Logger& logger, const posix::ServiceManager& manager);
+  Watchdog(net::EventLoop& loop, Logger& logger, const posix::ServiceManager& manager);
   // The loop ends. The manager does not watch until there is a Watchdog again: a replica that
   // starts again in its own process may take long to load its state.
   ~Watchdog();
@@ -22,10 +22,10 @@ class Watchdog {
   void feed();
   void report(const Status& status);
 
-  rpc::EventLoop& loop_;
+  net::EventLoop& loop_;
   Logger& logger_;
   const posix::ServiceManager& manager_;
-  rpc::EventLoop::TimerId timer_ = 0;
+  net::EventLoop::TimerId timer_ = 0;
 };
 
 }  // namespace rkv::daemon

@@ -36,11 +36,11 @@ void CallOutput::cancel(const Extent& extent) {
   drop_cancelled_front();
 }
 
-IoResult CallOutput::write(ByteStream& stream) {
-  IoResult result{IoResult::Kind::kBytes, 0, 0};
-  while (size() > 0 && result.kind == IoResult::Kind::kBytes) {
+net::IoResult CallOutput::write(net::ByteStream& stream) {
+  net::IoResult result{net::IoResult::Kind::kBytes, 0, 0};
+  while (size() > 0 && result.kind == net::IoResult::Kind::kBytes) {
     result = stream.write(buffer_.content().data(), writable_size());
-    if (result.kind == IoResult::Kind::kBytes) advance(result.bytes);
+    if (result.kind == net::IoResult::Kind::kBytes) advance(result.bytes);
   }
   return result;
 }

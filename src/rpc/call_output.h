@@ -5,7 +5,7 @@
 #include <deque>
 
 #include "base/function_ref.h"
-#include "rpc/byte_stream.h"
+#include "net/byte_stream.h"
 #include "rpc/record.h"
 #include "rpc/xdr_stream.h"
 
@@ -31,7 +31,7 @@ class CallOutput {
   void cancel(const Extent& extent);
 
   // Writes until all is written or the stream takes no more. Returns the result of the last write.
-  IoResult write(ByteStream& stream);
+  net::IoResult write(net::ByteStream& stream);
   // For a lost connection: drops the rest of a partly written record, so that the next connection
   // starts with a whole record.
   void drop_begun();

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "base/function_ref.h"
-#include "rpc/endpoint.h"
+#include "net/endpoint.h"
 #include "rpc/rpc_header.h"
 
 namespace rkv::rpc {
@@ -27,7 +27,7 @@ struct ProcedureId {
 // Where to send a reply that comes later: to a connection of the server, or to a waiting call of
 // one of its UDP ports. The generation distinguishes successive users of one slot.
 struct ReplyHandle {
-  Transport transport = Transport::kTcp;
+  net::Transport transport = net::Transport::kTcp;
   std::uint32_t port = 0;  // of kUdp
   std::uint32_t slot = 0;
   std::uint32_t generation = 0;

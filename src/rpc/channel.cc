@@ -6,7 +6,7 @@
 
 namespace rkv::rpc {
 
-Channel::Channel(EventLoop& loop, Resolver& resolver, Logger& logger, std::string host,
+Channel::Channel(net::EventLoop& loop, net::Resolver& resolver, Logger& logger, std::string host,
                  std::uint16_t port, const ChannelOptions& options)
     : connection_(
           std::make_unique<Connection>(loop, resolver, logger, std::move(host), port, options)),

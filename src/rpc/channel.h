@@ -13,16 +13,16 @@
 #include "base/log.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "rpc/address.h"
+#include "net/address.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
 #include "rpc/call_channel.h"
-#include "rpc/event_loop.h"
-#include "rpc/resolver.h"
 
 namespace rkv::rpc {
 
 // Chooses the local address for a connection to another machine. If it returns none, or an address
 // that this machine does not have, the system chooses.
-using SourceChoice = std::function<std::optional<Address>(const Address& to)>;
+using SourceChoice = std::function<std::optional<net::Address>(const net::Address& to)>;
 
 struct ChannelOptions {
   Duration connect_timeout = seconds(5);  // for one attempt, name look-up included
@@ -49,8 +49,8 @@ class Channel final : public CallChannel {
  public:
   // `host` may be a name; `resolver` looks it up anew for each connection. Arguments passed by
   // reference must outlive the channel.
-  Channel(EventLoop& loop, Resolver& resolver, Logger& logger, std::string host, std::uint16_t port,
-          const ChannelOptions& options);
+  Channel(net::EventLoop& loop, net::Resolver& resolver, Logger& logger, std::string host,
+          std::uint16_t port, const ChannelOptions& options);
   // Calls under way end as kNotSent or kUnknown before this returns. Calls that their callbacks
   // make end as kNotSent. Do not destroy a channel from within one of its callbacks: post the
   // destruction to the loop.

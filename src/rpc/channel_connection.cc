@@ -63,7 +63,7 @@ bool is_closed_by_server(int descriptor) {
 
 }  // namespace
 
-Channel::Connection::Connection(EventLoop& loop, Resolver& resolver, Logger& logger,
+Channel::Connection::Connection(net::EventLoop& loop, net::Resolver& resolver, Logger& logger,
                                 std::string host, std::uint16_t port, const ChannelOptions& options)
     : loop_(loop),
       logger_(logger),
@@ -72,7 +72,7 @@ Channel::Connection::Connection(EventLoop& loop, Resolver& resolver, Logger& log
       random_(random_seed()),
       calls_(static_cast<std::uint32_t>(random_.next())),
       flushed_in_turn_(loop.now()) {
-  flush_hook_ = loop_.add_turn_hook(EventLoop::TurnPhase::kFlush, [this] { flush(); });
+  flush_hook_ = loop_.add_turn_hook(net::EventLoop::TurnPhase::kFlush, [this] { flush(); });
   if (options_.stay_connected) connect();
 }
 
@@ -111,11 +111,11 @@ void Channel::Connection::connect_ended(const Connector::Outcome& outcome) {
     return;
   }
   probe_when_idle(outcome.descriptor, options_.silence_timeout);
-  stream_ = make_tcp_stream(outcome.descriptor);
+  stream_ = net::make_tcp_stream(outcome.descriptor);
   reader_.emplace(RecordReader::Limits{options_.record_size_max, options_.fragments_max},
                   &scratch_);
   state_ = State::kConnected;
-  connected_at_ = written_at_ = EventLoop::read_clock();
+  connected_at_ = written_at_ = net::EventLoop::read_clock();
   was_answered_ = false;
   is_writable_ = true;
   watches_output_ = false;
@@ -126,7 +126,7 @@ void Channel::Connection::connect_ended(const Connector::Outcome& outcome) {
 
 void Channel::Connection::watch_for_silence() {
   const Duration interval = options_.silence_timeout / kSilenceChecks;
-  silence_timer_ = loop_.add_timer(EventLoop::read_clock() + interval, [this] {
+  silence_timer_ = loop_.add_timer(net::EventLoop::read_clock() + interval, [this] {
     if (is_silent(stream_->descriptor(), options_.silence_timeout)) {
       lose(describe_errno(ETIMEDOUT), ETIMEDOUT);
     } else {
@@ -148,7 +148,7 @@ void Channel::Connection::attempt_failed(const std::string& reason, const rpc_er
   ++failures_;
   state_ = State::kPausing;
   pause_outcome_ = {CallOutcome::Kind::kNotSent, reason, error};
-  pause_end_ = EventLoop::read_clock() + Duration{longest - shortened_by};
+  pause_end_ = net::EventLoop::read_clock() + Duration{longest - shortened_by};
   pause_timer_ = loop_.add_timer(pause_end_, [this] { end_pause(); });
   notify(false, reason);
 }
@@ -168,7 +168,7 @@ void Channel::Connection::connect_now() {
 // A connection that ends soon, and before it has carried a reply, counts as a failed attempt.
 // Otherwise a server that accepts and closes connections would be called without pause.
 bool Channel::Connection::was_useful() const {
-  return was_answered_ || EventLoop::read_clock() - connected_at_ >= options_.backoff_max;
+  return was_answered_ || net::EventLoop::read_clock() - connected_at_ >= options_.backoff_max;
 }
 
 void Channel::Connection::lose(std::string_view what, int error) {
@@ -212,7 +212,7 @@ void Channel::Connection::notify(bool connected, const std::string& reason) {
 
 void Channel::Connection::call(PendingCall call, AUTH* auth, xdrproc_t encode, const void* args) {
   RKV_CHECK(loop_.in_loop_thread(), "a channel belongs to its loop's thread");
-  call.started = EventLoop::read_clock();
+  call.started = net::EventLoop::read_clock();
   // The timer of the pause may be overdue if the loop has not run for a while.
   if (state_ == State::kPausing && call.started >= pause_end_) end_pause();
   CallOutcome failure;
@@ -271,12 +271,12 @@ void Channel::Connection::flush() {
   flushed_in_turn_ = loop_.now();
   if (state_ != State::kConnected || !is_writable_ || output_.size() == 0) return;
   // If the server has closed the connection, the calls stay unsent and wait for the next one.
-  const TimePoint now = EventLoop::read_clock();
+  const TimePoint now = net::EventLoop::read_clock();
   if (now - written_at_ >= kPauseBeforeCheck && is_closed_by_server(stream_->descriptor())) return;
   written_at_ = now;
-  const IoResult result = output_.write(*stream_);
-  is_writable_ = result.kind == IoResult::Kind::kBytes;
-  if (result.kind == IoResult::Kind::kError) {
+  const net::IoResult result = output_.write(*stream_);
+  is_writable_ = result.kind == net::IoResult::Kind::kBytes;
+  if (result.kind == net::IoResult::Kind::kError) {
     // Callbacks must not run this late in the turn: the work that they cause would wait for the
     // next event.
     write_error_ = result.error;
@@ -311,20 +311,20 @@ void Channel::Connection::on_ready(std::uint32_t events) {
 void Channel::Connection::read() {
   for (int i = 0; i < kReadsPerTurnMax || stream_->has_buffered_input(); ++i) {
     const std::span<char> space = reader_->space();
-    const IoResult result = stream_->read(space.data(), space.size());
+    const net::IoResult result = stream_->read(space.data(), space.size());
     switch (result.kind) {
-      case IoResult::Kind::kBytes:
+      case net::IoResult::Kind::kBytes:
         reader_->received(result.bytes);
         if (!take_replies()) return;
         reader_->keep_rest();
         if (result.bytes < space.size() && !stream_->has_buffered_input()) return;
         break;
-      case IoResult::Kind::kWouldBlock:
+      case net::IoResult::Kind::kWouldBlock:
         return;
-      case IoResult::Kind::kEnd:
+      case net::IoResult::Kind::kEnd:
         lose("the server has closed the connection", 0);
         return;
-      case IoResult::Kind::kError:
+      case net::IoResult::Kind::kError:
         lose(describe_errno(result.error), result.error);
         return;
     }

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "base/random.h"
-#include "rpc/byte_stream.h"
+#include "net/byte_stream.h"
 #include "rpc/call_output.h"
 #include "rpc/channel.h"
 #include "rpc/connector.h"
@@ -24,9 +24,9 @@ namespace rkv::rpc {
 //     kIdle --call--> kConnecting --> kConnected --lost--> kIdle, or kPausing if it failed early
 //                          |failed
 //                          +--> kPausing --time--> kIdle
-class Channel::Connection final : public EventLoop::Handler {
+class Channel::Connection final : public net::EventLoop::Handler {
  public:
-  Connection(EventLoop& loop, Resolver& resolver, Logger& logger, std::string host,
+  Connection(net::EventLoop& loop, net::Resolver& resolver, Logger& logger, std::string host,
              std::uint16_t port, const ChannelOptions& options);
   ~Connection() override;
   Connection(const Connection&) = delete;
@@ -82,7 +82,7 @@ class Channel::Connection final : public EventLoop::Handler {
   void run_ended_posted();
   void post(void (Connection::*task)());
 
-  EventLoop& loop_;
+  net::EventLoop& loop_;
   Logger& logger_;
   const ChannelOptions options_;
   Connector connector_;
@@ -93,11 +93,11 @@ class Channel::Connection final : public EventLoop::Handler {
   State state_ = State::kIdle;
   std::uint32_t failures_ = 0;  // failed attempts in a row
   TimePoint pause_end_;
-  EventLoop::TimerId pause_timer_ = 0;
+  net::EventLoop::TimerId pause_timer_ = 0;
   CallOutcome pause_outcome_;  // the outcome of calls made in the pause
 
   // While connected.
-  std::unique_ptr<ByteStream> stream_;
+  std::unique_ptr<net::ByteStream> stream_;
   std::optional<RecordReader> reader_;
   TimePoint connected_at_;
   TimePoint written_at_;       // the last write, or connected_at_
@@ -105,15 +105,15 @@ class Channel::Connection final : public EventLoop::Handler {
   bool is_writable_ = false;   // as far as is known
   bool watches_output_ = false;
   int write_error_ = 0;  // errno of a failed write, until it is handled
-  EventLoop::TimerId silence_timer_ = 0;
+  net::EventLoop::TimerId silence_timer_ = 0;
 
   PendingCalls calls_;
   CallOutput output_;
   ReadScratch scratch_;
-  EventLoop::HookId flush_hook_ = 0;
+  net::EventLoop::HookId flush_hook_ = 0;
   TimePoint flushed_in_turn_;  // now() of the turn whose flush() has run
 
-  EventLoop::TimerId deadline_timer_ = 0;
+  net::EventLoop::TimerId deadline_timer_ = 0;
   TimePoint deadline_timer_at_ = kNever;
 
   std::deque<EndedCall> ended_;  // callbacks yet to be run

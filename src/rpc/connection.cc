@@ -22,7 +22,7 @@ constexpr Duration kQuietTime = seconds(2);
 }  // namespace
 
 Connection::Connection(Server& server, std::uint32_t slot, std::uint32_t generation,
-                       std::unique_ptr<ByteStream> stream, std::string host)
+                       std::unique_ptr<net::ByteStream> stream, std::string host)
     : Caller(server),
       slot_(slot),
       generation_(generation),
@@ -64,21 +64,21 @@ void Connection::on_ready(std::uint32_t events) {
 // loop reports readiness again.
 void Connection::read_once() {
   const std::span<char> space = reader_.space();
-  const IoResult result = stream_->read(space.data(), space.size());
+  const net::IoResult result = stream_->read(space.data(), space.size());
   switch (result.kind) {
-    case IoResult::Kind::kBytes:
+    case net::IoResult::Kind::kBytes:
       active_ = server_.loop_.now();
       reader_.received(result.bytes);
       take_records();
       break;
-    case IoResult::Kind::kWouldBlock:
+    case net::IoResult::Kind::kWouldBlock:
       keep_rest();
       break;
-    case IoResult::Kind::kEnd:
+    case net::IoResult::Kind::kEnd:
       keep_rest();
       stop_reading();
       break;
-    case IoResult::Kind::kError:
+    case net::IoResult::Kind::kError:
       keep_rest();
       close();
       break;
@@ -87,8 +87,9 @@ void Connection::read_once() {
 
 void Connection::drop_input() {
   const std::span<char> space = server_.scratch_.bytes();
-  const IoResult result = stream_->read(space.data(), space.size());
-  if (result.kind == IoResult::Kind::kEnd || result.kind == IoResult::Kind::kError) close();
+  const net::IoResult result = stream_->read(space.data(), space.size());
+  if (result.kind == net::IoResult::Kind::kEnd || result.kind == net::IoResult::Kind::kError)
+    close();
 }
 
 std::size_t Connection::take_left_over() {
@@ -211,7 +212,7 @@ bool Connection::send(FunctionRef<bool(XDR*)> encode) {
 
 ReplyHandle Connection::call_handed_over() {
   ++calls_waiting_;
-  return {Transport::kTcp, 0, slot_, generation_};
+  return {net::Transport::kTcp, 0, slot_, generation_};
 }
 
 void Connection::call_answered() {
@@ -224,12 +225,12 @@ void Connection::flush() {
   if (closed_) return;
   while (output_size() > 0) {
     const std::string_view content = output_.content();
-    const IoResult result = stream_->write(content.data(), content.size());
-    if (result.kind == IoResult::Kind::kError) {
+    const net::IoResult result = stream_->write(content.data(), content.size());
+    if (result.kind == net::IoResult::Kind::kError) {
       close();
       return;
     }
-    if (result.kind != IoResult::Kind::kBytes) break;
+    if (result.kind != net::IoResult::Kind::kBytes) break;
     output_.consume(result.bytes);
     server_.counters_.output_bytes -= result.bytes;
     active_ = write_progress_ = server_.loop_.now();

@@ -12,9 +12,9 @@
 #include "base/function_ref.h"
 #include "base/time.h"
 #include "base/unique_function.h"
-#include "rpc/byte_stream.h"
+#include "net/byte_stream.h"
+#include "net/event_loop.h"
 #include "rpc/caller.h"
-#include "rpc/event_loop.h"
 #include "rpc/record.h"
 #include "rpc/server.h"
 
@@ -23,10 +23,10 @@ namespace rkv::rpc {
 // One client's connection to a Server. Cuts the stream into calls, has them dispatched, and writes
 // the replies. Stops reading while too many of its calls wait, or while the client leaves too much
 // output unread.
-class Connection final : public EventLoop::Handler, public Caller {
+class Connection final : public net::EventLoop::Handler, public Caller {
  public:
   Connection(Server& server, std::uint32_t slot, std::uint32_t generation,
-             std::unique_ptr<ByteStream> stream, std::string host);
+             std::unique_ptr<net::ByteStream> stream, std::string host);
   ~Connection() override;
 
   void on_ready(std::uint32_t events) override;
@@ -76,7 +76,7 @@ class Connection final : public EventLoop::Handler, public Caller {
 
   const std::uint32_t slot_;
   const std::uint32_t generation_;
-  const std::unique_ptr<ByteStream> stream_;
+  const std::unique_ptr<net::ByteStream> stream_;
   const std::string host_;
   RecordReader reader_;
   OutputBuffer output_;

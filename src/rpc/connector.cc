@@ -9,27 +9,27 @@
 #include <utility>
 
 #include "base/check.h"
-#include "rpc/byte_stream.h"
+#include "net/byte_stream.h"
 #include "rpc/call_outcome.h"
 
 namespace rkv::rpc {
 namespace {
 
 bool is_connected_with_itself(int descriptor) {
-  const Result<Address> local = Address::local_of(descriptor);
-  const Result<Address> remote = Address::remote_of(descriptor);
+  const Result<net::Address> local = net::Address::local_of(descriptor);
+  const Result<net::Address> remote = net::Address::remote_of(descriptor);
   return local.ok() && remote.ok() && local.value().to_string() == remote.value().to_string();
 }
 
 }  // namespace
 
-Connector::Connector(EventLoop& loop, Resolver& resolver, std::string host, std::uint16_t port,
-                     SourceChoice source)
+Connector::Connector(net::EventLoop& loop, net::Resolver& resolver, std::string host,
+                     std::uint16_t port, SourceChoice source)
     : loop_(loop),
       resolver_(resolver),
       host_(std::move(host)),
       port_(port),
-      name_(join_host_port(host_, port)),
+      name_(net::join_host_port(host_, port)),
       source_(std::move(source)) {}
 
 Connector::~Connector() { cancel(); }
@@ -40,7 +40,7 @@ void Connector::start(Duration timeout, Done done) {
   done_ = std::move(done);
   timeout_ = timeout;
   // loop_.now() may be old, because the loop may not have run for a while.
-  deadline_ = EventLoop::read_clock() + timeout;
+  deadline_ = net::EventLoop::read_clock() + timeout;
   set_timer(deadline_, &Connector::look_up_timed_out);
   resolver_.resolve(host_, port_, [this, attempt = std::weak_ptr<bool>(attempt_)](auto addresses) {
     if (!attempt.expired()) resolved(std::move(addresses));
@@ -55,7 +55,7 @@ void Connector::cancel() {
   drop_socket();
 }
 
-void Connector::resolved(Result<std::vector<Address>> addresses) {
+void Connector::resolved(Result<std::vector<net::Address>> addresses) {
   if (!addresses.ok()) {
     finish({-1, name_ + ": " + addresses.status().reason(), make_rpc_err(RPC_UNKNOWNHOST)});
     return;
@@ -67,11 +67,11 @@ void Connector::resolved(Result<std::vector<Address>> addresses) {
 
 void Connector::try_next_address() {
   while (next_address_ < addresses_.size()) {
-    const Address& address = addresses_[next_address_++];
-    Result<int> begun = begin_tcp_connect(address, source_ ? source_(address) : std::nullopt);
+    const net::Address& address = addresses_[next_address_++];
+    Result<int> begun = net::begin_tcp_connect(address, source_ ? source_(address) : std::nullopt);
     if (begun.ok()) {
       descriptor_ = begun.value();
-      const TimePoint now = EventLoop::read_clock();
+      const TimePoint now = net::EventLoop::read_clock();
       const Duration left = std::max(Duration{0}, deadline_ - now);
       const std::size_t addresses_left = addresses_.size() - next_address_ + 1;
       set_timer(now + left / static_cast<std::int64_t>(addresses_left),
@@ -88,7 +88,7 @@ void Connector::try_next_address() {
 }
 
 void Connector::on_ready(std::uint32_t) {
-  int error = connect_outcome(descriptor_);
+  int error = net::connect_outcome(descriptor_);
   // TCP may connect a socket with itself: if no server listens on a port of this machine, the
   // kernel may choose that port for the outgoing connection. The server could then never listen
   // there again.
@@ -142,7 +142,7 @@ void Connector::finish(const Outcome& outcome) {
 
 // "127.0.0.1:7411", or "replica.example:7411 (10.0.0.1)".
 std::string Connector::address_name() const {
-  const Address& address = addresses_[next_address_ - 1];
+  const net::Address& address = addresses_[next_address_ - 1];
   if (address.to_string() == name_) return name_;
   return name_ + " (" + address.host() + ")";
 }

@@ -9,16 +9,16 @@
 
 #include "base/status.h"
 #include "base/time.h"
-#include "rpc/address.h"
+#include "net/address.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
 #include "rpc/channel.h"
-#include "rpc/event_loop.h"
-#include "rpc/resolver.h"
 
 namespace rkv::rpc {
 
 // Connects to a host, one attempt at a time. Looks the name up, then tries its addresses in order,
 // each for an equal share of the remaining time.
-class Connector final : public EventLoop::Handler {
+class Connector final : public net::EventLoop::Handler {
  public:
   struct Outcome {
     int descriptor = -1;  // connected; the receiver must close it; -1: none
@@ -28,7 +28,7 @@ class Connector final : public EventLoop::Handler {
   using Done = std::function<void(const Outcome& outcome)>;
 
   // Arguments passed by reference must outlive the connector.
-  Connector(EventLoop& loop, Resolver& resolver, std::string host, std::uint16_t port,
+  Connector(net::EventLoop& loop, net::Resolver& resolver, std::string host, std::uint16_t port,
             SourceChoice source);
   // Cancels an attempt under way; its `done` does not run.
   ~Connector() override;
@@ -46,7 +46,7 @@ class Connector final : public EventLoop::Handler {
 
  private:
   void on_ready(std::uint32_t events) override;
-  void resolved(Result<std::vector<Address>> addresses);
+  void resolved(Result<std::vector<net::Address>> addresses);
   void try_next_address();
   void address_failed(int error);
   void look_up_timed_out();
@@ -56,8 +56,8 @@ class Connector final : public EventLoop::Handler {
   void finish(const Outcome& outcome);
   std::string address_name() const;
 
-  EventLoop& loop_;
-  Resolver& resolver_;
+  net::EventLoop& loop_;
+  net::Resolver& resolver_;
   const std::string host_;
   const std::uint16_t port_;
   const std::string name_;
@@ -69,10 +69,10 @@ class Connector final : public EventLoop::Handler {
   Done done_;
   Duration timeout_;
   TimePoint deadline_;
-  std::vector<Address> addresses_;
+  std::vector<net::Address> addresses_;
   std::size_t next_address_ = 0;
   int descriptor_ = -1;
-  EventLoop::TimerId timer_ = 0;
+  net::EventLoop::TimerId timer_ = 0;
   Outcome last_failure_;
 };
 

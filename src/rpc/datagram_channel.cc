@@ -30,7 +30,7 @@ constexpr std::size_t kXidSize = 4;
 
 // Opens a socket that accepts datagrams from this address only, and that reports each datagram that
 // the other machine refused.
-int open_socket(const Address& address) {
+int open_socket(const net::Address& address) {
   const int descriptor =
       socket(address.family(), SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_UDP);
   if (descriptor < 0) return -1;
@@ -61,14 +61,15 @@ bool is_refusal(msghdr& header) {
 
 }  // namespace
 
-DatagramChannel::DatagramChannel(EventLoop& loop, Resolver& resolver, const std::string& host,
-                                 std::uint16_t port, const DatagramChannelOptions& options)
+DatagramChannel::DatagramChannel(net::EventLoop& loop, net::Resolver& resolver,
+                                 const std::string& host, std::uint16_t port,
+                                 const DatagramChannelOptions& options)
     : loop_(loop),
       resolver_(resolver),
       options_(options),
       host_(host),
       port_(port),
-      name_(join_host_port(host, port)),
+      name_(net::join_host_port(host, port)),
       random_(random_seed()),
       input_(new char[kInputSize]) {}
 
@@ -97,7 +98,7 @@ void DatagramChannel::call_raw(std::uint32_t program, std::uint32_t version,
   call.pending.program = program;
   call.pending.version = version;
   call.pending.procedure = procedure;
-  call.pending.started = EventLoop::read_clock();
+  call.pending.started = net::EventLoop::read_clock();
   call.pending.deadline = deadline;
   call.pending.done = std::move(done);
   call.pause = options_.resend_first;
@@ -175,7 +176,7 @@ void DatagramChannel::send(std::uint32_t xid) {
               not_sent(name_, describe_errno(error), make_rpc_err(RPC_CANTSEND, error)));
     return;
   }
-  const TimePoint again = EventLoop::read_clock() + call.pause;
+  const TimePoint again = net::EventLoop::read_clock() + call.pause;
   call.pause = std::min(call.pause * 2, options_.resend_max);
   schedule(xid, call, std::min(again, call.pending.deadline));
 }
@@ -197,7 +198,7 @@ void DatagramChannel::arm_timer() {
 void DatagramChannel::work_on_due() {
   timer_ = 0;
   timer_at_ = kNever;
-  const TimePoint now = EventLoop::read_clock();
+  const TimePoint now = net::EventLoop::read_clock();
   while (!schedule_.empty() && schedule_.begin()->first <= now) {
     const std::uint32_t xid = schedule_.begin()->second;
     const Call& call = calls_.at(xid);
@@ -228,7 +229,7 @@ void DatagramChannel::look_up() {
   });
 }
 
-void DatagramChannel::looked_up(Result<std::vector<Address>> addresses) {
+void DatagramChannel::looked_up(Result<std::vector<net::Address>> addresses) {
   is_looking_up_ = false;
   if (!addresses.ok()) {
     end_all_not_sent(addresses.status().reason(), make_rpc_err(RPC_UNKNOWNHOST));

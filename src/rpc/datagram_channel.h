@@ -13,11 +13,11 @@
 
 #include "base/random.h"
 #include "base/time.h"
-#include "rpc/address.h"
+#include "net/address.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
 #include "rpc/call_channel.h"
-#include "rpc/event_loop.h"
 #include "rpc/pending_calls.h"
-#include "rpc/resolver.h"
 
 namespace rkv::rpc {
 
@@ -39,14 +39,14 @@ struct DatagramChannelOptions {
 //   kUnknown  the call was sent and not answered. Also if the machine reports the port as closed
 //             after several sends: the server may have stopped in between.
 //   kRefused  as for a Channel.
-class DatagramChannel final : public CallChannel, private EventLoop::Handler {
+class DatagramChannel final : public CallChannel, private net::EventLoop::Handler {
  public:
   static constexpr std::size_t kRepliesPerTurnMax = 256;  // then the loop's other work has its turn
 
   // `host` may be a name; `resolver` looks it up at the first call, and again after a refusal.
   // Arguments passed by reference must outlive the channel.
-  DatagramChannel(EventLoop& loop, Resolver& resolver, const std::string& host, std::uint16_t port,
-                  const DatagramChannelOptions& options);
+  DatagramChannel(net::EventLoop& loop, net::Resolver& resolver, const std::string& host,
+                  std::uint16_t port, const DatagramChannelOptions& options);
   // Calls under way end as kNotSent or kUnknown before this returns. Calls that their callbacks
   // make end as kNotSent. Do not destroy a channel from within one of its callbacks.
   ~DatagramChannel() override;
@@ -81,7 +81,7 @@ class DatagramChannel final : public CallChannel, private EventLoop::Handler {
 
   // The server's addresses. One is used at a time.
   void look_up();
-  void looked_up(Result<std::vector<Address>> addresses);
+  void looked_up(Result<std::vector<net::Address>> addresses);
   bool connect_next();
   void drop_socket();
 
@@ -98,8 +98,8 @@ class DatagramChannel final : public CallChannel, private EventLoop::Handler {
   void end_later(RawDone done, CallOutcome outcome);
   void run_ended();
 
-  EventLoop& loop_;
-  Resolver& resolver_;
+  net::EventLoop& loop_;
+  net::Resolver& resolver_;
   const DatagramChannelOptions options_;
   const std::string host_;
   const std::uint16_t port_;
@@ -110,7 +110,7 @@ class DatagramChannel final : public CallChannel, private EventLoop::Handler {
   bool is_closed_ = false;
 
   bool is_looking_up_ = false;
-  std::vector<Address> addresses_;
+  std::vector<net::Address> addresses_;
   std::size_t next_address_ = 0;
   int descriptor_ = -1;  // connected to one of the addresses
   int connect_error_ = 0;
@@ -118,7 +118,7 @@ class DatagramChannel final : public CallChannel, private EventLoop::Handler {
 
   std::unordered_map<std::uint32_t, Call> calls_;  // by xid
   std::set<std::pair<TimePoint, std::uint32_t>> schedule_;
-  EventLoop::TimerId timer_ = 0;
+  net::EventLoop::TimerId timer_ = 0;
   TimePoint timer_at_ = kNever;
 
   std::deque<EndedCall> ended_;  // callbacks yet to be run

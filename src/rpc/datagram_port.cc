@@ -28,7 +28,7 @@ struct alignas(cmsghdr) ControlBytes {
   std::array<char, CMSG_SPACE(sizeof(in6_pktinfo))> bytes{};
 };
 
-Status datagram_failure(const char* what, const Address& address) {
+Status datagram_failure(const char* what, const net::Address& address) {
   return Status::unavailable(std::string(what) + " " + address.to_string() +
                              " (udp): " + std::strerror(errno));
 }
@@ -137,7 +137,7 @@ struct DatagramPort::InputBatch {
 };
 
 Result<std::unique_ptr<DatagramPort>> DatagramPort::open(Server& server, std::uint32_t number,
-                                                         const Address& address) {
+                                                         const net::Address& address) {
   const int descriptor =
       socket(address.family(), SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_UDP);
   if (descriptor < 0) return datagram_failure("cannot make a socket for", address);
@@ -154,7 +154,7 @@ Result<std::unique_ptr<DatagramPort>> DatagramPort::open(Server& server, std::ui
 
 Result<std::unique_ptr<DatagramPort>> DatagramPort::adopt(Server& server, std::uint32_t number,
                                                           int descriptor) {
-  const Result<Address> bound = Address::local_of(descriptor);
+  const Result<net::Address> bound = net::Address::local_of(descriptor);
   Status status = bound.status();
   if (status.ok() && !set_options(descriptor, bound.value().family())) {
     status = datagram_failure("cannot prepare the socket at", bound.value());
@@ -167,7 +167,7 @@ Result<std::unique_ptr<DatagramPort>> DatagramPort::adopt(Server& server, std::u
 }
 
 DatagramPort::DatagramPort(Server& server, std::uint32_t number, int descriptor,
-                           const Address& address)
+                           const net::Address& address)
     : server_(server),
       number_(number),
       descriptor_(descriptor),
@@ -218,7 +218,7 @@ void DatagramPort::take_datagram(std::size_t index) {
   msghdr& header = input_->headers[index].msg_hdr;
   ++server_.counters_.datagrams_received;
   DatagramEnds ends;
-  ends.peer = Address(static_cast<const sockaddr*>(header.msg_name), header.msg_namelen);
+  ends.peer = net::Address(static_cast<const sockaddr*>(header.msg_name), header.msg_namelen);
   read_local_end(header, &ends);
   if (server_.accept_filter_ && !server_.accept_filter_(ends.peer)) {
     ++server_.counters_.datagrams_dropped;
@@ -336,7 +336,7 @@ ReplyHandle DatagramPort::hold(const DatagramEnds& ends,
   waiting.ends = ends;
   waiting.call = call;
   waiting.is_held = true;
-  return {Transport::kUdp, number_, slot, ++waiting.generation};
+  return {net::Transport::kUdp, number_, slot, ++waiting.generation};
 }
 
 DatagramCaller DatagramPort::release(std::uint32_t slot, std::uint32_t generation) {

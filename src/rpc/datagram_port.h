@@ -14,10 +14,10 @@
 
 #include "base/function_ref.h"
 #include "base/status.h"
-#include "rpc/address.h"
+#include "net/address.h"
+#include "net/event_loop.h"
 #include "rpc/caller.h"
 #include "rpc/duplicate_cache.h"
-#include "rpc/event_loop.h"
 #include "rpc/record.h"
 
 namespace rkv::rpc {
@@ -27,7 +27,7 @@ class DatagramPort;
 // Both ends of a datagram: its sender, and the address of this machine that it was sent to. The
 // reply must come from that address, because clients drop replies from any other.
 struct DatagramEnds {
-  Address peer;
+  net::Address peer;
   in_addr local_v4{};      // with an IPv4 peer
   in6_pktinfo local_v6{};  // with an IPv6 one
 };
@@ -66,12 +66,12 @@ class DatagramCaller final : public Caller {
 // in batches, and sends the replies of a turn together at its end. Datagrams that are not calls are
 // dropped without a reply, because their sender may be forged. Replies that the kernel does not
 // take are lost, as they could be in the network; clients resend their calls.
-class DatagramPort final : public EventLoop::Handler {
+class DatagramPort final : public net::EventLoop::Handler {
  public:
   // Binds an address; with port 0 the kernel picks one. An IPv6 socket takes IPv6 only. The server
   // must outlive the port; `number` is the port's place among its ports.
   static Result<std::unique_ptr<DatagramPort>> open(Server& server, std::uint32_t number,
-                                                    const Address& address);
+                                                    const net::Address& address);
   // The same with a UDP socket that is bound already; the port owns it, also on failure.
   static Result<std::unique_ptr<DatagramPort>> adopt(Server& server, std::uint32_t number,
                                                      int descriptor);
@@ -79,7 +79,7 @@ class DatagramPort final : public EventLoop::Handler {
   DatagramPort(const DatagramPort&) = delete;
   DatagramPort& operator=(const DatagramPort&) = delete;
 
-  const Address& address() const { return address_; }
+  const net::Address& address() const { return address_; }
   int descriptor() const { return descriptor_; }
   void on_ready(std::uint32_t events) override;
   // Sends the answers.
@@ -111,7 +111,7 @@ class DatagramPort final : public EventLoop::Handler {
     bool is_held = false;
   };
 
-  DatagramPort(Server& server, std::uint32_t number, int descriptor, const Address& address);
+  DatagramPort(Server& server, std::uint32_t number, int descriptor, const net::Address& address);
   // Returns the number of datagrams or errors taken off the socket; 0 if none is left.
   std::size_t read_batch(std::size_t count_max);
   void take_datagram(std::size_t index);
@@ -122,7 +122,7 @@ class DatagramPort final : public EventLoop::Handler {
   Server& server_;
   const std::uint32_t number_;
   const int descriptor_;
-  const Address address_;
+  const net::Address address_;
   const std::unique_ptr<InputBatch> input_;
 
   OutputBuffer output_;  // the replies, each after a record mark that is not sent

@@ -18,7 +18,7 @@ std::size_t cost_of(std::size_t key_size, std::size_t answer_size) {
 
 // A socket address begins with its family, which determines its length. So two different calls
 // never have the same key.
-std::string DuplicateCache::key_of(const Address& sender, std::string_view message) {
+std::string DuplicateCache::key_of(const net::Address& sender, std::string_view message) {
   std::string key;
   key.reserve(sender.raw_size() + message.size());
   key.append(reinterpret_cast<const char*>(sender.raw()), sender.raw_size());

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "base/time.h"
-#include "rpc/address.h"
+#include "net/address.h"
 
 namespace rkv::rpc {
 
@@ -39,7 +39,7 @@ class DuplicateCache {
   DuplicateCache& operator=(const DuplicateCache&) = delete;
 
   // The key of a call for find() and begin().
-  static std::string key_of(const Address& sender, std::string_view message);
+  static std::string key_of(const net::Address& sender, std::string_view message);
 
   struct Known {
     bool is_answered = false;  // else under way

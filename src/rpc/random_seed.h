@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 
 namespace rkv::rpc {
 
@@ -12,7 +12,7 @@ namespace rkv::rpc {
 inline std::uint64_t random_seed() {
   std::uint64_t seed = 0;
   if (getrandom(&seed, sizeof seed, 0) == static_cast<ssize_t>(sizeof seed)) return seed;
-  return static_cast<std::uint64_t>(EventLoop::read_clock().ns);
+  return static_cast<std::uint64_t>(net::EventLoop::read_clock().ns);
 }
 
 }  // namespace rkv::rpc

@@ -38,7 +38,7 @@ void ReplyToken::send(xdrproc_t routine, const void* result) {
 }
 
 bool ReplyToken::is_wanted() const {
-  return handle_.transport == Transport::kUdp || server_->connection_at(handle_) != nullptr;
+  return handle_.transport == net::Transport::kUdp || server_->connection_at(handle_) != nullptr;
 }
 
 bool ReplyToken::has_room(std::size_t size) const {

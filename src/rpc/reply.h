@@ -8,8 +8,8 @@
 
 #include "base/function_ref.h"
 #include "base/unique_function.h"
+#include "net/endpoint.h"
 #include "rpc/caller.h"
-#include "rpc/endpoint.h"
 #include "rpc/xdr_stream.h"
 
 namespace rkv::rpc {
@@ -35,7 +35,7 @@ class ReplyToken {
   void send(xdrproc_t routine, const void* result);
 
   // The transport of the reply. Over UDP the reply must fit a datagram.
-  Transport transport() const { return handle_.transport; }
+  net::Transport transport() const { return handle_.transport; }
 
   // True if a reply can still reach the client: false once its connection is lost.
   bool is_wanted() const;
@@ -63,7 +63,7 @@ class Reply {
  public:
   Reply(svc_req* request, XdrRoutine<T> routine) : token_(request), routine_(routine) {}
   void send(const T& result) { token_.send(untyped(routine_), &result); }
-  Transport transport() const { return token_.transport(); }
+  net::Transport transport() const { return token_.transport(); }
   bool is_wanted() const { return token_.is_wanted(); }
   bool has_room(std::size_t size) const { return token_.has_room(size); }
   void wait_for_room(UniqueFunction<void(Reply)> task) && {

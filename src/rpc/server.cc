@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "base/check.h"
+#include "net/listener.h"
 #include "rpc/connection.h"
 #include "rpc/datagram.h"
 #include "rpc/datagram_port.h"
-#include "rpc/listener.h"
 
 namespace rkv::rpc {
 namespace {
@@ -24,7 +24,7 @@ constexpr std::size_t kSmallAnswerMax = 4096;
 
 }  // namespace
 
-Server::Server(EventLoop& loop, Logger& logger, std::string name, const ServerLimits& limits)
+Server::Server(net::EventLoop& loop, Logger& logger, std::string name, const ServerLimits& limits)
     : loop_(loop),
       logger_(logger),
       name_(std::move(name)),
@@ -33,8 +33,8 @@ Server::Server(EventLoop& loop, Logger& logger, std::string name, const ServerLi
                    .bytes_max = limits.duplicate_bytes_max,
                    .answer_max = kDatagramSizeMax,
                    .age_max = limits.duplicate_age_max}) {
-  read_hook_ = loop_.add_turn_hook(EventLoop::TurnPhase::kStep, [this] { read_left_over(); });
-  flush_hook_ = loop_.add_turn_hook(EventLoop::TurnPhase::kFlush, [this] { flush(); });
+  read_hook_ = loop_.add_turn_hook(net::EventLoop::TurnPhase::kStep, [this] { read_left_over(); });
+  flush_hook_ = loop_.add_turn_hook(net::EventLoop::TurnPhase::kFlush, [this] { flush(); });
   sweep_timer_ = loop_.add_timer(loop_.now() + kSweepInterval, [this] { sweep(); });
 }
 
@@ -81,39 +81,39 @@ void Server::remember_duplicates(std::uint32_t program, std::uint32_t version,
   remembered_.push_back({program, version, procedure});
 }
 
-Result<Address> Server::listen(const Address& address, Transport transport) {
-  if (transport == Transport::kUdp) {
+Result<net::Address> Server::listen(const net::Address& address, net::Transport transport) {
+  if (transport == net::Transport::kUdp) {
     return add(DatagramPort::open(*this, next_port(), address));
   }
-  return add(
-      Listener::open(loop_, logger_, name_, address, [this](int accepted, const Address& from) {
-        take_connection(make_tcp_stream(accepted), from);
-      }));
+  return add(net::Listener::open(loop_, logger_, name_, address,
+                                 [this](int accepted, const net::Address& from) {
+                                   take_connection(net::make_tcp_stream(accepted), from);
+                                 }));
 }
 
-Result<Address> Server::listen_on(int descriptor) {
+Result<net::Address> Server::listen_on(int descriptor) {
   int type = 0;
   socklen_t size = sizeof type;
   if (getsockopt(descriptor, SOL_SOCKET, SO_TYPE, &type, &size) == 0 && type == SOCK_DGRAM) {
     return add(DatagramPort::adopt(*this, next_port(), descriptor));
   }
-  return add(
-      Listener::adopt(loop_, logger_, name_, descriptor, [this](int accepted, const Address& from) {
-        take_connection(make_tcp_stream(accepted), from);
-      }));
+  return add(net::Listener::adopt(loop_, logger_, name_, descriptor,
+                                  [this](int accepted, const net::Address& from) {
+                                    take_connection(net::make_tcp_stream(accepted), from);
+                                  }));
 }
 
-Result<Address> Server::add(Result<std::unique_ptr<Listener>> listener) {
+Result<net::Address> Server::add(Result<std::unique_ptr<net::Listener>> listener) {
   if (!listener.ok()) return listener.status();
   listeners_.push_back(std::move(listener).value());
-  endpoints_.push_back({Transport::kTcp, listeners_.back()->address()});
+  endpoints_.push_back({net::Transport::kTcp, listeners_.back()->address()});
   return endpoints_.back().address;
 }
 
-Result<Address> Server::add(Result<std::unique_ptr<DatagramPort>> port) {
+Result<net::Address> Server::add(Result<std::unique_ptr<DatagramPort>> port) {
   if (!port.ok()) return port.status();
   datagram_ports_.push_back(std::move(port).value());
-  endpoints_.push_back({Transport::kUdp, datagram_ports_.back()->address()});
+  endpoints_.push_back({net::Transport::kUdp, datagram_ports_.back()->address()});
   return endpoints_.back().address;
 }
 
@@ -121,7 +121,7 @@ std::uint32_t Server::next_port() const {
   return static_cast<std::uint32_t>(datagram_ports_.size());
 }
 
-std::vector<Endpoint> Server::endpoints() const { return endpoints_; }
+std::vector<net::Endpoint> Server::endpoints() const { return endpoints_; }
 
 void Server::stop_taking_calls() {
   listeners_.clear();
@@ -148,7 +148,7 @@ void Server::log_refusal(const std::string& line) {
   }
 }
 
-void Server::take_connection(std::unique_ptr<ByteStream> stream, const Address& from) {
+void Server::take_connection(std::unique_ptr<net::ByteStream> stream, const net::Address& from) {
   const std::string host = from.host();
   if (accept_filter_ && !accept_filter_(from)) {
     ++counters_.refused;
@@ -236,7 +236,7 @@ void Server::use_token(const ReplyHandle& handle, std::size_t request_size,
   RKV_CHECK(loop_.in_loop_thread(), "calls are answered on the loop's thread");
   --counters_.calls_waiting;
   call_bytes_ -= request_size;
-  if (handle.transport == Transport::kUdp) {
+  if (handle.transport == net::Transport::kUdp) {
     DatagramCaller caller = datagram_ports_[handle.port]->release(handle.slot, handle.generation);
     answer(caller);
     caller.call_answered();
@@ -249,7 +249,7 @@ void Server::use_token(const ReplyHandle& handle, std::size_t request_size,
 }
 
 Connection* Server::connection_at(const ReplyHandle& handle) const {
-  if (handle.transport != Transport::kTcp) return nullptr;
+  if (handle.transport != net::Transport::kTcp) return nullptr;
   const Slot& slot = slots_[handle.slot];
   return slot.generation == handle.generation ? slot.connection.get() : nullptr;
 }

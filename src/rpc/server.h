@@ -16,12 +16,13 @@
 #include "base/repeated_lines.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "rpc/address.h"
-#include "rpc/byte_stream.h"
+#include "net/address.h"
+#include "net/byte_stream.h"
+#include "net/endpoint.h"
+#include "net/event_loop.h"
+#include "net/listener.h"
 #include "rpc/caller.h"
 #include "rpc/duplicate_cache.h"
-#include "rpc/endpoint.h"
-#include "rpc/event_loop.h"
 #include "rpc/record.h"
 #include "rpc/xdr_stream.h"
 
@@ -31,7 +32,6 @@ class Call;
 class Connection;
 class DatagramCaller;
 class DatagramPort;
-class Listener;
 class ReplyToken;
 
 // The limits of a server. All are enforced; none can be switched off.
@@ -103,10 +103,10 @@ class Server {
  public:
   using Dispatcher = void (*)(svc_req*, SVCXPRT*);
   // Returns true to accept a connection or a datagram from this address.
-  using AcceptFilter = std::function<bool(const Address&)>;
+  using AcceptFilter = std::function<bool(const net::Address&)>;
 
   // Arguments passed by reference must outlive the server. `name` is its name in log lines.
-  Server(EventLoop& loop, Logger& logger, std::string name, const ServerLimits& limits);
+  Server(net::EventLoop& loop, Logger& logger, std::string name, const ServerLimits& limits);
   // Closes everything. Every ReplyToken must be gone.
   ~Server();
   Server(const Server&) = delete;
@@ -138,18 +138,19 @@ class Server {
   void set_accept_filter(AcceptFilter filter) { accept_filter_ = std::move(filter); }
 
   // Listens on one more address; with port 0 the kernel picks the port. Returns the bound address.
-  Result<Address> listen(const Address& address, Transport transport = Transport::kTcp);
+  Result<net::Address> listen(const net::Address& address,
+                              net::Transport transport = net::Transport::kTcp);
   // Takes calls on one more socket: a TCP socket that listens already, or a UDP socket that is
   // bound. The server owns it, also on failure. Returns the address it is bound to.
-  Result<Address> listen_on(int descriptor);
+  Result<net::Address> listen_on(int descriptor);
   // Logs a warning about a refused connection. The same line is logged again only at growing
   // intervals.
   void log_refusal(const std::string& line);
   // Serves a connection that was made elsewhere, as if a listener had accepted it: the accept
   // filter and the limits apply.
-  void take_connection(std::unique_ptr<ByteStream> stream, const Address& from);
+  void take_connection(std::unique_ptr<net::ByteStream> stream, const net::Address& from);
   // All endpoints that it listens on, in the order of listening; empty after stop_taking_calls().
-  std::vector<Endpoint> endpoints() const;
+  std::vector<net::Endpoint> endpoints() const;
 
   // Tells every client that nothing more comes on its connection. Calls under way get no reply. The
   // clients may connect again.
@@ -191,8 +192,8 @@ class Server {
   };
 
   // Connections.
-  Result<Address> add(Result<std::unique_ptr<Listener>> listener);
-  Result<Address> add(Result<std::unique_ptr<DatagramPort>> port);
+  Result<net::Address> add(Result<std::unique_ptr<net::Listener>> listener);
+  Result<net::Address> add(Result<std::unique_ptr<DatagramPort>> port);
   std::uint32_t next_port() const;
   void close_connection(std::uint32_t slot);
   void destroy_closed();
@@ -218,7 +219,7 @@ class Server {
   void close_largest_output();
   void sweep();
 
-  EventLoop& loop_;
+  net::EventLoop& loop_;
   Logger& logger_;
   const std::string name_;
   const ServerLimits limits_;
@@ -235,12 +236,12 @@ class Server {
   DuplicateCache duplicates_;
   ReadScratch scratch_;
 
-  std::vector<std::unique_ptr<Listener>> listeners_;
+  std::vector<std::unique_ptr<net::Listener>> listeners_;
   std::vector<std::unique_ptr<DatagramPort>> datagram_ports_;
-  std::vector<Endpoint> endpoints_;
-  EventLoop::TimerId sweep_timer_ = 0;
-  EventLoop::HookId read_hook_ = 0;
-  EventLoop::HookId flush_hook_ = 0;
+  std::vector<net::Endpoint> endpoints_;
+  net::EventLoop::TimerId sweep_timer_ = 0;
+  net::EventLoop::HookId read_hook_ = 0;
+  net::EventLoop::HookId flush_hook_ = 0;
 
   std::vector<Slot> slots_;
   std::vector<std::uint32_t> free_slots_;

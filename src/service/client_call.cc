@@ -61,7 +61,7 @@ Status status_of(const kv::Applied& applied, bool has_total_order) {
 Result<kv::ReadOptions> read_options_from_wire(const kv_read_options& wire,
                                                const ClientContext& context) {
   kv::ReadOptions options;
-  switch (number_of(wire.consistency)) {
+  switch (rpc::number_of(wire.consistency)) {
     case KV_LINEARIZABLE:
       options.consistency = Consistency::kLinearizable;
       options.seen = wire.seen;
@@ -80,7 +80,7 @@ Result<kv::ReadOptions> read_options_from_wire(const kv_read_options& wire,
       return options;
     default:
       return Status::invalid("the unknown consistency " +
-                             std::to_string(number_of(wire.consistency)));
+                             std::to_string(rpc::number_of(wire.consistency)));
   }
 }
 
@@ -99,7 +99,7 @@ std::string key_for_log(const ClientContext& context, std::string_view key) {
 void log_operation(const ClientContext& context, const char* operation, std::string_view key,
                    TimePoint begun, const Status& status) {
   if (!context.logger.enabled(LogLevel::kDebug)) return;
-  const Duration took = rpc::EventLoop::read_clock() - begun;
+  const Duration took = net::EventLoop::read_clock() - begun;
   context.logger.debug("{} {}: {} in {} us", operation, printable(key), status.to_string(),
                        took.ns / 1000);
 }

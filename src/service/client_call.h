@@ -6,17 +6,17 @@
 #include <string>
 #include <string_view>
 
+#include "api/backend.h"
+#include "base/cluster.h"
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "kv/command.h"
+#include "net/event_loop.h"
 #include "replica/manager.h"
-#include "rpc/event_loop.h"
 #include "rpc/reply.h"
-#include "service/backend.h"
-#include "service/cluster.h"
-#include "service/wire.h"
+#include "wire/wire.h"
 
 namespace rkv::service {
 
@@ -25,8 +25,8 @@ namespace rkv::service {
 // The objects that the procedures use. All of them must outlive the procedures.
 struct ClientContext {
   const Cluster& cluster;
-  Backend& manager;
-  rpc::EventLoop& loop;
+  api::Backend& manager;
+  net::EventLoop& loop;
   Logger& logger;
 };
 
@@ -37,9 +37,9 @@ void send_failure(rpc::Reply<WireResult>& reply, WireUnion WireResult::*arms, co
                   ReplicaId replica, std::optional<Position> position = std::nullopt) {
   std::string reason = status.reason();
   WireResult result{};
-  result.status = to_wire(status.code());
+  result.status = wire::to_wire(status.code());
   kv_failure& failure = (result.*arms).failure;
-  failure = failure_to_wire(reason, replica);
+  failure = wire::failure_to_wire(reason, replica);
   if (position) {
     failure.extension.revision = 1;
     failure.extension.kv_failure_extension_u.position = *position;

@@ -14,7 +14,7 @@ constexpr auto kRangeArms = &kv_range_result::kv_range_result_u;
 }  // namespace
 
 void ClientRanges::range(const kv_range_args& args, rpc::Reply<kv_range_result> reply) {
-  Result<Listing> listing = listing_from_wire(
+  Result<wire::Listing> listing = wire::listing_from_wire(
       args, context_.cluster, context_.manager.keeps_states(), context_.manager.lists_in_order());
   const Result<kv::ReadOptions> options = read_options_from_wire(args.options, context_);
   Status status = options.status();
@@ -63,8 +63,8 @@ void ClientRanges::read(Question question, rpc::Reply<kv_range_result> reply) {
 // A page that finds no room in the output is dropped, and read again when there is some. If the
 // first page has kept its state, it is read again from that state.
 void ClientRanges::finish(Call call, const Status& status, kv::ScanPage& page) {
-  if (!call.reply.has_room(status.ok() ? size_on_wire(page) : 0)) {
-    Listing& listing = call.question.listing;
+  if (!call.reply.has_room(status.ok() ? wire::size_on_wire(page) : 0)) {
+    wire::Listing& listing = call.question.listing;
     const bool is_kept = page.more && !listing.one_page && context_.manager.keeps_states();
     if (status.ok() && is_kept) {
       listing.scan.at = page.position;
@@ -81,7 +81,7 @@ void ClientRanges::finish(Call call, const Status& status, kv::ScanPage& page) {
 }
 
 void ClientRanges::answer(Call& call, const Status& read, const kv::ScanPage& page) const {
-  const Listing& listing = call.question.listing;
+  const wire::Listing& listing = call.question.listing;
   const bool is_cut = read.ok() && page.more && !listing.one_page &&
                       !context_.manager.keeps_states() &&
                       call.question.options.consistency != Consistency::kEventual;
@@ -93,8 +93,8 @@ void ClientRanges::answer(Call& call, const Status& read, const kv::ScanPage& pa
     return;
   }
   const std::string token =
-      token_behind(listing, page, context_.cluster, context_.manager.keeps_states());
-  const OutgoingPage outgoing(page, token);
+      wire::token_behind(listing, page, context_.cluster, context_.manager.keeps_states());
+  const wire::OutgoingPage outgoing(page, token);
   kv_range_result result{};
   result.status = KV_OK;
   result.kv_range_result_u.ok = outgoing.wire();

@@ -7,7 +7,7 @@
 #include "replica/manager.h"
 #include "rpc/reply.h"
 #include "service/client_call.h"
-#include "service/range_codec.h"
+#include "wire/range_codec.h"
 
 namespace rkv::service {
 
@@ -21,7 +21,7 @@ class ClientRanges {
  private:
   // The arguments of a call.
   struct Question {
-    Listing listing;
+    wire::Listing listing;
     kv::ReadOptions options;
     TimePoint begun;
   };

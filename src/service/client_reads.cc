@@ -16,7 +16,7 @@ constexpr u_int kWithOptions = 1;
 
 void ClientReads::get(const kv_get_args& args, rpc::Reply<kv_get_result> reply) {
   Question question;
-  question.key = view_of(args.key);
+  question.key = wire::view_of(args.key);
   question.wants_missing_position = args.extension.revision != kPlain;
   Status status = kv::validate_key(question.key);
   if (status.ok() && args.extension.revision == kWithOptions) {
@@ -72,7 +72,7 @@ void ClientReads::answer(const Question& question, const kv::Entry& entry, Posit
   kv_get_result result{};
   result.status = KV_OK;
   kv_get_ok& ok = result.kv_get_result_u.ok;
-  ok.value = value_to_wire(entry.value);
+  ok.value = wire::value_to_wire(entry.value);
   ok.key_version = entry.version;
   ok.position = position;
   if (question.wants_revisions) {

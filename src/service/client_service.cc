@@ -2,10 +2,10 @@
 
 #include <utility>
 
+#include "api/replica_backend.h"
 #include "kv/session_table.h"
 #include "rpc/datagram.h"
-#include "service/replica_backend.h"
-#include "service/wire.h"
+#include "wire/wire.h"
 
 extern "C" void kv_prog_1(svc_req* request, SVCXPRT* transport);
 
@@ -24,7 +24,7 @@ void set_replies(rpc::Server& server, std::uint32_t procedure, DatagramReply use
   std::string busy =
       "this replica takes no more calls now: too many are waiting, or it is stopping";
   result.status = KV_BUSY;
-  (result.*arms).failure = failure_to_wire(busy, replica);
+  (result.*arms).failure = wire::failure_to_wire(busy, replica);
   server.set_overload_reply(KV_PROG, KV_V1, procedure, rpc::untyped(routine), &result);
 
   const bool is_read = use == DatagramReply::kOrResultsTooLong;
@@ -32,16 +32,16 @@ void set_replies(rpc::Server& server, std::uint32_t procedure, DatagramReply use
                          "is longer than the " + std::to_string(rpc::kDatagramSizeMax) +
                          " bytes that go over UDP";
   result.status = KV_USE_TCP;
-  (result.*arms).failure = failure_to_wire(too_long, replica);
+  (result.*arms).failure = wire::failure_to_wire(too_long, replica);
   server.set_datagram_reply(KV_PROG, KV_V1, procedure, use, rpc::untyped(routine), &result);
 }
 
 }  // namespace
 
 ClientService::ClientService(const Cluster& cluster, replica::Manager& manager, kv::Store& store,
-                             Peers& peers, const Meetings& meetings, const rpc::Server& server,
-                             rpc::EventLoop& loop, Logger& logger)
-    : own_backend_(std::make_unique<ReplicaBackend>(manager, store)),
+                             peers::Peers& peers, const peers::Meetings& meetings,
+                             const rpc::Server& server, net::EventLoop& loop, Logger& logger)
+    : own_backend_(std::make_unique<api::ReplicaBackend>(manager, store)),
       context_{cluster, *own_backend_, loop, logger},
       peers_(&peers),
       writes_(context_),
@@ -51,8 +51,8 @@ ClientService::ClientService(const Cluster& cluster, replica::Manager& manager, 
       status_(context_, &peers, server),
       members_(std::in_place, context_, store, peers, meetings) {}
 
-ClientService::ClientService(const Cluster& cluster, Backend& backend, const rpc::Server& server,
-                             rpc::EventLoop& loop, Logger& logger)
+ClientService::ClientService(const Cluster& cluster, api::Backend& backend,
+                             const rpc::Server& server, net::EventLoop& loop, Logger& logger)
     : context_{cluster, backend, loop, logger},
       peers_(nullptr),
       writes_(context_),

@@ -8,23 +8,23 @@
 #include <optional>
 #include <string>
 
+#include "api/backend.h"
+#include "base/cluster.h"
 #include "base/log.h"
 #include "env/log_device.h"
 #include "kv/store.h"
+#include "net/event_loop.h"
 #include "paxos/paxos.h"
+#include "peers/peers.h"
 #include "replica/manager.h"
-#include "rpc/event_loop.h"
 #include "rpc/reply.h"
 #include "rpc/server.h"
-#include "service/backend.h"
 #include "service/client_call.h"
 #include "service/client_ranges.h"
 #include "service/client_reads.h"
 #include "service/client_transactions.h"
 #include "service/client_writes.h"
-#include "service/cluster.h"
 #include "service/member_service.h"
-#include "service/peers.h"
 #include "service/status_service.h"
 #include "twopc/twopc.h"
 
@@ -41,12 +41,12 @@ class ClientService {
   // Everything passed by reference must outlive the service.
   //
   // For a replica with data of its own.
-  ClientService(const Cluster& cluster, replica::Manager& manager, kv::Store& store, Peers& peers,
-                const Meetings& meetings, const rpc::Server& server, rpc::EventLoop& loop,
-                Logger& logger);
+  ClientService(const Cluster& cluster, replica::Manager& manager, kv::Store& store,
+                peers::Peers& peers, const peers::Meetings& meetings, const rpc::Server& server,
+                net::EventLoop& loop, Logger& logger);
   // For a gateway to data elsewhere. It has no peers, and no members that could change.
-  ClientService(const Cluster& cluster, Backend& backend, const rpc::Server& server,
-                rpc::EventLoop& loop, Logger& logger);
+  ClientService(const Cluster& cluster, api::Backend& backend, const rpc::Server& server,
+                net::EventLoop& loop, Logger& logger);
 
   // Adds KV_PROG to a server, with its replies for an overloaded server and for long datagrams.
   // Makes the server remember the writes that come over UDP.
@@ -93,9 +93,9 @@ class ClientService {
   }
 
  private:
-  const std::unique_ptr<Backend> own_backend_;  // of a replica with data of its own
+  const std::unique_ptr<api::Backend> own_backend_;  // of a replica with data of its own
   const ClientContext context_;
-  const Peers* const peers_;
+  const peers::Peers* const peers_;
   ClientWrites writes_;
   ClientReads reads_;
   ClientTransactions transactions_;

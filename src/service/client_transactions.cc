@@ -10,7 +10,7 @@
 #include "kv/transaction.h"
 #include "rpc/datagram.h"
 #include "rpc/rpc_header.h"
-#include "service/transaction_codec.h"
+#include "wire/transaction_codec.h"
 
 namespace rkv::service {
 namespace {
@@ -24,15 +24,15 @@ constexpr std::size_t kReplyOverhead = rpc::kSuccessHeaderSize + 4 + 8 + 4;
 
 // A transaction that was executed must not be answered with KV_USE_TCP, which means that it was
 // not.
-bool may_be_too_long(const kv::Transaction& transaction, rpc::Transport transport) {
-  return transport == rpc::Transport::kUdp &&
-         kReplyOverhead + steps_result_size_max(transaction) > rpc::kDatagramSizeMax;
+bool may_be_too_long(const kv::Transaction& transaction, net::Transport transport) {
+  return transport == net::Transport::kUdp &&
+         kReplyOverhead + wire::steps_result_size_max(transaction) > rpc::kDatagramSizeMax;
 }
 
 // Whether any read option is set that a transaction which writes must not have.
 bool has_options(const kv_read_options& options, const Cluster& cluster) {
   const bool may_have_seen = cluster.replication == Replication::kRedis;
-  return number_of(options.consistency) != KV_LINEARIZABLE ||
+  return rpc::number_of(options.consistency) != KV_LINEARIZABLE ||
          (options.seen != 0 && !may_have_seen) || options.max_staleness_ms != 0;
 }
 
@@ -47,7 +47,7 @@ std::string first_key_of(const kv::Transaction& transaction) {
 
 void ClientTransactions::transact(const kv_transact_args& args,
                                   rpc::Reply<kv_transact_result> reply) {
-  Result<kv::Transaction> taken = transaction_from_wire(args.transaction);
+  Result<kv::Transaction> taken = wire::transaction_from_wire(args.transaction);
   Status status = taken.status();
   if (status.ok()) status = kv::validate_transaction(taken.value());
   if (status.ok()) status = kv::fits_command(taken.value());
@@ -92,7 +92,7 @@ void ClientTransactions::write(const kv_transact_args& args, TransactionPtr tran
                                rpc::Reply<kv_transact_result> reply) {
   kv::Command command;
   command.kind = kv::Command::Kind::kTransaction;
-  command.operation = from_wire(args.operation);
+  command.operation = wire::from_wire(args.operation);
   Status status = check_operation(command.operation);
   if (status.ok() && has_options(args.options, context_.cluster)) {
     status = Status::invalid("a transaction that writes has no read options: all are 0");
@@ -106,7 +106,7 @@ void ClientTransactions::write(const kv_transact_args& args, TransactionPtr tran
                          std::to_string(rpc::kDatagramSizeMax) + " bytes that go over UDP";
     kv_transact_result result{};
     result.status = KV_USE_TCP;
-    result.kv_transact_result_u.failure = failure_to_wire(reason, context_.cluster.self);
+    result.kv_transact_result_u.failure = wire::failure_to_wire(reason, context_.cluster.self);
     reply.send(result);
     return;
   }
@@ -176,7 +176,7 @@ void ClientTransactions::answer(rpc::Reply<kv_transact_result>& reply,
     refuse(reply, Status::invalid("the operation id is that of an earlier PUT or DEL"));
     return;
   }
-  const OutgoingSteps outgoing(steps.value());
+  const wire::OutgoingSteps outgoing(steps.value());
   kv_transact_result result{};
   result.status = KV_OK;
   result.kv_transact_result_u.ok.steps = outgoing.wire();

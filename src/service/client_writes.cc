@@ -42,7 +42,7 @@ void send_write_failure(rpc::Reply<WireResult>& reply, WireUnion WireResult::*ar
   result.status = KV_PARTLY_APPLIED;
   (result.*arms).partly.missing.missing_len = static_cast<u_int>(missing.size());
   (result.*arms).partly.missing.missing_val = missing.data();
-  (result.*arms).partly.reason = string_to_wire(reason);
+  (result.*arms).partly.reason = wire::string_to_wire(reason);
   reply.send(result);
 }
 
@@ -91,9 +91,9 @@ void ClientWrites::write(const char* name, const kv::Command& command, const Ext
 void ClientWrites::put(const kv_put_args& args, rpc::Reply<kv_put_result> reply) {
   kv::Command command;
   command.kind = kv::Command::Kind::kPut;
-  command.operation = from_wire(args.operation);
-  command.key = view_of(args.key);
-  command.value = view_of(args.value);
+  command.operation = wire::from_wire(args.operation);
+  command.key = wire::view_of(args.key);
+  command.value = wire::view_of(args.value);
   Extension extension;
   if (args.extension.revision == kPutWithSeen) {
     extension.seen = args.extension.kv_put_extension_u.seen;
@@ -104,8 +104,8 @@ void ClientWrites::put(const kv_put_args& args, rpc::Reply<kv_put_result> reply)
 void ClientWrites::del(const kv_del_args& args, rpc::Reply<kv_del_result> reply) {
   kv::Command command;
   command.kind = kv::Command::Kind::kDel;
-  command.operation = from_wire(args.operation);
-  command.key = view_of(args.key);
+  command.operation = wire::from_wire(args.operation);
+  command.key = wire::view_of(args.key);
   Extension extension;
   extension.wants_missing_position = args.extension.revision != 0;
   if (args.extension.revision == kDelWithSeen) {

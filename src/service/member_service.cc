@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "kv/command.h"
-#include "service/list_change.h"
-#include "service/member_edits.h"
-#include "service/wire.h"
+#include "members/member_edits.h"
+#include "protocol/list_change.h"
+#include "wire/wire.h"
 
 namespace rkv::service {
 namespace {
@@ -26,7 +26,7 @@ class WireList {
     for (const Member& member : list.members) {
       kv_member each{};
       each.id = member.address.id.value;
-      each.host = string_to_wire(member.address.host);
+      each.host = wire::string_to_wire(member.address.host);
       each.client_port = member.address.client_port;
       each.peer_port = member.address.peer_port;
       std::memcpy(each.disk, member.disk.bytes.data(), sizeof each.disk);
@@ -65,7 +65,7 @@ Result<ReplicaAddress> address_from_wire(const kv_member_address& wire) {
 }
 
 bool is_lost(const kv_change_members_args& args) {
-  const int kind = number_of(args.kind);
+  const int kind = rpc::number_of(args.kind);
   return kind == KV_MEMBER_REMOVE_LOST || kind == KV_MEMBER_REPLACE_LOST;
 }
 
@@ -73,31 +73,32 @@ bool is_lost(const kv_change_members_args& args) {
 // not write.
 Result<bool> replace_lost(ReplicaId lost, const ReplicaAddress& address, MemberList& list,
                           ReplicaId& id) {
-  const Result<bool> is_removed = remove_member(lost, list);
+  const Result<bool> is_removed = members::remove_member(lost, list);
   if (!is_removed.ok()) return is_removed;
-  const Result<bool> is_added = add_member(address, {}, list, id);
+  const Result<bool> is_added = members::add_member(address, {}, list, id);
   if (!is_added.ok()) return is_added;
   return is_removed.value() || is_added.value();
 }
 
 Result<bool> make_change(const kv_change_members_args& args, MemberList& list, ReplicaId& id) {
   id = {args.id};
-  const int kind = number_of(args.kind);
-  if (kind == KV_MEMBER_REMOVE || kind == KV_MEMBER_REMOVE_LOST) return remove_member(id, list);
+  const int kind = rpc::number_of(args.kind);
+  if (kind == KV_MEMBER_REMOVE || kind == KV_MEMBER_REMOVE_LOST)
+    return members::remove_member(id, list);
   if (kind != KV_MEMBER_ADD && kind != KV_MEMBER_MOVE && kind != KV_MEMBER_REPLACE_LOST) {
     return Status::invalid("there is no such change of members");
   }
   const Result<ReplicaAddress> address = address_from_wire(args.address);
   if (!address.ok()) return address.status();
-  if (kind == KV_MEMBER_MOVE) return move_member(id, address.value(), list);
+  if (kind == KV_MEMBER_MOVE) return members::move_member(id, address.value(), list);
   if (kind == KV_MEMBER_REPLACE_LOST) return replace_lost({args.id}, address.value(), list, id);
-  return add_member(address.value(), {args.id}, list, id);
+  return members::add_member(address.value(), {args.id}, list, id);
 }
 
-void fill_ended(const ListDriver::Ended& ended, std::vector<kv_ended_transaction>& first,
+void fill_ended(const members::ListDriver::Ended& ended, std::vector<kv_ended_transaction>& first,
                 kv_change_members_ok& ok) {
   for (const auto& [key, is_committed] : ended.first) {
-    first.push_back({key_to_wire(key), is_committed ? TRUE : FALSE});
+    first.push_back({wire::key_to_wire(key), is_committed ? TRUE : FALSE});
   }
   ok.extension.revision = 1;
   kv_ended_transactions& wire = ok.extension.kv_change_members_ok_extension_u.ended;
@@ -109,7 +110,7 @@ void fill_ended(const ListDriver::Ended& ended, std::vector<kv_ended_transaction
 }  // namespace
 
 MemberService::MemberService(const ClientContext& context, const kv::Store& store,
-                             const Peers& peers, const Meetings& meetings)
+                             const peers::Peers& peers, const peers::Meetings& meetings)
     : context_(context), store_(store), peers_(peers), meetings_(meetings) {}
 
 Result<MemberList> MemberService::present() const {
@@ -153,7 +154,7 @@ Status MemberService::check_majority(const MemberList& list) const {
   const std::vector<ReplicaId> voters = list.voters();
   std::size_t up = std::count(voters.begin(), voters.end(), context_.cluster.self) == 0 ? 0 : 1;
   std::string down;
-  for (const PeerState& peer : peers_.states()) {
+  for (const peers::PeerState& peer : peers_.states()) {
     if (std::find(voters.begin(), voters.end(), peer.id) == voters.end()) continue;
     if (peer.up) {
       ++up;
@@ -223,7 +224,7 @@ void MemberService::change_list(MakeChange make, const Concerned& concerned, Cha
     return driver_->begin(
         {std::move(list).value(), concerned.lost, is_absent ? concerned.moved : ReplicaId{}},
         [id, done = std::move(done)](const Status& ended,
-                                     const ListDriver::Ended& transactions) mutable {
+                                     const members::ListDriver::Ended& transactions) mutable {
           done(ended, id, transactions);
         });
   }
@@ -249,7 +250,7 @@ void MemberService::change(const kv_change_members_args& args,
     send_failure(reply, &kv_change_members_result::kv_change_members_result_u, status,
                  context_.cluster.self);
   };
-  const bool is_of_leader = number_of(args.kind) == KV_MEMBER_LEAD;
+  const bool is_of_leader = rpc::number_of(args.kind) == KV_MEMBER_LEAD;
   if (is_of_leader && driver_ != nullptr) {
     return refuse(needs("paxos", "a leader", "every replica takes writes", context_.cluster));
   }
@@ -261,38 +262,39 @@ void MemberService::change(const kv_change_members_args& args,
   const auto make = [&](MemberList& list, ReplicaId& id) {
     if (!is_of_leader) return make_change(args, list, id);
     id = {args.id};
-    return let_lead(context_.manager.role().leader, peers_.states(), list, id);
+    return members::let_lead(context_.manager.role().leader, peers_.states(), list, id);
   };
   Concerned concerned;
   if (is_lost(args)) concerned.lost = {args.id};
-  if (number_of(args.kind) == KV_MEMBER_MOVE) concerned.moved = {args.id};
-  change_list(make, concerned,
-              [this, is_lost = is_lost(args), reply = std::move(reply)](
-                  const Status& status, ReplicaId id, const ListDriver::Ended& ended) mutable {
-                if (!status.ok()) {
-                  return send_failure(reply, &kv_change_members_result::kv_change_members_result_u,
-                                      status, context_.cluster.self);
-                }
-                kv_change_members_result result{};
-                result.status = KV_OK;
-                kv_change_members_ok& ok = result.kv_change_members_result_u.ok;
-                ok.id = id.value;
-                ok.slot = in_force().slot;
-                std::vector<kv_ended_transaction> first;
-                if (is_lost) fill_ended(ended, first, ok);
-                reply.send(result);
-              });
+  if (rpc::number_of(args.kind) == KV_MEMBER_MOVE) concerned.moved = {args.id};
+  change_list(
+      make, concerned,
+      [this, is_lost = is_lost(args), reply = std::move(reply)](
+          const Status& status, ReplicaId id, const members::ListDriver::Ended& ended) mutable {
+        if (!status.ok()) {
+          return send_failure(reply, &kv_change_members_result::kv_change_members_result_u, status,
+                              context_.cluster.self);
+        }
+        kv_change_members_result result{};
+        result.status = KV_OK;
+        kv_change_members_ok& ok = result.kv_change_members_result_u.ok;
+        ok.id = id.value;
+        ok.slot = in_force().slot;
+        std::vector<kv_ended_transaction> first;
+        if (is_lost) fill_ended(ended, first, ok);
+        reply.send(result);
+      });
 }
 
 void MemberService::join(const kv_join_args& args, rpc::Reply<kv_join_result> reply) {
   const auto make = [&](MemberList& list, ReplicaId& id) {
     DiskId disk;
     std::memcpy(disk.bytes.data(), args.disk, disk.bytes.size());
-    return join_member({args.id}, disk, list, id);
+    return members::join_member({args.id}, disk, list, id);
   };
   change_list(make, {},
               [this, reply = std::move(reply)](const Status& status, ReplicaId id,
-                                               const ListDriver::Ended&) mutable {
+                                               const members::ListDriver::Ended&) mutable {
                 if (!status.ok()) {
                   return send_failure(reply, &kv_join_result::kv_join_result_u, status,
                                       context_.cluster.self);
@@ -320,7 +322,7 @@ void MemberService::promote() {
     // It must know the present list, or the next one might wait for a replica that never came.
     if (!learned || *learned < members.slot) continue;
     if (*learned + kNearlyUpToDate < store_.applied()) continue;
-    MemberList list = with_vote(members.list, id);
+    MemberList list = members::with_vote(members.list, id);
     list.after = members.slot;
     is_promoting_ = true;
     context_.logger.info("{} is up to date and gets its vote", name_of(id));

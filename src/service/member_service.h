@@ -12,13 +12,13 @@
 #include "base/status.h"
 #include "base/unique_function.h"
 #include "kv/store.h"
+#include "members/list_driver.h"
+#include "members/list_keeper.h"
 #include "paxos/paxos.h"
+#include "peers/meetings.h"
+#include "peers/peers.h"
 #include "rpc/reply.h"
 #include "service/client_call.h"
-#include "service/list_driver.h"
-#include "service/list_keeper.h"
-#include "service/meetings.h"
-#include "service/peers.h"
 
 namespace rkv::service {
 
@@ -33,11 +33,11 @@ namespace rkv::service {
 class MemberService {
  public:
   // Everything passed by reference must outlive the service.
-  MemberService(const ClientContext& context, const kv::Store& store, const Peers& peers,
-                const Meetings& meetings);
+  MemberService(const ClientContext& context, const kv::Store& store, const peers::Peers& peers,
+                const peers::Meetings& meetings);
   // One of these must be called, as the replication protocol wants it.
   void use(const paxos::Paxos& paxos) { paxos_ = &paxos; }
-  void use(const ListKeeper& keeper, ListDriver& driver) {
+  void use(const members::ListKeeper& keeper, members::ListDriver& driver) {
     keeper_ = &keeper;
     driver_ = &driver;
   }
@@ -72,7 +72,7 @@ class MemberService {
   // wanted already.
   using MakeChange = FunctionRef<Result<bool>(MemberList& list, ReplicaId& id)>;
   using Changed = UniqueFunction<void(const Status& status, ReplicaId id,
-                                      const ListDriver::Ended& transactions)>;
+                                      const members::ListDriver::Ended& transactions)>;
   // Members that need not answer, for the driver.
   struct Concerned {
     ReplicaId lost;
@@ -86,11 +86,11 @@ class MemberService {
 
   const ClientContext& context_;
   const kv::Store& store_;
-  const Peers& peers_;
-  const Meetings& meetings_;
+  const peers::Peers& peers_;
+  const peers::Meetings& meetings_;
   const paxos::Paxos* paxos_ = nullptr;
-  const ListKeeper* keeper_ = nullptr;  // both null under paxos
-  ListDriver* driver_ = nullptr;
+  const members::ListKeeper* keeper_ = nullptr;  // both null under paxos
+  members::ListDriver* driver_ = nullptr;
   std::function<Status(const ReplicaAddress& own)> check_own_address_;
   bool is_promoting_ = false;
 };

@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/version.h"
-#include "service/wire.h"
+#include "wire/wire.h"
 
 namespace rkv::service {
 
@@ -23,7 +23,7 @@ u_quad_t milliseconds_until(TimePoint then, TimePoint now) {
 
 }  // namespace
 
-StatusService::StatusService(const ClientContext& context, const Peers* peers,
+StatusService::StatusService(const ClientContext& context, const peers::Peers* peers,
                              const rpc::Server& server)
     : context_(context), peers_(peers), server_(server), started_(context.loop.now()) {}
 
@@ -47,8 +47,8 @@ void StatusService::replicas(rpc::Reply<kv_replicas_result> reply) {
   const std::vector<ReplicaAddress> addresses = context_.cluster.for_clients();
   replicas.reserve(addresses.size());
   for (const ReplicaAddress& address : addresses) {
-    replicas.push_back(
-        {address.id.value, string_to_wire(address.host), address.client_port, address.peer_port});
+    replicas.push_back({address.id.value, wire::string_to_wire(address.host), address.client_port,
+                        address.peer_port});
   }
   kv_replicas_result result{};
   result.status = KV_OK;
@@ -72,7 +72,7 @@ void StatusService::status(const kv_status_args& args, rpc::Reply<kv_status_resu
   send_failure(*waiting, &kv_status_result::kv_status_result_u, begun, context_.cluster.self);
 }
 
-std::vector<StatusService::Counter> StatusService::counters(rpc::Transport transport) const {
+std::vector<StatusService::Counter> StatusService::counters(net::Transport transport) const {
   const replica::ManagerCounters& manager = context_.manager.counters();
   const rpc::ServerCounters& server = server_.counters();
   std::vector<Counter> all = {
@@ -105,7 +105,7 @@ std::vector<StatusService::Counter> StatusService::counters(rpc::Transport trans
       {"roles_stopped", manager.roles_stopped},
   };
   for (const AddedCounter& added : added_counters_) {
-    if (transport == rpc::Transport::kUdp && added.is_for_tcp) continue;
+    if (transport == net::Transport::kUdp && added.is_for_tcp) continue;
     all.push_back({added.name, added.read()});
   }
   RKV_CHECK(all.size() <= KV_COUNTERS_MAX, "the counters fit STATUS");
@@ -166,19 +166,20 @@ void StatusService::send_status(rpc::Reply<kv_status_result> reply,
   std::vector<kv_counter> wire_counters;
   wire_counters.reserve(counted.size());
   for (const Counter& counter : counted) {
-    wire_counters.push_back({string_to_wire(counter.name), counter.value});
+    wire_counters.push_back({wire::string_to_wire(counter.name), counter.value});
   }
-  std::vector<PeerState> states;
+  std::vector<peers::PeerState> states;
   if (peers_ != nullptr) states = peers_->states();
-  std::erase_if(states, [this](const PeerState& peer) {
+  std::erase_if(states, [this](const peers::PeerState& peer) {
     const MemberList& members = context_.cluster.members;
     return !members.members.empty() && members.find(peer.id) == nullptr;  // it has just left
   });
   std::vector<kv_peer> wire_peers;
   wire_peers.reserve(states.size());
-  for (PeerState& state : states) {
+  for (peers::PeerState& state : states) {
     if (state.reason.size() > kReasonSizeMax) state.reason.resize(kReasonSizeMax);
-    wire_peers.push_back({state.id.value, state.up ? TRUE : FALSE, string_to_wire(state.reason),
+    wire_peers.push_back({state.id.value, state.up ? TRUE : FALSE,
+                          wire::string_to_wire(state.reason),
                           milliseconds_until(context_.loop.now(), state.since)});
   }
   const protocol::Role own = context_.manager.role();
@@ -193,19 +194,19 @@ void StatusService::send_status(rpc::Reply<kv_status_result> reply,
   std::memcpy(ok.cluster, context_.cluster.id.bytes.data(), sizeof ok.cluster);
   ok.replica = context_.cluster.self.value;
   ok.incarnation = context_.cluster.incarnation;
-  ok.replication = string_to_wire(context_.cluster.replication_name);
-  ok.role = string_to_wire(role);
+  ok.replication = wire::string_to_wire(context_.cluster.replication_name);
+  ok.role = wire::string_to_wire(role);
   ok.leader = own.leader.value;
   ok.protocol.replication = static_cast<kv_replication>(context_.cluster.replication);
   auto& arms = ok.protocol.kv_protocol_status_u;
   if (paxos_ != nullptr) arms.paxos = paxos_status();
   if (twopc_ != nullptr) arms.twopc = twopc_status(view, &in_doubt);
-  ok.trouble = string_to_wire(problem);
-  const Progress progress = context_.manager.progress();
+  ok.trouble = wire::string_to_wire(problem);
+  const api::Progress progress = context_.manager.progress();
   ok.applied = progress.applied;
   ok.durable = progress.durable;
   ok.keys = progress.keys;
-  ok.software = string_to_wire(software);
+  ok.software = wire::string_to_wire(software);
   ok.uptime_ms = static_cast<u_quad_t>((context_.loop.now() - started_).ms());
   ok.peers.peers_len = static_cast<u_int>(wire_peers.size());
   ok.peers.peers_val = wire_peers.data();

@@ -12,11 +12,11 @@
 #include "env/log_device.h"
 #include "kv/store.h"
 #include "paxos/paxos.h"
+#include "peers/peers.h"
 #include "protocol/protocol.h"
 #include "rpc/reply.h"
 #include "rpc/server.h"
 #include "service/client_call.h"
-#include "service/peers.h"
 #include "twopc/twopc.h"
 
 namespace rkv::service {
@@ -26,7 +26,7 @@ class StatusService {
  public:
   // Everything passed by reference must outlive the service.
   // `peers` is null if the replica has none.
-  StatusService(const ClientContext& context, const Peers* peers, const rpc::Server& server);
+  StatusService(const ClientContext& context, const peers::Peers* peers, const rpc::Server& server);
 
   // See ClientService for these three.
   void set_remedy(std::function<std::string()> remedy) { remedy_ = std::move(remedy); }
@@ -43,13 +43,13 @@ class StatusService {
     std::string name;
     std::uint64_t value;
   };
-  std::vector<Counter> counters(rpc::Transport transport) const;
+  std::vector<Counter> counters(net::Transport transport) const;
   kv_paxos_status paxos_status() const;
   kv_twopc_status twopc_status(const twopc::View& view, std::vector<kv_txn_in_doubt>* parts) const;
   void send_status(rpc::Reply<kv_status_result> reply, const kv::StateHash* hash) const;
 
   const ClientContext context_;
-  const Peers* const peers_;
+  const peers::Peers* const peers_;
   const rpc::Server& server_;
   const TimePoint started_;              // when this replica started
   const paxos::Paxos* paxos_ = nullptr;  // at most one of the two

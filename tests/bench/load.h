@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/histogram.h"
 #include "record_stream.h"
-#include "rkv/histogram.h"
 #include "workload.h"
 
 namespace rkv::bench {
@@ -73,7 +73,7 @@ class Load {
   std::int64_t count_from_ns_ = 0;
   std::int64_t end_ns_ = 0;
   std::size_t waiting_ = 0;
-  cli::Histogram latencies_;
+  Histogram latencies_;
 };
 
 // Makes one call on a connection and waits for its reply.

@@ -5,7 +5,7 @@
 
 #include "base/log.h"
 #include "fail.h"
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 #include "rpc/reply.h"
 #include "rpc/server.h"
 #include "server_process.h"
@@ -46,10 +46,10 @@ int main(int argc, char** argv) {
   rkv::bench::guard_server(argc, argv);
   Store store;
   rkv::NullLogger logger;
-  rkv::rpc::EventLoop loop;
+  rkv::net::EventLoop loop;
   rkv::rpc::Server server(loop, logger, "bench", rkv::rpc::ServerLimits());
   server.add_program(KV_PROG, KV_V1, kv_prog_1, &store);
-  const auto wanted = rkv::rpc::Address::parse("127.0.0.1", 0);
+  const auto wanted = rkv::net::Address::parse("127.0.0.1", 0);
   if (!wanted.ok()) rkv::bench::fail("127.0.0.1 is not an address");
   const auto address = server.listen(wanted.value());
   if (!address.ok()) rkv::bench::fail(address.status().reason().c_str());

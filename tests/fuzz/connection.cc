@@ -23,10 +23,10 @@
 
 #include "base/log.h"
 #include "fuzz.h"
+#include "net/address.h"
+#include "net/byte_stream.h"
+#include "net/event_loop.h"
 #include "reference_records.h"
-#include "rpc/address.h"
-#include "rpc/byte_stream.h"
-#include "rpc/event_loop.h"
 #include "rpc/rpc_header.h"
 #include "rpc/server.h"
 // Last: rpcgen makes macros of the procedures' names.
@@ -35,8 +35,8 @@
 namespace rkv::fuzz {
 namespace {
 
+using net::IoResult;
 using rpc::CallParse;
-using rpc::IoResult;
 
 // What one input does, beside what it sends.
 struct Script {
@@ -50,7 +50,7 @@ struct Script {
 };
 
 // Plays a script. What it does in a turn is decided by the next byte; without one, all at once.
-class PlayedStream final : public rpc::ByteStream {
+class PlayedStream final : public net::ByteStream {
  public:
   // The descriptor is always ready, and stays the caller's.
   PlayedStream(Script& script, int descriptor) : script_(script), descriptor_(descriptor) {}
@@ -182,11 +182,11 @@ class World {
     }
   }
 
-  rpc::EventLoop loop_;
+  net::EventLoop loop_;
   NullLogger logger_;
   rpc::Ledger ledger_;
   const int ready_ = eventfd(1, EFD_CLOEXEC | EFD_NONBLOCK);
-  const rpc::Address from_ = rpc::Address::parse("127.0.0.1", 1).value();
+  const net::Address from_ = net::Address::parse("127.0.0.1", 1).value();
   std::vector<rpc::ServerLimits> limits_;
   std::vector<std::unique_ptr<rpc::Server>> servers_;
 };

@@ -1,4 +1,4 @@
-// What replicas take from one another: RPUT's arguments and results as src/service reads them, and
+// What replicas take from one another: RPUT's arguments and results as src/wire reads them, and
 // single commands, beside rpcgen's own routines for them.
 //
 // Input: a byte that picks what it is, then its encoding.
@@ -13,17 +13,17 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/cluster.h"
 #include "base/limits.h"
 #include "forward/forward_messages.h"
 #include "fuzz.h"
 #include "kv/command.h"
 #include "paxos/paxos_messages.h"
+#include "peers/peer_checks.h"
 #include "rpc/xdr_stream.h"
-#include "service/cluster.h"
-#include "service/peer_checks.h"
-#include "service/transaction_codec.h"
-#include "service/wire.h"
 #include "twopc/twopc_messages.h"
+#include "wire/transaction_codec.h"
+#include "wire/wire.h"
 
 namespace rkv::fuzz {
 namespace {
@@ -34,18 +34,18 @@ using kv::Command;
 constexpr std::size_t kReasonsSizeMax = kBatchCommandsMax * 4 * kReasonSizeMax;
 
 // Replica 1 of two, as the seeds have it.
-service::Cluster make_cluster(service::Replication replication) {
-  service::Cluster cluster;
+Cluster make_cluster(Replication replication) {
+  Cluster cluster;
   cluster.id.bytes.fill(7);
   cluster.self = ReplicaId{1};
   cluster.incarnation = 3;
   cluster.replication = replication;
-  if (replication == service::Replication::kForward) cluster.replication_name = "forward";
-  if (replication == service::Replication::kPaxos) {
+  if (replication == Replication::kForward) cluster.replication_name = "forward";
+  if (replication == Replication::kPaxos) {
     cluster.replication_name = "paxos";
     cluster.lease_ms = 100;
   }
-  if (replication == service::Replication::kTwoPc) {
+  if (replication == Replication::kTwoPc) {
     cluster.replication_name = "2pc";
     cluster.coordinator = ReplicaId{2};
   }
@@ -63,8 +63,8 @@ std::string encoded(rpc::XdrRoutine<T> routine, T value, std::size_t size_max) {
   return bytes;
 }
 
-bool takes_envelope(const service::Cluster& cluster, const service::Envelope& envelope) {
-  const service::EnvelopeCheck check = service::check_envelope(cluster, envelope);
+bool takes_envelope(const Cluster& cluster, const wire::Envelope& envelope) {
+  const peers::EnvelopeCheck check = peers::check_envelope(cluster, envelope);
   RKV_CHECK((check.status == KV_OK) == check.reason.empty(), "a refusal has a reason");
   RKV_CHECK(is_text(check.reason) && check.reason.size() <= kReasonSizeMax,
             "a reason is text that fits the wire");
@@ -77,10 +77,10 @@ bool takes_envelope(const service::Cluster& cluster, const service::Envelope& en
   return true;
 }
 
-void check_envelope(const service::Envelope& envelope) {
-  static const service::Cluster kForwarding = make_cluster(service::Replication::kForward);
-  static const service::Cluster kOfPaxos = make_cluster(service::Replication::kPaxos);
-  static const service::Cluster kOfTwoPc = make_cluster(service::Replication::kTwoPc);
+void check_envelope(const wire::Envelope& envelope) {
+  static const Cluster kForwarding = make_cluster(Replication::kForward);
+  static const Cluster kOfPaxos = make_cluster(Replication::kPaxos);
+  static const Cluster kOfTwoPc = make_cluster(Replication::kTwoPc);
   const int taken = takes_envelope(kForwarding, envelope) + takes_envelope(kOfPaxos, envelope) +
                     takes_envelope(kOfTwoPc, envelope);
   RKV_CHECK(taken <= 1, "an envelope is of one protocol");
@@ -145,8 +145,7 @@ void check_commands(const protocol::Message& message) {
   }
 }
 
-constexpr std::array kProtocols = {service::Replication::kForward, service::Replication::kPaxos,
-                                   service::Replication::kTwoPc};
+constexpr std::array kProtocols = {Replication::kForward, Replication::kPaxos, Replication::kTwoPc};
 
 // Reads one value as rkv does. False if it is none; else rpcgen's routine reads the same.
 template <typename T, typename Wire>
@@ -165,30 +164,30 @@ bool read(std::string_view bytes, rpc::XdrRoutine<T> routine, rpc::XdrRoutine<Wi
 }
 
 void check_arguments(std::string_view bytes) {
-  service::RputArgs args;
-  if (!read(bytes, service::xdr_rput_args, xdr_kv_rput_args, &args)) return;
+  wire::RputArgs args;
+  if (!read(bytes, wire::xdr_rput_args, xdr_kv_rput_args, &args)) return;
   check_envelope(args.envelope);
   if (args.content.message == nullptr) return;
-  const auto taken = std::ranges::count_if(kProtocols, [&args](service::Replication each) {
-    return service::check_request(each, ReplicaId{2}, args.content).ok();
+  const auto taken = std::ranges::count_if(kProtocols, [&args](Replication each) {
+    return peers::check_request(each, ReplicaId{2}, args.content).ok();
   });
   RKV_CHECK(taken <= 1, "a phase is of one protocol");
   if (taken == 1) check_commands(*args.content.message);
 }
 
 void check_result(std::string_view bytes) {
-  service::RputResult result;
-  if (!read(bytes, service::xdr_rput_result, xdr_kv_rput_result, &result)) return;
-  const service::Cluster asker = make_cluster(service::Replication::kPaxos);
-  const Status checked = service::check_result(asker, ReplicaId{2}, result);
+  wire::RputResult result;
+  if (!read(bytes, wire::xdr_rput_result, xdr_kv_rput_result, &result)) return;
+  const Cluster asker = make_cluster(Replication::kPaxos);
+  const Status checked = peers::check_result(asker, ReplicaId{2}, result);
   RKV_CHECK(std::ranges::all_of(checked.reason(), [](char c) { return c >= ' ' && c <= '~'; }),
             "a reason is one printable line");
   if (result.status != KV_OK) return;
   check_envelope(result.envelope);
-  const service::PeerAnswer& answer = result.content;
+  const wire::PeerAnswer& answer = result.content;
   if (answer.message == nullptr) return;
-  const bool is_taken = std::ranges::any_of(kProtocols, [&answer](service::Replication each) {
-    return service::check_answer(each, ReplicaId{2}, answer.phase, answer).ok();
+  const bool is_taken = std::ranges::any_of(kProtocols, [&answer](Replication each) {
+    return peers::check_answer(each, ReplicaId{2}, answer.phase, answer).ok();
   });
   if (is_taken) check_commands(*answer.message);
 }
@@ -209,19 +208,19 @@ bool stock_takes(std::string_view bytes, rpc::Decoded<kv_command_body>* body) {
 // Both have read the same.
 void check_change(const Command& command, const kv_command_change& change) {
   const auto& arms = change.kv_command_change_u;
-  RKV_CHECK(static_cast<int>(command.kind) == service::number_of(change.kind),
+  RKV_CHECK(static_cast<int>(command.kind) == wire::number_of(change.kind),
             "both read the same kind");
   switch (command.kind) {
     case Command::Kind::kPut:
-      RKV_CHECK(command.key == service::view_of(arms.put.key) &&
-                    command.value == service::view_of(arms.put.value),
+      RKV_CHECK(command.key == wire::view_of(arms.put.key) &&
+                    command.value == wire::view_of(arms.put.value),
                 "both read the same key and value");
       return;
     case Command::Kind::kDel:
-      RKV_CHECK(command.key == service::view_of(arms.del.key), "both read the same key");
+      RKV_CHECK(command.key == wire::view_of(arms.del.key), "both read the same key");
       return;
     case Command::Kind::kTransaction: {
-      const Result<kv::Transaction> same = service::transaction_from_wire(arms.transaction);
+      const Result<kv::Transaction> same = wire::transaction_from_wire(arms.transaction);
       RKV_CHECK(same.ok() && same.value() == *command.transaction,
                 "both read the same transaction");
       return;
@@ -250,7 +249,7 @@ void check_command(std::string_view bytes) {
     RKV_CHECK(!status.reason().empty() && is_text(status.reason()), "a refusal has a reason");
     return;
   }
-  RKV_CHECK(command.value().operation == service::from_wire(body->operation),
+  RKV_CHECK(command.value().operation == wire::from_wire(body->operation),
             "both read the same operation");
   check_change(command.value(), body->change);
   RKV_CHECK(

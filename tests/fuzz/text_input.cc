@@ -21,11 +21,11 @@
 #include "base/limits.h"
 #include "base/replicas_config.h"
 #include "fuzz.h"
-#include "rkv/files.h"
-#include "rkv/load_source.h"
+#include "net/address.h"
+#include "rkv/bulk/load_source.h"
 #include "rkv/shell_line.h"
-#include "rkv/words.h"
-#include "rpc/address.h"
+#include "rkv/syntax/files.h"
+#include "rkv/syntax/words.h"
 
 namespace rkv::fuzz {
 namespace {
@@ -65,21 +65,21 @@ void check_replicas_file(std::string_view text) {
 
 void check_host_port(std::string_view text) {
   constexpr std::uint16_t kDefaultPort = 7411;
-  const Result<rpc::HostPort> parsed = rpc::split_host_port(text, kDefaultPort);
+  const Result<net::HostPort> parsed = net::split_host_port(text, kDefaultPort);
   if (!parsed.ok()) return;
-  const rpc::HostPort& server = parsed.value();
+  const net::HostPort& server = parsed.value();
   RKV_CHECK(!server.host.empty() && server.port != 0, "there are a host and a port");
   RKV_CHECK(text.find(server.host) != std::string_view::npos, "the host is a part of the text");
   // A host with brackets in it is none, which is found when it is looked up.
   if (server.host.find_first_of("[]") != std::string::npos) return;
-  const std::string joined = rpc::join_host_port(server.host, server.port);
-  const Result<rpc::HostPort> again = rpc::split_host_port(joined, 1);
+  const std::string joined = net::join_host_port(server.host, server.port);
+  const Result<net::HostPort> again = net::split_host_port(joined, 1);
   RKV_CHECK(again.ok() && again.value().host == server.host && again.value().port == server.port,
             "written out, it means the same");
-  const Result<rpc::Address> address = rpc::Address::parse(server.host, server.port);
+  const Result<net::Address> address = net::Address::parse(server.host, server.port);
   if (!address.ok()) return;
-  const Result<rpc::Address> same =
-      rpc::Address::parse(address.value().host(), address.value().port());
+  const Result<net::Address> same =
+      net::Address::parse(address.value().host(), address.value().port());
   RKV_CHECK(same.ok() && same.value().to_string() == address.value().to_string(),
             "an address's text is that address");
 }

@@ -8,7 +8,7 @@
 namespace rkv::sim {
 namespace {
 
-// As in service/list_driver.cc and list_keeper.cc.
+// As in members/list_driver.cc and list_keeper.cc.
 constexpr Duration kRoundPause = milliseconds(10);
 constexpr Duration kQuietTime = seconds(5);
 constexpr Duration kPauseMax = seconds(3);

@@ -20,7 +20,7 @@
 namespace rkv::sim {
 
 // Changes the members of a cluster in which each write needs all of them. Takes the steps of
-// service/list_change.h in place of service::ListDriver and ListKeeper, which need sockets. Each
+// protocol/list_change.h in place of service::ListDriver and ListKeeper, which need sockets. Each
 // step reaches each replica at a moment of its own. A link that is cut delays no step, so the steps
 // meet more faults than those of the product.
 class ListOperator {

@@ -39,7 +39,7 @@ ClosedLoop::ClosedLoop(Store& store, const DataSet& data, std::size_t leader, co
     : store_(store),
       data_(data),
       plan_(plan),
-      random_(static_cast<std::uint64_t>(rpc::EventLoop::read_clock().ns)),
+      random_(static_cast<std::uint64_t>(net::EventLoop::read_clock().ns)),
       slots_(plan.in_flight) {
   const std::size_t replicas = plan.workload.at_leader ? 1 : store.replicas();
   const bool one_for_each = store.waits_for_writes() && plan.workload.read_percent < 100;
@@ -63,7 +63,7 @@ ClosedLoop::ClosedLoop(Store& store, const DataSet& data, std::size_t leader, co
 ClosedLoop::~ClosedLoop() = default;
 
 void ClosedLoop::wait_for(const std::function<bool()>& done) {
-  if (!loop_.run_until(done, rpc::EventLoop::read_clock() + kPatience)) {
+  if (!loop_.run_until(done, net::EventLoop::read_clock() + kPatience)) {
     fail("a cluster does not answer");
   }
 }
@@ -75,7 +75,7 @@ void ClosedLoop::populate(std::size_t first_key) {
   count_from_ = kNever;
   for (std::size_t i = 0; i < slots_.size() && keys_left_ > 0; ++i) start(i);
   if (!loop_.run_until([this] { return under_way_ == 0; },
-                       rpc::EventLoop::read_clock() + kPopulatePatience)) {
+                       net::EventLoop::read_clock() + kPopulatePatience)) {
     fail("a cluster does not take its first keys in time");
   }
 }
@@ -84,7 +84,7 @@ LoadResult ClosedLoop::run() {
   const auto span = Duration{static_cast<std::int64_t>(plan_.seconds * 1e9)};
   const auto warm_up = Duration{static_cast<std::int64_t>(plan_.seconds * kWarmUp * 1e9)};
   store_.forget_peak_memory();
-  count_from_ = rpc::EventLoop::read_clock() + warm_up;
+  count_from_ = net::EventLoop::read_clock() + warm_up;
   end_ = count_from_ + span;
   for (std::size_t i = 0; i < slots_.size(); ++i) start(i);
   loop_.run_until([] { return false; }, count_from_);

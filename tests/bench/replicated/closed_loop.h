@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "../workload.h"
+#include "base/histogram.h"
 #include "base/random.h"
-#include "rkv/histogram.h"
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 #include "store.h"
 
 namespace rkv::bench {
@@ -76,7 +76,7 @@ class ClosedLoop final : private OperationSink {
   const DataSet& data_;
   const LoadPlan plan_;
   Random random_;
-  rpc::EventLoop loop_;
+  net::EventLoop loop_;
   Flusher flusher_{loop_};
   std::vector<std::unique_ptr<StoreConnection>> connections_;
 
@@ -93,7 +93,7 @@ class ClosedLoop final : private OperationSink {
   TimePoint count_from_;
   TimePoint end_;
   std::uint64_t errors_ = 0;
-  cli::Histogram latencies_;
+  Histogram latencies_;
 };
 
 }  // namespace rkv::bench

@@ -71,7 +71,7 @@ class LeaderQuestion final : private EtcdConnection::Sink {
   bool ask(int descriptor) {
     EtcdConnection connection(flusher_, descriptor, *this);
     connection.call(0, EtcdConnection::Method::kStatus, {});
-    loop_.run_until([this] { return is_answered_; }, rpc::EventLoop::read_clock() + kStatusTimeout);
+    loop_.run_until([this] { return is_answered_; }, net::EventLoop::read_clock() + kStatusTimeout);
     return leads_;
   }
 
@@ -84,7 +84,7 @@ class LeaderQuestion final : private EtcdConnection::Sink {
                            protobuf_number(*response, kStatusResponseLeader);
   }
 
-  rpc::EventLoop loop_;
+  net::EventLoop loop_;
   Flusher flusher_{loop_};
   bool is_answered_ = false;
   bool leads_ = false;

@@ -7,11 +7,11 @@
 #include <string_view>
 
 #include "../fail.h"
+#include "base/histogram.h"
 #include "base/log.h"
-#include "rkv/histogram.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
 #include "rpc/channel.h"
-#include "rpc/event_loop.h"
-#include "rpc/resolver.h"
 #include "rpc/xdr_stream.h"
 
 namespace rkv::bench {
@@ -22,9 +22,7 @@ constexpr std::size_t kSyncSize = 512;
 constexpr std::size_t kFileSize = std::size_t{16} << 20;
 constexpr Duration kPatience = seconds(10);
 
-double median_us(const cli::Histogram& times) {
-  return static_cast<double>(times.quantile(0.5)) / 1000;
-}
+double median_us(const Histogram& times) { return static_cast<double>(times.quantile(0.5)) / 1000; }
 
 bool_t encode_nothing(XDR*, char*) { return TRUE; }
 
@@ -36,7 +34,7 @@ class NullCalls {
         channel_(loop_, resolver_, logger_, "127.0.0.1", port, rpc::ChannelOptions()) {}
 
   double measure(Duration span) {
-    end_ = rpc::EventLoop::read_clock() + span;
+    end_ = net::EventLoop::read_clock() + span;
     call();
     if (!loop_.run_until([this] { return is_over_; }, end_ + kPatience)) {
       fail("a replica does not answer");
@@ -56,13 +54,13 @@ class NullCalls {
                       });
   }
 
-  rpc::EventLoop loop_;
-  rpc::Resolver resolver_;
+  net::EventLoop loop_;
+  net::Resolver resolver_;
   NullLogger logger_;
   rpc::Channel channel_;
   TimePoint end_;
   bool is_over_ = false;
-  cli::Histogram times_;
+  Histogram times_;
 };
 
 double measure_sync(const std::string& folder, Duration span) {
@@ -74,8 +72,8 @@ double measure_sync(const std::string& folder, Duration span) {
     fail_errno("cannot make a file");
   }
   const std::string sector(kSyncSize, 's');
-  cli::Histogram times;
-  TimePoint now = rpc::EventLoop::read_clock();
+  Histogram times;
+  TimePoint now = net::EventLoop::read_clock();
   const TimePoint end = now + span;
   for (std::size_t offset = 0; now < end; offset = (offset + kSyncSize) % kFileSize) {
     const TimePoint started = now;
@@ -84,7 +82,7 @@ double measure_sync(const std::string& folder, Duration span) {
         fdatasync(file) != 0) {
       fail_errno("cannot write a file");
     }
-    now = rpc::EventLoop::read_clock();
+    now = net::EventLoop::read_clock();
     times.add(static_cast<std::uint64_t>((now - started).ns));
   }
   close(file);

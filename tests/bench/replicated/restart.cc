@@ -20,9 +20,9 @@ constexpr std::chrono::milliseconds kPause{2};
 class FirstRead final : private OperationSink {
  public:
   bool succeeds(Store& store, std::size_t replica, const std::string& key) {
-    rpc::EventLoop loop;
+    net::EventLoop loop;
     Flusher flusher(loop);
-    const TimePoint end = rpc::EventLoop::read_clock() + kAttemptPatience;
+    const TimePoint end = net::EventLoop::read_clock() + kAttemptPatience;
     const auto connection = store.connect(flusher, replica, *this);
     if (!loop.run_until([&] { return connection->connected(); }, end)) return false;
     connection->get(0, key);
@@ -59,13 +59,13 @@ double seconds_to_restart(Store& store, const std::string& key) {
   const std::size_t leader = store.leader();
   const std::size_t replica = store.reads_at_primary() ? leader : (leader + 1) % store.replicas();
   store.kill(replica);
-  const TimePoint started = rpc::EventLoop::read_clock();
+  const TimePoint started = net::EventLoop::read_clock();
   store.start_again(replica);
   while (!serves(store, replica, key)) {
-    if (rpc::EventLoop::read_clock() - started > kPatience) fail("a killed server does not return");
+    if (net::EventLoop::read_clock() - started > kPatience) fail("a killed server does not return");
     std::this_thread::sleep_for(kPause);
   }
-  return static_cast<double>((rpc::EventLoop::read_clock() - started).ns) / 1e9;
+  return static_cast<double>((net::EventLoop::read_clock() - started).ns) / 1e9;
 }
 
 }  // namespace rkv::bench

@@ -18,8 +18,8 @@ constexpr std::size_t kReadSize = 256 * 1024;
 
 }  // namespace
 
-Flusher::Flusher(rpc::EventLoop& loop) : loop_(loop) {
-  hook_ = loop_.add_turn_hook(rpc::EventLoop::TurnPhase::kFlush, [this] { flush(); });
+Flusher::Flusher(net::EventLoop& loop) : loop_(loop) {
+  hook_ = loop_.add_turn_hook(net::EventLoop::TurnPhase::kFlush, [this] { flush(); });
 }
 
 Flusher::~Flusher() { loop_.remove_turn_hook(hook_); }

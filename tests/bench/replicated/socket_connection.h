@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 
 namespace rkv::bench {
 
@@ -16,26 +16,26 @@ class SocketConnection;
 // all, because the loop looks at every hook in every turn, and there may be 1,000 connections.
 class Flusher {
  public:
-  explicit Flusher(rpc::EventLoop& loop);
+  explicit Flusher(net::EventLoop& loop);
   ~Flusher();
   Flusher(const Flusher&) = delete;
   Flusher& operator=(const Flusher&) = delete;
 
-  rpc::EventLoop& loop() { return loop_; }
+  net::EventLoop& loop() { return loop_; }
   void add(SocketConnection& connection);
   void forget(SocketConnection& connection);
 
  private:
   void flush();
 
-  rpc::EventLoop& loop_;
-  rpc::EventLoop::HookId hook_ = 0;
+  net::EventLoop& loop_;
+  net::EventLoop::HookId hook_ = 0;
   std::vector<SocketConnection*> written_;  // since the last flush
 };
 
 // A socket to a server, whose protocol the derived class speaks. Anything unexpected ends the
 // bench. For the loop's thread.
-class SocketConnection : private rpc::EventLoop::Handler {
+class SocketConnection : private net::EventLoop::Handler {
  public:
   SocketConnection(const SocketConnection&) = delete;
   SocketConnection& operator=(const SocketConnection&) = delete;

@@ -18,8 +18,8 @@ constexpr Duration kQuietPatience = seconds(10);
 }  // namespace
 
 std::size_t Store::leader() {
-  const TimePoint deadline = rpc::EventLoop::read_clock() + kLeaderPatience;
-  while (rpc::EventLoop::read_clock() < deadline) {
+  const TimePoint deadline = net::EventLoop::read_clock() + kLeaderPatience;
+  while (net::EventLoop::read_clock() < deadline) {
     for (const auto& server : servers_) server->check_runs();
     const std::size_t leader = find_leader();
     if (leader < replicas()) return leader;
@@ -45,9 +45,9 @@ void Store::forget_peak_memory() {
 }
 
 void Store::wait_until_quiet() const {
-  const TimePoint deadline = rpc::EventLoop::read_clock() + kQuietPatience;
+  const TimePoint deadline = net::EventLoop::read_clock() + kQuietPatience;
   double before = cpu_seconds();
-  while (rpc::EventLoop::read_clock() < deadline) {
+  while (net::EventLoop::read_clock() < deadline) {
     std::this_thread::sleep_for(kQuietSpan);
     const double now = cpu_seconds();
     if (now - before < kQuietShare * std::chrono::duration<double>(kQuietSpan).count()) return;

@@ -23,7 +23,7 @@ constexpr Duration kAway = seconds(1);
 // Interval of checks whether to stop.
 constexpr Duration kLook = milliseconds(20);
 
-TimePoint now() { return rpc::EventLoop::read_clock(); }
+TimePoint now() { return net::EventLoop::read_clock(); }
 
 // The time in microseconds, as in histories.
 history::Time time_of(TimePoint at) { return static_cast<history::Time>(at.ns / 1000); }

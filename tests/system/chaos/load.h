@@ -11,9 +11,9 @@
 #include "base/log.h"
 #include "base/status.h"
 #include "base/time.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
 #include "rpc/channel.h"
-#include "rpc/event_loop.h"
-#include "rpc/resolver.h"
 #include "system/chaos/options.h"
 #include "system/chaos/summary.h"
 #include "system/chaos/workload.h"
@@ -69,8 +69,8 @@ class Load {
   bool stopping_ = false;
 
   NullLogger logger_;
-  rpc::EventLoop loop_;
-  rpc::Resolver resolver_{loop_};
+  net::EventLoop loop_;
+  net::Resolver resolver_{loop_};
   std::vector<std::unique_ptr<rpc::Channel>> channels_;  // to each server
 };
 

@@ -12,8 +12,8 @@
 #include <optional>
 
 #include "client/client_id.h"
+#include "net/event_loop.h"
 #include "programs.h"
-#include "rpc/event_loop.h"
 #include "system/chaos/load.h"
 #include "system/chaos/options.h"
 #include "system/chaos/verify.h"
@@ -37,7 +37,7 @@ int fail(int status, const std::string& reason) {
 bool write_gaps(const std::string& path, const chaos::Summary& summary) {
   const auto since_1970 = std::chrono::system_clock::now().time_since_epoch();
   const std::int64_t boot_ns =
-      std::chrono::nanoseconds(since_1970).count() - rpc::EventLoop::read_clock().ns;
+      std::chrono::nanoseconds(since_1970).count() - net::EventLoop::read_clock().ns;
   std::ofstream file(path, std::ios::trunc);
   for (const auto& [begin, end] : summary.gaps()) {
     file << (begin.ns + boot_ns) / 1000 << ' ' << (end.ns + boot_ns) / 1000 << '\n';

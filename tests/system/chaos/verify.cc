@@ -14,9 +14,9 @@
 #include "base/log.h"
 #include "client/client_wire.h"
 #include "client/outcome.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
 #include "rpc/channel.h"
-#include "rpc/event_loop.h"
-#include "rpc/resolver.h"
 #include "system/chaos/procedures.h"
 
 namespace rkv::chaos {
@@ -34,7 +34,7 @@ struct Entry {
 // Reads keys at one server.
 class Reader {
  public:
-  Reader(rpc::EventLoop& loop, rpc::Resolver& resolver, Logger& logger,
+  Reader(net::EventLoop& loop, net::Resolver& resolver, Logger& logger,
          const client::Server& server, const std::vector<Entry>& entries, const Options& options,
          TimePoint deadline)
       : loop_(loop),
@@ -63,7 +63,7 @@ class Reader {
     kv_get_args args;
     client::fill_get(entries_[entry].key, {}, false, &args);
     channel_.call<kv_get_args, kv_get_result>(
-        kGetProcedure, args, rpc::EventLoop::read_clock() + timeout_,
+        kGetProcedure, args, net::EventLoop::read_clock() + timeout_,
         [this, entry](const rpc::CallOutcome& outcome, kv_get_result& result) {
           if (!outcome.answered()) {
             failed(entry, client::failure_of(outcome, client::Effect::kReads));
@@ -89,8 +89,8 @@ class Reader {
   }
 
   void failed(std::size_t entry, const Status& status) {
-    if (rpc::EventLoop::read_clock() + kPause < deadline_) {
-      loop_.add_timer(rpc::EventLoop::read_clock() + kPause, [this, entry] {
+    if (net::EventLoop::read_clock() + kPause < deadline_) {
+      loop_.add_timer(net::EventLoop::read_clock() + kPause, [this, entry] {
         --calls_;
         read(entry);
       });
@@ -107,7 +107,7 @@ class Reader {
     fmt::print(stderr, "{}: {} {}\n", channel_.name(), entries_[entry].key, what);
   }
 
-  rpc::EventLoop& loop_;
+  net::EventLoop& loop_;
   const std::vector<Entry>& entries_;
   const Duration timeout_;
   const TimePoint deadline_;
@@ -135,9 +135,9 @@ Result<bool> verify(const Options& options) {
   const Result<std::vector<Entry>> entries = read_record(options.record_file);
   if (!entries.ok()) return entries.status();
   NullLogger logger;
-  rpc::EventLoop loop;
-  rpc::Resolver resolver(loop);
-  const TimePoint deadline = rpc::EventLoop::read_clock() + options.duration;
+  net::EventLoop loop;
+  net::Resolver resolver(loop);
+  const TimePoint deadline = net::EventLoop::read_clock() + options.duration;
   std::vector<std::unique_ptr<Reader>> readers;
   readers.reserve(options.servers.size());
   for (const client::Server& server : options.servers) {

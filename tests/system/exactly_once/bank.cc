@@ -14,7 +14,7 @@
 #include "client/client.h"
 #include "client/client_id.h"
 #include "client/listing.h"
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 
 namespace rkv::once {
 namespace {
@@ -66,7 +66,7 @@ class Bank {
   }
 
   BankResult run() {
-    end_ = rpc::EventLoop::read_clock() + options_.run_time;
+    end_ = net::EventLoop::read_clock() + options_.run_time;
     std::vector<std::thread> threads;
     for (std::size_t i = 0; i < options_.tellers; ++i) {
       threads.emplace_back([this, i] { transfer(i); });
@@ -93,7 +93,7 @@ class Bank {
     return result;
   }
 
-  bool is_over() const { return rpc::EventLoop::read_clock() >= end_; }
+  bool is_over() const { return net::EventLoop::read_clock() >= end_; }
 
   // Each transfer is one transaction. It compares with the balance that was read before, and does
   // nothing if there is not enough money.

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "client/client.h"
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 
 namespace rkv::once {
 namespace {
@@ -62,9 +62,9 @@ class Tally {
 
 CountersResult increment_counters(const CountersOptions& options) {
   Tally tally;
-  const TimePoint end = rpc::EventLoop::read_clock() + options.run_time;
+  const TimePoint end = net::EventLoop::read_clock() + options.run_time;
   const auto is_over = [&] {
-    return rpc::EventLoop::read_clock() >= end || (options.stop != nullptr && *options.stop);
+    return net::EventLoop::read_clock() >= end || (options.stop != nullptr && *options.stop);
   };
   std::vector<std::thread> threads;
   for (std::size_t number = 0; number < options.clients; ++number) {

@@ -7,13 +7,13 @@
 
 #include "base/time.h"
 #include "client/server.h"
-#include "rpc/endpoint.h"
+#include "net/endpoint.h"
 
 namespace rkv::once {
 
 struct CountersOptions {
   std::vector<client::Server> servers;
-  rpc::Transport transport = rpc::Transport::kTcp;
+  net::Transport transport = net::Transport::kTcp;
   std::size_t clients = 64;
   std::size_t counters = 4;
   Duration run_time = seconds(5);

@@ -85,7 +85,7 @@ class Relays {
 };
 
 int count(once::CountersOptions options, const po::variables_map& given) {
-  const bool is_udp = options.transport == rpc::Transport::kUdp;
+  const bool is_udp = options.transport == net::Transport::kUdp;
   once::CountersOptions direct = options;
   once::Faults faults;
   faults.lose_reply_every = given["lose-reply-every"].as<std::uint32_t>();
@@ -186,7 +186,7 @@ int run(int argc, char** argv) {
   }
   once::CountersOptions options;
   options.servers = servers.value();
-  options.transport = given["udp"].as<bool>() ? rpc::Transport::kUdp : rpc::Transport::kTcp;
+  options.transport = given["udp"].as<bool>() ? net::Transport::kUdp : net::Transport::kTcp;
   options.clients = given["clients"].as<std::size_t>();
   options.counters = given["counters"].as<std::size_t>();
   options.run_time = seconds_of(given, "seconds");

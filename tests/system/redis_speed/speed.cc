@@ -12,9 +12,9 @@
 #include <string_view>
 
 #include "client/async_client.h"
+#include "net/address.h"
+#include "net/event_loop.h"
 #include "programs.h"
-#include "rpc/address.h"
-#include "rpc/event_loop.h"
 
 namespace {
 
@@ -28,7 +28,7 @@ constexpr std::uint16_t kPort = 7411;
 // Begins the next operation whenever one has ended.
 class Load {
  public:
-  Load(rpc::EventLoop& loop, const rpc::HostPort& server, bool writes)
+  Load(net::EventLoop& loop, const net::HostPort& server, bool writes)
       : writes_(writes), client_(loop, {{server.host, server.port}}) {}
 
   // Ends after so many operations.
@@ -74,7 +74,7 @@ class Load {
 
 int tests::measure_speed(int argc, char** argv) {
   const std::string_view what = argc > 2 ? argv[2] : "";
-  const Result<rpc::HostPort> server = rpc::split_host_port(argc > 1 ? argv[1] : "", kPort);
+  const Result<net::HostPort> server = net::split_host_port(argc > 1 ? argv[1] : "", kPort);
   const bool fills = what == "fill" && argc > 3;
   if (!server.ok() || (what != "put" && what != "get" && !fills)) {
     std::fprintf(stderr,
@@ -84,7 +84,7 @@ int tests::measure_speed(int argc, char** argv) {
   }
   const int in_flight = argc > 3 && !fills ? std::atoi(argv[3]) : kInFlight;
   const Duration time = seconds(argc > 4 ? std::atoi(argv[4]) : 3);
-  rpc::EventLoop loop;
+  net::EventLoop loop;
   Load load(loop, server.value(), what != "get");
   const std::uint64_t keys = fills ? std::strtoull(argv[3], nullptr, 10) : 0;
   if (fills) load.limit(keys);

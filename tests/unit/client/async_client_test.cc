@@ -14,7 +14,7 @@
 #include "client/write_ids.h"
 #include "dead_server.h"
 #include "fake_replica.h"
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 
 namespace rkv::client {
 namespace {
@@ -104,7 +104,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
   void says_exactly_what_is_outstanding() {
     FakeReplica replica(1);
     replica.expect({{Kind::kHold, 0, {}}});
-    rpc::EventLoop loop;
+    net::EventLoop loop;
     AsyncClient client(loop, {replica.address()}, kPatient);
     int ended = 0;
     const auto count = [&ended](const WriteOutcome& outcome) {
@@ -192,10 +192,10 @@ class AsyncClientTest : public CppUnit::TestFixture {
     FakeReplica replica(1);
     replica.always({Kind::kServeSilently, 0, {}});
     Client client({replica.address()}, kImpatient);
-    const TimePoint begun = rpc::EventLoop::read_clock();
+    const TimePoint begun = net::EventLoop::read_clock();
     const WriteOutcome outcome = client.put("k", "v");
     assert_code(StatusCode::kUnknown, outcome);
-    CPPUNIT_ASSERT(rpc::EventLoop::read_clock() >= begun + kImpatient.timeout);
+    CPPUNIT_ASSERT(net::EventLoop::read_clock() >= begun + kImpatient.timeout);
     CPPUNIT_ASSERT(contains(outcome.status.reason(), replica.address().name()));
     CPPUNIT_ASSERT(contains(outcome.status.to_string(), "outcome unknown"));
     CPPUNIT_ASSERT(replica.calls().size() > 2);
@@ -241,7 +241,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
     const Server address = dead->address();
     FakeReplica second(2);
     FakeReplica third(3);
-    rpc::EventLoop loop;
+    net::EventLoop loop;
     AsyncClient client(loop, {address, second.address(), third.address()}, kPatient);
     CPPUNIT_ASSERT_EQUAL(second.address().name(), get(loop, client).server);
     dead.reset();
@@ -249,7 +249,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
     std::string server;
     // It is asked from time to time, without any call.
     while (server != address.name()) {
-      loop.run_until([] { return false; }, rpc::EventLoop::read_clock() + milliseconds(20));
+      loop.run_until([] { return false; }, net::EventLoop::read_clock() + milliseconds(20));
       server = get(loop, client).server;
       CPPUNIT_ASSERT(server == address.name() || server == second.address().name());
     }
@@ -260,7 +260,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
     auto first = std::make_unique<FakeReplica>(1);
     FakeReplica second(2);
     first->set_replicas({replica_at(1, {"elsewhere.invalid", 1}), replica_at(2, second.address())});
-    rpc::EventLoop loop;
+    net::EventLoop loop;
     AsyncClient client(loop, {first->address()}, kPatient);
     assert_code(StatusCode::kNotFound, get(loop, client));
     loop.run_until([&client] { return client.servers().size() == 2; }, kDeadline);
@@ -334,7 +334,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
   void refuses_more_than_its_limits() {
     FakeReplica replica(1);
     replica.always({Kind::kHold, 0, {}});
-    rpc::EventLoop loop;
+    net::EventLoop loop;
     ClientOptions options = kPatient;
     options.operations_max = 2;
     options.bytes_max = 10;
@@ -367,7 +367,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
   void ends_what_is_under_way_when_it_goes() {
     FakeReplica replica(1);
     replica.always({Kind::kHold, 0, {}});
-    rpc::EventLoop loop;
+    net::EventLoop loop;
     std::vector<StatusCode> codes;
     {
       AsyncClient client(loop, {replica.address()}, kPatient);
@@ -530,7 +530,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
     assert_ok(client.range(query));
     CPPUNIT_ASSERT(first.calls().empty());
   }
-  static ReadOutcome get(rpc::EventLoop& loop, AsyncClient& client) {
+  static ReadOutcome get(net::EventLoop& loop, AsyncClient& client) {
     std::optional<ReadOutcome> outcome;
     client.get("k", [&outcome](ReadOutcome told) { outcome = std::move(told); });
     loop.run_until([&outcome] { return outcome.has_value(); }, kDeadline);

@@ -10,7 +10,7 @@
 #include "dead_server.h"
 #include "fake_operation.h"
 #include "fake_replica.h"
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 
 namespace rkv::client {
 namespace {
@@ -113,7 +113,7 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
 
   void an_expired_write_over_udp_has_ended() {
     ClientOptions over_udp = options();
-    over_udp.transport = rpc::Transport::kUdp;
+    over_udp.transport = net::Transport::kUdp;
     Delivery delivery(loop_, both(), over_udp, ids_, *this);
     FakeOperation write(Effect::kWrites);
     send(delivery, write);
@@ -127,7 +127,7 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
     const std::unique_ptr<Operation> change = make_change_members({}, {}, {});
     Delivery delivery(loop_, both(), options(), ids_, *this);
     for (Operation* operation : std::vector<Operation*>{&write, change.get()}) {
-      operation->deadline = rpc::EventLoop::read_clock() + seconds(1);
+      operation->deadline = net::EventLoop::read_clock() + seconds(1);
       operation->begun = TimePoint{operation->deadline.ns - kTimeout.ns};
       operation->rounds = 1;
       delivery.send(*operation);
@@ -149,7 +149,7 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
     return options;
   }
   void send(Delivery& delivery, FakeOperation& operation) {
-    operation.begun = rpc::EventLoop::read_clock();
+    operation.begun = net::EventLoop::read_clock();
     operation.deadline = operation.begun + kTimeout;
     if (operation.effect == Effect::kWrites) operation.sequence = ids_.begin();
     delivery.send(operation);
@@ -167,7 +167,7 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
   DeadServer second_;
   const std::string first_name_ = first_.address().name();
   const std::string second_name_ = second_.address().name();
-  rpc::EventLoop loop_;
+  net::EventLoop loop_;
   WriteIds ids_{1};
   std::vector<std::string> events_;
 };

@@ -14,7 +14,7 @@
 #include <utility>
 
 #include "base/log.h"
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 #include "rpc/reply.h"
 #include "rpc/server.h"
 
@@ -42,11 +42,11 @@ class FakeReplica::State {
  public:
   State(std::uint32_t id, std::uint16_t port, bool with_program) : id_(id) {
     server_.add_program(with_program ? KV_PROG : kOtherProgram, KV_V1, &State::dispatch, this);
-    const Result<rpc::Address> bound =
-        server_.listen(rpc::Address::parse("127.0.0.1", port).value());
+    const Result<net::Address> bound =
+        server_.listen(net::Address::parse("127.0.0.1", port).value());
     CPPUNIT_ASSERT_MESSAGE(bound.status().to_string(), bound.ok());
     port_ = bound.value().port();
-    const Result<rpc::Address> udp = server_.listen(bound.value(), rpc::Transport::kUdp);
+    const Result<net::Address> udp = server_.listen(bound.value(), net::Transport::kUdp);
     CPPUNIT_ASSERT_MESSAGE(udp.status().to_string(), udp.ok());
     thread_ = std::thread([this] { loop_.run(); });
   }
@@ -551,7 +551,7 @@ class FakeReplica::State {
 
   // For the loop's thread.
   NullLogger logger_;
-  rpc::EventLoop loop_;
+  net::EventLoop loop_;
   rpc::Server server_{loop_, logger_, "fake replica", rpc::ServerLimits{}};
   std::vector<Held> held_;
   std::map<std::string, Entry> entries_;

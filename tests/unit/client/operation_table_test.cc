@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "fake_operation.h"
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 
 namespace rkv::client {
 
@@ -86,7 +86,7 @@ class OperationTableTest : public CppUnit::TestFixture {
     return std::make_unique<FakeOperation>(Effect::kReads, bytes, &endings_, options);
   }
 
-  rpc::EventLoop loop_;
+  net::EventLoop loop_;
   std::vector<Status> endings_;
 };
 CPPUNIT_TEST_SUITE_REGISTRATION(OperationTableTest);

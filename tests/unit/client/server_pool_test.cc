@@ -13,7 +13,7 @@
 namespace rkv::client {
 namespace {
 
-std::string get(rpc::EventLoop& loop, AsyncClient& client) {
+std::string get(net::EventLoop& loop, AsyncClient& client) {
   std::string server;
   client.get("k", [&server](const ReadOutcome& outcome) { server = outcome.server; });
   loop.run_until([&server] { return !server.empty(); }, kNever);
@@ -34,7 +34,7 @@ class ServerPoolTest : public CppUnit::TestFixture {
  public:
   void a_client_goes_on_when_every_replica_has_been_replaced() {
     auto present = std::make_unique<FakeReplica>(1);
-    rpc::EventLoop loop;
+    net::EventLoop loop;
     AsyncClient client(loop, {present->address()}, {seconds(20)});
     for (std::uint32_t id = 2; id <= 4; ++id) {
       auto next = std::make_unique<FakeReplica>(id);
@@ -121,7 +121,7 @@ class ServerPoolTest : public CppUnit::TestFixture {
   // As a client does that gets an answer and goes on for a moment.
   void use(ServerPool& pool, ServerPool::Index index) {
     pool.answered(index);
-    loop_.run_until([] { return false; }, rpc::EventLoop::read_clock() + milliseconds(2));
+    loop_.run_until([] { return false; }, net::EventLoop::read_clock() + milliseconds(2));
   }
 
   void learn(ServerPool& pool, FakeReplica& replica, std::vector<ReplicaAddress> replicas,
@@ -130,7 +130,7 @@ class ServerPoolTest : public CppUnit::TestFixture {
     while (pool.size() < size) use(pool, 0);
   }
 
-  rpc::EventLoop loop_;
+  net::EventLoop loop_;
 };
 
 CPPUNIT_TEST_SUITE_REGISTRATION(ServerPoolTest);

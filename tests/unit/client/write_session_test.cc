@@ -7,7 +7,7 @@
 
 #include "fake_operation.h"
 #include "fake_replica.h"
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 
 namespace rkv::client {
 
@@ -93,7 +93,7 @@ class WriteSessionTest : public CppUnit::TestFixture, private Delivery::Listener
 
   const ClientOptions options_{seconds(60)};
   FakeReplica replica_{1};
-  rpc::EventLoop loop_;
+  net::EventLoop loop_;
   OperationTable operations_{loop_, options_};
   WriteIds ids_{1};
   Delivery delivery_{loop_, {replica_.address()}, options_, ids_, *this};

@@ -1,4 +1,4 @@
-#include "rkv/command_table.h"
+#include "rkv/syntax/command_table.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 
@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "rkv/completion.h"
-#include "rkv/help.h"
-#include "rkv/manual.h"
+#include "rkv/syntax/completion.h"
+#include "rkv/syntax/help.h"
+#include "rkv/syntax/manual.h"
 
 namespace rkv::cli {
 namespace {

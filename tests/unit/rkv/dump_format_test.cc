@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "contract/temporary_directory.h"
-#include "rkv/dump_file.h"
-#include "rkv/load_source.h"
+#include "rkv/bulk/dump_file.h"
+#include "rkv/bulk/load_source.h"
 
 namespace rkv::cli {
 namespace {

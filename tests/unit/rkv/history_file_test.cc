@@ -1,4 +1,4 @@
-#include "rkv/history_file.h"
+#include "rkv/io/history_file.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 #include <sys/stat.h>

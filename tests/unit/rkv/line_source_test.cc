@@ -1,4 +1,4 @@
-#include "rkv/line_source.h"
+#include "rkv/io/line_source.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 
@@ -6,7 +6,7 @@
 #include <string>
 
 #include "contract/temporary_directory.h"
-#include "rkv/words.h"
+#include "rkv/syntax/words.h"
 
 namespace rkv::cli {
 

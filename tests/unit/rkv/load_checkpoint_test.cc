@@ -1,4 +1,4 @@
-#include "rkv/load_checkpoint.h"
+#include "rkv/bulk/load_checkpoint.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 

@@ -1,4 +1,4 @@
-#include "rkv/load_source.h"
+#include "rkv/bulk/load_source.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 #include <fcntl.h>

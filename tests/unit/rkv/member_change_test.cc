@@ -1,4 +1,4 @@
-#include "rkv/member_change.h"
+#include "rkv/admin/member_change.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 

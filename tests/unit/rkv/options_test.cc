@@ -1,4 +1,4 @@
-#include "rkv/command_options.h"
+#include "rkv/syntax/command_options.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 
@@ -105,10 +105,10 @@ class RkvOptionsTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(options.timeout == seconds(3));
     CPPUNIT_ASSERT(options.format == OutputFormat::kJson);
     CPPUNIT_ASSERT(options.servers_text == "a" && !options.replicas_file);
-    CPPUNIT_ASSERT(options.transport == rpc::Transport::kTcp);
+    CPPUNIT_ASSERT(options.transport == net::Transport::kTcp);
     setenv("RKV_TRANSPORT", "udp", 1);
-    CPPUNIT_ASSERT(parse_words({"get"}).value().transport == rpc::Transport::kUdp);
-    CPPUNIT_ASSERT(parse_words({"get", "-t", "tcp"}).value().transport == rpc::Transport::kTcp);
+    CPPUNIT_ASSERT(parse_words({"get"}).value().transport == net::Transport::kUdp);
+    CPPUNIT_ASSERT(parse_words({"get", "-t", "tcp"}).value().transport == net::Transport::kTcp);
     CPPUNIT_ASSERT_EQUAL(std::string("--transport is dccp, but must be tcp or udp"),
                          why_refused({"--transport", "dccp"}));
     CPPUNIT_ASSERT(parse_words({"--timeout", "4"}).value().timeout == seconds(4));

@@ -1,4 +1,4 @@
-#include "rkv/output.h"
+#include "rkv/io/output.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 
@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/json.h"
-#include "rkv/exit_status.h"
+#include "rkv/io/exit_status.h"
 
 namespace rkv::cli {
 

@@ -1,4 +1,4 @@
-#include "rkv/progress.h"
+#include "rkv/io/progress.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 

@@ -1,4 +1,4 @@
-#include "rkv/status_report.h"
+#include "rkv/admin/status_report.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 

@@ -1,4 +1,4 @@
-#include "rkv/text_input.h"
+#include "rkv/io/text_input.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-#include "rkv/txn_parser.h"
+#include "rkv/keys/txn_parser.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 

@@ -1,4 +1,4 @@
-#include "rkv/words.h"
+#include "rkv/syntax/words.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 

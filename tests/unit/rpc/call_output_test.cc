@@ -14,15 +14,15 @@ namespace {
 using Extent = CallOutput::Extent;
 
 // Takes as many bytes as the test lets it.
-class MeasuredStream final : public ByteStream {
+class MeasuredStream final : public net::ByteStream {
  public:
-  IoResult read(char*, std::size_t) override { return {IoResult::Kind::kEnd, 0, 0}; }
-  IoResult write(const char* data, std::size_t size) override {
-    if (room == 0) return {IoResult::Kind::kWouldBlock, 0, 0};
+  net::IoResult read(char*, std::size_t) override { return {net::IoResult::Kind::kEnd, 0, 0}; }
+  net::IoResult write(const char* data, std::size_t size) override {
+    if (room == 0) return {net::IoResult::Kind::kWouldBlock, 0, 0};
     size = std::min(size, room);
     room -= size;
     taken.append(data, size);
-    return {IoResult::Kind::kBytes, size, 0};
+    return {net::IoResult::Kind::kBytes, size, 0};
   }
   int descriptor() const override { return -1; }
   void finish_output() override {}
@@ -65,10 +65,10 @@ class CallOutputTest : public CppUnit::TestFixture {
       MeasuredStream stream;
       const std::vector<Extent> extents = {append(output, 1), append(output, 2), append(output, 3)};
       stream.room = written;
-      const IoResult result = output.write(stream);
+      const net::IoResult result = output.write(stream);
       const bool is_all = written == 3 * kSize;
       CPPUNIT_ASSERT(result.kind ==
-                     (is_all ? IoResult::Kind::kBytes : IoResult::Kind::kWouldBlock));
+                     (is_all ? net::IoResult::Kind::kBytes : net::IoResult::Kind::kWouldBlock));
       CPPUNIT_ASSERT_EQUAL(std::uint64_t{written}, output.written());
       CPPUNIT_ASSERT_EQUAL(3 * kSize - written, output.size());
       for (std::size_t i = 0; i < extents.size(); ++i) {

@@ -118,8 +118,8 @@ class ChannelConnectionTest : public CppUnit::TestFixture {
     world.open();
     world.finish(world.call());
     world.server.listen_again();
-    const TimePoint end_of_pause = EventLoop::read_clock() + milliseconds(2);
-    while (EventLoop::read_clock() < end_of_pause) continue;
+    const TimePoint end_of_pause = net::EventLoop::read_clock() + milliseconds(2);
+    while (net::EventLoop::read_clock() < end_of_pause) continue;
     world.call_and_be_answered();
   }
 
@@ -183,9 +183,9 @@ class ChannelConnectionTest : public CppUnit::TestFixture {
     world.open().set_state_listener([&](bool connected, const std::string& reason) {
       told.push_back(connected ? "connected" : reason);
     });
-    const TimePoint start = EventLoop::read_clock();
+    const TimePoint start = net::EventLoop::read_clock();
     CPPUNIT_ASSERT(world.run_until([&] { return world.server.accepted() == 5; }));
-    CPPUNIT_ASSERT(EventLoop::read_clock() - start >= milliseconds(10 + 20 + 40 + 80));
+    CPPUNIT_ASSERT(net::EventLoop::read_clock() - start >= milliseconds(10 + 20 + 40 + 80));
     for (std::size_t i = 0; i < told.size(); ++i) {
       CPPUNIT_ASSERT_EQUAL(i % 2 == 0 ? "connected" : world.name() + kClosed, told[i]);
     }
@@ -218,8 +218,8 @@ class ChannelConnectionTest : public CppUnit::TestFixture {
     const Ended* result = nullptr;
     world.loop.post([&] {
       world.server.close(0);
-      const TimePoint end_of_pause = EventLoop::read_clock() + milliseconds(50);
-      while (EventLoop::read_clock() < end_of_pause) continue;
+      const TimePoint end_of_pause = net::EventLoop::read_clock() + milliseconds(50);
+      while (net::EventLoop::read_clock() < end_of_pause) continue;
       result = &world.call();
     });
     CPPUNIT_ASSERT(world.run_until([&] { return result != nullptr && result->times > 0; }));

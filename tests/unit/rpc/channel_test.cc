@@ -72,7 +72,7 @@ class ChannelTest : public CppUnit::TestFixture {
     const ledger_add_args args{{1, &entry}};
     int times = 0;
     channel.call<ledger_add_args, ledger_add_result>(
-        kAdd, args, EventLoop::read_clock() + seconds(30),
+        kAdd, args, net::EventLoop::read_clock() + seconds(30),
         [&](const CallOutcome& outcome, ledger_add_result& result) {
           ++times;
           CPPUNIT_ASSERT(outcome.answered());
@@ -146,15 +146,16 @@ class ChannelTest : public CppUnit::TestFixture {
       world.server.answer(call, call.arguments);
     };
     // Nothing else will wake the loop: were the call left behind, this would take 30 seconds.
-    const TimePoint start = EventLoop::read_clock();
+    const TimePoint start = net::EventLoop::read_clock();
     world.finish(world.call("between turns"));
     const Ended* behind = nullptr;
-    const EventLoop::HookId hook = world.loop.add_turn_hook(EventLoop::TurnPhase::kFlush, [&] {
-      if (behind == nullptr) behind = &world.call("behind the flush");
-    });
+    const net::EventLoop::HookId hook =
+        world.loop.add_turn_hook(net::EventLoop::TurnPhase::kFlush, [&] {
+          if (behind == nullptr) behind = &world.call("behind the flush");
+        });
     CPPUNIT_ASSERT(world.run_until([&] { return behind != nullptr && behind->times == 1; }));
     world.loop.remove_turn_hook(hook);
-    CPPUNIT_ASSERT(EventLoop::read_clock() - start < seconds(20));
+    CPPUNIT_ASSERT(net::EventLoop::read_clock() - start < seconds(20));
   }
 
   void lets_callbacks_call() {
@@ -325,10 +326,10 @@ class ChannelTest : public CppUnit::TestFixture {
   void ends_at_the_deadline_and_ignores_a_late_reply() {
     ChannelWorld world;
     world.open();
-    const TimePoint start = EventLoop::read_clock();
+    const TimePoint start = net::EventLoop::read_clock();
     const Ended& late = world.call("late", milliseconds(50));
     world.finish(late);
-    CPPUNIT_ASSERT(EventLoop::read_clock() - start >= milliseconds(50));
+    CPPUNIT_ASSERT(net::EventLoop::read_clock() - start >= milliseconds(50));
     assert_ended(late, Kind::kUnknown, RPC_TIMEDOUT, world.name() + ": no answer within 50 ms");
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, world.server.calls().size());
     const ScriptedServer::Call late_call = world.server.calls().front();

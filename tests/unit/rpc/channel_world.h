@@ -14,9 +14,9 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
 #include "rpc/channel.h"
-#include "rpc/event_loop.h"
-#include "rpc/resolver.h"
 #include "scripted_server.h"
 
 namespace rkv::rpc {
@@ -33,8 +33,8 @@ struct Ended {
 
 // A channel and a scripted server on one loop.
 struct ChannelWorld {
-  EventLoop loop;
-  Resolver resolver{loop};
+  net::EventLoop loop;
+  net::Resolver resolver{loop};
   NullLogger logger;
   ScriptedServer server{loop};
   ChannelOptions options;
@@ -54,7 +54,7 @@ struct ChannelWorld {
     std::string encoded;
     append_opaque(encoded, argument);
     channel->call_raw(LEDGER_PROG, LEDGER_V2, ECHO, nullptr, encode_bytes(), &encoded,
-                      EventLoop::read_clock() + timeout,
+                      net::EventLoop::read_clock() + timeout,
                       [this, &result](const CallOutcome& outcome, std::string_view results) {
                         CPPUNIT_ASSERT_MESSAGE("ended from within call()", result.is_made);
                         ++result.times;
@@ -76,7 +76,7 @@ struct ChannelWorld {
   }
 
   bool run_until(const std::function<bool()>& done) {
-    return loop.run_until(done, EventLoop::read_clock() + seconds(30));
+    return loop.run_until(done, net::EventLoop::read_clock() + seconds(30));
   }
   void finish(const Ended& result) {
     CPPUNIT_ASSERT(run_until([&] { return result.times > 0; }));

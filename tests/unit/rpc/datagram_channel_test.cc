@@ -14,8 +14,8 @@
 #include "channel_world.h"
 #include "ledger_server.h"
 #include "rpc/datagram.h"
-#include "rpc/stub_client.h"
 #include "scripted_datagram_server.h"
+#include "unit/rpc/stub_client.h"
 
 namespace rkv::rpc {
 namespace {
@@ -28,14 +28,14 @@ constexpr Duration kNotAgain = seconds(1000);
 
 // A port of 127.0.0.1 at which nobody takes datagrams.
 std::uint16_t closed_port() {
-  EventLoop loop;
+  net::EventLoop loop;
   return ScriptedDatagramServer(loop).port();
 }
 
 // A datagram channel and a scripted server on one loop.
 struct World {
-  EventLoop loop;
-  Resolver resolver{loop};
+  net::EventLoop loop;
+  net::Resolver resolver{loop};
   std::unique_ptr<ScriptedDatagramServer> server = std::make_unique<ScriptedDatagramServer>(loop);
   std::vector<std::unique_ptr<Ended>> ended;
   std::vector<const Ended*> ended_order;
@@ -61,7 +61,7 @@ struct World {
       return xdr_opaque(xdr, bytes->data(), static_cast<u_int>(bytes->size()));
     });
     channel->call_raw(LEDGER_PROG, LEDGER_V2, ECHO, nullptr, encode, &encoded,
-                      EventLoop::read_clock() + timeout,
+                      net::EventLoop::read_clock() + timeout,
                       [this, &result](const CallOutcome& outcome, std::string_view results) {
                         CPPUNIT_ASSERT_MESSAGE("ended from within call_raw()", result.is_made);
                         ++result.times;
@@ -76,10 +76,10 @@ struct World {
   }
 
   bool run_until(const std::function<bool()>& done) {
-    return loop.run_until(done, EventLoop::read_clock() + seconds(30));
+    return loop.run_until(done, net::EventLoop::read_clock() + seconds(30));
   }
   void run_for(Duration duration) {
-    loop.run_until([] { return false; }, EventLoop::read_clock() + duration);
+    loop.run_until([] { return false; }, net::EventLoop::read_clock() + duration);
   }
   void finish(const Ended& result) {
     CPPUNIT_ASSERT(run_until([&] { return result.times > 0; }));
@@ -175,10 +175,10 @@ class DatagramChannelTest : public CppUnit::TestFixture {
     World world;
     std::vector<TimePoint> times;
     world.server->on_call = [&](const SeenCall& call) {
-      times.push_back(EventLoop::read_clock());
+      times.push_back(net::EventLoop::read_clock());
       if (times.size() == 5) world.server->answer(call, "");
     };
-    const TimePoint begun = EventLoop::read_clock();
+    const TimePoint begun = net::EventLoop::read_clock();
     world.expect_answered(world.call(), "");
     // How much later they come is the machine's business.
     for (std::size_t i = 0; i < times.size(); ++i) {
@@ -352,13 +352,13 @@ class DatagramChannelTest : public CppUnit::TestFixture {
 
   void carries_stubs() {
     LedgerServer server;
-    const Result<Address> address =
-        server.server().listen(Address::parse("127.0.0.1", 0).value(), Transport::kUdp);
+    const Result<net::Address> address =
+        server.server().listen(net::Address::parse("127.0.0.1", 0).value(), net::Transport::kUdp);
     CPPUNIT_ASSERT(address.ok());
     server.start();
     NullLogger logger;
     StubClient stub(logger, "127.0.0.1", address.value().port(), LEDGER_PROG, LEDGER_V2, {},
-                    Transport::kUdp);
+                    net::Transport::kUdp);
     ledger_entry entry{};
     entry.amount = 5;
     ledger_add_args args{};
@@ -373,7 +373,7 @@ class DatagramChannelTest : public CppUnit::TestFixture {
   void speaks_ipv6() {
     World world(kNotAgain);
     const int probe = socket(AF_INET6, SOCK_DGRAM, 0);
-    const Address any = Address::parse("::1", 0).value();
+    const net::Address any = net::Address::parse("::1", 0).value();
     const bool has_v6 = probe >= 0 && bind(probe, any.raw(), any.raw_size()) == 0;
     if (probe >= 0) close(probe);
     if (!has_v6) return;  // a machine without IPv6

@@ -403,7 +403,7 @@ class DatagramPortTest : public CppUnit::TestFixture {
     for (std::uint32_t xid = 1; xid <= 45; ++xid) client.send_call(call_of(xid, 0));
     std::uint64_t before = 0;
     std::uint64_t most = 0;
-    server_->loop().add_turn_hook(EventLoop::TurnPhase::kFlush, [&] {
+    server_->loop().add_turn_hook(net::EventLoop::TurnPhase::kFlush, [&] {
       const std::uint64_t received = server_->server().counters().datagrams_received;
       most = std::max(most, received - before);
       before = received;
@@ -446,9 +446,9 @@ class DatagramPortTest : public CppUnit::TestFixture {
     }
     // It does not spin: turns come with datagrams only.
     std::uint64_t turns = 0;
-    EventLoop::HookId hook = 0;
+    net::EventLoop::HookId hook = 0;
     server_->on_loop([&] {
-      hook = server_->loop().add_turn_hook(EventLoop::TurnPhase::kStep, [&] { ++turns; });
+      hook = server_->loop().add_turn_hook(net::EventLoop::TurnPhase::kStep, [&] { ++turns; });
     });
     RawDatagramClient client(address_);
     for (int i = 0; i < 10; ++i) client.expect_nothing_before_this();
@@ -461,12 +461,12 @@ class DatagramPortTest : public CppUnit::TestFixture {
   }
 
   void answers_from_the_address_that_was_asked() {
-    const Result<Address> any =
-        server_->server().listen(Address::parse("0.0.0.0", 0).value(), Transport::kUdp);
+    const Result<net::Address> any =
+        server_->server().listen(net::Address::parse("0.0.0.0", 0).value(), net::Transport::kUdp);
     CPPUNIT_ASSERT_MESSAGE(any.status().to_string(), any.ok());
     server_->start();
     for (const char* host : {"127.0.0.1", "127.0.0.2", "127.3.2.1"}) {
-      const Address asked = Address::parse(host, any.value().port()).value();
+      const net::Address asked = net::Address::parse(host, any.value().port()).value();
       RawDatagramClient client(asked);
       client.send_call(call_of(1, 0));
       CPPUNIT_ASSERT_EQUAL(asked.to_string(), client.read().from.to_string());
@@ -478,15 +478,15 @@ class DatagramPortTest : public CppUnit::TestFixture {
   }
 
   void serves_ipv6() {
-    const Result<Address> v6 =
-        server_->server().listen(Address::parse("::", 0).value(), Transport::kUdp);
+    const Result<net::Address> v6 =
+        server_->server().listen(net::Address::parse("::", 0).value(), net::Transport::kUdp);
     if (!v6.ok()) return;  // a machine without IPv6
     // Of its own: IPv4 has the same port.
-    const Result<Address> v4 = server_->server().listen(
-        Address::parse("0.0.0.0", v6.value().port()).value(), Transport::kUdp);
+    const Result<net::Address> v4 = server_->server().listen(
+        net::Address::parse("0.0.0.0", v6.value().port()).value(), net::Transport::kUdp);
     CPPUNIT_ASSERT_MESSAGE(v4.status().to_string(), v4.ok());
     server_->start();
-    const Address asked = Address::parse("::1", v6.value().port()).value();
+    const net::Address asked = net::Address::parse("::1", v6.value().port()).value();
     RawDatagramClient client(asked, "::1");
     client.send_call(call_of(1, ADD), ledger_add_bytes({4}));
     const RawDatagramClient::Datagram answer = client.read();
@@ -496,7 +496,7 @@ class DatagramPortTest : public CppUnit::TestFixture {
 
   void takes_no_datagram_that_the_filter_does_not_want() {
     server_->server().set_accept_filter(
-        [](const Address& from) { return from.host() != "127.0.0.9"; });
+        [](const net::Address& from) { return from.host() != "127.0.0.9"; });
     server_->start();
     RawDatagramClient unwanted(address_, "127.0.0.9");
     unwanted.send_call(call_of(1, ADD), ledger_add_bytes({1}));
@@ -529,13 +529,13 @@ class DatagramPortTest : public CppUnit::TestFixture {
   }
 
   void says_where_it_listens() {
-    const std::vector<Endpoint> endpoints = server_->server().endpoints();
+    const std::vector<net::Endpoint> endpoints = server_->server().endpoints();
     CPPUNIT_ASSERT_EQUAL(std::size_t{2}, endpoints.size());
-    CPPUNIT_ASSERT(endpoints[0].transport == Transport::kTcp);
+    CPPUNIT_ASSERT(endpoints[0].transport == net::Transport::kTcp);
     CPPUNIT_ASSERT_EQUAL(server_->address().to_string(), endpoints[0].address.to_string());
-    CPPUNIT_ASSERT(endpoints[1].transport == Transport::kUdp);
+    CPPUNIT_ASSERT(endpoints[1].transport == net::Transport::kUdp);
     CPPUNIT_ASSERT_EQUAL(address_.to_string(), endpoints[1].address.to_string());
-    const Result<Address> again = server_->server().listen(address_, Transport::kUdp);
+    const Result<net::Address> again = server_->server().listen(address_, net::Transport::kUdp);
     CPPUNIT_ASSERT(!again.ok());
     CPPUNIT_ASSERT_EQUAL(
         "cannot listen at " + address_.to_string() + " (udp): Address already in use",
@@ -559,8 +559,8 @@ class DatagramPortTest : public CppUnit::TestFixture {
     }
     server.set_datagram_reply(LEDGER_PROG, LEDGER_V2, ECHO, Use::kOrResultsTooLong,
                               untyped<u_int>(xdr_u_int), &sign);
-    const Result<Address> address =
-        server.listen(Address::parse("127.0.0.1", 0).value(), Transport::kUdp);
+    const Result<net::Address> address =
+        server.listen(net::Address::parse("127.0.0.1", 0).value(), net::Transport::kUdp);
     CPPUNIT_ASSERT_MESSAGE(address.status().to_string(), address.ok());
     address_ = address.value();
   }
@@ -574,7 +574,7 @@ class DatagramPortTest : public CppUnit::TestFixture {
 
   BlobContext blobs_;
   std::unique_ptr<LedgerServer> server_;
-  Address address_;
+  net::Address address_;
 };
 
 CPPUNIT_TEST_SUITE_REGISTRATION(DatagramPortTest);

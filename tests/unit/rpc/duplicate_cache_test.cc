@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "rpc/address.h"
+#include "net/address.h"
 
 namespace rkv::rpc {
 namespace {
@@ -20,7 +20,9 @@ DuplicateCache::Limits limits_of(std::size_t calls_max, std::size_t bytes_max = 
   return {calls_max, bytes_max, kAnswerMax, seconds(60)};
 }
 
-Address address(const char* host, std::uint16_t port) { return Address::parse(host, port).value(); }
+net::Address address(const char* host, std::uint16_t port) {
+  return net::Address::parse(host, port).value();
+}
 
 std::string key(int number) {
   return DuplicateCache::key_of(address("127.0.0.1", 1000), "call " + std::to_string(number));
@@ -71,12 +73,12 @@ class DuplicateCacheTest : public CppUnit::TestFixture {
 
   void tells_senders_and_messages_apart() {
     DuplicateCache cache(limits_of(10));
-    const Address sender = address("127.0.0.1", 1000);
+    const net::Address sender = address("127.0.0.1", 1000);
     make(cache, DuplicateCache::key_of(sender, "message"), "answer", kStart);
     CPPUNIT_ASSERT_EQUAL(std::string("answer"),
                          state(cache, DuplicateCache::key_of(sender, "message")));
-    for (const Address& other : {address("127.0.0.1", 1001), address("127.0.0.2", 1000),
-                                 address("::1", 1000), address("::ffff:127.0.0.1", 1000)}) {
+    for (const net::Address& other : {address("127.0.0.1", 1001), address("127.0.0.2", 1000),
+                                      address("::1", 1000), address("::ffff:127.0.0.1", 1000)}) {
       CPPUNIT_ASSERT_EQUAL(std::string("new"),
                            state(cache, DuplicateCache::key_of(other, "message")));
     }

@@ -310,10 +310,10 @@ class DuplicateCallsTest : public CppUnit::TestFixture {
     open(limits);
     server_->start();
     RawDatagramClient client(address_);
-    const TimePoint deadline = EventLoop::read_clock() + kPatience;
+    const TimePoint deadline = net::EventLoop::read_clock() + kPatience;
     std::int64_t balance = 0;
     while (balance < 10) {
-      CPPUNIT_ASSERT(EventLoop::read_clock() < deadline);
+      CPPUNIT_ASSERT(net::EventLoop::read_clock() < deadline);
       client.send(add_message(1, 5));
       balance = balance_in(client.read_reply());
     }
@@ -322,8 +322,8 @@ class DuplicateCallsTest : public CppUnit::TestFixture {
   }
 
   void knows_a_call_at_every_port_of_the_server() {
-    const Result<Address> other =
-        server_->server().listen(Address::parse("127.0.0.1", 0).value(), Transport::kUdp);
+    const Result<net::Address> other =
+        server_->server().listen(net::Address::parse("127.0.0.1", 0).value(), net::Transport::kUdp);
     CPPUNIT_ASSERT_MESSAGE(other.status().to_string(), other.ok());
     server_->start();
     RawDatagramClient client(address_);
@@ -354,8 +354,8 @@ class DuplicateCallsTest : public CppUnit::TestFixture {
     for (const std::uint32_t procedure : {ADD, ADD_LATER, FORGET}) {
       server.remember_duplicates(LEDGER_PROG, LEDGER_V2, procedure);
     }
-    const Result<Address> address =
-        server.listen(Address::parse("127.0.0.1", 0).value(), Transport::kUdp);
+    const Result<net::Address> address =
+        server.listen(net::Address::parse("127.0.0.1", 0).value(), net::Transport::kUdp);
     CPPUNIT_ASSERT_MESSAGE(address.status().to_string(), address.ok());
     address_ = address.value();
   }
@@ -376,7 +376,7 @@ class DuplicateCallsTest : public CppUnit::TestFixture {
   }
 
   std::unique_ptr<LedgerServer> server_;
-  Address address_;
+  net::Address address_;
 };
 
 CPPUNIT_TEST_SUITE_REGISTRATION(DuplicateCallsTest);

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "contract/temporary_directory.h"
-#include "rpc/rpcbind_client.h"
+#include "rpc/rpcbind/rpcbind_client.h"
 
 namespace rkv::rpc {
 

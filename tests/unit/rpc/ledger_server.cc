@@ -16,7 +16,7 @@ namespace rkv::rpc {
 LedgerServer::LedgerServer(const ServerLimits& limits) : server_(loop_, logger_, "ledger", limits) {
   server_.add_program(LEDGER_PROG, LEDGER_V2, ledger_prog_2, &ledger_);
   server_.add_program(LEDGER_PROG, LEDGER_V3, ledger_prog_3, &ledger_);
-  const Result<Address> address = server_.listen(Address::parse("127.0.0.1", 0).value());
+  const Result<net::Address> address = server_.listen(net::Address::parse("127.0.0.1", 0).value());
   CPPUNIT_ASSERT_MESSAGE(address.status().to_string(), address.ok());
   address_ = address.value();
 }
@@ -49,7 +49,7 @@ void LedgerServer::on_loop(const std::function<void()>& task) {
 }
 
 void LedgerServer::wait_until(const std::string& what, const std::function<bool()>& condition) {
-  const TimePoint deadline = EventLoop::read_clock() + kPatience;
+  const TimePoint deadline = net::EventLoop::read_clock() + kPatience;
   if (!thread_.joinable()) {
     // The loop would wait for the sweep before it looked again at what does not come over a socket.
     CPPUNIT_ASSERT_MESSAGE(what, loop_.run_until(condition, deadline));
@@ -58,7 +58,7 @@ void LedgerServer::wait_until(const std::string& what, const std::function<bool(
   bool is_true = false;
   while (!is_true) {
     on_loop([&] { is_true = condition(); });
-    CPPUNIT_ASSERT_MESSAGE(what, EventLoop::read_clock() < deadline);
+    CPPUNIT_ASSERT_MESSAGE(what, net::EventLoop::read_clock() < deadline);
     if (!is_true) std::this_thread::sleep_for(std::chrono::milliseconds(1));
   }
 }

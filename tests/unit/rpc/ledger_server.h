@@ -5,9 +5,9 @@
 #include <string>
 #include <thread>
 
+#include "net/address.h"
+#include "net/event_loop.h"
 #include "raw_client.h"
-#include "rpc/address.h"
-#include "rpc/event_loop.h"
 #include "rpc/server.h"
 // Last: rpcgen makes macros of the procedures' names.
 #include "unit/rpc/ledger_service.h"
@@ -32,18 +32,18 @@ class LedgerServer {
   ServerCounters counters();
   std::size_t calls_waiting();
 
-  const Address& address() const { return address_; }
-  EventLoop& loop() { return loop_; }
+  const net::Address& address() const { return address_; }
+  net::EventLoop& loop() { return loop_; }
   // The loop's thread only, once started.
   Server& server() { return server_; }
   Ledger& ledger() { return ledger_; }
 
  private:
-  EventLoop loop_;
+  net::EventLoop loop_;
   NullLogger logger_;
   Ledger ledger_;
   Server server_;
-  Address address_;
+  net::Address address_;
   std::thread thread_;
 };
 

@@ -12,7 +12,7 @@
 #include <cstring>
 
 #include "base/bytes.h"
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 
 namespace rkv::rpc {
 namespace {
@@ -128,13 +128,13 @@ std::int64_t read_int64(std::string_view bytes) {
   return static_cast<std::int64_t>(number);
 }
 
-RawClient::RawClient(const Address& server, int receive_buffer, const std::string& from)
+RawClient::RawClient(const net::Address& server, int receive_buffer, const std::string& from)
     : descriptor_(socket(server.family(), SOCK_STREAM | SOCK_CLOEXEC, 0)) {
   CPPUNIT_ASSERT_MESSAGE("a socket", descriptor_ >= 0);
   if (receive_buffer > 0) {
     setsockopt(descriptor_, SOL_SOCKET, SO_RCVBUF, &receive_buffer, sizeof receive_buffer);
   }
-  const Address source = Address::parse(from, 0).value();
+  const net::Address source = net::Address::parse(from, 0).value();
   CPPUNIT_ASSERT_EQUAL(0, bind(descriptor_, source.raw(), source.raw_size()));
   const int connected = connect(descriptor_, server.raw(), server.raw_size());
   CPPUNIT_ASSERT_EQUAL_MESSAGE("connect to " + server.to_string(), 0, connected);
@@ -147,10 +147,10 @@ RawClient::~RawClient() {
 
 void RawClient::wait_for(short events) const {
   pollfd entry{descriptor_, events, 0};
-  const TimePoint deadline = EventLoop::read_clock() + kPatience;
+  const TimePoint deadline = net::EventLoop::read_clock() + kPatience;
   while (poll(&entry, 1, 100) <= 0) {
     CPPUNIT_ASSERT_MESSAGE("the server does nothing with the connection",
-                           EventLoop::read_clock() < deadline);
+                           net::EventLoop::read_clock() < deadline);
   }
 }
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/time.h"
-#include "rpc/address.h"
+#include "net/address.h"
 
 namespace rkv::rpc {
 
@@ -76,7 +76,7 @@ std::int64_t balance_in(const WireReply& reply);
 class RawClient {
  public:
   // `receive_buffer` 0 leaves the kernel's default; `from` is the address that the server sees.
-  explicit RawClient(const Address& server, int receive_buffer = 0,
+  explicit RawClient(const net::Address& server, int receive_buffer = 0,
                      const std::string& from = "127.0.0.1");
   ~RawClient();
   RawClient(const RawClient&) = delete;

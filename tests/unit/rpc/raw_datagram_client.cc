@@ -13,17 +13,17 @@ constexpr int kReceiveBuffer = 1 << 20;
 
 }  // namespace
 
-RawDatagramClient::RawDatagramClient(const Address& server, const std::string& from)
+RawDatagramClient::RawDatagramClient(const net::Address& server, const std::string& from)
     : server_(server), descriptor_(socket(server.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0)) {
   CPPUNIT_ASSERT_MESSAGE("a socket", descriptor_ >= 0);
   setsockopt(descriptor_, SOL_SOCKET, SO_RCVBUF, &kReceiveBuffer, sizeof kReceiveBuffer);
-  const Address source = Address::parse(from, 0).value();
+  const net::Address source = net::Address::parse(from, 0).value();
   CPPUNIT_ASSERT_EQUAL(0, bind(descriptor_, source.raw(), source.raw_size()));
 }
 
 RawDatagramClient::~RawDatagramClient() { close(descriptor_); }
 
-void RawDatagramClient::send_to(const Address& server, std::string_view bytes) {
+void RawDatagramClient::send_to(const net::Address& server, std::string_view bytes) {
   const ssize_t sent =
       sendto(descriptor_, bytes.data(), bytes.size(), 0, server.raw(), server.raw_size());
   CPPUNIT_ASSERT_EQUAL(static_cast<ssize_t>(bytes.size()), sent);
@@ -40,7 +40,7 @@ RawDatagramClient::Datagram RawDatagramClient::read() {
   const ssize_t size = recvfrom(descriptor_, bytes.data(), bytes.size(), 0, raw, &from_size);
   CPPUNIT_ASSERT(size >= 0);
   bytes.resize(static_cast<std::size_t>(size));
-  return {std::move(bytes), Address(raw, from_size)};
+  return {std::move(bytes), net::Address(raw, from_size)};
 }
 
 void RawDatagramClient::expect_nothing_before_this() {

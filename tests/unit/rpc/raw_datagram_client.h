@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "net/address.h"
 #include "raw_client.h"
-#include "rpc/address.h"
 
 namespace rkv::rpc {
 
@@ -14,20 +14,20 @@ namespace rkv::rpc {
 class RawDatagramClient {
  public:
   // `from` is the address that the server sees.
-  explicit RawDatagramClient(const Address& server, const std::string& from = "127.0.0.1");
+  explicit RawDatagramClient(const net::Address& server, const std::string& from = "127.0.0.1");
   ~RawDatagramClient();
   RawDatagramClient(const RawDatagramClient&) = delete;
   RawDatagramClient& operator=(const RawDatagramClient&) = delete;
 
   void send(std::string_view bytes) { send_to(server_, bytes); }
-  void send_to(const Address& server, std::string_view bytes);
+  void send_to(const net::Address& server, std::string_view bytes);
   void send_call(const WireCall& call, std::string_view arguments = "") {
     send(encode_call(call, arguments));
   }
 
   struct Datagram {
     std::string bytes;
-    Address from;
+    net::Address from;
   };
   Datagram read();
   // The next one, taken apart.
@@ -37,7 +37,7 @@ class RawDatagramClient {
   void expect_nothing_before_this();
 
  private:
-  const Address server_;
+  const net::Address server_;
   const int descriptor_;
   std::uint32_t next_probe_ = 0xf0000000;
 };

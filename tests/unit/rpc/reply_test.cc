@@ -268,7 +268,7 @@ class ReplyTest : public CppUnit::TestFixture {
     // closed by then and not yet destroyed.
     client.send(record("not a call"));
     bool answered = false;
-    server.loop().add_turn_hook(EventLoop::TurnPhase::kStep, [&] {
+    server.loop().add_turn_hook(net::EventLoop::TurnPhase::kStep, [&] {
       if (answered || server.server().counters().malformed == 0) return;
       server.ledger().answer(0);
       answered = true;
@@ -294,7 +294,7 @@ class ReplyTest : public CppUnit::TestFixture {
           client.send_call(call_of(1, ADD_LATER), ledger_add_bytes({1}));
           client.finish_sending();
           // Gone after the sockets were looked at, and answered in the same turn.
-          server.loop().add_turn_hook(EventLoop::TurnPhase::kStep, [&] {
+          server.loop().add_turn_hook(net::EventLoop::TurnPhase::kStep, [&] {
             if (server.ledger().waiting.empty()) return;
             client.reset();
             server.ledger().answer(0);
@@ -406,7 +406,7 @@ class ReplyTest : public CppUnit::TestFixture {
     context_.held.clear();
     std::size_t most = 0;
     int turns = 0;
-    server.loop().add_turn_hook(EventLoop::TurnPhase::kFlush, [&] {
+    server.loop().add_turn_hook(net::EventLoop::TurnPhase::kFlush, [&] {
       most = std::max(most, std::exchange(answers_tried, 0));
       ++turns;
     });

@@ -1,4 +1,4 @@
-#include "rpc/rpcbind_address.h"
+#include "rpc/rpcbind/rpcbind_address.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 
@@ -7,8 +7,8 @@
 namespace rkv::rpc {
 namespace {
 
-Address address_of(const std::string& host, std::uint16_t port) {
-  const Result<Address> address = Address::parse(host, port);
+net::Address address_of(const std::string& host, std::uint16_t port) {
+  const Result<net::Address> address = net::Address::parse(host, port);
   CPPUNIT_ASSERT(address.ok());
   return address.value();
 }
@@ -26,12 +26,12 @@ class RpcbindAddressTest : public CppUnit::TestFixture {
 
  public:
   void netids() {
-    const Address v4 = address_of("127.0.0.1", 1);
-    const Address v6 = address_of("::1", 1);
-    CPPUNIT_ASSERT(netid_of({Transport::kTcp, v4}) == "tcp");
-    CPPUNIT_ASSERT(netid_of({Transport::kTcp, v6}) == "tcp6");
-    CPPUNIT_ASSERT(netid_of({Transport::kUdp, v4}) == "udp");
-    CPPUNIT_ASSERT(netid_of({Transport::kUdp, v6}) == "udp6");
+    const net::Address v4 = address_of("127.0.0.1", 1);
+    const net::Address v6 = address_of("::1", 1);
+    CPPUNIT_ASSERT(netid_of({net::Transport::kTcp, v4}) == "tcp");
+    CPPUNIT_ASSERT(netid_of({net::Transport::kTcp, v6}) == "tcp6");
+    CPPUNIT_ASSERT(netid_of({net::Transport::kUdp, v4}) == "udp");
+    CPPUNIT_ASSERT(netid_of({net::Transport::kUdp, v6}) == "udp6");
   }
 
   void universal_addresses() {
@@ -48,8 +48,8 @@ class RpcbindAddressTest : public CppUnit::TestFixture {
     for (const char* const host : {"127.0.0.1", "0.0.0.0", "192.0.2.255", "::", "::1", "fe80::1"}) {
       for (const std::uint16_t port :
            std::initializer_list<std::uint16_t>{1, 255, 256, 7411, 65535}) {
-        const Address address = address_of(host, port);
-        const Result<Address> read = parse_universal_address(universal_address(address));
+        const net::Address address = address_of(host, port);
+        const Result<net::Address> read = parse_universal_address(universal_address(address));
         CPPUNIT_ASSERT(read.ok());
         CPPUNIT_ASSERT_EQUAL(address.to_string(), read.value().to_string());
         CPPUNIT_ASSERT_EQUAL(address.family(), read.value().family());

@@ -1,4 +1,4 @@
-#include "rpc/rpcbind_registrar.h"
+#include "rpc/rpcbind/rpcbind_registrar.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 #include <poll.h>
@@ -16,8 +16,8 @@
 #include <thread>
 
 #include "fake_rpcbind.h"
+#include "net/event_loop.h"
 #include "raw_client.h"
-#include "rpc/event_loop.h"
 #include "rpc/rpc_header.h"
 #include "scripted_server.h"
 
@@ -27,8 +27,8 @@ namespace {
 constexpr std::uint32_t kProgram = 0x20006b76;
 constexpr std::uint32_t kVersion = 1;
 
-Address parsed_address(const std::string& host, std::uint16_t port) {
-  const Result<Address> address = Address::parse(host, port);
+net::Address parsed_address(const std::string& host, std::uint16_t port) {
+  const Result<net::Address> address = net::Address::parse(host, port);
   CPPUNIT_ASSERT(address.ok());
   return address.value();
 }
@@ -40,9 +40,9 @@ class UdpPort {
   explicit UdpPort(std::function<std::string(std::uint32_t xid)> reply_of)
       : reply_of_(std::move(reply_of)) {
     descriptor_ = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    const Address wanted = parsed_address("127.0.0.1", 0);
+    const net::Address wanted = parsed_address("127.0.0.1", 0);
     CPPUNIT_ASSERT(bind(descriptor_, wanted.raw(), wanted.raw_size()) == 0);
-    port_ = Address::local_of(descriptor_).value().port();
+    port_ = net::Address::local_of(descriptor_).value().port();
     thread_ = std::thread([this] { work(); });
   }
   ~UdpPort() {
@@ -128,10 +128,11 @@ class RpcbindRegistrarTest : public CppUnit::TestFixture {
   void tearDown() override { rpcbind_.reset(); }
 
   void registers_four_netids() {
-    const RpcbindRegistrar registrar = make({{Transport::kTcp, parsed_address("0.0.0.0", 7411)},
-                                             {Transport::kTcp, parsed_address("::", 7411)},
-                                             {Transport::kUdp, parsed_address("192.0.2.1", 7412)},
-                                             {Transport::kUdp, parsed_address("::1", 7412)}});
+    const RpcbindRegistrar registrar =
+        make({{net::Transport::kTcp, parsed_address("0.0.0.0", 7411)},
+              {net::Transport::kTcp, parsed_address("::", 7411)},
+              {net::Transport::kUdp, parsed_address("192.0.2.1", 7412)},
+              {net::Transport::kUdp, parsed_address("::1", 7412)}});
     RpcbindCheck check = registrar.check();
     CPPUNIT_ASSERT(check.reached.ok());
     CPPUNIT_ASSERT_EQUAL(std::size_t{4}, check.registered());
@@ -156,8 +157,9 @@ class RpcbindRegistrarTest : public CppUnit::TestFixture {
   }
 
   void one_address_for_each_netid() {
-    const RpcbindRegistrar registrar = make({{Transport::kTcp, parsed_address("127.0.0.1", 7411)},
-                                             {Transport::kTcp, parsed_address("127.0.0.2", 7411)}});
+    const RpcbindRegistrar registrar =
+        make({{net::Transport::kTcp, parsed_address("127.0.0.1", 7411)},
+              {net::Transport::kTcp, parsed_address("127.0.0.2", 7411)}});
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, registrar.check().states.size());
     CPPUNIT_ASSERT_EQUAL(std::string("127.0.0.1.28.243"), rpcbind_->address_of("tcp"));
   }
@@ -271,7 +273,7 @@ class RpcbindRegistrarTest : public CppUnit::TestFixture {
     self.answer_all([](const ScriptedServer::Call&) { return std::string(); });
     add("tcp", universal_address(parsed_address("0.0.0.0", self.port())), "superuser");
     const RpcbindCheck check =
-        make({{Transport::kTcp, parsed_address("127.0.0.1", self.port())}}).check();
+        make({{net::Transport::kTcp, parsed_address("127.0.0.1", self.port())}}).check();
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, check.registered());
     CPPUNIT_ASSERT_EQUAL(universal_address(parsed_address("127.0.0.1", self.port())),
                          rpcbind_->address_of("tcp"));
@@ -320,20 +322,21 @@ class RpcbindRegistrarTest : public CppUnit::TestFixture {
     }
     rpcbind_->clear();
     add("udp", universal_address(parsed_address("127.0.0.1", free_port)), "superuser");
-    const RpcbindCheck check = make({{Transport::kUdp, parsed_address("127.0.0.1", 7411)}}).check();
+    const RpcbindCheck check =
+        make({{net::Transport::kUdp, parsed_address("127.0.0.1", 7411)}}).check();
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, check.registered());
     UdpPort another_program([](std::uint32_t xid) { return accepted_reply(xid, PROG_UNAVAIL); });
     rpcbind_->clear();
     add("udp", universal_address(parsed_address("127.0.0.1", another_program.port())), "superuser");
     CPPUNIT_ASSERT_EQUAL(
         std::size_t{1},
-        make({{Transport::kUdp, parsed_address("127.0.0.1", 7411)}}).check().registered());
+        make({{net::Transport::kUdp, parsed_address("127.0.0.1", 7411)}}).check().registered());
   }
 
   void netid_that_rpcbind_refuses() {
     rpcbind_->refuse("tcp6");
-    const RpcbindCheck check = make({{Transport::kTcp, parsed_address("::1", 7411)},
-                                     {Transport::kTcp, parsed_address("127.0.0.1", 7411)}})
+    const RpcbindCheck check = make({{net::Transport::kTcp, parsed_address("::1", 7411)},
+                                     {net::Transport::kTcp, parsed_address("127.0.0.1", 7411)}})
                                    .check();
     CPPUNIT_ASSERT(check.reached.ok());
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, check.registered());
@@ -353,10 +356,10 @@ class RpcbindRegistrarTest : public CppUnit::TestFixture {
   void silent_rpcbind() {
     options_.call_timeout = milliseconds(50);
     rpcbind_->set_silent(true);
-    const TimePoint begun = EventLoop::read_clock();
+    const TimePoint begun = net::EventLoop::read_clock();
     const RpcbindCheck check = make_tcp().check();
     make_tcp().withdraw();
-    CPPUNIT_ASSERT(EventLoop::read_clock() - begun < seconds(10));
+    CPPUNIT_ASSERT(net::EventLoop::read_clock() - begun < seconds(10));
     expect_contains(check.reached.reason(), "no answer in time");
   }
 
@@ -371,8 +374,9 @@ class RpcbindRegistrarTest : public CppUnit::TestFixture {
   }
 
   void withdraws_its_own_addresses_only() {
-    const RpcbindRegistrar registrar = make({{Transport::kTcp, parsed_address("127.0.0.1", 7411)},
-                                             {Transport::kTcp, parsed_address("::1", 7411)}});
+    const RpcbindRegistrar registrar =
+        make({{net::Transport::kTcp, parsed_address("127.0.0.1", 7411)},
+              {net::Transport::kTcp, parsed_address("::1", 7411)}});
     add("tcp", "127.0.0.1.200.200", "superuser");
     add("tcp6", "::1.28.243", "superuser");
     stopping_ = true;  // which it is at the end
@@ -385,18 +389,18 @@ class RpcbindRegistrarTest : public CppUnit::TestFixture {
     rpcbind_->on_call = [this](std::uint32_t procedure) {
       if (procedure == RPCBPROC_SET) stopping_ = true;
     };
-    make({{Transport::kTcp, parsed_address("127.0.0.1", 7411)},
-          {Transport::kTcp, parsed_address("::1", 7411)}})
+    make({{net::Transport::kTcp, parsed_address("127.0.0.1", 7411)},
+          {net::Transport::kTcp, parsed_address("::1", 7411)}})
         .check();
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, rpcbind_->entries().size());
   }
 
  private:
-  RpcbindRegistrar make(const std::vector<Endpoint>& endpoints) {
+  RpcbindRegistrar make(const std::vector<net::Endpoint>& endpoints) {
     return RpcbindRegistrar(options_, endpoints, stopping_);
   }
   RpcbindRegistrar make_tcp() {
-    return make({{Transport::kTcp, parsed_address("127.0.0.1", 7411)}});
+    return make({{net::Transport::kTcp, parsed_address("127.0.0.1", 7411)}});
   }
 
   void add(const std::string& netid, const std::string& address, const std::string& owner) {
@@ -410,10 +414,10 @@ class RpcbindRegistrarTest : public CppUnit::TestFixture {
 
   // That an entry with this address keeps its place.
   void expect_left(const std::string& host, std::uint16_t port, const std::string& netid = "tcp") {
-    const Address address = parsed_address(host, port);
+    const net::Address address = parsed_address(host, port);
     rpcbind_->clear();
     add(netid, universal_address(address), "superuser");
-    const Transport transport = netid == "udp" ? Transport::kUdp : Transport::kTcp;
+    const net::Transport transport = netid == "udp" ? net::Transport::kUdp : net::Transport::kTcp;
     const RpcbindCheck check = make({{transport, parsed_address("127.0.0.1", 7411)}}).check();
     CPPUNIT_ASSERT(check.reached.ok());
     CPPUNIT_ASSERT_EQUAL(std::size_t{0}, check.registered());

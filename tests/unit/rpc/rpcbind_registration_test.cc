@@ -1,4 +1,4 @@
-#include "rpc/rpcbind_registration.h"
+#include "rpc/rpcbind/rpcbind_registration.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 
@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "fake_rpcbind.h"
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 
 namespace rkv::rpc {
 namespace {
@@ -34,9 +34,9 @@ class CollectingLogger final : public Logger {
   std::vector<std::string> lines_;  // guarded by mutex_
 };
 
-std::vector<Endpoint> both_families() {
-  return {{Transport::kTcp, Address::parse("127.0.0.1", 7411).value()},
-          {Transport::kTcp, Address::parse("::1", 7411).value()}};
+std::vector<net::Endpoint> both_families() {
+  return {{net::Transport::kTcp, net::Address::parse("127.0.0.1", 7411).value()},
+          {net::Transport::kTcp, net::Address::parse("::1", 7411).value()}};
 }
 
 }  // namespace
@@ -134,14 +134,14 @@ class RpcbindRegistrationTest : public CppUnit::TestFixture {
     world_->rpcbind.set_silent(true);
     options_.registrar.call_timeout = milliseconds(300);
     auto registration = make();
-    const TimePoint begun = EventLoop::read_clock();
+    const TimePoint begun = net::EventLoop::read_clock();
     registration->start();
     bool has_turned = false;
     world_->loop.post([&] { has_turned = true; });
     run_until([&] { return has_turned; });
     run_until([&] { return world_->logger.count("no answer in time") == 1; });
     registration.reset();
-    CPPUNIT_ASSERT(EventLoop::read_clock() - begun < seconds(15));
+    CPPUNIT_ASSERT(net::EventLoop::read_clock() - begun < seconds(15));
   }
 
   void ends_at_once_while_it_waits() {
@@ -149,9 +149,9 @@ class RpcbindRegistrationTest : public CppUnit::TestFixture {
     auto registration = make();
     registration->start();
     run_until([&] { return registration->registered() == 2; });
-    const TimePoint begun = EventLoop::read_clock();
+    const TimePoint begun = net::EventLoop::read_clock();
     registration.reset();
-    CPPUNIT_ASSERT(EventLoop::read_clock() - begun < seconds(15));
+    CPPUNIT_ASSERT(net::EventLoop::read_clock() - begun < seconds(15));
   }
 
   void result_that_is_posted_too_late_is_dropped() {
@@ -167,7 +167,7 @@ class RpcbindRegistrationTest : public CppUnit::TestFixture {
 
  private:
   struct World {
-    EventLoop loop;
+    net::EventLoop loop;
     CollectingLogger logger;
     FakeRpcbind rpcbind;
   };
@@ -178,19 +178,19 @@ class RpcbindRegistrationTest : public CppUnit::TestFixture {
   }
   void run_until(const std::function<bool()>& done) {
     // A timer, so that the loop looks again at what changes on other threads.
-    EventLoop::TimerId tick = 0;
+    net::EventLoop::TimerId tick = 0;
     const std::function<void()> again = [&] {
       tick = world_->loop.add_timer(world_->loop.now() + milliseconds(2), again);
     };
     again();
-    const bool is_done = world_->loop.run_until(done, EventLoop::read_clock() + seconds(30));
+    const bool is_done = world_->loop.run_until(done, net::EventLoop::read_clock() + seconds(30));
     world_->loop.cancel_timer(tick);
     CPPUNIT_ASSERT(is_done);
   }
   // Without running the loop.
   static void wait_until(const std::function<bool()>& done) {
-    const TimePoint deadline = EventLoop::read_clock() + seconds(30);
-    while (!done()) CPPUNIT_ASSERT(EventLoop::read_clock() < deadline);
+    const TimePoint deadline = net::EventLoop::read_clock() + seconds(30);
+    while (!done()) CPPUNIT_ASSERT(net::EventLoop::read_clock() < deadline);
   }
   void expect_more_checks() {
     const std::size_t before = world_->rpcbind.calls().size();

@@ -13,15 +13,15 @@
 
 namespace rkv::rpc {
 
-ScriptedDatagramServer::ScriptedDatagramServer(EventLoop& loop, const std::string& host,
+ScriptedDatagramServer::ScriptedDatagramServer(net::EventLoop& loop, const std::string& host,
                                                std::uint16_t port)
     : loop_(loop),
-      descriptor_(socket(Address::parse(host, port).value().family(),
+      descriptor_(socket(net::Address::parse(host, port).value().family(),
                          SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)) {
-  const Address wanted = Address::parse(host, port).value();
+  const net::Address wanted = net::Address::parse(host, port).value();
   CPPUNIT_ASSERT_EQUAL_MESSAGE("the test's port is free", 0,
                                bind(descriptor_, wanted.raw(), wanted.raw_size()));
-  address_ = Address::local_of(descriptor_).value();
+  address_ = net::Address::local_of(descriptor_).value();
   loop_.watch(descriptor_, EPOLLIN, this);
 }
 
@@ -35,7 +35,7 @@ std::size_t ScriptedDatagramServer::copies_of(std::uint32_t xid) const {
       calls_.begin(), calls_.end(), [xid](const Call& call) { return call.xid == xid; }));
 }
 
-void ScriptedDatagramServer::send(const Address& to, std::string_view bytes) const {
+void ScriptedDatagramServer::send(const net::Address& to, std::string_view bytes) const {
   sendto(descriptor_, bytes.data(), bytes.size(), MSG_NOSIGNAL, to.raw(), to.raw_size());
 }
 
@@ -54,7 +54,7 @@ void ScriptedDatagramServer::on_ready(std::uint32_t /*events*/) {
     if (size < 0) return;
     bytes.resize(static_cast<std::size_t>(size));
     const std::uint32_t xid = XdrReader(bytes).read_uint32();
-    const Call call{xid, std::move(bytes), Address(raw, from_size)};
+    const Call call{xid, std::move(bytes), net::Address(raw, from_size)};
     calls_.push_back(call);
     if (on_call) on_call(call);
   }

@@ -23,7 +23,7 @@ constexpr std::size_t kMarkSize = 4;
 
 }  // namespace
 
-class ScriptedServer::Listener final : public EventLoop::Handler {
+class ScriptedServer::Listener final : public net::EventLoop::Handler {
  public:
   explicit Listener(ScriptedServer& server)
       : server_(server), descriptor_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
@@ -55,7 +55,7 @@ class ScriptedServer::Listener final : public EventLoop::Handler {
   const int descriptor_;
 };
 
-class ScriptedServer::Connection final : public EventLoop::Handler {
+class ScriptedServer::Connection final : public net::EventLoop::Handler {
  public:
   Connection(ScriptedServer& server, std::size_t number, int descriptor)
       : server_(server), number_(number), descriptor_(descriptor) {
@@ -199,7 +199,7 @@ void ScriptedServer::Connection::shut() {
   ::close(std::exchange(descriptor_, -1));
 }
 
-ScriptedServer::ScriptedServer(EventLoop& loop)
+ScriptedServer::ScriptedServer(net::EventLoop& loop)
     : loop_(loop), listener_(std::make_unique<Listener>(*this)) {}
 
 ScriptedServer::~ScriptedServer() = default;

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/time.h"
-#include "rpc/event_loop.h"
+#include "net/event_loop.h"
 
 namespace rkv::rpc {
 
@@ -31,7 +31,7 @@ class ScriptedServer {
   };
 
   // Listens on a port of 127.0.0.1 that the kernel picks.
-  explicit ScriptedServer(EventLoop& loop);
+  explicit ScriptedServer(net::EventLoop& loop);
   ~ScriptedServer();
   ScriptedServer(const ScriptedServer&) = delete;
   ScriptedServer& operator=(const ScriptedServer&) = delete;
@@ -67,7 +67,7 @@ class ScriptedServer {
   class Listener;
   class Connection;
 
-  EventLoop& loop_;
+  net::EventLoop& loop_;
   std::uint16_t port_ = 0;
   std::unique_ptr<Listener> listener_;
   std::vector<std::unique_ptr<Connection>> connections_;
@@ -103,7 +103,7 @@ class ServerThread {
   }
 
  private:
-  EventLoop loop_;
+  net::EventLoop loop_;
   ScriptedServer server_;
   const std::uint16_t port_;
   std::thread thread_;

@@ -31,7 +31,7 @@ void expect_served(RawClient& client) {
 // A client that asks for much, and reads nothing.
 class Hog {
  public:
-  Hog(const Address& server, std::uint32_t calls, std::size_t note_size)
+  Hog(const net::Address& server, std::uint32_t calls, std::size_t note_size)
       : client_(server, 4096),
         rest_(calls_of(calls, ECHO, ledger_entry_bytes(1, std::string(note_size, 'n')))) {}
   void push() { rest_.erase(0, client_.send_what_fits(rest_)); }
@@ -82,12 +82,12 @@ class ServerLimitsTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(server.ledger().calls <= 50);
     CPPUNIT_ASSERT_EQUAL(7u, polite.read_reply().xid);
     server.start();
-    const TimePoint start = EventLoop::read_clock();
+    const TimePoint start = net::EventLoop::read_clock();
     for (std::uint32_t xid = 1; xid <= 1000; ++xid) {
       CPPUNIT_ASSERT_EQUAL(xid, flooder.read_reply().xid);
     }
     // Each turn with calls left over leads to the next: none waits for something to come.
-    CPPUNIT_ASSERT(EventLoop::read_clock() - start < kPatience);
+    CPPUNIT_ASSERT(net::EventLoop::read_clock() - start < kPatience);
   }
 
   void reads_no_more_while_too_many_calls_of_a_connection_wait() {
@@ -355,15 +355,15 @@ class ServerLimitsTest : public CppUnit::TestFixture {
     RawClient polite(server.address());
     RawClient slow(server.address());
     expect_served(slow);
-    const TimePoint start = EventLoop::read_clock();
+    const TimePoint start = net::EventLoop::read_clock();
     slow.send(fragment("abc", false) + fragment(std::string(100'000, 'x'), true).substr(0, 5));
     // A byte now and then must not win it more time.
     while (!has_bytes(slow, 30)) {
       slow.send("x");
-      CPPUNIT_ASSERT(EventLoop::read_clock() - start < kPatience);
+      CPPUNIT_ASSERT(net::EventLoop::read_clock() - start < kPatience);
     }
     slow.expect_closed();
-    CPPUNIT_ASSERT(EventLoop::read_clock() - start >= limits.record_timeout);
+    CPPUNIT_ASSERT(net::EventLoop::read_clock() - start >= limits.record_timeout);
     CPPUNIT_ASSERT_EQUAL(std::uint64_t{1}, server.counters().timed_out);
     expect_served(polite);
   }
@@ -411,7 +411,7 @@ class ServerLimitsTest : public CppUnit::TestFixture {
   void asks_the_accept_filter() {
     LedgerServer server;
     server.server().set_accept_filter(
-        [](const Address& from) { return from.host() == "127.0.0.2"; });
+        [](const net::Address& from) { return from.host() == "127.0.0.2"; });
     server.start();
     RawClient stranger(server.address());
     stranger.expect_closed();

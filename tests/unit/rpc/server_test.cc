@@ -21,14 +21,14 @@ namespace {
 constexpr std::uint32_t kOk = 0;  // ledger_status, accept_stat
 
 // What accepted sockets inherit: so every write of the server is cut short somewhere.
-void shrink_send_buffers(const Address& server) {
+void shrink_send_buffers(const net::Address& server) {
   int found = 0;
   for (int descriptor = 0; descriptor < 1024; ++descriptor) {
     int is_listening = 0;
     socklen_t size = sizeof is_listening;
     if (getsockopt(descriptor, SOL_SOCKET, SO_ACCEPTCONN, &is_listening, &size) != 0) continue;
     if (is_listening == 0) continue;
-    const Result<Address> bound = Address::local_of(descriptor);
+    const Result<net::Address> bound = net::Address::local_of(descriptor);
     if (!bound.ok() || bound.value().to_string() != server.to_string()) continue;
     const int least = 1;
     CPPUNIT_ASSERT_EQUAL(0, setsockopt(descriptor, SOL_SOCKET, SO_SNDBUF, &least, sizeof least));
@@ -382,7 +382,7 @@ class ServerTest : public CppUnit::TestFixture {
   }
 
   void serves_ipv6() {
-    const Result<Address> v6 = server_.server().listen(Address::parse("::1", 0).value());
+    const Result<net::Address> v6 = server_.server().listen(net::Address::parse("::1", 0).value());
     if (!v6.ok()) return;  // a machine without IPv6
     server_.start();
     RawClient client(v6.value(), 0, "::1");

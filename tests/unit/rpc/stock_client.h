@@ -3,7 +3,7 @@
 #include <cppunit/TestAssert.h>
 #include <rpc/rpc.h>
 
-#include "rpc/address.h"
+#include "net/address.h"
 #include "rpc/xdr_stream.h"
 
 namespace rkv::rpc {
@@ -12,7 +12,7 @@ namespace rkv::rpc {
 class StockClient {
  public:
   // `buffer_size` is that of its records' fragments; 0 is libtirpc's default.
-  StockClient(const Address& server, rpcprog_t program, rpcvers_t version, u_int buffer_size) {
+  StockClient(const net::Address& server, rpcprog_t program, rpcvers_t version, u_int buffer_size) {
     const int descriptor = socket(server.family(), SOCK_STREAM | SOCK_CLOEXEC, 0);
     CPPUNIT_ASSERT(descriptor >= 0);
     CPPUNIT_ASSERT_EQUAL(0, connect(descriptor, server.raw(), server.raw_size()));

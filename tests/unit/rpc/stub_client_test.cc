@@ -1,4 +1,4 @@
-#include "rpc/stub_client.h"
+#include "unit/rpc/stub_client.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 #include <ledger.h>
@@ -160,9 +160,9 @@ class StubClientTest : public CppUnit::TestFixture {
       };
     });
     world.client.set_timeout(milliseconds(100));
-    const TimePoint start = EventLoop::read_clock();
+    const TimePoint start = net::EventLoop::read_clock();
     CPPUNIT_ASSERT_EQUAL(RPC_TIMEDOUT, world.forget());
-    CPPUNIT_ASSERT(EventLoop::read_clock() - start >= milliseconds(100));
+    CPPUNIT_ASSERT(net::EventLoop::read_clock() - start >= milliseconds(100));
     goes_on = false;
     CPPUNIT_ASSERT(world.client.last_outcome().kind == Kind::kUnknown);
     CPPUNIT_ASSERT_EQUAL(world.name() + ": no answer within 100 ms",
@@ -175,11 +175,11 @@ class StubClientTest : public CppUnit::TestFixture {
     timeval time{};
     CPPUNIT_ASSERT(clnt_control(handle, CLGET_TIMEOUT, &time) == FALSE);
     const auto call_for = [&](timeval limit) {
-      const TimePoint start = EventLoop::read_clock();
+      const TimePoint start = net::EventLoop::read_clock();
       const xdrproc_t routine = untyped<char>([](XDR*, char*) -> bool_t { return TRUE; });
       CPPUNIT_ASSERT_EQUAL(RPC_TIMEDOUT,
                            clnt_call(handle, FORGET, routine, nullptr, routine, nullptr, limit));
-      return EventLoop::read_clock() - start;
+      return net::EventLoop::read_clock() - start;
     };
     CPPUNIT_ASSERT(call_for({0, 30'000}) >= milliseconds(30));
     CPPUNIT_ASSERT(world.client.last_outcome().kind == Kind::kUnknown);

@@ -461,9 +461,9 @@ class ClientServiceTest : public CppUnit::TestFixture {
     for (std::uint32_t xid = 1; xid <= kCalls; ++xid) {
       waits.send_call(call_of(xid, RANGE), arguments);
     }
-    const TimePoint until = rpc::EventLoop::read_clock() + rpc::kPatience;
+    const TimePoint until = net::EventLoop::read_clock() + rpc::kPatience;
     while (replica.counters().calls_waiting < kCalls) {
-      CPPUNIT_ASSERT(rpc::EventLoop::read_clock() < until);
+      CPPUNIT_ASSERT(net::EventLoop::read_clock() < until);
     }
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, client.range({}).keys.size());
     for (std::uint32_t i = 0; i < kCalls; ++i) {
@@ -474,7 +474,7 @@ class ClientServiceTest : public CppUnit::TestFixture {
 
   void a_transaction_over_udp_is_run_only_if_its_results_fit() {
     ServedReplica replica(Replication::kPaxos);
-    ServedClient client(replica, rpc::Transport::kUdp);
+    ServedClient client(replica, net::Transport::kUdp);
     const Answer told = client.transact(doing({step(Step::Kind::kPut, "key", "1", true)}));
     assert_failed(
         KV_USE_TCP,
@@ -492,7 +492,7 @@ class ClientServiceTest : public CppUnit::TestFixture {
 
   void a_read_over_udp_that_is_too_long_says_so() {
     ServedReplica replica(Replication::kPaxos);
-    ServedClient client(replica, rpc::Transport::kUdp);
+    ServedClient client(replica, net::Transport::kUdp);
     ServedClient(replica).put("key", std::string(2000, 'v'));
     CPPUNIT_ASSERT_EQUAL(KV_USE_TCP,
                          client.transact(doing({step(Step::Kind::kGet, "key", "", true)})).status);

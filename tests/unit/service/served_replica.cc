@@ -15,16 +15,16 @@
 #include "forward/forward.h"
 #include "kv/memory_store.h"
 #include "kv/transaction.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
 #include "paxos/paxos.h"
+#include "peers/meetings.h"
+#include "peers/peers.h"
 #include "replica/manager.h"
-#include "rpc/event_loop.h"
-#include "rpc/resolver.h"
 #include "rpc/xdr_stream.h"
 #include "service/client_service.h"
-#include "service/meetings.h"
-#include "service/peers.h"
-#include "service/wire.h"
 #include "twopc/twopc.h"
+#include "wire/wire.h"
 
 namespace rkv::service {
 namespace {
@@ -108,23 +108,23 @@ class ServedReplica::State {
                   {[](const admission::Record&, const std::function<void()>&) {}, [] { return 0; },
                    [] { return true; }},
                   loop_, logger_),
-        peers_(cluster_, meetings_, loop_, resolver_, logger_, Peers::Options()),
+        peers_(cluster_, meetings_, loop_, resolver_, logger_, peers::Peers::Options()),
         manager_(protocol_of(replication),
                  {store_, peers_, keeps_log(replication) ? &log_ : nullptr, cluster_.self,
                   cluster_.incarnation},
-                 replica::Manager::Limits(), rpc::EventLoop::read_clock(),
+                 replica::Manager::Limits(), net::EventLoop::read_clock(),
                  [this] { loop_.request_turn(); }),
         service_(cluster_, manager_, store_, peers_, meetings_, server_, loop_, logger_) {
     service_.serve_on(server_);
-    const Result<rpc::Address> bound = server_.listen(rpc::Address::parse("127.0.0.1", 0).value());
+    const Result<net::Address> bound = server_.listen(net::Address::parse("127.0.0.1", 0).value());
     CPPUNIT_ASSERT_MESSAGE(bound.status().to_string(), bound.ok());
     address_ = bound.value();
-    CPPUNIT_ASSERT(server_.listen(address_, rpc::Transport::kUdp).ok());
-    loop_.add_turn_hook(rpc::EventLoop::TurnPhase::kStep, [this] { turn(); });
+    CPPUNIT_ASSERT(server_.listen(address_, net::Transport::kUdp).ok());
+    loop_.add_turn_hook(net::EventLoop::TurnPhase::kStep, [this] { turn(); });
     loop_.request_turn();  // the first one says when the next is due
     const bool leads = replication != Replication::kPaxos ||
                        loop_.run_until([this] { return manager_.role().name == "leader"; },
-                                       rpc::EventLoop::read_clock() + kPatience);
+                                       net::EventLoop::read_clock() + kPatience);
     CPPUNIT_ASSERT_MESSAGE("a replica alone leads", leads);
     thread_ = std::thread([this] { loop_.run(); });
   }
@@ -135,7 +135,7 @@ class ServedReplica::State {
     loop_.cancel_timer(timer_);
   }
 
-  const rpc::Address& address() const { return address_; }
+  const net::Address& address() const { return address_; }
 
   rpc::ServerCounters counters() {
     std::promise<rpc::ServerCounters> counted;
@@ -145,7 +145,7 @@ class ServedReplica::State {
 
  private:
   void turn() {
-    manager_.turn(rpc::EventLoop::read_clock());
+    manager_.turn(net::EventLoop::read_clock());
     log_.sync();
     loop_.cancel_timer(timer_);
     timer_ = loop_.add_timer(manager_.next_turn(), [] {});
@@ -154,17 +154,17 @@ class ServedReplica::State {
   // The server is declared before who holds duties to answer: they are dropped while it is there.
   const Cluster cluster_;
   NullLogger logger_;
-  rpc::EventLoop loop_;
-  rpc::Resolver resolver_;
+  net::EventLoop loop_;
+  net::Resolver resolver_;
   kv::MemoryStore store_;
   MemoryLog log_;
   rpc::Server server_;
-  Meetings meetings_;
-  Peers peers_;
+  peers::Meetings meetings_;
+  peers::Peers peers_;
   replica::Manager manager_;
   ClientService service_;
-  rpc::Address address_;
-  rpc::EventLoop::TimerId timer_ = 0;
+  net::Address address_;
+  net::EventLoop::TimerId timer_ = 0;
   std::thread thread_;
 };
 
@@ -173,7 +173,7 @@ ServedReplica::ServedReplica(Replication replication)
 
 ServedReplica::~ServedReplica() = default;
 
-const rpc::Address& ServedReplica::address() const { return state_->address(); }
+const net::Address& ServedReplica::address() const { return state_->address(); }
 
 rpc::ServerCounters ServedReplica::counters() { return state_->counters(); }
 
@@ -226,7 +226,7 @@ class Called {
 
 }  // namespace
 
-ServedClient::ServedClient(const ServedReplica& replica, rpc::Transport transport)
+ServedClient::ServedClient(const ServedReplica& replica, net::Transport transport)
     : client_(
           []() -> Logger& {
             static NullLogger logger;
@@ -239,7 +239,7 @@ ServedClient::ServedClient(const ServedReplica& replica, rpc::Transport transpor
 
 Answer ServedClient::put(const std::string& key, const std::string& value,
                          kv_operation_id operation) {
-  kv_put_args args{operation, key_to_wire(key), value_to_wire(value), {}};
+  kv_put_args args{operation, wire::key_to_wire(key), wire::value_to_wire(value), {}};
   Called called(put_1, xdr_kv_put_result, args, client_);
   if (called->status != KV_OK) {
     return failed(called->kv_put_result_u.failure, called->status);
@@ -249,7 +249,7 @@ Answer ServedClient::put(const std::string& key, const std::string& value,
 
 Answer ServedClient::del(const std::string& key, kv_operation_id operation,
                          bool wants_missing_position) {
-  kv_del_args args{operation, key_to_wire(key), {}};
+  kv_del_args args{operation, wire::key_to_wire(key), {}};
   args.extension.revision = wants_missing_position ? 1 : 0;
   Called called(del_1, xdr_kv_del_result, args, client_);
   if (called->status != KV_OK) {
@@ -260,7 +260,7 @@ Answer ServedClient::del(const std::string& key, kv_operation_id operation,
 
 ValueAnswer ServedClient::get(const std::string& key, std::optional<kv_read_options> options) {
   kv_get_args args{};
-  args.key = key_to_wire(key);
+  args.key = wire::key_to_wire(key);
   if (options) {
     args.extension.revision = 1;
     args.extension.kv_get_extension_u.options = *options;
@@ -270,7 +270,7 @@ ValueAnswer ServedClient::get(const std::string& key, std::optional<kv_read_opti
 
 ValueAnswer ServedClient::get_with_missing_position(const std::string& key) {
   kv_get_args args{};
-  args.key = key_to_wire(key);
+  args.key = wire::key_to_wire(key);
   args.extension.revision = 2;
   return get(args);
 }
@@ -285,7 +285,7 @@ ValueAnswer ServedClient::get(kv_get_args args) {
   }
   const kv_get_ok& ok = called->kv_get_result_u.ok;
   answer.position = ok.position;
-  answer.value = view_of(ok.value);
+  answer.value = wire::view_of(ok.value);
   if (ok.extension.revision == 1) answer.revisions = ok.extension.kv_get_ok_extension_u.revisions;
   return answer;
 }
@@ -326,12 +326,12 @@ PageAnswer ServedClient::range(const RangeQuestion& question) {
   }
   const kv_range_ok& ok = called->kv_range_result_u.ok;
   for (const kv_range_entry& each : std::span(ok.entries.entries_val, ok.entries.entries_len)) {
-    answer.keys.emplace_back(view_of(each.key));
-    answer.values.emplace_back(view_of(each.entry.value));
+    answer.keys.emplace_back(wire::view_of(each.key));
+    answer.values.emplace_back(wire::view_of(each.entry.value));
   }
   answer.count = ok.count;
   answer.position = ok.revision;
-  answer.next = view_of(ok.next);
+  answer.next = wire::view_of(ok.next);
   return answer;
 }
 
@@ -349,7 +349,7 @@ std::string encoded_arguments(const kv::Transaction& transaction, kv_operation_i
   append_uint64(bytes, operation.sequence);
   append_uint64(bytes, operation.first_outstanding);
   bytes += xdr::encode(transaction);
-  append_uint32(bytes, static_cast<std::uint32_t>(number_of(options.consistency)));
+  append_uint32(bytes, static_cast<std::uint32_t>(rpc::number_of(options.consistency)));
   append_uint64(bytes, options.seen);
   append_uint32(bytes, options.max_staleness_ms);
   append_uint32(bytes, 0);

@@ -10,13 +10,13 @@
 #include <string>
 #include <vector>
 
+#include "base/cluster.h"
 #include "base/ids.h"
 #include "base/status.h"
 #include "kv/scan.h"
 #include "kv/transaction.h"
 #include "rpc/server.h"
-#include "rpc/stub_client.h"
-#include "service/cluster.h"
+#include "unit/rpc/stub_client.h"
 
 namespace rkv::service {
 
@@ -32,7 +32,7 @@ class ServedReplica {
   ServedReplica(const ServedReplica&) = delete;
   ServedReplica& operator=(const ServedReplica&) = delete;
 
-  const rpc::Address& address() const;
+  const net::Address& address() const;
   rpc::ServerCounters counters();
 
  private:
@@ -78,7 +78,7 @@ struct RangeQuestion {
 class ServedClient {
  public:
   explicit ServedClient(const ServedReplica& replica,
-                        rpc::Transport transport = rpc::Transport::kTcp);
+                        net::Transport transport = net::Transport::kTcp);
 
   Answer put(const std::string& key, const std::string& value, kv_operation_id operation = {});
   // `wants_missing_position`: the arguments' extension says so.

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "admission/disk_record.h"
+#include "base/cluster.h"
+#include "base/ids.h"
+#include "base/status.h"
+#include "rkvd/daemon_options.h"
+
+namespace rkv::datadir {
+
+// The identity of a data directory. Written once, when the directory is created.
+struct Identity {
+  ClusterId cluster;
+  ReplicaId replica;
+  Replication replication = Replication::kForward;
+  bool single = false;  // created without a replicas file: the only replica of its cluster
+  // The state has the member list, so the replicas file is not needed. Releases that do not know
+  // member lists refuse the directory.
+  bool has_members = false;
+  // None: created by release 59fe9ec, which can still open the directory.
+  std::optional<DiskId> disk;
+  // Set if the replica was recovered alone: the cluster id in the files of its log.
+  std::optional<ClusterId> log_cluster;
+
+  std::string encode() const;
+  static Result<Identity> decode(std::string_view bytes);
+};
+
+// The keys under which a store keeps its identity and its admission::Record.
+constexpr const char* kIdentityKey = "identity";
+constexpr const char* kRecordKey = "admission";
+// Member lists: the one at which a new replica joined, and the newest one that any replica has
+// told.
+constexpr const char* kJoinedKey = "joined";
+constexpr const char* kNewestMembersKey = "told";
+// Under 2pc and forward: service::ListRecord.
+constexpr const char* kListKey = "list";
+// This replica, as it was in the last list that had it.
+constexpr const char* kSelfKey = "self";
+
+// The admission record of a replica that is alone in its cluster.
+admission::Record record_of_single(const Identity& identity);
+
+// The identity of a replica to be created with these options. Draws a cluster id if the replica is
+// a single one and the options have none. Fails if an option is missing or wrong.
+Result<Identity> new_identity(const daemon::Options& options);
+
+// Checks that a replica with this identity may be started with these options. If not, the reason
+// names the directory. `restored`: the hash of the dump that the replica was restored from; empty:
+// it was not.
+Status check_identity(const Identity& identity, const daemon::Options& options,
+                      const std::string& restored = "");
+
+// The name of a protocol as in --replication, and back.
+std::string_view name_of(Replication replication);
+std::optional<Replication> replication_named(std::string_view name);
+
+}  // namespace rkv::datadir

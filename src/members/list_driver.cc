@@ -1,0 +1,298 @@
+#include "members/list_driver.h"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+
+#include "base/failpoint.h"
+#include "members/member_edits.h"
+
+namespace rkv::members {
+namespace {
+
+constexpr Duration kRoundPause = milliseconds(10);
+constexpr Duration kQuietTime = seconds(5);    // in which the writes under way end
+constexpr Duration kStateTime = seconds(120);  // in which a new replica gets the rest of the state
+constexpr Duration kStatePause = milliseconds(200);
+constexpr Duration kSilenceMax = seconds(15);  // of the new replica, which restarts meanwhile
+
+void add_if_new(ReplicaId id, std::vector<ReplicaId>& all) {
+  if (std::find(all.begin(), all.end(), id) == all.end()) all.push_back(id);
+}
+
+}  // namespace
+
+ListDriver::ListDriver(Environment environment) : environment_(std::move(environment)) {}
+
+ListDriver::~ListDriver() { environment_.loop.cancel_timer(timer_); }
+
+// ---- a change begins ----------------------------------------------------------------------------
+
+// Why a replica that the change needs cannot take part; empty: all can.
+std::string ListDriver::why_incomplete() const {
+  const std::vector<ReplicaId> needed = participants();
+  for (const peers::PeerState& peer : environment_.peers.states()) {
+    const bool is_needed = std::find(needed.begin(), needed.end(), peer.id) != needed.end();
+    if (peer.id == wanted_.lost && peer.up) return name_of(peer.id) + " is not lost: it answers";
+    if (!is_needed || peer.up) continue;
+    return name_of(peer.id) + " is down, and a change of members needs all of them. If it is off " +
+           "and never comes back: rkv member remove " + std::to_string(peer.id.value) + " --lost";
+  }
+  return {};
+}
+
+void ListDriver::begin(Change change, Done done) {
+  if (stage_ != Stage::kNone || !environment_.keeper.is_finished()) {
+    return done(
+        Status::unavailable("another change of members is under way; try again in a moment"), {});
+  }
+  wanted_ = std::move(change);
+  newcomer_ = {};
+  has_state_ = is_final_ = false;
+  if (const std::string missing = why_incomplete(); !missing.empty()) {
+    return done(Status::unavailable(missing), {});
+  }
+  done_ = std::move(done);
+  change_ = environment_.draw();
+  const MembersAt& present = environment_.keeper.members();
+  next_ = {present.slot + 1, wanted_.next};
+  next_.list.after = present.slot;
+  pauses_ = next_.list.voters() != environment_.keeper.voters();
+  paused_rounds_ = 0;
+  asked_.clear();
+  committed_ = environment_.keeper.committed();
+  ended_ = {};
+  deadline_ = environment_.loop.now() + kQuietTime;
+  stage_ = Stage::kPausing;
+  begin_round(protocol::ListStep::kPause);
+}
+
+void ListDriver::begin_vote(ReplicaId replica) {
+  const ListKeeper& keeper = environment_.keeper;
+  begin({with_vote(keeper.members().list, replica), {}, {}},
+        [this, replica](const Status& status, const Ended&) {
+          if (status.ok()) return;
+          environment_.logger.warning("{} gets no vote yet: {}", name_of(replica), status.reason());
+        });
+  if (stage_ == Stage::kNone) return;
+  newcomer_ = replica;
+  newcomer_heard_at_ = environment_.loop.now();
+}
+
+void ListDriver::take(ReplicaId from, const protocol::ListRequest& request, ListKeeper::Done done) {
+  const auto step = static_cast<protocol::ListStep>(request.step);
+  if (step == protocol::ListStep::kState) return done(wants_state(from, request));
+  if (step != protocol::ListStep::kAsk)
+    return environment_.keeper.take(from, request, std::move(done));
+  const bool is_open = stage_ != Stage::kNone && change_ == request.change;
+  protocol::ListAnswer answer;
+  answer.is_done = !is_open && environment_.keeper.members().slot < request.next.slot;
+  done(std::move(answer));
+}
+
+protocol::ListAnswer ListDriver::wants_state(ReplicaId from, const protocol::ListRequest& request) {
+  protocol::ListAnswer answer;
+  answer.position = environment_.store.applied();
+  const Member* const member = environment_.keeper.members().list.find(from);
+  if (member == nullptr || member->votes) {
+    answer.reason = name_of(from) + " is not a member that waits for its vote";
+  } else if (stage_ != Stage::kNone && newcomer_ == from) {
+    newcomer_heard_at_ = environment_.loop.now();
+    answer.is_done = is_final_;
+    has_state_ = is_final_ && environment_.peers.is_up(from) &&
+                 request.source == environment_.cluster.self && request.position == answer.position;
+    state_at_ = request.position;
+  } else if (request.pauses) {
+    if (stage_ == Stage::kNone) begin_vote(from);
+  } else {
+    answer.is_done = answer.position == 0 || environment_.store.durable() > 0;
+    if (!answer.is_done) environment_.manager.save_soon();
+  }
+  return answer;
+}
+
+// ---- rounds -------------------------------------------------------------------------------------
+
+std::vector<ReplicaId> ListDriver::participants() const {
+  std::vector<ReplicaId> all = environment_.keeper.voters();
+  if (has_state_) add_if_new(newcomer_, all);
+  std::erase_if(all, [this](ReplicaId id) { return id == wanted_.lost || id == wanted_.absent; });
+  return all;
+}
+
+void ListDriver::begin_round(protocol::ListStep step) {
+  std::vector<ReplicaId> all = participants();
+  // This replica itself decides, and has nothing to wait for.
+  if (step == protocol::ListStep::kPrepare) std::erase(all, environment_.cluster.self);
+  protocol::ListRequest request;
+  request.step = static_cast<std::uint32_t>(step);
+  request.change = change_;
+  request.present = next_.list.after;
+  request.pauses = pauses_;
+  request.lost = wanted_.lost;
+  if (step == protocol::ListStep::kPause) request.transactions = asked_;
+  if (step == protocol::ListStep::kPrepare) {
+    request.transactions = committed_;
+    request.next = next_;
+  }
+  const std::uint64_t round = ++round_;
+  answers_.clear();
+  failure_ = {};
+  missing_ = all.size();
+  if (all.empty()) return end_round();
+  for (const ReplicaId id : all) {
+    const auto take = [this, alive = std::weak_ptr<bool>(alive_), round,
+                       id](Result<protocol::ListAnswer> answer) {
+      if (!alive.expired()) answered(round, id, std::move(answer));
+    };
+    if (id == environment_.cluster.self) {
+      environment_.keeper.take(id, request, take);
+    } else {
+      environment_.peers.change_list(id, request, take);
+    }
+  }
+}
+
+void ListDriver::answered(std::uint64_t round, ReplicaId from,
+                          Result<protocol::ListAnswer> answer) {
+  if (round != round_) return;
+  if (!answer.ok()) {
+    if (failure_.ok()) failure_ = Status::unavailable(answer.status().reason());
+  } else {
+    const std::string& reason = answer.value().reason;
+    if (!reason.empty() && failure_.ok()) failure_ = Status::unavailable(reason);
+    answers_[from] = std::move(answer).value();
+  }
+  if (--missing_ == 0) end_round();
+}
+
+void ListDriver::end_round() {
+  if (stage_ == Stage::kNone) return;  // that round was kAbort
+  // end() gets a copy, because it begins a round, which resets failure_.
+  if (!failure_.ok()) return end(std::exchange(failure_, Status()));
+  if (stage_ == Stage::kPausing) return end_pausing_round();
+  const bool all_have_it = std::all_of(answers_.begin(), answers_.end(),
+                                       [](const auto& each) { return each.second.is_done; });
+  if (!all_have_it) return end(Status::unavailable("a member has not written the change down"));
+  if (const std::string reason = why_undecidable(); !reason.empty()) {
+    return end(Status::unavailable(reason));
+  }
+  decide();
+}
+
+// A pause ends by itself if a round takes too long, and when a member starts again. A new replica
+// must not get its vote without what was written then. All others wait for the outcome now.
+std::string ListDriver::why_undecidable() const {
+  if (!pauses_) return {};
+  if (newcomer_ != ReplicaId{} && environment_.store.applied() != state_at_) {
+    return "there were writes after the new replica received the state";
+  }
+  return environment_.keeper.why_not_quiet(change_, wanted_.lost);
+}
+
+void ListDriver::wait_and_pause(Duration pause) {
+  timer_ = environment_.loop.add_timer(net::EventLoop::read_clock() + pause, [this] {
+    timer_ = 0;
+    begin_round(protocol::ListStep::kPause);
+  });
+}
+
+// If all were paused in the round before, this round has seen every write that ever began.
+void ListDriver::end_pausing_round() {
+  for (const auto& [from, answer] : answers_) {
+    next_.slot = std::max(next_.slot, answer.position + 1);
+  }
+  const bool knows_all = learn_in_doubt();
+  if (asked_.size() > protocol::kInDoubtMax) {
+    return end(Status(StatusCode::kOverLimit, "too many transactions are in doubt"));
+  }
+  bool is_quiet = !pauses_ || (paused_rounds_++ > 0 && knows_all);
+  for (const auto& [from, answer] : answers_) is_quiet &= answer.is_done;
+  const TimePoint now = net::EventLoop::read_clock();
+  if (newcomer_ != ReplicaId{} && now >= newcomer_heard_at_ + kSilenceMax) {
+    return end(Status::unavailable("the new replica is silent"));
+  }
+  if (now >= deadline_) {
+    return end(Status::unavailable(is_final_ ? "the new replica has not received the state in time"
+                                             : "the writes under way do not end"));
+  }
+  if (!is_quiet) return wait_and_pause(kRoundPause);
+  if (newcomer_ != ReplicaId{} && !answers_.contains(newcomer_)) {
+    environment_.manager.save_soon();
+    if (!is_final_ && is_state_final()) {
+      is_final_ = true;
+      deadline_ = now + kStateTime;
+    }
+    return wait_and_pause(has_state_ || !is_final_ ? kRoundPause : kStatePause);
+  }
+  decide_in_doubt();
+  environment_.keeper.hold(change_);
+  stage_ = Stage::kPreparing;
+  begin_round(protocol::ListStep::kPrepare);
+}
+
+// The new replica gets a copy of the state on disk.
+bool ListDriver::is_state_final() const {
+  return environment_.store.durable() == environment_.store.applied();
+}
+
+// ---- the transactions of a lost member ----------------------------------------------------------
+
+// Returns whether all were asked about each transaction that is in doubt at any of them.
+bool ListDriver::learn_in_doubt() {
+  std::set<protocol::TransactionNumber> all(asked_.begin(), asked_.end());
+  for (const auto& [from, answer] : answers_) {
+    for (const protocol::InDoubtAt& each : answer.in_doubt) all.insert(each.transaction);
+  }
+  if (all.size() == asked_.size()) return true;
+  asked_.assign(all.begin(), all.end());
+  return false;
+}
+
+// If all others have voted yes, the lost member may have committed the transaction, and confirmed
+// it to a client. If one of them knows of the commit, it is committed too.
+void ListDriver::decide_in_doubt() {
+  if (!pauses_) return;
+  committed_.clear();
+  std::map<protocol::TransactionNumber, std::size_t> votes;
+  std::map<protocol::TransactionNumber, std::string> keys;
+  for (const auto& [from, answer] : answers_) {
+    for (const protocol::InDoubtAt& each : answer.in_doubt) {
+      ++votes[each.transaction];
+      if (!each.key.empty()) keys[each.transaction] = each.key;
+    }
+    for (const protocol::TransactionNumber& each : answer.committed) {
+      votes[each] += answers_.size();
+    }
+  }
+  ended_ = {asked_.size(), {}};
+  for (const protocol::TransactionNumber& each : asked_) {
+    const bool is_committed = votes[each] >= answers_.size();
+    if (is_committed) committed_.push_back(each);
+    const bool is_listed = keys.contains(each) && ended_.first.size() < protocol::kKeysListedMax;
+    if (is_listed) ended_.first.emplace_back(keys[each], is_committed);
+  }
+}
+
+// ---- the end ------------------------------------------------------------------------------------
+
+void ListDriver::decide() {
+  stage_ = Stage::kDeciding;
+  RKV_FAILPOINT(members_before_decision);
+  environment_.keeper.adopt(next_, committed_, [this, alive = std::weak_ptr<bool>(alive_)] {
+    RKV_FAILPOINT(members_after_decision);
+    if (!alive.expired()) end({});
+  });
+}
+
+void ListDriver::end(const Status& status) {
+  environment_.loop.cancel_timer(timer_);
+  timer_ = 0;
+  stage_ = Stage::kNone;
+  if (!status.ok()) begin_round(protocol::ListStep::kAbort);
+  if (status.ok() && newcomer_ != ReplicaId{}) environment_.has_vote(newcomer_);
+  newcomer_ = {};
+  std::exchange(done_, Done())(status, ended_);
+}
+
+}  // namespace rkv::members

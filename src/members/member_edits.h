@@ -1,0 +1,32 @@
+#pragma once
+
+#include <vector>
+
+#include "base/ids.h"
+#include "base/member_list.h"
+#include "base/replicas_config.h"
+#include "base/status.h"
+#include "peers/peers.h"
+
+namespace rkv::members {
+
+// The changes of a member list that people ask for. Each changes `list`, and returns false if it is
+// as wanted already: so a command may be repeated. Fails with a reason for people.
+
+// A replica may join at this address. `replaces`: the member that leaves when the new one gets its
+// vote, or none. Sets `id` to the number of the new replica.
+Result<bool> add_member(const ReplicaAddress& address, ReplicaId replaces, MemberList& list,
+                        ReplicaId& id);
+Result<bool> remove_member(ReplicaId id, MemberList& list);
+Result<bool> move_member(ReplicaId id, const ReplicaAddress& address, MemberList& list);
+// `present` leads now. Without an id, the first other one that votes and is `up` will lead.
+Result<bool> let_lead(ReplicaId present, const std::vector<peers::PeerState>& up, MemberList& list,
+                      ReplicaId& id);
+// A member joins with this disk: the one with this id; none: the only one that is to join. Sets
+// `joined` to its number.
+Result<bool> join_member(ReplicaId id, const DiskId& disk, MemberList& list, ReplicaId& joined);
+
+// The list in which a member has its vote. The one that it replaces is gone.
+MemberList with_vote(MemberList list, ReplicaId id);
+
+}  // namespace rkv::members

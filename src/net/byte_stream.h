@@ -1,0 +1,58 @@
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+
+#include "base/status.h"
+#include "net/address.h"
+
+namespace rkv::net {
+
+// The outcome of one read or write.
+struct IoResult {
+  enum class Kind {
+    kBytes,       // `bytes` were moved, at least one
+    kWouldBlock,  // nothing was moved; wait for readiness
+    kEnd,         // the other side has closed (reads only)
+    kError,       // `error` is an errno; the stream is dead
+  };
+  Kind kind = Kind::kError;
+  std::size_t bytes = 0;
+  int error = 0;
+};
+
+// A connected, non-blocking stream of bytes that carries an RPC connection: TCP here. TLS over TCP
+// (RFC 9289) could be another. For one thread. The destructor closes the descriptor.
+class ByteStream {
+ public:
+  virtual ~ByteStream() = default;
+
+  virtual IoResult read(char* buffer, std::size_t size) = 0;
+  virtual IoResult write(const char* data, std::size_t size) = 0;
+
+  // Tells the other side that nothing more will be written. Reading is still possible.
+  virtual void finish_output() = 0;
+
+  // The descriptor to watch for readiness.
+  virtual int descriptor() const = 0;
+  // True if read() can return bytes that were already taken off the descriptor. The descriptor may
+  // never become readable again for them, so a reader must go on until this is false.
+  virtual bool has_buffered_input() const = 0;
+};
+
+// Takes ownership of a connected, non-blocking TCP socket and sets TCP_NODELAY.
+std::unique_ptr<ByteStream> make_tcp_stream(int descriptor);
+
+// Begins to connect a non-blocking TCP socket. The descriptor becomes writable when the outcome is
+// known. connect_outcome() then returns it: 0, or an errno. The caller owns the descriptor. The
+// connection leaves from the address `source`, with any port, if this machine has that address.
+Result<int> begin_tcp_connect(const Address& address,
+                              const std::optional<Address>& source = std::nullopt);
+int connect_outcome(int descriptor);
+
+// A listening, non-blocking TCP socket; IPv6 sockets take IPv6 only. The caller owns the
+// descriptor.
+Result<int> listen_tcp(const Address& address);
+
+}  // namespace rkv::net

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/cluster.h"
+#include "base/ids.h"
+#include "base/log.h"
+#include "base/member_list.h"
+#include "base/status.h"
+#include "base/time.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
+
+namespace rkv::peers {
+
+// What a cluster tells a new replica.
+struct Joined {
+  ClusterId cluster;
+  ReplicaId id;
+  Replication replication = Replication::kPaxos;
+  std::uint32_t lease_ms = 0;  // the new replica must have the same
+  MembersAt members;
+};
+
+// Asks a member, at its client port, to let a replica with this disk join. All 0: only asks for the
+// number and the cluster. `id`: the number of the replica; none: the only one that is to join. May
+// be repeated. Runs turns of the loop, for at most `time_max`. Fails with a reason for people.
+Result<Joined> join(const std::string& host, std::uint16_t port, ReplicaId id, const DiskId& disk,
+                    Duration time_max, net::EventLoop& loop, Logger& logger);
+
+}  // namespace rkv::peers

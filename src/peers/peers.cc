@@ -1,0 +1,333 @@
+#include "peers/peers.h"
+
+#include <kv.h>
+
+#include <utility>
+
+#include "base/check.h"
+#include "base/failpoint.h"
+#include "peers/peer_checks.h"
+
+namespace rkv::peers {
+namespace {
+
+constexpr rpc::Procedure<wire::RputArgs, wire::RputResult> kRput = {
+    KV_PEER_PROG, KV_PEER_V1, RPUT, wire::xdr_rput_args, wire::xdr_rput_result};
+constexpr rpc::Procedure<wire::MeetArgs, wire::MeetResult> kMeet = {
+    KV_PEER_PROG, KV_PEER_V1, MEET, wire::xdr_meet_args, wire::xdr_meet_result};
+
+constexpr rpc::Procedure<wire::ChangeListArgs, wire::ChangeListResult> kChangeList = {
+    KV_PEER_PROG, KV_PEER_V1, CHANGE_LIST, wire::xdr_change_list_args,
+    wire::xdr_change_list_result};
+
+constexpr Duration kPassing = seconds(1);  // then a reason that may pass by itself is logged
+
+// If nothing comes through on a connection, it is closed as soon as the peer counts as down, and
+// opened again without a pause. TCP itself would wait longer and longer, and a cluster whose
+// network works again would wait with it.
+rpc::ChannelOptions channel_options(const Peers::Options& peers) {
+  rpc::ChannelOptions options;
+  options.stay_connected = true;
+  options.connect_timeout = peers.meeting_timeout;
+  options.silence_timeout = peers.meeting_timeout;
+  options.backoff_max = peers.meeting_interval;
+  options.record_size_max = kPeerRecordSizeMax;
+  options.source = peers.source;
+  return options;
+}
+
+}  // namespace
+
+Peers::Peers(const Cluster& cluster, Meetings& meetings, net::EventLoop& loop,
+             net::Resolver& resolver, Logger& logger, const Options& options)
+    : cluster_(cluster),
+      meetings_(meetings),
+      loop_(loop),
+      resolver_(resolver),
+      logger_(logger),
+      options_(options) {
+  for (const ReplicaAddress& address : cluster_.peers()) add(address);
+}
+
+void Peers::add(const ReplicaAddress& address) {
+  Peer& peer = peers_[address.id];
+  peer.address = address;
+  peer.state.id = address.id;
+  peer.state.since = loop_.now();
+  peer.state.reason = "it has not been reached since the start";
+}
+
+Peers::~Peers() {
+  alive_.reset();
+  listener_ = nullptr;
+  meetings_.set_listener(nullptr);
+  for (auto& [id, peer] : peers_) end_connections(peer);
+}
+
+// Calls under way end in here. They may make further calls, which end too.
+void Peers::end_connections(Peer& peer) {
+  if (peer.channel != nullptr) peer.channel->set_state_listener(nullptr);
+  peer.channel.reset();
+  peer.large_channel.reset();
+  loop_.cancel_timer(peer.meeting_timer);
+}
+
+void Peers::start(Listener* listener) {
+  listener_ = listener;
+  meetings_.set_listener([this] { meet_all(); });
+  for (auto& [id, peer] : peers_) connect(peer);
+}
+
+void Peers::connect(Peer& peer) {
+  const auto make_channel = [this, &peer] {
+    return std::make_unique<rpc::Channel>(loop_, resolver_, logger_, peer.address.host,
+                                          peer.address.peer_port, channel_options(options_));
+  };
+  peer.channel = make_channel();
+  peer.large_channel = make_channel();
+  peer.channel->set_state_listener([this, &peer](bool connected, const std::string& reason) {
+    connection_changed(peer, connected, reason);
+  });
+}
+
+void Peers::keep_members() {
+  std::vector<ReplicaId> gone;
+  for (auto& [id, peer] : peers_) {
+    const ReplicaAddress* const address = cluster_.find(id);
+    if (address != nullptr && *address == peer.address) continue;
+    end_connections(peer);
+    if (peer.state.up && listener_ != nullptr) {
+      listener_->peer_down(id, name_of(id) + " is not a member any more, or has moved");
+    }
+    gone.push_back(id);
+  }
+  for (const ReplicaId id : gone) peers_.erase(id);
+}
+
+void Peers::connect_new() {
+  for (const ReplicaAddress& address : cluster_.peers()) {
+    if (peers_.contains(address.id)) continue;
+    add(address);
+    connect(peers_.at(address.id));
+  }
+}
+
+void Peers::connection_changed(Peer& peer, bool connected, const std::string& reason) {
+  loop_.cancel_timer(peer.meeting_timer);
+  peer.meeting_timer = 0;
+  peer.is_older_release = false;
+  if (connected) {
+    meet(peer);
+  } else {
+    meetings_.lost(peer.state.id, reason);
+    set_down(peer, reason);
+  }
+}
+
+// ---- meetings -----------------------------------------------------------------------------------
+
+// This replica has news for the others, or sees a peer in another state.
+void Peers::meet_all() {
+  for (auto& [id, peer] : peers_) {
+    if (peer.channel == nullptr || !peer.channel->connected()) continue;
+    if (peer.is_meeting) {
+      peer.has_news = true;
+    } else {
+      meet(peer);
+    }
+  }
+}
+
+void Peers::meet(Peer& peer) {
+  if (peer.is_meeting) return;
+  peer.is_meeting = true;
+  peer.has_news = false;
+  if (peer.is_older_release) {
+    meet_older_release(peer);
+    return;
+  }
+  const wire::MeetArgs args{make_envelope(cluster_, peer.state.id),
+                            meetings_.meeting_for(peer.state.id)};
+  peer.channel->call<wire::MeetArgs, wire::MeetResult>(
+      kMeet, args, loop_.now() + options_.meeting_timeout,
+      [this, &peer](const rpc::CallOutcome& outcome, wire::MeetResult& result) {
+        met(peer, outcome, result);
+      });
+}
+
+void Peers::meet_older_release(Peer& peer) {
+  const wire::RputArgs hello{make_envelope(cluster_, peer.state.id), {}};
+  peer.channel->call<wire::RputArgs, wire::RputResult>(
+      kRput, hello, loop_.now() + options_.meeting_timeout,
+      [this, &peer](const rpc::CallOutcome& outcome, wire::RputResult& result) {
+        meeting_ended(peer, outcome.answered() ? check_result(cluster_, peer.state.id, result)
+                                               : Status::unavailable(outcome.reason));
+      });
+}
+
+void Peers::met(Peer& peer, const rpc::CallOutcome& outcome, const wire::MeetResult& result) {
+  if (outcome.error.re_status == RPC_PROCUNAVAIL) {
+    peer.is_meeting = false;
+    peer.is_older_release = true;
+    meetings_.met_older_release(peer.state.id);
+    meet(peer);
+    return;
+  }
+  const Status status = outcome.answered() ? check_result(cluster_, peer.state.id, result)
+                                           : Status::unavailable(outcome.reason);
+  if (result.status == KV_REMOVED && outcome.answered()) meetings_.removed(result.reason);
+  if (status.ok()) {
+    const admission::Meeting& meeting = result.content;
+    meetings_.answered(peer.state.id, meeting);
+    if (std::exchange(peer.has_room, meeting.has_room) != meeting.has_room &&
+        listener_ != nullptr) {
+      listener_->peer_room(peer.state.id, meeting.has_room);
+    }
+  }
+  meeting_ended(peer, status);
+}
+
+void Peers::meeting_ended(Peer& peer, const Status& status) {
+  peer.is_meeting = false;
+  if (!status.ok()) {
+    meetings_.lost(peer.state.id, status.reason());
+    set_down(peer, status.reason());
+  } else {
+    const std::string reason = meetings_.admission().why_down(peer.state.id);
+    if (reason.empty()) {
+      set_up(peer);
+    } else {
+      set_down(peer, reason, true);
+    }
+  }
+  // Without a connection, the next meeting comes with the next connection.
+  if (peer.channel == nullptr || !peer.channel->connected()) return;
+  loop_.cancel_timer(peer.meeting_timer);
+  const Duration pause = peer.has_news ? Duration{} : options_.meeting_interval;
+  peer.meeting_timer = loop_.add_timer(loop_.now() + pause, [this, &peer] { meet(peer); });
+}
+
+void Peers::set_up(Peer& peer) {
+  if (peer.state.up) return;
+  peer.state = {peer.state.id, true, "", loop_.now()};
+  logger_.info("{} is up", name_of(peer.state.id));
+  if (listener_ != nullptr) listener_->peer_up(peer.state.id);
+}
+
+// A reason that may pass by itself, as after a start, is logged only if it lasts.
+void Peers::set_down(Peer& peer, const std::string& reason, bool is_passing) {
+  const bool is_same = !peer.state.up && peer.state.reason == reason;
+  const std::string line = name_of(peer.state.id) + " is down: " + reason;
+  if (!is_same) peer.log_at = is_passing ? loop_.now() + kPassing : loop_.now();
+  if (loop_.now() >= peer.log_at) {
+    logger_.warning("{}", line);
+    peer.log_at = kNever;
+  }
+  if (is_same) return;
+  const TimePoint since = peer.state.up ? loop_.now() : peer.state.since;
+  peer.state = {peer.state.id, false, reason, since};
+  if (listener_ != nullptr) listener_->peer_down(peer.state.id, line);
+}
+
+// ---- messages -----------------------------------------------------------------------------------
+
+void Peers::send(ReplicaId to, std::shared_ptr<const protocol::Message> message, Done done) {
+  const auto found = peers_.find(to);
+  if (found == peers_.end()) {
+    loop_.post([done = std::move(done)] {
+      done.failed(env::SendFailure::kNotDelivered, "it is not a member");
+    });
+    return;
+  }
+  Peer& peer = found->second;
+  RKV_CHECK(peer.channel != nullptr, "messages are sent after start()");
+  if (RKV_FAILPOINT_FAILS(peers_before_send)) {
+    loop_.post([done = std::move(done)] {
+      done.failed(env::SendFailure::kNotDelivered, "a failpoint has dropped it");
+    });
+    return;
+  }
+  const auto phase = static_cast<std::uint32_t>(message->tag());
+  const bool is_decision = phase == KV_PHASE_TXN_DECIDE;
+  if (is_decision) RKV_FAILPOINT(peers_before_decision);
+  rpc::Channel& channel =
+      message->urgency() == protocol::Urgency::kUrgent ? *peer.channel : *peer.large_channel;
+  const wire::RputArgs args{make_envelope(cluster_, to), {phase, std::move(message)}};
+  channel.call<wire::RputArgs, wire::RputResult>(
+      kRput, args, loop_.now() + options_.call_timeout,
+      [this, to, phase, done = std::move(done)](const rpc::CallOutcome& outcome,
+                                                wire::RputResult& result) {
+        answered(to, phase, outcome, result, done);
+      });
+  if (is_decision) RKV_FAILPOINT(peers_after_decision);
+  RKV_FAILPOINT(peers_after_send);
+}
+
+void Peers::answered(ReplicaId from, std::uint32_t phase, const rpc::CallOutcome& outcome,
+                     wire::RputResult& result, const Done& done) {
+  const auto fail = [&done](bool is_unknown, const std::string& reason) {
+    done.failed(is_unknown ? env::SendFailure::kUnknown : env::SendFailure::kNotDelivered, reason);
+  };
+  if (!outcome.answered()) {
+    return fail(outcome.kind == rpc::CallOutcome::Kind::kUnknown, outcome.reason);
+  }
+  Status status = check_result(cluster_, from, result);
+  if (!status.ok()) return fail(status.code() == StatusCode::kUnknown, status.reason());
+  if (RKV_FAILPOINT_FAILS(peers_before_answer)) {
+    return fail(true, "a failpoint has dropped the answer");
+  }
+  status = check_answer(cluster_.replication, from, phase, result.content);
+  if (!status.ok()) return fail(true, status.reason());
+  done.answered(std::move(result.content.message));
+  RKV_FAILPOINT(peers_after_answer);
+}
+
+void Peers::change_list(ReplicaId to, const protocol::ListRequest& request, ListDone done) {
+  const auto found = peers_.find(to);
+  const bool is_up = found != peers_.end() && found->second.state.up;
+  if (!is_up) {
+    const std::string why =
+        found == peers_.end() ? "it is not a member" : found->second.state.reason;
+    const Status status = Status::unavailable(name_of(to) + " is down: " + why);
+    loop_.post([alive = std::weak_ptr<bool>(alive_), done = std::move(done), status] {
+      if (!alive.expired()) done(status);
+    });
+    return;
+  }
+  const wire::ChangeListArgs args{make_envelope(cluster_, to), request};
+  found->second.large_channel->call<wire::ChangeListArgs, wire::ChangeListResult>(
+      kChangeList, args, loop_.now() + options_.call_timeout,
+      [this, alive = std::weak_ptr<bool>(alive_), to, done = std::move(done)](
+          const rpc::CallOutcome& outcome, wire::ChangeListResult& result) {
+        if (alive.expired()) return;
+        Status status = outcome.answered() ? check_result(cluster_, to, result)
+                                           : Status::unavailable(outcome.reason);
+        if (outcome.error.re_status == RPC_PROCUNAVAIL) {
+          status = Status::unavailable(
+              "it runs an older version, which keeps the members that it was created with");
+        }
+        if (status.ok()) return done(std::move(result.content));
+        done(Status(status.code(), name_of(to) + ": " + status.reason()));
+      });
+}
+
+void Peers::heard_from(ReplicaId peer) {
+  const auto found = peers_.find(peer);
+  if (found == peers_.end() || found->second.channel == nullptr) return;
+  for (rpc::Channel* channel : {found->second.channel.get(), found->second.large_channel.get()}) {
+    if (!channel->connected()) channel->connect_now();
+  }
+}
+
+bool Peers::is_up(ReplicaId peer) const {
+  const auto found = peers_.find(peer);
+  return found != peers_.end() && found->second.state.up;
+}
+
+std::vector<PeerState> Peers::states() const {
+  std::vector<PeerState> states;
+  for (const auto& [id, peer] : peers_) states.push_back(peer.state);
+  return states;
+}
+
+}  // namespace rkv::peers

@@ -1,0 +1,139 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/cluster.h"
+#include "base/ids.h"
+#include "base/log.h"
+#include "base/time.h"
+#include "env/transport.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
+#include "peers/meetings.h"
+#include "protocol/message.h"
+#include "rpc/channel.h"
+#include "wire/peer_messages.h"
+
+namespace rkv::peers {
+
+// The most bytes of a message between replicas, and of its answer. The longest one is a promise
+// with every vote that an acceptor may hold.
+constexpr std::size_t kPeerRecordSizeMax = std::size_t{16} << 20;
+
+// Another replica, as this one sees it.
+struct PeerState {
+  ReplicaId id;
+  bool up = false;
+  std::string reason;  // why it is down
+  TimePoint since;     // when `up` last changed
+};
+
+// The connections to the other replicas: two to each, over which KV_PEER_PROG is called. One
+// carries meetings and urgent messages, the other one all other messages. So large values on a slow
+// network delay neither heartbeats nor elections.
+//
+// Watches the peers. A peer is up when the two replicas have met and accept each other
+// (admission.h). It is down when the first connection is lost, when a meeting is not answered in
+// time, or when the two do not belong together. For the loop's thread.
+class Peers final : public env::Transport<protocol::Message> {
+ public:
+  struct Options {
+    Duration meeting_interval = milliseconds(500);
+    Duration meeting_timeout = milliseconds(1000);  // without an answer for this long: down
+    Duration call_timeout = seconds(10);  // the longest that a message waits for its answer
+    rpc::SourceChoice source;             // of the connections to peers
+  };
+  // Gets each change. `reason` is a line that names the replica.
+  class Listener {
+   public:
+    virtual ~Listener() = default;
+    virtual void peer_up(ReplicaId peer) = 0;
+    virtual void peer_down(ReplicaId peer, const std::string& reason) = 0;
+    virtual void peer_room(ReplicaId peer, bool has_room) = 0;
+  };
+
+  // Everything passed by reference must outlive the object.
+  Peers(const Cluster& cluster, Meetings& meetings, net::EventLoop& loop, net::Resolver& resolver,
+        Logger& logger, const Options& options);
+  // Messages in flight fail before this returns.
+  ~Peers() override;
+  Peers(const Peers&) = delete;
+  Peers& operator=(const Peers&) = delete;
+
+  // Starts to connect. `listener` must outlive the object, or stop_listening() must be called.
+  void start(Listener* listener);
+  void stop_listening() { listener_ = nullptr; }
+
+  // The replicas of the cluster have changed. keep_members() ends the connections to those that are
+  // no members any more, or have another address. connect_new() connects to new ones; the meetings
+  // must know them by then.
+  void keep_members();
+  void connect_new();
+
+  void send(ReplicaId to, std::shared_ptr<const protocol::Message> message, Done done) override;
+
+  // Calls CHANGE_LIST of another replica. kUnavailable: it surely did nothing. `done` runs in a
+  // later turn, and not after this object is destroyed.
+  using ListDone = std::function<void(Result<protocol::ListAnswer> answer)>;
+  void change_list(ReplicaId to, const protocol::ListRequest& request, ListDone done);
+
+  // A peer has called this replica, so it is running: connects to it at once if there is no
+  // connection.
+  void heard_from(ReplicaId peer);
+
+  std::vector<PeerState> states() const;
+  bool is_up(ReplicaId peer) const;
+  // From now on this replica takes part, but serves no clients.
+  void refuse_clients(std::string reason) { why_refused_ = std::move(reason); }
+  // Why this replica does not serve, as a line for an operator; empty: it serves.
+  const std::string& problem() const {
+    return why_refused_.empty() ? meetings_.admission().problem() : why_refused_;
+  }
+
+ private:
+  struct Peer {
+    PeerState state;
+    ReplicaAddress address;
+    std::unique_ptr<rpc::Channel> channel;        // for meetings and urgent messages
+    std::unique_ptr<rpc::Channel> large_channel;  // for all others
+    net::EventLoop::TimerId meeting_timer = 0;
+    bool is_meeting = false;        // a meeting has no answer yet
+    bool has_news = false;          // another meeting must follow at once
+    bool is_older_release = false;  // that knows only KV_PHASE_HELLO
+    bool has_room = false;          // for writes, as it has reported
+    TimePoint log_at = kNever;      // when to log why it is down, if it still is
+  };
+
+  void add(const ReplicaAddress& address);
+  void connect(Peer& peer);
+  void end_connections(Peer& peer);
+  void connection_changed(Peer& peer, bool connected, const std::string& reason);
+  void meet_all();
+  void meet(Peer& peer);
+  void meet_older_release(Peer& peer);
+  void met(Peer& peer, const rpc::CallOutcome& outcome, const wire::MeetResult& result);
+  void meeting_ended(Peer& peer, const Status& status);
+  void answered(ReplicaId from, std::uint32_t phase, const rpc::CallOutcome& outcome,
+                wire::RputResult& result, const Done& done);
+  void set_up(Peer& peer);
+  void set_down(Peer& peer, const std::string& reason, bool is_passing = false);
+
+  const Cluster& cluster_;
+  Meetings& meetings_;
+  net::EventLoop& loop_;
+  net::Resolver& resolver_;
+  Logger& logger_;
+  const Options options_;
+  Listener* listener_ = nullptr;
+  std::map<ReplicaId, Peer> peers_;
+  std::string why_refused_;
+  // Callbacks of change_list() hold this weakly.
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace rkv::peers

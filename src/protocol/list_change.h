@@ -1,0 +1,102 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/limits.h"
+#include "base/member_list.h"
+#include "base/xdr.h"
+#include "protocol/protocol.h"
+
+namespace rkv::protocol {
+
+// A change of the member list under replication 2pc or forward, where each write needs every
+// member. One replica drives it (list_driver.h), and all others take part (list_keeper.h). While
+// the voters change, no write is under way:
+//
+//   1. Pause. Every member stops beginning writes, and ends those under way. It goes on by itself
+//      if it hears nothing of the driver for a while.
+//   2. Prepare. Every earlier and every new member writes the next list down, and waits from then
+//      on for the outcome, over restarts too. One that is to leave serves no clients any more.
+//   3. Decide. The driver writes the list down as the one in force. Before, the change is aborted.
+//   4. The others hear of the list in meetings (MEET), and write it down as the one in force too. A
+//      member begins writes again when all members have the same voters.
+
+using Transactions = std::vector<protocol::TransactionNumber>;
+
+constexpr std::size_t kInDoubtMax = 65536;  // as many as a replica may have voted for
+constexpr std::size_t kKeysListedMax = 64;  // of those, with their keys
+
+enum class ListStep : std::uint32_t {  // kv_list_step
+  kPause = 1,
+  kPrepare = 2,
+  kAbort = 3,
+  kAsk = 4,    // what became of the change
+  kState = 5,  // a new replica asks for the state, and for its vote
+};
+
+struct ListRequest {         // kv_list_request
+  std::uint32_t step = 0;    // a ListStep, or a value of another release
+  std::uint64_t change = 0;  // the number of this change, drawn at random
+  Position present = 0;      // the slot of the list that it changes
+  // kPause: whether the voters change. kState: whether the members shall pause now.
+  bool pauses = false;
+  ReplicaId lost;  // a member that never comes back; none: all answer
+  // Transactions of the lost member. kPause: those that are in doubt at any replica; kPrepare:
+  // those that are committed.
+  Transactions transactions;
+  MembersAt next;    // kPrepare, kAsk
+  ReplicaId source;  // kState: the replica whose state the sender has; none: it has no state yet
+  Position position = 0;  // kState: of that state
+  static void fields(auto& io, auto& it) {
+    io(it.step, it.change, it.present, it.pauses, it.lost, xdr::list(it.transactions, kInDoubtMax),
+       it.next, it.source, it.position);
+  }
+};
+
+struct InDoubtAt {  // kv_list_in_doubt
+  protocol::TransactionNumber transaction;
+  std::string key;  // the first one that it locks; empty: it is left out
+  static void fields(auto& io, auto& it) { io(it.transaction, xdr::bytes(it.key, kKeySizeMax)); }
+};
+
+struct ListAnswer {      // kv_list_answer
+  bool is_done = false;  // see ListKeeper and ListDriver, for each step
+  std::string reason;    // why the step is refused; empty: it is not
+  // kPause: the slot of a list that is written down without an outcome, or 0. kState: of the state
+  // of the answering replica.
+  Position position = 0;
+  std::vector<InDoubtAt> in_doubt;  // kPause: transactions of the lost member
+  Transactions committed;           // kPause: those of the request that are committed here
+  static void fields(auto& io, auto& it) {
+    io(it.is_done, xdr::text(it.reason, kReasonSizeMax), it.position,
+       xdr::list(it.in_doubt, kInDoubtMax), xdr::list(it.committed, kInDoubtMax));
+  }
+};
+
+// What a replica keeps on disk of the member list. One value, so it changes at one moment.
+struct ListRecord {
+  MembersAt members;  // in force; slot 0: the replicas file is
+  // Of members that have left: the transactions in doubt that are committed. All others of theirs
+  // are aborted.
+  Transactions committed;
+  // The next list, which is written down and has no outcome yet. Change 0: there is none.
+  std::uint64_t change = 0;
+  ReplicaId driver;
+  MembersAt next;
+  Transactions next_committed;
+  static void fields(auto& io, auto& it) {
+    io(it.members, xdr::list(it.committed, kInDoubtMax), it.change, it.driver, it.next,
+       xdr::list(it.next_committed, kInDoubtMax));
+  }
+};
+
+// The record of a replica that has `record`, and hears that this later list is in force.
+inline ListRecord with_decided(const ListRecord& record, const MembersAt& list) {
+  const bool is_expected = record.change != 0 && record.next.slot == list.slot;
+  return {list, is_expected ? record.next_committed : record.committed, 0, {}, {}, {}};
+}
+
+}  // namespace rkv::protocol

@@ -1,0 +1,173 @@
+#include "rkv/admin/cluster_commands.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "base/json.h"
+#include "client/client.h"
+#include "client/status_query.h"
+#include "rkv/admin/status_report.h"
+#include "rkv/io/output.h"
+
+namespace rkv::cli {
+namespace {
+
+constexpr Duration kReadTime = seconds(3);  // for the read that tests whether reads work
+
+Result<std::vector<ReplicaAddress>> replicas_of_file(Session& session) {
+  const Result<const Cluster*> cluster = session.cluster();
+  if (!cluster.ok()) return cluster.status();
+  if (!cluster.value()->replicas.empty()) return cluster.value()->replicas;
+  return Status::invalid("--offline needs a replicas file: give it with -f");
+}
+
+Result<std::vector<ReplicaAddress>> replicas_of_servers(const Options& options, Session& session) {
+  const Result<client::Client*> client = session.client();
+  if (!client.ok()) return client.status();
+  Result<client::ReplicaList> list = client.value()->replicas(options.call());
+  if (!list.ok()) return list.status();
+  return std::move(list.value().replicas);
+}
+
+Result<std::vector<ReplicaAddress>> all_replicas(const Options& options, Session& session) {
+  const Result<const Cluster*> cluster = session.cluster();
+  if (!cluster.ok()) return cluster.status();
+  if (!cluster.value()->replicas.empty()) return cluster.value()->replicas;
+  return replicas_of_servers(options, session);
+}
+
+Json replicas_json(const std::vector<ReplicaAddress>& replicas) {
+  Json json = Json::array();
+  for (const ReplicaAddress& replica : replicas) {
+    Json one;
+    one["id"] = replica.id.value;
+    one["host"] = replica.host;
+    one["client_port"] = replica.client_port;
+    one["peer_port"] = replica.peer_port;
+    json.push_back(std::move(one));
+  }
+  return json;
+}
+
+std::string replicas_table(const std::vector<ReplicaAddress>& replicas, OutputFormat format) {
+  std::vector<std::vector<std::string>> table = {{"id", "host", "client-port", "peer-port"}};
+  // With "#" the line is a comment, so that the output is a valid replicas file.
+  if (format == OutputFormat::kSimple) table[0][0] = "#id";
+  for (const ReplicaAddress& replica : replicas) {
+    table.push_back({std::to_string(replica.id.value), replica.host,
+                     std::to_string(replica.client_port), std::to_string(replica.peer_port)});
+  }
+  return render_table(table, format);
+}
+
+std::vector<StatusRow> ask_all(const std::vector<ReplicaAddress>& replicas,
+                               const Options& options) {
+  const std::vector<client::Server> servers = client::servers_of(replicas);
+  std::vector<Result<client::ReplicaStatus>> answers =
+      client::ask_status(servers, options.state_hash, options.timeout, options.transport);
+  std::vector<StatusRow> rows;
+  for (std::size_t i = 0; i < replicas.size(); ++i) {
+    StatusRow row{replicas[i], servers[i].name(), std::move(answers[i])};
+    if (row.status.ok() && row.status.value().replica != row.replica.id) {
+      row.status =
+          Status::unavailable(fmt::format("replica {} answers there, not replica {}",
+                                          row.status.value().replica.value, row.replica.id.value));
+    }
+    rows.push_back(std::move(row));
+  }
+  std::sort(rows.begin(), rows.end(),
+            [](const StatusRow& a, const StatusRow& b) { return a.replica.id < b.replica.id; });
+  return rows;
+}
+
+// Checks whether some replica answers a linearizable read now. The key need not exist.
+Status try_to_read(const Options& options, Session& session) {
+  const Result<client::Client*> client = session.client();
+  if (!client.ok()) return client.status();
+  client::CallOptions call;
+  call.timeout = std::min(options.timeout, kReadTime);
+  const Status read = client.value()->get("health", call).status;
+  return read.code() == StatusCode::kNotFound ? Status() : read;
+}
+
+// The reason why writes fail although reads work; empty if the replicas report none.
+std::string why_no_writes(const std::vector<StatusRow>& rows) {
+  for (const StatusRow& row : rows) {
+    const std::string name = fmt::format("replica {}", row.replica.id.value);
+    if (!row.status.ok()) {
+      const bool needs_all = std::any_of(rows.begin(), rows.end(), [](const StatusRow& each) {
+        return each.status.ok() && !each.status.value().paxos;
+      });
+      if (needs_all) return name + " is down, and a write needs all";
+      continue;
+    }
+    const client::ReplicaStatus& status = row.status.value();
+    if (status.leader != status.replica) continue;
+    if (!status.problem.empty()) return name + ": " + status.problem;
+    if (!status.paxos) continue;
+    const std::size_t all = status.peers.size() + 1;
+    const auto reached = static_cast<std::size_t>(
+        1 + std::count_if(status.peers.begin(), status.peers.end(),
+                          [](const client::PeerStatus& peer) { return peer.up; }));
+    // It may still read for a moment.
+    if (2 * reached <= all) {
+      return fmt::format("{} leads, but {} of {} replicas are down", name, all - reached, all);
+    }
+  }
+  return {};
+}
+
+std::string state_in_words(const std::vector<StatusRow>& rows, const Status& read) {
+  if (!read.ok()) return "no replica answers reads now: " + read.reason();
+  const std::string why = why_no_writes(rows);
+  return why.empty() ? "reads and writes work" : "reads work, writes do not: " + why;
+}
+
+}  // namespace
+
+ExitStatus run_replicas(const Options& options, Session& session) {
+  const Result<std::vector<ReplicaAddress>> replicas =
+      options.offline ? replicas_of_file(session) : replicas_of_servers(options, session);
+  if (!replicas.ok()) return report("replicas", replicas.status());
+  write_output(options.format == OutputFormat::kJson
+                   ? to_text(replicas_json(replicas.value()))
+                   : replicas_table(replicas.value(), options.format));
+  return kExitOk;
+}
+
+ExitStatus run_status(const Options& options, Session& session) {
+  const Result<std::vector<ReplicaAddress>> replicas = all_replicas(options, session);
+  if (!replicas.ok()) return report("status", replicas.status());
+  const std::vector<StatusRow> rows = ask_all(replicas.value(), options);
+  const Status read = try_to_read(options, session);
+  if (options.format == OutputFormat::kJson) {
+    write_output(to_text(status_json(rows, options.state_hash)));
+  } else if (output_is_terminal()) {
+    write_output(state_in_words(rows, read) + "\n");
+    write_output((options.all ? status_table : short_status_table)(rows, options.format,
+                                                                   options.state_hash));
+  } else {
+    write_error("status: " + state_in_words(rows, read));
+    write_output(status_table(rows, options.format, options.state_hash));
+  }
+  const auto failed = std::count_if(rows.begin(), rows.end(),
+                                    [](const StatusRow& row) { return !row.status.ok(); });
+  if (failed == 0) return read.ok() ? kExitOk : kExitUnavailable;
+  write_error(fmt::format("status: {} of {} replicas did not answer", failed, rows.size()));
+  return kExitUnavailable;
+}
+
+ExitStatus run_health(const Options& options, Session& session) {
+  const Status read = try_to_read(options, session);
+  if (!read.ok()) {
+    write_error("health: " + read.reason());
+    return kExitUnavailable;
+  }
+  write_output("ok\n");
+  return kExitOk;
+}
+
+}  // namespace rkv::cli

@@ -1,0 +1,241 @@
+#include "rkv/admin/member_command.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/json.h"
+#include "client/client.h"
+#include "client/status_query.h"
+#include "net/event_loop.h"
+#include "rkv/admin/member_change.h"
+#include "rkv/io/output.h"
+
+namespace rkv::cli {
+namespace {
+
+using client::MemberChange;
+
+constexpr Duration kAskEvery = milliseconds(200);
+constexpr Duration kAskTime = seconds(1);
+constexpr int kRestartPauses = 5;
+// For changes that need nothing from a person meanwhile.
+constexpr Duration kWaitingTime = seconds(30);
+
+std::string_view state_of(const Member& member) {
+  if (member.votes) return "votes";
+  return member.has_joined() ? "receives the state" : "has not joined";
+}
+
+Json members_json(const client::Members& members) {
+  Json list = Json::array();
+  for (const Member& member : members.list.members) {
+    Json one;
+    one["id"] = member.address.id.value;
+    one["host"] = member.address.host;
+    one["client_port"] = member.address.client_port;
+    one["peer_port"] = member.address.peer_port;
+    one["joined"] = member.has_joined();
+    one["votes"] = member.votes;
+    one["replaces"] = member.replaces == ReplicaId{} ? Json() : Json(member.replaces.value);
+    list.push_back(std::move(one));
+  }
+  Json json;
+  json["members"] = std::move(list);
+  json["finished"] = members.finished;
+  json["slot"] = members.slot;
+  json["leader"] = members.leader == ReplicaId{} ? Json() : Json(members.leader.value);
+  return json;
+}
+
+std::string members_text(const client::Members& members, OutputFormat format) {
+  std::vector<std::vector<std::string>> table = {{"id", "address", "peer-port", "state"}};
+  for (const Member& member : members.list.members) {
+    const auto& [id, host, client_port, peer_port] = member.address;
+    std::string state(state_of(member));
+    if (member.replaces != ReplicaId{}) {
+      state += fmt::format(", will replace {}", member.replaces.value);
+    }
+    table.push_back({std::to_string(id.value), client::Server{host, client_port}.name(),
+                     std::to_string(peer_port), std::move(state)});
+  }
+  return render_table(table, format) + (members.finished ? "the last change is finished\n"
+                                                         : "the last change is not finished yet\n");
+}
+
+ExitStatus run_member_list(const Options& options, Session& session) {
+  const Result<client::Client*> client = session.client();
+  if (!client.ok()) return report("member list", client.status());
+  const Result<client::Members> members = client.value()->members(options.call());
+  if (!members.ok()) return report("member list", members.status());
+  write_output(options.format == OutputFormat::kJson
+                   ? to_text(members_json(members.value()))
+                   : members_text(members.value(), options.format));
+  return kExitOk;
+}
+
+// The servers that were named and the members of the newest list, so that a change may also concern
+// the server that was named.
+class ClusterWatch final : public ChangeWatch {
+ public:
+  ClusterWatch(std::vector<client::Server> named, const Options& options)
+      : named_(std::move(named)), servers_(named_), options_(options) {}
+
+  Result<client::Members> ask() override {
+    Result<client::Members> members = client::ask_members(servers_, kAskTime, options_.transport);
+    if (!members.ok()) return members;
+    servers_ = named_;
+    for (client::Server& server : client::servers_of(members.value().list.addresses())) {
+      const bool is_there = std::find(servers_.begin(), servers_.end(), server) != servers_.end();
+      if (!is_there) servers_.push_back(std::move(server));
+    }
+    return members;
+  }
+  void show(const std::string& text) override {
+    if (options_.format == OutputFormat::kJson) return;
+    write_done(text + "\n");
+    flush_output();
+  }
+  bool pause() override {
+    if (net::EventLoop::read_clock() + kAskEvery > deadline_) return false;
+    std::this_thread::sleep_for(std::chrono::nanoseconds(kAskEvery.ns));
+    return true;
+  }
+
+  void set_deadline(TimePoint deadline) { deadline_ = deadline; }
+  const std::vector<client::Server>& servers() const { return servers_; }
+
+ private:
+  const std::vector<client::Server> named_;
+  std::vector<client::Server> servers_;
+  const Options& options_;
+  TimePoint deadline_ = kNever;
+};
+
+// The member that a new replica asks for its place: the leader, if it stays.
+std::string server_to_join(const client::Members& members, ReplicaId leaves) {
+  std::string found;
+  for (const Member& member : members.list.members) {
+    const auto& [id, host, client_port, peer_port] = member.address;
+    if (!member.votes || id == leaves) continue;
+    if (found.empty() || id == members.leader) found = client::Server{host, client_port}.name();
+  }
+  return found;
+}
+
+Json in_doubt_json(const client::ChangedMembers& changed) {
+  Json list = Json::array();
+  for (const client::ChangedMembers::Ended& each : changed.ended) {
+    Json one;
+    add_bytes(one, "key", each.key);
+    one["committed"] = each.committed;
+    list.push_back(std::move(one));
+  }
+  Json json;
+  json["count"] = changed.in_doubt;
+  json["first"] = std::move(list);
+  return json;
+}
+
+// The writes that only the lost replica could have ended.
+std::string in_doubt_text(const client::ChangedMembers& changed) {
+  std::string text;
+  for (const client::ChangedMembers::Ended& each : changed.ended) {
+    text += fmt::format("  {}: {}\n", printable(each.key, 300),
+                        each.committed ? "committed" : "nothing happened");
+  }
+  if (changed.in_doubt > changed.ended.size()) {
+    text += fmt::format("  and {} more\n", changed.in_doubt - changed.ended.size());
+  }
+  return text.empty() ? text : "writes that were in doubt, by their first key:\n" + text;
+}
+
+// `before`: the members before the change.
+void print_accepted(const MemberChange& change, const client::ChangedMembers& changed,
+                    const client::Members& before, OutputFormat format) {
+  const Member* const known = before.list.find(changed.id);
+  std::string join;
+  if (change.kind == MemberChange::Kind::kAdd && (known == nullptr || !known->has_joined())) {
+    join = server_to_join(before, change.id);
+  }
+  if (format == OutputFormat::kJson) {
+    Json json;
+    json["id"] = changed.id.value;
+    json["slot"] = changed.slot;
+    json["join"] = join.empty() ? Json() : Json(join);
+    if (change.is_lost) json["in_doubt"] = in_doubt_json(changed);
+    write_done(to_text(json));
+  } else {
+    write_done(fmt::format("ok replica {}\n", changed.id.value));
+    write_done(in_doubt_text(changed));
+    if (!join.empty()) {
+      write_done(fmt::format("start it on {}:\n  rkvd --join {} --id {} --data-dir DIR\n",
+                             change.address.host, join, changed.id.value));
+    }
+  }
+  flush_output();
+}
+
+// Until when to wait for the change. A new replica is started by a person meanwhile.
+TimePoint deadline_of(const MemberChange& change, const Options& options) {
+  const TimePoint now = net::EventLoop::read_clock();
+  const bool is_limited =
+      std::any_of(options.given.begin(), options.given.end(),
+                  [](const GivenOption& each) { return each.id == OptionId::kTimeout; });
+  if (is_limited) return now + options.timeout;
+  return change.kind == MemberChange::Kind::kAdd ? kNever : now + kWaitingTime;
+}
+
+ExitStatus run_change(const std::string& name, const MemberChange& change, const Options& options,
+                      Session& session) {
+  const Result<const Cluster*> cluster = session.cluster();
+  if (!cluster.ok()) return report_not_tried(name, cluster.status());
+  ClusterWatch watch(cluster.value()->servers, options);
+  watch.set_deadline(deadline_of(change, options));
+  Result<client::Members> before = watch.ask();
+  // A single replica restarts after its first change.
+  for (int i = 0; i < kRestartPauses && !before.ok() && watch.pause(); ++i) before = watch.ask();
+  if (!before.ok()) return report_not_tried(name, before.status());
+
+  // Unlike that of the session, this client goes on while an earlier change is not finished.
+  client::ClientOptions client_options;
+  client_options.timeout = options.timeout;
+  client_options.transport = options.transport;
+  client_options.discover = false;
+  client::Client client(watch.servers(), client_options);
+  const Result<client::ChangedMembers> changed = client.change_members(change);
+  if (!changed.ok()) return report_write(name, changed.status());
+  print_accepted(change, changed.value(), before.value(), options.format);
+  if (options.no_wait) return kExitOk;
+  const Status finished = wait_for_change(change, changed.value(), watch);
+  return finished.ok() ? kExitOk : report(name, finished);
+}
+
+}  // namespace
+
+ExitStatus run_member(const Options& options, Session& session) {
+  const std::vector<std::string>& arguments = options.arguments;
+  if (arguments.size() == 1 && arguments[0] == "list") {
+    if (!options.no_wait && !options.lost) return run_member_list(options, session);
+    const std::string option = options.no_wait ? "--no-wait" : "--lost";
+    return report("member list", Status::invalid(option + " is for changes only"));
+  }
+  Result<MemberChange> change = parse_change(arguments);
+  if (!change.ok()) return report("member", change.status());
+  const bool leaves = arguments[0] == "remove" || arguments[0] == "replace";
+  if (options.lost && !leaves) {
+    return report("member " + arguments[0],
+                  Status::invalid("--lost is for remove and replace only"));
+  }
+  change.value().is_lost = options.lost;
+  return run_change("member " + arguments[0], change.value(), options, session);
+}
+
+}  // namespace rkv::cli

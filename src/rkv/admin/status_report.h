@@ -1,0 +1,35 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/json.h"
+#include "base/replicas_config.h"
+#include "base/status.h"
+#include "client/results.h"
+#include "rkv/syntax/command_options.h"
+
+namespace rkv::cli {
+
+// One replica with its status, or the reason why it did not answer.
+struct StatusRow {
+  ReplicaAddress replica;
+  std::string address;
+  Result<client::ReplicaStatus> status;
+};
+
+// The text of `rkv status` for these replicas, which are in the order of their ids: a table, drawn
+// if the format is kTable. Below it there is a line for each transaction in doubt, for each replica
+// that others report as down, and for each replica that reports a problem. Paxos and 2pc have
+// columns of their own.
+std::string status_table(const std::vector<StatusRow>& rows, OutputFormat format, bool with_hash);
+
+// A shorter table for a terminal, with the most important columns, in at most 100 characters. Below
+// it there are also the reasons why replicas do not answer.
+std::string short_status_table(const std::vector<StatusRow>& rows, OutputFormat format,
+                               bool with_hash);
+
+// The same for programs: a list with an object for each replica.
+Json status_json(const std::vector<StatusRow>& rows, bool with_hash);
+
+}  // namespace rkv::cli

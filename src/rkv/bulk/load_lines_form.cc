@@ -1,0 +1,161 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "base/counted.h"
+#include "base/limits.h"
+#include "rkv/bulk/load_form.h"
+#include "rkv/syntax/words.h"
+
+namespace rkv::cli {
+namespace {
+
+// Whether the line has nothing but blanks and tabs, and no key before its first tab.
+bool is_blank(std::string_view line) {
+  const std::size_t tab = line.find('\t');
+  return line.find_first_not_of(kBlanks) == std::string_view::npos &&
+         (tab == 0 || tab == std::string_view::npos);
+}
+
+std::string trimmed(const std::string& text) {
+  const std::size_t begin = std::min(text.find_first_not_of(kBlanks), text.size());
+  return text.substr(begin, text.find_last_not_of(kBlanks) + 1 - begin);
+}
+
+// Whether the line has control characters that no text has in any encoding.
+bool has_controls(std::string_view line) {
+  return std::any_of(line.begin(), line.end(), [](char c) {
+    constexpr std::string_view kOfText = "\a\b\t\v\f\r\x1b";
+    return static_cast<unsigned char>(c) < ' ' && kOfText.find(c) == std::string_view::npos;
+  });
+}
+
+class LinesForm : public LoadForm {
+ public:
+  LinesForm(const LoadSink& sink, const LoadRules& rules) : sink_(sink), rules_(rules) {}
+
+  void take(std::string_view bytes) override {
+    while (!bytes.empty() && goes_on()) {
+      const std::size_t end = std::min(bytes.find('\n'), bytes.size());
+      size_ += end;
+      line_.append(bytes.substr(0, std::min(end, kKept - line_.size())));
+      if (end > 0) has_return_ = bytes[end - 1] == '\r';
+      if (end == bytes.size()) return;
+      end_line();
+      bytes.remove_prefix(end + 1);
+    }
+  }
+
+  void finish() override {
+    if (!goes_on()) return;
+    // A tab after a CR means that the program that wrote the file ends its lines with CR alone.
+    const std::size_t last_tab = line_.rfind('\t');
+    const bool has_other_ends =
+        number_ == 0 && last_tab != std::string::npos && line_.find('\r') < last_tab;
+    is_last_ = true;
+    if (has_other_ends) {
+      refuse("the lines end with CR alone: save the file with LF or CRLF");
+    } else if (size_ > 0) {
+      end_line();
+    }
+    if (odd_lines_ == 0) return;
+    sink_.note(
+        fmt::format("{} with a quote or a blank before the key or the value, which is stored "
+                    "with it; the first is line {}",
+                    counted(odd_lines_, "line"), first_odd_line_));
+  }
+
+ private:
+  // Enough to see that a key, or a value after the longest key, is over its limit.
+  static constexpr std::size_t kKept = kKeySizeMax + 1 + kValueSizeMax + 2;
+
+  bool goes_on() const { return !is_refused_ && sink_.wanted(); }
+
+  void end_line() {
+    ++number_;
+    if (!ends_with_return_) ends_with_return_ = has_return_;
+    if (*ends_with_return_ && has_return_) {
+      if (size_ == line_.size()) line_.pop_back();
+      --size_;
+    }
+    if (is_blank(line_) || (rules_.comments && line_.front() == '#')) {
+      // Nothing to store.
+    } else if (has_return_ != *ends_with_return_ && !is_last_) {
+      refuse_line_end();
+    } else {
+      take_line();
+    }
+    line_.clear();
+    size_ = 0;
+    has_return_ = false;
+  }
+
+  void refuse_line_end() {
+    const std::string_view ends[] = {"LF", "CRLF"};
+    refuse(fmt::format("line {} ends with {}, and those before it with {}: make them all the same",
+                       number_, ends[has_return_ ? 1 : 0], ends[has_return_ ? 0 : 1]));
+  }
+
+  void refuse(std::string why) {
+    is_refused_ = true;
+    sink_.fail({}, Status::invalid(std::move(why)));
+  }
+
+  void take_line() {
+    std::size_t tab = line_.find('\t');
+    if (tab == std::string::npos && rules_.comments) tab = line_.find(' ');
+    if (tab == std::string::npos && has_controls(line_)) {
+      refuse(fmt::format("line {} has no tab, and bytes that are not text: this is a binary file",
+                         number_));
+    } else if (tab == std::string::npos) {
+      fail(line_.front() == '#' ? "no tab, as in a comment: --comments leaves those out"
+                                : "no tab between a key and a value");
+    } else if (tab == 0) {
+      fail("the key is empty, it needs at least 1 byte");
+    } else if (size_ - tab - 1 > kValueSizeMax) {
+      fail({StatusCode::kOverLimit, fmt::format("the value has {} bytes, the limit is {}",
+                                                size_ - tab - 1, kValueSizeMax)});
+    } else if (size_ > line_.size()) {
+      fail({StatusCode::kOverLimit,
+            fmt::format("the key has {} bytes, the limit is {}", tab, kKeySizeMax)});
+    } else {
+      const std::string value = line_.substr(tab + 1);
+      put(line_.substr(0, tab), rules_.comments ? trimmed(value) : value);
+    }
+  }
+
+  void put(std::string key, std::string value) {
+    const auto is_odd = [](std::string_view text) { return text.find_first_of(" \t\"") == 0; };
+    if (is_odd(key) || is_odd(value)) {
+      if (++odd_lines_ == 1) first_odd_line_ = number_;
+    }
+    sink_.put(std::move(key), std::move(value));
+  }
+
+  void fail(const Status& status) { sink_.fail(fmt::format("line {}", number_), status); }
+  void fail(const char* why) { fail(Status::invalid(why)); }
+
+  const LoadSink& sink_;
+  const LoadRules rules_;
+  std::uint64_t number_ = 0;
+  std::string line_;         // its first kKept bytes
+  std::size_t size_ = 0;     // of the whole line
+  bool has_return_ = false;  // it ends with one so far
+  // Lines with quotes or blanks that a spreadsheet may have added.
+  std::uint64_t odd_lines_ = 0;
+  std::uint64_t first_odd_line_ = 0;
+  std::optional<bool> ends_with_return_;  // whether every line ends with CR, as the first one does
+  bool is_last_ = false;                  // a line without a newline, which does not count as
+                                          // another line end
+  bool is_refused_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<LoadForm> load_lines_form(const LoadSink& sink, const LoadRules& rules) {
+  return std::make_unique<LinesForm>(sink, rules);
+}
+
+}  // namespace rkv::cli

@@ -1,0 +1,245 @@
+#include "rkv/bulk/replace_command.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/counted.h"
+#include "base/dump_format.h"
+#include "base/json.h"
+#include "client/client.h"
+#include "client/listing.h"
+#include "client/loader.h"
+#include "rkv/io/output.h"
+#include "rkv/io/progress.h"
+#include "rkv/io/text_input.h"
+#include "rkv/syntax/files.h"
+#include "rkv/syntax/loader_options.h"
+
+namespace rkv::cli {
+namespace {
+
+// Reads the entries of a dump one after another.
+class DumpEntries {
+ public:
+  explicit DumpEntries(InputFile& file) : text_(file), lines_(text_, kDumpLineMax) {}
+
+  // Nothing at the end of a complete dump.
+  Result<std::optional<DumpReader::Entry>> next() {
+    while (true) {
+      const Result<std::optional<std::string>> line = lines_.next();
+      if (!line.ok()) return line.status();
+      if (!line.value()) break;
+      Result<std::optional<DumpReader::Entry>> entry = reader_.take(*line.value());
+      if (!entry.ok() || entry.value()) return entry;
+    }
+    if (Status status = reader_.finish(); !status.ok()) return status;
+    return std::optional<DumpReader::Entry>();
+  }
+
+  // The range that the dump is of. Known once next() has returned.
+  client::Range range() const {
+    const Json& header = reader_.header();
+    if (const auto prefix = find_bytes(header, "prefix")) return client::Range::of_prefix(*prefix);
+    return {find_bytes(header, "from").value_or(""), find_bytes(header, "to").value_or("")};
+  }
+
+ private:
+  TextInput text_;
+  LineReader lines_;
+  DumpReader reader_;
+};
+
+// Reads the whole dump, and returns its range. Its keys must be in order and in the range.
+Result<client::Range> check(InputFile& file, Progress& progress) {
+  DumpEntries dump(file);
+  const std::uint64_t size = file.size();
+  std::string last;
+  client::Range range;
+  while (true) {
+    const Result<std::optional<DumpReader::Entry>> entry = dump.next();
+    if (!entry.ok()) return entry.status();
+    range = dump.range();
+    if (!entry.value()) break;
+    const std::string& key = entry.value()->key;
+    if (key < range.first || (!range.end.empty() && key >= range.end)) {
+      return Status::invalid(
+          fmt::format("key {} is not in the range of the dump", printable(key, 300)));
+    }
+    if (key <= last) {
+      return Status::invalid(
+          fmt::format("key {} is not behind the one before it", printable(key, 300)));
+    }
+    last = key;
+    progress.show(size - file.size(), size, 0);
+  }
+  if (Status status = file.rewind(); !status.ok()) return status;
+  return range;
+}
+
+// Reads the keys of the cluster and those of the dump in step, and changes only what differs.
+class Replacement {
+ public:
+  Replacement(const Options& options, const Cluster& cluster, client::Client& client,
+              client::HistoryRecorder* recorder)
+      : options_(options),
+        client_(client),
+        loader_(cluster.servers, loader_options(options, recorder),
+                [this](const std::string&, const Status& status) {
+                  if (failure_.ok()) failure_ = status;
+                }) {}
+
+  Status run(InputFile& file, const client::Range& range) {
+    Status status = loader_.start();
+    if (status.ok()) status = change(file, range);
+    loader_.drain();
+    if (status.ok()) status = remove_gathered();
+    client_.saw(loader_.seen());
+    return status.ok() ? failure_ : status;
+  }
+
+  std::uint64_t put() const { return loader_.totals().stored; }
+  std::uint64_t removed() const { return removed_; }
+  std::uint64_t unchanged() const { return unchanged_; }
+  Progress& progress() { return progress_; }
+
+ private:
+  Status change(InputFile& file, const client::Range& range) {
+    client::ListingOptions listing_options;
+    listing_options.call = options_.call();
+    client::Listing listing(client_, range, listing_options);
+    DumpEntries dump(file);
+    const std::uint64_t size = file.size();
+    std::uint64_t keys = 0;
+    bool is_there = listing.next();
+    Result<std::optional<DumpReader::Entry>> wanted = dump.next();
+    while (listing.status().ok() && wanted.ok() && failure_.ok()) {
+      if (!is_there && !wanted.value()) return Status();
+      const int order = !is_there         ? 1
+                        : !wanted.value() ? -1
+                                          : listing.entry().key.compare(wanted.value()->key);
+      if (order < 0) {
+        if (Status status = remove(listing.entry().key); !status.ok()) return status;
+      } else if (order == 0 && listing.entry().entry.value == wanted.value()->value) {
+        ++unchanged_;
+      } else {
+        loader_.put(wanted.value()->key, std::move(wanted.value()->value));
+      }
+      if (order <= 0) is_there = listing.next();
+      if (order >= 0) wanted = dump.next();
+      progress_.show(size - file.size(), size, ++keys);
+    }
+    return wanted.ok() ? listing.status() : wanted.status();
+  }
+
+  Status remove(const std::string& key) {
+    gathered_.then.push_back(client::Step::del(key));
+    return gathered_.then.size() < kStepsMax ? Status() : remove_gathered();
+  }
+
+  Status remove_gathered() {
+    if (gathered_.then.empty()) return Status();
+    const client::TransactOutcome outcome =
+        client_.transact(std::exchange(gathered_, {}), options_.call());
+    for (const client::StepResult& result : outcome.results) removed_ += result.version > 0 ? 1 : 0;
+    return outcome.status;
+  }
+
+  const Options& options_;
+  client::Client& client_;
+  Progress progress_;
+  Status failure_;  // the first one of a put
+  client::Loader loader_;
+  client::Transaction gathered_;  // removals that have not been sent
+  std::uint64_t removed_ = 0;
+  std::uint64_t unchanged_ = 0;
+};
+
+Result<std::unique_ptr<InputFile>> open_dump(const Options& options) {
+  if (options.transport == net::Transport::kUdp) {
+    return Status::invalid("goes over TCP only, without -t udp");
+  }
+  if (options.resume || options.comments || options.ignore_hash) {
+    return Status::invalid("--replace goes with none of --resume, --comments and --ignore-hash");
+  }
+  std::error_code error;
+  if (!std::filesystem::is_regular_file(options.arguments[0], error)) {
+    return Status::invalid("--replace goes with a regular FILE only");
+  }
+  return InputFile::open(options.arguments[0]);
+}
+
+// Only a listing of one revision tells reliably which keys the cluster has.
+Status check_cluster(client::Client& client, const Options& options) {
+  client::CallOptions call;
+  call.timeout = options.timeout;
+  const Result<client::ReplicaStatus> server = client.status(false, call);
+  if (!server.ok()) return server.status();
+  const std::string& replication = server.value().replication;
+  if (replication == "paxos") return Status();
+  return Status::invalid(
+      fmt::format("--replace needs replication paxos, and this cluster has {}", replication));
+}
+
+void write_totals(const Replacement& done, double elapsed_s, OutputFormat format) {
+  if (format != OutputFormat::kJson) {
+    write_done(fmt::format("put {}, removed {}, left {} as they were, in {:.3f} s\n",
+                           counted(done.put(), "key"), done.removed(), done.unchanged(),
+                           elapsed_s));
+    return;
+  }
+  Json object;
+  object["put"] = done.put();
+  object["removed"] = done.removed();
+  object["unchanged"] = done.unchanged();
+  object["seconds"] = elapsed_s;
+  write_done(to_text(object));
+}
+
+}  // namespace
+
+ExitStatus run_replace(const Options& options, Session& session) {
+  const Result<std::unique_ptr<InputFile>> file = open_dump(options);
+  if (!file.ok()) return report_not_tried("load", file.status());
+  const Result<const Cluster*> cluster = session.cluster();
+  if (!cluster.ok()) return report_not_tried("load", cluster.status());
+  const Result<client::HistoryRecorder*> recorder = session.recorder();
+  if (!recorder.ok()) return report_not_tried("load", recorder.status());
+  const Result<client::Client*> client = session.client();
+  if (!client.ok()) return report_not_tried("load", client.status());
+  Replacement replacement(options, *cluster.value(), *client.value(), recorder.value());
+  const Result<client::Range> range = check(*file.value(), replacement.progress());
+  if (!range.ok()) {
+    replacement.progress().erase();
+    return report_not_tried(
+        "load", {range.status().code(), fmt::format("{}: {}", printable(options.arguments[0], 300),
+                                                    range.status().reason())});
+  }
+  if (const Status fits = check_cluster(*client.value(), options); !fits.ok()) {
+    replacement.progress().erase();
+    return report_not_tried("load", fits);
+  }
+  const auto started = std::chrono::steady_clock::now();
+  const Status status = replacement.run(*file.value(), range.value());
+  replacement.progress().erase();
+  if (!status.ok()) {
+    const ExitStatus exit_status = report("load", status);
+    write_error(fmt::format("load: {} put and {} removed so far; run it again to go on",
+                            counted(replacement.put(), "key"), replacement.removed()));
+    return exit_status;
+  }
+  const std::chrono::duration<double> elapsed = std::chrono::steady_clock::now() - started;
+  write_totals(replacement, elapsed.count(), options.format);
+  return kExitOk;
+}
+
+}  // namespace rkv::cli

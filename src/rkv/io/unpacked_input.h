@@ -1,0 +1,19 @@
+#pragma once
+
+#include <memory>
+#include <string_view>
+
+#include "rkv/syntax/files.h"
+
+namespace rkv::cli {
+
+// The first bytes of gzip and zstd data.
+constexpr std::string_view kGzipMark = "\x1f\x8b";
+constexpr std::string_view kZstdMark = "\x28\xb5\x2f\xfd";
+
+// The unpacked content of such data, which may have several parts. `packed` must outlive it.
+// Reading fails as kInvalid, with the name of the input, if the data is damaged or cut off.
+std::unique_ptr<Input> unpack_gzip(Input& packed);
+std::unique_ptr<Input> unpack_zstd(Input& packed);
+
+}  // namespace rkv::cli

@@ -1,0 +1,230 @@
+#include "rkv/keys/write_commands.h"
+
+#include <fmt/format.h>
+
+#include <cstdint>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/json.h"
+#include "base/parse_number.h"
+#include "client/client.h"
+#include "client/request_check.h"
+#include "rkv/io/output.h"
+#include "rkv/keys/entry_output.h"
+#include "rkv/syntax/selection.h"
+#include "rkv/syntax/value_argument.h"
+
+namespace rkv::cli {
+namespace {
+
+client::WriteConditions conditions_of(const Options& options) {
+  return {options.if_absent, options.if_version, options.if_value, options.prev};
+}
+
+Json write_json(const std::string& key, const client::WriteOutcome& outcome) {
+  Json object;
+  add_bytes(object, "key", key);
+  object["version"] = outcome.key_version;
+  return object;
+}
+
+// Adds the last fields, which every write has.
+std::string json_text(Json object, const client::Outcome& outcome) {
+  object["position"] = outcome.position;
+  object["server"] = outcome.server;
+  return to_text(object);
+}
+
+Json previous_json(const std::optional<client::Entry>& previous) {
+  return previous ? entry_json(*previous) : Json();
+}
+
+std::string previous_line(const std::optional<client::Entry>& previous) {
+  if (!previous) return "previous: none\n";
+  return fmt::format("previous: version {}, {}\n", previous->version, on_one_line(previous->value));
+}
+
+// Which condition does not hold, and the present version.
+std::string why_not_done(const Options& options, const std::optional<client::Entry>& there) {
+  if (!there) return "there is no such key";
+  if (options.if_absent) return fmt::format("the key exists, version {}", there->version);
+  if (options.if_version && *options.if_version != there->version) {
+    return *options.if_version == 0
+               ? fmt::format("the key exists, version {}", there->version)
+               : fmt::format("the version is {}, not {}", there->version, *options.if_version);
+  }
+  return fmt::format("the value differs, version {}", there->version);
+}
+
+// Reports a put or del whose condition does not hold.
+ExitStatus report_not_done(const Options& options, const client::WriteOutcome& outcome) {
+  if (options.format == OutputFormat::kJson) {
+    Json object;
+    add_bytes(object, "key", options.arguments[0]);
+    object["done"] = false;
+    object["version"] = outcome.previous ? outcome.previous->version : 0;
+    if (options.prev) object["previous"] = previous_json(outcome.previous);
+    write_output(json_text(std::move(object), outcome));
+  } else if (options.prev) {
+    write_output(previous_line(outcome.previous));
+  }
+  write_error(
+      fmt::format("{}: not done: {}", options.command, why_not_done(options, outcome.previous)));
+  return kExitNotFound;
+}
+
+// Reports the result of a put or del.
+ExitStatus show_outcome(const Options& options, const client::WriteOutcome& outcome,
+                        const std::string& line) {
+  if (!outcome.status.ok()) return report_write(options.command, outcome.status);
+  if (!outcome.condition_held) return report_not_done(options, outcome);
+  if (options.format == OutputFormat::kJson) {
+    Json object = write_json(options.arguments[0], outcome);
+    if (options.prev) object["previous"] = previous_json(outcome.previous);
+    write_done(json_text(std::move(object), outcome));
+    return kExitOk;
+  }
+  write_done(line);
+  if (options.prev) write_done(previous_line(outcome.previous));
+  return kExitOk;
+}
+
+ExitStatus remove_range(const Options& options, const client::Range& range,
+                        client::Client& client) {
+  const client::RemoveRangeOutcome outcome = client.delete_range(range, options.call());
+  if (!outcome.status.ok()) return report_write("del", outcome.status);
+  if (options.format != OutputFormat::kJson) {
+    write_done(fmt::format("ok, {} keys removed\n", outcome.removed));
+    return kExitOk;
+  }
+  Json object;
+  add_range(object, options);
+  object["removed"] = outcome.removed;
+  object["at_once"] = outcome.at_once;
+  write_done(json_text(std::move(object), outcome));
+  return kExitOk;
+}
+
+// Removes each key with a call of its own, because that works under every replication.
+ExitStatus remove_several(const Options& options, client::Client& client) {
+  client::WriteOutcome outcome;
+  std::uint64_t removed = 0;
+  Json missing = Json::array();
+  for (const std::string& key : options.arguments) {
+    outcome = client.del(key, options.call());
+    if (outcome.status.ok()) {
+      ++removed;
+    } else if (outcome.status.code() == StatusCode::kNotFound) {
+      Json absent;
+      add_bytes(absent, "key", key);
+      missing.push_back(std::move(absent));
+      write_error(fmt::format("del: not found: {}", on_one_line(key)));
+    } else if (removed == 0) {
+      return report_write("del", outcome.status);
+    } else {
+      return report_write(
+          "del", Status::unknown(fmt::format("{} keys were removed; then {}: {}", removed,
+                                             on_one_line(key), outcome.status.to_string())));
+    }
+  }
+  const ExitStatus status = missing.empty() ? kExitOk : kExitNotFound;
+  if (options.format != OutputFormat::kJson) {
+    write_done(fmt::format("ok, {} keys removed\n", removed));
+    return status;
+  }
+  write_done(json_text({{"removed", removed}, {"missing", std::move(missing)}}, outcome));
+  return status;
+}
+
+// Checks that the arguments and options go together: keys, conditions for one key only, or a range.
+Status check_del(const Options& options, bool has_range) {
+  if (has_range && !options.arguments.empty()) {
+    return Status::invalid("a KEY goes with neither --prefix, --from, --to nor --all");
+  }
+  if (!has_range && options.arguments.empty()) {
+    return Status::invalid("a KEY is missing, or --prefix, --from, --to or --all");
+  }
+  const bool is_one = options.arguments.size() == 1;
+  if (!is_one && (options.if_version || options.if_value || options.prev)) {
+    return Status::invalid("conditions and --prev are for one KEY");
+  }
+  // Before the first key is removed.
+  for (const std::string& key : options.arguments) {
+    if (Status status = client::check_key(key); !status.ok()) return status;
+  }
+  return Status();
+}
+
+}  // namespace
+
+ExitStatus run_put(const Options& options, Session& session) {
+  if (options.if_absent && (options.if_version || options.if_value)) {
+    return report_not_tried("put", Status::invalid("--if-absent goes with no other condition"));
+  }
+  const Result<client::Client*> client = session.client();
+  if (!client.ok()) return report_not_tried("put", client.status());
+  const Result<std::string> value = value_of(options);
+  if (!value.ok()) return report_not_tried("put", value.status());
+  const client::WriteOutcome outcome = client.value()->put(options.arguments[0], value.value(),
+                                                           conditions_of(options), options.call());
+  return show_outcome(options, outcome, fmt::format("ok version {}\n", outcome.key_version));
+}
+
+ExitStatus run_del(const Options& options, Session& session) {
+  const Result<std::optional<client::Range>> range = range_to_remove(options);
+  if (!range.ok()) return report_not_tried("del", range.status());
+  if (const Status status = check_del(options, range.value().has_value()); !status.ok()) {
+    return report_not_tried("del", status);
+  }
+  const Result<client::Client*> client = session.client();
+  if (!client.ok()) return report_not_tried("del", client.status());
+  if (range.value()) return remove_range(options, *range.value(), *client.value());
+  if (options.arguments.size() > 1) return remove_several(options, *client.value());
+  return show_outcome(
+      options, client.value()->del(options.arguments[0], conditions_of(options), options.call()),
+      "ok\n");
+}
+
+ExitStatus run_incr(const Options& options, Session& session) {
+  const std::string text = options.arguments.size() > 1 ? options.arguments[1] : "1";
+  const std::optional<std::int64_t> amount = parse_number<std::int64_t>(text);
+  if (!amount) {
+    return report_not_tried("incr", Status::invalid(fmt::format(
+                                        "{} is not a whole number in 64 bits", printable(text))));
+  }
+  const Result<client::Client*> client = session.client();
+  if (!client.ok()) return report_not_tried("incr", client.status());
+  const client::WriteOutcome outcome =
+      client.value()->incr(options.arguments[0], *amount, options.call());
+  if (!outcome.status.ok()) return report_write("incr", outcome.status);
+  if (options.format != OutputFormat::kJson) {
+    write_done(fmt::format("{}\n", outcome.number));
+    return kExitOk;
+  }
+  Json object = write_json(options.arguments[0], outcome);
+  object["number"] = outcome.number;
+  write_done(json_text(std::move(object), outcome));
+  return kExitOk;
+}
+
+ExitStatus run_append(const Options& options, Session& session) {
+  const Result<client::Client*> client = session.client();
+  if (!client.ok()) return report_not_tried("append", client.status());
+  const Result<std::string> value = value_of(options);
+  if (!value.ok()) return report_not_tried("append", value.status());
+  const client::WriteOutcome outcome =
+      client.value()->append(options.arguments[0], value.value(), options.call());
+  if (!outcome.status.ok()) return report_write("append", outcome.status);
+  if (options.format != OutputFormat::kJson) {
+    write_done(fmt::format("ok version {}, {} bytes\n", outcome.key_version, outcome.size));
+    return kExitOk;
+  }
+  Json object = write_json(options.arguments[0], outcome);
+  object["size"] = outcome.size;
+  write_done(json_text(std::move(object), outcome));
+  return kExitOk;
+}
+
+}  // namespace rkv::cli

@@ -1,0 +1,97 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/replicas_config.h"
+#include "base/status.h"
+#include "base/time.h"
+#include "client/client_options.h"
+#include "client/server.h"
+#include "net/endpoint.h"
+#include "rkv/syntax/bench_options.h"
+#include "rkv/syntax/option_table.h"
+
+namespace rkv::cli {
+
+// kTable: drawn tables for commands that print tables; for others the same as kSimple.
+enum class OutputFormat { kSimple, kTable, kJson };
+
+// The options and arguments of the command line and the environment.
+struct Options {
+  std::string command;                 // empty: none was given
+  std::vector<std::string> arguments;  // of the command
+  OutputFormat format = OutputFormat::kSimple;
+  Duration timeout = seconds(10);
+  net::Transport transport = net::Transport::kTcp;
+  // From the command line, the environment or the shell, even if the command does not use them;
+  // call() returns the options that apply. max_staleness: for kEventual; 0: no bound.
+  client::Consistency consistency = client::Consistency::kLinearizable;
+  Duration max_staleness;
+  std::optional<std::string> history_file;  // every call is recorded there
+  bool help = false;                        // --help
+  bool version = false;                     // --version
+  // The last argument is a literal value or file name: "-" and "@" have no special meaning. Set by
+  // the shell for quoted arguments.
+  bool literal_value = false;
+
+  // Options of one or a few commands; see option_table.cc.
+  bool state_hash = false;
+  bool if_absent = false;
+  std::optional<std::uint64_t> if_version;
+  std::optional<std::string> if_value;
+  bool prev = false;
+  std::optional<std::string> prefix;
+  std::optional<std::string> from;
+  std::optional<std::string> to;
+  std::optional<std::uint64_t> limit;  // at least 1
+  bool keys_only = false;
+  bool count_only = false;
+  bool reverse = false;
+  bool resume = false;
+  bool all = false;          // del: every key; status: every column
+  bool comments = false;     // load: lines that begin with # are comments
+  bool ignore_hash = false;  // load: accept a dump whose hash is missing or different
+  bool replace = false;      // load: also remove what the dump does not have
+  bool offline = false;      // replicas: read the file, and ask no server
+  bool no_wait = false;      // member: do not wait until the change is finished
+  bool lost = false;         // member: the replica to remove or to replace never comes back
+  BenchOptions bench;
+  std::vector<GivenOption> given;  // the options that were given explicitly, for check_options()
+
+  // Where servers are named: the text of -s or RKV_SERVERS, and the file of -f or RKV_REPLICAS.
+  // One, both or neither may be set. If either option is on the command line, both variables are
+  // ignored.
+  std::optional<std::string> servers_text;
+  std::optional<std::string> replicas_file;
+
+  // The options for the operations of the command. Linearizable if the command does not have
+  // --consistency; the bound is set only for eventual reads.
+  client::CallOptions call() const;
+};
+
+// Parses the command line, and the variables of option_table() for options that are not given.
+// kInvalid with a reason for the user if an option is wrong. Does not check whether the command
+// exists, has these options, and has the right arguments.
+Result<Options> parse_options(int argc, const char* const* argv);
+
+// Adds the given options to `options`. kInvalid with a reason for the user if a value is wrong.
+Status apply_options(std::vector<GivenOption> given, Options* options);
+
+// kInvalid with a reason for the user if the command does not have one of the given options.
+Status check_options(const Options& options);
+
+// The replicas that a command works with.
+struct Cluster {
+  std::vector<client::Server> servers;   // the servers to ask, in this order; at least one
+  std::vector<ReplicaAddress> replicas;  // all replicas of the cluster, if a file lists them; else
+                                         // empty
+};
+
+// Uses servers_text and replicas_file, and reads that file; 127.0.0.1 if neither is set. kInvalid
+// with a reason for the user.
+Result<Cluster> find_cluster(const Options& options);
+
+}  // namespace rkv::cli

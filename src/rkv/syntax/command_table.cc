@@ -1,0 +1,290 @@
+#include "rkv/syntax/command_table.h"
+
+#include <algorithm>
+#include <array>
+#include <numeric>
+#include <vector>
+
+namespace rkv::cli {
+namespace {
+
+constexpr std::size_t kKeysMax = 1000;
+
+constexpr std::array kCommands = {
+    CommandSpec{CommandId::kPut, Place::kEverywhere, "put", "set", "KEY VALUE|-|@FILE", 2, 2, true,
+                "set a key to a value",
+                R"(The value is the argument itself, standard input (-) or the content of a file
+(@FILE). A value that is - or begins with @ must come from standard input.
+Prints the key's version: how often it was put since it was created.
+
+A key has 1 to 1,024 bytes and a value up to 1 MiB, of any kind. If a condition
+does not hold, nothing changes, and the exit status is 1.
+)",
+                R"(rkv put color blue
+rkv put motd @/etc/motd
+date | rkv put now -
+printf %s @alice | rkv put owner -
+rkv put -- -key -value
+)"},
+    CommandSpec{CommandId::kGet, Place::kEverywhere, "get", "", "KEY... or a range", 0, kKeysMax,
+                false, "print values",
+                R"(The value of one key goes to a file or a pipe byte for byte. A terminal shows
+control characters and bytes that are not text as \xNN. For several keys and for
+a range there is a line KEY<TAB>VALUE each. -w json adds versions and revisions.
+For a missing key there is a line on standard error, and the exit status is 1.
+)",
+                R"(rkv get color
+rkv get photo >photo.jpg
+rkv get --prefix user/ --limit 10
+)"},
+    CommandSpec{CommandId::kList, Place::kEverywhere, "ls", "list keys", "[PREFIX]", 0, 1, false,
+                "list keys: all, or those that begin with PREFIX",
+                R"(PREFIX is not a pattern: a * in it matches only a *. `rkv get --prefix PREFIX`
+prints the values too.
+)",
+                R"(rkv ls
+rkv ls user/
+rkv ls --count-only
+)"},
+    CommandSpec{CommandId::kDel, Place::kEverywhere, "del", "delete rm remove", "KEY... or a range",
+                0, kKeysMax, false, "remove keys",
+                R"(Prints ok, and for several keys or a range the number of removed keys. The exit
+status is 1 if a key does not exist or a condition does not hold. Conditions and
+--prev are for one key. A range needs replication paxos; its keys are removed in
+groups of 10,000, each at one moment. An empty P, A or B is refused.
+)",
+                R"(rkv del color size
+rkv del --if-value red color
+rkv del --prefix session/
+)"},
+    CommandSpec{CommandId::kIncr, Place::kEverywhere, "incr", "", "KEY [N]", 1, 2, false,
+                "add to a number",
+                R"(Adds N, or 1, to the decimal number in the key's value, and prints the new
+number. A missing key counts as 0. Numbers are signed and have 64 bits; a sum
+that does not fit is refused. Not under replication forward.
+)",
+                R"(rkv incr visits
+rkv incr stock -5
+)"},
+    CommandSpec{CommandId::kAppend, Place::kEverywhere, "append", "", "KEY VALUE|-|@FILE", 2, 2,
+                true, "add to the end of a value",
+                R"(Takes the value as put does. A missing key is created. Prints the key's version
+and the new size of its value in bytes. Not under replication forward.
+)",
+                R"(date | rkv append log -
+)"},
+    CommandSpec{CommandId::kTxn, Place::kEverywhere, "txn", "", "[FILE|-]", 0, 1, true,
+                "compare and change several keys at once",
+                R"(All steps take effect at one moment, or none does. Not under replication
+forward.
+  if version KEY = 3          or !=, < and >; a missing key has version 0
+  if exists KEY               or: if absent KEY
+  if value KEY = "some text"
+  then                        if all conditions hold; needed after conditions
+    put KEY VALUE|@FILE       or append; also: get KEY, incr KEY [N]
+    del KEY                   or one range, under paxos
+  else                        otherwise
+    get KEY
+  end                         at a terminal and in the shell only
+Words are quoted as in the shell of rkv; a quoted word may span lines. Prints
+the branch that ran and a line for each step. Exit status: 0 `then` ran, 1
+`else` ran.
+)",
+                R"(rkv txn transfer.txn
+printf 'if absent lock\nthen\nput lock me\n' | rkv txn -
+)"},
+    CommandSpec{CommandId::kLoad, Place::kEverywhere, "load", "", "DIR|FILE|-", 1, 1, true,
+                "put many keys, fast",
+                R"(Loads each regular file under a directory, with its path from there as the key.
+A file or standard input (-) may be a dump, lines KEY<TAB>VALUE (no newline in a
+value), or the JSON of `consul kv export` or `etcdctl get --prefix '' -w json`.
+It may be packed with gzip or zstd, or saved by Windows. If a key comes more
+than once, the last value is stored. Prints the numbers of stored keys and of
+errors; the exit status is that of the worst error. Under paxos, --replace makes
+the range of a dump, or all keys, equal to the dump: it puts only what differs.
+)",
+                R"(rkv load /usr/share/zoneinfo
+rkv load users.dump.gz
+rkv load --replace monday.dump
+consul kv export | rkv load -
+)"},
+    CommandSpec{CommandId::kDump, Place::kEverywhere, "dump", "backup", "[FILE|-]", 0, 1, false,
+                "write all keys, or a range, for load",
+                R"(`rkv backup` is another name for it. Without a range, a dump is a backup of the
+whole state: `rkvd --restore FILE` starts a new cluster from it. Under paxos, it
+shows one revision, whatever is written meanwhile. The other replications need
+--consistency eventual. The data goes to FILE.part, which is synced and renamed
+when it is complete; without FILE it goes to standard output. --resume works for
+about a minute.
+)",
+                R"(rkv backup monday.dump
+rkv dump --prefix user/ | gzip >users.dump.gz
+)"},
+    CommandSpec{CommandId::kStatus, Place::kEverywhere, "status", "", "", 0, 0, false,
+                "show the state of every replica",
+                R"(The first line says whether reads and writes work now. The list of replicas
+comes from -f, or from the first server that answers. The exit status is 3 if a
+replica does not answer, or if no replica answers reads. rkv(1) explains the
+columns.
+)",
+                R"(rkv status
+rkv -f replicas.conf -w json status --state-hash
+)"},
+    CommandSpec{CommandId::kHealth, Place::kEverywhere, "health", "", "", 0, 0, false,
+                "tell scripts whether the cluster serves",
+                R"(Reads a key. Prints ok, or says on standard error why no replica answers; the
+exit status is 0 or 3. It takes 3 s at most, or --timeout if that is less.
+)",
+                R"(rkv -f replicas.conf health || logger 'rkv does not serve'
+)"},
+    CommandSpec{CommandId::kReplicas, Place::kEverywhere, "replicas", "", "", 0, 0, false,
+                "list the replicas of the cluster",
+                R"(Prints a replicas file, as the first server that answers knows it: id, host,
+client port and peer port of each replica.
+)",
+                R"(rkv -s kv1.example.org replicas >replicas.conf
+)"},
+    CommandSpec{CommandId::kMember, Place::kEverywhere, "member", "",
+                "list|add|remove|replace|move|move-leader [ID] [HOST]", 1, 3, false,
+                "add, remove, replace and move replicas",
+                R"(HOST is HOST[:PORT[:PEER_PORT]]. add and replace print the id of the new
+replica and the command that starts it on HOST, and wait until it votes. The
+others wait for up to 30 s. With --timeout, each waits that long at most. The
+exit status is 4 if the change is not finished then. It goes on, and the command
+may be repeated. docs/members.txt explains it.
+)",
+                R"(rkv member list
+rkv member add kv4.example.org
+rkv member replace 3 kv5.example.org
+rkv member remove 2
+rkv member move 1 kv1.example.org:7421
+rkv member move-leader 2
+)"},
+    CommandSpec{CommandId::kShell, Place::kCommandLine, "shell", "", "", 0, 0, false,
+                "run commands from the terminal or a script",
+                R"(All lines share one client and its connections. A script goes on after a failed
+command; its exit status is that of the worst failure, in the order 8, 4, 7, 3,
+5, 6, 2, 1.
+
+A line is a command. It may have the options of the command, -w, --timeout,
+--consistency and --max-staleness. '...' and "..." keep blanks in a word. Except
+in '...', \xNN is a byte, and a \ before a \, a quote or a blank is that
+character. A word that begins with a quote or a \ is taken literally: it is
+never an option, - or @FILE. A quoted word may span lines; if its closing quote
+is missing, none of these lines is run. A line that begins with # is a comment.
+A txn without FILE takes the lines up to `end`.
+
+On a terminal, tab completes commands and options, ^R searches the history, ^C
+drops the line, and ^D leaves.
+)",
+                R"(rkv shell
+printf 'put a 1\nget a\n' | rkv shell
+)"},
+    CommandSpec{CommandId::kBench, Place::kCommandLine, "bench", "", "[put|get|mix]", 0, 1, false,
+                "measure the speed, with keys of its own",
+                R"(First puts every key once. At the end removes them all, also after Ctrl-C. With
+--rate, latency counts from when an operation was due. docs/performance.txt
+explains what it prints. The exit status is that of the worst failure.
+)",
+                R"(rkv -f replicas.conf bench --connections 30
+rkv bench mix --reads 95 --rate 5000 --duration 60 --plot bench.svg
+)"},
+    CommandSpec{CommandId::kDemo, Place::kEverywhere, "demo", "", "", 0, 0, false,
+                "show five puts, five gets and five deletes",
+                R"(Its keys begin with rkv-demo- and random digits. It removes them at the end,
+also when it fails or is interrupted, and names those that it could not remove.
+)",
+                ""},
+    CommandSpec{CommandId::kCompletion, Place::kCommandLine, "completion", "", "bash|zsh|fish", 1,
+                2, false, "print a script that completes rkv in your shell",
+                R"(The tab key then completes commands, options, and keys, for which it asks the
+servers. `make install` puts these scripts where the shells find them.
+)",
+                R"(source <(rkv completion bash)
+rkv completion fish >~/.config/fish/completions/rkv.fish
+)"},
+    CommandSpec{CommandId::kVersion, Place::kEverywhere, "version", "", "", 0, 0, false,
+                "print the version of this program", "", ""},
+    CommandSpec{CommandId::kHelp, Place::kEverywhere, "help", "", "[COMMAND|options]", 0, 1, false,
+                "explain a command, or the common options", "", ""},
+    CommandSpec{CommandId::kExit, Place::kShell, "exit", "quit", "", 0, 0, false, "leave the shell",
+                "", ""},
+};
+
+char to_lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
+
+std::string to_lower(std::string_view text) {
+  std::string result(text);
+  for (char& c : result) c = to_lower(c);
+  return result;
+}
+
+bool is_in(const CommandSpec& command, bool in_shell) {
+  return command.place == Place::kEverywhere || (command.place == Place::kShell) == in_shell;
+}
+
+// The number of letters to add, remove, change, or swap with the next one.
+std::size_t distance(std::string_view a, std::string_view b) {
+  std::vector<std::size_t> before;
+  std::vector<std::size_t> last(b.size() + 1);
+  std::iota(last.begin(), last.end(), std::size_t{0});
+  for (std::size_t i = 1; i <= a.size(); ++i) {
+    std::vector<std::size_t> row = {i};
+    for (std::size_t j = 1; j <= b.size(); ++j) {
+      const std::size_t change = a[i - 1] == b[j - 1] ? 0 : 1;
+      row.push_back(std::min({row[j - 1] + 1, last[j] + 1, last[j - 1] + change}));
+      if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1]) {
+        row[j] = std::min(row[j], before[j - 2] + 1);
+      }
+    }
+    before = std::move(last);
+    last = std::move(row);
+  }
+  return last.back();
+}
+
+}  // namespace
+
+std::span<const CommandSpec> command_table() { return kCommands; }
+
+const CommandSpec* find_command(std::string_view given, bool in_shell) {
+  const std::string name = to_lower(given);
+  for (const CommandSpec& command : kCommands) {
+    bool is_meant = command.name == name;
+    for_each_word(command.aliases, [&](std::string_view alias) { is_meant |= alias == name; });
+    if (is_meant && is_in(command, in_shell)) return &command;
+  }
+  return nullptr;
+}
+
+std::string to_command_name(std::string_view given, bool in_shell) {
+  const CommandSpec* const command = find_command(given, in_shell);
+  return command == nullptr ? to_lower(given) : std::string(command->name);
+}
+
+const CommandSpec* nearest_command(std::string_view typed, bool in_shell) {
+  const std::string name = to_lower(typed);
+  const CommandSpec* nearest = nullptr;
+  std::size_t least = (name.size() + 1) / 3 + 1;  // about every third letter may be wrong
+  for (const CommandSpec& command : kCommands) {
+    if (!is_in(command, in_shell)) continue;
+    const auto compare = [&](std::string_view word) {
+      const std::size_t found = word.starts_with(name) ? 1 : distance(name, word);
+      if (found < least) {
+        least = found;
+        nearest = &command;
+      }
+    };
+    compare(command.name);
+    for_each_word(command.aliases, compare);
+  }
+  return nearest;
+}
+
+std::string usage_of(const CommandSpec& command) {
+  std::string usage(command.name);
+  if (!command.arguments.empty()) usage += " " + std::string(command.arguments);
+  return usage;
+}
+
+}  // namespace rkv::cli

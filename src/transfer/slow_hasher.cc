@@ -1,0 +1,80 @@
+#include "transfer/slow_hasher.h"
+
+#include <time.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+namespace rkv::transfer {
+namespace {
+
+// A page takes about 0.2 ms.
+constexpr std::size_t kKeysAtOnce = 500;
+constexpr std::size_t kBytesAtOnce = std::size_t{256} << 10;
+constexpr int kPauseAfterPage = 10;  // times the time that a page takes
+// Reading a page costs about as much as hashing it.
+constexpr int kCostOfHash = 2;
+
+// Of this thread. On a busy machine, a clock would count the time of others too.
+Duration processor_time() {
+  timespec time{};
+  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return Duration{seconds(time.tv_sec).ns + time.tv_nsec};
+}
+
+}  // namespace
+
+void SlowHasher::begin(Done done) {
+  cancel();
+  done_ = std::move(done);
+  hasher_ = std::make_unique<kv::StateHasher>();
+  alive_ = std::make_shared<bool>(true);
+  busy_ = {};
+  scan_ = {};
+  scan_.entries_max = kKeysAtOnce;
+  scan_.size_max = kBytesAtOnce;
+  scan_.at = store_.pin();
+  timer_ = loop_.add_timer(loop_.now(), [this] { read(); });
+}
+
+void SlowHasher::cancel() {
+  if (hasher_ == nullptr) return;
+  loop_.cancel_timer(timer_);
+  alive_.reset();
+  hasher_.reset();
+  done_ = nullptr;
+  store_.unpin(scan_.at);
+}
+
+void SlowHasher::read() {
+  store_.scan(scan_, [this, alive = std::weak_ptr<bool>(alive_)](kv::ScanPage&& page) {
+    if (alive.expired()) return;
+    if (page.gone) return finish(std::nullopt);
+    const Duration before = processor_time();
+    take(page);
+    const Duration took = (processor_time() - before) * kCostOfHash;
+    busy_ = busy_ + took;
+    if (!page.more) return finish(hasher_->finish(scan_.at));
+    scan_ = kv::rest_of(scan_, page);
+    timer_ =
+        loop_.add_timer(net::EventLoop::read_clock() + took * kPauseAfterPage, [this] { read(); });
+  });
+}
+
+void SlowHasher::take(const kv::ScanPage& page) {
+  for (const kv::ScannedEntry& entry : page.entries) {
+    hasher_->add(entry.key, entry.version, entry.value);
+  }
+}
+
+// Not within the call of the store, which may still use the pin.
+void SlowHasher::finish(const std::optional<kv::StateHash>& hash) {
+  timer_ = loop_.add_timer(loop_.now(), [this, hash] {
+    const Done done = std::exchange(done_, nullptr);
+    cancel();
+    done(hash);
+  });
+}
+
+}  // namespace rkv::transfer

@@ -1,0 +1,49 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "base/time.h"
+#include "kv/scan.h"
+#include "kv/state_hash.h"
+#include "kv/store.h"
+#include "net/event_loop.h"
+
+namespace rkv::transfer {
+
+// Hashes the state at one position while later writes are applied. It reads a few keys at a time,
+// and pauses for ten times as long, so that clients do not notice it. For the loop's thread.
+class SlowHasher {
+ public:
+  // Both must outlive the object.
+  SlowHasher(kv::Store& store, net::EventLoop& loop) : store_(store), loop_(loop) {}
+  ~SlowHasher() { cancel(); }
+  SlowHasher(const SlowHasher&) = delete;
+  SlowHasher& operator=(const SlowHasher&) = delete;
+
+  // Begins to hash the present state. `done` runs in a later turn; nothing: the store could not
+  // keep that state for so long. Cancels the hash before.
+  using Done = std::function<void(const std::optional<kv::StateHash>& hash)>;
+  void begin(Done done);
+  void cancel();
+
+  // The processor time that the last hash took, about.
+  Duration busy() const { return busy_; }
+
+ private:
+  void read();
+  void take(const kv::ScanPage& page);
+  void finish(const std::optional<kv::StateHash>& hash);
+
+  kv::Store& store_;
+  net::EventLoop& loop_;
+  Done done_;                                // set while a hash is under way
+  std::unique_ptr<kv::StateHasher> hasher_;  // the same
+  kv::Scan scan_;                            // the next page
+  Duration busy_;
+  net::EventLoop::TimerId timer_ = 0;
+  std::shared_ptr<bool> alive_;  // a page of a cancelled hash is dropped
+};
+
+}  // namespace rkv::transfer

@@ -1,0 +1,103 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/cluster.h"
+#include "base/ids.h"
+#include "base/log.h"
+#include "base/status.h"
+#include "base/time.h"
+#include "base/unique_function.h"
+#include "kv/state_comparison.h"
+#include "kv/store.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
+#include "peers/peers.h"
+#include "replica/manager.h"
+#include "rpc/channel.h"
+#include "transfer/slow_hasher.h"
+#include "wire/peer_messages.h"
+
+namespace rkv::transfer {
+
+// Compares the state of this replica with those of the others. The leader names a position that
+// no replica has reached yet. Each replica hashes its state there, asks all others for their
+// hashes, and judges by itself whether its own state is wrong. For the loop's thread.
+class StateComparer {
+ public:
+  struct Environment {
+    const Cluster& cluster;
+    const peers::Peers& peers;
+    replica::Manager& manager;
+    kv::Store& store;
+    net::EventLoop& loop;
+    net::Resolver& resolver;
+    Logger& logger;
+    rpc::SourceChoice source;
+    // How often the leader begins a comparison; 0: never. If that would take more than half a
+    // percent of a processor, it is less often.
+    Duration interval;
+    // The state of this replica differs from those of `equal`, which are a majority.
+    std::function<void(const std::string& reason, const std::vector<ReplicaId>& equal)> is_wrong;
+  };
+  // Everything passed by reference must outlive the object.
+  explicit StateComparer(Environment environment);
+  ~StateComparer();
+  StateComparer(const StateComparer&) = delete;
+  StateComparer& operator=(const StateComparer&) = delete;
+
+  // Another replica asks for the hash of this state at a position. This begins a comparison here
+  // too. kUnavailable: the state is past that position, or cannot be hashed.
+  using HashDone = UniqueFunction<void(Result<wire::HashedState> hash)>;
+  void hash(ReplicaId from, Position position, HashDone done);
+
+  // From now on there is nothing to compare: the state of this replica is wrong, or gone.
+  void stop(const std::string& reason);
+
+  // The states of the replicas differ, and no majority is equal: a line for an operator. Else
+  // empty.
+  const std::string& problem() const { return problem_; }
+  std::uint64_t compared() const { return compared_; }  // comparisons of this start
+
+ private:
+  void wait(Duration pause);
+  void look_if_leader();
+  void begin(Position position);
+  void ask(const peers::PeerState& peer);
+  void hashed(const std::optional<kv::StateHash>& hash);
+  void end_if_complete();
+  void judge();
+  void end(const std::string& why);
+  void drop_channels();
+
+  const Environment environment_;
+  SlowHasher hasher_;
+  net::EventLoop::TimerId timer_ = 0;     // when to begin the next comparison
+  net::EventLoop::TimerId deadline_ = 0;  // when the position must have been reached
+  std::string why_stopped_;               // empty: it is not
+
+  // The present comparison, or the last one.
+  Position position_ = 0;
+  bool is_open_ = false;
+  kv::HashesByReplica hashes_;     // that are known
+  std::size_t missing_ = 0;        // answers of others that may still come
+  bool is_complete_ = false;       // no replica has refused
+  Result<wire::HashedState> own_;  // kUnavailable: it is not known yet, or there is none
+  std::vector<HashDone> waiting_;  // for it
+  std::set<ReplicaId> asked_;      // the replicas that have asked for it
+  std::vector<std::unique_ptr<rpc::Channel>> channels_;
+
+  std::string problem_;
+  std::uint64_t compared_ = 0;
+  // Callbacks hold this weakly; each comparison has another one.
+  std::shared_ptr<bool> round_;
+};
+
+}  // namespace rkv::transfer

@@ -1,0 +1,95 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/cluster.h"
+#include "base/ids.h"
+#include "base/log.h"
+#include "base/status.h"
+#include "base/time.h"
+#include "env/state_files.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
+#include "peers/peers.h"
+#include "rpc/channel.h"
+
+namespace rkv::transfer {
+
+// Fetches the whole state of another replica when this one has missed writes that no log keeps any
+// more. It asks one replica after another until a state is complete; files that have arrived stay.
+// For the loop's thread.
+class StateFetcher {
+ public:
+  struct Environment {
+    const Cluster& cluster;
+    const peers::Peers& peers;
+    env::StateSink& sink;
+    net::EventLoop& loop;
+    net::Resolver& resolver;
+    Logger& logger;
+    rpc::SourceChoice source;
+    // Only these are asked, if any of them is still a member; none: all may be.
+    std::vector<ReplicaId> wanted;
+    // A state is complete. The next start takes it.
+    std::function<void()> complete;
+  };
+  // Everything passed by reference must outlive the object.
+  explicit StateFetcher(Environment environment);
+  ~StateFetcher();
+  StateFetcher(const StateFetcher&) = delete;
+  StateFetcher& operator=(const StateFetcher&) = delete;
+
+  // This replica needs a state above this position. Call it as long as that is so. The leader is
+  // asked last, because it has most to do.
+  void need(Position above, ReplicaId leader);
+
+  // The replica whose state is fetched, or was, and the position of that state.
+  ReplicaId source() const { return source_; }
+  Position position() const { return files_.position; }
+  std::uint64_t received_bytes() const { return received_bytes_; }  // of the present state
+  std::uint64_t expected_bytes() const { return expected_bytes_; }  // 0: none is being fetched
+  // A line for STATUS; empty if no state is being fetched.
+  std::string progress() const;
+
+ private:
+  void ask_next();
+  ReplicaId next_source() const;
+  bool is_up(ReplicaId replica) const;
+  std::vector<peers::PeerState> peers() const;
+  void ask_files();
+  void begin(const env::StateFiles& files);
+  void read_on();
+  void ask_part(std::uint32_t size);
+  void take(std::string part);
+  void finish();
+  void fail(const std::string& reason);
+
+  const Environment environment_;
+  Position above_ = 0;
+  ReplicaId leader_;
+  bool is_fetching_ = false;
+  ReplicaId source_;                       // that is asked, or was asked last
+  std::unique_ptr<rpc::Channel> channel_;  // to the source
+  std::uint64_t attempt_ = 0;              // callbacks of earlier attempts do nothing
+  net::EventLoop::TimerId retry_timer_ = 0;
+  std::string failure_;  // of the last attempt
+  // Until then no other source is asked: this one has sent files that only it can complete.
+  TimePoint loyal_until_ = kLongAgo;
+
+  env::StateFiles files_;
+  std::vector<std::uint64_t> present_;  // bytes of each file that have arrived
+  std::size_t file_ = 0;                // the one that arrives now
+  std::size_t unwritten_ = 0;           // parts that are on their way to the disk
+  bool is_waiting_ = false;             // a part was asked for
+  std::uint64_t received_bytes_ = 0;
+  std::uint64_t expected_bytes_ = 0;
+  // Callbacks hold this weakly: none runs after the object is destroyed.
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace rkv::transfer

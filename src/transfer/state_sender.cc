@@ -1,0 +1,126 @@
+#include "transfer/state_sender.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace rkv::transfer {
+namespace {
+
+std::uint64_t size_of(const env::StateFiles& copy) {
+  std::uint64_t size = 0;
+  for (const env::StateFile& file : copy.files) size += file.size;
+  return size;
+}
+
+}  // namespace
+
+StateSender::StateSender(env::StateSource& source, KeepLog keep_log, net::EventLoop& loop,
+                         Logger& logger, const Options& options)
+    : source_(source),
+      keep_log_(std::move(keep_log)),
+      loop_(loop),
+      logger_(logger),
+      options_(options) {}
+
+StateSender::~StateSender() { loop_.cancel_timer(idle_timer_); }
+
+void StateSender::files(ReplicaId to, const wire::StateWanted& wanted, FilesDone done) {
+  const bool is_in_use = (has_copy_ || is_copying_) && receiver_ != to &&
+                         loop_.now() < used_at_ + options_.turn_idle_max;
+  if (is_copying_ || is_in_use) {
+    return done(Status(StatusCode::kBusy, "it sends its state to replica " +
+                                              std::to_string(receiver_.value) + " now"));
+  }
+  used_by(to);
+  has_copy_ = false;
+  is_copying_ = true;
+  ++copies_;
+  // The source takes copyable callbacks only.
+  auto waiting = std::make_shared<FilesDone>(std::move(done));
+  source_.make_copy([this, alive = std::weak_ptr<bool>(alive_), to, above = wanted.above,
+                     waiting](const Result<env::StateFiles>& copy) {
+    if (alive.expired()) return;
+    is_copying_ = false;
+    copy_bytes_ = copy.ok() ? size_of(copy.value()) : 0;
+    used_by(to);
+    if (!copy.ok()) {
+      logger_.error("cannot send the state to replica {}: {}", to.value, copy.status().reason());
+      return (*waiting)(Status::unavailable(copy.status().reason()));
+    }
+    if (copy.value().position <= above) {
+      source_.drop_copy();
+      return (*waiting)(Status::unavailable("its own state is not newer"));
+    }
+    has_copy_ = true;
+    env::StateFiles files = copy.value();
+    files.copy = copies_;
+    logger_.info("sending the state at position {} to replica {}: {} files", files.position,
+                 to.value, files.files.size());
+    (*waiting)(std::move(files));
+  });
+}
+
+void StateSender::done_with(ReplicaId receiver) {
+  if (receiver_ == receiver) used_at_ = kLongAgo;
+}
+
+// Keeps the copy, and the writes after it: the more there is to send, the more is written
+// meanwhile.
+void StateSender::used_by(ReplicaId receiver) {
+  receiver_ = receiver;
+  used_at_ = loop_.now();
+  keep_log_(used_at_ + options_.log_kept, copy_bytes_);
+  if (idle_timer_ == 0) look_for_idle();
+}
+
+void StateSender::look_for_idle() {
+  const TimePoint idle_at = used_at_ + options_.copy_idle_max;
+  idle_timer_ = 0;
+  if (loop_.now() < idle_at || is_copying_) {
+    idle_timer_ = loop_.add_timer(std::max(idle_at, loop_.now() + options_.turn_idle_max),
+                                  [this] { look_for_idle(); });
+  } else if (std::exchange(has_copy_, false)) {
+    source_.drop_copy();
+  }
+}
+
+void StateSender::part(ReplicaId to, const wire::StatePartWanted& wanted, PartDone done) {
+  if (!has_copy_ || wanted.copy != copies_ || to != receiver_) {
+    return done(Status::unavailable("this copy of the state is gone"));
+  }
+  if (wanted.size == 0 || wanted.size > env::kStatePartMax) {
+    return done(
+        Status::invalid("a part has 1 to " + std::to_string(env::kStatePartMax) + " bytes"));
+  }
+  used_by(to);
+  const TimePoint when = time_for(wanted.size);
+  if (when <= loop_.now()) return read(wanted, std::move(done));
+  loop_.add_timer(when, [this, alive = std::weak_ptr<bool>(alive_), wanted,
+                         waiting = std::make_shared<PartDone>(std::move(done))] {
+    if (!alive.expired()) read(wanted, std::move(*waiting));
+  });
+}
+
+// When the next part of this size may be sent.
+TimePoint StateSender::time_for(std::uint64_t bytes) {
+  if (options_.bytes_per_second == 0) return loop_.now();
+  constexpr std::uint64_t kMicrosecond = 1000000;
+  const TimePoint when = std::max(next_part_at_, loop_.now());
+  next_part_at_ =
+      when +
+      microseconds(static_cast<std::int64_t>(bytes * kMicrosecond / options_.bytes_per_second));
+  return when;
+}
+
+void StateSender::read(const wire::StatePartWanted& wanted, PartDone done) {
+  source_.read(wanted.file, wanted.offset, wanted.size,
+               [this, alive = std::weak_ptr<bool>(alive_),
+                waiting = std::make_shared<PartDone>(std::move(done))](Result<std::string> part) {
+                 if (alive.expired()) return;
+                 if (!part.ok()) return (*waiting)(part.status());
+                 sent_bytes_ += part.value().size();
+                 (*waiting)(wire::StatePart{std::move(part).value()});
+               });
+}
+
+}  // namespace rkv::transfer

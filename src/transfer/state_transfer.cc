@@ -1,0 +1,83 @@
+#include "transfer/state_transfer.h"
+
+#include <utility>
+
+#include "net/poster.h"
+
+namespace rkv::transfer {
+namespace {
+
+StateSender::Options sender_options(std::uint64_t bytes_per_second) {
+  StateSender::Options options;
+  options.bytes_per_second = bytes_per_second;
+  return options;
+}
+
+}  // namespace
+
+StateTransfer::StateTransfer(const Environment& environment)
+    : environment_(environment),
+      export_(environment.data.store().database(), environment.data.sent_state_path(),
+              poster(environment.loop)),
+      import_(environment.data.state_folders(), poster(environment.loop)),
+      sender_(
+          export_,
+          [&manager = environment.manager](TimePoint until, std::uint64_t bytes) {
+            manager.keep_more(until, bytes);
+          },
+          environment.loop, environment.logger, sender_options(environment.bytes_per_second)),
+      fetcher_({environment.cluster, environment.peers, import_, environment.loop,
+                environment.resolver, environment.logger, environment.source,
+                environment.data.lost() ? environment.data.lost()->equal : std::vector<ReplicaId>(),
+                [this] {
+                  environment_.wants_restart("to start again with the state of another replica");
+                }}),
+      comparer_({environment.cluster, environment.peers, environment.manager,
+                 environment.data.store(), environment.loop, environment.resolver,
+                 environment.logger, environment.source, environment.compare_interval,
+                 [this](const std::string& reason, const std::vector<ReplicaId>& equal) {
+                   state_is_wrong(reason, equal);
+                 }}) {
+  environment_.data.set_damage_handler([this](const std::string& reason) {
+    stop_serving(reason);
+    environment_.wants_restart("because its state is damaged");
+  });
+  if (environment_.data.lost()) stop_serving(environment_.data.lost()->reason);
+}
+
+StateTransfer::~StateTransfer() { environment_.data.set_damage_handler(nullptr); }
+
+void StateTransfer::serve(peers::PeerService& peers, service::ClientService& clients) {
+  peers.send_states(sender_);
+  peers.compare_states(comparer_);
+  clients.add_tcp_counter("state_bytes_sent", [this] { return sender_.sent_bytes(); });
+  clients.add_tcp_counter("state_bytes_received", [this] { return fetcher_.received_bytes(); });
+  clients.add_tcp_counter("state_bytes_expected", [this] { return fetcher_.expected_bytes(); });
+  clients.add_tcp_counter("states_compared", [this] { return comparer_.compared(); });
+  clients.set_remedy([this] { return progress(); });
+}
+
+void StateTransfer::look_at(const protocol::Role& role) {
+  if (role.needs_state) fetcher_.need(role.state_above, role.leader);
+}
+
+std::string StateTransfer::progress() const {
+  return environment_.manager.role().needs_state ? fetcher_.progress() : comparer_.problem();
+}
+
+// Its votes count on: they are in the log.
+void StateTransfer::stop_serving(const std::string& reason) {
+  environment_.peers.refuse_clients("this replica does not serve, because its state is damaged: " +
+                                    reason);
+  environment_.logger.error("{}", environment_.peers.problem());
+  comparer_.stop("its state is damaged");
+}
+
+void StateTransfer::state_is_wrong(const std::string& reason, const std::vector<ReplicaId>& equal) {
+  stop_serving(reason);
+  environment_.data.lose_state({reason, equal}, [this] {
+    environment_.wants_restart("to get the state of another replica");
+  });
+}
+
+}  // namespace rkv::transfer

@@ -1,0 +1,75 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/cluster.h"
+#include "base/ids.h"
+#include "base/log.h"
+#include "base/time.h"
+#include "datadir/replica_data.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
+#include "peers/peer_service.h"
+#include "peers/peers.h"
+#include "protocol/protocol.h"
+#include "replica/manager.h"
+#include "rpc/channel.h"
+#include "service/client_service.h"
+#include "storage/state_export.h"
+#include "storage/state_import.h"
+#include "transfer/state_comparer.h"
+#include "transfer/state_fetcher.h"
+#include "transfer/state_sender.h"
+
+namespace rkv::transfer {
+
+// Sends the whole state of this replica to others, and fetches that of another one if this replica
+// has missed too much, or if its own state is damaged. To find damage, it compares its state with
+// those of the others. Only for replicas whose states are comparable, that is with paxos. For the
+// loop's thread.
+class StateTransfer {
+ public:
+  struct Environment {
+    const Cluster& cluster;
+    datadir::ReplicaData& data;
+    replica::Manager& manager;
+    peers::Peers& peers;
+    net::EventLoop& loop;
+    net::Resolver& resolver;
+    Logger& logger;
+    rpc::SourceChoice source;            // of connections to other replicas
+    std::uint64_t bytes_per_second = 0;  // that are sent; 0: no limit
+    Duration compare_interval;           // service::StateComparer
+    // The next start takes a state that is complete, or begins without one that is damaged.
+    std::function<void(const char* why)> wants_restart;
+  };
+  // Everything passed by reference must outlive the object.
+  explicit StateTransfer(const Environment& environment);
+  ~StateTransfer();
+  StateTransfer(const StateTransfer&) = delete;
+  StateTransfer& operator=(const StateTransfer&) = delete;
+
+  // Adds its procedures, and what STATUS reports about it. Both services must not be used after the
+  // object is destroyed.
+  void serve(peers::PeerService& peers, service::ClientService& clients);
+
+  // Call it when the role may have changed.
+  void look_at(const protocol::Role& role);
+
+ private:
+  void state_is_wrong(const std::string& reason, const std::vector<ReplicaId>& equal);
+  void stop_serving(const std::string& reason);
+  std::string progress() const;
+
+  const Environment environment_;
+  storage::StateExport export_;
+  storage::StateImport import_;
+  StateSender sender_;
+  StateFetcher fetcher_;
+  StateComparer comparer_;
+};
+
+}  // namespace rkv::transfer

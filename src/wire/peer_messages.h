@@ -1,0 +1,132 @@
+#pragma once
+
+#include <rpc/rpc.h>
+
+#include <array>
+#include <cstdint>
+#include <string>
+
+#include "admission/meeting.h"
+#include "base/ids.h"
+#include "base/limits.h"
+#include "base/xdr.h"
+#include "env/state_files.h"
+#include "protocol/list_change.h"
+#include "protocol/message.h"
+
+namespace rkv::wire {
+
+// The arguments and results of KV_PEER_PROG, as types of this program. kv.x describes the same
+// bytes for others. Define a new message in the message.h of its protocol and in kv.x; nothing here
+// names it.
+
+struct Envelope {  // kv_envelope
+  ClusterId cluster;
+  std::uint32_t group = 0;
+  ReplicaId sender;
+  ReplicaId recipient;
+  Incarnation incarnation = 0;
+  std::uint32_t replication = 0;  // a kv_replication, or a value of another release
+  std::uint32_t lease_ms = 0;
+  ReplicaId coordinator;
+  static void fields(auto& io, auto& it) {
+    io(it.cluster, it.group, it.sender, it.recipient, it.incarnation, it.replication, it.lease_ms,
+       it.coordinator, xdr::Extension());
+  }
+};
+
+// A request of a protocol (kv_peer_message), or a hello.
+struct PeerRequest {
+  std::uint32_t phase = 0;       // a kv_phase; 0: a hello
+  protocol::MessagePtr message;  // null for a hello
+  static void fields(auto& io, auto& it);
+};
+// The answer to a request (kv_peer_answer).
+struct PeerAnswer {
+  std::uint32_t phase = 0;  // of the request
+  protocol::MessagePtr message;
+  static void fields(auto& io, auto& it);
+};
+
+struct StateWanted {  // kv_state_wanted
+  Position above = 0;
+  static void fields(auto& io, auto& it) { io(it.above); }
+};
+struct StatePartWanted {  // kv_state_part_wanted
+  std::uint64_t copy = 0;
+  std::uint32_t file = 0;
+  std::uint64_t offset = 0;
+  std::uint32_t size = 0;
+  static void fields(auto& io, auto& it) { io(it.copy, it.file, it.offset, it.size); }
+};
+struct StatePart {  // kv_state_part
+  std::string data;
+  static void fields(auto& io, auto& it) { io(xdr::bytes(it.data, env::kStatePartMax)); }
+};
+
+struct HashWanted {  // kv_hash_wanted
+  Position position = 0;
+  static void fields(auto& io, auto& it) { io(it.position); }
+};
+struct HashedState {  // kv_state_hash
+  std::array<std::uint8_t, 16> hash{};
+  Position position = 0;
+  std::uint64_t keys = 0;
+  static void fields(auto& io, auto& it) { io(it.hash, it.position, it.keys); }
+};
+
+template <typename Content>
+struct PeerCall {  // kv_rput_args, kv_meet_args, kv_state_files_args, ...
+  Envelope envelope;
+  Content content;
+  static void fields(auto& io, auto& it) { io(it.envelope, it.content, xdr::Extension()); }
+};
+
+// The head of every result: the envelope of an answer, or the reason why there is no answer.
+struct PeerResult {
+  std::uint32_t status = 0;  // a kv_status; if not KV_OK: a reason, no envelope
+  Envelope envelope;
+  std::string reason;  // a printable line
+  ReplicaId replica;   // that gives the reason
+};
+template <typename Content>
+struct PeerResultOf : PeerResult {  // kv_rput_result, kv_meet_result, ...
+  Content content;
+  static void fields(auto& io, auto& it) {
+    io(it.status);
+    if (it.status == 0) {
+      io(it.envelope, it.content, xdr::Extension());
+    } else {
+      io(xdr::text(it.reason, kReasonSizeMax), it.replica, xdr::Extension());
+    }
+  }
+};
+
+using RputArgs = PeerCall<PeerRequest>;
+using RputResult = PeerResultOf<PeerAnswer>;
+using MeetArgs = PeerCall<admission::Meeting>;
+using MeetResult = PeerResultOf<admission::Meeting>;
+using StateFilesArgs = PeerCall<StateWanted>;
+using StateFilesResult = PeerResultOf<env::StateFiles>;
+using StatePartArgs = PeerCall<StatePartWanted>;
+using StatePartResult = PeerResultOf<StatePart>;
+using HashStateArgs = PeerCall<HashWanted>;
+using HashStateResult = PeerResultOf<HashedState>;
+using ChangeListArgs = PeerCall<protocol::ListRequest>;
+using ChangeListResult = PeerResultOf<protocol::ListAnswer>;
+
+// Their XDR routines, for rpc::Procedure, rpc::Reply and svc_getargs().
+bool_t xdr_rput_args(XDR* stream, RputArgs* args);
+bool_t xdr_rput_result(XDR* stream, RputResult* result);
+bool_t xdr_meet_args(XDR* stream, MeetArgs* args);
+bool_t xdr_meet_result(XDR* stream, MeetResult* result);
+bool_t xdr_state_files_args(XDR* stream, StateFilesArgs* args);
+bool_t xdr_state_files_result(XDR* stream, StateFilesResult* result);
+bool_t xdr_state_part_args(XDR* stream, StatePartArgs* args);
+bool_t xdr_state_part_result(XDR* stream, StatePartResult* result);
+bool_t xdr_hash_state_args(XDR* stream, HashStateArgs* args);
+bool_t xdr_hash_state_result(XDR* stream, HashStateResult* result);
+bool_t xdr_change_list_args(XDR* stream, ChangeListArgs* args);
+bool_t xdr_change_list_result(XDR* stream, ChangeListResult* result);
+
+}  // namespace rkv::wire

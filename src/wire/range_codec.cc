@@ -1,0 +1,198 @@
+#include "wire/range_codec.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/crc32c.h"
+#include "base/limits.h"
+#include "base/xdr.h"
+#include "wire/wire.h"
+
+namespace rkv::wire {
+namespace {
+
+using kv::RangeWhat;
+using kv::Scan;
+
+// The enum goes over the wire by its numbers.
+static_assert(static_cast<int>(RangeWhat::kEntries) == KV_RANGE_ENTRIES);
+static_assert(static_cast<int>(RangeWhat::kKeys) == KV_RANGE_KEYS);
+static_assert(static_cast<int>(RangeWhat::kCount) == KV_RANGE_COUNT);
+
+constexpr std::uint32_t kTokenVersion = 2;
+// Two checksums, the version, the replica, two numbers, the listing, a key with its length and
+// padding.
+static_assert(2 * 4 + 4 + 4 + 2 * 8 + 4 + 4 + kKeySizeMax + 3 <= kTokenSizeMax);
+// The bytes of an entry on the wire besides key and value: two lengths, their padding, three
+// numbers.
+constexpr std::size_t kEntryOverheadMax = 2 * (4 + 3) + 3 * 8;
+// The bytes of a page besides its entries.
+constexpr std::size_t kPageOverheadMax = 64 + kTokenSizeMax;
+
+struct Token {
+  std::uint32_t arguments = 0;  // see checksum_of()
+  ReplicaId replica;            // 0 without a total order, as the next three
+  Incarnation incarnation = 0;
+  Position position = 0;
+  std::uint32_t listing = 0;
+  std::string last;
+  static void fields(auto& io, auto& it) {
+    io(it.arguments, it.replica, it.incarnation, it.position, it.listing,
+       xdr::bytes(it.last, kKeySizeMax));
+  }
+};
+
+// Covers the cluster and the selected keys, but not the limits of a page.
+std::uint32_t checksum_of(std::string_view first, std::string_view end, bool reverse,
+                          RangeWhat what, const Cluster& cluster) {
+  return crc32c(
+      0, xdr::encode(cluster.id, xdr::bytes(first, kKeySizeMax), xdr::bytes(end, kKeySizeMax),
+                     reverse, static_cast<std::uint32_t>(what)));
+}
+
+std::string encode(const Token& token) {
+  const std::string body = xdr::encode(kTokenVersion, token);
+  return xdr::encode(crc32c(0, body)) + body;
+}
+
+Result<Token> decode(std::string_view bytes) {
+  const Status no_token =
+      Status::invalid("no replica has made this token: a listing begins with an empty one");
+  xdr::Reader reader(bytes);
+  std::uint32_t checksum = 0;
+  reader(checksum);
+  if (!reader.ok() || crc32c(0, bytes.substr(reader.position())) != checksum) return no_token;
+  std::uint32_t version = 0;
+  reader(version);
+  if (version != kTokenVersion) {
+    return Status::invalid(
+        "the token is of another version of rkv than this replica runs: list again from the "
+        "beginning");
+  }
+  Token token;
+  reader(token);
+  if (!reader.finish().ok()) return no_token;
+  return token;
+}
+
+// Whether this replica may still keep the state of a token, as far as the token shows.
+Status check_place(const Token& token, const Cluster& cluster, bool has_total_order) {
+  if (!has_total_order) {
+    const bool is_of_any = token.replica.value == 0 && token.incarnation == 0 &&
+                           token.position == 0 && token.listing == 0;
+    if (is_of_any) return {};
+    return Status::invalid("the token is of a listing at one revision, which needs paxos");
+  }
+  if (token.position == 0) {
+    return Status::invalid(
+        "the token is of a page with one_page: no state was kept for another page");
+  }
+  if (token.replica != cluster.self) {
+    return {StatusCode::kRevisionGone,
+            "the listing was begun at replica " + std::to_string(token.replica.value) +
+                ", and only that one keeps its state: ask it for the next page, or list again from "
+                "the beginning"};
+  }
+  if (token.incarnation != cluster.incarnation) {
+    return {StatusCode::kRevisionGone,
+            "this replica has been restarted since the listing was begun, and has not kept its "
+            "state: list again from the beginning"};
+  }
+  return {};
+}
+
+bool is_within(std::string_view key, const Scan& scan) {
+  return !key.empty() && key >= scan.first && (scan.end.empty() || key < scan.end);
+}
+
+// A limit from the arguments: 0 means the highest one, and higher ones are lowered to it.
+std::size_t limit_of(u_int wanted, std::size_t max) {
+  return wanted == 0 ? max : std::min<std::size_t>(wanted, max);
+}
+
+}  // namespace
+
+Result<Listing> listing_from_wire(const kv_range_args& args, const Cluster& cluster,
+                                  bool has_total_order, bool in_order) {
+  const int what = number_of(args.what);
+  if (what < KV_RANGE_ENTRIES || what > KV_RANGE_COUNT) {
+    return Status::invalid("a listing of the unknown kind " + std::to_string(what));
+  }
+  Scan scan;
+  scan.first = view_of(args.first);
+  scan.end = view_of(args.end);
+  scan.reverse = args.reverse != FALSE;
+  scan.what = static_cast<RangeWhat>(what);
+  scan.entries_max = limit_of(args.limit, kEntriesMax);
+  scan.size_max = limit_of(args.size_max, kPageSizeMax);
+  const std::uint32_t arguments =
+      checksum_of(scan.first, scan.end, scan.reverse, scan.what, cluster);
+  if (args.token.kv_token_len == 0)
+    return Listing{std::move(scan), arguments, args.one_page != FALSE};
+
+  Result<Token> decoded = decode(view_of(args.token));
+  if (!decoded.ok()) return decoded.status();
+  Token& token = decoded.value();
+  if (token.arguments != arguments || !is_within(token.last, scan)) {
+    return Status::invalid(
+        "the token is of another listing: all its pages have the same first, end, reverse and "
+        "what");
+  }
+  const Status status = check_place(token, cluster, has_total_order);
+  if (!status.ok()) return status;
+  if (!in_order) {
+    scan.behind = std::move(token.last);
+    return Listing{std::move(scan), arguments, args.one_page != FALSE};
+  }
+  kv::ScanPage behind;
+  behind.last = std::move(token.last);
+  behind.position = token.position;
+  Listing rest{kv::rest_of(scan, behind), arguments, args.one_page != FALSE};
+  rest.scan.at = token.position;
+  rest.scan.listing = token.listing;
+  return rest;
+}
+
+std::string token_behind(const Listing& listing, const kv::ScanPage& page, const Cluster& cluster,
+                         bool has_total_order) {
+  if (!page.more) return {};
+  RKV_CHECK(!page.last.empty(), "a page with more after it ends at a key");
+  Token token;
+  token.arguments = listing.arguments;
+  if (has_total_order) {
+    token.replica = cluster.self;
+    token.incarnation = cluster.incarnation;
+    token.position = listing.one_page ? 0 : page.position;
+    token.listing = page.listing;
+  }
+  token.last = page.last;
+  return encode(token);
+}
+
+OutgoingPage::OutgoingPage(const kv::ScanPage& page, std::string_view token) {
+  entries_.reserve(page.entries.size());
+  for (const kv::ScannedEntry& each : page.entries) {
+    entries_.push_back({key_to_wire(each.key),
+                        {value_to_wire(each.value), each.version, {each.created, each.modified}}});
+  }
+  wire_.entries.entries_len = static_cast<u_int>(entries_.size());
+  wire_.entries.entries_val = entries_.data();
+  wire_.count = page.count;
+  wire_.revision = page.position;
+  wire_.next.kv_token_len = static_cast<u_int>(token.size());
+  wire_.next.kv_token_val = const_cast<char*>(token.data());
+}
+
+std::size_t size_on_wire(const kv::ScanPage& page) {
+  std::size_t size = kPageOverheadMax;
+  for (const kv::ScannedEntry& each : page.entries) {
+    size += each.key.size() + each.value.size() + kEntryOverheadMax;
+  }
+  return size;
+}
+
+}  // namespace rkv::wire
