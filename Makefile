@@ -1,7 +1,8 @@
 # rkv: `make` builds build/rkvd and build/rkv.
-#   make check            the include rules and all tests
-#   make lint             clang-format and clang-tidy, of what has changed since it last passed;
-#                         RECORD=--record has clones begin with the current commit (tests/lint.py)
+#   make check            the include rules and all tests; warnings are errors
+#   make lint             the format, scripts, and all warnings and clang-tidy for the sources that
+#                         have changed (tests/lint.py). ONLY="src/rkv src/net" checks these paths;
+#                         RECORD=--record has clones begin with the current commit
 #   make format           rewrites the sources as clang-format wants them
 #   make clean
 #   make help             these targets, those of scripts/install.mk (install, packages), and those
@@ -11,6 +12,7 @@
 #   SAN=address,undefined or SAN=thread    with sanitizers, in a folder of its own
 #   UNITY=1                                compiles related sources as one unit: a whole build
 #                                          takes a third less time, the next one after a change more
+#   WERROR=1                               warnings are errors, as in make check
 #   V=1                                    shows the commands
 #   FAILPOINTS=1                           also build/failpoints/rkvd, in which RKVD_FAILPOINTS has
 #                                          something go wrong at named places; RKVD_FAILPOINTS=list
@@ -37,7 +39,11 @@ CFLAGS ?= -O2 -g1
 # librkv.so needs this. All sources get it, so that they can share a precompiled header.
 PIC := -fPIC -fno-semantic-interposition
 SANITIZE := $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer)
-WARN := -Wall -Wextra -Wconversion -Wshadow -Winvalid-pch -Werror
+WARNINGS := -Wall -Wextra -Wconversion -Wshadow -Winvalid-pch
+# A newer compiler has new warnings, and they must not stop the build of a user.
+WERROR ?= $(filter check,$(MAKECMDGOALS))
+AS_ERRORS := $(if $(filter-out 0,$(WERROR)),-Werror)
+WARN := $(WARNINGS) $(AS_ERRORS)
 # GCC warns of what the code of a sanitizer may leave uninitialized, not the program.
 WARN += $(if $(SAN),-Wno-maybe-uninitialized)
 INCLUDE := -iquote src -iquote tests -isystem $(GEN) -isystem /usr/include/tirpc
@@ -46,8 +52,11 @@ WARN += $(if $(UNITY),-Wno-subobject-linkage -Wno-shadow)
 COMPILE_CXX = $(CXX) -std=c++20 $(WARN) $(INCLUDE) $(SANITIZE) $(PIC) -pthread $(CPPFLAGS) \
               $(CXXFLAGS)
 # What rpcgen makes is C, and is compiled as it comes; it warns of unused things.
-COMPILE_C = $(CC) -Wall -Wextra -Werror -Wno-unused-variable -Wno-unused-parameter \
+COMPILE_C = $(CC) -Wall -Wextra $(AS_ERRORS) -Wno-unused-variable -Wno-unused-parameter \
             -Wno-cast-function-type $(INCLUDE) $(SANITIZE) -fPIC -pthread $(CPPFLAGS) $(CFLAGS)
+# Ends a command that compiles. Its warnings stay in a file, so that make check compiles it again.
+KEEP_WARNINGS = $(if $(MAKE_TERMERR),-fdiagnostics-color) 2>$@.warnings; status=$$?; \
+                cat $@.warnings >&2; [ -s $@.warnings ] || rm $@.warnings; exit $$status
 LINK = $(CXX) $(SANITIZE) -pthread $(LDFLAGS)
 LIBS := -lrocksdb -ltirpc -lhiredis -labsl_throw_delegate -lspdlog -lfmt -lboost_program_options \
         -lxxhash -lz -lzstd
@@ -81,7 +90,7 @@ define COMPILE
 $(call SAY,C++)
 $(if $(findstring /unity/,$@),\
   bash scripts/compile_as_one.sh $@ $(filter src/%.cc tests/%.cc,$^) -- $(COMPILE_UNIT),\
-  $(COMPILE_UNIT) -c -o $@ $<)
+  $(COMPILE_UNIT) -c -o $@ $<) $(KEEP_WARNINGS)
 endef
 COMPILE_UNIT = $(COMPILE_CXX) $(FLAGS) -include $(HEADER) -MD -MP
 
@@ -174,7 +183,7 @@ $(SOURCE_OBJECTS) $(MAINS) $(FAILPOINT_MAIN): | $(BUILD)/src.h.gch $(GEN)/kv.h
 $(SOURCE_OBJECTS) $(MAINS) $(FAILPOINT_MAIN): $(BUILD)/src.h
 
 # Headers of libraries that many sources read, compiled once. Each source includes what it needs all
-# the same: make lint reads it without this.
+# the same: clang-tidy reads it without this.
 PRECOMPILED := algorithm array charconv chrono cstddef cstdint cstring deque filesystem \
                fmt/format.h functional map memory mutex optional set string string_view thread \
                utility variant vector
@@ -189,16 +198,16 @@ $(BUILD)/src.h $(BUILD)/tests.h: FORCE | $(BUILD)/packages
 	@if cmp -s $@.now $@; then rm $@.now; else mv $@.now $@; fi
 $(BUILD)/src.h.gch $(BUILD)/tests.h.gch: %.gch: %
 	$(call SAY,C++)
-	$(COMPILE_CXX) $(FLAGS) -x c++-header -MD -MP -o $@ $<
+	$(COMPILE_CXX) $(FLAGS) -x c++-header -MD -MP -o $@ $< $(KEEP_WARNINGS)
 
 $(BUILD)/obj/%.c.o: %.c | $(GEN)/kv.h
 	@mkdir -p $(@D)
 	$(call SAY,C)
-	$(COMPILE_C) -MD -MP -c -o $@ $<
+	$(COMPILE_C) -MD -MP -c -o $@ $< $(KEEP_WARNINGS)
 
 $(STUBS:%.c=%.o): %.o: %.c
 	$(call SAY,C)
-	$(COMPILE_C) -MD -MP -c -o $@ $<
+	$(COMPILE_C) -MD -MP -c -o $@ $< $(KEEP_WARNINGS)
 
 # rpcgen names what it includes after its input, and refuses to overwrite: so it runs in $(GEN), on
 # a copy, into a file that is not there.
@@ -250,8 +259,10 @@ check: $(RELEASED_PROGRAMS) $(if $(UNITY),$(UNITS_BY_SIZE:%=$(BUILD)/unity/%.o))
 	BUILD=$(BUILD) TIMEOUT_FACTOR=$(TIMEOUT_FACTOR) python3 tests/run.py
 
 lint: $(TEST_HEADERS)
-	CLANG_FORMAT=$(CLANG_FORMAT) CLANG_TIDY=$(CLANG_TIDY) \
-	  python3 tests/lint.py $(RECORD) $(INCLUDE) -isystem src/librkv
+	CXX='$(CXX)' CLANG_FORMAT='$(CLANG_FORMAT)' CLANG_TIDY='$(CLANG_TIDY)' \
+	  python3 -B tests/lint.py $(RECORD) --only='$(ONLY)' --generated=$(GEN) \
+	  --includes='$(INCLUDE) -isystem src/librkv' --warnings='$(WARNINGS) -pthread' \
+	  --precompile='$(PRECOMPILED)'
 format:
 	$(CLANG_FORMAT) -i $(shell git ls-files '*.h' '*.cc')
 
@@ -264,5 +275,9 @@ help:
 
 clean:
 	rm -rf build
+
+# What was compiled with warnings is compiled again when they are errors.
+WARNED := $(if $(AS_ERRORS),$(shell find $(BUILD) -name '*.warnings' 2>/dev/null))
+$(WARNED:.warnings=): FORCE
 
 -include $(shell find $(BUILD) -name '*.d' 2>/dev/null)

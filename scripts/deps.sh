@@ -14,7 +14,7 @@ build_packages='g++ gcc cpp make libc6-dev libtirpc-dev rpcsvc-proto libboost-pr
 # Tests run an rpcbind and an sshd of their own, where nothing else sees them.
 check_packages='libcppunit-dev pkg-config rpcbind strace python3 tshark openssh-client
   openssh-server iproute2 patch e2fsprogs mount zsh fish redis-server'
-lint_packages='clang-format clang-tidy git liburing-dev'
+lint_packages='clang-format clang-tidy git liburing-dev python3 shellcheck flake8 mypy'
 fuzz_packages='clang libclang-rt-14-dev'   # of Debian 12, whose clang is version 14
 bench_packages='etcd-server libzookeeper-java default-jre-headless redis-server liburing-dev'
 deb_packages='debhelper lintian mmdebstrap systemd-container docker.io docker-compose'

@@ -1,181 +1,195 @@
 #!/usr/bin/env python3
-"""clang-format and clang-tidy, once for each content of a source and of the headers it includes.
+"""Checks the format of all C++ files, the newer scripts, and the sources that have changed.
 
-    lint.py [--record] FLAG...      FLAGs are those that the compiler gets, to find headers
+A source is compiled alone with all warnings as errors, and clang-tidy reads it. That is done once
+for each content of the source and its headers, and for each version and flags of the two tools.
 
-What has passed is known from two places: build/lint, of earlier runs in this tree, and the commit
-in .ci/linted, whose sources have all passed. So a clone checks what has changed since that commit.
---record writes the current commit there, when everything has passed.
+What has passed is known from two places. build/lint has a stamp for each source that has passed in
+this tree. .ci/linted has the full id of an ancestor of HEAD whose sources have all passed, and
+below it the hash of the tools. Anybody can edit that file. So a twentieth of the sources that only
+it vouches for are checked too; the id of HEAD chooses them.
 """
 
+import argparse
 import concurrent.futures
-import functools
 import hashlib
 import os
 import re
-import subprocess
+import shlex
+import signal
 import sys
+import tempfile
+
+import lint_tools
+from lint_tree import GENERATED, SUITE_HEADER, SUITES, Commit, Directory, git, working_files
 
 TOP = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 STAMPS = 'build/lint'
 RECORD = '.ci/linted'
-INCLUDE = re.compile(rb'^[ \t]*#[ \t]*include[ \t]*[<"]([^>"]+)[>"]', re.MULTILINE)
-# Headers that are made, and of what.
-GENERATED = {'kv.h': 'kv.x', 'kv_types.inc': 'kv.x', 'ledger.h': 'tests/unit/rpc/ledger.x'}
-FORMAT = os.environ.get('CLANG_FORMAT', 'clang-format')
-TIDY = os.environ.get('CLANG_TIDY', 'clang-tidy')
-# How many states of a function the static analyzer follows: a quarter of what it would by itself,
-# for a third of the time.
-ANALYZER = [f'--extra-arg={word}' for word in
-            ('-Xclang', '-analyzer-config', '-Xclang', 'max-nodes=50000')]
+SAMPLE_ONE_IN = 20
+FILES_PER_FORMAT_CALL = 50
 
 
-def git(*arguments, **options):
-    """The output of a git command; empty if it fails."""
-    return subprocess.run(['git', *arguments], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
-                          check=False, **options).stdout
+def say(line):
+    """Prints a line at once and in one piece."""
+    print(f'lint: {line}\n', end='', flush=True)
 
 
-class Tree:
-    """The files of a commit, or those that git knows in the working directory."""
-
-    def __init__(self, commit=None):
-        self.contents = self.read_commit(commit) if commit else self.read_directory()
-
-    @staticmethod
-    def read_directory():
-        contents = {}
-        for path in git('ls-files', '-z', '-c', '-o', '--exclude-standard').decode().split('\0'):
-            if path and os.path.isfile(path) and not path.startswith('tests/fuzz/corpus/'):
-                with open(path, 'rb') as file:
-                    contents[path] = file.read()
-        return contents
-
-    @staticmethod
-    def read_commit(commit):
-        names = git('ls-tree', '-r', '-z', '--name-only', commit).decode().split('\0')
-        wanted = [name for name in names
-                  if name.endswith(('.h', '.cc', '.x', '.inc', '.clang-tidy', '.clang-format'))]
-        asked = ''.join(f'{commit}:{name}\n' for name in wanted).encode()
-        answer, contents, at = git('cat-file', '--batch', input=asked), {}, 0
-        for name in wanted:
-            end = answer.index(b'\n', at)
-            size = int(answer[at:end].split()[2])
-            contents[name] = answer[end + 1:end + 1 + size]
-            at = end + 1 + size + 1
-        return contents
-
-    def find(self, header, source):
-        """The file that an #include in a source means, or None if it is not of this project."""
-        places = [os.path.dirname(source), 'src', 'tests']
-        paths = [os.path.normpath(f'{place}/{header}') for place in places]
-        return next((path for path in paths if path in self.contents), GENERATED.get(header))
-
-    @functools.lru_cache(maxsize=None)
-    def direct(self, path):
-        """What a file includes itself."""
-        found = INCLUDE.findall(self.contents.get(path, b''))
-        return {self.find(header.decode(), path) for header in found} - {None}
-
-    def with_headers(self, path):
-        """A source and every header of the project that is read with it."""
-        seen, new = {path}, {path}
-        while new:
-            new = set().union(*(self.direct(each) for each in new)) - seen
-            seen |= new
-        return sorted(seen)
-
-    @functools.lru_cache(maxsize=None)
-    def hash_of(self, path):
-        """Of one file."""
-        return hashlib.sha256(self.contents.get(path, b'')).digest()
-
-    def fingerprint(self, path):
-        """Of a source, all headers that it reads, and the rules that hold for it."""
-        rules = ['.clang-tidy', '.clang-format'] + ['tests/.clang-tidy'] * path.startswith('tests/')
-        total = hashlib.sha256(path.split('/')[0].encode())
-        for each in rules + self.with_headers(path):
-            total.update(self.hash_of(each))
-        return total.hexdigest()
-
-    def sources(self):
-        """All .cc files."""
-        return [path for path in sorted(self.contents) if path.endswith('.cc')]
+def head():
+    """The id of the current commit."""
+    return (git('rev-parse', '--verify', 'HEAD') or b'').decode().strip()
 
 
-def recorded_tree():
-    """The files of the commit in .ci/linted, or None."""
-    if not os.path.exists(RECORD):
-        return None
-    with open(RECORD, encoding='utf-8') as file:
-        commit = file.read().strip()
+def fault_of_record(lines, tools):
+    """Why these lines of .ci/linted do not count, or None."""
+    commit = lines[0] if lines else ''
+    if not re.fullmatch('[0-9a-f]{40}|[0-9a-f]{64}', commit):
+        return 'does not begin with the full id of a commit'
     if git('cat-file', '-t', commit) != b'commit\n':
-        print(f'lint: {RECORD} names a commit that is not in this clone; all are checked')
-        return None
-    return Tree(commit)
+        return 'names a commit that is not in this clone'
+    if git('merge-base', '--is-ancestor', commit, 'HEAD') is None:
+        return 'names a commit that is no ancestor of HEAD'
+    if lines[1:] != [tools]:
+        return 'is for other tools or flags'
+    return None
 
 
-def passed_before(recorded):
-    """The fingerprints of the sources that have passed."""
-    passed = set(os.listdir(STAMPS))
-    if recorded:
-        passed |= {recorded.fingerprint(path) for path in recorded.sources()}
-    return passed
+def recorded_fingerprints(tools):
+    """Of the sources that .ci/linted vouches for."""
+    if not os.path.exists(RECORD):
+        return set()
+    with open(RECORD, encoding='utf-8', errors='replace') as file:
+        lines = file.read().split()
+    if fault := fault_of_record(lines, tools):
+        say(f'{RECORD} {fault}; all sources without a stamp are checked')
+        return set()
+    return Commit(lines[0]).fingerprints(tools)
 
 
-def is_formatted(tree, recorded):
-    """Whether clang-format accepts the files that differ from the recorded ones."""
-    files = [path for path in tree.contents if path.endswith(('.h', '.cc'))]
-    if recorded and recorded.hash_of('.clang-format') == tree.hash_of('.clang-format'):
-        files = [path for path in files if recorded.hash_of(path) != tree.hash_of(path)]
-    return not files or subprocess.run([FORMAT, '--dry-run', '--Werror', *files],
-                                       check=False).returncode == 0
+def record(recorded, tools):
+    """Names the current commit in .ci/linted, if all its sources have passed."""
+    commit = head()
+    if not Commit(commit).fingerprints(tools) <= recorded | set(os.listdir(STAMPS)):
+        sys.exit('lint: the sources that were checked are not those of HEAD; nothing is recorded')
+    with open(RECORD, 'w', encoding='utf-8') as file:
+        file.write(f'{commit}\n{tools}\n')
 
 
-def check(tree, path, flags):
-    """Whether a source passes, and what it includes."""
-    tidy = [TIDY, '--quiet', *ANALYZER, path, '--', '-x', 'c++', '-std=c++20', *flags]
-    run = subprocess.run(tidy, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-    if run.returncode != 0:
-        sys.stdout.write(run.stdout.decode(errors='replace'))
-        return False
-    with open(f'{STAMPS}/{tree.fingerprint(path)}', 'w', encoding='utf-8'):
+def choose(sources, tree, recorded, tools):
+    """The sources that have not passed yet, and a sample of those that are only recorded."""
+    commit, stamps = head(), set(os.listdir(STAMPS))
+    prints = {path: tree.fingerprint(path, tools) for path in sources}
+    changed = [path for path in sources if prints[path] not in recorded]
+    others = sorted(set(sources) - set(changed),
+                    key=lambda path: hashlib.sha256(f'{commit} {path}'.encode()).digest())
+    sample = others[::SAMPLE_ONE_IN]
+    return [[path for path in paths if prints[path] not in stamps] for paths in (changed, sample)]
+
+
+def check_source(path, checker, at_start):
+    """Whether a source passes. It gets a stamp unless its files were edited meanwhile."""
+    before = Directory()
+    if before.read(path) is None:
         return True
+    inputs, fingerprint = before.inputs(path), before.fingerprint(path, checker.hash)
+    if not checker.check(path):
+        say(f'FAILED {path}')
+        return False
+    # The tools read what was made of these files when the run began.
+    made_from = set(inputs) & {*GENERATED.values(), *at_start.inputs(SUITE_HEADER)}
+    if before.is_current(inputs) and at_start.is_current(made_from):
+        with open(f'{STAMPS}/{fingerprint}', 'wb'):
+            pass
+    else:
+        say(f'{path} or a header of it was edited meanwhile; the next run checks it again')
+    return True
 
 
-def record():
-    """Names the current commit in .ci/linted."""
-    if git('status', '--porcelain', '--', 'src', 'tests', 'kv.x', '.clang-tidy', '.clang-format'):
-        sys.exit('lint: there are changes that are not committed, so no commit can be recorded')
-    with open(RECORD, 'wb') as file:
-        file.write(git('rev-parse', 'HEAD'))
+def check_format(pool, files):
+    """Whether all C++ files are formatted."""
+    files = [path for path in files if path.endswith(('.h', '.cc'))]
+    calls = [files[at:at + FILES_PER_FORMAT_CALL]
+             for at in range(0, len(files), FILES_PER_FORMAT_CALL)]
+    is_formatted = all(list(pool.map(lint_tools.is_formatted, calls)))
+    if not is_formatted:
+        say('FAILED the format; "make format" mends it')
+    return is_formatted
+
+
+def check_scripts(pool, files):
+    """Whether the newer scripts pass."""
+    scripts = lint_tools.new_scripts(files)
+    failed = list(pool.map(lint_tools.check_script, scripts)).count(False)
+    say(f'{len(scripts)} scripts checked, {failed} failed')
+    return not failed
+
+
+def check_sources(pool, files, checker, at_start, recorded, headers):
+    """Whether the sources pass. `headers` are those to precompile."""
+    sources = [path for path in files if path.endswith('.cc')]
+    changed, sample = choose(sources, at_start, recorded, checker.hash)
+    chosen = changed + sample
+    say(f'{len(sources)} sources; checking {len(changed)} new ones and {len(sample)} of the others')
+    with tempfile.TemporaryDirectory(prefix='rkv-lint.') as folder:
+        kinds = {path.startswith(SUITES) for path in chosen}
+        list(pool.map(lambda for_suites: checker.precompile(headers, for_suites, folder), kinds))
+        results = list(pool.map(lambda path: check_source(path, checker, at_start), chosen))
+    say(f'{len(chosen)} sources checked, {results.count(False)} failed')
+    return all(results)
+
+
+def parse_arguments():
+    """Each option with a value takes a list of words as one argument."""
+    parser = argparse.ArgumentParser(description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    for name, meaning in (('--includes', 'the flags with which the tools find headers'),
+                          ('--warnings', 'the other flags of the compiler'),
+                          ('--precompile', 'headers of libraries that many sources read'),
+                          ('--only', 'checks only the files whose paths begin like these')):
+        parser.add_argument(name, type=shlex.split, default=[], metavar='WORDS', help=meaning)
+    parser.add_argument('--generated', metavar='FOLDER', help='where the headers of rpcgen are')
+    parser.add_argument('--record', action='store_true',
+                        help=f'writes the current commit to {RECORD} if everything passes')
+    arguments = parser.parse_args()
+    if arguments.record and arguments.only:
+        parser.error('a run that checks only some files cannot be recorded')
+    return arguments
 
 
 def main():
     """Returns the exit status: 1 if anything was found."""
-    flags = sys.argv[1:]
-    is_recording = '--record' in flags
-    if is_recording:
-        flags.remove('--record')
+    arguments = parse_arguments()
     os.chdir(TOP)
+    files = working_files()
+    if not files:
+        sys.exit('lint: git lists no files here; the lint needs a clone of the repository')
+    for prefix in arguments.only:
+        if not any(path.startswith(prefix) for path in files):
+            sys.exit(f'lint: no path begins with {prefix}')
+    files = [path for path in files if path.startswith(tuple(arguments.only) or '')]
     os.makedirs(STAMPS, exist_ok=True)
-    tree, recorded = Tree(), recorded_tree()
-    # This takes seconds and clang-tidy minutes, so a wrong format is said first.
-    if not is_formatted(tree, recorded):
-        print('lint: "make format" mends the format; clang-tidy was not started')
-        return 1
-    passed = passed_before(recorded)
-    sources = [path for path in tree.sources() if tree.fingerprint(path) not in passed]
+    at_start = Directory()
+    for path in (*GENERATED.values(), SUITE_HEADER):
+        at_start.inputs(path)
+    checker = lint_tools.SourceChecker(arguments.includes, arguments.warnings, arguments.generated)
+    recorded = recorded_fingerprints(checker.hash)
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        results = list(pool.map(lambda path: check(tree, path, flags), sources))
-    failed = results.count(False)
-    print(f'lint: {len(tree.sources())} sources, {len(sources)} new ones checked, {failed} failed')
-    if failed:
+        # The quick checks come first.
+        results = {'the format': check_format(pool, files),
+                   'scripts': check_scripts(pool, files),
+                   'sources': check_sources(pool, files, checker, at_start, recorded,
+                                            arguments.precompile)}
+    if failed := [name for name, has_passed in results.items() if not has_passed]:
+        say(f'FAILED: {", ".join(failed)}')
         return 1
-    if is_recording:
-        record()
+    if arguments.record:
+        record(recorded, checker.hash)
     return 0
 
 
 if __name__ == '__main__':
-    sys.exit(main())
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        sys.exit('lint: interrupted; the sources that have passed keep their stamps')

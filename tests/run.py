@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the include rules, the unit tests and tests/system/*_test.sh, a line for each.
+"""Runs the include rules, lint_test, the unit tests and tests/system/*_test.sh, a line for each.
 
     run.py [-j JOBS] [NAME...]      all, or those of these names: unit, include_rules, cluster_test
 
@@ -74,6 +74,12 @@ def has_history():
     return runs('git', '-C', TOP, 'cat-file', '-e', '59fe9ec')
 
 
+def has_lint_tools():
+    """Whether the packages of the lint are installed: scripts/check.sh does without them."""
+    return all(map(shutil.which, ('git', 'clang-tidy', 'clang-format', 'shellcheck', 'flake8',
+                                  'mypy')))
+
+
 def memory_folder():
     """A folder in memory that suits the files and programs of tests, or None."""
     if 'TMPDIR' in os.environ or not os.access(MEMORY, os.W_OK):
@@ -86,6 +92,7 @@ def memory_folder():
 # The only tests that may be skipped as root, and what a machine must have for them.
 MACHINE_NEEDS = {
     'failed_write_back_test': ('a loop device', has_loop_device),
+    'lint_test': ('the tools of the lint (sh scripts/deps.sh lint)', has_lint_tools),
     'power_cut_test': ('a loop device', has_loop_device),
     'slow_network_test': ('the packet scheduler tbf', has_slow_networks),
     'upgrade_test': ('the history of the repository', has_history),
@@ -140,8 +147,8 @@ def all_tests(unit_parts):
                           [f'{os.environ["BUILD"]}/tests', 'unit', '--part',
                            f'{part}/{unit_parts}'],
                           UNIT_TIMEOUT, on_disk=True))
-    for name in ('include_rules', 'include_rules_test'):
-        tests.append(Test(name, ['python3', f'{TOP}/tests/{name}.py'], 60))
+    for name, timeout in (('include_rules', 60), ('include_rules_test', 60), ('lint_test', 180)):
+        tests.append(Test(name, ['python3', '-B', f'{TOP}/tests/{name}.py'], timeout))
     return sorted(tests, key=lambda test: (-test.timeout, test.name))
 
 

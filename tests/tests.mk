@@ -73,7 +73,7 @@ $(BUILD)/obj/tests/%.o: tests/%.cc $(BUILD)/src.h | $(BUILD)/src.h.gch $(TEST_HE
 
 $(TEST_STUBS:%.c=%.o): %.o: %.c
 	$(call SAY,C)
-	$(COMPILE_C) -MD -MP -c -o $@ $<
+	$(COMPILE_C) -MD -MP -c -o $@ $< $(KEEP_WARNINGS)
 $(GEN)/ledger.x: tests/unit/rpc/ledger.x | $(BUILD)/packages
 	@mkdir -p $(@D)
 	cp $< $@
@@ -108,11 +108,11 @@ scenarios: $(BUILD)/tests
 
 $(BUILD)/stock_%: tests/system/stock_%.c $(GEN)/kv_xdr.o $(GEN)/kv_clnt.o
 	$(call SAY,C)
-	$(COMPILE_C) $(LDFLAGS) -o $@ $^ -ltirpc
+	$(COMPILE_C) $(LDFLAGS) -o $@ $(filter %.c %.o,$^) -ltirpc $(KEEP_WARNINGS)
 
-$(BUILD)/service_launcher: tests/system/service_launcher.c
+$(BUILD)/service_launcher: tests/system/service_launcher.c | $(BUILD)/packages
 	$(call SAY,C)
-	$(COMPILE_C) $(LDFLAGS) -o $@ $^
+	$(COMPILE_C) $(LDFLAGS) -o $@ $< $(KEEP_WARNINGS)
 
 $(BUILD)/attacks_stock_server: $(BUILD)/obj/tests/system/attacks/stock_server.o \
                                $(BUILD)/obj/tests/bench/other_procedures.o \
@@ -190,8 +190,8 @@ FUZZ := build/fuzz
 FUZZ_SANITIZE := -fsanitize=address,undefined -fno-sanitize=function -fno-sanitize-recover=all \
                  -fno-omit-frame-pointer
 FUZZ_FLAGS := -O1 -g $(INCLUDE) $(FUZZ_SANITIZE) -fsanitize=fuzzer-no-link -pthread
-FUZZ_LIBRARY := $(wildcard src/base/*.cc src/net/*.cc src/rpc/*.cc) tests/unit/rpc/ledger_service.cc \
-                src/kv/command.cc \
+FUZZ_LIBRARY := $(wildcard src/base/*.cc src/net/*.cc src/rpc/*.cc) \
+                tests/unit/rpc/ledger_service.cc src/kv/command.cc \
                 src/kv/transaction.cc \
                 src/client/server.cc src/client/client_wire.cc src/client/wire_transaction.cc \
                 src/paxos/paxos_messages.cc src/twopc/twopc_messages.cc \
