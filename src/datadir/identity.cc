@@ -17,7 +17,7 @@ constexpr std::uint32_t kFormatRecovered = 3;    // also has log_cluster
 constexpr std::uint32_t kFormatWithMembers = 4;  // says of both of them whether they are there
 constexpr std::uint32_t kSingleReplicaId = 1;
 
-Status wrong_directory(const daemon::Options& options, const std::string& what) {
+Status wrong_directory(const DataOptions& options, const std::string& what) {
   return Status::invalid("data directory " + options.data_dir + " " + what);
 }
 
@@ -32,7 +32,7 @@ Status unreadable_identity() {
   return Status::internal("the record of its identity cannot be read by this version");
 }
 
-Result<Replication> wanted_replication(const daemon::Options& options) {
+Result<Replication> wanted_replication(const DataOptions& options) {
   if (options.replication.empty()) return Replication::kPaxos;
   const std::optional<Replication> replication = replication_named(options.replication);
   if (replication) return *replication;
@@ -42,7 +42,7 @@ Result<Replication> wanted_replication(const daemon::Options& options) {
 
 // Checks that --coordinator fits the protocol and a single replica. In a cluster, the daemon looks
 // for it in the replicas file.
-Status check_coordinator(const Identity& identity, const daemon::Options& options) {
+Status check_coordinator(const Identity& identity, const DataOptions& options) {
   if (!options.coordinator) return {};
   const std::string given = "--coordinator " + std::to_string(*options.coordinator);
   if (identity.replication != Replication::kTwoPc) {
@@ -118,7 +118,7 @@ admission::Record record_of_single(const Identity& identity) {
   return record;
 }
 
-Result<Identity> new_identity(const daemon::Options& options) {
+Result<Identity> new_identity(const DataOptions& options) {
   Identity identity;
   const Result<Replication> replication = wanted_replication(options);
   if (!replication.ok()) return replication.status();
@@ -145,7 +145,7 @@ Result<Identity> new_identity(const daemon::Options& options) {
   return identity;
 }
 
-Status check_identity(const Identity& identity, const daemon::Options& options,
+Status check_identity(const Identity& identity, const DataOptions& options,
                       const std::string& restored) {
   const std::string replica = "replica " + std::to_string(identity.replica.value);
   if (identity.single && !identity.has_members && !options.replicas_file.empty()) {

@@ -9,7 +9,7 @@
 #include "base/cluster.h"
 #include "base/ids.h"
 #include "base/status.h"
-#include "rkvd/daemon_options.h"
+#include "datadir/data_options.h"
 
 namespace rkv::datadir {
 
@@ -22,7 +22,7 @@ struct Identity {
   // The state has the member list, so the replicas file is not needed. Releases that do not know
   // member lists refuse the directory.
   bool has_members = false;
-  // None: created by release 59fe9ec, which can still open the directory.
+  // None: created by the first 0.1.0, which can still open the directory.
   std::optional<DiskId> disk;
   // Set if the replica was recovered alone: the cluster id in the files of its log.
   std::optional<ClusterId> log_cluster;
@@ -38,7 +38,7 @@ constexpr const char* kRecordKey = "admission";
 // told.
 constexpr const char* kJoinedKey = "joined";
 constexpr const char* kNewestMembersKey = "told";
-// Under 2pc and forward: service::ListRecord.
+// Under 2pc and forward: protocol::ListRecord.
 constexpr const char* kListKey = "list";
 // This replica, as it was in the last list that had it.
 constexpr const char* kSelfKey = "self";
@@ -48,12 +48,12 @@ admission::Record record_of_single(const Identity& identity);
 
 // The identity of a replica to be created with these options. Draws a cluster id if the replica is
 // a single one and the options have none. Fails if an option is missing or wrong.
-Result<Identity> new_identity(const daemon::Options& options);
+Result<Identity> new_identity(const DataOptions& options);
 
 // Checks that a replica with this identity may be started with these options. If not, the reason
 // names the directory. `restored`: the hash of the dump that the replica was restored from; empty:
 // it was not.
-Status check_identity(const Identity& identity, const daemon::Options& options,
+Status check_identity(const Identity& identity, const DataOptions& options,
                       const std::string& restored = "");
 
 // The name of a protocol as in --replication, and back.

@@ -18,7 +18,7 @@
 #include "base/member_list.h"
 #include "base/xdr.h"
 #include "datadir/identity.h"
-#include "datadir/replica_data.h"
+#include "datadir/replica_files.h"
 #include "posix/data_directory.h"
 #include "posix/system.h"
 #include "protocol/list_change.h"
@@ -119,7 +119,7 @@ bool is_confirmed() {
 
 }  // namespace
 
-Status recover_alone(const daemon::Options& options) {
+Status recover_alone(const DataOptions& options) {
   const auto refuse = [&options](const std::string& what) {
     return Status::invalid("data directory " + options.data_dir + " " + what);
   };

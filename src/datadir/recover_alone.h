@@ -1,7 +1,7 @@
 #pragma once
 
 #include "base/status.h"
-#include "rkvd/daemon_options.h"
+#include "datadir/data_options.h"
 
 namespace rkv::datadir {
 
@@ -9,6 +9,6 @@ namespace rkv::datadir {
 // cluster has lost too many replicas. First prints what the directory holds, and asks on the
 // terminal unless the options say yes. Writes that the replica has voted for stay, because they may
 // have been acknowledged. Fails with a reason for people; then nothing was changed.
-Status recover_alone(const daemon::Options& options);
+Status recover_alone(const DataOptions& options);
 
 }  // namespace rkv::datadir

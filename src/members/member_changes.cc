@@ -18,22 +18,22 @@ std::uint64_t draw() {
 }  // namespace
 
 MemberChanges::MemberChanges(const Environment& environment)
-    : export_(environment.data.store().database(), environment.data.sent_state_path(),
-              poster(environment.loop)),
-      import_(environment.data.state_folders(), poster(environment.loop)),
+    : export_(environment.data.files.store().database(),
+              environment.data.files.directory().sent_state_path(), poster(environment.loop)),
+      import_(environment.data.files.state_folders(), poster(environment.loop)),
       // The receiver gets a state after which nothing is written, so no log need be kept. All
       // members may wait for the end of it, so it has no limit of its rate.
       sender_(export_, [](TimePoint, std::uint64_t) {}, environment.loop, environment.logger, {}),
       keeper_({environment.cluster, environment.manager, environment.meetings, environment.peers,
-               environment.loop, environment.logger, environment.data.list(),
+               environment.loop, environment.logger, environment.data.members.list(),
                [&data = environment.data](const protocol::ListRecord& record,
                                           std::function<void()> done) {
-                 data.save_list(record, std::move(done));
+                 data.members.save_list(record, std::move(done));
                }}),
-      driver_({environment.cluster, environment.data.store(), environment.manager, keeper_,
+      driver_({environment.cluster, environment.data.files.store(), environment.manager, keeper_,
                environment.peers, environment.loop, environment.logger, draw,
                [this](ReplicaId replica) { sender_.done_with(replica); }}) {
-  const MembersAt& members = environment.data.list().members;
+  const MembersAt& members = environment.data.members.list().members;
   const Member* const self = members.list.find(environment.cluster.self);
   if (self == nullptr || self->votes) return;
   newcomer_.emplace(Newcomer::Environment{

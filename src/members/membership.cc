@@ -55,16 +55,16 @@ std::vector<ReplicaAddress> addresses_of(const std::vector<Member>& members) {
 Membership::Membership(const Environment& environment)
     : environment_(environment),
       in_force_(environment.in_force),
-      newest_(environment.data.newest_members()) {
+      newest_(environment.data.members.newest()) {
   if (newest_.slot != 0) tell_meetings();
 }
 
 void Membership::follow() {
-  const bool has_log = environment_.data.has_common_log();
-  const MembersAt& own = environment_.data.present_members();
+  const bool has_log = environment_.data.files.has_common_log();
+  const MembersAt& own = environment_.data.members.present();
   // Without a common log, a list that others tell is written down first: members/list_keeper.h.
   const MembersAt& known = has_log ? environment_.meetings.admission().newest_members() : own;
-  const bool is_on_disk = !has_log || environment_.data.store().durable() >= own.slot;
+  const bool is_on_disk = !has_log || environment_.data.files.store().durable() >= own.slot;
   const Position on_disk = is_on_disk ? own.slot : on_disk_;
   const bool may_forget = forget_at_ != kNever && net::EventLoop::read_clock() >= forget_at_;
   if (own.slot == own_ && on_disk == on_disk_ && known.slot <= newest_.slot && !may_forget) return;
@@ -82,7 +82,7 @@ void Membership::follow() {
   if (own.slot > newest_.slot) newest_ = own;
   if (known.slot > newest_.slot) newest_ = known;
   // A restart, and a start without a replicas file, need the list on disk.
-  if (on_disk_ == own_ && own_ != 0) environment_.data.note_members();
+  if (on_disk_ == own_ && own_ != 0) environment_.data.members.note_list_on_disk();
   if (environment_.addresses != nullptr) {
     change();
   } else if (on_disk_ == own_) {
@@ -115,9 +115,9 @@ void Membership::tell_meetings() {
 void Membership::change() {
   Cluster& cluster = environment_.cluster;
   const bool is_new = cluster.members != newest_.list;
-  environment_.data.keep_newest_members(newest_);
+  environment_.data.members.keep_newest(newest_);
   for (const Member& member : to_meet()) {
-    if (member.address.id == cluster.self) environment_.data.note_self(member);
+    if (member.address.id == cluster.self) environment_.data.members.note_self(member);
   }
   cluster.members = newest_.list;
   cluster.replicas = addresses_of(to_meet());

@@ -41,7 +41,7 @@ class Newcomer::Prefetch final : public env::StateSink {
 Newcomer::Newcomer(const Environment& environment)
     : environment_(environment),
       prefetch_(std::make_unique<Prefetch>(environment_.sink, environment_.loop)),
-      origin_(environment_.data.state_origin()) {
+      origin_(environment_.data.members.state_origin()) {
   timer_ = environment_.loop.add_timer(net::EventLoop::read_clock() + kAskMemberEvery,
                                        [this] { go_on(); });
 }
@@ -66,7 +66,7 @@ void Newcomer::go_on() {
   if (has_vote()) {
     enter(Stage::kDone);
     fetcher_.reset();
-    environment_.data.note_state_origin({}, [] {});
+    environment_.data.members.note_state_origin({}, [] {});
     environment_.logger.info("this replica has the whole state, and takes part from now on");
     return;
   }
@@ -129,7 +129,7 @@ void Newcomer::answered(const protocol::ListAnswer& answer) {
     case Stage::kLooking:
       if (!answer.is_done) return;
       // Before the first write there is no state to fetch.
-      if (answer.position == 0 && environment_.data.store().applied() == 0) {
+      if (answer.position == 0 && environment_.data.files.store().applied() == 0) {
         origin_ = {member_, 0};
         return enter(Stage::kVoting);
       }
@@ -183,7 +183,7 @@ void Newcomer::fetched(bool is_rest, Duration took) {
     environment_.logger.warning("the state has changed while it was fetched");
   }
   RKV_FAILPOINT(newcomer_before_restart);
-  environment_.data.note_state_origin(origin, [this, alive = std::weak_ptr<bool>(alive_)] {
+  environment_.data.members.note_state_origin(origin, [this, alive = std::weak_ptr<bool>(alive_)] {
     RKV_FAILPOINT(newcomer_after_origin);
     if (!alive.expired()) environment_.wants_restart("to start again with the state of a member");
   });

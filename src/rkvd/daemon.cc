@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/failpoint.h"
+#include "datadir/open.h"
 #include "forward/forward.h"
 #include "kv/command.h"
 #include "paxos/paxos.h"
@@ -151,20 +152,21 @@ Daemon::~Daemon() {
 
 Status Daemon::open_data(const Status& fits_file) {
   Result<std::unique_ptr<datadir::ReplicaData>> data =
-      datadir::ReplicaData::open(options_, cluster_.replicas, fits_file, loop_, logger_);
+      datadir::open_replica(options_, cluster_.replicas, fits_file, loop_, logger_);
   if (!data.ok()) return data.status();
   data_ = std::move(data).value();
-  const datadir::Identity& identity = data_->identity();
+  const datadir::Identity& identity = data_->files.identity();
   cluster_.id = identity.cluster;
   cluster_.self = identity.replica;
-  cluster_.incarnation = data_->incarnation();
-  cluster_.start = data_->record().starts.back().id;
+  cluster_.incarnation = data_->incarnation;
+  cluster_.start = data_->record.starts.back().id;
   cluster_.replication = identity.replication;
   cluster_.replication_name = datadir::name_of(identity.replication);
-  if (identity.single && data_->members().slot == 0) cluster_.replicas.front().id = cluster_.self;
-  in_force_ = data_->members_in_force(cluster_.replicas);
-  if (data_->newest_members().slot != 0) {
-    cluster_.members = data_->newest_members().list;
+  if (identity.single && data_->members.at_start().slot == 0)
+    cluster_.replicas.front().id = cluster_.self;
+  in_force_ = data_->members.in_force(cluster_.replicas, data_->record);
+  if (data_->members.newest().slot != 0) {
+    cluster_.members = data_->members.newest().list;
     cluster_.replicas =
         members::addresses_of(members::replicas_to_meet(cluster_.members, in_force_));
   }
@@ -179,7 +181,7 @@ std::unique_ptr<protocol::Protocol> Daemon::make_protocol() {
   std::vector<ReplicaId> peers;
   for (const Member& member : in_force_) {
     // Without a common log, a new replica takes part only when it has the whole state.
-    const bool takes_part = member.votes || data_->has_common_log();
+    const bool takes_part = member.votes || data_->files.has_common_log();
     if (member.address.id != cluster_.self && takes_part) peers.push_back(member.address.id);
   }
   if (cluster_.replication == Replication::kForward) {
@@ -197,7 +199,7 @@ std::unique_ptr<protocol::Protocol> Daemon::make_protocol() {
     options.self = cluster_.self;
     options.replicas = std::move(all);
     options.coordinator = cluster_.coordinator;
-    options.commits_in_doubt = !data_->knows_outcomes();
+    options.commits_in_doubt = !data_->members.knows_outcomes();
     posix::fill_random(&options.hash_seed, sizeof options.hash_seed);
     auto made = std::make_unique<twopc::TwoPc>(options);
     twopc_ = made.get();
@@ -207,9 +209,9 @@ std::unique_ptr<protocol::Protocol> Daemon::make_protocol() {
   options.frees_space = kv::frees_space;
   options.self = cluster_.self;
   options.replicas = std::move(all);
-  options.members = data_->members();
+  options.members = data_->members.at_start();
   options.members_in = kv::members_in;
-  options.earlier_lease = data_->record().lease;
+  options.earlier_lease = data_->record.lease;
   posix::fill_random(&options.seed, sizeof options.seed);
   auto made = std::make_unique<paxos::Paxos>(options);
   paxos_ = made.get();
@@ -222,15 +224,15 @@ void Daemon::make_meetings() {
   for (const ReplicaAddress& replica : cluster_.replicas) options.replicas.push_back(replica.id);
   std::sort(options.replicas.begin(), options.replicas.end());
   const bool has_lease = cluster_.replication == Replication::kPaxos;
-  options.patience = has_lease ? data_->record().lease : kPatienceWithoutLease;
+  options.patience = has_lease ? data_->record.lease : kPatienceWithoutLease;
   options.lease = options_.paxos.lease;
   meetings_ = std::make_unique<peers::Meetings>(
-      options, data_->record(),
+      options, data_->record,
       peers::Meetings::Environment{
           [this](const admission::Record& record, std::function<void()> done) {
-            data_->save(record, std::move(done));
+            data_->metadata.save(record, std::move(done));
           },
-          [this] { return data_->batches(); }, [this] { return manager_->role().has_room; }},
+          [this] { return data_->files.batches(); }, [this] { return manager_->role().has_room; }},
       loop_, logger_);
 }
 
@@ -249,14 +251,15 @@ void Daemon::wire() {
   limits.epoch_age_max = options_.epoch_age;
   manager_ = std::make_unique<replica::Manager>(
       make_protocol(),
-      replica::Manager::Environment{data_->store(), *peers_, data_->log(), cluster_.self,
-                                    cluster_.incarnation, draw_first_number(), data_->received(),
-                                    data_->lost().has_value()},
+      replica::Manager::Environment{data_->files.store(), *peers_, data_->files.log(),
+                                    cluster_.self, cluster_.incarnation, draw_first_number(),
+                                    data_->received, data_->lost.has_value()},
       limits, net::EventLoop::read_clock(), [this] { loop_.request_turn(); });
-  client_service_ = std::make_unique<service::ClientService>(
-      cluster_, *manager_, data_->store(), *peers_, *meetings_, client_server_, loop_, logger_);
-  if (paxos_ != nullptr) client_service_->show_paxos(*paxos_, *data_->log());
-  if (twopc_ != nullptr) client_service_->show_twopc(*twopc_, *data_->log());
+  client_service_ =
+      std::make_unique<service::ClientService>(cluster_, *manager_, data_->files.store(), *peers_,
+                                               *meetings_, client_server_, loop_, logger_);
+  if (paxos_ != nullptr) client_service_->show_paxos(*paxos_, *data_->files.log());
+  if (twopc_ != nullptr) client_service_->show_twopc(*twopc_, *data_->files.log());
   peer_service_ =
       std::make_unique<peers::PeerService>(cluster_, *meetings_, *manager_, *peers_, logger_);
   peer_service_->serve_on(peer_server_);
@@ -268,7 +271,7 @@ void Daemon::wire() {
             [this](const char* why) { restart(why); }});
     state_transfer_->serve(*peer_service_, *client_service_);
   }
-  if (!data_->has_common_log()) {
+  if (!data_->files.has_common_log()) {
     member_changes_ = std::make_unique<members::MemberChanges>(members::MemberChanges::Environment{
         cluster_, *data_, *manager_, *meetings_, *peers_, loop_, resolver_, logger_, peers.source,
         [this](const char* why) { restart(why); }});
@@ -377,7 +380,7 @@ void Daemon::announce_replica(const std::string& clients) {
       "replica {} of cluster {}, replication {}, has started (start number {}): {} keys, "
       "clients at {} ({}){}{}",
       cluster_.self.value, cluster_.id.to_string(), cluster_.replication_name, cluster_.incarnation,
-      data_->store().keys(), clients, takes_udp ? "tcp and udp" : "tcp",
+      data_->files.store().keys(), clients, takes_udp ? "tcp and udp" : "tcp",
       ports_.peers.empty() ? "" : ", peers at ", list_of(ports_.peers));
 }
 

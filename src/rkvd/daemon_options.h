@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "paxos/paxos_options.h"
+#include "datadir/data_options.h"
 #include "redis/options.h"
 #include "rkvd/role_failures.h"
 #include "rpc/server.h"
@@ -26,30 +26,16 @@ enum class RpcbindUse {
 
 // The options of rkvd. The command line has precedence over the environment, and the environment
 // over the configuration file.
-struct Options {
-  std::optional<std::uint32_t> id;
-  std::string replicas_file;  // empty: a single replica on this host
-  std::string data_dir;
-  bool create = false;
-  std::string cluster_id;      // empty: not given
-  std::string restore_file;    // a dump to create the replica from; empty: none
-  std::string join;            // HOST:PORT of a member of the cluster to join; empty: none
-  bool recover_alone = false;  // run recover_alone() instead of serving
-  bool yes = false;            // do not ask for confirmation
-  std::string replication;     // empty: not given; then that of the data directory, or paxos for a
-                               // new one
-  // 2pc: the replica that coordinates all writes. Not given: each replica coordinates those that it
-  // is asked for.
-  std::optional<std::uint32_t> coordinator;
-  std::string listen;       // empty: the address in the replicas file
-  std::string peer_listen;  // the same
-  bool udp = true;          // serve clients over UDP too
+struct Options : datadir::DataOptions {
+  bool recover_alone = false;  // run datadir::recover_alone() instead of serving
+  std::string listen;          // empty: the address in the replicas file
+  std::string peer_listen;     // the same
+  bool udp = true;             // serve clients over UDP too
   RpcbindUse rpcbind = RpcbindUse::kAuto;
   Duration rpcbind_check_interval;
   LogLevel log_level = LogLevel::kInfo;
   rpc::ServerLimits client_limits;
-  paxos::Options paxos;                      // only its times; the replicas are not set
-  twopc::Options twopc;                      // the same
+  twopc::Options twopc;                      // only its times; the replicas are not set
   Duration epoch_age;                        // of paxos and 2pc
   std::uint64_t state_bytes_per_second = 0;  // that are sent to a lagging replica; 0: no limit
   redis::Options redis;                      // replication redis

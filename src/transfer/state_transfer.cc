@@ -17,9 +17,9 @@ StateSender::Options sender_options(std::uint64_t bytes_per_second) {
 
 StateTransfer::StateTransfer(const Environment& environment)
     : environment_(environment),
-      export_(environment.data.store().database(), environment.data.sent_state_path(),
-              poster(environment.loop)),
-      import_(environment.data.state_folders(), poster(environment.loop)),
+      export_(environment.data.files.store().database(),
+              environment.data.files.directory().sent_state_path(), poster(environment.loop)),
+      import_(environment.data.files.state_folders(), poster(environment.loop)),
       sender_(
           export_,
           [&manager = environment.manager](TimePoint until, std::uint64_t bytes) {
@@ -28,24 +28,24 @@ StateTransfer::StateTransfer(const Environment& environment)
           environment.loop, environment.logger, sender_options(environment.bytes_per_second)),
       fetcher_({environment.cluster, environment.peers, import_, environment.loop,
                 environment.resolver, environment.logger, environment.source,
-                environment.data.lost() ? environment.data.lost()->equal : std::vector<ReplicaId>(),
+                environment.data.lost ? environment.data.lost->equal : std::vector<ReplicaId>(),
                 [this] {
                   environment_.wants_restart("to start again with the state of another replica");
                 }}),
       comparer_({environment.cluster, environment.peers, environment.manager,
-                 environment.data.store(), environment.loop, environment.resolver,
+                 environment.data.files.store(), environment.loop, environment.resolver,
                  environment.logger, environment.source, environment.compare_interval,
                  [this](const std::string& reason, const std::vector<ReplicaId>& equal) {
                    state_is_wrong(reason, equal);
                  }}) {
-  environment_.data.set_damage_handler([this](const std::string& reason) {
+  environment_.data.files.set_damage_handler([this](const std::string& reason) {
     stop_serving(reason);
     environment_.wants_restart("because its state is damaged");
   });
-  if (environment_.data.lost()) stop_serving(environment_.data.lost()->reason);
+  if (environment_.data.lost) stop_serving(environment_.data.lost->reason);
 }
 
-StateTransfer::~StateTransfer() { environment_.data.set_damage_handler(nullptr); }
+StateTransfer::~StateTransfer() { environment_.data.files.set_damage_handler(nullptr); }
 
 void StateTransfer::serve(peers::PeerService& peers, service::ClientService& clients) {
   peers.send_states(sender_);
@@ -75,7 +75,7 @@ void StateTransfer::stop_serving(const std::string& reason) {
 
 void StateTransfer::state_is_wrong(const std::string& reason, const std::vector<ReplicaId>& equal) {
   stop_serving(reason);
-  environment_.data.lose_state({reason, equal}, [this] {
+  datadir::lose_state(environment_.data.files, {reason, equal}, [this] {
     environment_.wants_restart("to get the state of another replica");
   });
 }

@@ -13,8 +13,8 @@ namespace {
 constexpr const char* kClusterId = "0123456789abcdef0123456789abcdef";
 
 // Of replica 2 of a cluster.
-daemon::Options member_options(const std::string& replication) {
-  daemon::Options options;
+DataOptions member_options(const std::string& replication) {
+  DataOptions options;
   options.id = 2;
   options.replicas_file = "replicas.conf";
   options.data_dir = "data";
@@ -23,7 +23,7 @@ daemon::Options member_options(const std::string& replication) {
   return options;
 }
 
-Identity identity_of(const daemon::Options& options) {
+Identity identity_of(const DataOptions& options) {
   const Result<Identity> made = new_identity(options);
   CPPUNIT_ASSERT_MESSAGE(made.ok() ? "" : made.status().reason(), made.ok());
   return made.value();
@@ -109,7 +109,7 @@ class IdentityTest : public CppUnit::TestFixture {
 
   void a_coordinator_is_for_2pc() {
     for (const std::string other : {"paxos", "forward"}) {
-      daemon::Options options = member_options(other);
+      DataOptions options = member_options(other);
       const Identity identity = identity_of(options);
       options.coordinator = 1;
       const std::string reason =
@@ -118,13 +118,13 @@ class IdentityTest : public CppUnit::TestFixture {
       options.replication.clear();
       assert_refused(reason, check_identity(identity, options));
     }
-    daemon::Options options = member_options("2pc");
+    DataOptions options = member_options("2pc");
     options.coordinator = 1;
     CPPUNIT_ASSERT(check_identity(identity_of(options), options).ok());
   }
 
   void the_coordinator_of_a_single_replica_is_that_replica() {
-    daemon::Options options;
+    DataOptions options;
     options.data_dir = "data";
     options.replication = "2pc";
     options.coordinator = 1;

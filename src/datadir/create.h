@@ -1,0 +1,15 @@
+#pragma once
+
+#include "base/status.h"
+#include "datadir/data_options.h"
+#include "datadir/replica_files.h"
+
+namespace rkv::datadir {
+
+// Makes an empty directory that of a new replica: of a new cluster, of the cluster that --join
+// names, or from the dump that --restore names. On success all is durable, and store and log are
+// open. A failure has a reason for people, and may leave files behind that the next attempt
+// removes. Runs turns of the loop.
+Status create_replica(const DataOptions& options, ReplicaFiles& files);
+
+}  // namespace rkv::datadir

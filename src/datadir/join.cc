@@ -1,0 +1,78 @@
+#include "datadir/join.h"
+
+#include <string>
+
+#include "net/listen_address.h"
+#include "peers/join_call.h"
+#include "posix/system.h"
+
+namespace rkv::datadir {
+namespace {
+
+constexpr Duration kJoinTime = seconds(10);
+constexpr Duration kAskTime = seconds(2);  // for the members, at a start that can do without
+
+Result<peers::Joined> ask_to_join(const DataOptions& options, ReplicaId id, const DiskId& disk,
+                                  Duration time_max, ReplicaFiles& files) {
+  const Result<net::HostPort> member = net::split_listen_option(options.join, kDefaultClientPort);
+  if (!member.ok()) return member.status();
+  Result<peers::Joined> joined = peers::join(member.value().host, member.value().port, id, disk,
+                                             time_max, files.loop(), files.logger());
+  const bool has_lease = joined.ok() && joined.value().replication == Replication::kPaxos;
+  if (has_lease && joined.value().lease_ms != options.paxos.lease.ms()) {
+    const std::string lease = std::to_string(joined.value().lease_ms);
+    return Status::invalid("the cluster runs with --election-ms " + lease +
+                           ": start this replica with it too");
+  }
+  return joined;
+}
+
+Status join(const DataOptions& options, ReplicaFiles& files, const DiskId& disk,
+            StoredMembers& members) {
+  if (options.join.empty()) {
+    return in_directory(options,
+                        " holds a replica that has not joined its cluster yet: start it with "
+                        "--join HOST:PORT, the address of a member");
+  }
+  const Result<peers::Joined> cluster =
+      ask_to_join(options, files.identity().replica, disk, kJoinTime, files);
+  if (!cluster.ok()) return cluster.status();
+  if (cluster.value().cluster != files.identity().cluster) {
+    return in_directory(options,
+                        " holds a replica of another cluster than the one at " + options.join);
+  }
+  return members.note_joined(cluster.value().members);
+}
+
+}  // namespace
+
+Result<Identity> identity_to_join(const DataOptions& options, ReplicaFiles& files) {
+  const Result<peers::Joined> cluster =
+      ask_to_join(options, {options.id.value_or(0)}, DiskId(), kJoinTime, files);
+  if (!cluster.ok()) return cluster.status();
+  Identity identity;
+  identity.cluster = cluster.value().cluster;
+  identity.replica = cluster.value().id;
+  identity.replication = cluster.value().replication;
+  identity.has_members = true;
+  identity.disk.emplace();
+  posix::fill_random(identity.disk->bytes.data(), identity.disk->bytes.size());
+  return identity;
+}
+
+Status meet_cluster(const DataOptions& options, ReplicaFiles& files, const DiskId& disk,
+                    StoredMembers& members) {
+  if (members.must_join()) return join(options, files, disk, members);
+  if (options.join.empty()) return {};
+  const Result<peers::Joined> cluster =
+      ask_to_join(options, files.identity().replica, disk, kAskTime, files);
+  if (!cluster.ok()) {
+    files.logger().warning("{}; it starts with the members that it knows",
+                           cluster.status().reason());
+  } else if (cluster.value().cluster == files.identity().cluster) {
+    members.learn(cluster.value().members);
+  }
+  return {};
+}
+
+}  // namespace rkv::datadir

@@ -1,0 +1,24 @@
+#pragma once
+
+#include "admission/disk_record.h"
+#include "base/status.h"
+#include "datadir/data_options.h"
+#include "datadir/identity.h"
+#include "datadir/replica_files.h"
+#include "datadir/stored_members.h"
+
+namespace rkv::datadir {
+
+// The calls of a start with --join to the member that the option names. They run turns of the loop,
+// for at most 10 s each. A failure has a reason for people.
+
+// The identity of a new replica. The cluster knows its number. Its disk gets an id here, which
+// meet_cluster() shows when the directory is complete: so an interrupted start can be repeated.
+Result<Identity> identity_to_join(const DataOptions& options, ReplicaFiles& files);
+
+// Joins the cluster with this disk, if the replica has not done so yet. Else, with --join, it asks
+// for the present members: all of them may have changed while this replica was away.
+Status meet_cluster(const DataOptions& options, ReplicaFiles& files, const DiskId& disk,
+                    StoredMembers& members);
+
+}  // namespace rkv::datadir

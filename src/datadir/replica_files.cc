@@ -1,0 +1,81 @@
+#include "datadir/replica_files.h"
+
+#include <cstdlib>
+#include <utility>
+
+#include "net/poster.h"
+#include "posix/system.h"
+#include "storage/damaged_state.h"
+
+namespace rkv::datadir {
+
+storage::StateFolders state_folders_of(const posix::DataDirectory& directory) {
+  return {directory.store_path(), directory.received_state_path(), directory.next_store_path()};
+}
+
+std::string own_copy_path_of(const posix::DataDirectory& directory) {
+  return directory.path() + "/own";
+}
+
+ReplicaFiles::ReplicaFiles(posix::DataDirectory directory, net::EventLoop& loop, Logger& logger)
+    : loop_(loop), logger_(logger), directory_(std::move(directory)) {}
+
+Status ReplicaFiles::open_store(bool create, bool has_log) {
+  storage::RocksStore::Options options;
+  options.durability = has_log ? storage::Durability::kFlush : storage::Durability::kWriteAheadLog;
+  options.directory = directory_.store_path();
+  options.create = create;
+  posix::fill_random(&options.table_seed, sizeof options.table_seed);
+  options.post = net::poster(loop_);
+  options.fatal = [this](const Status& failure) { store_failed(failure); };
+  Result<std::unique_ptr<storage::RocksStore>> store = storage::RocksStore::open(options);
+  if (!store.ok()) return store.status();
+  store_ = std::move(store).value();
+  return {};
+}
+
+Status ReplicaFiles::open_log() {
+  Result<std::unique_ptr<posix::PosixDisk>> disk =
+      posix::PosixDisk::open({directory_.log_path(), net::poster(loop_)});
+  if (!disk.ok()) return disk.status();
+  log_disk_ = std::move(disk).value();
+  storage::SegmentedLog::Options options;
+  options.identity = {identity_.log_cluster.value_or(identity_.cluster), identity_.replica};
+  options.fatal = [this](const Status& failure) { end_process(failure); };
+  // The first 0.1.0 can still open a directory that it has created.
+  options.reuses_files = identity_.disk.has_value();
+  options.planned_by_others = [this] { return store_ == nullptr ? 0 : store_->unwritten_bytes(); };
+  Result<std::unique_ptr<storage::SegmentedLog>> log =
+      storage::SegmentedLog::open(*log_disk_, options);
+  if (!log.ok()) return log.status();
+  log_ = std::move(log).value();
+  return {};
+}
+
+void ReplicaFiles::close_log() {
+  log_.reset();
+  log_disk_.reset();
+}
+
+std::uint64_t ReplicaFiles::batches() const {
+  return log_ != nullptr ? log_->batches() : store_->durable();
+}
+
+// On a thread of the store. If a read has found damage, the disk has still done what it reported.
+void ReplicaFiles::store_failed(const Status& failure) {
+  if (!has_common_log() || !storage::is_damaged(directory_.store_path())) end_process(failure);
+  loop_.post([this, failure] {
+    if (!damaged_) end_process(failure);
+    damaged_(failure.reason());
+  });
+}
+
+void ReplicaFiles::end_process(const Status& failure) {
+  logger_.error(
+      "the disk failed, and it is not known which writes it holds: {}; stopping, so that nothing "
+      "is promised that may be lost",
+      failure.reason());
+  std::_Exit(EXIT_FAILURE);
+}
+
+}  // namespace rkv::datadir

@@ -1,0 +1,78 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "base/log.h"
+#include "base/status.h"
+#include "datadir/identity.h"
+#include "net/event_loop.h"
+#include "posix/data_directory.h"
+#include "posix/posix_disk.h"
+#include "storage/rocks_store.h"
+#include "storage/segmented_log.h"
+#include "storage/state_import.h"
+
+namespace rkv::datadir {
+
+storage::StateFolders state_folders_of(const posix::DataDirectory& directory);
+// The file with a copy of what the replica knows of itself: storage/damaged_state.h.
+std::string own_copy_path_of(const posix::DataDirectory& directory);
+
+// The open files of a replica: its store, and its log if the replication protocol keeps one. A
+// write or sync that fails ends the process. For the loop's thread.
+class ReplicaFiles {
+ public:
+  // Opens nothing yet. `loop` and `logger` must outlive the object.
+  ReplicaFiles(posix::DataDirectory directory, net::EventLoop& loop, Logger& logger);
+  ReplicaFiles(const ReplicaFiles&) = delete;
+  ReplicaFiles& operator=(const ReplicaFiles&) = delete;
+
+  const posix::DataDirectory& directory() const { return directory_; }
+  // Where the states of other replicas arrive.
+  storage::StateFolders state_folders() const { return state_folders_of(directory_); }
+  net::EventLoop& loop() const { return loop_; }
+  Logger& logger() const { return logger_; }
+
+  // Whose files these are. It must be set before the log is opened.
+  const Identity& identity() const { return identity_; }
+  void set_identity(const Identity& identity) { identity_ = identity; }
+  bool has_common_log() const { return identity_.replication == Replication::kPaxos; }
+
+  Status open_store(bool create, bool has_log);
+  void close_store() { store_.reset(); }
+  bool is_store_open() const { return store_ != nullptr; }
+  storage::RocksStore& store() const { return *store_; }
+
+  // Opens the log, or opens it again.
+  Status open_log();
+  void close_log();
+  storage::SegmentedLog* log() const { return log_.get(); }  // null if it is not open
+
+  // The number of durable batches of changes since the directory was created.
+  std::uint64_t batches() const;
+
+  // `damaged` is called on the loop's thread if a read finds that the state is damaged. The next
+  // start has no state. Without a handler, the process ends.
+  void set_damage_handler(std::function<void(const std::string& reason)> damaged) {
+    damaged_ = std::move(damaged);
+  }
+
+ private:
+  void store_failed(const Status& failure);
+  [[noreturn]] void end_process(const Status& failure);
+
+  net::EventLoop& loop_;
+  Logger& logger_;
+  const posix::DataDirectory directory_;
+  Identity identity_;
+  std::function<void(const std::string& reason)> damaged_;
+  std::unique_ptr<storage::RocksStore> store_;
+  std::unique_ptr<posix::PosixDisk> log_disk_;
+  std::unique_ptr<storage::SegmentedLog> log_;  // uses log_disk_
+};
+
+}  // namespace rkv::datadir

@@ -1,0 +1,87 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "admission/disk_record.h"
+#include "base/member_list.h"
+#include "base/replicas_config.h"
+#include "base/status.h"
+#include "datadir/own_metadata.h"
+#include "datadir/replica_files.h"
+#include "protocol/list_change.h"
+
+namespace rkv::datadir {
+
+// Where the state of a new replica has come from.
+struct StateOrigin {
+  ReplicaId replica;
+  Position position = 0;
+  bool operator==(const StateOrigin&) const = default;
+  static void fields(auto& io, auto& it) { io(it.replica, it.position); }
+};
+
+// The member lists that a replica has on disk. In each, slot 0 means that the members never
+// changed. For the loop's thread.
+class StoredMembers {
+ public:
+  // Both must outlive the object.
+  StoredMembers(ReplicaFiles& files, OwnMetadata& metadata) : files_(files), metadata_(metadata) {}
+
+  // Reads them from the open store. kInvalid, with the name of the part, if one is damaged.
+  Status load();
+
+  // The directory was made for a new replica, which has not shown its disk to the cluster yet.
+  bool must_join() const { return joined_ && joined_->slot == 0; }
+  // It has joined, when this list was in force. Durable on return.
+  Status note_joined(const MembersAt& members);
+  // Another member has this list in force.
+  void learn(const MembersAt& members);
+
+  // The list that is in force where this replica starts.
+  const MembersAt& at_start() const;
+  // The list that is in force here now. Under paxos it is a part of the state, and may not be on
+  // disk yet.
+  const MembersAt& present() const;
+  // The members of at_start(), with their disks if `record` knows them. `file`: the replicas file.
+  std::vector<Member> in_force(const std::vector<ReplicaAddress>& file,
+                               const admission::Record& record) const;
+  // The state on disk has the member list: from now on a start needs no replicas file, and releases
+  // that do not know member lists refuse the directory.
+  void note_list_on_disk();
+
+  // The newest list that any replica has sent. Durable, so that a replica that was away finds the
+  // others with it.
+  const MembersAt& newest() const;
+  void keep_newest(const MembersAt& newest);
+  // Keeps the address of this replica: it is in no list any more after it was removed, and the
+  // others may still need it then.
+  void note_self(const Member& self);
+
+  // The rest is for 2pc and forward, which have no common log.
+
+  // `done` runs when the new record is durable.
+  const protocol::ListRecord& list() const { return list_; }
+  void save_list(const protocol::ListRecord& record, std::function<void()> done);
+  // Whether list() has the outcomes of the transactions that members have left behind.
+  bool knows_outcomes() const { return knows_outcomes_; }
+  // The replica whose state this new one has, and the position of that state. No replica: this one
+  // has its vote, or no state yet.
+  const StateOrigin& state_origin() const { return state_origin_; }
+  void note_state_origin(const StateOrigin& origin, std::function<void()> done);
+
+ private:
+  Status load_list();
+
+  ReplicaFiles& files_;
+  OwnMetadata& metadata_;
+  std::optional<MembersAt> joined_;  // the list at which it joined; slot 0: it has not yet
+  MembersAt newest_known_;
+  std::optional<Member> self_;
+  protocol::ListRecord list_;
+  bool knows_outcomes_ = false;
+  StateOrigin state_origin_;
+};
+
+}  // namespace rkv::datadir
