@@ -256,7 +256,7 @@ UNITS_BY_SIZE := src/daemon tests/programs tests/core tests/simulator src/common
 headers: $(BUILD)/src.h.gch $(BUILD)/tests.h.gch $(TEST_HEADERS)
 check: $(RELEASED_PROGRAMS) $(if $(UNITY),$(UNITS_BY_SIZE:%=$(BUILD)/unity/%.o)) \
        all $(CHECK_PROGRAMS)
-	BUILD=$(BUILD) TIMEOUT_FACTOR=$(TIMEOUT_FACTOR) python3 tests/run.py
+	BUILD=$(BUILD) TIMEOUT_FACTOR=$(TIMEOUT_FACTOR) RELEASED=$(RELEASED) python3 tests/run.py
 
 lint: $(TEST_HEADERS)
 	CXX='$(CXX)' CLANG_FORMAT='$(CLANG_FORMAT)' CLANG_TIDY='$(CLANG_TIDY)' \

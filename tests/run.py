@@ -71,7 +71,7 @@ def has_slow_networks():
 
 def has_history():
     """Whether git has the commits of releases: upgrade_test uses their programs."""
-    return runs('git', '-C', TOP, 'cat-file', '-e', '59fe9ec')
+    return runs('git', '-C', TOP, 'cat-file', '-e', os.environ.get('RELEASED', '02d8c1b'))
 
 
 def has_lint_tools():

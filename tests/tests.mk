@@ -84,7 +84,8 @@ $(GEN)/kv_types.inc: $(GEN)/kv.h
 CHECK_PROGRAMS := $(addprefix $(BUILD)/,tests failpoints/rkvd stock_client stock_threads \
                   stock_server service_launcher attacks_stock_server)
 # Programs of a release, for tests of upgrades; a clone without history does without them.
-RELEASED := 59fe9ec
+# This is the second 0.1.0. make check RELEASED=59fe9ec upgrades from the first one.
+RELEASED := 02d8c1b
 RELEASED_PROGRAMS := $(if $(shell git cat-file -e $(RELEASED) 2>&1 || echo none),, \
                        build/released/$(RELEASED)/rkv)
 CHECK_PROGRAMS += $(RELEASED_PROGRAMS)

@@ -1,12 +1,16 @@
 #!/bin/bash
-# rkvd must open data directories and dumps of a released version without loss.
+# rkvd must open the data directories, dumps and keys in Redis of each release without loss.
 # tests/system/released/write_directories.sh writes them.
+# needs: redis-server redis-cli
+# timeout: 240
 # on disk
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/chaos/lib.sh"
+. "$(dirname "$0")/chaos/members.sh"
+. "$(dirname "$0")/redis_lib.sh"
+. "$(dirname "$0")/released/keys.sh"
 
-released=59fe9ec
 kept=$repository/tests/system/released
 
 # Whether every replica has a state with this hash.
@@ -14,23 +18,63 @@ all_have_hash() {   # state hash
   (($(statuses --state-hash | grep -cF "\"state_hash\":\"$1\"") == cluster_size))
 }
 
-for replication in paxos 2pc forward; do
-  step "the data directories of $released, $replication"
+# Starts the replicas of a sample whose members have changed. Their directories have the addresses.
+launch_members() {
+  local id host port
+  cp replicas/replicas.conf replicas.conf
+  while read -r id host port _; do
+    address_of_replica[id]=$host:$port
+    launch_again "$id"
+  done < <(grep '^ *[0-9]' replicas.conf)
+}
+
+check_directories() {   # commit, replication
+  local id
   rm -rf replicas replicas.conf
-  make_replicas 3 --replication "$replication"
+  make_replicas 3 --replication "$2"
   mkdir replicas
-  tar xJf "$kept/$released-$replication.tar.xz" -C replicas
-  for id in $(all_ids); do launch "$id"; done
+  tar xJf "$kept/$1-$2.tar.xz" -C replicas || fail 'the sample cannot be unpacked'
+  if [[ -f replicas/replicas.conf ]]; then
+    launch_members
+  else
+    for id in $(all_ids); do launch "$id"; done
+  fi
   wait_until "$deadline" all_have_hash "$(<replicas/state_hash)" ||
     fail "not every replica has the state $(<replicas/state_hash): $(statuses --state-hash)"
-  wait_for_cluster
-  # shellcheck disable=SC2046 # its words
-  kill_replicas $(all_ids)
+  for id in "${!pid_of_replica[@]}"; do
+    wait_until "$deadline" accepts_probe "$id" || fail "replica $id takes no write: $(statuses)"
+    expect_keys "$2" "${address_of_replica[id]}"
+  done
+  kill_replicas "${!pid_of_replica[@]}"
+}
+
+# The dump of the sample that was unpacked last.
+check_dump() {   # replication
+  rm -rf replicas/[0-9]
+  make_replicas 1
+  launch_all
+  expect_status 0 rkv_at 1 load replicas/dump
+  expect_keys "$1" "${address_of_replica[1]}"
+  kill_replicas 1
+}
+
+# The first and the second 0.1.0.
+for released in 59fe9ec 02d8c1b; do
+  for replication in paxos 2pc forward; do
+    step "the data directories and the dump of $released, $replication"
+    check_directories "$released" "$replication"
+    check_dump "$replication"
+  done
 done
 
-step "a dump of $released is loaded"
-rm -rf replicas/[123]
-make_replicas 3
-launch_all
-expect_status 0 "$RKV" -s "$servers" load replicas/dump
-expect_equal 'the value of a loaded key' "$("$RKV" -s "$servers" get kept/text)" 'plain text'
+step 'the keys of 02d8c1b in Redis'
+pid_of_replica=()
+read -rd '' redis_port gateway_port < <(free_ports 2)
+mkdir "redis.$redis_port"
+cp "$kept/02d8c1b-redis.rdb" "redis.$redis_port/dump.rdb"
+start_redis "$redis_port" --appendonly no
+start_gateway "$gateway_port" "127.0.0.1:$redis_port"
+serves "$gateway_port"
+expect_keys redis "127.0.0.1:$gateway_port"
+expect_status 0 at "$gateway_port" -w json get kept/1
+expect_match 'a key that was put twice' "$output" '"version": *2[^0-9]'

@@ -11,12 +11,12 @@ mkdir -p "$2/source"
 directory=$(realpath "$2")
 cd "$(dirname "$0")"
 names=$PWD/$commit.names
-git -C ../../.. archive "$commit" Makefile kv.x src tests/unit/rpc/ledger.x |
-  tar x -C "$directory/source"
+git -C ../../.. archive "$commit" Makefile kv.x src scripts tests | tar x -C "$directory/source"
 cd "$directory/source"
 
+rm -rf src/librkv
 stubs=(build/gen/kv_{xdr,svc,clnt}.o)
-make -s "${stubs[@]}" OPTIMIZE=-O0 >log 2>&1 || { cat log; exit 1; }
+CFLAGS=-O0 make -s "${stubs[@]}" OPTIMIZE=-O0 BUILD=build SAN= >log 2>&1 || { cat log; exit 1; }
 
 # Prints the lines that include a source. Its names in the file COMMIT.names get a suffix.
 include() {   # path below src
@@ -44,7 +44,7 @@ link() {   # program, further libraries...
   local main=main_of_$1_main_cc
   echo "int $main(int, char**); int main(int n, char** words) { return $main(n, words); }" >main.cc
   g++ -pthread -o "$directory/$1" main.cc all.o "${stubs[@]}" -lrocksdb -ltirpc -lspdlog -lfmt \
-    -lboost_program_options -lxxhash -ledit "${@:2}"
+    -lboost_program_options -lxxhash -ledit -lhiredis -labsl_throw_delegate -lz -lzstd "${@:2}"
 }
 link rkvd -ljemalloc
 link rkv

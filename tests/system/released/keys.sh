@@ -1,0 +1,40 @@
+# shellcheck shell=bash
+# The keys in the samples of releases: how they are written, and what must be read. To be sourced
+# after tests/system/lib.sh. `kind` is the replication that the sample was written with.
+
+# Values of every kind, changed and removed keys, and results that are remembered for retries.
+write_keys() {   # kind, address
+  local kind=$1 rkv=(expect_status 0 "$RKV" -s "$2") number
+  for number in {1..50}; do "${rkv[@]}" put "kept/$number" "value $number"; done
+  for number in {1..50..7}; do "${rkv[@]}" put "kept/$number" "again $number"; done
+  "${rkv[@]}" del kept/50
+  "${rkv[@]}" put kept/text 'plain text'
+  "${rkv[@]}" put kept/bytes - < <(printf 'a\0b\377')
+  "${rkv[@]}" put kept/large - < <(head -c 100000 /dev/zero)
+  [[ $kind != forward ]] || return 0
+  "${rkv[@]}" incr kept/counter 5
+  "${rkv[@]}" append kept/log 'a line'
+  "${rkv[@]}" txn - <<<$'if exists kept/1\nthen\n  put kept/txn yes\nelse\n  put kept/txn no'
+}
+
+# What `rkv get --prefix kept/` prints for them, without the two values that are not text.
+text_keys() {   # kind
+  local number word
+  for number in {1..49}; do
+    word=value
+    ((number % 7 != 1)) || word=again
+    printf 'kept/%s\t%s\n' "$number" "$word $number"
+  done
+  printf 'kept/%s\t%s\n' text 'plain text'
+  [[ $1 == forward ]] || printf 'kept/%s\t%s\n' counter 5 log 'a line' txn yes
+}
+
+# Fails unless a server has exactly these keys below kept/, with their values.
+expect_keys() {   # kind, address
+  local get=("$RKV" -s "$2" --consistency eventual get)
+  "${get[@]}" --prefix kept/ >found || fail "$2 does not list its keys"
+  expect_equal "what differs at $2" \
+    "$(grep -av $'^kept/\\(bytes\\|large\\)\t' found | diff - <(text_keys "$1" | LC_ALL=C sort))" ''
+  "${get[@]}" kept/bytes | cmp - <(printf 'a\0b\377') || fail "kept/bytes differs at $2"
+  "${get[@]}" kept/large | cmp - <(head -c 100000 /dev/zero) || fail "kept/large differs at $2"
+}
