@@ -51,6 +51,8 @@ stage: all
 	sed 's|@PREFIX@|$(PREFIX)|; s|@LIBDIR@|$(LIBDIR)|; s|@VERSION@|$(VERSION)|' \
 	  src/librkv/librkv.pc.in >$(STAGE)/librkv.pc
 
+# The protocols and formats, to which the docs point.
+RULES := $(wildcard src/*/PROTOCOL.txt src/*/FORMAT.txt)
 # MODE:FILE:PLACE
 INSTALLED = \
     755:$(BUILD)/rkvd:$(PREFIX)/sbin/rkvd \
@@ -77,7 +79,7 @@ INSTALLED = \
     644:$(SHARED_LIBRARY):$(LIBDIR)/librkv.so.$(VERSION) \
     $(foreach file,readme.txt LICENSE replicas.conf docs/rpc.sample,\
         644:$(file):$(DOC)/$(notdir $(file))) \
-    $(foreach file,$(wildcard docs/*.txt docs/examples/*),644:$(file):$(DOC)/$(file))
+    $(foreach file,$(wildcard docs/*.txt docs/examples/*) $(RULES),644:$(file):$(DOC)/$(file))
 LIBRARY_LINKS = $(LIBDIR)/$(SONAME) $(LIBDIR)/librkv.so
 
 # The linker remembers the libraries of its own folders.
@@ -93,7 +95,8 @@ install: stage
 # Folders that other programs use as well stay.
 uninstall:
 	for each in $(INSTALLED) $(LIBRARY_LINKS); do rm -f "$(DESTDIR)$${each##*:}" || exit; done
-	for folder in $(PREFIX)/share/rkv $(DOC)/docs/examples $(DOC)/docs $(DOC); do \
+	for folder in $(PREFIX)/share/rkv $(DOC)/docs/examples $(DOC)/docs \
+	    $(addprefix $(DOC)/,$(sort $(dir $(RULES)))) $(DOC)/src $(DOC); do \
 	  [ ! -d "$(DESTDIR)$$folder" ] || rmdir --ignore-fail-on-non-empty "$(DESTDIR)$$folder"; \
 	done
 	$(REFRESH_LINKER)
