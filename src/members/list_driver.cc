@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/failpoint.h"
+#include "members/list_call.h"
 #include "members/member_edits.h"
 
 namespace rkv::members {
@@ -148,7 +149,7 @@ void ListDriver::begin_round(protocol::ListStep step) {
     if (id == environment_.cluster.self) {
       environment_.keeper.take(id, request, take);
     } else {
-      environment_.peers.change_list(id, request, take);
+      change_list_at(environment_.peers, id, request, take);
     }
   }
 }

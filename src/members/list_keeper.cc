@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/failpoint.h"
+#include "members/list_call.h"
 
 namespace rkv::members {
 namespace {
@@ -212,7 +213,7 @@ void ListKeeper::ask_driver() {
     if (alive.expired() || !answer.ok() || !answer.value().is_done || is_adopting_) return;
     abort(change, [](const protocol::ListAnswer&) {});
   };
-  environment_.peers.change_list(record_.driver, request, answered);
+  change_list_at(environment_.peers, record_.driver, request, answered);
 }
 
 // If a voter has other voters in force, a write of this replica might miss a new one, or wait for

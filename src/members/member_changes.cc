@@ -36,14 +36,16 @@ MemberChanges::MemberChanges(const Environment& environment)
   const MembersAt& members = environment.data.members.list().members;
   const Member* const self = members.list.find(environment.cluster.self);
   if (self == nullptr || self->votes) return;
-  newcomer_.emplace(Newcomer::Environment{
-      environment.cluster, environment.data, keeper_, environment.peers, import_, environment.loop,
-      environment.resolver, environment.logger, environment.source, environment.wants_restart});
+  newcomer_.emplace(Newcomer::Environment{environment.cluster, environment.data, keeper_,
+                                          environment.peers, import_, environment.loop,
+                                          environment.logger, environment.wants_restart});
 }
 
 void MemberChanges::serve(peers::PeerService& peers, service::ClientService& clients) {
-  peers.send_states(sender_);
-  peers.change_lists(driver_);
+  sender_.serve(peers);
+  peers.add(wire::kChangeList, [this](ReplicaId from, const auto& request, auto done) {
+    driver_.take(from, request, std::move(done));
+  });
   clients.members()->use(keeper_, driver_);
   clients.add_tcp_counter("state_bytes_sent", [this] { return sender_.sent_bytes(); });
   if (!newcomer_) return;

@@ -11,12 +11,10 @@
 #include "members/list_keeper.h"
 #include "members/newcomer.h"
 #include "net/event_loop.h"
-#include "net/resolver.h"
 #include "peers/meetings.h"
 #include "peers/peer_service.h"
 #include "peers/peers.h"
 #include "replica/manager.h"
-#include "rpc/channel.h"
 #include "service/client_service.h"
 #include "storage/state_export.h"
 #include "storage/state_import.h"
@@ -35,9 +33,7 @@ class MemberChanges {
     const peers::Meetings& meetings;
     peers::Peers& peers;
     net::EventLoop& loop;
-    net::Resolver& resolver;
     Logger& logger;
-    rpc::SourceChoice source;  // of connections to other replicas
     std::function<void(const char* why)> wants_restart;
   };
   // Everything passed by reference must outlive the object.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/failpoint.h"
+#include "members/list_call.h"
 #include "protocol/list_change.h"
 
 namespace rkv::members {
@@ -104,8 +105,8 @@ void Newcomer::ask() {
     request.position = origin_.position;
   }
   is_asking_ = true;
-  environment_.peers.change_list(
-      member_, request,
+  change_list_at(
+      environment_.peers, member_, request,
       [this, alive = std::weak_ptr<bool>(alive_), asked_in = stage_](const auto& answer) {
         if (!alive.expired()) take_answer(asked_in, answer);
       });
@@ -159,16 +160,8 @@ void Newcomer::fetch(bool is_rest) {
       if (!alive.expired()) fetched(is_rest, net::EventLoop::read_clock() - began);
     });
   };
-  fetcher_ = std::make_unique<transfer::StateFetcher>(
-      transfer::StateFetcher::Environment{environment_.cluster,
-                                          environment_.peers,
-                                          sink,
-                                          environment_.loop,
-                                          environment_.resolver,
-                                          environment_.logger,
-                                          environment_.source,
-                                          {member_},
-                                          complete});
+  fetcher_ = std::make_unique<transfer::StateFetcher>(transfer::StateFetcher::Environment{
+      environment_.peers, sink, environment_.loop, environment_.logger, {member_}, complete});
   fetcher_->need(0, {});
 }
 

@@ -13,9 +13,7 @@
 #include "env/state_files.h"
 #include "members/list_keeper.h"
 #include "net/event_loop.h"
-#include "net/resolver.h"
 #include "peers/peers.h"
-#include "rpc/channel.h"
 #include "transfer/state_fetcher.h"
 
 namespace rkv::members {
@@ -33,9 +31,7 @@ class Newcomer {
     peers::Peers& peers;
     env::StateSink& sink;
     net::EventLoop& loop;
-    net::Resolver& resolver;
     Logger& logger;
-    rpc::SourceChoice source;  // of connections to other replicas
     std::function<void(const char* why)> wants_restart;
   };
   // Everything passed by reference must outlive the object.

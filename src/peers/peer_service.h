@@ -3,72 +3,103 @@
 #include <kv.h>
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <string>
+#include <utility>
 
 #include "base/cluster.h"
 #include "base/log.h"
 #include "base/repeated_lines.h"
-#include "members/list_driver.h"
+#include "base/status.h"
+#include "peers/meetings.h"
 #include "peers/peer_checks.h"
 #include "peers/peers.h"
 #include "replica/manager.h"
 #include "rpc/reply.h"
 #include "rpc/server.h"
-#include "transfer/state_comparer.h"
-#include "transfer/state_sender.h"
 #include "wire/peer_messages.h"
+#include "wire/wire.h"
 
 namespace rkv::peers {
 
-// KV_PEER_PROG: the program that other replicas call. For the loop's thread.
+// KV_PEER_PROG: the program that other replicas call. It serves RPUT and MEET itself. The owners of
+// the other procedures add them to its table. For the loop's thread.
 class PeerService {
  public:
-  // Everything passed by reference must outlive the service.
+  // Adds the program to `server`. Everything passed by reference must outlive the service.
   PeerService(const Cluster& cluster, Meetings& meetings, replica::Manager& manager, Peers& peers,
-              Logger& logger);
+              rpc::Server& server, Logger& logger);
+  PeerService(const PeerService&) = delete;
+  PeerService& operator=(const PeerService&) = delete;
 
-  // Adds KV_PEER_PROG to a server, with its overload reply.
-  void serve_on(rpc::Server& server);
-
-  // From now on other replicas may fetch the state of this one. `sender` must outlive the service.
-  void send_states(transfer::StateSender& sender) { state_sender_ = &sender; }
-  // The same for the hash of the state.
-  void compare_states(transfer::StateComparer& comparer) { state_comparer_ = &comparer; }
-  // The same for changes of the member list under replication 2pc and forward.
-  void change_lists(members::ListDriver& driver) { list_driver_ = &driver; }
-
-  // Handles a message. Refuses it unless it is for this replica and from an admitted replica of
-  // this cluster. Answers a hello itself. Hands every other message to the replica manager, and
-  // answers when that does.
-  void rput(const wire::RputArgs& args, rpc::Reply<wire::RputResult> reply);
-  // Takes the news of another replica about itself, and answers with that of this one.
-  void meet(const wire::MeetArgs& args, rpc::Reply<wire::MeetResult> reply);
-  // See StateSender.
-  void state_files(const wire::StateFilesArgs& args, rpc::Reply<wire::StateFilesResult> reply);
-  void state_part(const wire::StatePartArgs& args, rpc::Reply<wire::StatePartResult> reply);
-  // See StateComparer.
-  void hash_state(const wire::HashStateArgs& args, rpc::Reply<wire::HashStateResult> reply);
-  // See ListStep.
-  void change_list(const wire::ChangeListArgs& args, rpc::Reply<wire::ChangeListResult> reply);
+  // Serves a procedure from now on: `handler(ReplicaId sender, const Wanted&, done)`. It gets only
+  // calls that are for this replica and from an admitted one. It calls `done(Result<Answer>)` once,
+  // now or later; a failure goes back as the status of the result.
+  template <typename Wanted, typename Answer, typename Handler>
+  void add(const wire::PeerProcedure<Wanted, Answer>& procedure, Handler handler) {
+    add_unchecked(procedure, [this, handler](const wire::PeerCall<Wanted>& args, auto reply) {
+      const EnvelopeCheck check = check_sender(args.envelope);
+      if (check.status != KV_OK) return reply.send(refusal<Answer>(check.status, check.reason));
+      const ReplicaId sender = args.envelope.sender;
+      handler(sender, args.content,
+              [this, sender, reply = std::move(reply)](Result<Answer> answer) mutable {
+                const Status status = answer.status();
+                reply.send(status.ok()
+                               ? answer_to(sender, std::move(answer).value())
+                               : refusal<Answer>(wire::to_wire(status.code()), status.reason()));
+              });
+    });
+  }
 
  private:
+  // Decodes the calls into this program's own types, as the dispatcher of rpcgen would into its.
+  template <typename Wanted, typename Answer, typename Handler>
+  void add_unchecked(const wire::PeerProcedure<Wanted, Answer>& procedure, Handler handler) {
+    const auto busy = refusal<Answer>(
+        KV_BUSY,
+        "this replica takes no more messages now: too many are waiting, or it is stopping");
+    server_.set_overload_reply(procedure.program, procedure.version, procedure.number,
+                               rpc::untyped(procedure.decode), &busy);
+    procedures_[procedure.number] = [procedure, handler](svc_req* request) {
+      wire::PeerCall<Wanted> args;
+      if (svc_getargs(request->rq_xprt, rpc::untyped(procedure.encode), &args) == FALSE) {
+        return svcerr_decode(request->rq_xprt);
+      }
+      handler(args, rpc::Reply(request, procedure.decode));
+    };
+  }
+  template <typename Wanted, typename Answer>
+  void add_without_owner(const wire::PeerProcedure<Wanted, Answer>& procedure);
+
+  template <typename Answer>
+  wire::PeerResultOf<Answer> refusal(kv_status status, const std::string& reason) const {
+    return {{static_cast<std::uint32_t>(status), {}, reason, cluster_.self}, {}};
+  }
+  template <typename Answer>
+  wire::PeerResultOf<Answer> answer_to(ReplicaId recipient, Answer content) const {
+    return {{KV_OK, make_envelope(cluster_, recipient), {}, {}}, std::move(content)};
+  }
+
+  static void dispatch(svc_req* request, SVCXPRT* transport);
+  EnvelopeCheck check_sender(const wire::Envelope& envelope) const;
+  // Answers a hello itself, and hands every other message to the replica manager.
+  void rput(const wire::RputArgs& args, rpc::Reply<wire::RputResult> reply);
   void answer_peer(ReplicaId sender, std::uint32_t phase, protocol::MessagePtr answer,
                    rpc::Reply<wire::RputResult>& reply);
+  // Takes the news of another replica about itself, and answers with that of this one.
+  void meet(const wire::MeetArgs& args,
+            rpc::Reply<wire::MeetResult> reply);
   void log_refusal(const std::string& line);
-  EnvelopeCheck check_receiver(const wire::Envelope& envelope, bool is_served) const;
 
   const Cluster& cluster_;
   Meetings& meetings_;
   replica::Manager& manager_;
   Peers& peers_;
+  rpc::Server& server_;
   Logger& logger_;
-  transfer::StateSender* state_sender_ = nullptr;
-  transfer::StateComparer* state_comparer_ = nullptr;
-  members::ListDriver* list_driver_ = nullptr;
+  std::map<std::uint32_t, std::function<void(svc_req* request)>> procedures_;  // by number
   RepeatedLines refusals_;
 };
-
-// Calls the procedure of a request. Its context is the PeerService.
-void dispatch_peer_call(svc_req* request, SVCXPRT* transport);
 
 }  // namespace rkv::peers

@@ -11,15 +11,6 @@
 namespace rkv::peers {
 namespace {
 
-constexpr rpc::Procedure<wire::RputArgs, wire::RputResult> kRput = {
-    KV_PEER_PROG, KV_PEER_V1, RPUT, wire::xdr_rput_args, wire::xdr_rput_result};
-constexpr rpc::Procedure<wire::MeetArgs, wire::MeetResult> kMeet = {
-    KV_PEER_PROG, KV_PEER_V1, MEET, wire::xdr_meet_args, wire::xdr_meet_result};
-
-constexpr rpc::Procedure<wire::ChangeListArgs, wire::ChangeListResult> kChangeList = {
-    KV_PEER_PROG, KV_PEER_V1, CHANGE_LIST, wire::xdr_change_list_args,
-    wire::xdr_change_list_result};
-
 constexpr Duration kPassing = seconds(1);  // then a reason that may pass by itself is logged
 
 // If nothing comes through on a connection, it is closed as soon as the peer counts as down, and
@@ -80,8 +71,8 @@ void Peers::start(Listener* listener) {
 
 void Peers::connect(Peer& peer) {
   const auto make_channel = [this, &peer] {
-    return std::make_unique<rpc::Channel>(loop_, resolver_, logger_, peer.address.host,
-                                          peer.address.peer_port, channel_options(options_));
+    return std::make_unique<PeerChannel>(cluster_, peer.address, loop_, resolver_, logger_,
+                                         channel_options(options_));
   };
   peer.channel = make_channel();
   peer.large_channel = make_channel();
@@ -146,23 +137,17 @@ void Peers::meet(Peer& peer) {
     meet_older_release(peer);
     return;
   }
-  const wire::MeetArgs args{make_envelope(cluster_, peer.state.id),
-                            meetings_.meeting_for(peer.state.id)};
+  const wire::MeetArgs args{make_envelope(cluster_, peer.state.id), meetings_.meeting_for(peer.state.id)};
   peer.channel->call<wire::MeetArgs, wire::MeetResult>(
-      kMeet, args, loop_.now() + options_.meeting_timeout,
+      wire::kMeet, args, loop_.now() + options_.meeting_timeout,
       [this, &peer](const rpc::CallOutcome& outcome, wire::MeetResult& result) {
         met(peer, outcome, result);
       });
 }
 
 void Peers::meet_older_release(Peer& peer) {
-  const wire::RputArgs hello{make_envelope(cluster_, peer.state.id), {}};
-  peer.channel->call<wire::RputArgs, wire::RputResult>(
-      kRput, hello, loop_.now() + options_.meeting_timeout,
-      [this, &peer](const rpc::CallOutcome& outcome, wire::RputResult& result) {
-        meeting_ended(peer, outcome.answered() ? check_result(cluster_, peer.state.id, result)
-                                               : Status::unavailable(outcome.reason));
-      });
+  peer.channel->ask(wire::kRput, {}, loop_.now() + options_.meeting_timeout,
+                    [this, &peer](const auto& hello) { meeting_ended(peer, hello.status); });
 }
 
 void Peers::met(Peer& peer, const rpc::CallOutcome& outcome, const wire::MeetResult& result) {
@@ -254,7 +239,7 @@ void Peers::send(ReplicaId to, std::shared_ptr<const protocol::Message> message,
       message->urgency() == protocol::Urgency::kUrgent ? *peer.channel : *peer.large_channel;
   const wire::RputArgs args{make_envelope(cluster_, to), {phase, std::move(message)}};
   channel.call<wire::RputArgs, wire::RputResult>(
-      kRput, args, loop_.now() + options_.call_timeout,
+      wire::kRput, args, loop_.now() + options_.call_timeout,
       [this, to, phase, done = std::move(done)](const rpc::CallOutcome& outcome,
                                                 wire::RputResult& result) {
         answered(to, phase, outcome, result, done);
@@ -282,39 +267,25 @@ void Peers::answered(ReplicaId from, std::uint32_t phase, const rpc::CallOutcome
   RKV_FAILPOINT(peers_after_answer);
 }
 
-void Peers::change_list(ReplicaId to, const protocol::ListRequest& request, ListDone done) {
-  const auto found = peers_.find(to);
-  const bool is_up = found != peers_.end() && found->second.state.up;
-  if (!is_up) {
-    const std::string why =
-        found == peers_.end() ? "it is not a member" : found->second.state.reason;
-    const Status status = Status::unavailable(name_of(to) + " is down: " + why);
-    loop_.post([alive = std::weak_ptr<bool>(alive_), done = std::move(done), status] {
-      if (!alive.expired()) done(status);
-    });
-    return;
-  }
-  const wire::ChangeListArgs args{make_envelope(cluster_, to), request};
-  found->second.large_channel->call<wire::ChangeListArgs, wire::ChangeListResult>(
-      kChangeList, args, loop_.now() + options_.call_timeout,
-      [this, alive = std::weak_ptr<bool>(alive_), to, done = std::move(done)](
-          const rpc::CallOutcome& outcome, wire::ChangeListResult& result) {
-        if (alive.expired()) return;
-        Status status = outcome.answered() ? check_result(cluster_, to, result)
-                                           : Status::unavailable(outcome.reason);
-        if (outcome.error.re_status == RPC_PROCUNAVAIL) {
-          status = Status::unavailable(
-              "it runs an older version, which keeps the members that it was created with");
-        }
-        if (status.ok()) return done(std::move(result.content));
-        done(Status(status.code(), name_of(to) + ": " + status.reason()));
-      });
+Status Peers::why_down(ReplicaId peer) const {
+  const auto found = peers_.find(peer);
+  const std::string why = found == peers_.end() ? "it is not a member" : found->second.state.reason;
+  return Status::unavailable(name_of(peer) + " is down: " + why);
+}
+
+std::unique_ptr<PeerChannel> Peers::open_channel(ReplicaId to) const {
+  const ReplicaAddress* const address = cluster_.find(to);
+  if (address == nullptr) return nullptr;
+  rpc::ChannelOptions options;
+  options.record_size_max = kPeerRecordSizeMax;
+  options.source = options_.source;
+  return std::make_unique<PeerChannel>(cluster_, *address, loop_, resolver_, logger_, options);
 }
 
 void Peers::heard_from(ReplicaId peer) {
   const auto found = peers_.find(peer);
   if (found == peers_.end() || found->second.channel == nullptr) return;
-  for (rpc::Channel* channel : {found->second.channel.get(), found->second.large_channel.get()}) {
+  for (PeerChannel* channel : {found->second.channel.get(), found->second.large_channel.get()}) {
     if (!channel->connected()) channel->connect_now();
   }
 }

@@ -15,6 +15,7 @@
 #include "net/event_loop.h"
 #include "net/resolver.h"
 #include "peers/meetings.h"
+#include "peers/peer_channel.h"
 #include "protocol/message.h"
 #include "rpc/channel.h"
 #include "wire/peer_messages.h"
@@ -77,10 +78,29 @@ class Peers final : public env::Transport<protocol::Message> {
 
   void send(ReplicaId to, std::shared_ptr<const protocol::Message> message, Done done) override;
 
-  // Calls CHANGE_LIST of another replica. kUnavailable: it surely did nothing. `done` runs in a
-  // later turn, and not after this object is destroyed.
-  using ListDone = std::function<void(Result<protocol::ListAnswer> answer)>;
-  void change_list(ReplicaId to, const protocol::ListRequest& request, ListDone done);
+  // Calls a procedure of a peer, on the connection for large messages. It fails at once if the peer
+  // is down. A reason names the peer. `done(Called<Answer>)` runs in a later turn, and not after
+  // this object is destroyed.
+  template <typename Wanted, typename Answer, typename Finished>
+  void call(const wire::PeerProcedure<Wanted, Answer>& procedure, ReplicaId to,
+            const Wanted& wanted, Finished done) {
+    const std::weak_ptr<bool> alive = alive_;
+    if (!is_up(to)) {
+      loop_.post([alive, done = std::move(done), status = why_down(to)] {
+        if (!alive.expired()) done(Called<Answer>{status});
+      });
+      return;
+    }
+    peers_.at(to).large_channel->ask(
+        procedure, wanted, loop_.now() + options_.call_timeout,
+        [alive, to, done = std::move(done)](Called<Answer> called) {
+          const Status status = called.status;
+          if (!status.ok()) called.status = {status.code(), name_of(to) + ": " + status.reason()};
+          if (!alive.expired()) done(std::move(called));
+        });
+  }
+  // A further connection to a peer, for calls that take long. Null if it is no member.
+  std::unique_ptr<PeerChannel> open_channel(ReplicaId to) const;
 
   // A peer has called this replica, so it is running: connects to it at once if there is no
   // connection.
@@ -99,8 +119,8 @@ class Peers final : public env::Transport<protocol::Message> {
   struct Peer {
     PeerState state;
     ReplicaAddress address;
-    std::unique_ptr<rpc::Channel> channel;        // for meetings and urgent messages
-    std::unique_ptr<rpc::Channel> large_channel;  // for all others
+    std::unique_ptr<PeerChannel> channel;        // for meetings and urgent messages
+    std::unique_ptr<PeerChannel> large_channel;  // for all others
     net::EventLoop::TimerId meeting_timer = 0;
     bool is_meeting = false;        // a meeting has no answer yet
     bool has_news = false;          // another meeting must follow at once
@@ -109,6 +129,7 @@ class Peers final : public env::Transport<protocol::Message> {
     TimePoint log_at = kNever;      // when to log why it is down, if it still is
   };
 
+  Status why_down(ReplicaId peer) const;
   void add(const ReplicaAddress& address);
   void connect(Peer& peer);
   void end_connections(Peer& peer);
@@ -116,7 +137,8 @@ class Peers final : public env::Transport<protocol::Message> {
   void meet_all();
   void meet(Peer& peer);
   void meet_older_release(Peer& peer);
-  void met(Peer& peer, const rpc::CallOutcome& outcome, const wire::MeetResult& result);
+  void met(Peer& peer, const rpc::CallOutcome& outcome,
+           const wire::MeetResult& result);
   void meeting_ended(Peer& peer, const Status& status);
   void answered(ReplicaId from, std::uint32_t phase, const rpc::CallOutcome& outcome,
                 wire::RputResult& result, const Done& done);
@@ -132,7 +154,7 @@ class Peers final : public env::Transport<protocol::Message> {
   Listener* listener_ = nullptr;
   std::map<ReplicaId, Peer> peers_;
   std::string why_refused_;
-  // Callbacks of change_list() hold this weakly.
+  // Callbacks of call() hold this weakly.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

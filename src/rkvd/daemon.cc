@@ -260,21 +260,19 @@ void Daemon::wire() {
                                                *meetings_, client_server_, loop_, logger_);
   if (paxos_ != nullptr) client_service_->show_paxos(*paxos_, *data_->files.log());
   if (twopc_ != nullptr) client_service_->show_twopc(*twopc_, *data_->files.log());
-  peer_service_ =
-      std::make_unique<peers::PeerService>(cluster_, *meetings_, *manager_, *peers_, logger_);
-  peer_service_->serve_on(peer_server_);
+  peer_service_ = std::make_unique<peers::PeerService>(cluster_, *meetings_, *manager_, *peers_,
+                                                       peer_server_, logger_);
   if (paxos_ != nullptr && members_ != nullptr) {
     state_transfer_ =
         std::make_unique<transfer::StateTransfer>(transfer::StateTransfer::Environment{
-            cluster_, *data_, *manager_, *peers_, loop_, resolver_, logger_, peers.source,
-            options_.state_bytes_per_second, options_.compare_interval,
-            [this](const char* why) { restart(why); }});
+            cluster_, *data_, *manager_, *peers_, loop_, logger_, options_.state_bytes_per_second,
+            options_.compare_interval, [this](const char* why) { restart(why); }});
     state_transfer_->serve(*peer_service_, *client_service_);
   }
   if (!data_->files.has_common_log()) {
-    member_changes_ = std::make_unique<members::MemberChanges>(members::MemberChanges::Environment{
-        cluster_, *data_, *manager_, *meetings_, *peers_, loop_, resolver_, logger_, peers.source,
-        [this](const char* why) { restart(why); }});
+    member_changes_ = std::make_unique<members::MemberChanges>(
+        members::MemberChanges::Environment{cluster_, *data_, *manager_, *meetings_, *peers_, loop_,
+                                            logger_, [this](const char* why) { restart(why); }});
     member_changes_->serve(*peer_service_, *client_service_);
   }
   membership_ = std::make_unique<members::Membership>(members::Membership::Environment{

@@ -45,7 +45,7 @@ struct ChannelOptions {
 // When a connection is lost, calls that were written in part or whole end as kUnknown. The other
 // calls wait for the next connection, which is made at once. But if the lost connection was younger
 // than backoff_max and carried no reply, it counts as a failed attempt, and they end as kNotSent.
-class Channel final : public CallChannel {
+class Channel : public CallChannel {
  public:
   // `host` may be a name; `resolver` looks it up anew for each connection. Arguments passed by
   // reference must outlive the channel.

@@ -1,19 +1,13 @@
 #include "transfer/state_comparer.h"
 
-#include <kv.h>
-
 #include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "base/bytes.h"
-#include "peers/peer_checks.h"
 
 namespace rkv::transfer {
 namespace {
-
-constexpr rpc::Procedure<wire::HashStateArgs, wire::HashStateResult> kHashState = {
-    KV_PEER_PROG, KV_PEER_V1, HASH_STATE, wire::xdr_hash_state_args, wire::xdr_hash_state_result};
 
 constexpr Duration kLookAhead = seconds(1);    // the leader counts its writes for this long
 constexpr Duration kReachTime = seconds(10);   // then writes have ended: try again
@@ -129,30 +123,21 @@ void StateComparer::begin(Position position) {
 }
 
 void StateComparer::ask(const peers::PeerState& peer) {
-  const ReplicaAddress* const address = environment_.cluster.find(peer.id);
-  if (address == nullptr) return;
+  std::unique_ptr<peers::PeerChannel> channel = environment_.peers.open_channel(peer.id);
+  if (channel == nullptr) return;
   ++missing_;
-  rpc::ChannelOptions options;
-  options.source = environment_.source;
-  channels_.push_back(std::make_unique<rpc::Channel>(environment_.loop, environment_.resolver,
-                                                     environment_.logger, address->host,
-                                                     address->peer_port, options));
-  const wire::HashStateArgs args{peers::make_envelope(environment_.cluster, peer.id), {position_}};
-  channels_.back()->call<wire::HashStateArgs, wire::HashStateResult>(
-      kHashState, args, environment_.loop.now() + kHashTime,
-      [this, round = std::weak_ptr<bool>(round_), id = peer.id](const rpc::CallOutcome& outcome,
-                                                                wire::HashStateResult& result) {
-        if (round.expired()) return;
-        --missing_;
-        const bool is_older_release = outcome.error.re_status == RPC_PROCUNAVAIL;
-        if (outcome.answered() && peers::check_result(environment_.cluster, id, result).ok() &&
-            result.content.position == position_) {
-          hashes_[id] = result.content.hash;
-        } else if (!is_older_release) {
-          is_complete_ = false;
-        }
-        end_if_complete();
-      });
+  channel->ask(wire::kHashState, {position_}, environment_.loop.now() + kHashTime,
+               [this, round = std::weak_ptr<bool>(round_), id = peer.id](const auto& hashed) {
+                 if (round.expired()) return;
+                 --missing_;
+                 if (hashed.status.ok() && hashed.answer.position == position_) {
+                   hashes_[id] = hashed.answer.hash;
+                 } else if (!hashed.is_older_release) {
+                   is_complete_ = false;
+                 }
+                 end_if_complete();
+               });
+  channels_.push_back(std::move(channel));
 }
 
 void StateComparer::hashed(const std::optional<kv::StateHash>& hash) {

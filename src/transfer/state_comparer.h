@@ -18,10 +18,8 @@
 #include "kv/state_comparison.h"
 #include "kv/store.h"
 #include "net/event_loop.h"
-#include "net/resolver.h"
 #include "peers/peers.h"
 #include "replica/manager.h"
-#include "rpc/channel.h"
 #include "transfer/slow_hasher.h"
 #include "wire/peer_messages.h"
 
@@ -38,9 +36,7 @@ class StateComparer {
     replica::Manager& manager;
     kv::Store& store;
     net::EventLoop& loop;
-    net::Resolver& resolver;
     Logger& logger;
-    rpc::SourceChoice source;
     // How often the leader begins a comparison; 0: never. If that would take more than half a
     // percent of a processor, it is less often.
     Duration interval;
@@ -92,7 +88,7 @@ class StateComparer {
   Result<wire::HashedState> own_;  // kUnavailable: it is not known yet, or there is none
   std::vector<HashDone> waiting_;  // for it
   std::set<ReplicaId> asked_;      // the replicas that have asked for it
-  std::vector<std::unique_ptr<rpc::Channel>> channels_;
+  std::vector<std::unique_ptr<peers::PeerChannel>> channels_;
 
   std::string problem_;
   std::uint64_t compared_ = 0;

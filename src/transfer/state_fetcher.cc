@@ -1,22 +1,13 @@
 #include "transfer/state_fetcher.h"
 
-#include <kv.h>
-
 #include <algorithm>
 #include <functional>
 #include <utility>
 
-#include "peers/peer_checks.h"
 #include "wire/peer_messages.h"
 
 namespace rkv::transfer {
 namespace {
-
-constexpr rpc::Procedure<wire::StateFilesArgs, wire::StateFilesResult> kStateFiles = {
-    KV_PEER_PROG, KV_PEER_V1, STATE_FILES, wire::xdr_state_files_args,
-    wire::xdr_state_files_result};
-constexpr rpc::Procedure<wire::StatePartArgs, wire::StatePartResult> kStatePart = {
-    KV_PEER_PROG, KV_PEER_V1, STATE_PART, wire::xdr_state_part_args, wire::xdr_state_part_result};
 
 constexpr Duration kCopyTime =
     seconds(600);                            // in which another replica copies and hashes its state
@@ -35,13 +26,9 @@ bool is_plain(const std::string& name) {
          std::all_of(name.begin(), name.end(), is_plain_character);
 }
 
-Status failure_of(const Cluster& cluster, ReplicaId source, const rpc::CallOutcome& outcome,
-                  const wire::PeerResult& result) {
-  if (outcome.error.re_status == RPC_PROCUNAVAIL) {
-    return Status::unavailable("its release does not send its state");
-  }
-  if (!outcome.answered()) return Status::unavailable(outcome.reason);
-  return peers::check_result(cluster, source, result);
+template <typename Answer>
+std::string reason_of(const peers::Called<Answer>& failed) {
+  return failed.is_older_release ? "its release does not send its state" : failed.status.reason();
 }
 
 }  // namespace
@@ -59,13 +46,6 @@ void StateFetcher::need(Position above, ReplicaId leader) {
   if (!is_fetching_ && retry_timer_ == 0) ask_next();
 }
 
-bool StateFetcher::is_up(ReplicaId replica) const {
-  const std::vector<peers::PeerState> peers = environment_.peers.states();
-  return std::any_of(peers.begin(), peers.end(), [replica](const peers::PeerState& peer) {
-    return peer.id == replica && peer.up;
-  });
-}
-
 // Those that may be asked.
 std::vector<peers::PeerState> StateFetcher::peers() const {
   std::vector<peers::PeerState> all = environment_.peers.states();
@@ -80,7 +60,8 @@ std::vector<peers::PeerState> StateFetcher::peers() const {
 // The next one that is up, in the order of their numbers, and the leader last. Every replica has
 // files of its own, so a source that has sent some is asked again.
 ReplicaId StateFetcher::next_source() const {
-  if (environment_.loop.now() < loyal_until_) return is_up(source_) ? source_ : ReplicaId{};
+  if (environment_.loop.now() < loyal_until_)
+    return environment_.peers.is_up(source_) ? source_ : ReplicaId{};
   std::vector<ReplicaId> sources;
   for (const peers::PeerState& peer : peers()) {
     if (peer.up && peer.id != leader_) sources.push_back(peer.id);
@@ -101,27 +82,14 @@ void StateFetcher::ask_next() {
   is_fetching_ = true;
   expected_bytes_ = 0;
   ++attempt_;
-  const ReplicaAddress& address = *environment_.cluster.find(source_);
-  rpc::ChannelOptions options;
-  options.record_size_max = peers::kPeerRecordSizeMax;
-  options.source = environment_.source;
-  channel_ =
-      std::make_unique<rpc::Channel>(environment_.loop, environment_.resolver, environment_.logger,
-                                     address.host, address.peer_port, options);
-  ask_files();
-}
-
-void StateFetcher::ask_files() {
-  const wire::StateFilesArgs args{peers::make_envelope(environment_.cluster, source_), {above_}};
-  channel_->call<wire::StateFilesArgs, wire::StateFilesResult>(
-      kStateFiles, args, environment_.loop.now() + kCopyTime,
-      [this, alive = std::weak_ptr<bool>(alive_), attempt = attempt_](
-          const rpc::CallOutcome& outcome, wire::StateFilesResult& result) {
-        if (alive.expired() || attempt != attempt_) return;
-        const Status status = failure_of(environment_.cluster, source_, outcome, result);
-        if (!status.ok()) return fail(status.reason());
-        begin(result.content);
-      });
+  channel_ = environment_.peers.open_channel(source_);
+  if (channel_ == nullptr) return fail("it is not a member any more");
+  channel_->ask(wire::kStateFiles, {above_}, environment_.loop.now() + kCopyTime,
+                [this, alive = std::weak_ptr<bool>(alive_), attempt = attempt_](const auto& files) {
+                  if (alive.expired() || attempt != attempt_) return;
+                  if (!files.status.ok()) return fail(reason_of(files));
+                  begin(files.answer);
+                });
 }
 
 void StateFetcher::begin(const env::StateFiles& files) {
@@ -168,21 +136,18 @@ void StateFetcher::read_on() {
 
 void StateFetcher::ask_part(std::uint32_t size) {
   is_waiting_ = true;
-  const wire::StatePartArgs args{
-      peers::make_envelope(environment_.cluster, source_),
-      {files_.copy, static_cast<std::uint32_t>(file_), present_[file_], size}};
-  channel_->call<wire::StatePartArgs, wire::StatePartResult>(
-      kStatePart, args, environment_.loop.now() + kPartTime,
-      [this, alive = std::weak_ptr<bool>(alive_), attempt = attempt_, size](
-          const rpc::CallOutcome& outcome, wire::StatePartResult& result) {
-        if (alive.expired() || attempt != attempt_) return;
-        is_waiting_ = false;
-        const Status status = failure_of(environment_.cluster, source_, outcome, result);
-        if (!status.ok()) return fail(status.reason());
-        if (result.content.data.size() != size) return fail("it sends parts of another size");
-        take(std::move(result.content.data));
-        read_on();
-      });
+  channel_->ask(wire::kStatePart,
+                {files_.copy, static_cast<std::uint32_t>(file_), present_[file_], size},
+                environment_.loop.now() + kPartTime,
+                [this, alive = std::weak_ptr<bool>(alive_), attempt = attempt_, size](auto part) {
+                  if (alive.expired() || attempt != attempt_) return;
+                  is_waiting_ = false;
+                  if (!part.status.ok()) return fail(reason_of(part));
+                  if (part.answer.data.size() != size)
+                    return fail("it sends parts of another size");
+                  take(std::move(part.answer.data));
+                  read_on();
+                });
 }
 
 void StateFetcher::take(std::string part) {

@@ -7,16 +7,13 @@
 #include <string>
 #include <vector>
 
-#include "base/cluster.h"
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "env/state_files.h"
 #include "net/event_loop.h"
-#include "net/resolver.h"
 #include "peers/peers.h"
-#include "rpc/channel.h"
 
 namespace rkv::transfer {
 
@@ -26,13 +23,10 @@ namespace rkv::transfer {
 class StateFetcher {
  public:
   struct Environment {
-    const Cluster& cluster;
     const peers::Peers& peers;
     env::StateSink& sink;
     net::EventLoop& loop;
-    net::Resolver& resolver;
     Logger& logger;
-    rpc::SourceChoice source;
     // Only these are asked, if any of them is still a member; none: all may be.
     std::vector<ReplicaId> wanted;
     // A state is complete. The next start takes it.
@@ -59,9 +53,7 @@ class StateFetcher {
  private:
   void ask_next();
   ReplicaId next_source() const;
-  bool is_up(ReplicaId replica) const;
   std::vector<peers::PeerState> peers() const;
-  void ask_files();
   void begin(const env::StateFiles& files);
   void read_on();
   void ask_part(std::uint32_t size);
@@ -73,9 +65,9 @@ class StateFetcher {
   Position above_ = 0;
   ReplicaId leader_;
   bool is_fetching_ = false;
-  ReplicaId source_;                       // that is asked, or was asked last
-  std::unique_ptr<rpc::Channel> channel_;  // to the source
-  std::uint64_t attempt_ = 0;              // callbacks of earlier attempts do nothing
+  ReplicaId source_;                             // that is asked, or was asked last
+  std::unique_ptr<peers::PeerChannel> channel_;  // to the source
+  std::uint64_t attempt_ = 0;                    // callbacks of earlier attempts do nothing
   net::EventLoop::TimerId retry_timer_ = 0;
   std::string failure_;  // of the last attempt
   // Until then no other source is asked: this one has sent files that only it can complete.

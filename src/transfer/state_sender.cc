@@ -24,6 +24,14 @@ StateSender::StateSender(env::StateSource& source, KeepLog keep_log, net::EventL
 
 StateSender::~StateSender() { loop_.cancel_timer(idle_timer_); }
 
+void StateSender::serve(peers::PeerService& service) {
+  service.add(wire::kStateFiles, [this](ReplicaId to, const wire::StateWanted& wanted, auto done) {
+    files(to, wanted, std::move(done));
+  });
+  service.add(wire::kStatePart, [this](ReplicaId to, const wire::StatePartWanted& wanted,
+                                       auto done) { part(to, wanted, std::move(done)); });
+}
+
 void StateSender::files(ReplicaId to, const wire::StateWanted& wanted, FilesDone done) {
   const bool is_in_use = (has_copy_ || is_copying_) && receiver_ != to &&
                          loop_.now() < used_at_ + options_.turn_idle_max;

@@ -12,6 +12,7 @@
 #include "base/unique_function.h"
 #include "env/state_files.h"
 #include "net/event_loop.h"
+#include "peers/peer_service.h"
 #include "wire/peer_messages.h"
 
 namespace rkv::transfer {
@@ -36,6 +37,9 @@ class StateSender {
   ~StateSender();
   StateSender(const StateSender&) = delete;
   StateSender& operator=(const StateSender&) = delete;
+
+  // Adds STATE_FILES and STATE_PART. The service must get no call after this object is destroyed.
+  void serve(peers::PeerService& service);
 
   // Makes a copy for this replica. kBusy: another replica has its turn. kUnavailable: this state is
   // of no use, or cannot be copied now.

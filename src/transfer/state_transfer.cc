@@ -26,15 +26,14 @@ StateTransfer::StateTransfer(const Environment& environment)
             manager.keep_more(until, bytes);
           },
           environment.loop, environment.logger, sender_options(environment.bytes_per_second)),
-      fetcher_({environment.cluster, environment.peers, import_, environment.loop,
-                environment.resolver, environment.logger, environment.source,
+      fetcher_({environment.peers, import_, environment.loop, environment.logger,
                 environment.data.lost ? environment.data.lost->equal : std::vector<ReplicaId>(),
                 [this] {
                   environment_.wants_restart("to start again with the state of another replica");
                 }}),
       comparer_({environment.cluster, environment.peers, environment.manager,
-                 environment.data.files.store(), environment.loop, environment.resolver,
-                 environment.logger, environment.source, environment.compare_interval,
+                 environment.data.files.store(), environment.loop, environment.logger,
+                 environment.compare_interval,
                  [this](const std::string& reason, const std::vector<ReplicaId>& equal) {
                    state_is_wrong(reason, equal);
                  }}) {
@@ -48,8 +47,10 @@ StateTransfer::StateTransfer(const Environment& environment)
 StateTransfer::~StateTransfer() { environment_.data.files.set_damage_handler(nullptr); }
 
 void StateTransfer::serve(peers::PeerService& peers, service::ClientService& clients) {
-  peers.send_states(sender_);
-  peers.compare_states(comparer_);
+  sender_.serve(peers);
+  peers.add(wire::kHashState, [this](ReplicaId from, const wire::HashWanted& wanted, auto done) {
+    comparer_.hash(from, wanted.position, std::move(done));
+  });
   clients.add_tcp_counter("state_bytes_sent", [this] { return sender_.sent_bytes(); });
   clients.add_tcp_counter("state_bytes_received", [this] { return fetcher_.received_bytes(); });
   clients.add_tcp_counter("state_bytes_expected", [this] { return fetcher_.expected_bytes(); });
@@ -65,7 +66,7 @@ std::string StateTransfer::progress() const {
   return environment_.manager.role().needs_state ? fetcher_.progress() : comparer_.problem();
 }
 
-// Its votes count on: they are in the log.
+// The replica goes on voting, because its votes are in the log and not in the state.
 void StateTransfer::stop_serving(const std::string& reason) {
   environment_.peers.refuse_clients("this replica does not serve, because its state is damaged: " +
                                     reason);

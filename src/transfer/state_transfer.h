@@ -11,12 +11,10 @@
 #include "base/time.h"
 #include "datadir/replica_data.h"
 #include "net/event_loop.h"
-#include "net/resolver.h"
 #include "peers/peer_service.h"
 #include "peers/peers.h"
 #include "protocol/protocol.h"
 #include "replica/manager.h"
-#include "rpc/channel.h"
 #include "service/client_service.h"
 #include "storage/state_export.h"
 #include "storage/state_import.h"
@@ -38,9 +36,7 @@ class StateTransfer {
     replica::Manager& manager;
     peers::Peers& peers;
     net::EventLoop& loop;
-    net::Resolver& resolver;
     Logger& logger;
-    rpc::SourceChoice source;            // of connections to other replicas
     std::uint64_t bytes_per_second = 0;  // that are sent; 0: no limit
     Duration compare_interval;           // service::StateComparer
     // The next start takes a state that is complete, or begins without one that is damaged.

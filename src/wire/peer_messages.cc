@@ -60,31 +60,5 @@ void PeerAnswer::fields(auto& io, auto& it) {
 
 bool_t xdr_rput_args(XDR* stream, RputArgs* args) { return rpc::xdr_fields(stream, args); }
 bool_t xdr_rput_result(XDR* stream, RputResult* result) { return rpc::xdr_fields(stream, result); }
-bool_t xdr_meet_args(XDR* stream, MeetArgs* args) { return rpc::xdr_fields(stream, args); }
-bool_t xdr_meet_result(XDR* stream, MeetResult* result) { return rpc::xdr_fields(stream, result); }
-bool_t xdr_state_files_args(XDR* stream, StateFilesArgs* args) {
-  return rpc::xdr_fields(stream, args);
-}
-bool_t xdr_state_files_result(XDR* stream, StateFilesResult* result) {
-  return rpc::xdr_fields(stream, result);
-}
-bool_t xdr_state_part_args(XDR* stream, StatePartArgs* args) {
-  return rpc::xdr_fields(stream, args);
-}
-bool_t xdr_state_part_result(XDR* stream, StatePartResult* result) {
-  return rpc::xdr_fields(stream, result);
-}
-bool_t xdr_hash_state_args(XDR* stream, HashStateArgs* args) {
-  return rpc::xdr_fields(stream, args);
-}
-bool_t xdr_hash_state_result(XDR* stream, HashStateResult* result) {
-  return rpc::xdr_fields(stream, result);
-}
-bool_t xdr_change_list_args(XDR* stream, ChangeListArgs* args) {
-  return rpc::xdr_fields(stream, args);
-}
-bool_t xdr_change_list_result(XDR* stream, ChangeListResult* result) {
-  return rpc::xdr_fields(stream, result);
-}
 
 }  // namespace rkv::wire

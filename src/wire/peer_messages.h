@@ -1,10 +1,12 @@
 #pragma once
 
+#include <kv.h>
 #include <rpc/rpc.h>
 
 #include <array>
 #include <cstdint>
 #include <string>
+#include <tuple>
 
 #include "admission/meeting.h"
 #include "base/ids.h"
@@ -13,12 +15,14 @@
 #include "env/state_files.h"
 #include "protocol/list_change.h"
 #include "protocol/message.h"
+#include "rpc/call_channel.h"
+#include "rpc/xdr_stream.h"
 
 namespace rkv::wire {
 
 // The arguments and results of KV_PEER_PROG, as types of this program. kv.x describes the same
-// bytes for others. Define a new message in the message.h of its protocol and in kv.x; nothing here
-// names it.
+// bytes for others. A new message of a protocol is defined in kv.x and in the protocol's folder, as
+// in paxos/paxos_messages.h; nothing here names it.
 
 struct Envelope {  // kv_envelope
   ClusterId cluster;
@@ -102,31 +106,37 @@ struct PeerResultOf : PeerResult {  // kv_rput_result, kv_meet_result, ...
   }
 };
 
-using RputArgs = PeerCall<PeerRequest>;
-using RputResult = PeerResultOf<PeerAnswer>;
+// A procedure of KV_PEER_PROG, by the contents of its call and of its answer.
+template <typename Wanted, typename Answer>
+using PeerProcedure = rpc::Procedure<PeerCall<Wanted>, PeerResultOf<Answer>>;
+
+template <typename Wanted, typename Answer>
+constexpr PeerProcedure<Wanted, Answer> peer_procedure(std::uint32_t number) {
+  return {KV_PEER_PROG, KV_PEER_V1, number, rpc::xdr_fields<PeerCall<Wanted>>,
+          rpc::xdr_fields<PeerResultOf<Answer>>};
+}
+
 using MeetArgs = PeerCall<admission::Meeting>;
 using MeetResult = PeerResultOf<admission::Meeting>;
-using StateFilesArgs = PeerCall<StateWanted>;
-using StateFilesResult = PeerResultOf<env::StateFiles>;
-using StatePartArgs = PeerCall<StatePartWanted>;
-using StatePartResult = PeerResultOf<StatePart>;
-using HashStateArgs = PeerCall<HashWanted>;
-using HashStateResult = PeerResultOf<HashedState>;
-using ChangeListArgs = PeerCall<protocol::ListRequest>;
-using ChangeListResult = PeerResultOf<protocol::ListAnswer>;
 
-// Their XDR routines, for rpc::Procedure, rpc::Reply and svc_getargs().
+// The routines of RPUT know the messages of all protocols, so they are compiled once.
+using RputArgs = PeerCall<PeerRequest>;
+using RputResult = PeerResultOf<PeerAnswer>;
 bool_t xdr_rput_args(XDR* stream, RputArgs* args);
 bool_t xdr_rput_result(XDR* stream, RputResult* result);
-bool_t xdr_meet_args(XDR* stream, MeetArgs* args);
-bool_t xdr_meet_result(XDR* stream, MeetResult* result);
-bool_t xdr_state_files_args(XDR* stream, StateFilesArgs* args);
-bool_t xdr_state_files_result(XDR* stream, StateFilesResult* result);
-bool_t xdr_state_part_args(XDR* stream, StatePartArgs* args);
-bool_t xdr_state_part_result(XDR* stream, StatePartResult* result);
-bool_t xdr_hash_state_args(XDR* stream, HashStateArgs* args);
-bool_t xdr_hash_state_result(XDR* stream, HashStateResult* result);
-bool_t xdr_change_list_args(XDR* stream, ChangeListArgs* args);
-bool_t xdr_change_list_result(XDR* stream, ChangeListResult* result);
+
+inline constexpr PeerProcedure<PeerRequest, PeerAnswer> kRput = {KV_PEER_PROG, KV_PEER_V1, RPUT,
+                                                                 xdr_rput_args, xdr_rput_result};
+inline constexpr auto kMeet = peer_procedure<admission::Meeting, admission::Meeting>(MEET);
+inline constexpr auto kStateFiles = peer_procedure<StateWanted, env::StateFiles>(STATE_FILES);
+inline constexpr auto kStatePart = peer_procedure<StatePartWanted, StatePart>(STATE_PART);
+inline constexpr auto kHashState = peer_procedure<HashWanted, HashedState>(HASH_STATE);
+inline constexpr auto kChangeList =
+    peer_procedure<protocol::ListRequest, protocol::ListAnswer>(CHANGE_LIST);
+
+// The procedures that only some replicas serve. The others refuse them with KV_UNAVAILABLE, since
+// PROC_UNAVAIL would mean an older release.
+inline constexpr std::tuple kOptionalProcedures = {kStateFiles, kStatePart, kHashState,
+                                                   kChangeList};
 
 }  // namespace rkv::wire
