@@ -22,14 +22,21 @@ HOUSE = {
     'twopc': 'protocol',
     'forward': 'protocol',
     'storage': 'kv env',
-    'replica': 'env kv protocol paxos twopc forward',
-    'rpc': 'base',
-    'service': 'rpc replica admission',
-    'redis': 'service',
+    'replica': 'env kv protocol',
+    'net': 'base',
+    'rpc': 'net',
+    'api': 'replica net',
+    'redis': 'api',
+    'wire': 'rpc kv env admission paxos twopc forward',
+    'peers': 'wire replica',
+    'datadir': 'peers storage posix',
+    'transfer': 'datadir',
+    'members': 'transfer api',
+    'service': 'members',
     'client': 'rpc kv',
     'librkv': 'client',
     'posix': 'env',
-    'rkvd': 'service redis storage posix',
+    'rkvd': 'service redis',
     'rkv': 'client posix',
 }
 
@@ -46,14 +53,14 @@ OS_HEADERS = re.compile(
     r'|unistd\.h|fcntl\.h|poll\.h|dirent\.h|netdb\.h|signal\.h|pthread\.h|dlfcn\.h')
 
 # The generated header defines macros named PUT and GET.
-KV_HEADER_USERS = {'service', 'client'}
+KV_HEADER_USERS = {'service', 'client', 'wire', 'peers'}
 
 # Patterns that no line of these folders may have, what is wrong with them, and a file that may.
 FORBIDDEN = [
     (PURE, re.compile(r'unordered_(map|set|multimap|multiset)'),
      'no unordered container here, as its order would make replicas differ: take a LookupTable',
      'lookup_table.h'),
-    ({'rpc'}, re.compile(r'\bkv\.h|\bKV_[A-Z]'), 'src/rpc knows nothing of kv.x', None),
+    ({'rpc', 'net'}, re.compile(r'\bkv\.h|\bKV_[A-Z]'), 'src/rpc knows nothing of kv.x', None),
 ]
 
 LINE_WIDTH = 100
@@ -83,7 +90,7 @@ def wrong_include(folder, quote, header, sees):
     if header == 'kv.h':
         if folder in KV_HEADER_USERS:
             return None
-        return 'kv.h belongs to src/service and src/client only'
+        return 'kv.h belongs to src/' + ', src/'.join(sorted(KV_HEADER_USERS)) + ' only'
     if quote == '<':
         if folder in OS_FREE and OS_HEADERS.fullmatch(header):
             return f'src/{folder} is free of the operating system: no <{header}>'
@@ -144,6 +151,15 @@ def check_interface(lines):
             yield number, 'a type after a program, which rpcgen for Java refuses'
 
 
+def unused_headers(sources):
+    """The headers of src/ that only their own source includes. `sources`: path -> lines."""
+    used = {f'src/{target[2]}' for path, lines in sources.items() for line in lines
+            if (target := INCLUDE_TARGET.match(line)) and path[:-3] != f'src/{target[2]}'[:-2]}
+    return [path for path in sources
+            if path.endswith('.h') and path not in used and path[:-2] + '.cc' in sources
+            and not path.startswith('src/librkv/')]
+
+
 def files():
     """The measured files at the top and below the folders that people edit."""
     found = [name for name in os.listdir('.') if os.path.isfile(name)]
@@ -157,6 +173,7 @@ def violations():
     """Lines "file:line: what is wrong" for the tree in the working directory."""
     sees = closure(HOUSE)
     reports = []
+    sources = {}
     for path in files():
         with open(path, encoding='utf-8') as file:
             lines = file.read().split('\n')[:-1]
@@ -165,8 +182,10 @@ def violations():
             found += check_interface(lines)
         if path.startswith('src/') and path.endswith(('.h', '.cc')):
             found += check_source(path, lines, sees)
+            sources[path] = lines
         reports += [f'{path}:{number}: {reason}' for number, reason in sorted(found)]
-    return reports
+    return reports + [f'{path}:1: no program uses it: code for tests belongs in tests/'
+                      for path in unused_headers(sources)]
 
 
 def main():

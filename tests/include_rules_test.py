@@ -62,8 +62,10 @@ class IncludeRulesTest(unittest.TestCase):
         self.refuses('src/kv/a.cc', '#include "base/missing.h"', 'there is no such file')
         self.refuses('src/kv/a.cc', '#include "thing.h"', 'does not say its folder')
         self.refuses('src/a.cc', '#include <map>', 'src/ itself')
+        self.refuses('src/api/a.cc', '#include "rpc/thing.h"', 'must not see src/rpc')
+        self.refuses('src/replica/a.cc', '#include "paxos/thing.h"', 'must not see src/paxos')
         self.allows('src/paxos/a.cc', '#include "base/thing.h"')
-        self.allows('src/rkvd/a.cc', '#include "paxos/thing.h"')  # through service and replica
+        self.allows('src/rkvd/a.cc', '#include "paxos/thing.h"')  # through service and wire
         self.allows('src/kv/a.cc', '#include "kv/thing.h"')
 
     def test_the_generated_header(self):

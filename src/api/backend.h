@@ -41,7 +41,6 @@ class Backend {
   // looks at it, here and in the options of linearizable reads. If the client has seen a write that
   // is lost, the call ends as kRevisionGone, with the position from which the client may go on.
   virtual void write(const kv::Command& command, Position seen, WriteDone done) = 0;
-  void write(const kv::Command& command, WriteDone done) { write(command, 0, std::move(done)); }
   virtual void read(std::string key, const kv::ReadOptions& options, ReadDone done) = 0;
   virtual void read(std::shared_ptr<const kv::Transaction> transaction,
                     const kv::ReadOptions& options, TransactionDone done) = 0;

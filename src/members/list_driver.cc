@@ -71,7 +71,7 @@ void ListDriver::begin(Change change, Done done) {
 void ListDriver::begin_vote(ReplicaId replica) {
   const ListKeeper& keeper = environment_.keeper;
   begin({with_vote(keeper.members().list, replica), {}, {}},
-        [this, replica](const Status& status, const Ended&) {
+        [this, replica](const Status& status, const EndedTransactions&) {
           if (status.ok()) return;
           environment_.logger.warning("{} gets no vote yet: {}", name_of(replica), status.reason());
         });

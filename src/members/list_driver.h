@@ -17,6 +17,7 @@
 #include "base/time.h"
 #include "base/unique_function.h"
 #include "kv/store.h"
+#include "members/changes.h"
 #include "members/list_keeper.h"
 #include "net/event_loop.h"
 #include "peers/peers.h"
@@ -52,13 +53,8 @@ class ListDriver {
     ReplicaId lost;    // a member that never comes back
     ReplicaId absent;  // a member that is off, and whose address changes
   };
-  // The transactions that the lost member has coordinated, and that were in doubt.
-  struct Ended {
-    std::size_t count = 0;
-    std::vector<std::pair<std::string, bool>> first;  // keys, and whether they are committed
-  };
   // On success the next list is decided, and in force here. kUnavailable: nothing happened.
-  using Done = UniqueFunction<void(const Status& status, const Ended& ended)>;
+  using Done = Changes::Done;
   void begin(Change change, Done done);
 
   // Takes a step of a change: hands it to the keeper, unless it is for the driver.
@@ -110,7 +106,7 @@ class ListDriver {
   Status failure_;                // the first one
   protocol::Transactions asked_;  // transactions of the lost member that are in doubt somewhere
   protocol::Transactions committed_;
-  Ended ended_;
+  EndedTransactions ended_;
   net::EventLoop::TimerId timer_ = 0;
   // Callbacks hold this weakly: none runs after the object is destroyed.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

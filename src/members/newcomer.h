@@ -42,8 +42,8 @@ class Newcomer {
 
   // A line for STATUS; empty if this replica has its vote.
   std::string progress() const;
-  std::uint64_t received_bytes() const { return fetcher_ ? fetcher_->received_bytes() : 0; }
-  std::uint64_t expected_bytes() const { return fetcher_ ? fetcher_->expected_bytes() : 0; }
+  // Null while it fetches no state.
+  const transfer::StateFetcher* fetcher() const { return fetcher_.get(); }
 
  private:
   enum class Stage {

@@ -300,8 +300,12 @@ api::Progress ClusterGateway::progress() const {
   return {0, 0, keys_};
 }
 
-std::vector<std::pair<std::string, std::uint64_t>> ClusterGateway::own_counters() const {
-  return {{"redis_partly_applied", partly_}, {"redis_redirections", calls_.redirections()}};
+void ClusterGateway::add_metrics(Metrics& metrics) const {
+  metrics.add_counter("redis_partly_applied",
+                      "writes that too few replicas of Redis have confirmed in time",
+                      [this] { return partly_; });
+  metrics.add_counter("redis_redirections", "calls that a server has redirected to another one",
+                      [this] { return calls_.redirections(); });
 }
 
 }  // namespace rkv::redis

@@ -41,7 +41,7 @@ class ClusterGateway final : public StoreGateway {
   protocol::Role role() const override;
   replica::ManagerCounters counters() const override;
   api::Progress progress() const override;
-  std::vector<std::pair<std::string, std::uint64_t>> own_counters() const override;
+  void add_metrics(Metrics& metrics) const override;
 
  private:
   struct PartialPage;

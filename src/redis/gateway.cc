@@ -114,10 +114,14 @@ replica::ManagerCounters Gateway::counters() const {
   return counters;
 }
 
-std::vector<std::pair<std::string, std::uint64_t>> Gateway::own_counters() const {
-  return {{"redis_partly_applied", writes_.partly()},
-          {"redis_write_batches", writes_.batches()},
-          {"redis_reads_at_replicas", reads_.at_replicas()}};
+void Gateway::add_metrics(Metrics& metrics) const {
+  metrics.add_counter("redis_partly_applied",
+                      "writes that too few replicas of Redis have confirmed in time",
+                      [this] { return writes_.partly(); });
+  metrics.add_counter("redis_write_batches", "batches of writes that were sent to the primary",
+                      [this] { return writes_.batches(); });
+  metrics.add_counter("redis_reads_at_replicas", "reads that a replica of Redis has answered",
+                      [this] { return reads_.at_replicas(); });
 }
 
 api::Progress Gateway::progress() const {

@@ -42,7 +42,7 @@ class Gateway final : public StoreGateway {
   replica::ManagerCounters counters() const override;
   api::Progress progress() const override;
 
-  std::vector<std::pair<std::string, std::uint64_t>> own_counters() const override;
+  void add_metrics(Metrics& metrics) const override;
 
  private:
   void primary_changed();

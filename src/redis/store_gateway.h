@@ -3,12 +3,10 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <string>
-#include <utility>
-#include <vector>
 
 #include "api/backend.h"
 #include "base/ids.h"
+#include "base/metrics.h"
 #include "base/status.h"
 
 namespace rkv::redis {
@@ -23,8 +21,8 @@ class StoreGateway : public api::Backend {
   virtual void turn() = 0;
   // Whether all calls have ended.
   virtual bool quiet() const = 0;
-  // For STATUS, by name.
-  virtual std::vector<std::pair<std::string, std::uint64_t>> own_counters() const = 0;
+  // Adds the numbers that only this kind of gateway has.
+  virtual void add_metrics(Metrics& metrics) const = 0;
 
   bool keeps_states() const final { return false; }
   void last_page_sent(const kv::Scan& /*scan*/) final {}

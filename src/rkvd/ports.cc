@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "net/listen_address.h"
+#include "peers/peers.h"
 #include "rpc/rpcbind/rpcbind_address.h"
 
 namespace rkv::daemon {
@@ -62,6 +63,24 @@ Result<std::vector<net::Address>> listen_at(const std::vector<net::ListenAddress
 }
 
 }  // namespace
+
+std::string list_of(const std::vector<net::Address>& addresses) {
+  std::string text;
+  for (const net::Address& address : addresses) {
+    text += (text.empty() ? "" : " and ") + address.to_string();
+  }
+  return text;
+}
+
+rpc::ServerLimits peer_limits() {
+  rpc::ServerLimits limits;
+  limits.connections_max = 1024;
+  limits.calls_per_connection_max = 16384;
+  limits.output_per_connection_max = 64 << 20;
+  limits.record_size_max = peers::kPeerRecordSizeMax;
+  limits.idle_timeout = seconds(60);
+  return limits;
+}
 
 Result<Ports> open_ports(const Options& options, const ReplicaAddress& own,
                          const std::vector<posix::InheritedSocket>& inherited,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "base/replicas_config.h"
@@ -17,6 +18,13 @@ struct Ports {
   std::vector<net::Address> peers;     // empty if no other replica may connect
   bool clients_are_inherited = false;  // the service manager has chosen their address
 };
+
+// "127.0.0.1:7411 and [::1]:7411"
+std::string list_of(const std::vector<net::Address>& addresses);
+
+// The limits of the server for other replicas. It has a port and limits of its own, so that clients
+// cannot use up its capacity.
+rpc::ServerLimits peer_limits();
 
 // The servers that are to listen.
 struct PortServers {

@@ -22,12 +22,13 @@ constexpr Duration kQuietTime = seconds(2);
 }  // namespace
 
 Connection::Connection(Server& server, std::uint32_t slot, std::uint32_t generation,
-                       std::unique_ptr<net::ByteStream> stream, std::string host)
+                       std::unique_ptr<net::ByteStream> stream, const net::Address& address)
     : Caller(server),
       slot_(slot),
       generation_(generation),
       stream_(std::move(stream)),
-      host_(std::move(host)),
+      address_(address),
+      host_(address.host()),
       reader_({server.limits_.record_size_max, server.limits_.fragments_max}, &server.scratch_),
       active_(server.loop_.now()),
       record_started_(kNever),

@@ -26,7 +26,7 @@ namespace rkv::rpc {
 class Connection final : public net::EventLoop::Handler, public Caller {
  public:
   Connection(Server& server, std::uint32_t slot, std::uint32_t generation,
-             std::unique_ptr<net::ByteStream> stream, std::string host);
+             std::unique_ptr<net::ByteStream> stream, const net::Address& address);
   ~Connection() override;
 
   void on_ready(std::uint32_t events) override;
@@ -52,6 +52,7 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   // Runs the task in a later turn, when there is room. The task is destroyed with the connection.
   void when_room(UniqueFunction<void()> task);
 
+  const net::Address& address() const { return address_; }  // of the client
   const std::string& host() const { return host_; }
   std::size_t output_size() const { return output_.content().size(); }
   // Closes the connection because all output together nears its limit and this client has the most.
@@ -77,6 +78,7 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   const std::uint32_t slot_;
   const std::uint32_t generation_;
   const std::unique_ptr<net::ByteStream> stream_;
+  const net::Address address_;
   const std::string host_;
   RecordReader reader_;
   OutputBuffer output_;

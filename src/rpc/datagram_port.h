@@ -96,6 +96,7 @@ class DatagramPort final : public net::EventLoop::Handler {
   ReplyHandle hold(const DatagramEnds& ends, const std::optional<DuplicateCache::Call>& call);
   // Returns the sender that hold() kept. Call it once for each.
   DatagramCaller release(std::uint32_t slot, std::uint32_t generation);
+  const net::Address& sender(std::uint32_t slot) const { return waiting_[slot].ends.peer; }
   bool is_full() const;
 
  private:

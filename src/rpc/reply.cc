@@ -37,6 +37,8 @@ void ReplyToken::send(xdrproc_t routine, const void* result) {
   });
 }
 
+net::Address ReplyToken::sender() const { return server_->sender_at(handle_); }
+
 bool ReplyToken::is_wanted() const {
   return handle_.transport == net::Transport::kUdp || server_->connection_at(handle_) != nullptr;
 }

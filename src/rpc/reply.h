@@ -37,6 +37,9 @@ class ReplyToken {
   // The transport of the reply. Over UDP the reply must fit a datagram.
   net::Transport transport() const { return handle_.transport; }
 
+  // The address of the client. It has no family once the connection is lost.
+  net::Address sender() const;
+
   // True if a reply can still reach the client: false once its connection is lost.
   bool is_wanted() const;
 
@@ -64,6 +67,7 @@ class Reply {
   Reply(svc_req* request, XdrRoutine<T> routine) : token_(request), routine_(routine) {}
   void send(const T& result) { token_.send(untyped(routine_), &result); }
   net::Transport transport() const { return token_.transport(); }
+  net::Address sender() const { return token_.sender(); }
   bool is_wanted() const { return token_.is_wanted(); }
   bool has_room(std::size_t size) const { return token_.has_room(size); }
   void wait_for_room(UniqueFunction<void(Reply)> task) && {

@@ -180,7 +180,7 @@ void Server::take_connection(std::unique_ptr<net::ByteStream> stream, const net:
   ++counters_.connections;
   ++counters_.accepted;
   slot.connection =
-      std::make_unique<Connection>(*this, index, slot.generation, std::move(stream), host);
+      std::make_unique<Connection>(*this, index, slot.generation, std::move(stream), from);
 }
 
 // The connection is destroyed at the end of the turn, because its functions may be on the stack
@@ -246,6 +246,13 @@ void Server::use_token(const ReplyHandle& handle, std::size_t request_size,
   if (connection == nullptr) return;
   answer(*connection);
   connection->call_answered();
+}
+
+net::Address Server::sender_at(const ReplyHandle& handle) const {
+  if (handle.transport == net::Transport::kUdp)
+    return datagram_ports_[handle.port]->sender(handle.slot);
+  const Connection* const connection = connection_at(handle);
+  return connection == nullptr ? net::Address() : connection->address();
 }
 
 Connection* Server::connection_at(const ReplyHandle& handle) const {

@@ -208,6 +208,7 @@ class Server {
   std::string encode_results(xdrproc_t routine, const void* result) const;
   void token_taken(std::size_t request_size);
   // The connection that a reply must go to; null if it is lost, or if the call came over UDP.
+  net::Address sender_at(const ReplyHandle& handle) const;
   Connection* connection_at(const ReplyHandle& handle) const;
   // Ends the wait of a call: runs `answer` on its caller, unless its connection is lost.
   void use_token(const ReplyHandle& handle, std::size_t request_size,

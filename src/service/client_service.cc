@@ -1,10 +1,13 @@
 #include "service/client_service.h"
 
+#include <type_traits>
 #include <utility>
 
-#include "api/replica_backend.h"
-#include "kv/session_table.h"
 #include "rpc/datagram.h"
+#include "rpc/reply.h"
+#include "service/client_call.h"
+#include "service/client_metrics.h"
+#include "service/data_procedures.h"
 #include "wire/wire.h"
 
 extern "C" void kv_prog_1(svc_req* request, SVCXPRT* transport);
@@ -36,35 +39,40 @@ void set_replies(rpc::Server& server, std::uint32_t procedure, DatagramReply use
   server.set_datagram_reply(KV_PROG, KV_V1, procedure, use, rpc::untyped(routine), &result);
 }
 
+// Runs a procedure for a call that the door admits: one of data_procedures.h, or a function of
+// MemberService. It clears the result, because the dispatcher frees it in any case. It takes over
+// the duty to answer, and returns FALSE: the answer is sent later.
+template <typename Args, typename WireResult, typename WireUnion, typename Procedure>
+bool_t serve(svc_req* request, const Args& args, WireResult* result,
+             rpc::XdrRoutine<WireResult> routine, WireUnion WireResult::*arms,
+             Procedure procedure) {
+  *result = {};
+  auto& service = rpc::context_of<ClientService>(request);
+  const Cluster& cluster = service.requests().cluster();
+  rpc::Reply reply(request, routine);
+  const Status admitted = service.requests().admit(caller_of(reply));
+  if (!admitted.ok()) {
+    send_failure(reply, arms, admitted, cluster.self);
+  } else if constexpr (!std::is_member_function_pointer_v<Procedure>) {
+    procedure(service.requests(), args, std::move(reply));
+  } else if (service.members()) {
+    (*service.members().*procedure)(args, std::move(reply));
+  } else {
+    send_failure(reply, arms, api::needs("paxos", "members", "edit the replicas file", cluster),
+                 cluster.self);
+  }
+  return FALSE;
+}
+
 }  // namespace
 
-ClientService::ClientService(const Cluster& cluster, replica::Manager& manager, kv::Store& store,
-                             peers::Peers& peers, const peers::Meetings& meetings,
-                             const rpc::Server& server, net::EventLoop& loop, Logger& logger)
-    : own_backend_(std::make_unique<api::ReplicaBackend>(manager, store)),
-      context_{cluster, *own_backend_, loop, logger},
-      peers_(&peers),
-      writes_(context_),
-      reads_(context_),
-      transactions_(context_),
-      ranges_(context_),
-      status_(context_, &peers, server),
-      members_(std::in_place, context_, store, peers, meetings) {}
-
-ClientService::ClientService(const Cluster& cluster, api::Backend& backend,
-                             const rpc::Server& server, net::EventLoop& loop, Logger& logger)
-    : context_{cluster, backend, loop, logger},
-      peers_(nullptr),
-      writes_(context_),
-      reads_(context_),
-      transactions_(context_),
-      ranges_(context_),
-      status_(context_, nullptr, server) {}
-
-void ClientService::serve_on(rpc::Server& server) {
-  const ReplicaId self = context_.cluster.self;
+ClientService::ClientService(api::Requests& requests, rpc::Server& server, Metrics& metrics,
+                             net::EventLoop& loop)
+    : requests_(requests), status_(requests, metrics, loop) {
+  add_client_metrics(server, requests, metrics);
+  const ReplicaId self = requests.cluster().self;
   // The longest result of a write fits a datagram, so a write that was executed is never answered
-  // with KV_USE_TCP. The result of a transaction may not fit: ClientTransactions refuses beforehand
+  // with KV_USE_TCP. The result of a transaction may not fit: transact() refuses beforehand
   // those that write and might not fit.
   constexpr auto kWrite = DatagramReply::kCallTooLong;
   constexpr auto kRead = DatagramReply::kOrResultsTooLong;
@@ -92,31 +100,71 @@ void ClientService::serve_on(rpc::Server& server) {
   }
 }
 
-void ClientService::add_counter(std::string name, std::function<std::uint64_t()> read) {
-  status_.add_counter(std::move(name), std::move(read), false);
+extern "C" {
+
+bool_t put_1_svc(kv_put_args* args, kv_put_result* result, svc_req* request) {
+  return serve(request, *args, result, xdr_kv_put_result, &kv_put_result::kv_put_result_u, put);
 }
 
-void ClientService::add_tcp_counter(std::string name, std::function<std::uint64_t()> read) {
-  status_.add_counter(std::move(name), std::move(read), true);
+bool_t get_1_svc(kv_get_args* args, kv_get_result* result, svc_req* request) {
+  return serve(request, *args, result, xdr_kv_get_result, &kv_get_result::kv_get_result_u, get);
 }
 
-void ClientService::show_paxos(const paxos::Paxos& paxos, const env::LogDevice& log) {
-  if (members_) members_->use(paxos);
-  status_.show_paxos(paxos, log);
+bool_t del_1_svc(kv_del_args* args, kv_del_result* result, svc_req* request) {
+  return serve(request, *args, result, xdr_kv_del_result, &kv_del_result::kv_del_result_u, del);
 }
 
-void ClientService::show_twopc(const twopc::TwoPc& twopc, const env::LogDevice& log) {
-  status_.show_twopc(twopc, log);
+bool_t txn_1_svc(kv_transact_args* args, kv_transact_result* result, svc_req* request) {
+  return serve(request, *args, result, xdr_kv_transact_result,
+               &kv_transact_result::kv_transact_result_u, transact);
 }
 
-// Answers from memory and so at once, because every client program begins with it.
-void ClientService::session(rpc::Reply<kv_session_result> reply) {
-  kv_session_result result{};
-  result.status = KV_OK;
-  kv_session_ok& ok = result.kv_session_result_u.ok;
-  ok.first_sequence = kv::first_sequence_of(context_.manager.epoch());
-  ok.replication = static_cast<kv_replication>(context_.cluster.replication);
-  reply.send(result);
+bool_t range_1_svc(kv_range_args* args, kv_range_result* result, svc_req* request) {
+  return serve(request, *args, result, xdr_kv_range_result, &kv_range_result::kv_range_result_u,
+               range);
 }
+
+bool_t session_1_svc(kv_session_args* args, kv_session_result* result, svc_req* request) {
+  return serve(request, *args, result, xdr_kv_session_result,
+               &kv_session_result::kv_session_result_u, session);
+}
+
+bool_t members_1_svc(kv_members_args* args, kv_members_result* result, svc_req* request) {
+  return serve(request, *args, result, xdr_kv_members_result,
+               &kv_members_result::kv_members_result_u, &MemberService::members);
+}
+
+bool_t change_members_1_svc(kv_change_members_args* args, kv_change_members_result* result,
+                            svc_req* request) {
+  return serve(request, *args, result, xdr_kv_change_members_result,
+               &kv_change_members_result::kv_change_members_result_u, &MemberService::change);
+}
+
+bool_t join_1_svc(kv_join_args* args, kv_join_result* result, svc_req* request) {
+  return serve(request, *args, result, xdr_kv_join_result, &kv_join_result::kv_join_result_u,
+               &MemberService::join);
+}
+
+// REPLICAS and STATUS are always served.
+bool_t replicas_1_svc(kv_replicas_args* /*args*/, kv_replicas_result* result, svc_req* request) {
+  *result = {};
+  rpc::context_of<ClientService>(request).status().replicas(
+      rpc::Reply(request, xdr_kv_replicas_result));
+  return FALSE;
+}
+
+bool_t status_1_svc(kv_status_args* args, kv_status_result* result, svc_req* request) {
+  *result = {};
+  rpc::context_of<ClientService>(request).status().status(
+      *args, rpc::Reply(request, xdr_kv_status_result));
+  return FALSE;
+}
+
+int kv_prog_1_freeresult(SVCXPRT* /*transport*/, xdrproc_t routine, caddr_t result) {
+  xdr_free(routine, result);
+  return TRUE;
+}
+
+}  // extern "C"
 
 }  // namespace rkv::service

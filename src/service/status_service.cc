@@ -23,14 +23,13 @@ u_quad_t milliseconds_until(TimePoint then, TimePoint now) {
 
 }  // namespace
 
-StatusService::StatusService(const ClientContext& context, const peers::Peers* peers,
-                             const rpc::Server& server)
-    : context_(context), peers_(peers), server_(server), started_(context.loop.now()) {}
-
-void StatusService::add_counter(std::string name, std::function<std::uint64_t()> read,
-                                bool is_for_tcp) {
-  added_counters_.push_back({std::move(name), std::move(read), is_for_tcp});
-}
+StatusService::StatusService(const api::Requests& requests, const Metrics& metrics,
+                             net::EventLoop& loop)
+    : cluster_(requests.cluster()),
+      backend_(requests.backend()),
+      metrics_(metrics),
+      loop_(loop),
+      started_(loop.now()) {}
 
 void StatusService::show_paxos(const paxos::Paxos& paxos, const env::LogDevice& log) {
   paxos_ = &paxos;
@@ -44,7 +43,7 @@ void StatusService::show_twopc(const twopc::TwoPc& twopc, const env::LogDevice& 
 
 void StatusService::replicas(rpc::Reply<kv_replicas_result> reply) {
   std::vector<kv_replica> replicas;
-  const std::vector<ReplicaAddress> addresses = context_.cluster.for_clients();
+  const std::vector<ReplicaAddress> addresses = cluster_.for_clients();
   replicas.reserve(addresses.size());
   for (const ReplicaAddress& address : addresses) {
     replicas.push_back({address.id.value, wire::string_to_wire(address.host), address.client_port,
@@ -53,7 +52,7 @@ void StatusService::replicas(rpc::Reply<kv_replicas_result> reply) {
   kv_replicas_result result{};
   result.status = KV_OK;
   kv_replicas_ok& ok = result.kv_replicas_result_u.ok;
-  ok.self = context_.cluster.self.value;
+  ok.self = cluster_.self.value;
   ok.replicas.replicas_len = static_cast<u_int>(replicas.size());
   ok.replicas.replicas_val = replicas.data();
   reply.send(result);
@@ -66,47 +65,18 @@ void StatusService::status(const kv_status_args& args, rpc::Reply<kv_status_resu
   }
   // The callback must be copyable, but a reply can only be moved.
   auto waiting = std::make_shared<rpc::Reply<kv_status_result>>(std::move(reply));
-  const Status begun = context_.manager.hash(
+  const Status begun = backend_.hash(
       [this, waiting](const kv::StateHash& hash) { send_status(std::move(*waiting), &hash); });
   if (begun.ok()) return;
-  send_failure(*waiting, &kv_status_result::kv_status_result_u, begun, context_.cluster.self);
+  send_failure(*waiting, &kv_status_result::kv_status_result_u, begun, cluster_.self);
 }
 
-std::vector<StatusService::Counter> StatusService::counters(net::Transport transport) const {
-  const replica::ManagerCounters& manager = context_.manager.counters();
-  const rpc::ServerCounters& server = server_.counters();
-  std::vector<Counter> all = {
-      {"connections", server.connections},
-      {"calls_waiting", server.calls_waiting},
-      {"output_bytes", server.output_bytes},
-      {"input_bytes", server.input_bytes},
-      {"connections_accepted", server.accepted},
-      {"connections_refused", server.refused},
-      {"connections_timed_out", server.timed_out},
-      {"connections_malformed", server.malformed},
-      {"calls", server.calls},
-      {"calls_overloaded", server.overloaded},
-      {"calls_rejected", server.rejected},
-      {"datagrams_received", server.datagrams_received},
-      {"datagrams_dropped", server.datagrams_dropped},
-      {"datagrams_repeated", server.datagrams_repeated},
-      {"datagrams_answered", server.datagrams_answered},
-      {"datagrams_not_answered", server.datagrams_not_answered},
-      {"datagrams_use_tcp", server.datagrams_use_tcp},
-      {"writes", manager.writes},
-      {"writes_waiting", manager.writes_waiting},
-      {"writes_failed", manager.writes_failed},
-      {"reads", manager.reads},
-      {"reads_waiting", manager.reads_waiting},
-      {"epoch", context_.manager.epoch()},
-      {"peer_requests", manager.peer_requests},
-      {"turns", manager.turns},
-      {"role_failures", manager.role_failures},
-      {"roles_stopped", manager.roles_stopped},
-  };
-  for (const AddedCounter& added : added_counters_) {
-    if (transport == net::Transport::kUdp && added.is_for_tcp) continue;
-    all.push_back({added.name, added.read()});
+// The result refers to the names in the registry.
+std::vector<kv_counter> StatusService::counters(net::Transport transport) const {
+  std::vector<kv_counter> all;
+  for (const Metric& metric : metrics_.all()) {
+    if (transport == net::Transport::kUdp && metric.shown == Metric::Shown::kOverTcp) continue;
+    all.push_back({wire::string_to_wire(metric.name), metric.read()});
   }
   RKV_CHECK(all.size() <= KV_COUNTERS_MAX, "the counters fit STATUS");
   return all;
@@ -114,7 +84,7 @@ std::vector<StatusService::Counter> StatusService::counters(net::Transport trans
 
 kv_paxos_status StatusService::paxos_status() const {
   const paxos::Paxos::View view = paxos_->view();
-  const TimePoint now = context_.loop.now();
+  const TimePoint now = loop_.now();
   kv_paxos_status paxos{};
   paxos.ballot = {view.ballot.round, view.ballot.replica.value};
   paxos.promised = {view.promised.round, view.promised.replica.value};
@@ -135,7 +105,7 @@ kv_twopc_status StatusService::twopc_status(const twopc::View& view,
   for (const twopc::View::InDoubt& each : view.in_doubt) {
     parts->push_back({{each.id.coordinator.value, each.id.incarnation, each.id.number},
                       {static_cast<u_int>(each.key.size()), const_cast<char*>(each.key.data())},
-                      milliseconds_until(context_.loop.now(), each.since)});
+                      milliseconds_until(loop_.now(), each.since)});
   }
   kv_twopc_status twopc{};
   twopc.coordinator = view.coordinator.value;
@@ -152,62 +122,54 @@ kv_twopc_status StatusService::twopc_status(const twopc::View& view,
   return twopc;
 }
 
-std::string StatusService::problem_of(const protocol::Role& role) const {
-  const bool has_own = peers_ == nullptr || peers_->problem().empty();
-  std::string problem = has_own ? role.problem : peers_->problem();
-  const std::string remedy = remedy_ ? remedy_() : "";
-  if (!remedy.empty()) problem += (problem.empty() ? "" : "; ") + remedy;
-  return problem.substr(0, kReasonSizeMax);
+std::vector<peers::PeerState> StatusService::peer_states() const {
+  if (peers_ == nullptr) return {};
+  std::vector<peers::PeerState> states = peers_->states();
+  std::erase_if(states, [this](const peers::PeerState& peer) {
+    const MemberList& members = cluster_.members;
+    return !members.members.empty() && members.find(peer.id) == nullptr;  // it has just left
+  });
+  return states;
 }
 
 void StatusService::send_status(rpc::Reply<kv_status_result> reply,
                                 const kv::StateHash* hash) const {
-  const std::vector<Counter> counted = counters(reply.transport());
-  std::vector<kv_counter> wire_counters;
-  wire_counters.reserve(counted.size());
-  for (const Counter& counter : counted) {
-    wire_counters.push_back({wire::string_to_wire(counter.name), counter.value});
-  }
-  std::vector<peers::PeerState> states;
-  if (peers_ != nullptr) states = peers_->states();
-  std::erase_if(states, [this](const peers::PeerState& peer) {
-    const MemberList& members = context_.cluster.members;
-    return !members.members.empty() && members.find(peer.id) == nullptr;  // it has just left
-  });
+  std::vector<kv_counter> wire_counters = counters(reply.transport());
+  std::vector<peers::PeerState> states = peer_states();
   std::vector<kv_peer> wire_peers;
   wire_peers.reserve(states.size());
   for (peers::PeerState& state : states) {
     if (state.reason.size() > kReasonSizeMax) state.reason.resize(kReasonSizeMax);
     wire_peers.push_back({state.id.value, state.up ? TRUE : FALSE,
                           wire::string_to_wire(state.reason),
-                          milliseconds_until(context_.loop.now(), state.since)});
+                          milliseconds_until(loop_.now(), state.since)});
   }
-  const protocol::Role own = context_.manager.role();
+  const protocol::Role own = backend_.role();
   const std::string role(own.name);
-  const std::string problem = problem_of(own);
+  const std::string problem = metrics_.problems().substr(0, kReasonSizeMax);
   const std::string software = kSoftwareVersion;
   const twopc::View view = twopc_ == nullptr ? twopc::View() : twopc_->view();
   std::vector<kv_txn_in_doubt> in_doubt;
   kv_status_result result{};
   result.status = KV_OK;
   kv_status_ok& ok = result.kv_status_result_u.ok;
-  std::memcpy(ok.cluster, context_.cluster.id.bytes.data(), sizeof ok.cluster);
-  ok.replica = context_.cluster.self.value;
-  ok.incarnation = context_.cluster.incarnation;
-  ok.replication = wire::string_to_wire(context_.cluster.replication_name);
+  std::memcpy(ok.cluster, cluster_.id.bytes.data(), sizeof ok.cluster);
+  ok.replica = cluster_.self.value;
+  ok.incarnation = cluster_.incarnation;
+  ok.replication = wire::string_to_wire(cluster_.replication_name);
   ok.role = wire::string_to_wire(role);
   ok.leader = own.leader.value;
-  ok.protocol.replication = static_cast<kv_replication>(context_.cluster.replication);
+  ok.protocol.replication = static_cast<kv_replication>(cluster_.replication);
   auto& arms = ok.protocol.kv_protocol_status_u;
   if (paxos_ != nullptr) arms.paxos = paxos_status();
   if (twopc_ != nullptr) arms.twopc = twopc_status(view, &in_doubt);
   ok.trouble = wire::string_to_wire(problem);
-  const api::Progress progress = context_.manager.progress();
+  const api::Progress progress = backend_.progress();
   ok.applied = progress.applied;
   ok.durable = progress.durable;
   ok.keys = progress.keys;
   ok.software = wire::string_to_wire(software);
-  ok.uptime_ms = static_cast<u_quad_t>((context_.loop.now() - started_).ms());
+  ok.uptime_ms = static_cast<u_quad_t>((loop_.now() - started_).ms());
   ok.peers.peers_len = static_cast<u_int>(wire_peers.size());
   ok.peers.peers_val = wire_peers.data();
   ok.counters.counters_len = static_cast<u_int>(wire_counters.size());

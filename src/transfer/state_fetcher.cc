@@ -197,4 +197,15 @@ std::string StateFetcher::progress() const {
          std::to_string(expected_bytes_ >> 20) + " MiB are here";
 }
 
+void add_fetch_metrics(Metrics& metrics, const std::function<const StateFetcher*()>& fetcher) {
+  metrics.add_gauge(
+      "state_bytes_received", "bytes that have arrived of the state that it fetches",
+      [fetcher] { return fetcher() == nullptr ? 0 : fetcher()->received_bytes(); },
+      Metric::Shown::kOverTcp);
+  metrics.add_gauge(
+      "state_bytes_expected", "the size of the state that it fetches",
+      [fetcher] { return fetcher() == nullptr ? 0 : fetcher()->expected_bytes(); },
+      Metric::Shown::kOverTcp);
+}
+
 }  // namespace rkv::transfer

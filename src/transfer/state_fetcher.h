@@ -9,6 +9,7 @@
 
 #include "base/ids.h"
 #include "base/log.h"
+#include "base/metrics.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "env/state_files.h"
@@ -83,5 +84,8 @@ class StateFetcher {
   // Callbacks hold this weakly: none runs after the object is destroyed.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
+
+// Adds the numbers of a replica that may fetch a state. `fetcher` returns null while it has none.
+void add_fetch_metrics(Metrics& metrics, const std::function<const StateFetcher*()>& fetcher);
 
 }  // namespace rkv::transfer

@@ -24,7 +24,10 @@ StateSender::StateSender(env::StateSource& source, KeepLog keep_log, net::EventL
 
 StateSender::~StateSender() { loop_.cancel_timer(idle_timer_); }
 
-void StateSender::serve(peers::PeerService& service) {
+void StateSender::serve(peers::PeerService& service, Metrics& metrics) {
+  metrics.add_counter(
+      "state_bytes_sent", "bytes of its state that this replica has sent to others",
+      [this] { return sent_bytes_; }, Metric::Shown::kOverTcp);
   service.add(wire::kStateFiles, [this](ReplicaId to, const wire::StateWanted& wanted, auto done) {
     files(to, wanted, std::move(done));
   });

@@ -7,6 +7,7 @@
 
 #include "base/ids.h"
 #include "base/log.h"
+#include "base/metrics.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "base/unique_function.h"
@@ -38,8 +39,9 @@ class StateSender {
   StateSender(const StateSender&) = delete;
   StateSender& operator=(const StateSender&) = delete;
 
-  // Adds STATE_FILES and STATE_PART. The service must get no call after this object is destroyed.
-  void serve(peers::PeerService& service);
+  // Adds STATE_FILES, STATE_PART and its counter. Neither service nor registry may be used after
+  // this object is destroyed.
+  void serve(peers::PeerService& service, Metrics& metrics);
 
   // Makes a copy for this replica. kBusy: another replica has its turn. kUnavailable: this state is
   // of no use, or cannot be copied now.

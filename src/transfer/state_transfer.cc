@@ -42,23 +42,24 @@ StateTransfer::StateTransfer(const Environment& environment)
     environment_.wants_restart("because its state is damaged");
   });
   if (environment_.data.lost) stop_serving(environment_.data.lost->reason);
+  serve(environment.service, environment.metrics);
 }
 
 StateTransfer::~StateTransfer() { environment_.data.files.set_damage_handler(nullptr); }
 
-void StateTransfer::serve(peers::PeerService& peers, service::ClientService& clients) {
-  sender_.serve(peers);
-  peers.add(wire::kHashState, [this](ReplicaId from, const wire::HashWanted& wanted, auto done) {
+void StateTransfer::serve(peers::PeerService& service, Metrics& metrics) {
+  sender_.serve(service, metrics);
+  service.add(wire::kHashState, [this](ReplicaId from, const wire::HashWanted& wanted, auto done) {
     comparer_.hash(from, wanted.position, std::move(done));
   });
-  clients.add_tcp_counter("state_bytes_sent", [this] { return sender_.sent_bytes(); });
-  clients.add_tcp_counter("state_bytes_received", [this] { return fetcher_.received_bytes(); });
-  clients.add_tcp_counter("state_bytes_expected", [this] { return fetcher_.expected_bytes(); });
-  clients.add_tcp_counter("states_compared", [this] { return comparer_.compared(); });
-  clients.set_remedy([this] { return progress(); });
+  add_fetch_metrics(metrics, [this] { return &fetcher_; });
+  metrics.add_counter(
+      "states_compared", "comparisons of the replicas' states",
+      [this] { return comparer_.compared(); }, Metric::Shown::kOverTcp);
+  metrics.add_problem([this] { return progress(); });
 }
 
-void StateTransfer::look_at(const protocol::Role& role) {
+void StateTransfer::role_changed(const protocol::Role& role) {
   if (role.needs_state) fetcher_.need(role.state_above, role.leader);
 }
 

@@ -8,6 +8,7 @@
 #include "base/cluster.h"
 #include "base/ids.h"
 #include "base/log.h"
+#include "base/metrics.h"
 #include "base/time.h"
 #include "datadir/replica_data.h"
 #include "net/event_loop.h"
@@ -15,7 +16,6 @@
 #include "peers/peers.h"
 #include "protocol/protocol.h"
 #include "replica/manager.h"
-#include "service/client_service.h"
 #include "storage/state_export.h"
 #include "storage/state_import.h"
 #include "transfer/state_comparer.h"
@@ -37,8 +37,10 @@ class StateTransfer {
     peers::Peers& peers;
     net::EventLoop& loop;
     Logger& logger;
+    peers::PeerService& service;  // gets its procedures
+    Metrics& metrics;
     std::uint64_t bytes_per_second = 0;  // that are sent; 0: no limit
-    Duration compare_interval;           // service::StateComparer
+    Duration compare_interval;           // StateComparer
     // The next start takes a state that is complete, or begins without one that is damaged.
     std::function<void(const char* why)> wants_restart;
   };
@@ -48,14 +50,11 @@ class StateTransfer {
   StateTransfer(const StateTransfer&) = delete;
   StateTransfer& operator=(const StateTransfer&) = delete;
 
-  // Adds its procedures, and what STATUS reports about it. Both services must not be used after the
-  // object is destroyed.
-  void serve(peers::PeerService& peers, service::ClientService& clients);
-
   // Call it when the role may have changed.
-  void look_at(const protocol::Role& role);
+  void role_changed(const protocol::Role& role);
 
  private:
+  void serve(peers::PeerService& service, Metrics& metrics);
   void state_is_wrong(const std::string& reason, const std::vector<ReplicaId>& equal);
   void stop_serving(const std::string& reason);
   std::string progress() const;

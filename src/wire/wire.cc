@@ -81,4 +81,12 @@ OperationId from_wire(const kv_operation_id& operation) {
   return {operation.client, operation.sequence, operation.first_outstanding};
 }
 
+kv::ReadOptions from_wire(const kv_read_options& options) {
+  static_assert(static_cast<int>(kv::Consistency::kLinearizable) == KV_LINEARIZABLE);
+  static_assert(static_cast<int>(kv::Consistency::kSequential) == KV_SEQUENTIAL);
+  static_assert(static_cast<int>(kv::Consistency::kEventual) == KV_EVENTUAL);
+  return {static_cast<kv::Consistency>(number_of(options.consistency)), options.seen,
+          milliseconds(options.max_staleness_ms)};
+}
+
 }  // namespace rkv::wire

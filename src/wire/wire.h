@@ -7,6 +7,7 @@
 
 #include "base/ids.h"
 #include "base/status.h"
+#include "kv/read_options.h"
 #include "rpc/xdr_stream.h"
 
 namespace rkv::wire {
@@ -40,6 +41,8 @@ kv_key key_to_wire(std::string_view key);
 kv_value value_to_wire(std::string_view value);
 
 OperationId from_wire(const kv_operation_id& operation);
+// As they were sent: the consistency may be an unknown one.
+kv::ReadOptions from_wire(const kv_read_options& options);
 
 using rpc::number_of;
 

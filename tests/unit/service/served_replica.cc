@@ -8,6 +8,7 @@
 #include <thread>
 #include <utility>
 
+#include "api/replica_backend.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/log.h"
@@ -114,8 +115,11 @@ class ServedReplica::State {
                   cluster_.incarnation},
                  replica::Manager::Limits(), net::EventLoop::read_clock(),
                  [this] { loop_.request_turn(); }),
-        service_(cluster_, manager_, store_, peers_, meetings_, server_, loop_, logger_) {
-    service_.serve_on(server_);
+        backend_(manager_, store_),
+        requests_(
+            cluster_, backend_, [this]() -> std::string_view { return peers_.problem(); }, loop_,
+            logger_),
+        service_(requests_, server_, metrics_, loop_) {
     const Result<net::Address> bound = server_.listen(net::Address::parse("127.0.0.1", 0).value());
     CPPUNIT_ASSERT_MESSAGE(bound.status().to_string(), bound.ok());
     address_ = bound.value();
@@ -162,6 +166,9 @@ class ServedReplica::State {
   peers::Meetings meetings_;
   peers::Peers peers_;
   replica::Manager manager_;
+  api::ReplicaBackend backend_;
+  api::Requests requests_;
+  Metrics metrics_;
   ClientService service_;
   net::Address address_;
   net::EventLoop::TimerId timer_ = 0;

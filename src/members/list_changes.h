@@ -6,7 +6,9 @@
 
 #include "base/cluster.h"
 #include "base/log.h"
+#include "base/metrics.h"
 #include "datadir/replica_data.h"
+#include "members/changes.h"
 #include "members/list_driver.h"
 #include "members/list_keeper.h"
 #include "members/newcomer.h"
@@ -15,16 +17,14 @@
 #include "peers/peer_service.h"
 #include "peers/peers.h"
 #include "replica/manager.h"
-#include "service/client_service.h"
 #include "storage/state_export.h"
 #include "storage/state_import.h"
 #include "transfer/state_sender.h"
 
 namespace rkv::members {
 
-// What a replica needs to change the members of its cluster under replication 2pc and forward. For
-// the loop's thread.
-class MemberChanges {
+// Changes of members under replication 2pc and forward: puts driver, keeper and newcomer together.
+class ListChanges final : public Changes {
  public:
   struct Environment {
     const Cluster& cluster;
@@ -34,18 +34,26 @@ class MemberChanges {
     peers::Peers& peers;
     net::EventLoop& loop;
     Logger& logger;
+    peers::PeerService& service;  // gets its procedures
+    Metrics& metrics;
     std::function<void(const char* why)> wants_restart;
   };
   // Everything passed by reference must outlive the object.
-  explicit MemberChanges(const Environment& environment);
+  explicit ListChanges(const Environment& environment);
 
-  // Adds its procedures, and what STATUS reports about it. Both services must not be used after the
-  // object is destroyed.
-  void serve(peers::PeerService& peers, service::ClientService& clients);
-  // Call it after each turn.
-  void follow() { keeper_.follow(); }
+  const MembersAt& in_force() const override { return keeper_.members(); }
+  bool is_finished() const override { return keeper_.is_finished(); }
+  Status check_has_leader() const override;
+  Status check_takes_lost() const override { return {}; }
+  Status check(const MemberList& next) const override;
+  void propose(Proposal proposal, Done done) override;
+  void after_turn() override { keeper_.follow(); }
 
  private:
+  void serve(peers::PeerService& service, Metrics& metrics);
+
+  const Cluster& cluster_;
+  const peers::Peers& peers_;
   storage::StateExport export_;
   storage::StateImport import_;
   transfer::StateSender sender_;

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/ids.h"
+#include "kv/command.h"
+#include "kv/read_options.h"
+#include "kv/scan.h"
+#include "kv/transaction.h"
+#include "net/address.h"
+#include "net/endpoint.h"
+
+namespace rkv::api {
+
+// Who makes a request.
+struct Caller {
+  net::Address address;  // without a family if its connection is lost
+  net::Transport transport = net::Transport::kTcp;
+  // A name that the caller has proved; empty: it has proved none. Valid during the call only.
+  std::string_view identity;
+};
+
+// The requests of clients, as they were sent: Requests checks them. So a consistency may have a
+// value that kv::Consistency does not name.
+
+// A put or a del.
+struct Write {
+  kv::Command command;
+  Position seen = 0;  // see Backend::write()
+};
+
+struct Read {
+  std::string key;
+  kv::ReadOptions options;
+};
+
+struct Transact {
+  std::shared_ptr<const kv::Transaction> transaction;
+  OperationId operation;    // if it writes
+  kv::ReadOptions options;  // if it only reads; `seen` also under redis
+};
+
+// A page of a listing.
+struct Page {
+  kv::Scan scan;
+  kv::ReadOptions options;
+  bool is_first = true;
+  bool is_only = false;  // the client will ask for no other page
+};
+
+}  // namespace rkv::api

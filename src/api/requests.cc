@@ -1,0 +1,48 @@
+#include "api/requests.h"
+
+#include <fmt/format.h>
+
+#include "base/bytes.h"
+
+namespace rkv::api {
+
+Requests::Requests(const Cluster& cluster, Backend& backend, WhyClosed why_closed,
+                   net::EventLoop& loop, Logger& logger)
+    : cluster_(cluster),
+      backend_(backend),
+      rules_(cluster, backend),
+      why_closed_(std::move(why_closed)),
+      loop_(loop),
+      logger_(logger) {}
+
+Status Requests::admit(const Caller& /*caller*/) const {
+  const std::string_view why = why_closed_();
+  return why.empty() ? Status() : Status::unavailable(std::string(why));
+}
+
+Requests::TracePtr Requests::begin_trace(const Caller& caller, const char* name,
+                                         std::string_view key) const {
+  if (!logger_.enabled(LogLevel::kDebug)) return nullptr;
+  const bool is_lost = caller.address.raw_size() == 0;
+  return std::make_unique<Trace>(
+      Trace{fmt::format("{} {}", name, printable(key)),
+            fmt::format("{} over {}", is_lost ? "a lost connection" : caller.address.to_string(),
+                        caller.transport == net::Transport::kUdp ? "udp" : "tcp"),
+            loop_.now()});
+}
+
+void Requests::end_trace(const TracePtr& trace, const Status& status) const {
+  if (trace == nullptr) return;
+  const Duration took = net::EventLoop::read_clock() - trace->begun;
+  logger_.debug("{}: {} in {} us, from {}", trace->request, status.to_string(), took.ns / 1000,
+                trace->caller);
+}
+
+std::string_view Requests::first_key_of(const kv::Transaction& transaction) {
+  if (!transaction.compares.empty()) return transaction.compares.front().key;
+  if (!transaction.then.empty()) return transaction.then.front().key;
+  if (!transaction.otherwise.empty()) return transaction.otherwise.front().key;
+  return {};
+}
+
+}  // namespace rkv::api

@@ -1,0 +1,172 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "api/backend.h"
+#include "api/request.h"
+#include "api/rules.h"
+#include "base/cluster.h"
+#include "base/failpoint.h"
+#include "base/log.h"
+#include "base/status.h"
+#include "base/time.h"
+#include "net/event_loop.h"
+
+namespace rkv::api {
+
+// The one door for the requests of clients. It checks a request, hands it to the backend, gives the
+// result its status, and logs it. A front end only decodes, calls and encodes. For the loop's
+// thread.
+//
+// Each `done` runs once: at once for a refusal, else when the backend has finished. It is dropped
+// with the backend. The functions are templates so that the door adds no allocation to a call.
+class Requests {
+ public:
+  // Why this server takes no requests now, as a line for an operator; empty: it takes them.
+  using WhyClosed = std::function<std::string_view()>;
+  // Everything passed by reference must outlive the object.
+  Requests(const Cluster& cluster, Backend& backend, WhyClosed why_closed, net::EventLoop& loop,
+           Logger& logger);
+
+  const Cluster& cluster() const { return cluster_; }
+  // For what a server says about itself.
+  Backend& backend() const { return backend_; }
+  // For a front end that has a refusal of its own, which comes after these.
+  const Rules& rules() const { return rules_; }
+  std::string_view why_closed() const { return why_closed_(); }
+
+  // Every request passes this first, also those about members and sessions. Only the requests for
+  // the status of the server and for the addresses of the others do not. kUnavailable: it is
+  // closed.
+  Status admit(const Caller& caller) const;
+
+  // `done(const Status&, const replica::WriteResult&)`. On success the write is durable as the
+  // replication protocol promises. kNotFound: a del of a key that does not exist.
+  template <typename Done>
+  void write(const Caller& caller, const Write& request, Done done);
+  // `done(const Status&, const kv::Entry*, Position)`. The entry is null if the key does not exist.
+  template <typename Done>
+  void read(const Caller& caller, Read request, Done done);
+  // `done(const Status&, const kv::Applied&)`.
+  template <typename Done>
+  void transact(const Caller& caller, Transact request, Done done);
+  // `done(const Status&, const kv::ScanPage&)`. `is_wanted` lets the backend skip a page for which
+  // no client waits any more.
+  template <typename Done>
+  void scan(const Caller& caller, const Page& request, Done done, Backend::ScanWanted is_wanted);
+  // The client has the last page of a listing: its state need not be kept.
+  void end_listing(const kv::Scan& scan) { backend_.last_page_sent(scan); }
+
+ private:
+  // The line that is logged when a request ends. Null unless the log has the level debug.
+  struct Trace {
+    std::string request;
+    std::string caller;
+    TimePoint begun;
+  };
+  using TracePtr = std::unique_ptr<Trace>;
+  TracePtr begin_trace(const Caller& caller, const char* name, std::string_view key) const;
+  void end_trace(const TracePtr& trace, const Status& status) const;
+  static std::string_view first_key_of(const kv::Transaction& transaction);
+
+  template <typename Done>
+  void propose(const kv::Command& command, Position seen, TracePtr trace, Done done);
+
+  const Cluster& cluster_;
+  Backend& backend_;
+  const Rules rules_;
+  const WhyClosed why_closed_;
+  net::EventLoop& loop_;
+  Logger& logger_;
+};
+
+template <typename Done>
+void Requests::propose(const kv::Command& command, Position seen, TracePtr trace, Done done) {
+  RKV_FAILPOINT(client_before_write);
+  backend_.write(command, seen,
+                 [this, trace = std::move(trace),
+                  done = std::move(done)](const replica::WriteResult& write) mutable {
+                   const Status status =
+                       write.status.ok() ? rules_.status_of(write.applied) : write.status;
+                   end_trace(trace, status);
+                   if (RKV_FAILPOINT_FAILS(client_before_answer))
+                     return;  // its outcome is unknown then
+                   done(status, write);
+                   if (status.ok()) RKV_FAILPOINT(client_after_answer);
+                 });
+}
+
+template <typename Done>
+void Requests::write(const Caller& caller, const Write& request, Done done) {
+  const Status valid = rules_.check(request);
+  if (!valid.ok()) return done(valid, replica::WriteResult());
+  const char* const name = request.command.kind == kv::Command::Kind::kPut ? "put" : "del";
+  propose(request.command, request.seen, begin_trace(caller, name, request.command.key),
+          std::move(done));
+}
+
+template <typename Done>
+void Requests::read(const Caller& caller, Read request, Done done) {
+  const Status valid = rules_.check(request);
+  if (!valid.ok()) return done(valid, nullptr, 0);
+  TracePtr trace = begin_trace(caller, "get", request.key);
+  backend_.read(std::move(request.key), used_options(request.options),
+                [this, trace = std::move(trace), done = std::move(done)](
+                    const Status& status, const kv::Entry* entry, Position position) mutable {
+                  if (trace != nullptr) {
+                    const bool is_missing = status.ok() && entry == nullptr;
+                    end_trace(trace,
+                              is_missing ? Status(StatusCode::kNotFound, "no such key") : status);
+                  }
+                  done(status, entry, position);
+                });
+}
+
+template <typename Done>
+void Requests::transact(const Caller& caller, Transact request, Done done) {
+  const Status valid = rules_.check(request);
+  if (!valid.ok()) return done(valid, kv::Applied());
+  TracePtr trace = begin_trace(caller, "txn", first_key_of(*request.transaction));
+  if (kv::only_reads(*request.transaction)) {
+    return backend_.read(std::move(request.transaction), used_options(request.options),
+                         [this, trace = std::move(trace), done = std::move(done)](
+                             const Status& read, const kv::Applied& applied) mutable {
+                           const Status status = read.ok() ? rules_.status_of(applied) : read;
+                           end_trace(trace, status);
+                           done(status, applied);
+                         });
+  }
+  kv::Command command;
+  command.kind = kv::Command::Kind::kTransaction;
+  command.operation = request.operation;
+  command.transaction = std::move(request.transaction);
+  propose(
+      command, request.options.seen, std::move(trace),
+      [done = std::move(done)](const Status& status, const replica::WriteResult& write) mutable {
+        done(status, write.applied);
+      });
+}
+
+template <typename Done>
+void Requests::scan(const Caller& caller, const Page& request, Done done,
+                    Backend::ScanWanted is_wanted) {
+  const Status valid = rules_.check(request);
+  if (!valid.ok()) return done(valid, kv::ScanPage());
+  backend_.scan(
+      request.scan, !request.is_only, used_options(request.options),
+      [this, options = request.options, is_only = request.is_only,
+       trace = begin_trace(caller, "range", request.scan.first),
+       done = std::move(done)](const Status& read, kv::ScanPage&& page) mutable {
+        const Status status =
+            read.ok() ? rules_.check_page_read(options, page.more && !is_only) : read;
+        end_trace(trace, status);
+        done(status, page);
+      },
+      std::move(is_wanted));
+}
+
+}  // namespace rkv::api

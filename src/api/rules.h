@@ -1,0 +1,50 @@
+#pragma once
+
+#include <string_view>
+
+#include "api/backend.h"
+#include "api/request.h"
+#include "base/cluster.h"
+#include "base/status.h"
+#include "kv/command.h"
+
+namespace rkv::api {
+
+// Which requests a cluster takes. Each check returns kInvalid or kOverLimit, with a reason for the
+// client. It runs before anything is proposed or read.
+class Rules {
+ public:
+  // Both must outlive the object.
+  Rules(const Cluster& cluster, const Backend& backend) : cluster_(cluster), backend_(backend) {}
+
+  Status check(const Write& write) const;
+  Status check(const Read& read) const;
+  Status check(const Transact& transact) const;
+  // The scan is not looked at.
+  Status check(const Page& page) const;
+
+  // Whether a page that was read may be sent. One page can show one state where several cannot.
+  Status check_page_read(const kv::ReadOptions& options, bool has_next_page) const;
+
+  // The status of a write or a transaction with this result: success if it was applied.
+  Status status_of(const kv::Applied& applied) const;
+
+ private:
+  Status check_options(const kv::ReadOptions& options) const;
+  Status check_offered(const kv::Transaction& transaction) const;
+  Status refuse_one_revision() const;
+
+  const Cluster& cluster_;
+  const Backend& backend_;
+};
+
+// The options without those that their consistency does not use.
+kv::ReadOptions used_options(kv::ReadOptions options);
+
+// The refusal of a request that this replication protocol does not support. The line begins with
+// the protocols that support it (`needs`: "paxos", "paxos or 2pc"), and ends with an alternative
+// (`instead`).
+Status needs(std::string_view needs, std::string_view what, std::string_view instead,
+             const Cluster& cluster);
+
+}  // namespace rkv::api

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <memory>
+
+#include "api/requests.h"
+#include "redis/store_gateway.h"
+#include "rkvd/node.h"
+#include "rkvd/role_log.h"
+#include "service/client_service.h"
+
+namespace rkv::daemon {
+
+// --replication redis: a gateway to data in Redis. It has no data directory and no peers.
+class GatewayNode final : public Node {
+ public:
+  explicit GatewayNode(const Environment& environment);
+
+  bool has_peers() const override { return false; }
+  Status begin(const Ports& ports) override;
+  void turn() override;
+  bool quiet() const override { return gateway_->quiet(); }
+
+ private:
+  const Environment environment_;
+  const std::unique_ptr<redis::StoreGateway> gateway_;
+  api::Requests requests_;
+  service::ClientService service_;
+  RoleLog role_log_;
+};
+
+}  // namespace rkv::daemon

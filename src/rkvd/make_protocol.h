@@ -1,0 +1,27 @@
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "base/cluster.h"
+#include "base/member_list.h"
+#include "datadir/replica_data.h"
+#include "paxos/paxos.h"
+#include "protocol/protocol.h"
+#include "rkvd/daemon_options.h"
+#include "twopc/twopc.h"
+
+namespace rkv::daemon {
+
+// A replication protocol. The pointers name it by its type, for those who report on it.
+struct MadeProtocol {
+  std::unique_ptr<protocol::Protocol> protocol;
+  const paxos::Paxos* paxos = nullptr;
+  const twopc::TwoPc* twopc = nullptr;
+};
+
+// The protocol of a replica that starts with this data, and with these members in force.
+MadeProtocol make_protocol(const Options& options, const Cluster& cluster,
+                           const datadir::ReplicaData& data, const std::vector<Member>& in_force);
+
+}  // namespace rkv::daemon

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "base/cluster.h"
+#include "base/log.h"
+#include "base/metrics.h"
+#include "base/status.h"
+#include "net/event_loop.h"
+#include "net/resolver.h"
+#include "rkvd/daemon_options.h"
+#include "rkvd/ports.h"
+#include "rpc/server.h"
+
+namespace rkv::daemon {
+
+// What a daemon runs behind its ports: a replica (ReplicaNode), or a gateway to Redis
+// (GatewayNode). Its constructor adds its programs to the servers. For the loop's thread.
+class Node {
+ public:
+  // The parts of the daemon. All of them outlive the node.
+  struct Environment {
+    const Options& options;
+    Cluster& cluster;  // has the replicas of the replicas file; the node fills in the rest
+    net::EventLoop& loop;
+    net::Resolver& resolver;
+    rpc::Server& client_server;
+    rpc::Server& peer_server;
+    Metrics& metrics;
+    Logger& logger;
+    // Stops the daemon, so that the program starts a new one.
+    std::function<void(const char* why)> restart;
+  };
+  virtual ~Node() = default;
+
+  // Whether other replicas may connect.
+  virtual bool has_peers() const = 0;
+  // The servers listen now. Begins the node's own work, and logs that it has started.
+  virtual Status begin(const Ports& ports) = 0;
+  // The end of each turn of the loop: processes the calls and messages that came in.
+  virtual void turn() = 0;
+  // Whether all work that it has begun has ended.
+  virtual bool quiet() const = 0;
+};
+
+}  // namespace rkv::daemon

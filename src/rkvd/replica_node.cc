@@ -1,0 +1,225 @@
+#include "rkvd/replica_node.h"
+
+#include <algorithm>
+#include <functional>
+#include <string_view>
+#include <utility>
+
+#include "members/list_changes.h"
+#include "members/log_changes.h"
+#include "posix/system.h"
+
+namespace rkv::daemon {
+namespace {
+
+constexpr Duration kPatienceWithoutLease = seconds(1);  // Admission::Options::patience
+
+// Below 2^61, and not 0: protocol::Recovery requires it.
+std::uint64_t draw_first_number() {
+  std::uint64_t number = 0;
+  posix::fill_random(&number, sizeof number);
+  return number >> 3 | 1;
+}
+
+// Fills in what the data says of the cluster. Returns the members in force.
+std::vector<Member> describe_cluster(const Options& options, const datadir::ReplicaData& data,
+                                     Cluster& cluster) {
+  const datadir::Identity& identity = data.files.identity();
+  cluster.id = identity.cluster;
+  cluster.self = identity.replica;
+  cluster.incarnation = data.incarnation;
+  cluster.start = data.record.starts.back().id;
+  cluster.replication = identity.replication;
+  cluster.replication_name = datadir::name_of(identity.replication);
+  if (identity.single && data.members.at_start().slot == 0)
+    cluster.replicas.front().id = cluster.self;
+  std::vector<Member> in_force = data.members.in_force(cluster.replicas, data.record);
+  if (data.members.newest().slot != 0) {
+    cluster.members = data.members.newest().list;
+    cluster.replicas = members::addresses_of(members::replicas_to_meet(cluster.members, in_force));
+  }
+  if (identity.replication == Replication::kPaxos) {
+    cluster.lease_ms = static_cast<std::uint32_t>(options.paxos.lease.ms());
+  }
+  cluster.coordinator.value = options.coordinator.value_or(0);
+  return in_force;
+}
+
+std::unique_ptr<peers::MemberAddresses> make_addresses(const Node::Environment& environment) {
+  const Cluster& cluster = environment.cluster;
+  if (cluster.replicas.size() == 1 && cluster.members.members.empty()) return nullptr;
+  return std::make_unique<peers::MemberAddresses>(cluster.replicas, cluster.self, environment.loop,
+                                                  environment.resolver, environment.logger);
+}
+
+}  // namespace
+
+ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir::ReplicaData> data)
+    : environment_(environment),
+      data_(std::move(data)),
+      in_force_(describe_cluster(environment.options, *data_, environment.cluster)),
+      addresses_(make_addresses(environment)),
+      meetings_(make_meetings()),
+      peers_(make_peers()),
+      protocol_(make_protocol(environment.options, environment.cluster, *data_, in_force_)),
+      manager_(make_manager()),
+      backend_(manager_, data_->files.store()),
+      requests_(
+          environment.cluster, backend_, [this]() -> std::string_view { return peers_.problem(); },
+          environment.loop, environment.logger),
+      client_service_(requests_, environment.client_server, environment.metrics, environment.loop),
+      peer_service_(environment.cluster, meetings_, manager_, peers_, environment.peer_server,
+                    environment.logger),
+      state_transfer_(make_state_transfer()),
+      changes_(make_changes()),
+      membership_(make_membership()),
+      editor_({environment.cluster, *changes_, manager_, peers_, meetings_,
+               [this](const ReplicaAddress& own) { return check_own_address(own); }}),
+      role_log_(environment.logger) {
+  client_service_.serve_members(editor_);
+  service::StatusService& status = client_service_.status();
+  status.show_peers(peers_);
+  if (protocol_.paxos != nullptr) status.show_paxos(*protocol_.paxos, *data_->files.log());
+  if (protocol_.twopc != nullptr) status.show_twopc(*protocol_.twopc, *data_->files.log());
+  if (addresses_ == nullptr) return;
+  environment.peer_server.set_accept_filter(
+      [this](const net::Address& from) { return addresses_->admits(from); });
+}
+
+ReplicaNode::~ReplicaNode() {
+  environment_.loop.cancel_timer(turn_timer_);
+  peers_.stop_listening();
+}
+
+peers::Meetings ReplicaNode::make_meetings() {
+  admission::Admission::Options options;
+  options.self = environment_.cluster.self;
+  for (const ReplicaAddress& replica : environment_.cluster.replicas)
+    options.replicas.push_back(replica.id);
+  std::sort(options.replicas.begin(), options.replicas.end());
+  const bool has_lease = environment_.cluster.replication == Replication::kPaxos;
+  options.patience = has_lease ? data_->record.lease : kPatienceWithoutLease;
+  options.lease = environment_.options.paxos.lease;
+  return peers::Meetings(
+      options, data_->record,
+      peers::Meetings::Environment{
+          [this](const admission::Record& record, std::function<void()> done) {
+            data_->metadata.save(record, std::move(done));
+          },
+          [this] { return data_->files.batches(); }, [this] { return manager_.role().has_room; }},
+      environment_.loop, environment_.logger);
+}
+
+peers::Peers ReplicaNode::make_peers() {
+  peers::Peers::Options options;
+  options.source = [this](const net::Address& to) { return addresses_->source_for(to); };
+  return {environment_.cluster,  meetings_,           environment_.loop,
+          environment_.resolver, environment_.logger, options};
+}
+
+replica::Manager ReplicaNode::make_manager() {
+  replica::Manager::Limits limits;
+  limits.writes_waiting_max = environment_.options.client_limits.calls_max;
+  limits.reads_waiting_max = environment_.options.client_limits.calls_max;
+  limits.epoch_age_max = environment_.options.epoch_age;
+  return replica::Manager(
+      std::move(protocol_.protocol),
+      replica::Manager::Environment{data_->files.store(), peers_, data_->files.log(),
+                                    environment_.cluster.self, environment_.cluster.incarnation,
+                                    draw_first_number(), data_->received, data_->lost.has_value()},
+      limits, net::EventLoop::read_clock(), [this] { environment_.loop.request_turn(); });
+}
+
+std::unique_ptr<transfer::StateTransfer> ReplicaNode::make_state_transfer() {
+  if (protocol_.paxos == nullptr || addresses_ == nullptr) return nullptr;
+  return std::make_unique<transfer::StateTransfer>(transfer::StateTransfer::Environment{
+      environment_.cluster, *data_, manager_, peers_, environment_.loop, environment_.logger,
+      peer_service_, environment_.metrics, environment_.options.state_bytes_per_second,
+      environment_.options.compare_interval, environment_.restart});
+}
+
+std::unique_ptr<members::Changes> ReplicaNode::make_changes() {
+  if (protocol_.paxos != nullptr) {
+    return std::make_unique<members::LogChanges>(
+        members::LogChanges::Environment{environment_.cluster, data_->files.store(), manager_,
+                                         *protocol_.paxos, peers_, environment_.logger});
+  }
+  return std::make_unique<members::ListChanges>(members::ListChanges::Environment{
+      environment_.cluster, *data_, manager_, meetings_, peers_, environment_.loop,
+      environment_.logger, peer_service_, environment_.metrics, environment_.restart});
+}
+
+members::Membership ReplicaNode::make_membership() {
+  const auto wants_restart = [this] {
+    environment_.restart("to start again as a member of a cluster");
+  };
+  // Writes that wait here might wait long, and the clients shall ask which replicas to use now.
+  const auto has_left = [this] { environment_.client_server.hang_up(); };
+  return members::Membership({environment_.cluster, *data_, meetings_, peers_, addresses_.get(),
+                              in_force_, environment_.logger, wants_restart, has_left});
+}
+
+// A replica that is alone has no port for others yet.
+Status ReplicaNode::check_own_address(const ReplicaAddress& own) const {
+  if (addresses_ != nullptr) return {};
+  rpc::Server probe(environment_.loop, environment_.logger, "peer port", peer_limits());
+  const Status status = listen_for_peers(environment_.options, own, probe).status();
+  if (status.ok()) return status;
+  return Status::unavailable("this replica cannot listen for others there: " + status.reason());
+}
+
+Status ReplicaNode::begin_role_failures() {
+  if (environment_.options.role_failures.empty()) return {};
+  Result<std::unique_ptr<RoleFailures>> begun =
+      RoleFailures::begin(environment_.options.role_failures, manager_.roles(),
+                          environment_.options.fail_seed, environment_.cluster.self,
+                          {[this](std::string_view role) { return manager_.stop_role(role); },
+                           [this](std::string_view role) { return manager_.start_role(role); },
+                           [] { return net::EventLoop::read_clock(); },
+                           [this](TimePoint when, std::function<void()> task) {
+                             environment_.loop.add_timer(when, std::move(task));
+                           },
+                           environment_.logger});
+  if (!begun.ok()) return Status::invalid("--fail: " + begun.status().reason());
+  role_failures_ = std::move(begun).value();
+  return {};
+}
+
+Status ReplicaNode::begin(const Ports& ports) {
+  const Status status = begin_role_failures();
+  if (!status.ok()) return status;
+  peers_.start(this);
+  const std::vector<net::Endpoint> endpoints = environment_.client_server.endpoints();
+  const bool takes_udp =
+      std::any_of(endpoints.begin(), endpoints.end(),
+                  [](const net::Endpoint& each) { return each.transport == net::Transport::kUdp; });
+  environment_.logger.info(
+      "replica {} of cluster {}, replication {}, has started (start number {}): {} keys, "
+      "clients at {} ({}){}{}",
+      environment_.cluster.self.value, environment_.cluster.id.to_string(),
+      environment_.cluster.replication_name, environment_.cluster.incarnation,
+      data_->files.store().keys(), list_of(ports.clients), takes_udp ? "tcp and udp" : "tcp",
+      ports.peers.empty() ? "" : ", peers at ", list_of(ports.peers));
+  return {};
+}
+
+// The clock is read again, because reading the sockets took time.
+void ReplicaNode::turn() {
+  manager_.turn(net::EventLoop::read_clock());
+  changes_->after_turn();
+  membership_.follow();
+  const protocol::Role role = manager_.role();
+  role_log_.log_problem(role);
+  if (protocol_.paxos != nullptr)
+    role_log_.log_leader(role, *protocol_.paxos, environment_.cluster.self);
+  if (state_transfer_ != nullptr) state_transfer_->role_changed(role);
+  const TimePoint next = manager_.next_turn();
+  if (next != turn_timer_at_) {
+    environment_.loop.cancel_timer(turn_timer_);
+    // The timer needs no task: its turn ends here too.
+    turn_timer_ = next == kNever ? 0 : environment_.loop.add_timer(next, [] {});
+    turn_timer_at_ = next;
+  }
+}
+
+}  // namespace rkv::daemon

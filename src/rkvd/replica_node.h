@@ -1,0 +1,81 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/replica_backend.h"
+#include "api/requests.h"
+#include "datadir/replica_data.h"
+#include "members/changes.h"
+#include "members/editor.h"
+#include "members/membership.h"
+#include "peers/meetings.h"
+#include "peers/member_addresses.h"
+#include "peers/peer_service.h"
+#include "peers/peers.h"
+#include "replica/manager.h"
+#include "rkvd/make_protocol.h"
+#include "rkvd/node.h"
+#include "rkvd/role_failures.h"
+#include "rkvd/role_log.h"
+#include "service/client_service.h"
+#include "transfer/state_transfer.h"
+
+namespace rkv::daemon {
+
+// A replica with data of its own: connects its parts.
+class ReplicaNode final : public Node, private peers::Peers::Listener {
+ public:
+  ReplicaNode(const Environment& environment, std::unique_ptr<datadir::ReplicaData> data);
+  ~ReplicaNode() override;
+  ReplicaNode(const ReplicaNode&) = delete;
+  ReplicaNode& operator=(const ReplicaNode&) = delete;
+
+  bool has_peers() const override { return addresses_ != nullptr; }
+  Status begin(const Ports& ports) override;
+  void turn() override;
+  bool quiet() const override { return manager_.quiet(); }
+
+ private:
+  void peer_up(ReplicaId peer) override { manager_.peer_up(peer); }
+  void peer_room(ReplicaId peer, bool has_room) override { manager_.peer_room(peer, has_room); }
+  void peer_down(ReplicaId peer, const std::string& reason) override {
+    manager_.peer_down(peer, reason);
+  }
+
+  peers::Meetings make_meetings();
+  peers::Peers make_peers();
+  replica::Manager make_manager();
+  std::unique_ptr<transfer::StateTransfer> make_state_transfer();
+  std::unique_ptr<members::Changes> make_changes();
+  members::Membership make_membership();
+  Status check_own_address(const ReplicaAddress& own) const;
+  Status begin_role_failures();
+
+  // Each member uses earlier ones only, because later ones are destroyed first.
+  const Environment environment_;
+  const std::unique_ptr<datadir::ReplicaData> data_;
+  const std::vector<Member> in_force_;                       // where this replica starts
+  const std::unique_ptr<peers::MemberAddresses> addresses_;  // null if it is alone
+  peers::Meetings meetings_;
+  peers::Peers peers_;
+  MadeProtocol protocol_;  // the manager owns it
+  replica::Manager manager_;
+  api::ReplicaBackend backend_;
+  api::Requests requests_;
+  service::ClientService client_service_;
+  peers::PeerService peer_service_;
+  const std::unique_ptr<transfer::StateTransfer>
+      state_transfer_;  // under paxos, unless it is alone
+  const std::unique_ptr<members::Changes> changes_;
+  members::Membership membership_;
+  members::Editor editor_;
+  std::unique_ptr<RoleFailures> role_failures_;  // null without --fail
+  RoleLog role_log_;
+  net::EventLoop::TimerId turn_timer_ = 0;
+  TimePoint turn_timer_at_ = kNever;
+};
+
+}  // namespace rkv::daemon

@@ -1,0 +1,85 @@
+#include "service/client_metrics.h"
+
+#include <string>
+#include <string_view>
+
+namespace rkv::service {
+namespace {
+
+void add_port_metrics(const rpc::Server& server, Metrics& metrics) {
+  using Counters = rpc::ServerCounters;
+  const auto of = [&server](auto field) {
+    return [&server, field] { return server.counters().*field; };
+  };
+  metrics.add_gauge("connections", "open connections", of(&Counters::connections));
+  metrics.add_gauge("calls_waiting", "calls that wait for their answer",
+                    of(&Counters::calls_waiting));
+  metrics.add_gauge("output_bytes", "bytes of answers that are not sent yet",
+                    of(&Counters::output_bytes));
+  metrics.add_gauge("input_bytes", "bytes of memory for calls that have arrived in part",
+                    of(&Counters::input_bytes));
+  metrics.add_counter("connections_accepted", "connections that were accepted",
+                      of(&Counters::accepted));
+  metrics.add_counter("connections_refused",
+                      "connections that were refused or closed because of a limit",
+                      of(&Counters::refused));
+  metrics.add_counter("connections_timed_out",
+                      "connections that were closed by the idle, record or write timeout",
+                      of(&Counters::timed_out));
+  metrics.add_counter("connections_malformed",
+                      "connections that were closed because of malformed input",
+                      of(&Counters::malformed));
+  metrics.add_counter("calls", "calls that have arrived, over TCP and UDP", of(&Counters::calls));
+  metrics.add_counter("calls_overloaded",
+                      "calls that were answered " busy ", because of a limit or a stop",
+                      of(&Counters::overloaded));
+  metrics.add_counter("calls_rejected", "calls that were answered with an RPC error",
+                      of(&Counters::rejected));
+  metrics.add_counter("datagrams_received", "UDP datagrams that have arrived",
+                      of(&Counters::datagrams_received));
+  metrics.add_counter("datagrams_dropped", "datagrams that were not calls",
+                      of(&Counters::datagrams_dropped));
+  metrics.add_counter("datagrams_repeated", "copies of remembered calls, which were not run again",
+                      of(&Counters::datagrams_repeated));
+  metrics.add_counter("datagrams_answered", "answers that were sent over UDP",
+                      of(&Counters::datagrams_answered));
+  metrics.add_counter("datagrams_not_answered",
+                      "answers that were dropped: a queue was full, or the kernel refused",
+                      of(&Counters::datagrams_not_answered));
+  metrics.add_counter("datagrams_use_tcp", "calls whose arguments or results were too long for UDP",
+                      of(&Counters::datagrams_use_tcp));
+}
+
+void add_backend_metrics(const api::Backend& backend, Metrics& metrics) {
+  using Counters = replica::ManagerCounters;
+  const auto of = [&backend](auto field) {
+    return [&backend, field] { return backend.counters().*field; };
+  };
+  metrics.add_counter("writes", "writes that were begun", of(&Counters::writes));
+  metrics.add_gauge("writes_waiting", "writes that have not ended", of(&Counters::writes_waiting));
+  metrics.add_counter("writes_failed", "writes that ended with an error",
+                      of(&Counters::writes_failed));
+  metrics.add_counter("reads", "reads that were begun", of(&Counters::reads));
+  metrics.add_gauge("reads_waiting", "reads that have not ended", of(&Counters::reads_waiting));
+  metrics.add_gauge("epoch", "the epoch of operation ids", [&backend] { return backend.epoch(); });
+  metrics.add_counter("peer_requests", "messages of the replication protocol from other replicas",
+                      of(&Counters::peer_requests));
+  metrics.add_counter("turns", "turns of the event loop in which the replica had work",
+                      of(&Counters::turns));
+  metrics.add_counter("role_failures", "stops of a role by --fail", of(&Counters::role_failures));
+  metrics.add_gauge("roles_stopped", "roles that --fail has stopped", of(&Counters::roles_stopped));
+}
+
+}  // namespace
+
+void add_client_metrics(const rpc::Server& server, const api::Requests& requests,
+                        Metrics& metrics) {
+  add_port_metrics(server, metrics);
+  add_backend_metrics(requests.backend(), metrics);
+  metrics.add_problem([&requests] {
+    const std::string_view why = requests.why_closed();
+    return why.empty() ? requests.backend().role().problem : std::string(why);
+  });
+}
+
+}  // namespace rkv::service
