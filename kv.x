@@ -22,7 +22,8 @@
  *   it does not know is a failure, and a kv_failure follows it.
  * - A wire type never changes within a version. A later release adds fields in the `extension` of
  *   an argument or a result: its type becomes a union of its own, and case 0 of that union stays
- *   void. A client uses another case only with a replica whose STATUS says that it knows it.
+ *   void. Release 0.1.0 has the cases and procedures whose comments name no KV_FEATURE_*. A client
+ *   uses another one only with a replica whose counter `features` in STATUS has that bit.
  * - Calls on one connection may be pipelined; replies come in any order and are matched by xid.
  * - Both programs are served over TCP. KV_PROG is also served over UDP, at the same port. Over UDP
  *   a call and its reply have at most 1232 bytes each, RPC header included: that fits the smallest
@@ -498,6 +499,13 @@ struct kv_peer {
     unsigned hyper since_ms;        /* how long it has been up, or down */
 };
 
+/*
+ * The counter named "features" has the bits below for what a server can do. A server without this
+ * counter is release 0.1.0. Over TCP, "cluster_features" has the bits that the server and all its
+ * peers have named. docs/status.txt lists all counters.
+ */
+const KV_FEATURE_FEATURES = 1;      /* since 0.2.0: it has these two counters, and FEATURES */
+
 struct kv_counter {
     kv_name name;
     unsigned hyper value;
@@ -596,7 +604,8 @@ default:
 struct kv_status_ok {
     opaque cluster[KV_CLUSTER_ID_SIZE];
     unsigned int replica;
-    unsigned hyper incarnation;     /* how often this replica was started */
+    unsigned hyper incarnation;     /* how often this replica was started; not the id of a start
+                                       that kv_envelope has under this name */
     kv_name replication;            /* "forward", "paxos", "2pc", "redis", "redis-cluster" */
     kv_name role;                   /* "replica"; of paxos: "leader", "follower", "candidate"; of
                                        2pc: "coordinator" where it is the only one; of redis:
@@ -911,11 +920,11 @@ default:
 
 struct kv_envelope {
     opaque cluster[KV_CLUSTER_ID_SIZE];
-    unsigned int group;             /* of replicas, in case keys are divided among groups later; now
-                                       always 0 */
+    unsigned int group;             /* always 0 */
     unsigned int sender;
     unsigned int recipient;
-    unsigned hyper incarnation;     /* identifies one start of the sender: see MEET */
+    unsigned hyper incarnation;     /* the random id of the sender's present start, see MEET; not
+                                       the count of starts that STATUS has under this name */
     kv_replication replication;
     unsigned int lease_ms;          /* replication paxos: must be the same at all replicas, else the
                                        lease does not hold; other protocols: 0 */
@@ -970,7 +979,7 @@ struct kv_command_body {
 typedef opaque kv_command<KV_COMMAND_MAX>;
 
 enum kv_phase {
-    KV_PHASE_HELLO = 0,             /* identity and health: at connect, then periodically */
+    KV_PHASE_HELLO = 0,             /* in the place of MEET, for a peer of the first 0.1.0 */
     KV_PHASE_FORWARD = 1,           /* replication forward: apply these writes */
     KV_PHASE_PAXOS_PRE_VOTE = 10,   /* replication paxos; src/paxos/PROTOCOL.txt has the rules */
     KV_PHASE_PAXOS_PREPARE = 11,
@@ -1338,8 +1347,8 @@ default:
 /*
  * MEET: replicas tell one another which disk they have, and what they remember of the disks of the
  * others. They do so when they connect, twice a second, and when something changes. Until then they
- * take no RPUT from one another. Release 59fe9ec does not have this procedure.
- * src/admission/admission.h has the rules.
+ * take no RPUT from one another. The first 0.1.0 does not have this procedure.
+ * src/admission/PROTOCOL.txt has the rules.
  */
 
 struct kv_member_disk {
@@ -1396,8 +1405,8 @@ default:
  * whole state of another one. STATE_FILES makes a copy of the state. The copy consists of files
  * that do not change. STATE_PART reads a part of one of them. The answering replica keeps one copy
  * at a time, and drops it when no part of it was asked for in a minute; then KV_UNAVAILABLE says
- * so, and the caller asks for a new copy. A file with the same hash need not be sent again. Release
- * 59fe9ec does not have these procedures. src/env/state_files.h has the rules.
+ * so, and the caller asks for a new copy. A file with the same hash need not be sent again. The
+ * first 0.1.0 does not have these procedures. src/env/state_files.h has the rules.
  */
 
 const KV_STATE_FILES_MAX = 65536;
@@ -1474,7 +1483,7 @@ default:
  * HASH_STATE: under replication paxos, replicas compare their states. The leader names a position
  * that the others have not reached yet, and each replica asks all others for the hash of their
  * state there. The answer comes when the state is hashed, which may take minutes. KV_UNAVAILABLE:
- * this replica was past the position already, or cannot hash. Release 59fe9ec does not have this
+ * this replica was past the position already, or cannot hash. The first 0.1.0 does not have this
  * procedure.
  */
 
@@ -1504,7 +1513,7 @@ default:
 /*
  * CHANGE_LIST: under replication 2pc and forward, the members agree on a new member list. Releases
  * without this procedure keep the members that they were created with.
- * src/protocol/list_change.h has the rules.
+ * src/members/PROTOCOL.txt has the rules.
  */
 
 const KV_LIST_IN_DOUBT_MAX = 65536;
@@ -1573,6 +1582,32 @@ default:
     kv_failure failure;
 };
 
+/*
+ * FEATURES (KV_FEATURE_FEATURES): a replica asks a peer what it can do, once on each connection.
+ * PROC_UNAVAIL means release 0.1.0. No replica sends a peer what that peer has not named.
+ */
+
+typedef unsigned hyper kv_features; /* KV_FEATURE_* */
+
+struct kv_features_args {
+    kv_envelope envelope;
+    kv_features features;           /* of the sender */
+    kv_extension extension;
+};
+
+struct kv_features_ok {
+    kv_envelope envelope;
+    kv_features features;
+    kv_extension extension;
+};
+
+union kv_features_result switch (kv_status status) {
+case KV_OK:
+    kv_features_ok ok;
+default:
+    kv_failure failure;
+};
+
 /* ---- the programs ---------------------------------------------------------------------------
  *
  * They come after all types: rpcgen for Java wants it so.
@@ -1602,5 +1637,6 @@ program KV_PEER_PROG {
         kv_state_part_result STATE_PART(kv_state_part_args) = 4;
         kv_hash_state_result HASH_STATE(kv_hash_state_args) = 5;
         kv_change_list_result CHANGE_LIST(kv_change_list_args) = 6;
+        kv_features_result FEATURES(kv_features_args) = 7;
     } = 1;
 } = 0x20006b77;

@@ -68,6 +68,13 @@ class IncludeRulesTest(unittest.TestCase):
         self.allows('src/rkvd/a.cc', '#include "paxos/thing.h"')  # through service and wire
         self.allows('src/kv/a.cc', '#include "kv/thing.h"')
 
+    def test_code_that_no_program_uses(self):
+        own = '#include "kv/thing.h"\n'
+        reports = self.reports('src/kv/thing.cc', own)
+        self.assertIn('src/kv/thing.h:1: no program uses it', reports[0])
+        self.write('src/rkvd/a.cc', own)
+        self.assertEqual(self.reports('src/kv/thing.cc', own), [])
+
     def test_the_generated_header(self):
         self.refuses('src/replica/a.cc', '#include "kv.h"', 'kv.h belongs to')
         self.refuses('src/rkvd/a.cc', '#include <kv.h>', 'kv.h belongs to')

@@ -50,7 +50,7 @@ class Admission {
   void met(ReplicaId peer, const Meeting& meeting, TimePoint now);
   // The same for a peer's answer to a message from meeting_for().
   void answered(ReplicaId peer, const Meeting& meeting, TimePoint now);
-  // For a peer that does not support meetings: release 59fe9ec.
+  // For a peer that does not support meetings: the first 0.1.0.
   void met_older_release(ReplicaId peer, TimePoint now);
   // For a peer without a connection, or one that refuses to meet, with the reason.
   void lost(ReplicaId peer, const std::string& reason, TimePoint now);

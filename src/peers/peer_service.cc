@@ -39,6 +39,9 @@ PeerService::PeerService(const Cluster& cluster, Meetings& meetings, replica::Ma
                 [this](const auto& args, auto reply) { rput(args, std::move(reply)); });
   add_unchecked(wire::kMeet,
                 [this](const auto& args, auto reply) { meet(args, std::move(reply)); });
+  add(wire::kFeatures, [](ReplicaId, const wire::FeatureList&, auto done) {
+    done(wire::FeatureList{kOwnFeatures});
+  });
   std::apply([this](const auto&... each) { (add_without_owner(each), ...); },
              wire::kOptionalProcedures);
 }
@@ -61,8 +64,7 @@ EnvelopeCheck PeerService::check_sender(const wire::Envelope& envelope) const {
   return {KV_UNAVAILABLE, meetings_.admission().why_down(envelope.sender)};
 }
 
-void PeerService::meet(const wire::MeetArgs& args,
-                       rpc::Reply<wire::MeetResult> reply) {
+void PeerService::meet(const wire::MeetArgs& args, rpc::Reply<wire::MeetResult> reply) {
   const ReplicaId sender = args.envelope.sender;
   const EnvelopeCheck check = check_envelope(cluster_, args.envelope);
   if (check.status != KV_OK) {

@@ -23,8 +23,8 @@
 
 namespace rkv::peers {
 
-// KV_PEER_PROG: the program that other replicas call. It serves RPUT and MEET itself. The owners of
-// the other procedures add them to its table. For the loop's thread.
+// KV_PEER_PROG: the program that other replicas call. It serves RPUT, MEET and FEATURES itself. The
+// owners of the other procedures add them to its table. For the loop's thread.
 class PeerService {
  public:
   // Adds the program to `server`. Everything passed by reference must outlive the service.
@@ -88,8 +88,7 @@ class PeerService {
   void answer_peer(ReplicaId sender, std::uint32_t phase, protocol::MessagePtr answer,
                    rpc::Reply<wire::RputResult>& reply);
   // Takes the news of another replica about itself, and answers with that of this one.
-  void meet(const wire::MeetArgs& args,
-            rpc::Reply<wire::MeetResult> reply);
+  void meet(const wire::MeetArgs& args, rpc::Reply<wire::MeetResult> reply);
   void log_refusal(const std::string& line);
 
   const Cluster& cluster_;

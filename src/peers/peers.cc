@@ -107,6 +107,7 @@ void Peers::connection_changed(Peer& peer, bool connected, const std::string& re
   loop_.cancel_timer(peer.meeting_timer);
   peer.meeting_timer = 0;
   peer.is_older_release = false;
+  peer.features.reset();
   if (connected) {
     meet(peer);
   } else {
@@ -137,7 +138,8 @@ void Peers::meet(Peer& peer) {
     meet_older_release(peer);
     return;
   }
-  const wire::MeetArgs args{make_envelope(cluster_, peer.state.id), meetings_.meeting_for(peer.state.id)};
+  const wire::MeetArgs args{make_envelope(cluster_, peer.state.id),
+                            meetings_.meeting_for(peer.state.id)};
   peer.channel->call<wire::MeetArgs, wire::MeetResult>(
       wire::kMeet, args, loop_.now() + options_.meeting_timeout,
       [this, &peer](const rpc::CallOutcome& outcome, wire::MeetResult& result) {
@@ -181,6 +183,7 @@ void Peers::meeting_ended(Peer& peer, const Status& status) {
     const std::string reason = meetings_.admission().why_down(peer.state.id);
     if (reason.empty()) {
       set_up(peer);
+      if (!peer.features) ask_features(peer);
     } else {
       set_down(peer, reason, true);
     }
@@ -190,6 +193,16 @@ void Peers::meeting_ended(Peer& peer, const Status& status) {
   loop_.cancel_timer(peer.meeting_timer);
   const Duration pause = peer.has_news ? Duration{} : options_.meeting_interval;
   peer.meeting_timer = loop_.add_timer(loop_.now() + pause, [this, &peer] { meet(peer); });
+}
+
+// After a failure, the next meeting asks again.
+void Peers::ask_features(Peer& peer) {
+  if (peer.channel == nullptr) return;
+  peer.channel->ask(wire::kFeatures, {kOwnFeatures}, loop_.now() + options_.meeting_timeout,
+                    [&peer](const auto& called) {
+                      if (called.status.ok()) peer.features = called.answer.features;
+                      if (called.is_older_release) peer.features = 0;
+                    });
 }
 
 void Peers::set_up(Peer& peer) {
@@ -293,6 +306,12 @@ void Peers::heard_from(ReplicaId peer) {
 bool Peers::is_up(ReplicaId peer) const {
   const auto found = peers_.find(peer);
   return found != peers_.end() && found->second.state.up;
+}
+
+Features Peers::common_features() const {
+  Features common = kOwnFeatures;
+  for (const auto& [id, peer] : peers_) common &= peer.state.up ? peer.features.value_or(0) : 0;
+  return common;
 }
 
 std::vector<PeerState> Peers::states() const {

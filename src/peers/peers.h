@@ -3,11 +3,13 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/cluster.h"
+#include "base/features.h"
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/time.h"
@@ -108,6 +110,8 @@ class Peers final : public env::Transport<protocol::Message> {
 
   std::vector<PeerState> states() const;
   bool is_up(ReplicaId peer) const;
+  // The features that this replica and all its peers have. A peer that is down has none.
+  Features common_features() const;
   // From now on this replica takes part, but serves no clients.
   void refuse_clients(std::string reason) { why_refused_ = std::move(reason); }
   // Why this replica does not serve, as a line for an operator; empty: it serves.
@@ -122,11 +126,12 @@ class Peers final : public env::Transport<protocol::Message> {
     std::unique_ptr<PeerChannel> channel;        // for meetings and urgent messages
     std::unique_ptr<PeerChannel> large_channel;  // for all others
     net::EventLoop::TimerId meeting_timer = 0;
-    bool is_meeting = false;        // a meeting has no answer yet
-    bool has_news = false;          // another meeting must follow at once
-    bool is_older_release = false;  // that knows only KV_PHASE_HELLO
-    bool has_room = false;          // for writes, as it has reported
-    TimePoint log_at = kNever;      // when to log why it is down, if it still is
+    bool is_meeting = false;           // a meeting has no answer yet
+    bool has_news = false;             // another meeting must follow at once
+    bool is_older_release = false;     // that knows only KV_PHASE_HELLO
+    std::optional<Features> features;  // as it has named them on this connection
+    bool has_room = false;             // for writes, as it has reported
+    TimePoint log_at = kNever;         // when to log why it is down, if it still is
   };
 
   Status why_down(ReplicaId peer) const;
@@ -137,11 +142,11 @@ class Peers final : public env::Transport<protocol::Message> {
   void meet_all();
   void meet(Peer& peer);
   void meet_older_release(Peer& peer);
-  void met(Peer& peer, const rpc::CallOutcome& outcome,
-           const wire::MeetResult& result);
+  void met(Peer& peer, const rpc::CallOutcome& outcome, const wire::MeetResult& result);
   void meeting_ended(Peer& peer, const Status& status);
   void answered(ReplicaId from, std::uint32_t phase, const rpc::CallOutcome& outcome,
                 wire::RputResult& result, const Done& done);
+  void ask_features(Peer& peer);
   void set_up(Peer& peer);
   void set_down(Peer& peer, const std::string& reason, bool is_passing = false);
 

@@ -85,6 +85,7 @@ Result<std::unique_ptr<Daemon>> Daemon::start(const Options& options, Logger& lo
   std::unique_ptr<Daemon> daemon(new Daemon(options, logger, manager, std::move(cluster)));
   status = daemon->make_node(fits_file);
   if (!status.ok()) return status;
+  daemon->add_metrics();
   daemon->add_turn_hooks();
   RKV_FAILPOINT(start_after_recovery);
   status = daemon->listen();
@@ -125,10 +126,18 @@ Status Daemon::make_node(const Status& fits_file) {
     RKV_FAILPOINT(start_after_identity);
     node_ = std::make_unique<ReplicaNode>(environment, std::move(data).value());
   }
+  return {};
+}
+
+void Daemon::add_metrics() {
   metrics_.add_gauge(
       "rpcbind_registered", "network ids (tcp, tcp6, udp, udp6) registered with rpcbind",
       [this] { return std::uint64_t{registration_ == nullptr ? 0 : registration_->registered()}; });
-  return {};
+  metrics_.add_gauge(kFeaturesCounter, "the features of this server, as bits",
+                     [] { return kOwnFeatures; });
+  metrics_.add_gauge(
+      kClusterFeaturesCounter, "the features that this server and all its peers have named",
+      [this] { return node_->common_features(); }, Metric::Shown::kOverTcp);
 }
 
 void Daemon::add_turn_hooks() {

@@ -47,6 +47,7 @@ class Daemon {
 
   Daemon(const Options& options, Logger& logger, posix::ServiceManager& manager, Cluster cluster);
   Status make_node(const Status& fits_file);
+  void add_metrics();
   void add_turn_hooks();
   Status listen();
   Status register_with_rpcbind();

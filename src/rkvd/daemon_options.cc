@@ -34,6 +34,8 @@ constexpr const char* kUsage =
     "  rkvd --id N --replicas FILE --data-dir DIR                 a replica of a cluster\n"
     "  rkvd --id N --replicas FILE --data-dir DIR --create --cluster-id ID\n"
     "                                                             the same, newly created\n"
+    "  rkvd --data-dir DIR --join HOST:PORT                       a new replica of a running "
+    "cluster\n"
     "  rkvd --replication redis --redis HOST:PORT,...             a gateway to Redis\n"
     "\n"
     "Each option is also an environment variable (--data-dir: RKVD_DATA_DIR) and a key of the\n"
@@ -90,7 +92,8 @@ po::options_description identity_options(Options& options) {
       "replicas the same file. Refused if the data directory has data")(
       "join", text(&options.join, "HOST:PORT"),
       "create a replica that joins a running cluster, by way of this member; first name this host "
-      "with rkv member add. Needs no --replicas. Without effect once the replica has joined")(
+      "with rkv member add. Needs no --replicas. Later starts ask this member for the present "
+      "members")(
       "recover-alone", po::bool_switch(&options.recover_alone),
       "do not serve, but make the replica in the data directory the only one of a new cluster: for "
       "clusters that have lost too many replicas")("yes", po::bool_switch(&options.yes),

@@ -16,6 +16,7 @@ class GatewayNode final : public Node {
   explicit GatewayNode(const Environment& environment);
 
   bool has_peers() const override { return false; }
+  Features common_features() const override { return kOwnFeatures; }
   Status begin(const Ports& ports) override;
   void turn() override;
   bool quiet() const override { return gateway_->quiet(); }

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/cluster.h"
+#include "base/features.h"
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/status.h"
@@ -36,6 +37,8 @@ class Node {
 
   // Whether other replicas may connect.
   virtual bool has_peers() const = 0;
+  // The features that this server and all its peers have.
+  virtual Features common_features() const = 0;
   // The servers listen now. Begins the node's own work, and logs that it has started.
   virtual Status begin(const Ports& ports) = 0;
   // The end of each turn of the loop: processes the calls and messages that came in.

@@ -34,6 +34,7 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   ReplicaNode& operator=(const ReplicaNode&) = delete;
 
   bool has_peers() const override { return addresses_ != nullptr; }
+  Features common_features() const override { return peers_.common_features(); }
   Status begin(const Ports& ports) override;
   void turn() override;
   bool quiet() const override { return manager_.quiet(); }

@@ -31,7 +31,7 @@ void add_port_metrics(const rpc::Server& server, Metrics& metrics) {
                       of(&Counters::malformed));
   metrics.add_counter("calls", "calls that have arrived, over TCP and UDP", of(&Counters::calls));
   metrics.add_counter("calls_overloaded",
-                      "calls that were answered " busy ", because of a limit or a stop",
+                      "calls that were answered with KV_BUSY, because of a limit or a stop",
                       of(&Counters::overloaded));
   metrics.add_counter("calls_rejected", "calls that were answered with an RPC error",
                       of(&Counters::rejected));

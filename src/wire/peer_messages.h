@@ -9,6 +9,7 @@
 #include <tuple>
 
 #include "admission/meeting.h"
+#include "base/features.h"
 #include "base/ids.h"
 #include "base/limits.h"
 #include "base/xdr.h"
@@ -79,6 +80,11 @@ struct HashedState {  // kv_state_hash
   static void fields(auto& io, auto& it) { io(it.hash, it.position, it.keys); }
 };
 
+struct FeatureList {  // kv_features
+  Features features = 0;
+  static void fields(auto& io, auto& it) { io(it.features); }
+};
+
 template <typename Content>
 struct PeerCall {  // kv_rput_args, kv_meet_args, kv_state_files_args, ...
   Envelope envelope;
@@ -133,6 +139,7 @@ inline constexpr auto kStatePart = peer_procedure<StatePartWanted, StatePart>(ST
 inline constexpr auto kHashState = peer_procedure<HashWanted, HashedState>(HASH_STATE);
 inline constexpr auto kChangeList =
     peer_procedure<protocol::ListRequest, protocol::ListAnswer>(CHANGE_LIST);
+inline constexpr auto kFeatures = peer_procedure<FeatureList, FeatureList>(FEATURES);
 
 // The procedures that only some replicas serve. The others refuse them with KV_UNAVAILABLE, since
 // PROC_UNAVAIL would mean an older release.

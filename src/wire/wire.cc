@@ -1,11 +1,13 @@
 #include "wire/wire.h"
 
 #include "base/check.h"
+#include "base/features.h"
 #include "base/limits.h"
 #include "twopc/twopc_messages.h"
 
 namespace rkv::wire {
 
+static_assert(kFeatureFeatures == KV_FEATURE_FEATURES);
 static_assert(kKeySizeMax == KV_KEY_MAX);
 static_assert(kValueSizeMax == KV_VALUE_MAX);
 static_assert(kCommandSizeMax == KV_COMMAND_MAX);

@@ -133,7 +133,7 @@ Facts Simulation::facts() const {
 }
 
 // Most clusters are founded at the start. Some are created during the run, and some come from
-// release 59fe9ec, which has no disk ids.
+// the first 0.1.0, which has no disk ids.
 std::vector<admission::Record> Simulation::make_records() {
   const double origin = draw_unit(random_);
   const bool is_new = origin < 0.15;

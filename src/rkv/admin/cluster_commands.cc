@@ -153,6 +153,7 @@ ExitStatus run_status(const Options& options, Session& session) {
     write_error("status: " + state_in_words(rows, read));
     write_output(status_table(rows, options.format, options.state_hash));
   }
+  if (options.all && options.format != OutputFormat::kJson) write_output(describe_features(rows));
   const auto failed = std::count_if(rows.begin(), rows.end(),
                                     [](const StatusRow& row) { return !row.status.ok(); });
   if (failed == 0) return read.ok() ? kExitOk : kExitUnavailable;

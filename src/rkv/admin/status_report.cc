@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/features.h"
 #include "rkv/io/output.h"
 
 namespace rkv::cli {
@@ -272,6 +273,14 @@ std::string describe_below(const std::vector<StatusRow>& rows) {
   return describe_in_doubt(rows) + describe_down_peers(rows) + describe_problems(rows);
 }
 
+// A server without the counter is 0.1.0.
+Features features_of(const client::ReplicaStatus& status) {
+  for (const auto& [name, value] : status.counters) {
+    if (name == kFeaturesCounter) return value;
+  }
+  return 0;
+}
+
 // ---- JSON ---------------------------------------------------------------------------------------
 
 double seconds_of(Duration duration) { return static_cast<double>(duration.ms()) / 1000; }
@@ -405,6 +414,24 @@ std::string short_status_table(const std::vector<StatusRow>& rows, OutputFormat 
     table.push_back(std::move(cells));
   }
   return render_table(table, format) + describe_silent(rows) + describe_below(rows);
+}
+
+std::string describe_features(const std::vector<StatusRow>& rows) {
+  std::map<std::pair<std::string, Features>, std::vector<std::uint32_t>> releases;
+  Features common = ~Features{0};
+  for (const StatusRow& row : rows) {
+    const Features features = row.status.ok() ? features_of(row.status.value()) : 0;
+    common &= features;
+    if (row.status.ok())
+      releases[{row.status.value().software, features}].push_back(row.replica.id.value);
+  }
+  std::string text;
+  for (const auto& [release, ids] : releases) {
+    text += fmt::format("features of replica{} {} (version {}): {}\n", ids.size() == 1 ? "" : "s",
+                        fmt::join(ids, ", "), printable(release.first),
+                        names_of_features(release.second));
+  }
+  return releases.empty() ? text : text + "features of all: " + names_of_features(common) + "\n";
 }
 
 Json status_json(const std::vector<StatusRow>& rows, bool with_hash) {

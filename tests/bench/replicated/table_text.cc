@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "../fail.h"
+#include "base/version.h"
 
 namespace rkv::bench {
 namespace {
@@ -35,6 +36,14 @@ std::string number(double value) {
                       : fmt::format("{:.3g}", value);
 }
 
+std::string processor_name() {
+  std::ifstream file("/proc/cpuinfo");
+  for (std::string line; std::getline(file, line);) {
+    if (line.starts_with("model name")) return line.substr(line.find(':') + 2);
+  }
+  return "an unknown processor";
+}
+
 }  // namespace
 
 std::string grouped(std::size_t number) {
@@ -47,7 +56,8 @@ std::string table_head(const std::vector<std::string>& systems) {
   std::string head = fmt::format("    {:34}", "");
   for (const std::string& system : systems) head += fmt::format(" {:>9}", system);
   for (const std::string& system : systems) {
-    if (system != "rkv") head += fmt::format(" {:>6}", "/" + system.substr(0, 5));
+    if (system != "rkv")
+      head += fmt::format(" {:>6}", system == "zookeeper" ? "/zk" : "/" + system);
   }
   return head + "\n";
 }
@@ -88,8 +98,8 @@ void write_table(const std::string& page, const std::string& how,
                  const std::vector<std::string>& systems, const std::vector<TableLine>& lines) {
   std::string text = text_above_table(page) + kHeading + '\n' + kPreface + table_head(systems);
   for (const TableLine& line : lines) text += table_row(line, systems);
-  text +=
-      fmt::format("\n{}, on a machine with {} cores.\n", how, std::thread::hardware_concurrency());
+  text += fmt::format("\n{}; rkv {}, {} cores of {}.\n", how, kSoftwareVersion,
+                      std::thread::hardware_concurrency(), processor_name());
   std::ofstream file(page);
   file << text;
   if (!file.flush()) fail_errno("cannot write the page");

@@ -15,7 +15,6 @@ namespace {
 constexpr std::size_t kCellsMax = 32'000'000;       // in all states: 512 MiB
 constexpr std::uint64_t kTextBytesMax = 256 << 20;  // of all values
 
-// Mixes another word into a hash, by a multiplication with an odd constant and a shift.
 bool holds(Compare::Relation relation, const auto& target, const auto& operand) {
   switch (relation) {
     case Compare::Relation::kEqual:

@@ -70,7 +70,7 @@ class IdentityTest : public CppUnit::TestFixture {
     identity.log_cluster.reset();
     read = Identity::decode(identity.encode());
     CPPUNIT_ASSERT(read.ok() && read.value().disk == disk && !read.value().log_cluster);
-    // As release 59fe9ec wrote it.
+    // As the first 0.1.0 wrote it.
     identity.disk.reset();
     read = Identity::decode(identity.encode());
     CPPUNIT_ASSERT(read.ok() && !read.value().disk);

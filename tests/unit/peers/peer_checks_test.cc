@@ -115,10 +115,10 @@ class PeerChecksTest : public CppUnit::TestFixture {
     meeting.problem = "the disk is full";
     meeting.has_room = true;
     const wire::MeetArgs args{make_envelope(cluster_of_two(kOne), kTwo), meeting};
-    CPPUNIT_ASSERT(wire::carried(wire::xdr_meet_args, xdr_kv_meet_args, args).content == meeting);
+    CPPUNIT_ASSERT(wire::carried(wire::kMeet.encode, xdr_kv_meet_args, args).content == meeting);
     wire::MeetResult result;
     result.content = meeting;
-    CPPUNIT_ASSERT(wire::carried(wire::xdr_meet_result, xdr_kv_meet_result, result).content ==
+    CPPUNIT_ASSERT(wire::carried(wire::kMeet.decode, xdr_kv_meet_result, result).content ==
                    meeting);
   }
 

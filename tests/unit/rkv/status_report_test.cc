@@ -139,6 +139,7 @@ class StatusReportTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(writes_all_of_paxos_in_json);
   CPPUNIT_TEST(writes_all_of_2pc_in_json);
   CPPUNIT_TEST(writes_null_in_json_where_there_is_nothing);
+  CPPUNIT_TEST(names_the_features_of_each_release);
   CPPUNIT_TEST_SUITE_END();
 
  public:
@@ -291,6 +292,18 @@ class StatusReportTest : public CppUnit::TestFixture {
                     R"("reason":"10.0.0.3:7411: connection refused","role":null,"leader":null,)"
                     R"("applied":null,"uptime_s":null,"version":null,"state_hash":null})"),
         list[2].dump());
+  }
+
+  void names_the_features_of_each_release() {
+    client::ReplicaStatus later = any_replica(1);
+    later.counters = {{"features", 1 | 1U << 30}};
+    client::ReplicaStatus released = any_replica(2);
+    released.software = "0.1.0";
+    CPPUNIT_ASSERT_EQUAL(
+        std::string("features of replicas 2, 3 (version 0.1.0): none\n"
+                    "features of replica 1 (version 9.9): features, bit 30\n"
+                    "features of all: none\n"),
+        describe_features({row_of(1, later), row_of(2, released), row_of(3, released)}));
   }
 };
 CPPUNIT_TEST_SUITE_REGISTRATION(StatusReportTest);

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace rkv {
+
+// What a release can do beyond 0.1.0, as bits: KV_FEATURE_* in kv.x. A bit never changes its
+// meaning. Nobody sends a server what it has not named.
+using Features = std::uint64_t;
+
+constexpr Features kFeatureFeatures = 1;  // it names its features
+
+// Those of this program.
+constexpr Features kOwnFeatures = kFeatureFeatures;
+
+// The counters of STATUS with the features of a server, and with those that it shares with all its
+// peers.
+constexpr const char* kFeaturesCounter = "features";
+constexpr const char* kClusterFeaturesCounter = "cluster_features";
+
+// The names with ", " between them, or "none". A feature of a later release reads "bit 7".
+std::string names_of_features(Features features);
+
+}  // namespace rkv
