@@ -35,7 +35,7 @@ done
 
 step 'the debug line of a request names its caller'
 expect_status 0 rkv_at 1 put color blue
-expect_status 0 rkv_at 1 --udp get color
+expect_status 0 rkv_at 1 --transport udp get color
 log=$(kv_r logs 1)
 expect_match 'the log' "$log" 'put color: ok in [0-9]+ us, from 127\.0\.0\.1:[0-9]+ over tcp'
 expect_match 'the log' "$log" 'get color: ok in [0-9]+ us, from 127\.0\.0\.1:[0-9]+ over udp'
