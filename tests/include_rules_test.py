@@ -8,7 +8,7 @@ import unittest
 
 import include_rules
 
-FOLDERS = 'base env kv protocol paxos twopc replica rpc service client storage rkvd rkv'.split()
+FOLDERS = 'api base env kv protocol paxos twopc replica rpc service client storage rkvd rkv'.split()
 
 
 class IncludeRulesTest(unittest.TestCase):
