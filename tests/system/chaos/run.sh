@@ -4,7 +4,7 @@
 #
 #   tests/system/chaos/run.sh NAME...     crash, pause, partition, ...
 set -uo pipefail
-cd "$(dirname "$0")/../.." || exit 1
+cd "$(dirname "$0")/../../.." || exit 1
 repository=$PWD
 export BUILD=${BUILD:-$repository/build} PATH="$PATH:/usr/sbin:/sbin"
 [[ $BUILD == /* ]] || BUILD=$repository/$BUILD
