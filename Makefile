@@ -89,7 +89,8 @@ define COMPILE
 @mkdir -p $(@D)
 $(call SAY,C++)
 $(if $(findstring /unity/,$@),\
-  bash scripts/compile_as_one.sh $@ $(filter src/%.cc tests/%.cc,$^) -- $(COMPILE_UNIT),\
+  bash scripts/compile_as_one.sh $@ $(wildcard $(filter src/%.cc tests/%.cc,$^)) -- \
+    $(COMPILE_UNIT),\
   $(COMPILE_UNIT) -c -o $@ $<) $(KEEP_WARNINGS)
 endef
 COMPILE_UNIT = $(COMPILE_CXX) $(FLAGS) -include $(HEADER) -MD -MP
