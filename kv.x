@@ -505,6 +505,7 @@ struct kv_peer {
  * peers have named. docs/status.txt lists all counters.
  */
 const KV_FEATURE_FEATURES = 1;      /* since 0.2.0: it has these two counters, and FEATURES */
+const KV_FEATURE_STATE_CHANGES = 2; /* since 0.2.0: STATE_CHANGES */
 
 struct kv_counter {
     kv_name name;
@@ -1534,7 +1535,8 @@ struct kv_list_transaction {
 
 struct kv_list_request {
     kv_list_step step;
-    unsigned hyper change;          /* the number of this change, drawn at random */
+    unsigned hyper change;          /* the number of this change, drawn at random. KV_LIST_STATE:
+                                       `notes` of STATE_CHANGES, or 0 */
     unsigned hyper present;         /* the slot of the list that it changes */
     bool pauses;                    /* KV_LIST_PAUSE: the voters change; KV_LIST_STATE: all members
                                        shall pause now */
@@ -1583,8 +1585,73 @@ default:
 };
 
 /*
+ * STATE_CHANGES (KV_FEATURE_STATE_CHANGES): under replication 2pc and forward, a new replica that
+ * has loaded a copy of a member's state asks that member what has changed since. The answer is an
+ * encoded kv_state_changes, in parts. src/members/PROTOCOL.txt has the rules.
+ */
+
+const KV_CHANGES_PART_MAX = 1048576;    /* bytes */
+const KV_CHANGES_MAX = 1048576;         /* keys, and replies, in one kv_state_changes */
+
+struct kv_key_change {
+    kv_key key;
+    kv_entry_if_there entry;
+};
+
+struct kv_reply_change {
+    unsigned hyper client;
+    unsigned hyper sequence;
+    unsigned int outcome;           /* as in src/storage/FORMAT.txt; 0: the reply is dropped */
+    unsigned hyper key_version;
+    unsigned hyper position;
+    unsigned hyper first_outstanding;
+    bool has_result;
+    opaque result<KV_STEPS_RESULT_MAX>;
+};
+
+struct kv_state_changes {
+    unsigned hyper reached;         /* the last position of these changes */
+    unsigned hyper epoch;
+    kv_key_change keys<KV_CHANGES_MAX>;
+    kv_reply_change replies<KV_CHANGES_MAX>;
+};
+
+struct kv_changes_wanted {
+    unsigned hyper notes;           /* of the last answer; 0: the sender has an unchanged copy */
+    unsigned hyper after;           /* the position of its state */
+    unsigned int offset;            /* the bytes that it has of the answer */
+};
+
+struct kv_changes_part {
+    unsigned hyper notes;           /* identifies the member's notes; 0: it lacks these changes */
+    unsigned hyper position;        /* of the member's state */
+    unsigned int size;              /* of all parts */
+    opaque data<KV_CHANGES_PART_MAX>;
+};
+
+struct kv_state_changes_args {
+    kv_envelope envelope;
+    kv_changes_wanted wanted;
+    kv_extension extension;
+};
+
+struct kv_state_changes_ok {
+    kv_envelope envelope;
+    kv_changes_part part;
+    kv_extension extension;
+};
+
+union kv_state_changes_result switch (kv_status status) {
+case KV_OK:
+    kv_state_changes_ok ok;
+default:
+    kv_failure failure;
+};
+
+/*
  * FEATURES (KV_FEATURE_FEATURES): a replica asks a peer what it can do, once on each connection.
- * PROC_UNAVAIL means release 0.1.0. No replica sends a peer what that peer has not named.
+ * PROC_UNAVAIL means release 0.1.0. No replica sends a peer a new arm or command unless that
+ * peer has named its feature.
  */
 
 typedef unsigned hyper kv_features; /* KV_FEATURE_* */
@@ -1638,5 +1705,6 @@ program KV_PEER_PROG {
         kv_hash_state_result HASH_STATE(kv_hash_state_args) = 5;
         kv_change_list_result CHANGE_LIST(kv_change_list_args) = 6;
         kv_features_result FEATURES(kv_features_args) = 7;
+        kv_state_changes_result STATE_CHANGES(kv_state_changes_args) = 8;
     } = 1;
 } = 0x20006b77;

@@ -23,7 +23,7 @@ HOUSE = {
     'forward': 'protocol',
     'storage': 'kv env',
     'replica': 'env kv protocol',
-    'net': 'base',
+    'net': 'env',
     'rpc': 'net',
     'api': 'replica net',
     'redis': 'api',

@@ -136,7 +136,8 @@ sim-many: $(BUILD)/tests
 # names the bug of a run.
 MUTANTS := build/mutants
 MUTANT_SOURCES := $(wildcard $(addprefix src/,base/*.cc kv/*.cc paxos/*.cc twopc/*.cc forward/*.cc \
-                  replica/*.cc admission/*.cc storage/log_*.cc storage/segmented_log.cc))
+                  replica/*.cc admission/*.cc storage/log_*.cc storage/segmented_log.cc \
+                  members/*.cc transfer/state_sender.cc transfer/state_fetcher.cc net/address.cc))
 MUTANT_TESTS := $(wildcard tests/sim/*.cc tests/sim/history/*.cc tests/sim/mutants/*.cc)
 MUTANT_OBJECTS := $(MUTANT_SOURCES:src/%.cc=$(MUTANTS)/obj/%.o) \
                   $(MUTANT_TESTS:%.cc=$(MUTANTS)/obj/%.o)

@@ -117,7 +117,7 @@ void Admission::lost(ReplicaId id, const std::string& reason, TimePoint now) {
 }
 
 void Admission::removed(const std::string& reason, TimePoint now) {
-  why_removed_ = removal(reason);
+  why_told_removed_ = removal(reason);
   settle(now);
 }
 
@@ -326,7 +326,7 @@ std::string Admission::why_not_founded() const {
 
 bool Admission::accepts(ReplicaId id, const Peer& peer) const {
   if (!problem_.empty()) return false;
-  if (peer.is_older_release) return record_.is_upgraded && !is_complete();
+  if (peer.is_older_release) return record_.is_upgraded && !is_complete() && members_.slot == 0;
   if (!peer.is_met || !peer.refusal.empty() || !peer.meeting.is_ready) return false;
   const auto known = durable_.peers.find(id);
   return known != durable_.peers.end() && known->second.start == peer.meeting.self.start;

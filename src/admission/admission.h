@@ -56,7 +56,7 @@ class Admission {
   void lost(ReplicaId peer, const std::string& reason, TimePoint now);
   // A peer says that this replica was removed from the cluster. It then serves no clients, but
   // still answers peers that have not heard of that: they may need it to learn of their new
-  // members.
+  // members. No later list takes that back; the caller remembers it for the next start.
   void removed(const std::string& reason, TimePoint now);
   void tick(TimePoint now);
   TimePoint next_tick() const;
@@ -82,7 +82,10 @@ class Admission {
   // The disks that this replica has written down: Record::disks.
   const std::map<ReplicaId, DiskId>& disks() const { return durable_.disks; }
   // Why this replica does not take part: a line for a person; empty if it does.
-  const std::string& problem() const { return problem_.empty() ? why_removed_ : problem_; }
+  const std::string& problem() const {
+    if (!problem_.empty()) return problem_;
+    return why_removed_.empty() ? why_told_removed_ : why_removed_;
+  }
   // Why this replica does not work with a peer; empty if it does.
   std::string why_down(ReplicaId peer) const;
   // True if messages from this start of a peer are accepted.
@@ -142,10 +145,11 @@ class Admission {
   bool is_urgent_ = false;  // record_ has changes besides newer batches of peers
   TimePoint saved_at_;
   std::map<ReplicaId, Peer> peers_;
-  std::string why_removed_;   // empty: this replica is a member
-  MembersAt members_;         // slot 0: they never changed
-  Disks accepted_;            // only if they changed
-  MembersAt newest_members_;  // that any replica has told
+  std::string why_removed_;       // empty: this replica is a member
+  std::string why_told_removed_;  // by a peer
+  MembersAt members_;             // slot 0: they never changed
+  Disks accepted_;                // only if they changed
+  MembersAt newest_members_;      // that any replica has told
   bool is_ready_ = false;
   TimePoint settled_at_;
   std::string problem_;  // why it works with no peers either; empty: it does

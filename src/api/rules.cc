@@ -163,12 +163,4 @@ kv::ReadOptions used_options(kv::ReadOptions options) {
   return options;
 }
 
-Status needs(std::string_view needs, std::string_view what, std::string_view instead,
-             const Cluster& cluster) {
-  std::string reason = "needs ";
-  reason.append(needs).append(": ").append(what);
-  reason.append("; with replication ").append(cluster.replication_name);
-  return Status::invalid(reason.append(", ").append(instead));
-}
-
 }  // namespace rkv::api

@@ -41,10 +41,4 @@ class Rules {
 // The options without those that their consistency does not use.
 kv::ReadOptions used_options(kv::ReadOptions options);
 
-// The refusal of a request that this replication protocol does not support. The line begins with
-// the protocols that support it (`needs`: "paxos", "paxos or 2pc"), and ends with an alternative
-// (`instead`).
-Status needs(std::string_view needs, std::string_view what, std::string_view instead,
-             const Cluster& cluster);
-
 }  // namespace rkv::api

@@ -17,4 +17,12 @@ std::vector<ReplicaAddress> Cluster::peers() const {
   return others;
 }
 
+Status needs(std::string_view needs, std::string_view what, std::string_view instead,
+             const Cluster& cluster) {
+  std::string reason = "needs ";
+  reason.append(needs).append(": ").append(what);
+  reason.append("; with replication ").append(cluster.replication_name);
+  return Status::invalid(reason.append(", ").append(instead));
+}
+
 }  // namespace rkv

@@ -2,11 +2,13 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/ids.h"
 #include "base/member_list.h"
 #include "base/replicas_config.h"
+#include "base/status.h"
 
 namespace rkv {
 
@@ -46,5 +48,11 @@ struct Cluster {
   // All replicas except this one.
   std::vector<ReplicaAddress> peers() const;
 };
+
+// The refusal of a request that this replication protocol does not support. The line begins with
+// the protocols that support it (`needs`: "paxos", "paxos or 2pc"), and ends with an alternative
+// (`instead`).
+Status needs(std::string_view needs, std::string_view what, std::string_view instead,
+             const Cluster& cluster);
 
 }  // namespace rkv

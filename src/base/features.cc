@@ -8,7 +8,7 @@ namespace rkv {
 namespace {
 
 // By the number of the bit.
-constexpr std::array<std::string_view, 1> kFeatureNames = {"features"};
+constexpr std::array<std::string_view, 2> kFeatureNames = {"features", "state-changes"};
 static_assert(kOwnFeatures >> kFeatureNames.size() == 0, "each feature has a name");
 
 }  // namespace

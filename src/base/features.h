@@ -9,10 +9,11 @@ namespace rkv {
 // meaning. Nobody sends a server what it has not named.
 using Features = std::uint64_t;
 
-constexpr Features kFeatureFeatures = 1;  // it names its features
+constexpr Features kFeatureFeatures = 1;      // it names its features
+constexpr Features kFeatureStateChanges = 2;  // a new replica catches up before writes pause
 
 // Those of this program.
-constexpr Features kOwnFeatures = kFeatureFeatures;
+constexpr Features kOwnFeatures = kFeatureFeatures | kFeatureStateChanges;
 
 // The counters of STATUS with the features of a server, and with those that it shares with all its
 // peers.

@@ -9,6 +9,7 @@
 #include "datadir/create.h"
 #include "datadir/join.h"
 #include "datadir/restore.h"
+#include "net/address.h"
 #include "posix/system.h"
 #include "storage/damaged_state.h"
 #include "storage/format.h"
@@ -176,6 +177,24 @@ Status check_replicas(const DataOptions& options, const std::vector<ReplicaAddre
       "; put the file back as it was, and add or remove replicas with 'rkv member'");
 }
 
+// Once there is a member list, the replicas file does not count.
+void warn_of_other_addresses(const DataOptions& options,
+                             const std::vector<ReplicaAddress>& replicas, const ReplicaData& data) {
+  if (options.replicas_file.empty()) return;
+  for (const ReplicaAddress& in_file : replicas) {
+    const Member* const member = data.members.newest().list.find(in_file.id);
+    if (member == nullptr || member->address == in_file) continue;
+    const auto text = [](const ReplicaAddress& it) {
+      return net::join_host_port(it.host, it.client_port) + ":" + std::to_string(it.peer_port);
+    };
+    data.files.logger().warning(
+        "{} is ignored: the member list has {} at {}, not at {}. To move it, stop it and run: rkv "
+        "member move {} {}",
+        options.replicas_file, name_of(in_file.id), text(member->address), text(in_file),
+        in_file.id.value, text(in_file));
+  }
+}
+
 Status count_start(const DataOptions& options, ReplicaData& data) {
   storage::RocksStore& store = data.files.store();
   admission::StartId start = 0;
@@ -235,6 +254,7 @@ Result<std::unique_ptr<ReplicaData>> open_replica(const DataOptions& options,
   if (status.ok() && data->members.newest().slot == 0) {
     status = fits.ok() ? check_replicas(options, replicas, *data) : fits;
   }
+  if (status.ok()) warn_of_other_addresses(options, replicas, *data);
   if (status.ok()) status = count_start(options, *data);
   if (status.ok()) status = data->metadata.begin_copy(data->record);
   if (!status.ok()) return status;

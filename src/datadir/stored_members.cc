@@ -7,6 +7,11 @@
 #include "storage/format.h"
 
 namespace rkv::datadir {
+namespace {
+
+constexpr const char* kRemovalKey = "removed";
+
+}  // namespace
 
 Status StoredMembers::load() {
   Result<std::optional<std::string>> found = files_.store().metadata(kNewestMembersKey);
@@ -18,6 +23,9 @@ Status StoredMembers::load() {
   found = files_.store().metadata(kJoinedKey);
   if (!found.ok()) return found.status();
   if (decoded.ok() && found.value()) decoded = xdr::decode(*found.value(), joined_.emplace());
+  found = files_.store().metadata(kRemovalKey);
+  if (!found.ok()) return found.status();
+  if (decoded.ok() && found.value()) decoded = xdr::decode(*found.value(), removal_);
   if (!decoded.ok()) return Status::invalid("its copy of the member list");
   return files_.has_common_log() ? Status() : load_list();
 }
@@ -61,10 +69,6 @@ const MembersAt& StoredMembers::at_start() const {
   if (!files_.has_common_log()) return list_.members;
   const MembersAt& stored = files_.store().members();
   return joined_ && joined_->slot > stored.slot ? *joined_ : stored;
-}
-
-const MembersAt& StoredMembers::present() const {
-  return files_.has_common_log() ? files_.store().members() : list_.members;
 }
 
 // Once the members have changed, the replicas file may be a newer one. Until this replica has
@@ -123,6 +127,12 @@ void StoredMembers::note_self(const Member& self) {
   metadata_.put(kSelfKey, xdr::encode(self), [] {});
 }
 
+void StoredMembers::note_removal(const DiskId& disk, const std::string& reason) {
+  if (!removal(disk).empty()) return;
+  removal_ = {disk, reason.substr(0, kReasonSizeMax)};
+  metadata_.put(kRemovalKey, xdr::encode(removal_), [] {});
+}
+
 void StoredMembers::save_list(const protocol::ListRecord& record, std::function<void()> done) {
   metadata_.put(kListKey, xdr::encode(record), [this, record, done = std::move(done)] {
     list_ = record;
@@ -130,9 +140,10 @@ void StoredMembers::save_list(const protocol::ListRecord& record, std::function<
   });
 }
 
-void StoredMembers::note_state_origin(const StateOrigin& origin, std::function<void()> done) {
+void StoredMembers::note_state_origin(const protocol::StateOrigin& origin,
+                                      std::function<void()> done) {
   state_origin_ = origin;
-  const bool has_vote = origin == StateOrigin();
+  const bool has_vote = origin == protocol::StateOrigin();
   metadata_.put(storage::kNewcomerName.data(), has_vote ? "" : xdr::encode(origin),
                 std::move(done));
 }

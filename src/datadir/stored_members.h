@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "admission/disk_record.h"
@@ -13,14 +14,6 @@
 #include "protocol/list_change.h"
 
 namespace rkv::datadir {
-
-// Where the state of a new replica has come from.
-struct StateOrigin {
-  ReplicaId replica;
-  Position position = 0;
-  bool operator==(const StateOrigin&) const = default;
-  static void fields(auto& io, auto& it) { io(it.replica, it.position); }
-};
 
 // The member lists that a replica has on disk. In each, slot 0 means that the members never
 // changed. For the loop's thread.
@@ -41,9 +34,6 @@ class StoredMembers {
 
   // The list that is in force where this replica starts.
   const MembersAt& at_start() const;
-  // The list that is in force here now. Under paxos it is a part of the state, and may not be on
-  // disk yet.
-  const MembersAt& present() const;
   // The members of at_start(), with their disks if `record` knows them. `file`: the replicas file.
   std::vector<Member> in_force(const std::vector<ReplicaAddress>& file,
                                const admission::Record& record) const;
@@ -59,6 +49,12 @@ class StoredMembers {
   // others may still need it then.
   void note_self(const Member& self);
 
+  // Why a peer has said that this disk was removed from the cluster; empty: none has.
+  std::string removal(const DiskId& disk) const {
+    return removal_.disk == disk ? removal_.reason : "";
+  }
+  void note_removal(const DiskId& disk, const std::string& reason);
+
   // The rest is for 2pc and forward, which have no common log.
 
   // `done` runs when the new record is durable.
@@ -66,12 +62,17 @@ class StoredMembers {
   void save_list(const protocol::ListRecord& record, std::function<void()> done);
   // Whether list() has the outcomes of the transactions that members have left behind.
   bool knows_outcomes() const { return knows_outcomes_; }
-  // The replica whose state this new one has, and the position of that state. No replica: this one
-  // has its vote, or no state yet.
-  const StateOrigin& state_origin() const { return state_origin_; }
-  void note_state_origin(const StateOrigin& origin, std::function<void()> done);
+  const protocol::StateOrigin& state_origin() const { return state_origin_; }
+  void note_state_origin(const protocol::StateOrigin& origin, std::function<void()> done);
 
  private:
+  // It names the disk, because a replica that is recovered alone gets another one.
+  struct Removal {
+    DiskId disk;
+    std::string reason;
+    static void fields(auto& io, auto& it) { io(it.disk, xdr::text(it.reason, kReasonSizeMax)); }
+  };
+
   Status load_list();
 
   ReplicaFiles& files_;
@@ -79,9 +80,10 @@ class StoredMembers {
   std::optional<MembersAt> joined_;  // the list at which it joined; slot 0: it has not yet
   MembersAt newest_known_;
   std::optional<Member> self_;
+  Removal removal_;
   protocol::ListRecord list_;
   bool knows_outcomes_ = false;
-  StateOrigin state_origin_;
+  protocol::StateOrigin state_origin_;
 };
 
 }  // namespace rkv::datadir

@@ -42,6 +42,22 @@ struct StateFiles {        // kv_state_files
   }
 };
 
+struct StateWanted {  // kv_state_wanted
+  Position above = 0;
+  static void fields(auto& io, auto& it) { io(it.above); }
+};
+struct StatePartWanted {  // kv_state_part_wanted
+  std::uint64_t copy = 0;
+  std::uint32_t file = 0;
+  std::uint64_t offset = 0;
+  std::uint32_t size = 0;
+  static void fields(auto& io, auto& it) { io(it.copy, it.file, it.offset, it.size); }
+};
+struct StatePart {  // kv_state_part
+  std::string data;
+  static void fields(auto& io, auto& it) { io(xdr::bytes(it.data, kStatePartMax)); }
+};
+
 // Makes copies of this replica's state, and reads them. There is one copy at a time. For the loop's
 // thread, on which the callbacks run too, in a later turn.
 class StateSource {

@@ -32,6 +32,7 @@ class Forward final : public protocol::Protocol {
   void flush(TimePoint now, protocol::Effects& effects) override;
   protocol::Role role() const override { return {"replica", ReplicaId(), {}}; }
   bool is_quiet(ReplicaId lost) const override;
+  void skip_to(Position applied) override { applied_ = applied; }
 
  private:
   struct Peer {

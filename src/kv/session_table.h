@@ -111,7 +111,7 @@ class SessionTable {
   void drop_below(Session& session, std::uint64_t client, std::uint64_t sequence,
                   std::vector<ReplyChange>& changes);
 
-  const SessionLimits limits_;
+  SessionLimits limits_;
   std::uint64_t epoch_ = 0;
   std::map<std::uint64_t, Session> sessions_;  // by client
   std::size_t replies_ = 0;

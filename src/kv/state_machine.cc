@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "kv/change_notes.h"
 #include "kv/evaluation.h"
 
 namespace rkv::kv {
@@ -83,10 +84,16 @@ class StateMachine::ReadSetLoader : public std::enable_shared_from_this<ReadSetL
 StateMachine::StateMachine(Store& store, const Options& options)
     : store_(store),
       sessions_mode_(options.sessions),
+      session_limits_(options.limits),
       sessions_(options.limits),
       last_position_(store.applied()),
       alive_(std::make_shared<bool>(true)) {
+  load_sessions();
+}
+
+void StateMachine::load_sessions() {
   if (sessions_mode_ == Sessions::kNone) return;
+  sessions_ = SessionTable(session_limits_);
   sessions_.load_epoch(store_.epoch());
   store_.visit_replies(
       [this](const ReplyId& id, const Reply& reply) { sessions_.load(id, reply); });
@@ -99,6 +106,20 @@ void StateMachine::apply(Position position, Command command, ApplyDone done) {
 }
 
 void StateMachine::skip(Position position) { add({position, true, {}, nullptr, {}}); }
+
+void StateMachine::catch_up(StateChanges changes) {
+  RKV_CHECK(waiting_.empty() && changes.reached > last_position_,
+            "a copy catches up while it is idle");
+  while (++last_position_ < changes.reached) store_.apply(last_position_, {}, {});
+  OtherChanges others{std::move(changes.replies)};
+  if (changes.epoch != store_.epoch()) others.epoch = changes.epoch;
+  store_.apply(last_position_, std::move(changes.changes), std::move(others));
+}
+
+void StateMachine::store(Position position, std::vector<Change> changes, OtherChanges others) {
+  if (watcher_) watcher_(position, changes, others.replies);
+  store_.apply(position, std::move(changes), std::move(others));
+}
 
 void StateMachine::add(Waiting waiting) {
   RKV_CHECK(waiting.position == last_position_ + 1,
@@ -187,7 +208,7 @@ void StateMachine::begin_first() {
     return;
   }
   if (first.nothing) {
-    store_.apply(first.position, {}, {});
+    store(first.position, {}, {});
     waiting_.pop_front();
     return;
   }
@@ -233,14 +254,14 @@ bool StateMachine::has_session(const Command& command) const {
 void StateMachine::finish_known(const Applied& known) {
   const Waiting first = std::move(waiting_.front());
   waiting_.pop_front();
-  store_.apply(first.position, {}, {});
+  store(first.position, {}, {});
   if (first.apply_done) first.apply_done(known);
 }
 
 void StateMachine::finish_epoch() {
   const Waiting first = std::move(waiting_.front());
   waiting_.pop_front();
-  store_.apply(first.position, {}, sessions_.begin_epoch(first.command.epoch));
+  store(first.position, {}, sessions_.begin_epoch(first.command.epoch));
   if (first.apply_done) first.apply_done({Applied::Outcome::kApplied, 0, first.position});
 }
 
@@ -257,7 +278,7 @@ void StateMachine::finish_members() {
     applied.outcome = Applied::Outcome::kInvalid;
     applied.result = std::make_shared<const std::string>("another change of members came first");
   }
-  store_.apply(first.position, {}, std::move(others));
+  store(first.position, {}, std::move(others));
   if (first.apply_done) first.apply_done(applied);
 }
 
@@ -294,7 +315,7 @@ void StateMachine::finish(const Applied& applied, std::vector<Change> changes) {
       !(may_be_known && sessions_.known(first.command.operation, first.position))) {
     others.replies = sessions_.remember(first.command.operation, applied);
   }
-  store_.apply(first.position, std::move(changes), std::move(others));
+  store(first.position, std::move(changes), std::move(others));
   busy_ = false;
   if (first.apply_done) first.apply_done(applied);
   run();

@@ -6,6 +6,8 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/unique_function.h"
@@ -16,6 +18,7 @@
 namespace rkv::kv {
 
 struct ReadSet;
+struct StateChanges;
 
 // Turns commands into changes of a store, strictly in the order of their positions, no matter in
 // which order the store's reads finish. Deterministic: equal commands give equal states and
@@ -53,6 +56,16 @@ class StateMachine {
   // The same for a position that changes nothing.
   void skip(Position position);
 
+  // `watcher` sees the changes of each position before the store gets them; empty: none does.
+  using Watcher = std::function<void(Position position, const std::vector<Change>& changes,
+                                     const std::vector<ReplyChange>& replies)>;
+  void watch(Watcher watcher) { watcher_ = std::move(watcher); }
+  // For a state that is a copy of another one, and to which no command was applied yet: applies the
+  // changes of that one. They must reach a later position. sessions() lacks them until
+  // load_sessions().
+  void catch_up(StateChanges changes);
+  void load_sessions();
+
   // Each of these reads the state as it is after every command applied before the call.
 
   void read(std::string_view key, Store::GetDone done);
@@ -84,6 +97,7 @@ class StateMachine {
   };
   class ReadSetLoader;
 
+  void store(Position position, std::vector<Change> changes, OtherChanges others);
   void run();
   void begin_first();
   void begin_transaction(const std::shared_ptr<const Transaction>& transaction, Position position);
@@ -101,7 +115,9 @@ class StateMachine {
 
   Store& store_;
   const Sessions sessions_mode_;
+  const SessionLimits session_limits_;
   SessionTable sessions_;
+  Watcher watcher_;
   Position last_position_;       // of the last apply()
   std::deque<Waiting> waiting_;  // the first one may be in progress
   bool busy_ = false;            // a read for the first one is in progress

@@ -19,13 +19,17 @@ struct EndedTransactions {
 };
 
 // How the replicas agree on a new member list: through the log of paxos (LogChanges), or in steps
-// while no write is under way (ListChanges). PROTOCOL.txt has the rules. For the loop's thread.
+// while no write is under way (ListChanges). PROTOCOL.txt has the rules. For one thread.
 class Changes {
  public:
   virtual ~Changes() = default;
 
   // Slot 0: the members never changed.
   virtual const MembersAt& in_force() const = 0;
+  // Whether that list would survive a crash.
+  virtual bool is_on_disk() const = 0;
+  // The newest list that counts for connections to other replicas, if it is newer than that one.
+  virtual const MembersAt& newest_heard() const = 0;
   // Whether the list in force is known widely enough for the next change to begin.
   virtual bool is_finished() const = 0;
 
@@ -44,6 +48,9 @@ class Changes {
   // On success the list is decided, and in force here. kUnavailable: nothing happened.
   using Done = UniqueFunction<void(const Status& status, const EndedTransactions& ended)>;
   virtual void propose(Proposal proposal, Done done) = 0;
+
+  // For a removal of a lost member that is repeated: what this replica knows of its transactions.
+  virtual EndedTransactions ended_of(ReplicaId lost) const = 0;
 
   // Call it after each turn of the replica.
   virtual void after_turn() = 0;

@@ -1,21 +1,18 @@
 #include "members/editor.h"
 
 #include <algorithm>
+#include <string>
 
 #include "members/member_edits.h"
 
 namespace rkv::members {
 namespace {
 
-// A lost member leaves at once, and not when the new one gets its vote: until then the others could
-// not write.
-Result<bool> replace_lost(ReplicaId lost, const ReplicaAddress& address, MemberList& list,
-                          ReplicaId& id) {
-  const Result<bool> is_removed = remove_member(lost, list);
-  if (!is_removed.ok()) return is_removed;
-  const Result<bool> is_added = add_member(address, {}, list, id);
-  if (!is_added.ok()) return is_added;
-  return is_removed.value() || is_added.value();
+// For a replica that was lost before its cluster was upgraded from the first 0.1.0.
+DiskId unknown_disk() {
+  DiskId disk;
+  disk.bytes.fill(0xff);
+  return disk;
 }
 
 }  // namespace
@@ -29,15 +26,16 @@ Result<MemberList> Editor::present() const {
     return Status::unavailable("this replica has not received the present members yet");
   }
   for (const ReplicaAddress& address : environment_.cluster.replicas) {
-    const auto disk = environment_.meetings.admission().disks().find(address.id);
-    if (disk == environment_.meetings.admission().disks().end()) {
-      return Status::unavailable(name_of(address.id) +
-                                 " has not shown its disk yet, or runs an older version: all "
-                                 "replicas must have met once");
+    const auto disk = environment_.admission.disks().find(address.id);
+    const bool is_known = disk != environment_.admission.disks().end();
+    if (!is_known && environment_.peers.is_up(address.id)) {
+      return Status::unavailable(
+          name_of(address.id) +
+          " has not shown its disk yet, or runs an older version: upgrade it first");
     }
     Member member;
     member.address = address;
-    member.disk = disk->second;
+    member.disk = is_known ? disk->second : unknown_disk();
     member.votes = true;
     list.members.push_back(std::move(member));
     list.last_id = std::max(list.last_id, address.id);
@@ -52,11 +50,58 @@ void Editor::change(const Edit& edit, Done done) {
   if (edit.kind == Edit::Kind::kLead) offered = environment_.changes.check_has_leader();
   if (edit.is_of_lost()) offered = environment_.changes.check_takes_lost();
   if (!offered.ok()) return done(offered, {}, {});
+  if (!needs_probe(edit)) return make(edit, std::move(done));
+  ReplicaAddress address = edit.address.value();
+  address.id = edit.id;
+  const auto waiting = std::make_shared<Done>(std::move(done));
+  environment_.peers.probe(
+      address, [this, alive = std::weak_ptr<bool>(alive_), edit, waiting](bool answers) {
+        if (alive.expired()) return;
+        if (answers) return make(edit, std::move(*waiting));
+        (*waiting)(Status::unavailable(name_of(edit.id) +
+                                       " answers at its present address, and not at the new one: "
+                                       "check its id, and stop it before the move"),
+                   edit.id, {});
+      });
+}
+
+// A member that goes on running at its old address could call the others, but none could call it.
+bool Editor::needs_probe(const Edit& edit) const {
+  const Cluster& cluster = environment_.cluster;
+  const ReplicaAddress* const present = cluster.find(edit.id);
+  if (edit.kind != Edit::Kind::kMove || !edit.address.ok() || present == nullptr) return false;
+  ReplicaAddress wanted = edit.address.value();
+  wanted.id = edit.id;
+  const bool answers = edit.id == cluster.self || environment_.peers.is_up(edit.id);
+  return answers && wanted != *present && cluster.for_clients().size() > 1;
+}
+
+// The first list shuts out every replica whose disk is not known. So it must be about one of them.
+Status Editor::check_disks_known(ReplicaId leaving) const {
+  if (slot() != 0) return {};
+  const auto& disks = environment_.admission.disks();
+  if (environment_.cluster.find(leaving) != nullptr && !disks.contains(leaving)) return {};
+  for (const ReplicaAddress& address : environment_.cluster.replicas) {
+    if (disks.contains(address.id)) continue;
+    return Status::unavailable(name_of(address.id) +
+                               " has not shown its disk yet: start it with this version. If it is "
+                               "lost: rkv member remove " +
+                               std::to_string(address.id.value) +
+                               (environment_.changes.check_takes_lost().ok() ? " --lost" : ""));
+  }
+  return {};
+}
+
+void Editor::make(const Edit& edit, Done done) {
   Changes::Proposal proposal;
   if (edit.is_of_lost()) proposal.lost = edit.id;
   if (edit.kind == Edit::Kind::kMove) proposal.moved = edit.id;
-  propose([&](MemberList& list, ReplicaId& id) { return apply(edit, list, id); },
-          std::move(proposal), std::move(done));
+  const bool leaves = edit.kind != Edit::Kind::kMove && edit.kind != Edit::Kind::kLead;
+  const auto make_change = [&](MemberList& list, ReplicaId& id) {
+    const Status known = check_disks_known(leaves ? edit.id : ReplicaId{});
+    return known.ok() ? apply(edit, list, id) : known;
+  };
+  propose(make_change, std::move(proposal), std::move(done));
 }
 
 void Editor::join(ReplicaId id, const DiskId& disk, Done done) {
@@ -74,13 +119,13 @@ Result<bool> Editor::apply(const Edit& edit, MemberList& list, ReplicaId& id) co
       return remove_member(edit.id, list);
     case Edit::Kind::kAdd:
       if (!edit.address.ok()) return edit.address.status();
-      return add_member(edit.address.value(), edit.id, list, id);
+      return add_member(edit.address.value(), edit.id, environment_.peers.states(), list, id);
     case Edit::Kind::kMove:
       if (!edit.address.ok()) return edit.address.status();
       return move_member(edit.id, edit.address.value(), list);
     case Edit::Kind::kReplaceLost:
       if (!edit.address.ok()) return edit.address.status();
-      return replace_lost(edit.id, edit.address.value(), list, id);
+      return replace_lost(edit.id, edit.address.value(), environment_.peers.states(), list, id);
   }
   return Status::invalid("there is no such change of members");
 }
@@ -95,14 +140,15 @@ Status Editor::check(const MemberList& next) const {
   return status.ok() && self != nullptr ? environment_.check_own_address(self->address) : status;
 }
 
-void Editor::propose(MakeChange make, Changes::Proposal proposal, Done done) {
+void Editor::propose(MakeChange make_change, Changes::Proposal proposal, Done done) {
   Result<MemberList> list = present();
   if (!list.ok()) return done(list.status(), {}, {});
   proposal.next = std::move(list).value();
   proposal.next.leader = {};
   ReplicaId id;
-  const Result<bool> is_new = make(proposal.next, id);
-  if (!is_new.ok() || !is_new.value()) return done(is_new.status(), id, {});
+  const Result<bool> is_new = make_change(proposal.next, id);
+  if (!is_new.ok()) return done(is_new.status(), id, {});
+  if (!is_new.value()) return done({}, id, environment_.changes.ended_of(proposal.lost));
   const Status status = check(proposal.next);
   if (!status.ok()) return done(status, id, {});
   environment_.changes.propose(

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <utility>
 
+#include "admission/admission.h"
 #include "base/cluster.h"
 #include "base/function_ref.h"
 #include "base/member_list.h"
@@ -10,9 +12,8 @@
 #include "base/status.h"
 #include "base/unique_function.h"
 #include "members/changes.h"
-#include "peers/meetings.h"
-#include "peers/peers.h"
 #include "replica/manager.h"
+#include "transfer/peer_calls.h"
 
 namespace rkv::members {
 
@@ -30,15 +31,15 @@ struct Edit {
 
 // Makes a whole new member list of each request, and has the replicas agree on it. Any replica may
 // do so. A new replica comes in by three changes: change() names its address, join() adds its disk,
-// and Changes gives it its vote when it has nearly everything. For the loop's thread.
+// and Changes gives it its vote when it has nearly everything. For one thread.
 class Editor {
  public:
   struct Environment {
     const Cluster& cluster;
     Changes& changes;
     const replica::Manager& manager;
-    const peers::Peers& peers;
-    const peers::Meetings& meetings;
+    const admission::Admission& admission;
+    transfer::PeerCalls& peers;
     // Says why this replica cannot listen for others at an address.
     std::function<Status(const ReplicaAddress& own)> check_own_address;
   };
@@ -46,7 +47,8 @@ class Editor {
   explicit Editor(Environment environment) : environment_(std::move(environment)) {}
 
   // The present list, as a basis for the next one: `after` is its own slot. Before the first change
-  // it consists of the replicas file and their disks.
+  // it consists of the replicas file and their disks. A replica that is down and has never shown
+  // its disk gets one that no directory has.
   Result<MemberList> present() const;
   // Whether the next change may begin.
   bool is_finished() const { return slot() == 0 || environment_.changes.is_finished(); }
@@ -61,13 +63,18 @@ class Editor {
   void join(ReplicaId id, const DiskId& disk, Done done);
 
  private:
+  Status check_disks_known(ReplicaId leaving) const;
+  bool needs_probe(const Edit& edit) const;
+  void make(const Edit& edit, Done done);
   // Changes `list`, and sets `id`. False: the list is as wanted already.
   using MakeChange = FunctionRef<Result<bool>(MemberList& list, ReplicaId& id)>;
   Result<bool> apply(const Edit& edit, MemberList& list, ReplicaId& id) const;
   Status check(const MemberList& next) const;
-  void propose(MakeChange make, Changes::Proposal proposal, Done done);
+  void propose(MakeChange make_change, Changes::Proposal proposal, Done done);
 
   const Environment environment_;
+  // Callbacks hold this weakly: none runs after the object is destroyed.
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 }  // namespace rkv::members

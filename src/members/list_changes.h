@@ -1,65 +1,50 @@
 #pragma once
 
-#include <cstdint>
-#include <functional>
 #include <optional>
+#include <utility>
 
-#include "base/cluster.h"
-#include "base/log.h"
-#include "base/metrics.h"
-#include "datadir/replica_data.h"
+#include "members/change_sender.h"
 #include "members/changes.h"
 #include "members/list_driver.h"
+#include "members/list_environment.h"
 #include "members/list_keeper.h"
 #include "members/newcomer.h"
-#include "net/event_loop.h"
-#include "peers/meetings.h"
-#include "peers/peer_service.h"
-#include "peers/peers.h"
-#include "replica/manager.h"
-#include "storage/state_export.h"
-#include "storage/state_import.h"
 #include "transfer/state_sender.h"
 
 namespace rkv::members {
 
-// Changes of members under replication 2pc and forward: puts driver, keeper and newcomer together.
+// Changes of members under replication 2pc and forward: puts driver, keeper, newcomer and the
+// senders of the state together.
 class ListChanges final : public Changes {
  public:
-  struct Environment {
-    const Cluster& cluster;
-    datadir::ReplicaData& data;
-    replica::Manager& manager;
-    const peers::Meetings& meetings;
-    peers::Peers& peers;
-    net::EventLoop& loop;
-    Logger& logger;
-    peers::PeerService& service;  // gets its procedures
-    Metrics& metrics;
-    std::function<void(const char* why)> wants_restart;
-  };
-  // Everything passed by reference must outlive the object.
-  explicit ListChanges(const Environment& environment);
+  explicit ListChanges(ListEnvironment environment);
 
   const MembersAt& in_force() const override { return keeper_.members(); }
+  bool is_on_disk() const override { return true; }
+  // The keeper writes down a list that it hears of, and only then does that list count.
+  const MembersAt& newest_heard() const override { return in_force(); }
   bool is_finished() const override { return keeper_.is_finished(); }
   Status check_has_leader() const override;
   Status check_takes_lost() const override { return {}; }
   Status check(const MemberList& next) const override;
   void propose(Proposal proposal, Done done) override;
-  void after_turn() override { keeper_.follow(); }
+  EndedTransactions ended_of(ReplicaId lost) const override { return keeper_.ended_of(lost); }
+  void after_turn() override;
+
+  // For the calls of other replicas.
+  transfer::StateSender& state_sender() { return state_sender_; }
+  ChangeSender& change_sender() { return change_sender_; }
+  ListDriver& driver() { return driver_; }
+  // Null if this replica had its vote at its start.
+  const Newcomer* newcomer() const { return newcomer_ ? &*newcomer_ : nullptr; }
 
  private:
-  void serve(peers::PeerService& service, Metrics& metrics);
-
-  const Cluster& cluster_;
-  const peers::Peers& peers_;
-  storage::StateExport export_;
-  storage::StateImport import_;
-  transfer::StateSender sender_;
+  const ListEnvironment environment_;
+  transfer::StateSender state_sender_;
+  ChangeSender change_sender_;
   ListKeeper keeper_;
   ListDriver driver_;
-  std::optional<Newcomer> newcomer_;  // until the next start after it got its vote
+  std::optional<Newcomer> newcomer_;
 };
 
 }  // namespace rkv::members

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/failpoint.h"
-#include "members/list_call.h"
 
 namespace rkv::members {
 namespace {
@@ -20,10 +19,8 @@ protocol::ListAnswer refusal(std::string reason) {
 
 }  // namespace
 
-ListKeeper::ListKeeper(Environment environment)
-    : environment_(std::move(environment)),
-      record_(environment_.record),
-      in_force_(record_.members) {
+ListKeeper::ListKeeper(const ListEnvironment& environment)
+    : environment_(environment), record_(environment_.record), in_force_(record_.members) {
   if (in_force_.slot != 0) environment_.manager.set_members({voters(), record_.committed});
   settle();
 }
@@ -34,6 +31,23 @@ std::vector<ReplicaId> ListKeeper::voters() const {
   for (const ReplicaAddress& each : environment_.cluster.replicas) all.push_back(each.id);
   std::sort(all.begin(), all.end());
   return all;
+}
+
+std::vector<ReplicaId> ListKeeper::voters_prepared_for(ReplicaId driver) const {
+  if (!is_prepared() || record_.driver != driver) return {};
+  return record_.next.list.voters();
+}
+
+EndedTransactions ListKeeper::ended_of(ReplicaId lost) const {
+  if (lost != lost_) return {};
+  EndedTransactions ended{in_doubt_.size(), {}};
+  const protocol::Transactions& committed = record_.committed;
+  for (const protocol::InDoubtAt& each : in_doubt_) {
+    if (each.key.empty()) continue;
+    ended.first.emplace_back(
+        each.key, std::binary_search(committed.begin(), committed.end(), each.transaction));
+  }
+  return ended;
 }
 
 bool ListKeeper::is_voter(const MembersAt& members) const {
@@ -66,11 +80,13 @@ std::string ListKeeper::why_not_paused(ReplicaId from, const protocol::ListReque
   if (is_other && pause_.driver != from && pause_.driver != request.lost) {
     return "another change is under way, which " + name_of(pause_.driver) + " has begun";
   }
-  if (record_.change != 0 && record_.driver != request.lost && record_.driver != from) {
+  if (is_prepared() && record_.driver != request.lost && record_.driver != from) {
     return "a change that " + name_of(record_.driver) +
-           " has begun has no outcome yet: that replica must come back";
+           " has begun has no outcome yet: that replica must come back. If it is off and never "
+           "comes back: rkv member remove " +
+           std::to_string(record_.driver.value) + " --lost";
   }
-  for (const peers::PeerState& peer : environment_.peers.states()) {
+  for (const env::PeerState& peer : environment_.peers.states()) {
     if (peer.id != request.lost || !peer.up) continue;
     return name_of(peer.id) + " is not lost: it is connected with " +
            name_of(environment_.cluster.self);
@@ -82,7 +98,7 @@ protocol::ListAnswer ListKeeper::pause(ReplicaId from, const protocol::ListReque
   if (std::string reason = why_not_paused(from, request); !reason.empty()) {
     return refusal(std::move(reason));
   }
-  pause_ = {request.change, from, request.pauses, net::EventLoop::read_clock() + kPauseMax};
+  pause_ = {request.change, from, request.pauses, environment_.timers.now() + kPauseMax};
   settle();
   const protocol::Protocol& protocol = environment_.manager.protocol();
   protocol::ListAnswer answer;
@@ -93,6 +109,8 @@ protocol::ListAnswer ListKeeper::pause(ReplicaId from, const protocol::ListReque
     if (answer.in_doubt.size() >= protocol::kKeysListedMax) each.key.clear();
     answer.in_doubt.push_back({each.transaction, std::move(each.key)});
   }
+  lost_ = request.lost;
+  in_doubt_ = answer.in_doubt;
   for (const protocol::TransactionNumber& each : request.transactions) {
     if (protocol.has_committed(request.lost, each)) answer.committed.push_back(each);
   }
@@ -100,12 +118,12 @@ protocol::ListAnswer ListKeeper::pause(ReplicaId from, const protocol::ListReque
 }
 
 void ListKeeper::hold(std::uint64_t change) {
-  const bool is_paused = pause_.change == change && net::EventLoop::read_clock() < pause_.until;
+  const bool is_paused = pause_.change == change && environment_.timers.now() < pause_.until;
   if (is_paused) pause_.until = kNever;
 }
 
 std::string ListKeeper::why_not_quiet(std::uint64_t change, ReplicaId lost) const {
-  if (pause_.change != change || net::EventLoop::read_clock() >= pause_.until) {
+  if (pause_.change != change || environment_.timers.now() >= pause_.until) {
     return "the change has taken too long";
   }
   if (pause_.pauses && !environment_.manager.protocol().is_quiet(lost)) {
@@ -121,6 +139,13 @@ std::string ListKeeper::why_not_prepared(const protocol::ListRequest& request) c
   if (!is_voter(in_force_) && is_voter(request.next) && !has_state_) {
     return name_of(environment_.cluster.self) + " does not have the whole state yet";
   }
+  // A write needs every voter, so each must reach a new one.
+  const std::vector<ReplicaId> before = voters();
+  for (const ReplicaId id : request.next.list.voters()) {
+    const bool is_new = std::find(before.begin(), before.end(), id) == before.end();
+    if (!is_new || id == environment_.cluster.self || environment_.peers.is_up(id)) continue;
+    return name_of(environment_.cluster.self) + " cannot reach " + name_of(id);
+  }
   const bool is_next = request.next.slot > in_force_.slot;
   return is_next ? request.next.list.validate().reason() : "the new member list is an old one";
 }
@@ -135,11 +160,11 @@ void ListKeeper::prepare(ReplicaId from, const protocol::ListRequest& request, D
   record_.driver = from;
   record_.next = request.next;
   record_.next_committed = pause_.pauses ? request.transactions : record_.committed;
-  ask_at_ = net::EventLoop::read_clock() + kAskEvery;
+  ask_at_ = environment_.timers.now() + kAskEvery;
   settle();
   RKV_FAILPOINT(members_before_prepare);
   auto waiting = std::make_shared<Done>(std::move(done));
-  environment_.save(record_, [waiting] {
+  environment_.save_list(record_, [waiting] {
     RKV_FAILPOINT(members_after_prepare);
     protocol::ListAnswer answer;
     answer.is_done = true;
@@ -155,7 +180,7 @@ void ListKeeper::abort(std::uint64_t change, Done done) {
     record_.change = 0;
     record_.next = {};
     record_.next_committed.clear();
-    environment_.save(record_, [] {});
+    environment_.save_list(record_, [] {});
   }
   settle();
   done(std::move(answer));
@@ -165,29 +190,33 @@ void ListKeeper::adopt(const MembersAt& next, const protocol::Transactions& comm
                        std::function<void()> done) {
   is_adopting_ = true;
   record_ = {next, committed, 0, {}, {}, {}};
+  settle();
   RKV_FAILPOINT(members_before_adoption);
-  environment_.save(record_, [this, alive = std::weak_ptr<bool>(alive_), done = std::move(done)] {
-    RKV_FAILPOINT(members_after_adoption);
-    if (alive.expired()) return;
-    is_adopting_ = false;
-    in_force_ = record_.members;
-    voters_agree_ = have_same_voters();
-    pause_ = {};
-    settle();
-    environment_.manager.set_members({voters(), record_.committed});
-    done();
-  });
+  environment_.save_list(record_,
+                         [this, alive = std::weak_ptr<bool>(alive_), done = std::move(done)] {
+                           RKV_FAILPOINT(members_after_adoption);
+                           if (alive.expired()) return;
+                           is_adopting_ = false;
+                           in_force_ = record_.members;
+                           voters_agree_ = have_same_voters();
+                           pause_ = {};
+                           settle();
+                           environment_.manager.set_members({voters(), record_.committed});
+                           done();
+                         });
 }
 
 // ---- lists of other replicas --------------------------------------------------------------------
 
 // A list that another replica has in force is decided. So it is the outcome that this replica may
-// still wait for.
+// still wait for. A list below the prepared one is of a lost driver, and the prepared one
+// supersedes it.
 void ListKeeper::follow() {
   if (is_adopting_) return;
-  const TimePoint now = net::EventLoop::read_clock();
-  const MembersAt& newest = environment_.meetings.admission().newest_members();
-  if (newest.slot > in_force_.slot && newest.list.validate().ok()) {
+  const TimePoint now = environment_.timers.now();
+  const MembersAt& newest = environment_.admission.newest_members();
+  const bool is_superseded = is_prepared() && newest.slot < record_.next.slot;
+  if (newest.slot > in_force_.slot && !is_superseded && newest.list.validate().ok()) {
     return adopt(newest, protocol::with_decided(record_, newest).committed, [] {});
   }
   if (pause_.change != 0 && now >= pause_.until) {
@@ -196,24 +225,24 @@ void ListKeeper::follow() {
         name_of(pause_.driver));
     pause_ = {};
   }
-  if (record_.change != 0 && now >= ask_at_) ask_driver();
+  if (is_prepared() && now >= ask_at_) ask_driver();
   if (!voters_agree_) voters_agree_ = have_same_voters();
   settle();
 }
 
 // Only the driver may have decided. If it has not, and does not remember the change, it never will.
 void ListKeeper::ask_driver() {
-  ask_at_ = net::EventLoop::read_clock() + kAskEvery;
+  ask_at_ = environment_.timers.now() + kAskEvery;
   protocol::ListRequest request;
   request.step = static_cast<std::uint32_t>(protocol::ListStep::kAsk);
   request.change = record_.change;
   request.next.slot = record_.next.slot;
   const auto answered = [this, alive = std::weak_ptr<bool>(alive_),
-                         change = record_.change](const Result<protocol::ListAnswer>& answer) {
-    if (alive.expired() || !answer.ok() || !answer.value().is_done || is_adopting_) return;
+                         change = record_.change](const env::Called<protocol::ListAnswer>& asked) {
+    if (alive.expired() || !asked.status.ok() || !asked.answer.is_done || is_adopting_) return;
     abort(change, [](const protocol::ListAnswer&) {});
   };
-  change_list_at(environment_.peers, record_.driver, request, answered);
+  environment_.peers.change_list(record_.driver, request, answered);
 }
 
 // If a voter has other voters in force, a write of this replica might miss a new one, or wait for
@@ -222,7 +251,7 @@ bool ListKeeper::have_same_voters() const {
   const std::vector<ReplicaId> own = voters();
   return std::all_of(own.begin(), own.end(), [&](ReplicaId id) {
     if (id == environment_.cluster.self) return true;
-    const admission::Meeting* const last = environment_.meetings.admission().meeting_of(id);
+    const admission::Meeting* const last = environment_.admission.meeting_of(id);
     if (last == nullptr) return false;
     return (last->members.slot == 0 ? last->replicas : last->members.list.voters()) == own;
   });
@@ -230,38 +259,39 @@ bool ListKeeper::have_same_voters() const {
 
 bool ListKeeper::is_finished() const {
   const std::vector<ReplicaId> own = voters();
-  const std::vector<peers::PeerState> peers = environment_.peers.states();
-  return !is_adopting_ &&
-         std::all_of(peers.begin(), peers.end(), [&](const peers::PeerState& peer) {
-           if (!peer.up || std::find(own.begin(), own.end(), peer.id) == own.end()) return true;
-           const admission::Meeting* const last =
-               environment_.meetings.admission().meeting_of(peer.id);
-           return last != nullptr && last->members.slot >= in_force_.slot;
-         });
+  const std::vector<env::PeerState> peers = environment_.peers.states();
+  return !is_adopting_ && std::all_of(peers.begin(), peers.end(), [&](const env::PeerState& peer) {
+    if (!peer.up || std::find(own.begin(), own.end(), peer.id) == own.end()) return true;
+    const admission::Meeting* const last = environment_.admission.meeting_of(peer.id);
+    return last != nullptr && last->members.slot >= in_force_.slot;
+  });
 }
 
 // ---- writes and clients during a change ---------------------------------------------------------
 
 // After each turn. Nearly always the replica votes, and no change is open.
-std::string ListKeeper::why_silent() const {
-  if (is_voter(in_force_) && record_.change == 0) return {};
+std::string ListKeeper::why_not_serving() const {
+  if (is_voter(in_force_) && !is_prepared() && !is_adopting_) return {};
   const std::string self = name_of(environment_.cluster.self);
-  if (in_force_.slot != 0 && in_force_.list.find(environment_.cluster.self) == nullptr) {
+  const MembersAt& decided = record_.members;
+  if (decided.slot != 0 && decided.list.find(environment_.cluster.self) == nullptr) {
     return self + " was removed from this cluster, and serves no clients any more";
   }
   if (!is_voter(in_force_)) return self + " is new, and does not have the whole state yet";
-  if (is_voter(record_.next)) return {};
+  if (!is_prepared() || is_voter(record_.next)) return {};
   return self + " leaves this cluster, and waits until " + name_of(record_.driver) + " confirms it";
 }
 
 void ListKeeper::settle() {
-  const bool may_write = is_voter(in_force_) && (in_force_.slot == 0 || voters_agree_);
-  const bool is_paused = !may_write || record_.change != 0 || (pause_.change != 0 && pause_.pauses);
+  const bool adopts_voters = is_adopting_ && record_.members.list.voters() != voters();
+  const bool may_write =
+      is_voter(in_force_) && (in_force_.slot == 0 || voters_agree_) && !adopts_voters;
+  const bool is_paused = !may_write || is_prepared() || (pause_.change != 0 && pause_.pauses);
   if (std::exchange(is_paused_, is_paused) != is_paused) environment_.manager.pause(is_paused);
-  std::string silence = why_silent();
-  if (silence == silence_) return;
-  silence_ = std::move(silence);
-  environment_.peers.refuse_clients(silence_);
+  std::string reason = why_not_serving();
+  if (reason == why_not_serving_) return;
+  why_not_serving_ = std::move(reason);
+  environment_.refuse_clients(why_not_serving_);
 }
 
 }  // namespace rkv::members

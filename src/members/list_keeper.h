@@ -6,40 +6,23 @@
 #include <string>
 #include <vector>
 
-#include "base/cluster.h"
 #include "base/ids.h"
-#include "base/log.h"
 #include "base/member_list.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "base/unique_function.h"
-#include "net/event_loop.h"
-#include "peers/meetings.h"
-#include "peers/peers.h"
+#include "members/changes.h"
+#include "members/list_environment.h"
 #include "protocol/list_change.h"
-#include "replica/manager.h"
 
 namespace rkv::members {
 
 // The part of every replica in changes of the member list under replication 2pc and forward: see
-// list_change.h. Keeps the list in force, and the next one while its outcome is not known. Holds
-// writes back meanwhile. For the loop's thread.
+// PROTOCOL.txt. Keeps the list in force, and the next one while its outcome is not known. Holds
+// writes back meanwhile. For one thread.
 class ListKeeper {
  public:
-  struct Environment {
-    const Cluster& cluster;
-    replica::Manager& manager;
-    const peers::Meetings& meetings;
-    peers::Peers& peers;
-    net::EventLoop& loop;
-    Logger& logger;
-    protocol::ListRecord record;  // as on disk
-    // Makes a record durable, and then calls `done` on the loop's thread, in order. The rest of the
-    // replica then follows the list in force.
-    std::function<void(const protocol::ListRecord& record, std::function<void()> done)> save;
-  };
-  // Everything passed by reference must outlive the object.
-  explicit ListKeeper(Environment environment);
+  explicit ListKeeper(const ListEnvironment& environment);
 
   // Takes a step of a change that replica `from` drives.
   //   kPause    done: nothing is under way here
@@ -61,6 +44,13 @@ class ListKeeper {
 
   const MembersAt& members() const { return in_force_; }  // slot 0: those of the replicas file
   std::vector<ReplicaId> voters() const;
+  // The voters of a list that this replica has prepared for that driver, and whose outcome it does
+  // not know. They may have that list in force.
+  std::vector<ReplicaId> voters_prepared_for(ReplicaId driver) const;
+  bool is_prepared() const { return record_.change != 0; }
+  // The transactions of this lost member that were in doubt here, if its removal was the last one
+  // of this start.
+  EndedTransactions ended_of(ReplicaId lost) const;
   const protocol::Transactions& committed() const { return record_.committed; }
   // Whether all voters that are up know the list in force.
   bool is_finished() const;
@@ -83,19 +73,21 @@ class ListKeeper {
   void ask_driver();
   bool have_same_voters() const;
   bool is_voter(const MembersAt& members) const;
-  std::string why_silent() const;
+  std::string why_not_serving() const;
   void settle();
 
-  const Environment environment_;
+  const ListEnvironment& environment_;
   protocol::ListRecord record_;  // the newest one; it may be on its way to the disk
   MembersAt in_force_;
   bool is_adopting_ = false;
   Pause pause_;
   bool has_state_ = false;
+  ReplicaId lost_;                             // of the last pause that named one
+  std::vector<protocol::InDoubtAt> in_doubt_;  // of that member, then
   bool voters_agree_ = false;  // all voters have the voters in force that this replica has
   TimePoint ask_at_ = kLongAgo;
-  bool is_paused_ = false;  // as the manager knows it
-  std::string silence_;     // why clients are refused, as the peers know it
+  bool is_paused_ = false;       // as the manager knows it
+  std::string why_not_serving_;  // as the environment knows it
   // Callbacks hold this weakly: none runs after the object is destroyed.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

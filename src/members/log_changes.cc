@@ -20,7 +20,9 @@ constexpr Position kNearlyUpToDate = 1000;
 }  // namespace
 
 // An entry above the list is chosen: a majority of the new members has voted for it, or knows it.
-bool LogChanges::is_finished() const { return environment_.store.applied() > in_force().slot; }
+bool LogChanges::is_finished() const {
+  return in_force().slot == 0 || environment_.store.applied() > in_force().slot;
+}
 
 Status LogChanges::check_takes_lost() const {
   return Status::invalid(
@@ -32,7 +34,7 @@ Status LogChanges::check(const MemberList& next) const {
   const std::vector<ReplicaId> voters = next.voters();
   std::size_t up = std::count(voters.begin(), voters.end(), environment_.cluster.self) == 0 ? 0 : 1;
   std::string down;
-  for (const peers::PeerState& peer : environment_.peers.states()) {
+  for (const env::PeerState& peer : environment_.peers.states()) {
     if (std::find(voters.begin(), voters.end(), peer.id) == voters.end()) continue;
     if (peer.up) {
       ++up;

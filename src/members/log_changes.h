@@ -1,12 +1,13 @@
 #pragma once
 
+#include "admission/admission.h"
 #include "base/cluster.h"
 #include "base/log.h"
 #include "kv/store.h"
 #include "members/changes.h"
 #include "paxos/paxos.h"
-#include "peers/peers.h"
 #include "replica/manager.h"
+#include "transfer/peer_calls.h"
 
 namespace rkv::members {
 
@@ -19,19 +20,23 @@ class LogChanges final : public Changes {
     const kv::Store& store;
     replica::Manager& manager;
     const paxos::Paxos& paxos;
-    const peers::Peers& peers;
+    const admission::Admission& admission;
+    const transfer::PeerCalls& peers;
     Logger& logger;
   };
   // Everything passed by reference must outlive the object.
   explicit LogChanges(const Environment& environment) : environment_(environment) {}
 
   const MembersAt& in_force() const override { return environment_.store.members(); }
+  bool is_on_disk() const override { return environment_.store.durable() >= in_force().slot; }
+  const MembersAt& newest_heard() const override { return environment_.admission.newest_members(); }
   bool is_finished() const override;
   Status check_has_leader() const override { return {}; }
   Status check_takes_lost() const override;
   // Refuses a list whose voters that can be reached are no majority.
   Status check(const MemberList& next) const override;
   void propose(Proposal proposal, Done done) override;
+  EndedTransactions ended_of(ReplicaId /*lost*/) const override { return {}; }
   // If this replica leads, gives their votes to new members that are up to date.
   void after_turn() override;
 

@@ -8,7 +8,7 @@
 namespace rkv::members {
 namespace {
 
-constexpr Duration kFarewell = seconds(3);
+constexpr Duration kLeavingTime = seconds(3);  // for which a member that has left stays connected
 
 std::vector<Member> joined_members(const MemberList& list) {
   std::vector<Member> joined;
@@ -52,21 +52,15 @@ std::vector<ReplicaAddress> addresses_of(const std::vector<Member>& members) {
   return addresses;
 }
 
-Membership::Membership(const Environment& environment)
-    : environment_(environment),
-      in_force_(environment.in_force),
-      newest_(environment.data.members.newest()) {
-  if (newest_.slot != 0) tell_meetings();
-}
+Membership::Membership(const Environment& environment, std::vector<Member> in_force,
+                       MembersAt newest)
+    : environment_(environment), in_force_(std::move(in_force)), newest_(std::move(newest)) {}
 
-void Membership::follow() {
-  const bool has_log = environment_.data.files.has_common_log();
-  const MembersAt& own = environment_.data.members.present();
-  // Without a common log, a list that others tell is written down first: members/list_keeper.h.
-  const MembersAt& known = has_log ? environment_.meetings.admission().newest_members() : own;
-  const bool is_on_disk = !has_log || environment_.data.files.store().durable() >= own.slot;
-  const Position on_disk = is_on_disk ? own.slot : on_disk_;
-  const bool may_forget = forget_at_ != kNever && net::EventLoop::read_clock() >= forget_at_;
+void Membership::follow(TimePoint now) {
+  const MembersAt& own = environment_.changes.in_force();
+  const MembersAt& known = environment_.changes.newest_heard();
+  const Position on_disk = environment_.changes.is_on_disk() ? own.slot : on_disk_;
+  const bool may_forget = now >= forget_at_;
   if (own.slot == own_ && on_disk == on_disk_ && known.slot <= newest_.slot && !may_forget) return;
   if (may_forget) {
     leaving_.clear();
@@ -74,62 +68,48 @@ void Membership::follow() {
   }
   if (own.slot != own_) {
     for (Member& member : in_force_) leaving_.push_back(with_disk(std::move(member)));
-    forget_at_ = net::EventLoop::read_clock() + kFarewell;
+    forget_at_ = now + kLeavingTime;
     in_force_ = joined_members(own.list);
   }
   own_ = own.slot;
   on_disk_ = on_disk;
   if (own.slot > newest_.slot) newest_ = own;
   if (known.slot > newest_.slot) newest_ = known;
-  // A restart, and a start without a replicas file, need the list on disk.
-  if (on_disk_ == own_ && own_ != 0) environment_.data.members.note_list_on_disk();
-  if (environment_.addresses != nullptr) {
-    change();
-  } else if (on_disk_ == own_) {
-    environment_.wants_restart();
-  }
+  publish();
 }
 
 // The members of the replicas file have the disks that this replica has written down.
 Member Membership::with_disk(Member member) const {
-  const auto& disks = environment_.meetings.admission().disks();
+  const auto& disks = environment_.admission.disks();
   const auto known = disks.find(member.address.id);
   if (!member.has_joined() && known != disks.end()) member.disk = known->second;
   return member;
 }
 
-// The last to leave come first, as there may not be room for all.
-std::vector<Member> Membership::to_meet() const {
+Membership::View Membership::view() const {
   std::vector<Member> others;
   for (const Member& member : in_force_) others.push_back(with_disk(member));
+  // The last to leave come first, as there may not be room for all.
   others.insert(others.end(), leaving_.rbegin(), leaving_.rend());
-  return replicas_to_meet(newest_.list, others);
+  View view;
+  view.newest = newest_;
+  view.to_meet = replicas_to_meet(newest_.list, others);
+  view.disks = disks_of(view.to_meet);
+  if (on_disk_ == own_ && own_ != 0) view.on_disk = disks_of(in_force_);
+  return view;
 }
 
-void Membership::tell_meetings() {
-  std::optional<admission::Admission::Disks> on_disk;
-  if (on_disk_ == own_ && own_ != 0) on_disk = disks_of(in_force_);
-  environment_.meetings.set_members(newest_, disks_of(to_meet()), on_disk);
-}
-
-void Membership::change() {
+void Membership::publish() {
   Cluster& cluster = environment_.cluster;
+  View now = view();
   const bool is_new = cluster.members != newest_.list;
-  environment_.data.members.keep_newest(newest_);
-  for (const Member& member : to_meet()) {
-    if (member.address.id == cluster.self) environment_.data.members.note_self(member);
-  }
   cluster.members = newest_.list;
-  cluster.replicas = addresses_of(to_meet());
-  environment_.addresses->set_replicas(cluster.replicas);
-  environment_.peers.keep_members();
-  tell_meetings();
-  environment_.peers.connect_new();
+  cluster.replicas = addresses_of(now.to_meet);
   const bool was_member = std::exchange(is_member_, newest_.list.find(cluster.self) != nullptr);
-  if (was_member && !is_member_) environment_.has_left();
-  if (is_new) {
+  now.has_just_left = was_member && !is_member_;
+  for (const Listener& listener : listeners_) listener(now);
+  if (is_new)
     environment_.logger.info("the replicas of this cluster are now {}", describe(newest_.list));
-  }
 }
 
 }  // namespace rkv::members

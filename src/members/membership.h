@@ -1,17 +1,17 @@
 #pragma once
 
 #include <functional>
+#include <optional>
+#include <utility>
 #include <vector>
 
+#include "admission/admission.h"
 #include "base/cluster.h"
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/member_list.h"
 #include "base/time.h"
-#include "datadir/replica_data.h"
-#include "peers/meetings.h"
-#include "peers/member_addresses.h"
-#include "peers/peers.h"
+#include "members/changes.h"
 
 namespace rkv::members {
 
@@ -20,37 +20,44 @@ namespace rkv::members {
 std::vector<Member> replicas_to_meet(const MemberList& newest, const std::vector<Member>& others);
 std::vector<ReplicaAddress> addresses_of(const std::vector<Member>& members);
 
-// Lets the parts of a replica follow the member list: which replicas it connects with, whom it
-// admits, and what it tells clients. Other replicas may tell a newer list than the one in force
-// here. Then the members of both are needed: this replica may have to fetch the new list from one
-// that has left. For the loop's thread.
+// Owns who is a member now. Only this class changes the replicas and members of the Cluster, and
+// the other parts of a replica listen to it. Other replicas may tell a newer list than the one in
+// force here. Then the members of both are needed: this replica may have to fetch the new list from
+// one that has left. Pure.
 class Membership {
  public:
+  struct View {
+    MembersAt newest;
+    std::vector<Member> to_meet;        // with this replica
+    admission::Admission::Disks disks;  // of those
+    // The disks of the list in force, if that list is on disk.
+    std::optional<admission::Admission::Disks> on_disk;
+    bool has_just_left = false;  // this replica was in the list before, and is not in the newest
+  };
   struct Environment {
     Cluster& cluster;
-    datadir::ReplicaData& data;
-    peers::Meetings& meetings;
-    peers::Peers& peers;
-    peers::MemberAddresses* addresses =
-        nullptr;                   // null: this replica was alone, and has no peer port
-    std::vector<Member> in_force;  // at the start
+    const Changes& changes;
+    const admission::Admission& admission;
     Logger& logger;
-    std::function<void()> wants_restart;  // it is not alone any more, and needs one
-    std::function<void()> has_left;       // it is not a member any more
   };
-  // Everything passed by reference must outlive the object.
-  explicit Membership(const Environment& environment);
+  // `in_force` and `newest` are those of the start. Everything passed by reference must outlive the
+  // object.
+  Membership(const Environment& environment, std::vector<Member> in_force, MembersAt newest);
+
+  View view() const;
+  // Listeners are called in the order of these calls, after the Cluster has changed.
+  using Listener = std::function<void(const View& view)>;
+  void listen(Listener listener) { listeners_.push_back(std::move(listener)); }
 
   // Call it after each turn.
-  void follow();
+  void follow(TimePoint now);
 
  private:
   Member with_disk(Member member) const;
-  std::vector<Member> to_meet() const;
-  void tell_meetings();
-  void change();
+  void publish();
 
   const Environment environment_;
+  std::vector<Listener> listeners_;
   std::vector<Member> in_force_;
   MembersAt newest_;
   // Members that have left. For a while they are still told the new list, so that they can tell it

@@ -1,41 +1,26 @@
 #pragma once
 
-#include <functional>
+#include <cstdint>
 #include <memory>
 #include <string>
 
-#include "base/cluster.h"
 #include "base/ids.h"
-#include "base/log.h"
-#include "base/status.h"
 #include "base/time.h"
-#include "datadir/replica_data.h"
-#include "env/state_files.h"
+#include "env/peer_state.h"
+#include "members/list_environment.h"
 #include "members/list_keeper.h"
-#include "net/event_loop.h"
-#include "peers/peers.h"
+#include "protocol/list_change.h"
 #include "transfer/state_fetcher.h"
 
 namespace rkv::members {
 
-// Brings a new replica into a cluster with replication 2pc or forward. There is no common log from
-// which it could catch up. So it fetches the state of a member twice: first while writes go on, and
-// then, when all members pause, the files that are new. With that state it starts again, and gets
-// its vote from the same member. For the loop's thread.
+// Brings a new replica into a cluster with replication 2pc or forward; PROTOCOL.txt has the rules.
+// It fetches the state of a member, starts again with it, and applies what has changed there since.
+// Only the last of these changes come while all members pause. For one thread.
 class Newcomer {
  public:
-  struct Environment {
-    const Cluster& cluster;
-    datadir::ReplicaData& data;
-    ListKeeper& keeper;
-    peers::Peers& peers;
-    env::StateSink& sink;
-    net::EventLoop& loop;
-    Logger& logger;
-    std::function<void(const char* why)> wants_restart;
-  };
-  // Everything passed by reference must outlive the object.
-  explicit Newcomer(const Environment& environment);
+  // Both must outlive the object.
+  Newcomer(const ListEnvironment& environment, ListKeeper& keeper);
   ~Newcomer();
   Newcomer(const Newcomer&) = delete;
   Newcomer& operator=(const Newcomer&) = delete;
@@ -47,36 +32,57 @@ class Newcomer {
 
  private:
   enum class Stage {
-    kLooking,   // for a member, and whether its state is here already
-    kFetching,  // while writes go on
-    kPausing,   // until no write is under way anywhere
-    kFetchingRest,
-    kVoting,  // the whole state is here
+    kLooking,     // for a member, and whether its state is here already
+    kFetching,    // that member's state
+    kCatchingUp,  // with its changes, while writes go on
+    kPausing,     // the same, until no write is under way anywhere and all of it is on disk here
+    kVoting,      // the whole state is here
     kDone,
   };
-  class Prefetch;
 
   void go_on();
-  void ask();
-  void take_answer(Stage asked_in, const Result<protocol::ListAnswer>& answer);
-  void answered(const protocol::ListAnswer& answer);
+  void enter(Stage stage);
+  void leave_member(const std::string& why);
   ReplicaId choose_member() const;
   bool has_vote() const;
-  void fetch(bool is_rest);
-  void fetched(bool is_rest, Duration took);
-  void enter(Stage stage);
+  std::string why_no_vote() const;
+  void ask_member();
+  void take_answer(const env::Called<protocol::ListAnswer>& called);
+  void fetch();
+  void watch_fetcher();
+  void fetched();
+  void ask_changes();
+  void take_changes(env::Called<protocol::ChangesPart> called);
+  void apply_changes(Position member_position);
+  void forget_origin();
+  // Wraps a callback that must not run after a change of the stage.
+  template <typename Callback>
+  auto in_this_stage(Callback callback);
 
-  const Environment environment_;
-  const std::unique_ptr<Prefetch> prefetch_;
-  const TimePoint started_ = net::EventLoop::read_clock();
+  const ListEnvironment& environment_;
+  ListKeeper& keeper_;
+  const TimePoint started_;
   Stage stage_ = Stage::kLooking;
-  datadir::StateOrigin origin_;  // of the state that is here
-  ReplicaId member_;             // that is asked
+  std::string problem_;  // why the last attempt has failed
+  env::Timers::Id timer_ = 0;
+
+  ReplicaId member_;  // that is asked
+  ReplicaId failed_;  // the last member whose state could not be fetched
   bool is_asking_ = false;
-  Position final_ = 0;  // of the member's state while all pause
+  bool is_older_release_ = false;  // the member notes no changes: the state is fetched in the pause
   std::unique_ptr<transfer::StateFetcher> fetcher_;
-  net::EventLoop::TimerId timer_ = 0;
-  // Callbacks hold this weakly: none runs after the object is destroyed.
+
+  ReplicaId source_;         // the member whose state is here, with its changes; none: no state
+  bool has_origin_ = false;  // the disk says that the state is an unchanged copy
+  bool is_saving_origin_ = false;
+  std::uint64_t notes_ = 0;  // of that member, from which changes were taken
+  bool is_asking_changes_ = false;
+  std::string changes_;        // the parts of an answer
+  Position caught_up_at_ = 0;  // the state on disk must be this far before the members pause
+  bool has_caught_up_ = false;
+
+  // Callbacks hold these weakly. Each stage has another token.
+  std::shared_ptr<bool> stage_token_ = std::make_shared<bool>(true);
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

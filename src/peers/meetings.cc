@@ -51,6 +51,7 @@ void Meetings::lost(ReplicaId peer, const std::string& reason) {
 }
 
 void Meetings::removed(const std::string& reason) {
+  if (environment_.save_removal) environment_.save_removal(reason);
   admission_.removed(reason, net::EventLoop::read_clock());
   settle();
 }

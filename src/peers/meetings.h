@@ -23,6 +23,8 @@ class Meetings {
     std::function<std::uint64_t()> batches;
     // Whether there is room for writes here.
     std::function<bool()> has_room;
+    // Keeps on disk that a peer has said that this replica was removed.
+    std::function<void(const std::string& reason)> save_removal = nullptr;
   };
   // Everything passed by reference must outlive the object.
   Meetings(const admission::Admission::Options& options, admission::Record record,

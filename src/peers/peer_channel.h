@@ -10,20 +10,12 @@
 #include "base/ids.h"
 #include "base/status.h"
 #include "base/time.h"
+#include "env/peer_state.h"
 #include "peers/peer_checks.h"
 #include "rpc/channel.h"
 #include "wire/peer_messages.h"
 
 namespace rkv::peers {
-
-// How a call of another replica ended.
-template <typename Answer>
-struct Called {
-  // kUnavailable: no answer came, or the replica did nothing. kUnknown: it may have done something.
-  Status status;
-  bool is_older_release = false;  // it failed because the replica does not know the procedure
-  Answer answer{};                // on success
-};
 
 // A connection to the peer port of one replica. For the loop's thread.
 class PeerChannel final : public rpc::Channel {
@@ -35,8 +27,8 @@ class PeerChannel final : public rpc::Channel {
         cluster_(cluster),
         to_(to.id) {}
 
-  // Calls a procedure, and checks the envelope of its answer. `done(Called<Answer>)` runs once, in
-  // a later turn or when the channel is destroyed.
+  // Calls a procedure, and checks the envelope of its answer. `done(env::Called<Answer>)` runs
+  // once, in a later turn or when the channel is destroyed.
   template <typename Wanted, typename Answer, typename Done>
   void ask(const wire::PeerProcedure<Wanted, Answer>& procedure, const Wanted& wanted,
            TimePoint deadline, Done done) {
@@ -44,10 +36,10 @@ class PeerChannel final : public rpc::Channel {
         procedure, {make_envelope(cluster_, to_), wanted}, deadline,
         [&cluster = cluster_, to = to_, done = std::move(done)](
             const rpc::CallOutcome& outcome, wire::PeerResultOf<Answer>& result) {
-          done(Called<Answer>{outcome.answered() ? check_result(cluster, to, result)
-                                                 : Status::unavailable(outcome.reason),
-                              outcome.error.re_status == RPC_PROCUNAVAIL,
-                              std::move(result.content)});
+          done(env::Called<Answer>{outcome.answered() ? check_result(cluster, to, result)
+                                                      : Status::unavailable(outcome.reason),
+                                   outcome.error.re_status == RPC_PROCUNAVAIL,
+                                   std::move(result.content)});
         });
   }
 

@@ -11,6 +11,7 @@
 namespace rkv::peers {
 namespace {
 
+constexpr std::size_t kProbesMax = 8;
 constexpr Duration kPassing = seconds(1);  // then a reason that may pass by itself is logged
 
 // If nothing comes through on a connection, it is closed as soon as the peer counts as down, and
@@ -295,6 +296,15 @@ std::unique_ptr<PeerChannel> Peers::open_channel(ReplicaId to) const {
   return std::make_unique<PeerChannel>(cluster_, *address, loop_, resolver_, logger_, options);
 }
 
+void Peers::probe(const ReplicaAddress& address, std::function<void(bool answers)> done) {
+  std::erase_if(probes_, [](const auto& probe) { return probe->is_done(); });
+  if (probes_.size() >= kProbesMax) return loop_.post([done = std::move(done)] { done(false); });
+  rpc::ChannelOptions options;
+  options.source = options_.source;
+  probes_.push_back(std::make_unique<AddressProbe>(cluster_, address, loop_, resolver_, logger_,
+                                                   options, std::move(done)));
+}
+
 void Peers::heard_from(ReplicaId peer) {
   const auto found = peers_.find(peer);
   if (found == peers_.end() || found->second.channel == nullptr) return;
@@ -314,8 +324,8 @@ Features Peers::common_features() const {
   return common;
 }
 
-std::vector<PeerState> Peers::states() const {
-  std::vector<PeerState> states;
+std::vector<env::PeerState> Peers::states() const {
+  std::vector<env::PeerState> states;
   for (const auto& [id, peer] : peers_) states.push_back(peer.state);
   return states;
 }

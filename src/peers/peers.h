@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -16,6 +17,7 @@
 #include "env/transport.h"
 #include "net/event_loop.h"
 #include "net/resolver.h"
+#include "peers/address_probe.h"
 #include "peers/meetings.h"
 #include "peers/peer_channel.h"
 #include "protocol/message.h"
@@ -27,14 +29,6 @@ namespace rkv::peers {
 // The most bytes of a message between replicas, and of its answer. The longest one is a promise
 // with every vote that an acceptor may hold.
 constexpr std::size_t kPeerRecordSizeMax = std::size_t{16} << 20;
-
-// Another replica, as this one sees it.
-struct PeerState {
-  ReplicaId id;
-  bool up = false;
-  std::string reason;  // why it is down
-  TimePoint since;     // when `up` last changed
-};
 
 // The connections to the other replicas: two to each, over which KV_PEER_PROG is called. One
 // carries meetings and urgent messages, the other one all other messages. So large values on a slow
@@ -81,21 +75,21 @@ class Peers final : public env::Transport<protocol::Message> {
   void send(ReplicaId to, std::shared_ptr<const protocol::Message> message, Done done) override;
 
   // Calls a procedure of a peer, on the connection for large messages. It fails at once if the peer
-  // is down. A reason names the peer. `done(Called<Answer>)` runs in a later turn, and not after
-  // this object is destroyed.
+  // is down. A reason names the peer. `done(env::Called<Answer>)` runs in a later turn, and not
+  // after this object is destroyed.
   template <typename Wanted, typename Answer, typename Finished>
   void call(const wire::PeerProcedure<Wanted, Answer>& procedure, ReplicaId to,
             const Wanted& wanted, Finished done) {
     const std::weak_ptr<bool> alive = alive_;
     if (!is_up(to)) {
       loop_.post([alive, done = std::move(done), status = why_down(to)] {
-        if (!alive.expired()) done(Called<Answer>{status});
+        if (!alive.expired()) done(env::Called<Answer>{status});
       });
       return;
     }
     peers_.at(to).large_channel->ask(
         procedure, wanted, loop_.now() + options_.call_timeout,
-        [alive, to, done = std::move(done)](Called<Answer> called) {
+        [alive, to, done = std::move(done)](env::Called<Answer> called) {
           const Status status = called.status;
           if (!status.ok()) called.status = {status.code(), name_of(to) + ": " + status.reason()};
           if (!alive.expired()) done(std::move(called));
@@ -104,11 +98,14 @@ class Peers final : public env::Transport<protocol::Message> {
   // A further connection to a peer, for calls that take long. Null if it is no member.
   std::unique_ptr<PeerChannel> open_channel(ReplicaId to) const;
 
+  // See AddressProbe. With too many at once, the answer is no.
+  void probe(const ReplicaAddress& address, std::function<void(bool answers)> done);
+
   // A peer has called this replica, so it is running: connects to it at once if there is no
   // connection.
   void heard_from(ReplicaId peer);
 
-  std::vector<PeerState> states() const;
+  std::vector<env::PeerState> states() const;
   bool is_up(ReplicaId peer) const;
   // The features that this replica and all its peers have. A peer that is down has none.
   Features common_features() const;
@@ -121,7 +118,7 @@ class Peers final : public env::Transport<protocol::Message> {
 
  private:
   struct Peer {
-    PeerState state;
+    env::PeerState state;
     ReplicaAddress address;
     std::unique_ptr<PeerChannel> channel;        // for meetings and urgent messages
     std::unique_ptr<PeerChannel> large_channel;  // for all others
@@ -158,6 +155,7 @@ class Peers final : public env::Transport<protocol::Message> {
   const Options options_;
   Listener* listener_ = nullptr;
   std::map<ReplicaId, Peer> peers_;
+  std::vector<std::unique_ptr<AddressProbe>> probes_;
   std::string why_refused_;
   // Callbacks of call() hold this weakly.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -12,17 +12,8 @@
 
 namespace rkv::protocol {
 
-// A change of the member list under replication 2pc or forward, where each write needs every
-// member. One replica drives it (list_driver.h), and all others take part (list_keeper.h). While
-// the voters change, no write is under way:
-//
-//   1. Pause. Every member stops beginning writes, and ends those under way. It goes on by itself
-//      if it hears nothing of the driver for a while.
-//   2. Prepare. Every earlier and every new member writes the next list down, and waits from then
-//      on for the outcome, over restarts too. One that is to leave serves no clients any more.
-//   3. Decide. The driver writes the list down as the one in force. Before, the change is aborted.
-//   4. The others hear of the list in meetings (MEET), and write it down as the one in force too. A
-//      member begins writes again when all members have the same voters.
+// The messages and records of a change of members under replication 2pc and forward.
+// src/members/PROTOCOL.txt has the rules.
 
 using Transactions = std::vector<protocol::TransactionNumber>;
 
@@ -39,7 +30,7 @@ enum class ListStep : std::uint32_t {  // kv_list_step
 
 struct ListRequest {         // kv_list_request
   std::uint32_t step = 0;    // a ListStep, or a value of another release
-  std::uint64_t change = 0;  // the number of this change, drawn at random
+  std::uint64_t change = 0;  // of this change, drawn at random; kState: ChangesPart::notes, or 0
   Position present = 0;      // the slot of the list that it changes
   // kPause: whether the voters change. kState: whether the members shall pause now.
   bool pauses = false;
@@ -76,6 +67,36 @@ struct ListAnswer {      // kv_list_answer
   }
 };
 
+// A new replica asks a member what has changed in its state. The answer is an encoded
+// kv::StateChanges, in parts.
+constexpr std::size_t kChangesPartMax = std::size_t{1} << 20;   // bytes
+constexpr std::size_t kChangesSizeMax = std::size_t{32} << 20;  // of all parts of one answer
+struct ChangesWanted {                                          // kv_changes_wanted
+  std::uint64_t notes = 0;   // of the last answer; 0: the new replica has an unchanged copy
+  Position after = 0;        // the position of its state
+  std::uint32_t offset = 0;  // the bytes that it has of the answer
+  static void fields(auto& io, auto& it) { io(it.notes, it.after, it.offset); }
+};
+struct ChangesPart {        // kv_changes_part
+  std::uint64_t notes = 0;  // identifies the member's notes; 0: it does not have these changes
+  Position position = 0;    // of the member's state
+  std::uint32_t size = 0;   // of all parts
+  std::string data;
+  static void fields(auto& io, auto& it) {
+    io(it.notes, it.position, it.size, xdr::bytes(it.data, kChangesPartMax));
+  }
+};
+
+// The member of whose state a new replica has an unchanged copy on its disk.
+struct StateOrigin {
+  ReplicaId replica;
+  Position position = 0;
+  // Of a new replica whose state is no such copy. The default value means that it has its vote.
+  static StateOrigin unknown() { return {{}, 1}; }
+  bool operator==(const StateOrigin&) const = default;
+  static void fields(auto& io, auto& it) { io(it.replica, it.position); }
+};
+
 // What a replica keeps on disk of the member list. One value, so it changes at one moment.
 struct ListRecord {
   MembersAt members;  // in force; slot 0: the replicas file is
@@ -93,9 +114,12 @@ struct ListRecord {
   }
 };
 
-// The record of a replica that has `record`, and hears that this later list is in force.
+// The record of a replica that has `record`, and hears that this later list is in force. It may
+// have missed lists that keep the voters. It has prepared every list that changes them, so a list
+// with the prepared voters shows that the prepared list was decided, together with its outcomes.
 inline ListRecord with_decided(const ListRecord& record, const MembersAt& list) {
-  const bool is_expected = record.change != 0 && record.next.slot == list.slot;
+  const bool is_expected = record.change != 0 && list.slot >= record.next.slot &&
+                           list.list.voters() == record.next.list.voters();
   return {list, is_expected ? record.next_committed : record.committed, 0, {}, {}, {}};
 }
 

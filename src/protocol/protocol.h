@@ -115,6 +115,9 @@ class Protocol {
     return false;
   }
 
+  // This replica is new and has taken part in nothing. Its state has caught up to this position.
+  virtual void skip_to(Position /*applied*/) {}
+
   // ---- Roles that can be stopped while the others run, to test failures ----
 
   // Their names; empty if the protocol has none.

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "kv/change_notes.h"
 
 namespace rkv::replica {
 namespace {
@@ -201,6 +202,12 @@ ManagerCounters Manager::counters() const {
   counters.role_failures = role_switch_.failures();
   counters.roles_stopped = role_switch_.stopped();
   return counters;
+}
+
+void Manager::catch_up(kv::StateChanges changes) {
+  state_machine_.catch_up(std::move(changes));
+  protocol_->skip_to(store_.applied());
+  saver_.save_soon();
 }
 
 void Manager::when_at(Position position, std::function<void()> reached) {

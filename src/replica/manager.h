@@ -135,6 +135,13 @@ class Manager {
   void pause(bool is_paused) { queue_.add(protocol::Pause{is_paused}); }
   void set_members(protocol::SetMembers members) { queue_.add(std::move(members)); }
   const protocol::Protocol& protocol() const { return *protocol_; }
+  // For a new replica under such a protocol, and for the member whose state it copies. See
+  // kv::StateMachine. catch_up() also begins to save the state.
+  void watch_changes(kv::StateMachine::Watcher watcher) {
+    state_machine_.watch(std::move(watcher));
+  }
+  void catch_up(kv::StateChanges changes);
+  void load_sessions() { state_machine_.load_sessions(); }
   // Saves everything that is applied without the usual delay.
   void save_soon() { saver_.save_soon(); }
 

@@ -5,8 +5,6 @@
 #include <string_view>
 #include <utility>
 
-#include "members/list_changes.h"
-#include "members/log_changes.h"
 #include "posix/system.h"
 
 namespace rkv::daemon {
@@ -71,11 +69,19 @@ ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir
       peer_service_(environment.cluster, meetings_, manager_, peers_, environment.peer_server,
                     environment.logger),
       state_transfer_(make_state_transfer()),
+      calls_(peers_),
       changes_(make_changes()),
-      membership_(make_membership()),
-      editor_({environment.cluster, *changes_, manager_, peers_, meetings_,
+      membership_({environment.cluster, changes_, meetings_.admission(), environment.logger},
+                  in_force_, data_->members.newest()),
+      editor_({environment.cluster, changes_, manager_, meetings_.admission(), calls_,
                [this](const ReplicaAddress& own) { return check_own_address(own); }}),
       role_log_(environment.logger) {
+  membership_.listen([this](const members::Membership::View& view) { members_changed(view); });
+  if (const members::Membership::View view = membership_.view(); view.newest.slot != 0) {
+    meetings_.set_members(view.newest, view.disks, view.on_disk);
+  }
+  if (const std::string removal = data_->members.removal(data_->record.disk); !removal.empty())
+    meetings_.removed(removal);
   client_service_.serve_members(editor_);
   service::StatusService& status = client_service_.status();
   status.show_peers(peers_);
@@ -106,7 +112,10 @@ peers::Meetings ReplicaNode::make_meetings() {
           [this](const admission::Record& record, std::function<void()> done) {
             data_->metadata.save(record, std::move(done));
           },
-          [this] { return data_->files.batches(); }, [this] { return manager_.role().has_room; }},
+          [this] { return batches(); }, [this] { return manager_.role().has_room; },
+          [this](const std::string& reason) {
+            data_->members.note_removal(data_->record.disk, reason);
+          }},
       environment_.loop, environment_.logger);
 }
 
@@ -138,25 +147,45 @@ std::unique_ptr<transfer::StateTransfer> ReplicaNode::make_state_transfer() {
       environment_.options.compare_interval, environment_.restart});
 }
 
-std::unique_ptr<members::Changes> ReplicaNode::make_changes() {
+members::Changes& ReplicaNode::make_changes() {
+  const Cluster& cluster = environment_.cluster;
   if (protocol_.paxos != nullptr) {
-    return std::make_unique<members::LogChanges>(
-        members::LogChanges::Environment{environment_.cluster, data_->files.store(), manager_,
-                                         *protocol_.paxos, peers_, environment_.logger});
+    return log_changes_.emplace(
+        members::LogChanges::Environment{cluster, data_->files.store(), manager_, *protocol_.paxos,
+                                         meetings_.admission(), calls_, environment_.logger});
   }
-  return std::make_unique<members::ListChanges>(members::ListChanges::Environment{
-      environment_.cluster, *data_, manager_, meetings_, peers_, environment_.loop,
-      environment_.logger, peer_service_, environment_.metrics, environment_.restart});
+  return list_wiring_
+      .emplace(ListWiring::Parts{cluster, *data_, manager_, meetings_, peers_, calls_,
+                                 peer_service_, environment_.metrics, environment_.loop,
+                                 environment_.logger, environment_.restart})
+      .changes();
 }
 
-members::Membership ReplicaNode::make_membership() {
-  const auto wants_restart = [this] {
-    environment_.restart("to start again as a member of a cluster");
-  };
+void ReplicaNode::members_changed(const members::Membership::View& view) {
+  // A restart, and a start without a replicas file, need the list on disk.
+  if (view.on_disk) data_->members.note_list_on_disk();
+  if (addresses_ == nullptr) {
+    if (view.on_disk) environment_.restart("to start again as a member of a cluster");
+    return;
+  }
+  data_->members.keep_newest(view.newest);
+  for (const Member& member : view.to_meet) {
+    if (member.address.id == environment_.cluster.self) data_->members.note_self(member);
+  }
+  addresses_->set_replicas(environment_.cluster.replicas);
+  peers_.keep_members();
+  meetings_.set_members(view.newest, view.disks, view.on_disk);
+  peers_.connect_new();
   // Writes that wait here might wait long, and the clients shall ask which replicas to use now.
-  const auto has_left = [this] { environment_.client_server.hang_up(); };
-  return members::Membership({environment_.cluster, *data_, meetings_, peers_, addresses_.get(),
-                              in_force_, environment_.logger, wants_restart, has_left});
+  if (view.has_just_left) environment_.client_server.hang_up();
+}
+
+// Without a log the position counts. That of a new replica goes back if it takes the state of
+// another member, and its directory would then look like an old copy.
+std::uint64_t ReplicaNode::batches() const {
+  const Member* const self = changes_.in_force().list.find(environment_.cluster.self);
+  const bool is_new = self != nullptr && !self->votes;
+  return is_new && data_->files.log() == nullptr ? 0 : data_->files.batches();
 }
 
 // A replica that is alone has no port for others yet.
@@ -206,8 +235,8 @@ Status ReplicaNode::begin(const Ports& ports) {
 // The clock is read again, because reading the sockets took time.
 void ReplicaNode::turn() {
   manager_.turn(net::EventLoop::read_clock());
-  changes_->after_turn();
-  membership_.follow();
+  changes_.after_turn();
+  membership_.follow(environment_.loop.now());
   const protocol::Role role = manager_.role();
   role_log_.log_problem(role);
   if (protocol_.paxos != nullptr)

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -10,17 +11,20 @@
 #include "datadir/replica_data.h"
 #include "members/changes.h"
 #include "members/editor.h"
+#include "members/log_changes.h"
 #include "members/membership.h"
 #include "peers/meetings.h"
 #include "peers/member_addresses.h"
 #include "peers/peer_service.h"
 #include "peers/peers.h"
 #include "replica/manager.h"
+#include "rkvd/list_wiring.h"
 #include "rkvd/make_protocol.h"
 #include "rkvd/node.h"
 #include "rkvd/role_failures.h"
 #include "rkvd/role_log.h"
 #include "service/client_service.h"
+#include "transfer/rpc_calls.h"
 #include "transfer/state_transfer.h"
 
 namespace rkv::daemon {
@@ -50,8 +54,9 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   peers::Peers make_peers();
   replica::Manager make_manager();
   std::unique_ptr<transfer::StateTransfer> make_state_transfer();
-  std::unique_ptr<members::Changes> make_changes();
-  members::Membership make_membership();
+  members::Changes& make_changes();
+  void members_changed(const members::Membership::View& view);
+  std::uint64_t batches() const;
   Status check_own_address(const ReplicaAddress& own) const;
   Status begin_role_failures();
 
@@ -70,7 +75,10 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   peers::PeerService peer_service_;
   const std::unique_ptr<transfer::StateTransfer>
       state_transfer_;  // under paxos, unless it is alone
-  const std::unique_ptr<members::Changes> changes_;
+  transfer::RpcCalls calls_;
+  std::optional<members::LogChanges> log_changes_;  // under paxos
+  std::optional<ListWiring> list_wiring_;           // else
+  members::Changes& changes_;
   members::Membership membership_;
   members::Editor editor_;
   std::unique_ptr<RoleFailures> role_failures_;  // null without --fail

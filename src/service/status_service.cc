@@ -122,10 +122,10 @@ kv_twopc_status StatusService::twopc_status(const twopc::View& view,
   return twopc;
 }
 
-std::vector<peers::PeerState> StatusService::peer_states() const {
+std::vector<env::PeerState> StatusService::peer_states() const {
   if (peers_ == nullptr) return {};
-  std::vector<peers::PeerState> states = peers_->states();
-  std::erase_if(states, [this](const peers::PeerState& peer) {
+  std::vector<env::PeerState> states = peers_->states();
+  std::erase_if(states, [this](const env::PeerState& peer) {
     const MemberList& members = cluster_.members;
     return !members.members.empty() && members.find(peer.id) == nullptr;  // it has just left
   });
@@ -135,10 +135,10 @@ std::vector<peers::PeerState> StatusService::peer_states() const {
 void StatusService::send_status(rpc::Reply<kv_status_result> reply,
                                 const kv::StateHash* hash) const {
   std::vector<kv_counter> wire_counters = counters(reply.transport());
-  std::vector<peers::PeerState> states = peer_states();
+  std::vector<env::PeerState> states = peer_states();
   std::vector<kv_peer> wire_peers;
   wire_peers.reserve(states.size());
-  for (peers::PeerState& state : states) {
+  for (env::PeerState& state : states) {
     if (state.reason.size() > kReasonSizeMax) state.reason.resize(kReasonSizeMax);
     wire_peers.push_back({state.id.value, state.up ? TRUE : FALSE,
                           wire::string_to_wire(state.reason),

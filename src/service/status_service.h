@@ -35,7 +35,7 @@ class StatusService {
 
  private:
   std::vector<kv_counter> counters(net::Transport transport) const;
-  std::vector<peers::PeerState> peer_states() const;
+  std::vector<env::PeerState> peer_states() const;
   kv_paxos_status paxos_status() const;
   kv_twopc_status twopc_status(const twopc::View& view, std::vector<kv_txn_in_doubt>* parts) const;
   void send_status(rpc::Reply<kv_status_result> reply, const kv::StateHash* hash) const;

@@ -117,12 +117,12 @@ void StateComparer::begin(Position position) {
     hasher_.begin([this](const std::optional<kv::StateHash>& hash) { hashed(hash); });
   });
   missing_ = 0;
-  for (const peers::PeerState& peer : environment_.peers.states()) {
+  for (const env::PeerState& peer : environment_.peers.states()) {
     if (peer.up) ask(peer);
   }
 }
 
-void StateComparer::ask(const peers::PeerState& peer) {
+void StateComparer::ask(const env::PeerState& peer) {
   std::unique_ptr<peers::PeerChannel> channel = environment_.peers.open_channel(peer.id);
   if (channel == nullptr) return;
   ++missing_;

@@ -66,7 +66,7 @@ class StateComparer {
   void wait(Duration pause);
   void look_if_leader();
   void begin(Position position);
-  void ask(const peers::PeerState& peer);
+  void ask(const env::PeerState& peer);
   void hashed(const std::optional<kv::StateHash>& hash);
   void end_if_complete();
   void judge();

@@ -4,17 +4,12 @@
 #include <functional>
 #include <utility>
 
-#include "wire/peer_messages.h"
-
 namespace rkv::transfer {
 namespace {
 
-constexpr Duration kCopyTime =
-    seconds(600);                            // in which another replica copies and hashes its state
-constexpr Duration kPartTime = seconds(60);  // with a limited rate, parts come late
-constexpr Duration kAttemptPause = seconds(1);  // between two attempts
-constexpr Duration kLoyalty = seconds(30);      // in which a source may restart
-constexpr std::size_t kUnwrittenMax = 4;        // parts in memory that wait for the disk
+constexpr Duration kAttemptPause = seconds(1);     // between two attempts
+constexpr Duration kSameSourceTime = seconds(30);  // in which a source may restart
+constexpr std::size_t kUnwrittenMax = 4;           // parts in memory that wait for the disk
 
 // A name must not lead out of the folder.
 bool is_plain(const std::string& name) {
@@ -27,7 +22,7 @@ bool is_plain(const std::string& name) {
 }
 
 template <typename Answer>
-std::string reason_of(const peers::Called<Answer>& failed) {
+std::string reason_of(const env::Called<Answer>& failed) {
   return failed.is_older_release ? "its release does not send its state" : failed.status.reason();
 }
 
@@ -37,7 +32,7 @@ StateFetcher::StateFetcher(Environment environment) : environment_(std::move(env
 
 StateFetcher::~StateFetcher() {
   alive_.reset();
-  environment_.loop.cancel_timer(retry_timer_);
+  environment_.timers.cancel(retry_timer_);
 }
 
 void StateFetcher::need(Position above, ReplicaId leader) {
@@ -47,9 +42,9 @@ void StateFetcher::need(Position above, ReplicaId leader) {
 }
 
 // Those that may be asked.
-std::vector<peers::PeerState> StateFetcher::peers() const {
-  std::vector<peers::PeerState> all = environment_.peers.states();
-  const auto is_wanted = [this](const peers::PeerState& peer) {
+std::vector<env::PeerState> StateFetcher::peers() const {
+  std::vector<env::PeerState> all = environment_.peers.states();
+  const auto is_wanted = [this](const env::PeerState& peer) {
     const std::vector<ReplicaId>& wanted = environment_.wanted;
     return std::find(wanted.begin(), wanted.end(), peer.id) != wanted.end();
   };
@@ -60,13 +55,13 @@ std::vector<peers::PeerState> StateFetcher::peers() const {
 // The next one that is up, in the order of their numbers, and the leader last. Every replica has
 // files of its own, so a source that has sent some is asked again.
 ReplicaId StateFetcher::next_source() const {
-  if (environment_.loop.now() < loyal_until_)
+  if (environment_.timers.now() < same_source_until_)
     return environment_.peers.is_up(source_) ? source_ : ReplicaId{};
   std::vector<ReplicaId> sources;
-  for (const peers::PeerState& peer : peers()) {
+  for (const env::PeerState& peer : peers()) {
     if (peer.up && peer.id != leader_) sources.push_back(peer.id);
   }
-  for (const peers::PeerState& peer : peers()) {
+  for (const env::PeerState& peer : peers()) {
     if (peer.up && peer.id == leader_) sources.push_back(peer.id);
   }
   if (sources.empty()) return {};
@@ -80,16 +75,16 @@ void StateFetcher::ask_next() {
   if (next == ReplicaId{}) return;
   source_ = next;
   is_fetching_ = true;
+  is_source_damaged_ = false;
   expected_bytes_ = 0;
   ++attempt_;
-  channel_ = environment_.peers.open_channel(source_);
-  if (channel_ == nullptr) return fail("it is not a member any more");
-  channel_->ask(wire::kStateFiles, {above_}, environment_.loop.now() + kCopyTime,
-                [this, alive = std::weak_ptr<bool>(alive_), attempt = attempt_](const auto& files) {
-                  if (alive.expired() || attempt != attempt_) return;
-                  if (!files.status.ok()) return fail(reason_of(files));
-                  begin(files.answer);
-                });
+  environment_.peers.state_files(
+      source_, {above_},
+      [this, alive = std::weak_ptr<bool>(alive_), attempt = attempt_](const auto& files) {
+        if (alive.expired() || attempt != attempt_) return;
+        if (!files.status.ok()) return fail(reason_of(files));
+        begin(files.answer);
+      });
 }
 
 void StateFetcher::begin(const env::StateFiles& files) {
@@ -136,22 +131,20 @@ void StateFetcher::read_on() {
 
 void StateFetcher::ask_part(std::uint32_t size) {
   is_waiting_ = true;
-  channel_->ask(wire::kStatePart,
-                {files_.copy, static_cast<std::uint32_t>(file_), present_[file_], size},
-                environment_.loop.now() + kPartTime,
-                [this, alive = std::weak_ptr<bool>(alive_), attempt = attempt_, size](auto part) {
-                  if (alive.expired() || attempt != attempt_) return;
-                  is_waiting_ = false;
-                  if (!part.status.ok()) return fail(reason_of(part));
-                  if (part.answer.data.size() != size)
-                    return fail("it sends parts of another size");
-                  take(std::move(part.answer.data));
-                  read_on();
-                });
+  environment_.peers.state_part(
+      {files_.copy, static_cast<std::uint32_t>(file_), present_[file_], size},
+      [this, alive = std::weak_ptr<bool>(alive_), attempt = attempt_, size](auto part) {
+        if (alive.expired() || attempt != attempt_) return;
+        is_waiting_ = false;
+        if (!part.status.ok()) return fail(reason_of(part));
+        if (part.answer.data.size() != size) return fail("it sends parts of another size");
+        take(std::move(part.answer.data));
+        read_on();
+      });
 }
 
 void StateFetcher::take(std::string part) {
-  loyal_until_ = environment_.loop.now() + kLoyalty;
+  same_source_until_ = environment_.timers.now() + kSameSourceTime;
   present_[file_] += part.size();
   received_bytes_ += part.size();
   ++unwritten_;
@@ -167,25 +160,31 @@ void StateFetcher::take(std::string part) {
 
 void StateFetcher::finish() {
   is_waiting_ = true;  // nothing else is to be done
+  is_finishing_ = true;
   environment_.sink.finish(
       [this, alive = std::weak_ptr<bool>(alive_), attempt = attempt_](const Status& status) {
         if (alive.expired() || attempt != attempt_) return;
-        if (!status.ok()) return fail(status.reason());
+        if (!status.ok()) {
+          is_finishing_ = false;
+          is_source_damaged_ = true;
+          same_source_until_ = kLongAgo;
+          return fail(status.reason());
+        }
         environment_.logger.info("the state of replica {} is complete", source_.value);
         environment_.complete();
       });
 }
 
-// Tries another replica after a pause. The channel must not be destroyed within its own callback.
+// Tries another replica after a pause.
 void StateFetcher::fail(const std::string& reason) {
   const std::string line =
       "cannot fetch the state of replica " + std::to_string(source_.value) + ": " + reason;
   if (std::exchange(failure_, line) != line) environment_.logger.warning("{}", line);
   ++attempt_;
-  retry_timer_ = environment_.loop.add_timer(environment_.loop.now() + kAttemptPause, [this] {
+  ++failures_;
+  retry_timer_ = environment_.timers.after(kAttemptPause, [this] {
     retry_timer_ = 0;
     is_fetching_ = false;
-    channel_.reset();
   });
 }
 

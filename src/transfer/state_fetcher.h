@@ -13,20 +13,20 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "env/state_files.h"
-#include "net/event_loop.h"
-#include "peers/peers.h"
+#include "env/timers.h"
+#include "transfer/peer_calls.h"
 
 namespace rkv::transfer {
 
 // Fetches the whole state of another replica when this one has missed writes that no log keeps any
 // more. It asks one replica after another until a state is complete; files that have arrived stay.
-// For the loop's thread.
+// For one thread.
 class StateFetcher {
  public:
   struct Environment {
-    const peers::Peers& peers;
+    PeerCalls& peers;
     env::StateSink& sink;
-    net::EventLoop& loop;
+    env::Timers& timers;
     Logger& logger;
     // Only these are asked, if any of them is still a member; none: all may be.
     std::vector<ReplicaId> wanted;
@@ -48,13 +48,19 @@ class StateFetcher {
   Position position() const { return files_.position; }
   std::uint64_t received_bytes() const { return received_bytes_; }  // of the present state
   std::uint64_t expected_bytes() const { return expected_bytes_; }  // 0: none is being fetched
+  // Attempts that have failed, and whether the last one brought a state that is damaged.
+  std::size_t failures() const { return failures_; }
+  const std::string& failure() const { return failure_; }  // a line about the last one
+  bool is_source_damaged() const { return is_source_damaged_; }
+  // All files are here, and the sink checks them or has taken them: it cannot be stopped any more.
+  bool is_finishing() const { return is_finishing_; }
   // A line for STATUS; empty if no state is being fetched.
   std::string progress() const;
 
  private:
   void ask_next();
   ReplicaId next_source() const;
-  std::vector<peers::PeerState> peers() const;
+  std::vector<env::PeerState> peers() const;
   void begin(const env::StateFiles& files);
   void read_on();
   void ask_part(std::uint32_t size);
@@ -66,13 +72,15 @@ class StateFetcher {
   Position above_ = 0;
   ReplicaId leader_;
   bool is_fetching_ = false;
-  ReplicaId source_;                             // that is asked, or was asked last
-  std::unique_ptr<peers::PeerChannel> channel_;  // to the source
-  std::uint64_t attempt_ = 0;                    // callbacks of earlier attempts do nothing
-  net::EventLoop::TimerId retry_timer_ = 0;
+  ReplicaId source_;           // that is asked, or was asked last
+  std::uint64_t attempt_ = 0;  // callbacks of earlier attempts do nothing
+  env::Timers::Id retry_timer_ = 0;
+  std::size_t failures_ = 0;
+  bool is_source_damaged_ = false;
+  bool is_finishing_ = false;
   std::string failure_;  // of the last attempt
   // Until then no other source is asked: this one has sent files that only it can complete.
-  TimePoint loyal_until_ = kLongAgo;
+  TimePoint same_source_until_ = kLongAgo;
 
   env::StateFiles files_;
   std::vector<std::uint64_t> present_;  // bytes of each file that have arrived

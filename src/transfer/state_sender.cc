@@ -14,30 +14,19 @@ std::uint64_t size_of(const env::StateFiles& copy) {
 
 }  // namespace
 
-StateSender::StateSender(env::StateSource& source, KeepLog keep_log, net::EventLoop& loop,
+StateSender::StateSender(env::StateSource& source, KeepLog keep_log, env::Timers& timers,
                          Logger& logger, const Options& options)
     : source_(source),
       keep_log_(std::move(keep_log)),
-      loop_(loop),
+      timers_(timers),
       logger_(logger),
       options_(options) {}
 
-StateSender::~StateSender() { loop_.cancel_timer(idle_timer_); }
+StateSender::~StateSender() { timers_.cancel(idle_timer_); }
 
-void StateSender::serve(peers::PeerService& service, Metrics& metrics) {
-  metrics.add_counter(
-      "state_bytes_sent", "bytes of its state that this replica has sent to others",
-      [this] { return sent_bytes_; }, Metric::Shown::kOverTcp);
-  service.add(wire::kStateFiles, [this](ReplicaId to, const wire::StateWanted& wanted, auto done) {
-    files(to, wanted, std::move(done));
-  });
-  service.add(wire::kStatePart, [this](ReplicaId to, const wire::StatePartWanted& wanted,
-                                       auto done) { part(to, wanted, std::move(done)); });
-}
-
-void StateSender::files(ReplicaId to, const wire::StateWanted& wanted, FilesDone done) {
+void StateSender::files(ReplicaId to, const env::StateWanted& wanted, FilesDone done) {
   const bool is_in_use = (has_copy_ || is_copying_) && receiver_ != to &&
-                         loop_.now() < used_at_ + options_.turn_idle_max;
+                         timers_.now() < used_at_ + options_.turn_idle_max;
   if (is_copying_ || is_in_use) {
     return done(Status(StatusCode::kBusy, "it sends its state to replica " +
                                               std::to_string(receiver_.value) + " now"));
@@ -79,7 +68,7 @@ void StateSender::done_with(ReplicaId receiver) {
 // meanwhile.
 void StateSender::used_by(ReplicaId receiver) {
   receiver_ = receiver;
-  used_at_ = loop_.now();
+  used_at_ = timers_.now();
   keep_log_(used_at_ + options_.log_kept, copy_bytes_);
   if (idle_timer_ == 0) look_for_idle();
 }
@@ -87,15 +76,15 @@ void StateSender::used_by(ReplicaId receiver) {
 void StateSender::look_for_idle() {
   const TimePoint idle_at = used_at_ + options_.copy_idle_max;
   idle_timer_ = 0;
-  if (loop_.now() < idle_at || is_copying_) {
-    idle_timer_ = loop_.add_timer(std::max(idle_at, loop_.now() + options_.turn_idle_max),
-                                  [this] { look_for_idle(); });
+  if (timers_.now() < idle_at || is_copying_) {
+    idle_timer_ = timers_.after(std::max(idle_at - timers_.now(), options_.turn_idle_max),
+                                [this] { look_for_idle(); });
   } else if (std::exchange(has_copy_, false)) {
     source_.drop_copy();
   }
 }
 
-void StateSender::part(ReplicaId to, const wire::StatePartWanted& wanted, PartDone done) {
+void StateSender::part(ReplicaId to, const env::StatePartWanted& wanted, PartDone done) {
   if (!has_copy_ || wanted.copy != copies_ || to != receiver_) {
     return done(Status::unavailable("this copy of the state is gone"));
   }
@@ -105,32 +94,32 @@ void StateSender::part(ReplicaId to, const wire::StatePartWanted& wanted, PartDo
   }
   used_by(to);
   const TimePoint when = time_for(wanted.size);
-  if (when <= loop_.now()) return read(wanted, std::move(done));
-  loop_.add_timer(when, [this, alive = std::weak_ptr<bool>(alive_), wanted,
-                         waiting = std::make_shared<PartDone>(std::move(done))] {
+  if (when <= timers_.now()) return read(wanted, std::move(done));
+  timers_.after(when - timers_.now(), [this, alive = std::weak_ptr<bool>(alive_), wanted,
+                                       waiting = std::make_shared<PartDone>(std::move(done))] {
     if (!alive.expired()) read(wanted, std::move(*waiting));
   });
 }
 
 // When the next part of this size may be sent.
 TimePoint StateSender::time_for(std::uint64_t bytes) {
-  if (options_.bytes_per_second == 0) return loop_.now();
+  if (options_.bytes_per_second == 0) return timers_.now();
   constexpr std::uint64_t kMicrosecond = 1000000;
-  const TimePoint when = std::max(next_part_at_, loop_.now());
+  const TimePoint when = std::max(next_part_at_, timers_.now());
   next_part_at_ =
       when +
       microseconds(static_cast<std::int64_t>(bytes * kMicrosecond / options_.bytes_per_second));
   return when;
 }
 
-void StateSender::read(const wire::StatePartWanted& wanted, PartDone done) {
+void StateSender::read(const env::StatePartWanted& wanted, PartDone done) {
   source_.read(wanted.file, wanted.offset, wanted.size,
                [this, alive = std::weak_ptr<bool>(alive_),
                 waiting = std::make_shared<PartDone>(std::move(done))](Result<std::string> part) {
                  if (alive.expired()) return;
                  if (!part.ok()) return (*waiting)(part.status());
                  sent_bytes_ += part.value().size();
-                 (*waiting)(wire::StatePart{std::move(part).value()});
+                 (*waiting)(env::StatePart{std::move(part).value()});
                });
 }
 

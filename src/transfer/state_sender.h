@@ -7,18 +7,15 @@
 
 #include "base/ids.h"
 #include "base/log.h"
-#include "base/metrics.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "base/unique_function.h"
 #include "env/state_files.h"
-#include "net/event_loop.h"
-#include "peers/peer_service.h"
-#include "wire/peer_messages.h"
+#include "env/timers.h"
 
 namespace rkv::transfer {
 
-// Sends the whole state of this replica to others, to one of them at a time. For the loop's thread.
+// Sends the whole state of this replica to others, to one of them at a time. For one thread.
 class StateSender {
  public:
   struct Options {
@@ -33,37 +30,33 @@ class StateSender {
   // `keep_log` keeps this many bytes more of the log until a time. Everything passed by reference
   // must outlive the object.
   using KeepLog = std::function<void(TimePoint until, std::uint64_t bytes)>;
-  StateSender(env::StateSource& source, KeepLog keep_log, net::EventLoop& loop, Logger& logger,
+  StateSender(env::StateSource& source, KeepLog keep_log, env::Timers& timers, Logger& logger,
               const Options& options);
   ~StateSender();
   StateSender(const StateSender&) = delete;
   StateSender& operator=(const StateSender&) = delete;
 
-  // Adds STATE_FILES, STATE_PART and its counter. Neither service nor registry may be used after
-  // this object is destroyed.
-  void serve(peers::PeerService& service, Metrics& metrics);
-
   // Makes a copy for this replica. kBusy: another replica has its turn. kUnavailable: this state is
   // of no use, or cannot be copied now.
   using FilesDone = UniqueFunction<void(Result<env::StateFiles> files)>;
-  void files(ReplicaId to, const wire::StateWanted& wanted, FilesDone done);
+  void files(ReplicaId to, const env::StateWanted& wanted, FilesDone done);
   // This replica has the whole state: another one may have its turn.
   void done_with(ReplicaId receiver);
   // Reads a part of the copy. kUnavailable: the copy is gone.
-  using PartDone = UniqueFunction<void(Result<wire::StatePart> part)>;
-  void part(ReplicaId to, const wire::StatePartWanted& wanted, PartDone done);
+  using PartDone = UniqueFunction<void(Result<env::StatePart> part)>;
+  void part(ReplicaId to, const env::StatePartWanted& wanted, PartDone done);
 
   std::uint64_t sent_bytes() const { return sent_bytes_; }  // since the start
 
  private:
   void used_by(ReplicaId receiver);
   void look_for_idle();
-  void read(const wire::StatePartWanted& wanted, PartDone done);
+  void read(const env::StatePartWanted& wanted, PartDone done);
   TimePoint time_for(std::uint64_t bytes);
 
   env::StateSource& source_;
   const KeepLog keep_log_;
-  net::EventLoop& loop_;
+  env::Timers& timers_;
   Logger& logger_;
   const Options options_;
   ReplicaId receiver_;            // that has its turn, or had it last
@@ -74,8 +67,8 @@ class StateSender {
   std::uint64_t copy_bytes_ = 0;  // of the last complete copy
   TimePoint next_part_at_;        // with a limited rate
   std::uint64_t sent_bytes_ = 0;
-  net::EventLoop::TimerId idle_timer_ = 0;
-  // Tasks of the source and the loop hold this weakly: none runs after the object is destroyed.
+  env::Timers::Id idle_timer_ = 0;
+  // Tasks of the source and the timers hold this weakly: none runs after the object is destroyed.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -17,6 +17,8 @@ StateSender::Options sender_options(std::uint64_t bytes_per_second) {
 
 StateTransfer::StateTransfer(const Environment& environment)
     : environment_(environment),
+      timers_(environment.loop),
+      calls_(environment.peers),
       export_(environment.data.files.store().database(),
               environment.data.files.directory().sent_state_path(), poster(environment.loop)),
       import_(environment.data.files.state_folders(), poster(environment.loop)),
@@ -25,8 +27,8 @@ StateTransfer::StateTransfer(const Environment& environment)
           [&manager = environment.manager](TimePoint until, std::uint64_t bytes) {
             manager.keep_more(until, bytes);
           },
-          environment.loop, environment.logger, sender_options(environment.bytes_per_second)),
-      fetcher_({environment.peers, import_, environment.loop, environment.logger,
+          timers_, environment.logger, sender_options(environment.bytes_per_second)),
+      fetcher_({calls_, import_, timers_, environment.logger,
                 environment.data.lost ? environment.data.lost->equal : std::vector<ReplicaId>(),
                 [this] {
                   environment_.wants_restart("to start again with the state of another replica");
@@ -48,7 +50,7 @@ StateTransfer::StateTransfer(const Environment& environment)
 StateTransfer::~StateTransfer() { environment_.data.files.set_damage_handler(nullptr); }
 
 void StateTransfer::serve(peers::PeerService& service, Metrics& metrics) {
-  sender_.serve(service, metrics);
+  serve_states(sender_, service, metrics);
   service.add(wire::kHashState, [this](ReplicaId from, const wire::HashWanted& wanted, auto done) {
     comparer_.hash(from, wanted.position, std::move(done));
   });

@@ -12,12 +12,14 @@
 #include "base/time.h"
 #include "datadir/replica_data.h"
 #include "net/event_loop.h"
+#include "net/loop_timers.h"
 #include "peers/peer_service.h"
 #include "peers/peers.h"
 #include "protocol/protocol.h"
 #include "replica/manager.h"
 #include "storage/state_export.h"
 #include "storage/state_import.h"
+#include "transfer/rpc_calls.h"
 #include "transfer/state_comparer.h"
 #include "transfer/state_fetcher.h"
 #include "transfer/state_sender.h"
@@ -60,6 +62,8 @@ class StateTransfer {
   std::string progress() const;
 
   const Environment environment_;
+  net::LoopTimers timers_;
+  RpcCalls calls_;
   storage::StateExport export_;
   storage::StateImport import_;
   StateSender sender_;

@@ -35,6 +35,9 @@ class Ledger {
   // the records. Returns true if the commit must be applied now.
   bool replay(Position position, std::uint64_t prepared, std::uint64_t number);
 
+  // Protocol::skip_to()
+  void skip_to(Position applied) { last_position_ = applied_ = applied; }
+
   // Appends a record to the batch of this turn, and returns its number.
   std::uint64_t append(Record::Type type, const TxnId& id, TxnPtr transaction = nullptr);
   // The same for a record that nobody waits for: it is written with the next batch.

@@ -328,6 +328,8 @@ void TwoPc::Parts::on(const protocol::SendFailed& failed) {
 
 // ---- Members ------------------------------------------------------------------------------------
 
+void TwoPc::skip_to(Position applied) { parts_->context.ledger.skip_to(applied); }
+
 bool TwoPc::is_quiet(ReplicaId lost) const {
   return parts_->context.is_paused && parts_->coordinator.is_quiet(lost) &&
          parts_->participant.is_quiet(lost);

@@ -30,6 +30,7 @@ class TwoPc final : public protocol::Protocol {
   void flush(TimePoint now, protocol::Effects& effects) override;
   protocol::Role role() const override;
 
+  void skip_to(Position applied) override;
   bool is_quiet(ReplicaId lost) const override;
   std::vector<protocol::InDoubt> in_doubt_of(ReplicaId coordinator) const override;
   bool has_committed(ReplicaId coordinator,

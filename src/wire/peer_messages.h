@@ -53,22 +53,6 @@ struct PeerAnswer {
   static void fields(auto& io, auto& it);
 };
 
-struct StateWanted {  // kv_state_wanted
-  Position above = 0;
-  static void fields(auto& io, auto& it) { io(it.above); }
-};
-struct StatePartWanted {  // kv_state_part_wanted
-  std::uint64_t copy = 0;
-  std::uint32_t file = 0;
-  std::uint64_t offset = 0;
-  std::uint32_t size = 0;
-  static void fields(auto& io, auto& it) { io(it.copy, it.file, it.offset, it.size); }
-};
-struct StatePart {  // kv_state_part
-  std::string data;
-  static void fields(auto& io, auto& it) { io(xdr::bytes(it.data, env::kStatePartMax)); }
-};
-
 struct HashWanted {  // kv_hash_wanted
   Position position = 0;
   static void fields(auto& io, auto& it) { io(it.position); }
@@ -134,16 +118,18 @@ bool_t xdr_rput_result(XDR* stream, RputResult* result);
 inline constexpr PeerProcedure<PeerRequest, PeerAnswer> kRput = {KV_PEER_PROG, KV_PEER_V1, RPUT,
                                                                  xdr_rput_args, xdr_rput_result};
 inline constexpr auto kMeet = peer_procedure<admission::Meeting, admission::Meeting>(MEET);
-inline constexpr auto kStateFiles = peer_procedure<StateWanted, env::StateFiles>(STATE_FILES);
-inline constexpr auto kStatePart = peer_procedure<StatePartWanted, StatePart>(STATE_PART);
+inline constexpr auto kStateFiles = peer_procedure<env::StateWanted, env::StateFiles>(STATE_FILES);
+inline constexpr auto kStatePart = peer_procedure<env::StatePartWanted, env::StatePart>(STATE_PART);
 inline constexpr auto kHashState = peer_procedure<HashWanted, HashedState>(HASH_STATE);
 inline constexpr auto kChangeList =
     peer_procedure<protocol::ListRequest, protocol::ListAnswer>(CHANGE_LIST);
 inline constexpr auto kFeatures = peer_procedure<FeatureList, FeatureList>(FEATURES);
+inline constexpr auto kStateChanges =
+    peer_procedure<protocol::ChangesWanted, protocol::ChangesPart>(STATE_CHANGES);
 
 // The procedures that only some replicas serve. The others refuse them with KV_UNAVAILABLE, since
 // PROC_UNAVAIL would mean an older release.
-inline constexpr std::tuple kOptionalProcedures = {kStateFiles, kStatePart, kHashState,
-                                                   kChangeList};
+inline constexpr std::tuple kOptionalProcedures = {kStateFiles, kStatePart, kHashState, kChangeList,
+                                                   kStateChanges};
 
 }  // namespace rkv::wire

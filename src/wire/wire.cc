@@ -8,6 +8,7 @@
 namespace rkv::wire {
 
 static_assert(kFeatureFeatures == KV_FEATURE_FEATURES);
+static_assert(kFeatureStateChanges == KV_FEATURE_STATE_CHANGES);
 static_assert(kKeySizeMax == KV_KEY_MAX);
 static_assert(kValueSizeMax == KV_VALUE_MAX);
 static_assert(kCommandSizeMax == KV_COMMAND_MAX);

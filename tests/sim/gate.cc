@@ -4,12 +4,13 @@
 #include <optional>
 #include <utility>
 
+#include "base/cluster.h"
 #include "sim/draw.h"
 
 namespace rkv::sim {
 namespace {
 
-// As in service::Peers.
+// As in peers::Peers.
 constexpr Duration kMeetingInterval = milliseconds(500);
 constexpr Duration kMeetingTimeout = milliseconds(1000);
 
@@ -17,7 +18,9 @@ constexpr Duration kMeetingTimeout = milliseconds(1000);
 
 Gate::Gate(const admission::Admission::Options& options, const admission::Record& record,
            Environment environment)
-    : environment_(std::move(environment)), admission_(options, record, environment_.now()) {
+    : environment_(std::move(environment)),
+      admission_(options, record, environment_.now()),
+      self_(options.self) {
   for (const ReplicaId id : options.replicas) {
     if (id != options.self) peers_[id];
   }
@@ -30,24 +33,52 @@ void Gate::after(Duration delay, std::function<void()> task) {
   });
 }
 
+std::vector<env::PeerState> Gate::states() const {
+  std::vector<env::PeerState> states;
+  states.reserve(peers_.size());
+  for (const auto& [id, peer] : peers_) states.push_back({id, peer.is_up, "", {}});
+  return states;
+}
+
+void Gate::set_members(const MembersAt& newest, const admission::Admission::Disks& accepted,
+                       const std::optional<admission::Admission::Disks>& on_disk) {
+  std::erase_if(peers_, [&](const auto& each) {
+    if (accepted.contains(each.first)) return false;
+    if (each.second.is_up) environment_.told(each.first, "it is not a member any more");
+    return true;
+  });
+  for (const auto& [id, disk] : accepted) {
+    if (id != self_) peers_[id];
+  }
+  admission_.set_members(newest, accepted, on_disk, environment_.now());
+  settle();
+}
+
+void Gate::removed(const std::string& reason) {
+  admission_.removed(reason, environment_.now());
+  settle();
+}
+
 void Gate::connected(ReplicaId id) {
-  const auto found = peers_.find(id);
-  if (found == peers_.end()) return;
-  found->second.is_connected = true;
+  connected_.insert(id);
+  if (!peers_.contains(id)) return;
   // A known peer is connected again at once, also after a wrong hint.
   settle();
   meet(id);
 }
 
 void Gate::disconnected(ReplicaId id, const std::string& reason) {
+  connected_.erase(id);
   const auto found = peers_.find(id);
   if (found == peers_.end()) return;
-  found->second.is_connected = found->second.is_meeting = false;
+  found->second.is_meeting = false;
   admission_.lost(id, reason, environment_.now());
   settle();
 }
 
 protocol::MessagePtr Gate::answer(ReplicaId id, const admission::Meeting& meeting) {
+  if (environment_.was_removed(id))
+    return std::make_shared<MeetingMessage>(MeetingFields{{}, true});
   if (!peers_.contains(id)) return nullptr;
   is_remembered_ |= meeting.known.start != 0;
   admission_.met(id, meeting, environment_.now());
@@ -67,20 +98,20 @@ admission::Meeting Gate::meeting_for(ReplicaId peer, Start present) const {
 // meeting is under way at a time: of two, the older one could come last and look like news.
 void Gate::meet(ReplicaId id) {
   Peer& peer = peers_.at(id);
-  if (!peer.is_connected) return;
+  if (!connected_.contains(id)) return;
   if (peer.is_meeting) {
     peer.has_news = true;
     return;
   }
   peer.is_meeting = true;
   peer.has_news = false;
-  const std::uint64_t number = ++peer.meetings;
+  const std::uint64_t number = peer.meetings = ++meetings_;
   const std::weak_ptr<bool> alive = alive_;
   environment_.transport.send(
       id, std::make_shared<MeetingMessage>(MeetingFields{meeting_for(id, 0)}),
       {[this, alive, id, number](const protocol::MessagePtr& answer) {
          if (alive.expired()) return;
-         answered(id, protocol::as<MeetingMessage>(*answer).meeting);
+         answered(id, protocol::as<MeetingMessage>(*answer));
          ended(id, number);
        },
        [this, alive, id, number](env::SendFailure /*failure*/, const std::string& /*reason*/) {
@@ -89,7 +120,15 @@ void Gate::meet(ReplicaId id) {
   after(kMeetingTimeout, [this, id, number] { ended(id, number); });
 }
 
-void Gate::answered(ReplicaId id, const admission::Meeting& meeting) {
+void Gate::answered(ReplicaId id, const MeetingFields& answer) {
+  if (!peers_.contains(id)) return;
+  if (answer.is_removed) {
+    const std::string reason = name_of(self_) + " was removed from this cluster";
+    environment_.save_removal(reason);
+    admission_.lost(id, reason, environment_.now());
+    return removed(reason);
+  }
+  const admission::Meeting& meeting = answer.meeting;
   is_remembered_ |= meeting.known.start != 0;
   admission_.answered(id, meeting, environment_.now());
   Peer& peer = peers_.at(id);
@@ -100,10 +139,11 @@ void Gate::answered(ReplicaId id, const admission::Meeting& meeting) {
 }
 
 void Gate::ended(ReplicaId id, std::uint64_t number) {
+  if (!peers_.contains(id)) return;
   Peer& peer = peers_.at(id);
   if (peer.meetings != number || !std::exchange(peer.is_meeting, false)) return;
   after(peer.has_news ? Duration{} : kMeetingInterval, [this, id, number] {
-    if (peers_.at(id).meetings == number) meet(id);
+    if (peers_.contains(id) && peers_.at(id).meetings == number) meet(id);
   });
 }
 
@@ -112,7 +152,7 @@ void Gate::settle() {
   set_timer();
   for (auto& [id, peer] : peers_) {
     const std::string why_down =
-        peer.is_connected ? admission_.why_down(id) : "it is not connected";
+        connected_.contains(id) ? admission_.why_down(id) : "it is not connected";
     if (peer.is_up == why_down.empty()) continue;
     peer.is_up = why_down.empty();
     environment_.told(id, why_down);

@@ -4,12 +4,16 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "admission/admission.h"
 #include "base/ids.h"
 #include "base/random.h"
 #include "base/time.h"
+#include "env/peer_state.h"
 #include "protocol/message.h"
 #include "sim/network.h"
 #include "sim/tasks.h"
@@ -18,12 +22,13 @@ namespace rkv::sim {
 
 struct MeetingFields {
   admission::Meeting meeting;
+  bool is_removed = false;  // an answer: the sender of the meeting was removed from the cluster
 };
 constexpr int kMeetingTag = 1000;  // higher than the tags of all protocols
 using MeetingMessage = protocol::MessageOf<kMeetingTag, MeetingFields>;
 
 // The admission of one start of a replica. It meets the other replicas, saves its record, and
-// decides which of them this replica works with, as service::Meetings and service::Peers do.
+// decides which of them this replica works with, as peers::Meetings and peers::Peers do.
 class Gate {
  public:
   struct Environment {
@@ -38,6 +43,8 @@ class Gate {
     // From now on the replica works with a peer, or stops to work with it for this reason.
     std::function<void(ReplicaId peer, const std::string& why_down)> told;
     std::function<void(ReplicaId peer, bool has_room)> told_room;
+    std::function<bool(ReplicaId peer)> was_removed;
+    std::function<void(const std::string& reason)> save_removal;
   };
   Gate(const admission::Admission::Options& options, const admission::Record& record,
        Environment environment);
@@ -50,6 +57,14 @@ class Gate {
   bool is_remembered() const { return is_remembered_; }
   bool takes(ReplicaId peer, Start start) const { return admission_.takes(peer, start); }
 
+  const admission::Admission& admission() const { return admission_; }
+  std::vector<env::PeerState> states() const;
+
+  // See Admission.
+  void set_members(const MembersAt& newest, const admission::Admission::Disks& accepted,
+                   const std::optional<admission::Admission::Disks>& on_disk);
+  void removed(const std::string& reason);
+
   void connected(ReplicaId peer);
   void disconnected(ReplicaId peer, const std::string& reason);
   // Takes a peer's meeting. Returns the answer; null if the peer is not in the replicas file.
@@ -57,16 +72,15 @@ class Gate {
 
  private:
   struct Peer {
-    bool is_connected = false;
     bool is_up = false;
     bool has_room = false;
-    bool is_meeting = false;  // a meeting is not answered yet
-    bool has_news = false;    // and another one is to follow at once
-    std::uint64_t meetings = 0;
+    bool is_meeting = false;     // a meeting is not answered yet
+    bool has_news = false;       // and another one is to follow at once
+    std::uint64_t meetings = 0;  // the number of the last one
   };
   admission::Meeting meeting_for(ReplicaId peer, Start present) const;
   void meet(ReplicaId peer);
-  void answered(ReplicaId peer, const admission::Meeting& meeting);
+  void answered(ReplicaId peer, const MeetingFields& answer);
   void ended(ReplicaId peer, std::uint64_t number);
   void settle();
   void save();
@@ -76,6 +90,9 @@ class Gate {
   const Environment environment_;
   admission::Admission admission_;
   std::map<ReplicaId, Peer> peers_;
+  std::set<ReplicaId> connected_;  // also replicas that are no peers
+  std::uint64_t meetings_ = 0;
+  const ReplicaId self_;
   std::uint64_t news_sent_ = 0;
   bool is_remembered_ = false;
   TimePoint tick_at_ = kNever;

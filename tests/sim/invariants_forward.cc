@@ -145,8 +145,8 @@ bool ForwardInvariants::holds(ReplicaId replica, Try tried) const {
 }
 
 void ForwardInvariants::check_held(ReplicaId by, Try tried, const std::vector<ReplicaId>& missing) {
-  for (std::uint32_t i = 1; i <= replicas_.size(); ++i) {
-    const ReplicaId each{i};
+  for (const ReplicaId each : members_) {
+    const std::uint32_t i = each.value;
     if (each == by) continue;  // the replica that answers waits for its own disk first
     const bool is_listed = std::find(missing.begin(), missing.end(), each) != missing.end();
     if (!is_listed && !holds(each, tried)) {

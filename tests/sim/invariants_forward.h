@@ -36,10 +36,19 @@ class ForwardInvariants final : public Invariants {
   using SavedOf = std::function<Position(ReplicaId replica)>;
 
   ForwardInvariants(std::size_t replicas, SavedOf saved_of, Violation& violation)
-      : saved_of_(std::move(saved_of)), violation_(violation), replicas_(replicas) {}
+      : saved_of_(std::move(saved_of)), violation_(violation), replicas_(replicas) {
+    for (std::uint32_t i = 1; i <= replicas; ++i) members_.push_back({i});
+  }
 
   void sending(ReplicaId from, ReplicaId to, const protocol::Message& message) override;
   void process_started(ReplicaId replica, Position saved) override;
+  void members_changed(const protocol::SetMembers& members, ReplicaId /*left*/) override {
+    members_ = members.replicas;
+  }
+  void state_copied(ReplicaId to, ReplicaId from, Position position) override {
+    of(to) = of(from);
+    process_started(to, position);
+  }
   void happens(ReplicaId replica, const protocol::Event& event, TimePoint now) override;
   void decides(ReplicaId replica, const protocol::Effect& effect, TimePoint now) override;
   void changes(ReplicaId replica, Position position,
@@ -81,6 +90,7 @@ class ForwardInvariants final : public Invariants {
   const SavedOf saved_of_;
   Violation& violation_;
   std::vector<Replica> replicas_;
+  std::vector<ReplicaId> members_;
   // The writes of clients. They are kept, so that no other command gets the same address.
   std::set<SharedBytes> asked_;
 };

@@ -126,7 +126,7 @@ void Network::deliver(std::uint64_t packet_id) {
     return;
   }
   Packet packet = packets_.take(packet_id);
-  if (link(packet.from, to).blocked) {
+  if (link(packet.from, to).blocked || (!packet.is_answer && !takes_calls(packet.from, to))) {
     ++counters_.messages_lost;
     return;
   }
@@ -200,8 +200,12 @@ void Network::expire_calls(std::size_t from, std::size_t to) {
 
 // ---- Reachable replicas ----
 
+bool Network::takes_calls(std::size_t from, std::size_t to) const {
+  return !replicas_[to].is_unreachable && !replicas_[from].links[to].has_wrong_address;
+}
+
 bool Network::reachable(std::size_t from, std::size_t to) const {
-  return replicas_[to].running && !replicas_[from].links[to].blocked &&
+  return replicas_[to].running && takes_calls(from, to) && !replicas_[from].links[to].blocked &&
          !replicas_[to].links[from].blocked;
 }
 
@@ -234,6 +238,18 @@ void Network::set_blocked(const LinkMatrix& blocked) {
       look_again(b, a);
     }
   }
+}
+
+void Network::set_unreachable(ReplicaId replica, bool is_unreachable) {
+  const std::size_t index = replica.value - 1;
+  if (std::exchange(replicas_[index].is_unreachable, is_unreachable) != is_unreachable)
+    look_again_everywhere(index);
+}
+
+void Network::set_wrong_address(ReplicaId from, ReplicaId to, bool is_wrong) {
+  Link& way = link(from.value - 1, to.value - 1);
+  if (std::exchange(way.has_wrong_address, is_wrong) != is_wrong)
+    look_again(from.value - 1, to.value - 1);
 }
 
 void Network::clog(ReplicaId from, ReplicaId to, Duration delay, TimePoint until) {

@@ -32,7 +32,7 @@ class MessageWatcher {
 };
 
 // The network between the replicas. Messages that need an answer use one connection for each
-// direction between two replicas, as in service::Peers. A lost message is not sent again, and its
+// direction between two replicas, as in peers::Peers. A lost message is not sent again, and its
 // sender learns of the loss late. When a connection is found to be broken, all calls on it end. A
 // message and its answer still arrive if their sender has ended.
 class Network final : public EventHandler {
@@ -70,6 +70,10 @@ class Network final : public EventHandler {
   void set_weather(const Weather& weather) { weather_ = weather; }
   // Cuts and heals links until they match `blocked`.
   void set_blocked(const LinkMatrix& blocked);
+  // While either holds, a replica cannot call another one, but it answers that one's calls: no
+  // replica can call this one, as behind a firewall; or `from` has a wrong address of `to`.
+  void set_unreachable(ReplicaId replica, bool is_unreachable);
+  void set_wrong_address(ReplicaId from, ReplicaId to, bool is_wrong);
   // Delays everything from one replica to the other by `delay`, until a moment of true time.
   void clog(ReplicaId from, ReplicaId to, Duration delay, TimePoint until);
   // Reports a wrong change of a peer to a replica, and the truth later.
@@ -102,6 +106,7 @@ class Network final : public EventHandler {
   // The link from one replica to another.
   struct Link {
     bool blocked = false;
+    bool has_wrong_address = false;
     bool up = false;  // as reported to the replica at this end
     Start start = 0;  // of the replica at the other end, if it is up
     TimePoint last_arrival;
@@ -114,6 +119,7 @@ class Network final : public EventHandler {
     Host* host = nullptr;
     Endpoint* endpoint = nullptr;
     bool running = false;
+    bool is_unreachable = false;
     Start start = 0;
     std::unique_ptr<Port> port;
     std::vector<Link> links;  // to each other replica
@@ -132,6 +138,7 @@ class Network final : public EventHandler {
   void check_hint(std::size_t replica, std::size_t peer);
   void look_again(std::size_t replica, std::size_t peer);
   void look_again_everywhere(std::size_t changed);
+  bool takes_calls(std::size_t from, std::size_t to) const;
   bool reachable(std::size_t from, std::size_t to) const;
   Link& link(std::size_t from, std::size_t to) { return replicas_[from].links[to]; }
   static std::uint64_t pair(std::size_t a, std::size_t b) { return a << 8 | b; }

@@ -103,7 +103,7 @@ void prepare_schedule(const ProtocolUnderTest& protocol, ScheduleOptions& schedu
   schedule.has_total_order = protocol.replication == Replication::kPaxos;
   schedule.has_members = protocol.replication == Replication::kPaxos;
   // The one coordinator cannot leave, and it drives no changes alone.
-  schedule.changes_every = protocol.name == "2pc" ? 3 : 0;
+  schedule.changes_every = protocol.name == "2pc" || protocol.name == "forward" ? 2 : 0;
   // Under two-phase commit a replica with a damaged log stays down, because the others do not know
   // enough to repair it.
   schedule.rot = protocol.replication == Replication::kPaxos;

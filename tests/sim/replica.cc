@@ -44,31 +44,47 @@ std::unique_ptr<LogMedium> Replica::make_log(std::uint64_t seed) {
 // ---- The process ----
 
 void Replica::start() {
-  if (running() || broken_ || is_off_) return;
-  if (const std::string why = record_.why_unfit(replicas_file_); !why.empty()) {
+  if (running() || broken_ || is_off_ || !has_joined_) return;
+  const MembersAt& listed = list_disk_.record.members;
+  if (const std::string why = record_.why_unfit(replicas_file_); !why.empty() && listed.slot == 0) {
     world_.scheduler.trace("replica {} refuses its replicas file: {}", id().value, why);
     return;
   }
+  if (list_disk_.received != nullptr) install(std::exchange(list_disk_.received, nullptr));
   ++incarnation_;
   ++starts_;
+  std::vector<Member> in_force = list_disk_.in_force(id(), replicas_file_, record_);
   ProtocolUnderTest::Start start = options_.start;
   start.seed = random_.next();
-  const std::vector<ReplicaId>& members = membership_.members.replicas;
-  start.replicas = members.empty() ? replicas_file_ : members;
+  start.replicas.clear();
+  std::vector<ReplicaId> to_meet;
+  for (const Member& member : in_force) {
+    to_meet.push_back(member.address.id);
+    if (member.votes || member.address.id == id()) start.replicas.push_back(member.address.id);
+  }
+  std::sort(to_meet.begin(), to_meet.end());
   start.members = image_.members();
   std::unique_ptr<protocol::Protocol> protocol = options_.protocol.make(start);
   const bool has_log = protocol->guarantees().durable_log;
   if (has_log) open_log();
   if (broken_) return;
+  make_manager(std::move(protocol));
+  make_gate(has_log, std::move(to_meet));
+  if (list_world_ != nullptr) make_lists(std::move(in_force));
+  world_.network.started(id(), record_.starts.back().id);
+  want_turn();
+}
+
+void Replica::make_manager(std::unique_ptr<protocol::Protocol> protocol) {
   ++world_.counters.restarts;
   protocol_ = protocol.get();
   Invariants& invariants = this->invariants();
-  invariants.process_started(id(), image_.position());
+  invariants.process_started(id(), is_state_known_ ? image_.position() : 0);
   protocol = std::make_unique<WatchedProtocol>(std::move(protocol), id(), invariants);
   store_ = std::make_unique<SimStore>(
       image_,
       [this, &invariants](Position position, const std::vector<kv::Change>& changes) {
-        invariants.changes(id(), position, changes);
+        if (is_state_known_) invariants.changes(id(), position, changes);
       },
       [this, &invariants](Position position) { invariants.saved(id(), position); });
   // Drawn again at each start, so that the state on disk lags behind the log sometimes by much and
@@ -83,21 +99,35 @@ void Replica::start() {
       replica::Manager::Environment{*store_, *transport_, log_.get(), id(), starts_,
                                     random_.next() >> 3 | 1, received_, has_lost_state()},
       limits, local_now(), [this] { want_turn(); });
-  if (membership_.list != 0) manager_->set_members(membership_.members);
-  if (membership_.holds_writes) manager_->pause(true);
-  make_gate(has_log);
-  world_.network.started(id(), record_.starts.back().id);
-  want_turn();
 }
 
+void Replica::make_lists(std::vector<Member> in_force) {
+  // A large state takes long to load.
+  const auto restart = [this] {
+    constexpr double kSlow = 0.3;
+    const Duration load =
+        draw_exponential(random_, draw_chance(random_, kSlow) ? seconds(8) : milliseconds(50));
+    tasks_.after({}, [this, load, process = incarnation_] {
+      if (process == incarnation_) crash(load);
+    });
+  };
+  lists_ = std::make_unique<ListProcess>(ListProcess::Environment{
+      id(), std::move(in_force), list_disk_, image_, *manager_, *store_, *gate_, world_.network,
+      *transport_, tasks_, world_.scheduler, random_, *list_world_, [this] { return local_now(); },
+      [this] { want_turn(); }, restart});
+}
+
+// As rkvd counts them.
 std::uint64_t Replica::batches(bool has_log) const {
-  return has_log ? log_medium_->batches() : image_.position();
+  if (has_log) return log_medium_->batches();
+  const Member* const self = list_disk_.record.members.list.find(id());
+  return self != nullptr && !self->votes ? 0 : image_.position();
 }
 
-void Replica::make_gate(bool has_log) {
+void Replica::make_gate(bool has_log, std::vector<ReplicaId> replicas) {
   record_.begin(random_.next() | 1, batches(has_log));
   record_.lease = std::max(record_.lease, kLease);
-  const admission::Admission::Options options{id(), replicas_file_, record_.lease, kLease};
+  const admission::Admission::Options options{id(), std::move(replicas), record_.lease, kLease};
   gate_ = std::make_unique<Gate>(
       options, record_,
       Gate::Environment{
@@ -109,7 +139,9 @@ void Replica::make_gate(bool has_log) {
             if (why_down.empty()) return manager_->peer_up(peer);
             manager_->peer_down(peer, why_down);
           },
-          [this](ReplicaId peer, bool has_room) { manager_->peer_room(peer, has_room); }});
+          [this](ReplicaId peer, bool has_room) { manager_->peer_room(peer, has_room); },
+          [this](ReplicaId peer) { return lists_ != nullptr && lists_->was_removed(peer); },
+          [this](const std::string& reason) { list_disk_.removal = reason; }});
 }
 
 void Replica::open_log() {
@@ -133,6 +165,7 @@ void Replica::crash() {
   if (!running()) return;
   world_.scheduler.trace("replica {} crashes", id().value);
   ++world_.counters.crashes;
+  lists_.reset();
   gate_.reset();
   manager_.reset();
   protocol_ = nullptr;
@@ -285,10 +318,30 @@ void Replica::change_members(std::uint64_t seed) {
   manager_->write(command, [](const replica::WriteResult&) {});
 }
 
-void Replica::set_membership(Membership membership) {
-  const bool is_other = membership.list != membership_.list;
-  membership_ = std::move(membership);
-  if (is_other) manager_->set_members(membership_.members);
+void Replica::keep_lists(ListWorld& world, bool is_new) {
+  list_world_ = &world;
+  has_joined_ = is_state_known_ = !is_new;
+}
+
+void Replica::start_with(const MembersAt& members) {
+  protocol::ListRecord& record = list_disk_.record;
+  if (members.slot > record.members.slot) record = protocol::with_decided(record, members);
+  has_joined_ = true;
+  kept_down_ = false;
+  start();
+}
+
+members::Editor& Replica::editor() {
+  want_turn();
+  return lists_->editor();
+}
+
+void Replica::check_addresses() {
+  if (lists_ != nullptr) lists_->check_addresses();
+}
+
+bool Replica::serves_clients() const {
+  return problem().empty() && is_judged() && (lists_ == nullptr || lists_->refusal().empty());
 }
 
 void Replica::switch_off() {
@@ -317,6 +370,7 @@ void Replica::want_turn() {
 void Replica::turn() {
   turn_wanted_ = false;
   manager_->turn(local_now());
+  if (lists_ != nullptr) lists_->after_turn();
   set_wake();
   look_at_view();
 }
@@ -350,14 +404,14 @@ void Replica::fetch_state() {
 void Replica::take_state() {
   const std::shared_ptr<const kv::MemoryStore> state = std::exchange(arriving_, nullptr);
   if (state->applied() <= image_.position()) return;
-  receive(state);
+  crash(milliseconds(10));
+  install(state);
   lost_at_ = 0;
   invariants().received(id(), image_.position());
 }
 
-void Replica::receive(const std::shared_ptr<const kv::MemoryStore>& state) {
+void Replica::install(const SharedState& state) {
   ++world_.counters.states_received;
-  crash(milliseconds(10));
   image_.replace(state);
   received_ = image_.position();
 }
@@ -408,10 +462,15 @@ void Replica::handle(EventKind kind, std::uint64_t argument) {
 
 void Replica::peer_request(ReplicaId from, Start start, protocol::MessagePtr message,
                            Answer answer) {
+  if (lists_ != nullptr) want_turn();
   if (message->tag() == kMeetingTag) {
     return answer(gate_->answer(from, protocol::as<MeetingMessage>(*message).meeting));
   }
   if (!gate_->takes(from, start)) return answer(nullptr);
+  if (message->tag() == kListCallTag) {
+    return serve_list_call(lists_->changes(), from, protocol::as<ListCall>(*message),
+                           std::move(answer));
+  }
   manager_->peer_request(from, std::move(message), std::move(answer));
 }
 

@@ -20,6 +20,7 @@
 #include "sim/gate.h"
 #include "sim/host.h"
 #include "sim/invariants.h"
+#include "sim/list_process.h"
 #include "sim/log_medium.h"
 #include "sim/network.h"
 #include "sim/protocol_under_test.h"
@@ -50,15 +51,6 @@ class Replica final : public Host, public Endpoint, public EventHandler {
     // The whole state of some other replica, if one has a state above this position; else null.
     std::function<std::shared_ptr<const kv::MemoryStore>(Position above)> send_state;
   };
-  // What its disk has of the member list, under a protocol that needs every member for each write.
-  struct Membership {
-    std::size_t list = 0;          // the number of the list in force here; 0: the replicas file
-    protocol::SetMembers members;  // of that list; none: those of the file
-    std::uint64_t next = 0;        // the change whose list is written down, and that has no outcome
-                                   // yet; 0: none
-    bool serves_clients = true;
-    bool holds_writes = false;
-  };
   // Called when the process has ended, and with it every client call that waited there.
   using Stopped = std::function<void(ReplicaId replica)>;
 
@@ -83,9 +75,7 @@ class Replica final : public Host, public Endpoint, public EventHandler {
   // know that it is one; the manual names this limit.
   bool is_judged() const { return !is_replaced_ || gate_->is_remembered(); }
   // Whether it takes calls of clients. The process must run.
-  bool serves_clients() const {
-    return problem().empty() && is_judged() && membership_.serves_clients;
-  }
+  bool serves_clients() const;
   View view() const;  // of a running protocol that has a view
   LogMedium& log() { return *log_medium_; }
   const kv::Store& store() const { return *store_; }  // while it runs
@@ -93,7 +83,10 @@ class Replica final : public Host, public Endpoint, public EventHandler {
   // The position of the state that a crash would leave.
   Position saved() const { return image_.position(); }
   // The same, or before its state was lost. Its log need not have the slots up to there.
-  Position saved_once() const { return has_lost_state() ? lost_at_ : image_.position(); }
+  Position saved_once() const {
+    if (!is_state_known_) return 0;
+    return has_lost_state() ? lost_at_ : image_.position();
+  }
   bool has_lost_state() const { return lost_at_ != 0; }
   replica::Manager& manager() { return *manager_; }  // while it runs and is not paused
   const replica::Manager& manager() const { return *manager_; }
@@ -134,13 +127,18 @@ class Replica final : public Host, public Endpoint, public EventHandler {
   // Proposes a member list that differs from the one it knows by one voter, or by one in the place
   // of another. Replicas without a vote go on as new ones do.
   void change_members(std::uint64_t seed);
-  const Membership& membership() const { return membership_; }
-  // Writes it down, and tells the process, which must run and not be paused.
-  void set_membership(Membership membership);
-  // The same, before its first start.
-  void begin_with(const Membership& membership) { membership_ = membership; }
-  // Replaces its state by that of another replica. Its process starts again.
-  void receive(const std::shared_ptr<const kv::MemoryStore>& state);
+
+  // Under 2pc and forward, before its first start: its processes take part in changes of members. A
+  // new replica does not start before start_with(). `world` must outlive the object.
+  void keep_lists(ListWorld& world, bool is_new);
+  ListDisk& list_disk() { return list_disk_; }
+  // Starts it with a list that a member has in force, as --join does.
+  void start_with(const MembersAt& members);
+  // Takes the commands of an operator. The process must run, and not be paused.
+  members::Editor& editor();
+  void check_addresses();
+  // Whether the invariants know its state. Of a new replica they do from its vote on.
+  void set_state_known(bool is_known) { is_state_known_ = is_known; }
   // Ends its process for good: it is no member any more.
   void switch_off();
   bool is_off() const { return is_off_; }
@@ -173,7 +171,9 @@ class Replica final : public Host, public Endpoint, public EventHandler {
     bool is_damaged = false;
   };
   std::unique_ptr<LogMedium> make_log(std::uint64_t seed);
-  void make_gate(bool has_log);
+  void make_gate(bool has_log, std::vector<ReplicaId> replicas);
+  void make_lists(std::vector<Member> in_force);
+  void make_manager(std::unique_ptr<protocol::Protocol> protocol);
   std::uint64_t batches(bool has_log) const;
   void replace_disk(Copy copy, Duration restart_after);
   void turn();
@@ -184,6 +184,7 @@ class Replica final : public Host, public Endpoint, public EventHandler {
   void look_at_view();
   void fetch_state();
   void take_state();
+  void install(const SharedState& state);
   Invariants& invariants() { return is_replaced_ ? nobodys_ : world_.invariants; }
   TimePoint local_now() const { return clock_.local(world_.scheduler.now()); }
 
@@ -202,7 +203,10 @@ class Replica final : public Host, public Endpoint, public EventHandler {
   Position lost_at_ = 0;    // the position of a state that is lost; 0: there is one
   Incarnation incarnation_ = 0;
   std::vector<ReplicaId> replicas_file_;
-  Membership membership_;
+  ListWorld* list_world_ = nullptr;  // null: the members do not change in this way
+  ListDisk list_disk_;
+  bool is_state_known_ = true;
+  bool has_joined_ = true;
   bool is_off_ = false;
   std::optional<Copy> copy_;
   bool is_replaced_ = false;
@@ -218,6 +222,7 @@ class Replica final : public Host, public Endpoint, public EventHandler {
   std::unique_ptr<SimStore> store_;
   std::unique_ptr<replica::Manager> manager_;
   std::unique_ptr<Gate> gate_;
+  std::unique_ptr<ListProcess> lists_;
   const protocol::Protocol* protocol_ = nullptr;
   bool turn_wanted_ = false;
   TimePoint wake_at_ = kNever;  // true time

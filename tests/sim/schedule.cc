@@ -70,6 +70,7 @@ class Maker {
     add_operations();
     if (options_.faults) add_faults();
     if (options_.faults && !are_disks_lost_) add_changes();
+    if (options_.faults) add_unreachable();
     std::stable_sort(schedule_.begin(), schedule_.end(),
                      [](const Step& a, const Step& b) { return a.at < b.at; });
     return std::move(schedule_);
@@ -157,18 +158,31 @@ class Maker {
   void add_changes() {
     const std::uint64_t every = options_.changes_every;
     if (every == 0 || changes_.below(every) != 0) return;
-    const Duration pause = draw_between(changes_, seconds(2), seconds(20));
-    const std::uint64_t newcomer = changes_.below(options_.replicas);
-    const bool has_newcomer = draw_chance(changes_, 0.5);
+    constexpr std::array kChanges = {
+        MemberChange::kLeaves, MemberChange::kIsLost,  MemberChange::kIsLostAndOtherMoves,
+        MemberChange::kMoves,  MemberChange::kMistake, MemberChange::kMistake};
+    const Duration pause = draw_between(changes_, seconds(1), seconds(15));
+    const bool has_newcomer = draw_chance(changes_, 0.6);
+    const MemberChange joins =
+        draw_chance(changes_, 0.4) ? MemberChange::kJoinsAndDriverIsLost : MemberChange::kJoins;
     const TimePoint end{options_.length.ns};
     for (TimePoint at; (at = at + draw_exponential(changes_, pause)) < end;) {
-      const bool joins = has_newcomer && draw_chance(changes_, 0.5);
-      const std::uint64_t replica = joins ? newcomer : changes_.below(options_.replicas);
-      const MemberChange change = joins                        ? MemberChange::kJoins
-                                  : draw_chance(changes_, 0.5) ? MemberChange::kIsLost
-                                                               : MemberChange::kLeaves;
-      add(at, StepKind::kMembers, static_cast<std::uint32_t>(replica),
+      const MemberChange change = has_newcomer && draw_chance(changes_, 0.5)
+                                      ? joins
+                                      : kChanges[changes_.below(kChanges.size())];
+      add(at, StepKind::kMembers, static_cast<std::uint32_t>(changes_.below(options_.replicas)),
           static_cast<std::uint32_t>(change));
+    }
+  }
+
+  // These steps use the random numbers of the changes too.
+  void add_unreachable() {
+    if (!draw_chance(changes_, 0.3)) return;
+    const TimePoint end{options_.length.ns};
+    for (TimePoint at; (at = at + draw_exponential(changes_, seconds(12))) < end;) {
+      const auto replica = static_cast<std::uint32_t>(changes_.below(options_.replicas));
+      add(at, StepKind::kUnreachable, replica, 1);
+      add(at + draw_exponential(changes_, seconds(5)), StepKind::kUnreachable, replica, 0);
     }
   }
 
@@ -297,6 +311,7 @@ class Maker {
         return add(at, kind, replica, draw(0, UINT32_MAX));
       case StepKind::kLoseState:
         return add(at, kind, replica, draw_ms(milliseconds(200), seconds(5)));
+      case StepKind::kUnreachable:
       case StepKind::kLoseDisk:
       case StepKind::kCopyDisk:
       case StepKind::kPutBack:
@@ -337,7 +352,7 @@ std::string_view to_string(StepKind kind) {
       "heal",         "clog",          "loss",       "duplicates", "reordering", "delay",
       "wrong-hint",   "reply-loss",    "sync-stall", "sync-time",  "disk-error", "disk-full",
       "rot",          "drift",         "stop-role",  "disk-rate",  "lose-disk",  "copy-disk",
-      "put-back",     "replicas-file", "members",    "lose-state"};
+      "put-back",     "replicas-file", "members",    "lose-state", "unreachable"};
   return kNames[static_cast<std::size_t>(kind)];
 }
 

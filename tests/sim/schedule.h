@@ -53,18 +53,28 @@ enum class StepKind : std::uint32_t {
   kCopyDisk,       // the disk of replica a is copied, for kPutBack
   kPutBack,        // replica a crashes, and restarts with that copy after b ms
   kReplicasFile,   // replica a restarts, and its replicas file lacks b; b = a: it lacks none
-  kMembers,        // replica a proposes another member list, drawn from b. Under two-phase commit b
+  kMembers,        // replica a proposes another member list, drawn from b. Under 2pc and forward b
                    // is a MemberChange
   kLoseState,      // replica a crashes, and restarts after b ms with its log, without its state
+  kUnreachable,  // replica a can call the others, but they cannot call it, if b is not 0; else they
+                 // can again
 };
-constexpr std::size_t kStepKinds = static_cast<std::size_t>(StepKind::kLoseState) + 1;
+constexpr std::size_t kStepKinds = static_cast<std::size_t>(StepKind::kUnreachable) + 1;
 
-// What an operator does with replica a, under two-phase commit.
+// What an operator does with replica a, under 2pc and forward.
 enum class MemberChange : std::uint32_t {
   kLeaves,
-  kIsLost,  // and leaves
-  kJoins,   // it is new; only the first replica of such a step in a schedule is
+  kIsLost,   // and leaves
+  kJoins,    // the last replica, which is no member at the start of such a schedule
+  kMoves,    // to another host
+  kMistake,  // a command with a wrong id or address
+  // Two changes with crashes at their worst moments.
+  kIsLostAndOtherMoves,   // another member crashes before it hears of the removal, and is moved
+  kJoinsAndDriverIsLost,  // only the new replica hears of its vote, and then it hangs
 };
+inline bool brings_newcomer(MemberChange change) {
+  return change == MemberChange::kJoins || change == MemberChange::kJoinsAndDriverIsLost;
+}
 
 constexpr std::uint32_t kDriftBias = 1'000'000;
 

@@ -64,7 +64,7 @@ class Simulation::Watcher final : public MessageWatcher {
 
  private:
   bool sees(ReplicaId from, const protocol::Message& message) const {
-    return message.tag() != kMeetingTag && !simulation_.replicas_[from.value - 1]->is_replaced();
+    return message.tag() < kMeetingTag && !simulation_.replicas_[from.value - 1]->is_replaced();
   }
 
   const Simulation& simulation_;
@@ -87,7 +87,7 @@ Simulation::Simulation(const Options& options, Schedule schedule)
                                        draw_network(random_));
   add_replicas();
   add_clients();
-  if (is(Replication::kTwoPc)) add_operator();
+  if (!is(Replication::kPaxos) && have_members_changed()) add_operator();
 }
 
 void Simulation::add_clients() {
@@ -112,15 +112,19 @@ void Simulation::add_operator() {
   for (const auto& replica : replicas_) replicas.push_back(replica.get());
   // The other parts draw the same numbers with it as without it.
   constexpr std::uint64_t kSeed = 0x11575'0F'ABCDEF;
-  ReplicaId newcomer;
-  for (const Step& step : schedule_) {
-    const bool joins = step.kind == StepKind::kMembers &&
-                       static_cast<MemberChange>(step.b) == MemberChange::kJoins;
-    if (joins && newcomer == ReplicaId{}) newcomer = replicas[step.a % replicas.size()]->id();
-  }
-  list_operator_ = std::make_unique<ListOperator>(
-      ListOperator::World{scheduler_, counters_, *invariants_, std::move(replicas)}, newcomer,
-      options_.seed ^ kSeed);
+  operator_ = std::make_unique<MemberOperator>(
+      MemberOperator::World{scheduler_, counters_, *invariants_, std::move(replicas)},
+      founders() < replicas_.size(), options_.seed ^ kSeed);
+}
+
+// The replicas of the replicas file.
+std::size_t Simulation::founders() const {
+  const bool has_newcomer = !is(Replication::kPaxos) &&
+                            std::any_of(schedule_.begin(), schedule_.end(), [](const Step& step) {
+                              return step.kind == StepKind::kMembers &&
+                                     brings_newcomer(static_cast<MemberChange>(step.b));
+                            });
+  return options_.schedule.replicas - (has_newcomer ? 1 : 0);
 }
 
 Simulation::~Simulation() = default;
@@ -144,9 +148,9 @@ std::vector<admission::Record> Simulation::make_records() {
     for (std::uint8_t& byte : records[i].disk.bytes) {
       byte = static_cast<std::uint8_t>(random_.next());
     }
-    disks[ReplicaId{static_cast<std::uint32_t>(i + 1)}] = records[i].disk;
+    if (i < founders()) disks[ReplicaId{static_cast<std::uint32_t>(i + 1)}] = records[i].disk;
   }
-  for (std::size_t i = 0; i < records.size(); ++i) {
+  for (std::size_t i = 0; i < founders(); ++i) {
     const ReplicaId id{static_cast<std::uint32_t>(i + 1)};
     records[i].is_upgraded = is_upgraded;
     records[i].is_founded = !is_new;
@@ -160,8 +164,10 @@ void Simulation::add_replicas() {
   std::vector<ReplicaId> ids;
   for (std::uint32_t i = 1; i <= options_.schedule.replicas; ++i) ids.push_back(ReplicaId{i});
   const std::vector<admission::Record> records = make_records();
+  const std::vector<ReplicaId> file(ids.begin(),
+                                    ids.begin() + static_cast<std::ptrdiff_t>(founders()));
   for (const ReplicaId id : ids) {
-    Replica::Options options{{id, ids, random_.next(), kept_slots_},
+    Replica::Options options{{id, file, random_.next(), kept_slots_},
                              options_.protocol,
                              limits_,
                              options_.log,
@@ -338,21 +344,19 @@ void Simulation::apply_to_replica(Replica& replica, const Step& step) {
     case StepKind::kPutBack:
       return put_back_copy(replica, time);
     case StepKind::kReplicasFile:
-      return change_replicas_file(step.a % replicas_.size(), step.b % replicas_.size());
+      return change_replicas_file(step.a % founders(), step.b % founders());
     case StepKind::kMembers:
-      return list_operator_ == nullptr ? replica.change_members(step.b)
-                                       : change_members(replica, static_cast<MemberChange>(step.b));
+      if (operator_ == nullptr) return replica.change_members(step.b);
+      return operator_->begin(static_cast<MemberChange>(step.b), replica.id());
+    case StepKind::kUnreachable:
+      ++counters_.network_changes;
+      return network_->set_unreachable(replica.id(), step.b != 0);
     case StepKind::kLoseState:
       return lose_state(replica, time);
     default:
       ++counters_.clock_changes;
       return replica.set_drift(static_cast<std::int64_t>(step.b) - kDriftBias);
   }
-}
-
-void Simulation::change_members(const Replica& replica, MemberChange change) {
-  if (change == MemberChange::kJoins) return list_operator_->add_newcomer();
-  list_operator_->remove(replica.id(), change == MemberChange::kIsLost);
 }
 
 // One at a time: the others must have the state.
@@ -393,7 +397,7 @@ void Simulation::put_back_copy(Replica& replica, Duration restart_after) {
 void Simulation::change_replicas_file(std::size_t index, std::size_t missing) {
   if (wrong_file_.value_or(index) != index) return;
   std::vector<ReplicaId> replicas;
-  const std::size_t count = replicas_.size();
+  const std::size_t count = founders();
   for (std::size_t i = 0; i < count; ++i) {
     const bool is_missing = i == missing || (count > 3 && i == (missing + 1) % count);
     if (missing == index || i == index || !is_missing) replicas.push_back(replicas_[i]->id());

@@ -13,7 +13,7 @@
 #include "sim/clients.h"
 #include "sim/counters.h"
 #include "sim/invariants.h"
-#include "sim/list_operator.h"
+#include "sim/member_operator.h"
 #include "sim/network.h"
 #include "sim/protocol_under_test.h"
 #include "sim/replica.h"
@@ -49,10 +49,10 @@ struct Outcome {
 };
 
 // A cluster with its network and its clients. A run has three phases. First the schedule is
-// executed, with all its faults. Then as many replicas are healed as the protocol needs, while the
-// others are dead or cut off, and every operation must end. Finally all are healed, and every
-// replica must reach the same state. If too many disks are lost for that, only the first phase is
-// checked.
+// executed, with all its faults, and the changes of members that it has begun must end. Then as
+// many replicas are healed as the protocol needs, while the others are dead or cut off, and every
+// operation must end. Finally all are healed, and every replica must reach the same state. If too
+// many disks are lost for that, only the first phase is checked.
 class Simulation final : public EventHandler {
  public:
   Simulation(const Options& options, Schedule schedule);
@@ -68,6 +68,7 @@ class Simulation final : public EventHandler {
  private:
   enum class Phase {
     kSafety,
+    kMembers,
     kLiveness,
     kConvergence,
     kHealth,
@@ -81,6 +82,7 @@ class Simulation final : public EventHandler {
   class Watcher;
 
   Facts facts() const;
+  std::size_t founders() const;
   std::vector<admission::Record> make_records();
   void add_replicas();
   void add_clients();
@@ -92,10 +94,10 @@ class Simulation final : public EventHandler {
   void lose_state(Replica& replica, Duration restart_after);
   void lose_disk(Replica& replica, Duration restart_after);
   void put_back_copy(Replica& replica, Duration restart_after);
-  void change_members(const Replica& replica, MemberChange change);
   void change_replicas_file(std::size_t index, std::size_t missing);
   void next_phase();
   void calm_down();
+  void end_faults();
   void begin_liveness();
   void begin_convergence();
   bool have_members_changed() const;
@@ -139,7 +141,7 @@ class Simulation final : public EventHandler {
   std::unique_ptr<Network> network_;
   std::vector<std::unique_ptr<Replica>> replicas_;
   std::unique_ptr<Clients> clients_;
-  std::unique_ptr<ListOperator> list_operator_;  // null: each replica proposes changes of members
+  std::unique_ptr<MemberOperator> operator_;  // under 2pc and forward, if the members change
   Network::Weather weather_;
   std::size_t next_step_ = 0;
   std::optional<std::size_t> wrong_file_;  // the replica that has a wrong replicas file

@@ -22,6 +22,8 @@ namespace {
 constexpr Duration kLivenessMax = seconds(40);
 // When all replicas work, all must have the same state within this time.
 constexpr Duration kConvergenceMax = seconds(40);
+// Changes of members follow one another, and a new replica may load a state more than once.
+constexpr Duration kMembersMax = seconds(300);
 // Paxos: a leader without room steps down again only after this time.
 constexpr Duration kMakesWayAgainAfter = seconds(60);
 constexpr Duration kProgressInterval = milliseconds(100);  // between checks of the progress
@@ -30,7 +32,7 @@ constexpr Duration kProgressInterval = milliseconds(100);  // between checks of 
 
 // Whether the replica was removed from the cluster.
 bool Simulation::has_left(const Replica& replica) const {
-  return list_operator_ != nullptr && !list_operator_->is_member(replica.id());
+  return operator_ != nullptr && !operator_->is_member(replica.id());
 }
 
 bool Simulation::takes_part(const Replica& replica) const {
@@ -38,19 +40,29 @@ bool Simulation::takes_part(const Replica& replica) const {
 }
 
 void Simulation::next_phase() {
-  if (phase_ == Phase::kSafety && list_operator_ != nullptr) list_operator_->close();
-  if (phase_ == Phase::kSafety && !can_go_on()) {
-    phase_ = Phase::kRefusals;
-    phase_end_ = scheduler_.now() + kConvergenceMax;
-    begin_convergence();
+  if (phase_ == Phase::kSafety && operator_ != nullptr) {
+    operator_->close();
+    phase_ = Phase::kMembers;
+    phase_end_ = scheduler_.now() + kMembersMax;
+    calm_down();
   } else if (phase_ == Phase::kSafety) {
-    phase_ = Phase::kLiveness;
-    phase_end_ = scheduler_.now() + kLivenessMax;
-    begin_liveness();
+    end_faults();
   } else {
     check_progress();
   }
   if (phase_ != Phase::kEnd) scheduler_.after(kProgressInterval, *this, EventKind::kPhase);
+}
+
+void Simulation::end_faults() {
+  if (can_go_on()) {
+    phase_ = Phase::kLiveness;
+    phase_end_ = scheduler_.now() + kLivenessMax;
+    begin_liveness();
+  } else {
+    phase_ = Phase::kRefusals;
+    phase_end_ = scheduler_.now() + kConvergenceMax;
+    begin_convergence();
+  }
 }
 
 bool Simulation::is_founded() const {
@@ -66,7 +78,7 @@ bool Simulation::have_members_changed() const {
 // The number of replicas that must work. In a new cluster all replicas must have met. After changes
 // of members any of them may be needed.
 std::size_t Simulation::needed() const {
-  if (list_operator_ != nullptr) return list_operator_->members().size();
+  if (operator_ != nullptr) return operator_->members().size();
   const bool may_lack_some = is(Replication::kPaxos) && is_founded() && !have_members_changed();
   return may_lack_some ? replicas_.size() / 2 + 1 : replicas_.size();
 }
@@ -89,6 +101,7 @@ void Simulation::calm_down() {
     replica->log().set_full(false);
     replica->log().set_sync_time(microseconds(100));
     replica->log().set_rate(0);
+    network_->set_unreachable(replica->id(), false);
   }
   if (wrong_file_) change_replicas_file(*wrong_file_, *wrong_file_);
 }
@@ -196,6 +209,10 @@ bool Simulation::begin_need() {
 
 void Simulation::check_progress() {
   switch (phase_) {
+    case Phase::kMembers:
+      if (operator_->open_goals().empty()) return end_faults();
+      if (scheduler_.now() < phase_end_) return;
+      return violation_.report("every change of members ends", operator_->open_goals());
     case Phase::kLiveness:
       check_operations(is(Replication::kPaxos) ? "with a majority every operation ends"
                                                : "with all replicas every operation ends",

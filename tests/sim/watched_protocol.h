@@ -46,6 +46,7 @@ class WatchedProtocol final : public protocol::Protocol {
     look_at(effects, before, now);
   }
   protocol::Role role() const override { return protocol_->role(); }
+  void skip_to(Position applied) override { protocol_->skip_to(applied); }
   bool is_quiet(ReplicaId lost) const override { return protocol_->is_quiet(lost); }
   std::vector<protocol::InDoubt> in_doubt_of(ReplicaId coordinator) const override {
     return protocol_->in_doubt_of(coordinator);

@@ -26,7 +26,7 @@ done
 step 'status --all names them'
 expect_status 0 "$RKV" -f replicas.conf status --all
 expect_match 'the output' "$output" "features of replicas 1, 2, 3 \(version $version\): features"
-expect_match 'the output' "$output" 'features of all: features'
+expect_match 'the output' "$output" 'features of all: features, state-changes'
 
 step 'the manual has every counter'
 for name in $(counters_at 1 | grep -oE '"[a-z_]+":[0-9]' | cut -d '"' -f 2); do

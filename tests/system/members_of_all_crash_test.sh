@@ -75,7 +75,6 @@ replace_with_a_kill() {   # id, or new; failpoint, hit
   wait "$change" || fail "the change is not made: $(<change.log)"
   ! grep 'by another change' change.log || fail 'a change that has failed was reported as made'
   forget_member "$old"
-  expect_whole_state
   # The new replica may have been killed, and have started again only now.
   wait_until "$deadline" takes_a_put "$new" || fail "replica $new takes no put"
   expect_status 0 rkv_at "$new" --timeout "$deadline" put "by-$new" "$2"
@@ -86,14 +85,8 @@ log_of_new_says() {   # extended regular expression
   grep -qE "$1" "replicas/$new/log"
 }
 
-# The state that a new replica starts with must have all writes, or it begins anew. In this test
-# nothing is written during a change.
-expect_whole_state() {
-  ! log_of_new_says 'state has changed' || fail "it lacks writes: $(<"replicas/$new/log")"
-}
-
-# All writes wait for the vote of a new replica that has the state. So after its restart it waits
-# for the member whose state that is, and does not begin anew with another one.
+# After its restart with a state, a new replica waits for the member whose state that is, and does
+# not begin anew with another one.
 replace_with_a_slow_source() {
   local old=$new source
   ((++new))
@@ -102,7 +95,6 @@ replace_with_a_slow_source() {
   RKVD=$BUILD/failpoints/rkvd RKVD_FAILPOINTS=newcomer_after_origin=kill launch_new "$new" 1
   wait_until "$deadline" log_of_new_says 'killed at' || fail "replica $new gets no state"
   wait_for_end "${pid_of_replica[new]}"
-  expect_whole_state
   source=$(sed -n 's/.* the state of replica \([0-9]*\) is complete$/\1/p' "replicas/$new/log" |
     tail -n 1)
   mv "replicas/$new/log" before.log

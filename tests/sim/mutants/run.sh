@@ -40,9 +40,9 @@ faults_of() {
   fi
 }
 
-# Bugs of two-phase commit need that protocol.
+# Bugs of two-phase commit, and of its changes of members, need that protocol.
 protocol_of() {
-  if [[ $1 == txn_* ]]; then echo --replication 2pc; fi
+  if [[ $1 == txn_* || $1 == members_* ]]; then echo --replication 2pc; fi
 }
 
 # Prints the first failure within the seeds of a chunk.

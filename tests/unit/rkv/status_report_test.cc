@@ -296,7 +296,7 @@ class StatusReportTest : public CppUnit::TestFixture {
 
   void names_the_features_of_each_release() {
     client::ReplicaStatus later = any_replica(1);
-    later.counters = {{"features", 1 | 1U << 30}};
+    later.counters = {{"features", 1U | 1U << 30}};
     client::ReplicaStatus released = any_replica(2);
     released.software = "0.1.0";
     CPPUNIT_ASSERT_EQUAL(

@@ -28,6 +28,7 @@ class SimulationTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_run_can_be_cut_short);
   CPPUNIT_TEST(any_protocol_can_be_run);
   CPPUNIT_TEST(members_change_under_two_phase_commit);
+  CPPUNIT_TEST(a_decision_reaches_members_that_were_away);
   CPPUNIT_TEST(a_schedule_has_operations_and_faults);
   CPPUNIT_TEST(a_schedule_is_shrunk_to_what_it_takes);
   CPPUNIT_TEST(slow_disks_cost_no_leader_its_role);
@@ -57,6 +58,14 @@ class SimulationTest : public CppUnit::TestFixture {
       CPPUNIT_ASSERT_EQUAL(std::string(), outcome.what);
       CPPUNIT_ASSERT(outcome.counters.succeeded > 0);
     }
+  }
+
+  void a_decision_reaches_members_that_were_away() {
+    const Counters moved = change_members({MemberChange::kIsLostAndOtherMoves}, 5);
+    CPPUNIT_ASSERT_EQUAL(std::uint64_t{1}, moved.members_left);
+    const Counters joined = change_members({MemberChange::kJoinsAndDriverIsLost}, 5);
+    CPPUNIT_ASSERT_EQUAL(std::uint64_t{1}, joined.members_joined);
+    CPPUNIT_ASSERT_EQUAL(std::uint64_t{1}, joined.members_left);
   }
 
   void members_change_under_two_phase_commit() {
@@ -149,18 +158,20 @@ class SimulationTest : public CppUnit::TestFixture {
   }
 
  private:
-  // Nothing fails meanwhile, and clients go on. The changes are 5 s apart, and all of replica 2.
-  static Counters change_members(const std::vector<MemberChange>& changes) {
+  // Nothing fails meanwhile, and clients go on. The changes are 25 s apart. Replica 2 leaves.
+  static Counters change_members(const std::vector<MemberChange>& changes,
+                                 std::size_t replicas = 3) {
     Options options = options_of(1, "2pc");
+    options.schedule.replicas = replicas;
     options.schedule.faults = false;
-    options.schedule.length = seconds(20);
+    options.schedule.length = seconds(40);
     Schedule schedule = make_schedule(options.seed, options.schedule);
     TimePoint at{seconds(5).ns};
     for (const MemberChange change : changes) {
       const auto next = std::find_if(schedule.begin(), schedule.end(),
                                      [at](const Step& step) { return step.at >= at; });
       schedule.insert(next, {at, StepKind::kMembers, 1, static_cast<std::uint32_t>(change)});
-      at = at + seconds(5);
+      at = at + seconds(25);
     }
     const Outcome outcome = Simulation(options, schedule).run();
     CPPUNIT_ASSERT_EQUAL(std::string(), outcome.what);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "net/loop_timers.h"
 
 namespace rkv::transfer {
 namespace {
@@ -58,9 +59,9 @@ class StateSenderTest : public CppUnit::TestFixture {
     run_until([&result] { return result.has_value(); });
     return *result;
   }
-  Result<wire::StatePart> part(ReplicaId to, const wire::StatePartWanted& wanted) {
-    std::optional<Result<wire::StatePart>> result;
-    sender_.part(to, wanted, [&result](Result<wire::StatePart> got) { result = std::move(got); });
+  Result<env::StatePart> part(ReplicaId to, const env::StatePartWanted& wanted) {
+    std::optional<Result<env::StatePart>> result;
+    sender_.part(to, wanted, [&result](Result<env::StatePart> got) { result = std::move(got); });
     run_until([&result] { return result.has_value(); });
     return *result;
   }
@@ -71,7 +72,7 @@ class StateSenderTest : public CppUnit::TestFixture {
   void sends_a_copy_in_parts() {
     const Result<env::StateFiles> copy = files(kSecond);
     CPPUNIT_ASSERT_EQUAL(Position{7}, copy.value().position);
-    const Result<wire::StatePart> got = part(kSecond, {copy.value().copy, 0, 2, 5});
+    const Result<env::StatePart> got = part(kSecond, {copy.value().copy, 0, 2, 5});
     CPPUNIT_ASSERT_EQUAL(std::string("23456"), got.value().data);
     CPPUNIT_ASSERT_EQUAL(std::uint64_t{5}, sender_.sent_bytes());
     CPPUNIT_ASSERT_MESSAGE("it keeps its log for the receiver", kept_until_ > loop_.now());
@@ -102,18 +103,19 @@ class StateSenderTest : public CppUnit::TestFixture {
 
   void a_part_has_a_limit() {
     const std::uint64_t copy = files(kSecond).value().copy;
-    const wire::StatePartWanted large{copy, 0, 0, env::kStatePartMax + 1};
+    const env::StatePartWanted large{copy, 0, 0, env::kStatePartMax + 1};
     CPPUNIT_ASSERT(part(kSecond, large).status().code() == StatusCode::kInvalid);
     CPPUNIT_ASSERT(part(kSecond, {copy, 0, 0, 0}).status().code() == StatusCode::kInvalid);
   }
 
   net::EventLoop loop_;
+  net::LoopTimers timers_{loop_};
   NullLogger logger_;
   FakeSource source_{loop_};
   TimePoint kept_until_ = kLongAgo;
   StateSender sender_{source_,
                       [this](TimePoint until, std::uint64_t /*bytes*/) { kept_until_ = until; },
-                      loop_,
+                      timers_,
                       logger_,
                       {}};
 };
