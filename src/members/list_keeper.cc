@@ -1,6 +1,7 @@
 #include "members/list_keeper.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "base/failpoint.h"
@@ -15,6 +16,15 @@ protocol::ListAnswer refusal(std::string reason) {
   protocol::ListAnswer answer;
   answer.reason = std::move(reason);
   return answer;
+}
+
+// Whether another attempt of this write was committed. Then the lost member has aborted its own,
+// and this replica's vote for that must not count.
+bool is_applied(const OperationId& operation, const kv::SessionTable& sessions) {
+  if (operation.client == 0) return false;
+  const std::optional<kv::Applied> known = sessions.known(operation, 0);
+  return known && known->outcome != kv::Applied::Outcome::kExpired &&
+         known->outcome != kv::Applied::Outcome::kFull;
 }
 
 }  // namespace
@@ -76,6 +86,11 @@ std::string ListKeeper::why_not_paused(ReplicaId from, const protocol::ListReque
   if (is_adopting_ || request.present != in_force_.slot) {
     return name_of(environment_.cluster.self) + " has another member list at the moment";
   }
+  // A prepared replica must be able to ask the driver for the outcome.
+  if (from != environment_.cluster.self && !environment_.peers.is_up(from)) {
+    return name_of(environment_.cluster.self) + " cannot reach " + name_of(from) +
+           ": ask another member";
+  }
   const bool is_other = pause_.change != 0 && pause_.change != request.change;
   if (is_other && pause_.driver != from && pause_.driver != request.lost) {
     return "another change is under way, which " + name_of(pause_.driver) + " has begun";
@@ -106,6 +121,7 @@ protocol::ListAnswer ListKeeper::pause(ReplicaId from, const protocol::ListReque
   answer.position = record_.change == 0 ? 0 : record_.next.slot;
   if (request.lost == ReplicaId{}) return answer;
   for (protocol::InDoubt& each : protocol.in_doubt_of(request.lost)) {
+    if (is_applied(each.operation, environment_.manager.sessions())) continue;
     if (answer.in_doubt.size() >= protocol::kKeysListedMax) each.key.clear();
     answer.in_doubt.push_back({each.transaction, std::move(each.key)});
   }

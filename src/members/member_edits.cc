@@ -55,14 +55,18 @@ bool is_added_by(const Member& member, ReplicaAddress address, ReplicaId replace
   if (member.address != address) return false;
   if (list.find(replaces) != nullptr) return member.replaces == replaces;
   const bool is_newest = list.after != 0 && address.id == list.last_id;
-  return !member.votes || (is_newest && !is_down(address.id, peers));
+  return !member.votes || (is_newest && (replaces != ReplicaId{} || !is_down(address.id, peers)));
 }
 
-Status refuse_address(const Member& owner, const std::vector<env::PeerState>& peers) {
+Status refuse_address(const Member& owner, const std::vector<env::PeerState>& peers,
+                      const MemberList& list) {
   const ReplicaId id = owner.address.id;
-  const std::string advice = ", and is down. If its disk is lost: rkv member replace " +
-                             std::to_string(id.value) + " HOST";
-  return Status::invalid(name_of(id) + " has this address" + (is_down(id, peers) ? advice : ""));
+  const std::string reason = name_of(id) + " has this address";
+  if (!is_down(id, peers)) return Status::invalid(reason);
+  // The newest member may only restart, and the command is then a repetition.
+  return {id == list.last_id ? StatusCode::kUnavailable : StatusCode::kInvalid,
+          reason + ", and is down. If its disk is lost: rkv member replace " +
+              std::to_string(id.value) + " HOST"};
 }
 
 // Whether only programs on this host can reach the address.
@@ -79,7 +83,7 @@ Result<bool> add_member(const ReplicaAddress& address, ReplicaId replaces,
   if (const Member* const owner = owner_of(address, replaces, list)) {
     id = owner->address.id;
     if (is_added_by(*owner, address, replaces, peers, list)) return false;
-    return refuse_address(*owner, peers);
+    return refuse_address(*owner, peers, list);
   }
   const Member* const leaving = list.find(replaces);
   if (replaces != ReplicaId{} && leaving == nullptr)

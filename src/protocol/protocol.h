@@ -63,6 +63,7 @@ struct Guarantees {
 struct InDoubt {
   TransactionNumber transaction;
   std::string key;  // the first one that it locks
+  OperationId operation = {};
 };
 
 // How replicas agree on writes. Pure: its decisions depend only on the events and times that it is

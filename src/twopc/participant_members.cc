@@ -66,11 +66,12 @@ std::vector<protocol::InDoubt> Participant::in_doubt_of(ReplicaId coordinator) c
   std::vector<protocol::InDoubt> found;
   for (auto from = entries_.lower_bound({coordinator, 0});
        from != entries_.end() && from->first.first == coordinator; ++from) {
-    from->second.for_each(
-        [&, incarnation = from->first.second](std::uint64_t number, const Entry& entry) {
-          if (entry.state != Entry::State::kPrepared) return;
-          found.push_back({{incarnation, number}, entry.transaction->keys.front()});
-        });
+    from->second.for_each([&, incarnation = from->first.second](std::uint64_t number,
+                                                                const Entry& entry) {
+      if (entry.state != Entry::State::kPrepared) return;
+      found.push_back(
+          {{incarnation, number}, entry.transaction->keys.front(), entry.transaction->operation});
+    });
   }
   return found;
 }

@@ -248,8 +248,11 @@ void Network::set_unreachable(ReplicaId replica, bool is_unreachable) {
 
 void Network::set_wrong_address(ReplicaId from, ReplicaId to, bool is_wrong) {
   Link& way = link(from.value - 1, to.value - 1);
-  if (std::exchange(way.has_wrong_address, is_wrong) != is_wrong)
-    look_again(from.value - 1, to.value - 1);
+  if (std::exchange(way.has_wrong_address, is_wrong) == is_wrong) return;
+  // A replica closes its connections at once when an address changes.
+  if (is_wrong) scheduler_.after({}, *this, EventKind::kHint, pair(from.value - 1, to.value - 1));
+
+  look_again(from.value - 1, to.value - 1);
 }
 
 void Network::clog(ReplicaId from, ReplicaId to, Duration delay, TimePoint until) {

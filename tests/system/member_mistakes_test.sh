@@ -17,8 +17,7 @@ expect_refusal() {   # exit status, reason, at, arguments...
 }
 
 sees_down() {   # at, id
-  rkv_at "$1" --timeout 1 -w json status 2>/dev/null | json_objects | grep "^{\"id\":$1," |
-    grep -qF "{\"id\":$2,\"up\":false"
+  [[ $(statuses | grep "^{\"id\":$1,") == *"{\"id\":$2,\"up\":false"* ]]
 }
 
 full_address() {   # id
