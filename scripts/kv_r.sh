@@ -16,7 +16,8 @@ usage: kv_r.sh [-f REPLICAS.CONF] [-d DIR] [--ssh] COMMAND
                      options for rkvd (--replication 2pc, --election-ms 300 ...), and wait until
                      all answer and, if they are a majority, serve; under 2pc, until all see one
                      another. Creates the cluster when none has data yet. Those that run already
-                     are left as they are.
+                     are left as they are. With --restore FILE, the new cluster has the keys of
+                     this dump. A start that has failed can be repeated.
   stop               stop them (SIGTERM, then SIGKILL for one that does not end in time)
   status             list id, pid, address and state: running, paused, stopped, dead (ended
                      without stop), elsewhere. Exit status 0: all on this host run, 3: not all do
@@ -105,7 +106,7 @@ with restart. 'A lost disk' in docs/recovery.txt says how to have all replicas a
 # Creates the cluster, on paper, when none of its replicas has data: names it, and notes that each
 # replica is to be created. A replica that has lost its data must not come back blank.
 create_cluster() {
-  local id with=() without=() given=$1
+  local id with=() without=() given=$1 revision=''
   for id in "${local_ids[@]}"; do
     if has_data "$id"; then
       with+=("$id")
@@ -124,8 +125,10 @@ create_cluster() {
       fail "all replicas here have lost their data in $dir. $after_a_loss"
     [[ -n $given ]] || fail "not all replicas of $replicas_file live here: to create the cluster, \
 run start on each host with the same --cluster-id, 32 hexadecimal digits"
+  else
+    revision=$(draw_revision)   # not with other hosts, each of which would draw its own
   fi
-  note_creation "${given:-$(draw_cluster_id)}"
+  note_creation "${given:-$(draw_cluster_id)}" "$revision"
 }
 
 # Sets $cluster_id and $rkvd_options from the arguments of start.
@@ -150,15 +153,42 @@ parse_start_options() {   # how many replicas get them, argument...
   cluster_id=${cluster_id//-/}   # uuidgen writes dashes
 }
 
+# Sets $dump to the file of --restore, if $rkvd_options have one. Its path becomes absolute, for a
+# restart from another directory.
+find_dump() {
+  local i
+  for i in "${!rkvd_options[@]}"; do
+    if [[ ${rkvd_options[i]} == --restore=* ]]; then
+      dump=$(realpath -ms -- "${rkvd_options[i]#*=}")
+      rkvd_options[i]=--restore=$dump
+    elif [[ ${rkvd_options[i]} == --restore && -n ${rkvd_options[i + 1]:-} ]]; then
+      dump=$(realpath -ms -- "${rkvd_options[i + 1]}")
+      rkvd_options[i + 1]=$dump
+    fi
+  done
+}
+
+# Gives a restore the revision that was noted for the cluster, unless the operator gives one.
+add_restore_revision() {
+  local revision
+  revision=$(noted_revision)
+  [[ -z $revision || -n ${RKVD_RESTORE_REVISION:-} ||
+    " ${rkvd_options[*]}" == *' --restore-revision'* ]] ||
+    rkvd_options+=(--restore-revision "$revision")
+}
+
 command_start() {
-  local id to_start=()
+  local id to_start=() dump=''
   parse_start_options "${#local_ids[@]}" "$@"
   ((${#local_ids[@]} > 0)) || fail "none of the replicas in $replicas_file lives on this host"
   look_for_redis "${rkvd_options[@]}"
   if [[ $replication == redis ]]; then
     prepare_redis
   else
+    find_dump
+    [[ -z $dump ]] || check_restore "$dump"
     create_cluster "$cluster_id"
+    [[ -z $dump ]] || add_restore_revision
   fi
   echo "$replicas_file" >"$dir/replicas-file"
   for id in "${local_ids[@]}"; do
@@ -166,6 +196,7 @@ command_start() {
       mkdir -p "$dir/$id" || fail "cannot make $dir/$id"
       : >"$dir/$id/options"
       ((${#rkvd_options[@]} == 0)) || printf '%s\0' "${rkvd_options[@]}" >"$dir/$id/options"
+      [[ -z $dump ]] || end_of_dump "$dump" >"$dir/$id/restored"
       launch "$id"
       to_start+=("$id")
     fi
@@ -294,7 +325,7 @@ command_clean() {
   for id in "${local_ids[@]}"; do
     rm -rf -- "${dir:?}/$id" "$dir/to-create-$id" "$dir/to-join-$id" || exit 1
   done
-  files=(cluster-id redis replicas-file replicas.conf sent-replicas.conf lock)
+  files=(cluster-id restore-revision redis replicas-file replicas.conf sent-replicas.conf lock)
   rm -f "${files[@]/#/"$dir/"}"
   rmdir --ignore-fail-on-non-empty "$dir"
 }

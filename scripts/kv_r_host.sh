@@ -140,9 +140,10 @@ need_local_id() {
 # Below $dir: ID/data belongs to rkvd, ID/log is what it said, ID/pid is there from its start to its
 # stop, ID/options are those of its start, and ID/replicas is the list of that time. cluster-id is
 # there from the cluster's creation, and to-create-ID from then until that replica has answered for
-# the first time. to-join-ID has the address of a member until an added replica votes, and
-# replicas.conf is the replicas file since then. sent-replicas.conf is the replicas file that
-# kv_r.sh --ssh has sent.
+# the first time. restore-revision is the first revision if the cluster is created with --restore,
+# and ID/restored is the last line of that dump. to-join-ID has the address of a member until an
+# added replica votes, and replicas.conf is the replicas file since then. sent-replicas.conf is the
+# replicas file that kv_r.sh --ssh has sent.
 
 # Prints the pid of a replica if it runs. A pid file can be older than the last boot: the process
 # must be rkvd with this replica's data directory.
@@ -216,6 +217,11 @@ say_outdated() {
 
 has_data() {
   [[ -d $dir/$1/data && -n $(ls -A "$dir/$1/data") ]]
+}
+
+# Whether rkvd has finished the creation of the replica. If not, its next start begins anew.
+is_created() {
+  has_data "$1" && [[ $(ls -A "$dir/$1/data") != lock && ! -e $dir/$1/data/unfinished ]]
 }
 
 # Whether the replica answers a STATUS call; rkv may ask others too, whose answers do not matter.
@@ -299,9 +305,10 @@ last_log_line() {
 # Starts rkvd for a replica with the options in its file; does not wait.
 launch() {
   local id=$1 options=() cluster=(--replicas "$replicas_file") data=(--data-dir "$dir/$1/data")
+  ! is_created "$id" || forget_restore "$id"
   mapfile -d '' options <"$dir/$id/options"
   [[ ! -f $dir/to-join-$id ]] || cluster=(--join "$(<"$dir/to-join-$id")")
-  if [[ -e $dir/to-create-$id ]] && ! has_data "$id"; then
+  if [[ -e $dir/to-create-$id ]] && ! is_created "$id"; then
     options+=(--create --cluster-id "$(<"$dir/cluster-id")")
   fi
   ! uses_redis || data=()
@@ -314,14 +321,14 @@ launch() {
   wait_until 5 launched "$id" $! || :
 }
 
-# Removes --restore from the options of a replica: it is for the creation alone.
+# Removes --restore and its revision from the options of a replica: they are for the creation alone.
 forget_restore() {
   local id=$1 options=() kept=() i
   mapfile -d '' options <"$dir/$id/options"
   for ((i = 0; i < ${#options[@]}; ++i)); do
     case ${options[i]} in
-      --restore) ((++i)) ;;
-      --restore=*) ;;
+      --restore | --restore-revision) ((++i)) ;;
+      --restore=* | --restore-revision=*) ;;
       *) kept+=("${options[i]}") ;;
     esac
   done
@@ -350,7 +357,6 @@ wait_for_answers() {
         "$(last_log_line "$id")" >&2
       status=1
     elif [[ -e $dir/to-create-$id ]]; then
-      forget_restore "$id"
       rm -f "$dir/to-create-$id"
     fi
   done
@@ -430,12 +436,53 @@ draw_cluster_id() {
   od -An -N16 -tx1 /dev/urandom | tr -d ' \n'
 }
 
+# 2^20 for each second since 2020, as in src/datadir/first_revision.cc. A cluster that is restored
+# begins there: above every earlier one, also above one that was restored from the same dump.
+draw_revision() {
+  local seconds microseconds
+  read -r seconds microseconds < <(date '+%s %6N')
+  echo $((seconds < 1577836800 ? 0 : ((seconds - 1577836800) << 20) + 10#$microseconds))
+}
+
 # Notes that the replicas here are to be created in this cluster. The id comes last: with it, the
 # note is complete.
-note_creation() {   # cluster id
+note_creation() {   # cluster id, first revision for --restore or nothing
   local id
   for id in "${local_ids[@]}"; do
     : >"$dir/to-create-$id" || exit 1
   done
+  echo "$2" >"$dir/restore-revision" || exit 1
   echo "$1" >"$dir/cluster-id" || exit 1
+}
+
+noted_revision() {
+  cat "$dir/restore-revision" 2>/dev/null
+}
+
+creation_is_unfinished() {
+  local notes=("$dir"/to-create-*)
+  [[ -e ${notes[0]} ]]
+}
+
+# The last line of a dump has its hash. A pipe can be read only once, and that is for rkvd.
+end_of_dump() {   # file
+  [[ ! -f $1 ]] || tail -c 200 "$1" | tail -n 1
+}
+
+# Fails unless the replicas here can be restored from this dump. A start that has failed may have
+# restored some of them from it already.
+check_restore() {   # file
+  local id
+  for id in "${local_ids[@]}"; do
+    ! runs "$id" || continue
+    if is_created "$id"; then
+      creation_is_unfinished && [[ -s $dir/$id/restored &&
+        $(<"$dir/$id/restored") == "$(end_of_dump "$1")" ]] ||
+        fail "replica $id has data in $dir, and --restore is only for a new cluster: name an empty \
+directory with -d, or leave --restore out"
+    fi
+    # Its answers would be taken for those of the new replica.
+    ! answers "$id" ||
+      fail "another replica $id answers at $(address_of "$id"): stop the old cluster first"
+  done
 }

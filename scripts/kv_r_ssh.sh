@@ -19,7 +19,7 @@ sent_bytes_max=32768   # of a replicas file: it travels as an argument
 
 declare -a hosts=()
 declare -A ids_at=() exit_of=() ssh_process_of=() cluster_at=() content_of=() state_seen=()
-this_host='' work='' remote_dir='' worst=0
+this_host='' revision_noted='' work='' remote_dir='' worst=0
 
 # Sets $hosts, in the order of the file, and $ids_at. All names of this host count as one.
 group_by_host() {
@@ -133,7 +133,8 @@ report_output() {   # hosts, as words
 
 # ---- the commands ------------------------------------------------------------------------------
 
-# Asks all hosts what they have: sets $cluster_at by host, $content_of and $state_seen by replica.
+# Asks all hosts what they have: sets $cluster_at by host, $content_of and $state_seen by replica,
+# and $revision_noted.
 survey() {
   local host word id content state
   run_at "${hosts[*]}" survey
@@ -142,6 +143,7 @@ survey() {
     while read -r word id content state; do
       case $word in
         cluster) cluster_at[$host]=$id ;;
+        revision) revision_noted=${id:-$revision_noted} ;;
         replica) content_of[$id]=$content state_seen[$id]=$state ;;
       esac
     done <"$work/$host.out"
@@ -181,7 +183,8 @@ prepare_cluster() {   # the id that was given, or nothing
 has on ${host_of[$with]}. $after_a_loss"
   [[ -z $silent ]] || fail "the cluster is not created: all hosts are needed for that, and \
 ${host_of[$silent]} did not answer"
-  run_at "${hosts[*]}" prepare "${known:-${given:-$(draw_cluster_id)}}"
+  run_at "${hosts[*]}" prepare "${known:-${given:-$(draw_cluster_id)}}" \
+    "${revision_noted:-$(draw_revision)}"
   ((worst == 0)) || fail 'nothing is started: the cluster could not be prepared on all hosts'
 }
 
@@ -357,6 +360,7 @@ it with start" ;;
 command_survey() {
   local id content
   [[ ! -f $dir/cluster-id ]] || echo "cluster $(<"$dir/cluster-id")"
+  [[ ! -f $dir/cluster-id ]] || echo "revision $(noted_revision)"
   for id in "${local_ids[@]}"; do
     if has_data "$id"; then
       content=data
@@ -371,14 +375,14 @@ command_survey() {
   done
 }
 
-command_prepare() {   # cluster id
+command_prepare() {   # cluster id, first revision for --restore
   local id
   [[ ! -f $dir/cluster-id || $(<"$dir/cluster-id") == "$1" ]] ||
     fail "$dir belongs to cluster $(<"$dir/cluster-id")"
   for id in "${local_ids[@]}"; do
     ! has_data "$id" || fail "replica $id has data in $dir/$id/data"
   done
-  note_creation "$1"
+  note_creation "$1" "${2:-}"
 }
 
 command_join() {   # id, address of a member, options of rkvd...

@@ -18,8 +18,7 @@ constexpr Duration kFirstWriteTime = seconds(30);  // for the first batch of a n
 // Like a state that came from another replica, it has writes that are not in the log.
 Status restore_state(const DataOptions& options, ReplicaFiles& files) {
   storage::RocksStore& store = files.store();
-  const Result<std::string> hash =
-      restore(options.restore_file, store, files.loop(), files.logger());
+  const Result<std::string> hash = restore(options, store, files.loop(), files.logger());
   if (!hash.ok()) return hash.status();
   Identity identity = files.identity();
   identity.cluster = restored_cluster(identity.cluster, hash.value());
@@ -29,7 +28,15 @@ Status restore_state(const DataOptions& options, ReplicaFiles& files) {
   return store.put_metadata(storage::kReceivedName, storage::encode_number(store.applied()));
 }
 
-// Writes a first batch. An empty log is then known to be a lost one.
+admission::Record first_record(const Identity& identity) {
+  if (identity.single) return record_of_single(identity);
+  admission::Record record;
+  record.disk = *identity.disk;
+  return record;
+}
+
+}  // namespace
+
 Status begin_log(const DataOptions& options, ReplicaFiles& files) {
   Status status = files.directory().make_log_folder();
   if (status.ok()) status = files.open_log();
@@ -45,15 +52,6 @@ Status begin_log(const DataOptions& options, ReplicaFiles& files) {
                              ": the disk has not taken the first write of the log in " +
                              std::to_string(kFirstWriteTime.ms() / 1000) + " s");
 }
-
-admission::Record first_record(const Identity& identity) {
-  if (identity.single) return record_of_single(identity);
-  admission::Record record;
-  record.disk = *identity.disk;
-  return record;
-}
-
-}  // namespace
 
 // The identity is written last: a replica that has one is complete.
 Status create_replica(const DataOptions& options, ReplicaFiles& files) {

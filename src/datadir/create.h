@@ -12,4 +12,8 @@ namespace rkv::datadir {
 // removes. Runs turns of the loop.
 Status create_replica(const DataOptions& options, ReplicaFiles& files);
 
+// Makes the folder of the log, which must have no files, and writes a first batch. An empty log is
+// then known to be a lost one. On success the log is open. Runs turns of the loop.
+Status begin_log(const DataOptions& options, ReplicaFiles& files);
+
 }  // namespace rkv::datadir

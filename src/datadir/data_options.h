@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "base/ids.h"
 #include "base/status.h"
 #include "paxos/paxos_options.h"
 
@@ -15,12 +16,13 @@ struct DataOptions {
   std::string replicas_file;  // empty: a single replica on this host
   std::string data_dir;
   bool create = false;
-  std::string cluster_id;    // empty: not given
-  std::string restore_file;  // a dump to create the replica from; empty: none
-  std::string join;          // HOST:PORT of a member of the cluster to join; empty: none
-  bool yes = false;          // do not ask for confirmation
-  std::string replication;   // empty: not given; then that of the data directory, or paxos for a
-                             // new one
+  std::string cluster_id;         // empty: not given
+  std::string restore_file;       // a dump to create the replica from; empty: none
+  Position restore_revision = 0;  // the first revision of that replica; 0: not given
+  std::string join;               // HOST:PORT of a member of the cluster to join; empty: none
+  bool yes = false;               // do not ask for confirmation
+  std::string replication;  // empty: not given; then that of the data directory, or paxos for a
+                            // new one
   // 2pc: the replica that coordinates all writes. Not given: each replica coordinates those that it
   // is asked for.
   std::optional<std::uint32_t> coordinator;

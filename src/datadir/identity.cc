@@ -15,6 +15,7 @@ constexpr std::uint32_t kFormatWithoutDisk = 1;
 constexpr std::uint32_t kFormatWithDisk = 2;
 constexpr std::uint32_t kFormatRecovered = 3;    // also has log_cluster
 constexpr std::uint32_t kFormatWithMembers = 4;  // says of both of them whether they are there
+constexpr std::uint32_t kFormatRecovering = 5;   // recovering_to, and then one of the other formats
 constexpr std::uint32_t kSingleReplicaId = 1;
 
 Status wrong_directory(const DataOptions& options, const std::string& what) {
@@ -60,6 +61,10 @@ Status check_coordinator(const Identity& identity, const DataOptions& options) {
 
 std::string Identity::encode() const {
   std::string bytes;
+  if (recovering_to != 0) {
+    append_uint32(bytes, kFormatRecovering);
+    append_uint64(bytes, recovering_to);
+  }
   const std::uint32_t format = has_members    ? kFormatWithMembers
                                : !disk        ? kFormatWithoutDisk
                                : !log_cluster ? kFormatWithDisk
@@ -83,8 +88,12 @@ std::string Identity::encode() const {
 
 Result<Identity> Identity::decode(std::string_view bytes) {
   XdrReader reader(bytes);
-  const std::uint32_t format = reader.read_uint32();
+  std::uint32_t format = reader.read_uint32();
   Identity identity;
+  if (format == kFormatRecovering) {
+    identity.recovering_to = reader.read_uint64();
+    format = reader.read_uint32();
+  }
   const std::string_view cluster = reader.read_opaque(identity.cluster.bytes.size());
   identity.replica.value = reader.read_uint32();
   const std::uint32_t replication = reader.read_uint32();
@@ -147,6 +156,10 @@ Result<Identity> new_identity(const DataOptions& options) {
 
 Status check_identity(const Identity& identity, const DataOptions& options,
                       const std::string& restored) {
+  if (identity.recovering_to != 0) {
+    return wrong_directory(
+        options, "is half recovered: repeat rkvd --recover-alone --data-dir " + options.data_dir);
+  }
   const std::string replica = "replica " + std::to_string(identity.replica.value);
   if (identity.single && !identity.has_members && !options.replicas_file.empty()) {
     return wrong_directory(options,

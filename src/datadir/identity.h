@@ -24,8 +24,11 @@ struct Identity {
   bool has_members = false;
   // None: created by the first 0.1.0, which can still open the directory.
   std::optional<DiskId> disk;
-  // Set if the replica was recovered alone: the cluster id in the files of its log.
+  // Set if the second 0.1.0 has recovered the replica alone: the cluster id in its log's files.
   std::optional<ClusterId> log_cluster;
+  // Not 0 while --recover-alone is unfinished: the position to which it raises the state. Every
+  // release refuses to start such a replica.
+  Position recovering_to = 0;
 
   std::string encode() const;
   static Result<Identity> decode(std::string_view bytes);
@@ -51,8 +54,8 @@ admission::Record record_of_single(const Identity& identity);
 Result<Identity> new_identity(const DataOptions& options);
 
 // Checks that a replica with this identity may be started with these options. If not, the reason
-// names the directory. `restored`: the hash of the dump that the replica was restored from; empty:
-// it was not.
+// names the directory. `restored`: what restore() has returned for this replica; empty: it was
+// not restored.
 Status check_identity(const Identity& identity, const DataOptions& options,
                       const std::string& restored = "");
 

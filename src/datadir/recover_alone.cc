@@ -8,21 +8,30 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <functional>
 #include <iostream>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "admission/disk_record.h"
+#include "base/counted.h"
 #include "base/member_list.h"
 #include "base/xdr.h"
+#include "datadir/create.h"
+#include "datadir/first_revision.h"
 #include "datadir/identity.h"
+#include "datadir/logged_writes.h"
 #include "datadir/replica_files.h"
+#include "net/event_loop.h"
 #include "posix/data_directory.h"
+#include "posix/posix_disk.h"
 #include "posix/system.h"
 #include "protocol/list_change.h"
 #include "storage/format.h"
+#include "storage/log_recovery.h"
 #include "storage/rocks_store.h"
 #include "storage/state_folder.h"
 #include "storage/state_import.h"
@@ -30,23 +39,150 @@
 namespace rkv::datadir {
 namespace {
 
-Result<std::unique_ptr<storage::RocksStore>> open_store(const posix::DataDirectory& directory) {
+using KnownMetadata = storage::RocksDatabase::OwnMetadata;
+
+// What a data directory holds.
+struct Survivor {
+  Identity identity;
+  // An interrupted run has put the log into the state already. The log is not read then.
+  bool is_raised = false;
+  LoggedWrites writes;
+  std::string log_damage;        // empty: none
+  std::vector<MembersAt> lists;  // all that it knows of, in force or not; the newest first
+  std::optional<Member> self;    // in the newest list that has it
+  std::uint64_t keys = 0;        // with the writes of the log
+  Position last = 0;             // the highest position in state and log
+};
+
+// ---- Reading ----
+
+Result<std::unique_ptr<storage::RocksStore>> open_for_reading(
+    const posix::DataDirectory& directory) {
+  // A crash may have come while one state took the place of another. That is finished first.
   const Result<bool> installed = storage::install_received_state(state_folders_of(directory));
   if (!installed.ok()) return installed.status();
   const Status read_anew = directory.forget_cached_store();
   if (!read_anew.ok()) return read_anew;
   storage::RocksStore::Options options;
   options.directory = directory.store_path();
-  options.durability = directory.has_log_folder() ? storage::Durability::kFlush
-                                                  : storage::Durability::kWriteAheadLog;
-  options.post = [](const std::function<void()>&) {};  // no operation is started that would end
-                                                       // later
+  options.is_read_only = true;
+  posix::fill_random(&options.table_seed, sizeof options.table_seed);
+  options.post = [](const std::function<void()>&) {};  // nothing is begun that would end later
   options.fatal = [](const Status& failure) {
     fmt::print(stderr, "rkvd: the disk failed: {}\n", failure.reason());
     std::_Exit(EXIT_FAILURE);
   };
   return storage::RocksStore::open(options);
 }
+
+// Damage is no failure: the state, and the rest of the log, may be all that is left of the cluster.
+Result<RecoveredLog> read_what_is_left(const posix::DataDirectory& directory, Survivor& survivor) {
+  if (!directory.has_log_folder()) {
+    survivor.log_damage = "it is gone";
+    return RecoveredLog();
+  }
+  const Result<std::unique_ptr<posix::PosixDisk>> disk =
+      posix::PosixDisk::open({directory.log_path(), [](const std::function<void()>&) {}});
+  if (!disk.ok()) return disk.status();
+  const Identity& identity = survivor.identity;
+  Result<storage::LogRecovery> log = storage::recover_log(
+      *disk.value(), {identity.log_cluster.value_or(identity.cluster), identity.replica});
+  if (!log.ok()) {
+    if (log.status().code() != StatusCode::kInternal) return log.status();
+    // The advice after the first sentence is for a replica that stays in its cluster.
+    survivor.log_damage = log.status().reason().substr(0, log.status().reason().find(". "));
+    return RecoveredLog();
+  }
+  if (log.value().sequence == 0) survivor.log_damage = "it is gone";
+  if (log.value().recovered.lost_up_to) survivor.log_damage = log.value().damage.front();
+  return std::move(log.value().recovered);
+}
+
+Status find_writes(const posix::DataDirectory& directory, Position applied, Survivor& survivor) {
+  const Replication replication = survivor.identity.replication;
+  survivor.writes.whole = survivor.writes.decided = applied;
+  if (!keeps_log(replication) || survivor.is_raised) return {};
+  const Result<RecoveredLog> log = read_what_is_left(directory, survivor);
+  if (!log.ok()) return log.status();
+  survivor.writes = replication == Replication::kPaxos ? writes_of_paxos(log.value(), applied)
+                                                       : writes_of_twopc(log.value(), applied);
+  return {};
+}
+
+// Leaves `value` as it is if there is no such record.
+template <typename Value>
+Status decode_known(const KnownMetadata& known, const char* name, Value& value) {
+  const auto found = known.find(name);
+  if (found == known.end() || found->second.empty()) return {};
+  const Status decoded = xdr::decode(found->second, value);
+  if (decoded.ok()) return {};
+  return Status::internal("its member list is damaged: " + decoded.reason());
+}
+
+Status find_lists(const KnownMetadata& known, const MembersAt& of_state, Survivor& survivor) {
+  MembersAt joined;
+  MembersAt told;
+  protocol::ListRecord record;
+  Member self;
+  Status status = decode_known(known, kJoinedKey, joined);
+  if (status.ok()) status = decode_known(known, kNewestMembersKey, told);
+  if (status.ok()) status = decode_known(known, kListKey, record);
+  if (status.ok()) status = decode_known(known, kSelfKey, self);
+  if (!status.ok()) return status;
+  std::vector<MembersAt>& lists = survivor.lists;
+  lists = survivor.writes.lists;
+  lists.insert(lists.end(), {of_state, joined, told, record.members, record.next});
+  std::erase_if(lists, [](const MembersAt& each) { return each.slot == 0; });
+  std::stable_sort(lists.begin(), lists.end(),
+                   [](const MembersAt& a, const MembersAt& b) { return a.slot > b.slot; });
+  for (const MembersAt& each : lists) {
+    const Member* const member = each.list.find(survivor.identity.replica);
+    if (member != nullptr && !survivor.self) survivor.self = *member;
+  }
+  if (!survivor.self && !self.address.host.empty()) survivor.self = self;
+  return {};
+}
+
+bool serves_alone_already(const Survivor& survivor) {
+  const auto has_only_self = [&survivor](const MembersAt& each) {
+    return each.list.members.size() == 1 && each.list.find(survivor.identity.replica) != nullptr;
+  };
+  return survivor.identity.single && survivor.identity.recovering_to == 0 &&
+         survivor.log_damage.empty() &&
+         std::all_of(survivor.lists.begin(), survivor.lists.end(), has_only_self);
+}
+
+Result<Survivor> read_survivor(const DataOptions& options, const posix::DataDirectory& directory) {
+  const Result<std::unique_ptr<storage::RocksStore>> opened = open_for_reading(directory);
+  if (!opened.ok()) return opened.status();
+  storage::RocksStore& store = *opened.value();
+  const Result<KnownMetadata> known = store.database().own_metadata();
+  if (!known.ok()) return known.status();
+  if (!known.value().contains(kIdentityKey)) {
+    return in_directory(options, " holds an unfinished replica");
+  }
+  if (known.value().contains(std::string(storage::kLostName))) {
+    return in_directory(options, " has lost its state: recover another replica");
+  }
+  const Result<Identity> identity = Identity::decode(known.value().at(kIdentityKey));
+  if (!identity.ok()) return identity.status();
+  Survivor survivor;
+  survivor.identity = identity.value();
+  const Position raised_to = survivor.identity.recovering_to;
+  survivor.is_raised = raised_to != 0 && store.applied() >= raised_to;
+  Status status = find_writes(directory, store.applied(), survivor);
+  if (status.ok()) status = find_lists(known.value(), store.members(), survivor);
+  if (!status.ok()) return status;
+  if (serves_alone_already(survivor)) {
+    return in_directory(options, " holds a single replica already: start it without --replicas");
+  }
+  apply_logged(survivor.writes, survivor.identity.replication == Replication::kPaxos, store);
+  survivor.keys = store.keys();
+  survivor.last = store.applied();
+  return survivor;
+}
+
+// ---- Asking ----
 
 // When any file of the replica was last written.
 std::string last_written(const posix::DataDirectory& directory) {
@@ -62,51 +198,34 @@ std::string last_written(const posix::DataDirectory& directory) {
                      std::chrono::time_point_cast<std::chrono::seconds>(time));
 }
 
-bool has_common_log(const Identity& identity) {
-  return identity.replication == Replication::kPaxos;
-}
-
-// The list in force; slot 0: the members never changed.
-Result<MembersAt> present_members(storage::RocksStore& store, const Identity& identity) {
-  if (has_common_log(identity)) return store.members();
-  MembersAt newest;
-  for (const char* name : {kJoinedKey, kListKey}) {
-    const Result<std::optional<std::string>> found = store.metadata(name);
-    if (!found.ok()) return found.status();
-    const std::string& record = found.value().value_or("");
-    protocol::ListRecord list;
-    if (record.empty()) continue;
-    const Status decoded =
-        name == kListKey ? xdr::decode(record, list) : xdr::decode(record, list.members);
-    if (!decoded.ok()) return Status::internal("its member list is damaged: " + decoded.reason());
-    if (list.members.slot > newest.slot) newest = std::move(list.members);
+void print_survivor(const Survivor& survivor, const std::string& written) {
+  const Identity& identity = survivor.identity;
+  const LoggedWrites& writes = survivor.writes;
+  fmt::print("Replica {} of cluster {}, replication {}: {} keys at position {}, last written {}.\n",
+             identity.replica.value, identity.cluster.to_string(), name_of(identity.replication),
+             survivor.keys, writes.whole, written);
+  if (writes.promised) {
+    fmt::print("It knows the outcomes up to position {}, and has promised ballot {}.{}.\n",
+               writes.decided, writes.promised->round, writes.promised->replica.value);
+  } else if (writes.whole > writes.decided) {
+    fmt::print("It has {} in doubt, which will be committed.\n",
+               counted(writes.whole - writes.decided, "write"));
   }
-  return newest;
-}
-
-// The member list of a replica that leaves its cluster; slot 0: the members never changed. Further
-// lists in its log change an earlier list, and must not count any more. So the new one has a slot
-// that none of them names.
-MembersAt alone_in(const MembersAt& members, const Identity& identity, Position applied) {
-  if (members.slot == 0) return members;
-  Member alone;
-  alone.address = {identity.replica, "localhost"};
-  if (const Member* const self = members.list.find(identity.replica)) alone = *self;
-  alone.disk = *identity.disk;
-  alone.votes = true;
-  alone.replaces = {};
-  Position slot = members.slot == applied ? applied - 1 : applied;
-  if (!has_common_log(identity)) slot = members.slot + 1;
-  return {slot, {members.slot, members.list.last_id, {}, {alone}}};
-}
-
-Status put_all(storage::RocksStore& store,
-               const std::vector<std::pair<std::string_view, std::string>>& values) {
-  for (const auto& [name, value] : values) {
-    const Status status = store.put_metadata(name, value);
-    if (!status.ok()) return status;
+  if (survivor.last > writes.whole) {
+    fmt::print("It lacks position {}, but has later writes up to {}. They are kept.\n",
+               writes.whole + 1, survivor.last);
   }
-  return {};
+  if (!survivor.log_damage.empty()) {
+    fmt::print("Its log is damaged, and writes in it are lost: {}.\n", survivor.log_damage);
+  }
+  if (identity.recovering_to != 0) {
+    fmt::print("An earlier --recover-alone of it was interrupted. This one finishes it.\n");
+    return;
+  }
+  fmt::print(
+      "Take the directory with the highest position; the time says only when a replica last ran.\n"
+      "Writes that only other replicas have are lost, and no other replica of the old cluster can\n"
+      "be used with this one any more. Stop those that still run.\n");
 }
 
 bool is_confirmed() {
@@ -117,71 +236,113 @@ bool is_confirmed() {
   return answer == "yes";
 }
 
-}  // namespace
+// ---- Changing ----
 
-Status recover_alone(const DataOptions& options) {
-  const auto refuse = [&options](const std::string& what) {
-    return Status::invalid("data directory " + options.data_dir + " " + what);
-  };
-  Result<posix::DataDirectory> directory = posix::DataDirectory::open(options.data_dir, false);
-  if (!directory.ok()) return directory.status();
-  if (directory.value().content() != posix::DataDirectory::Content::kReplica) {
-    return refuse("holds no replica");
-  }
-  const std::string written = last_written(directory.value());
-  Result<std::unique_ptr<storage::RocksStore>> opened = open_store(directory.value());
-  if (!opened.ok()) return opened.status();
-  storage::RocksStore& store = *opened.value();
-  const Result<std::optional<std::string>> found = store.metadata(kIdentityKey);
-  if (!found.ok()) return found.status();
-  if (!found.value()) return refuse("holds an unfinished replica");
-  const Result<Identity> decoded = Identity::decode(*found.value());
-  if (!decoded.ok()) return decoded.status();
-  Identity identity = decoded.value();
-  const Result<MembersAt> present = present_members(store, identity);
-  if (!present.ok()) return present.status();
-  const bool is_alone = identity.single && present.value().list.voters().size() < 2;
-  if (is_alone) return refuse("holds a single replica already: start it without --replicas");
-  const Result<std::optional<std::string>> lost = store.metadata(storage::kLostName);
-  if (!lost.ok()) return lost.status();
-  if (lost.value()) return refuse("has lost its state: recover another replica");
-
-  fmt::print(
-      "Replica {} of cluster {}, replication {}: {} keys at position {}, last written {}.\n"
-      "Writes that only other replicas have are lost, and no other replica of the old cluster can\n"
-      "be used with this one any more. Stop those that still run.\n",
-      identity.replica.value, identity.cluster.to_string(), name_of(identity.replication),
-      store.keys(), store.applied(), written);
-  if (!options.yes && !is_confirmed()) return Status::unavailable("not confirmed; nothing changed");
-
-  if (!identity.log_cluster) identity.log_cluster = identity.cluster;
+Identity identity_alone(const Survivor& survivor) {
+  Identity identity;
+  identity.replica = survivor.identity.replica;
+  identity.replication = survivor.identity.replication;
   identity.single = true;
+  identity.has_members = !survivor.lists.empty();
   identity.disk.emplace();
   posix::fill_random(identity.cluster.bytes.data(), identity.cluster.bytes.size());
   posix::fill_random(identity.disk->bytes.data(), identity.disk->bytes.size());
-  if (const MembersAt members = alone_in(present.value(), identity, store.applied());
-      members.slot != 0) {
-    const std::string list = xdr::encode(members);
-    const Status alone = has_common_log(identity) ? put_all(store, {{storage::kMembersName, list},
-                                                                    {kJoinedKey, list},
-                                                                    {kNewestMembersKey, list}})
-                                                  : put_all(store, {{kJoinedKey, list},
-                                                                    {kNewestMembersKey, list},
-                                                                    {kListKey, ""},
-                                                                    {storage::kNewcomerName, ""}});
-    if (!alone.ok()) return alone;
+  return identity;
+}
+
+// The list of the new cluster, which has this replica at its present address. None: the members
+// never changed. `position`: that of the raised state.
+std::optional<MembersAt> list_alone(const Survivor& survivor, const Identity& identity,
+                                    Position position) {
+  if (survivor.lists.empty()) return std::nullopt;
+  const MembersAt& newest = survivor.lists.front();
+  Member alone;
+  alone.address =
+      survivor.self ? survivor.self->address : ReplicaAddress{identity.replica, "localhost"};
+  alone.disk = *identity.disk;
+  alone.votes = true;
+  // Under paxos, a change is finished when the state is above its slot.
+  const bool has_common_log = identity.replication == Replication::kPaxos;
+  const Position slot = has_common_log ? position - 1 : newest.slot + 1;
+  return MembersAt{slot, {0, std::max(newest.list.last_id, identity.replica), {}, {alone}}};
+}
+
+// Marks the directory, and then writes the log's writes and the jump as one batch. The mark comes
+// first: in its old cluster, the raised state would replace the states of all others.
+Status raise_state(const Survivor& survivor, const Identity& identity, ReplicaFiles& files) {
+  // Two more positions: that of the member list, and that of the raised state.
+  const Result<Position> first = first_revision(survivor.last + 2, revision_by_clock());
+  if (!first.ok()) return first.status();
+  Identity marked = survivor.identity;
+  marked.recovering_to = first.value() - 1;
+  storage::RocksStore& store = files.store();
+  // That copy has the old identity. The next start makes a new one.
+  Status status = storage::remove_all(own_copy_path_of(files.directory()));
+  if (status.ok()) status = store.put_metadata(kIdentityKey, marked.encode());
+  if (!status.ok()) return status;
+  apply_logged(survivor.writes, files.has_common_log(), store);
+  begin_at_revision(
+      store, first.value(),
+      files.has_common_log() ? list_alone(survivor, identity, first.value() - 1) : std::nullopt);
+  return write_applied(store, files.loop());
+}
+
+// A damaged log is kept, because a person may still get writes out of it.
+Status replace_log(const DataOptions& options, const Survivor& survivor, ReplicaFiles& files) {
+  const std::string path = files.directory().log_path();
+  Status status;
+  if (!survivor.log_damage.empty() && files.directory().has_log_folder()) {
+    status = storage::remove_all(path + ".damaged");
+    if (status.ok()) status = storage::rename_path(path, path + ".damaged");
   }
-  // It has the old identity. The next start makes a new one.
-  const Status removed = storage::remove_all(own_copy_path_of(directory.value()));
-  if (!removed.ok()) return removed;
-  // The record first: if the identity is then missing or does not fit, the directory counts as
-  // damaged and can be recovered again.
-  const Status recorded = store.put_metadata(kRecordKey, record_of_single(identity).encode());
-  if (!recorded.ok()) return recorded;
-  const Status made = store.put_metadata(kIdentityKey, identity.encode());
-  if (!made.ok()) return made;
-  fmt::print("It is the only replica of cluster {} now. Start it: rkvd --data-dir {}\n",
-             identity.cluster.to_string(), options.data_dir);
+  if (status.ok()) status = storage::remove_all(path);
+  return status.ok() ? begin_log(options, files) : status;
+}
+
+// Replaces all that the replica knows of itself, and so removes the mark.
+Status finish_alone(const std::optional<MembersAt>& list, ReplicaFiles& files) {
+  KnownMetadata known;
+  known[kIdentityKey] = files.identity().encode();
+  known[kRecordKey] = record_of_single(files.identity()).encode();
+  known[std::string(storage::kReceivedName)] = storage::encode_number(files.store().applied());
+  if (list) known[kJoinedKey] = known[kNewestMembersKey] = xdr::encode(*list);
+  return files.store().database().replace_own_metadata(known);
+}
+
+}  // namespace
+
+Status recover_alone(const DataOptions& options, Logger& logger) {
+  Result<posix::DataDirectory> directory = posix::DataDirectory::open(options.data_dir, false);
+  if (!directory.ok()) return directory.status();
+  if (directory.value().content() != posix::DataDirectory::Content::kReplica) {
+    return in_directory(options, " holds no replica");
+  }
+  const Result<Survivor> read = read_survivor(options, directory.value());
+  if (!read.ok()) return read.status();
+  const Survivor& survivor = read.value();
+  print_survivor(survivor, last_written(directory.value()));
+  if (!options.yes && !is_confirmed()) return Status::unavailable("not confirmed; nothing changed");
+
+  net::EventLoop loop;
+  ReplicaFiles files(std::move(directory).value(), loop, logger);
+  const Identity identity = identity_alone(survivor);
+  files.set_identity(identity);
+  const bool has_log = keeps_log(identity.replication);
+  Status status = files.open_store(false, has_log);
+  if (status.ok()) status = raise_state(survivor, identity, files);
+  if (status.ok() && has_log) status = replace_log(options, survivor, files);
+  if (!status.ok()) return status;
+  const Position position = files.store().applied();
+  const std::optional<MembersAt> list = list_alone(survivor, identity, position);
+  status = finish_alone(list, files);
+  if (!status.ok()) return status;
+  const ReplicaAddress address =
+      list ? list->list.members.front().address : ReplicaAddress{identity.replica, "localhost"};
+  fmt::print(
+      "It is the only replica of cluster {} now. Start it: rkvd --data-dir {}\n"
+      "Without --listen it serves at port {} of {}. Its revisions begin at {}.\n",
+      identity.cluster.to_string(), options.data_dir, address.client_port, address.host,
+      position + 1);
   return {};
 }
 

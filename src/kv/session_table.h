@@ -60,6 +60,9 @@ constexpr std::uint64_t first_sequence_of(std::uint64_t epoch) { return epoch <<
 // quarters full (wants_epoch()). So a client that fills the table shortens the epoch for all. If
 // the table is full before the next epoch begins, new writes are refused (kFull).
 //
+// A cluster that is restored, or recovered alone, begins at a much later epoch than the one that it
+// replaces (datadir/first_revision.h). So the operations of the old cluster are refused as expired.
+//
 // A client must not use an operation id for two different writes: the second one would get the
 // reply to the first.
 class SessionTable {

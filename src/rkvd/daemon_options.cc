@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/replicas_config.h"
 #include "base/version.h"
+#include "datadir/first_revision.h"
 #include "net/listen_address.h"
 #include "posix/system.h"
 #include "rkvd/daemon_redis_options.h"
@@ -90,6 +91,10 @@ po::options_description identity_options(Options& options) {
       "restore", text(&options.restore_file, "FILE"),
       "create the replica with the keys of this dump (rkv backup); for a cluster, give all its "
       "replicas the same file. Refused if the data directory has data")(
+      "restore-revision", po::value<std::uint64_t>(&options.restore_revision)->value_name("N"),
+      "with --restore: the first revision, the same at all replicas. Without it, a single replica "
+      "takes 2^20 times the seconds since 2020. Otherwise, and if the dump has reached N, it is "
+      "the dump's revision plus 2^40")(
       "join", text(&options.join, "HOST:PORT"),
       "create a replica that joins a running cluster, by way of this member; first name this host "
       "with rkv member add. Needs no --replicas. Later starts ask this member for the present "
@@ -376,6 +381,15 @@ Status check_listen(const char* name, const std::string& option) {
   return status.ok() ? status : Status::invalid(name + (" " + status.reason()));
 }
 
+Status check_restore(const Options& options) {
+  if (options.restore_revision != 0 && options.restore_file.empty()) {
+    return Status::invalid("--restore-revision is for --restore only");
+  }
+  if (options.restore_revision <= datadir::kFirstRevisionMax) return {};
+  return Status::invalid("--restore-revision must be at most " +
+                         std::to_string(datadir::kFirstRevisionMax));
+}
+
 Status take_role_failures(const std::vector<std::string>& texts, Options& options) {
   options.role_failures.reserve(texts.size());
   for (const std::string& text : texts) {
@@ -403,6 +417,7 @@ Status complete(const po::variables_map& values, const Raw& raw, const RedisOpti
   options.log_level = level.value();
   Status status = take_replication(raw, options);
   if (status.ok()) status = take_role_failures(raw.fail, options);
+  if (status.ok()) status = check_restore(options);
   if (status.ok()) status = check_listen("--listen", options.listen);
   if (status.ok()) status = check_listen("--peer-listen", options.peer_listen);
   if (status.ok()) status = check_listen("--join", options.join);

@@ -28,13 +28,13 @@ int run_program(int argument_count, char** arguments, char** environment) {
     return EXIT_SUCCESS;
   }
   Options options = *outcome.value().options;
+  const std::unique_ptr<Logger> logger = posix::make_stderr_logger(options.log_level);
   if (options.recover_alone) {
-    const Status recovered = datadir::recover_alone(options);
+    const Status recovered = datadir::recover_alone(options, *logger);
     return recovered.ok() ? EXIT_SUCCESS : refuse_to_start(recovered);
   }
   Result<posix::ServiceManager> manager = posix::ServiceManager::take_environment();
   if (!manager.ok()) return refuse_to_start(manager.status());
-  const std::unique_ptr<Logger> logger = posix::make_stderr_logger(options.log_level);
   posix::raise_descriptor_limit();
   bool starts_again = true;
   while (starts_again) {

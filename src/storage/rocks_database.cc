@@ -240,7 +240,9 @@ Result<std::unique_ptr<RocksDatabase>> RocksDatabase::open(const Options& option
   settings.sst_file_manager = database->space_.files();
   settings.disable_auto_compactions = true;  // until their limit is set
   rocksdb::DB* opened = nullptr;
-  rocksdb::Status status = rocksdb::DB::Open(settings, directory, &opened);
+  rocksdb::Status status = options.is_read_only
+                               ? rocksdb::DB::OpenForReadOnly(settings, directory, &opened)
+                               : rocksdb::DB::Open(settings, directory, &opened);
   if (!status.ok()) return open_failure(directory, status);
   database->db_.reset(opened);
   database->snapshots_ = std::make_unique<RocksSnapshots>(*opened);

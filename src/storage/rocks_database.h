@@ -45,6 +45,7 @@ class RocksDatabase {
     Durability durability = Durability::kWriteAheadLog;
     rocksdb::Env* env = nullptr;  // null: the operating system's
     bool compacts = true;         // false: for a database that is opened only for a moment
+    bool is_read_only = false;    // no file changes, and every write fails; not with `compacts`
   };
   // Fails with kUnavailable if there is no database and `create` is false, or if another process
   // has it open. Fails with kInternal if it is damaged, or after a disk error.

@@ -11,7 +11,8 @@ namespace rkv::storage {
 
 Result<std::unique_ptr<RocksStore>> RocksStore::open(const Options& options) {
   Result<std::unique_ptr<RocksDatabase>> database =
-      RocksDatabase::open({options.directory, options.create, options.durability, options.env});
+      RocksDatabase::open({options.directory, options.create, options.durability, options.env,
+                           !options.is_read_only, options.is_read_only});
   if (!database.ok()) return database.status();
   Result<RocksDatabase::Content> content = database.value()->load(options.table_seed);
   if (!content.ok()) return content.status();
@@ -119,6 +120,13 @@ void RocksStore::apply(Position position, std::vector<kv::Change> changes,
     unfrozen_.last().add_members(members_);
   }
   applied_ = position;
+}
+
+void RocksStore::skip_to(Position position, kv::OtherChanges others) {
+  RKV_CHECK(position > applied_ && !pinned_->contains(applied_),
+            "a state that is not pinned skips");
+  applied_ = position - 1;
+  apply(position, {}, std::move(others));
 }
 
 void RocksStore::apply(const kv::ReplyChange& change) {

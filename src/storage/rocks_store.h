@@ -49,6 +49,7 @@ class RocksStore final : public kv::Store {
     // retried. If it returns, the store reports no more changes as durable.
     std::function<void(const Status& failure)> fatal;
     rocksdb::Env* env = nullptr;  // for tests; null: the operating system's
+    bool is_read_only = false;    // no file changes; apply() works, but nothing may be written
   };
   // Reads the whole state into memory. Fails with kUnavailable if the directory has no state and
   // `create` is false, or if another process uses it. Fails with kInternal if the state is damaged.
@@ -76,6 +77,8 @@ class RocksStore final : public kv::Store {
   }
   bool wants_write() const override { return pinned_->wants_write(); }
   void apply(Position position, std::vector<kv::Change> changes, kv::OtherChanges others) override;
+  // Applies a position without changes of entries, which may be any one above applied().
+  void skip_to(Position position, kv::OtherChanges others);
   void visit_replies(ReplyVisitor visitor) const override;
   std::uint64_t epoch() const override { return epoch_; }
   const MembersAt& members() const override { return members_; }

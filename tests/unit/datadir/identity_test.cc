@@ -67,6 +67,10 @@ class IdentityTest : public CppUnit::TestFixture {
     Result<Identity> read = Identity::decode(identity.encode());
     CPPUNIT_ASSERT(read.ok() && read.value().disk == disk);
     CPPUNIT_ASSERT(read.value().log_cluster == identity.log_cluster);
+    identity.recovering_to = 7;
+    read = Identity::decode(identity.encode());
+    CPPUNIT_ASSERT(read.ok() && read.value().recovering_to == 7 && read.value().disk == disk);
+    identity.recovering_to = 0;
     identity.log_cluster.reset();
     read = Identity::decode(identity.encode());
     CPPUNIT_ASSERT(read.ok() && read.value().disk == disk && !read.value().log_cluster);
