@@ -40,7 +40,7 @@ expect_status 0 rkv_at 1 backup second.dump
 step 'also with a dump of a restored cluster, and with one dump again and again'
 restore_cluster second.dump paxos
 restore_cluster second.dump 2pc
-restore_cluster first.dump forward
+KV_R_SSH=1 restore_cluster first.dump forward   # its steps; all hosts are this one
 end_clients
 
 step 'a cluster that has served is not restored again, and can still be restarted'

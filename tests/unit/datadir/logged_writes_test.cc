@@ -2,10 +2,12 @@
 
 #include <cppunit/extensions/HelperMacros.h>
 
+#include <functional>
 #include <initializer_list>
 #include <memory>
 #include <string>
 
+#include "contract/temporary_directory.h"
 #include "datadir/first_revision.h"
 #include "kv/command.h"
 #include "paxos/paxos_records.h"
@@ -45,6 +47,18 @@ class LoggedWritesTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(Position{3}, writes.decided);
     CPPUNIT_ASSERT_EQUAL(Position{4}, writes.whole);
     CPPUNIT_ASSERT(writes.commands.size() == 3 && writes.commands.contains(900));
+
+    const contract::TemporaryDirectory folder;
+    storage::RocksStore::Options options;
+    options.directory = (folder.path() / "store").string();
+    options.create = true;
+    options.post = [](const std::function<void()>&) {};
+    const std::unique_ptr<storage::RocksStore> store = storage::RocksStore::open(options).value();
+    store->skip_to(2, {});
+    apply_logged(writes, true, *store);
+    store->get("key", [](const kv::Entry* entry) {
+      CPPUNIT_ASSERT(entry != nullptr && entry->version == 3 && entry->modified == 900);
+    });
   }
 
   void the_last_vote_of_a_slot_counts() {
