@@ -202,10 +202,10 @@ void Newcomer::ask_changes() {
   const protocol::ChangesWanted wanted{notes_, environment_.store.applied(),
                                        static_cast<std::uint32_t>(changes_.size())};
   environment_.peers.state_changes(
-      member_, wanted, in_this_stage([this](auto called) { take_changes(std::move(called)); }));
+      member_, wanted, in_this_stage([this](const auto& called) { take_changes(called); }));
 }
 
-void Newcomer::take_changes(env::Called<protocol::ChangesPart> called) {
+void Newcomer::take_changes(const env::Called<protocol::ChangesPart>& called) {
   is_asking_changes_ = false;
   if (called.is_older_release) {
     is_older_release_ = true;

@@ -52,7 +52,7 @@ class Newcomer {
   void watch_fetcher();
   void fetched();
   void ask_changes();
-  void take_changes(env::Called<protocol::ChangesPart> called);
+  void take_changes(const env::Called<protocol::ChangesPart>& called);
   void apply_changes(Position member_position);
   void forget_origin();
   // Wraps a callback that must not run after a change of the stage.
