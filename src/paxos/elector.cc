@@ -68,10 +68,14 @@ void Elector::leader_is_gone() {
   campaign_at_ = std::min(campaign_at_, free_at + extra);
 }
 
-void Elector::has_stepped_down(bool was_preempted) {
+void Elector::has_stepped_down(Campaign next) {
+  constexpr std::int64_t kElectionsOfOthers = 5;
   abandon_campaign();
   leader_ballot_ = Ballot{};
-  if (was_preempted) campaign_at_ = context_.now;
+  if (next == Campaign::kAtOnce) campaign_at_ = context_.now;
+  if (next == Campaign::kAfterTheOthers) {
+    campaign_at_ = campaign_at_ + context_.options.election_max * kElectionsOfOthers;
+  }
 }
 
 void Elector::members_have_changed(ReplicaId wanted) {

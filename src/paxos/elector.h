@@ -34,10 +34,15 @@ class Elector {
   void heard_from_leader(const Ballot& ballot);
   // The leader is reported to be gone: campaign as soon as the lease allows.
   void leader_is_gone();
-  // This replica has stopped leading. If it was preempted it campaigns again at once: perhaps the
-  // higher ballot came to nothing, and an acceptor that promised it follows only a still higher
-  // one.
-  void has_stepped_down(bool was_preempted);
+  // When a replica that has stopped leading campaigns again.
+  enum class Campaign {
+    // If it was preempted: perhaps the higher ballot came to nothing, and an acceptor that promised
+    // it follows only a still higher one.
+    kAtOnce,
+    kAsUsual,
+    kAfterTheOthers,  // if it would fail again in the same way
+  };
+  void has_stepped_down(Campaign next);
   // There is a new member list, which may say which replica shall lead. When the present leader has
   // stepped down for it, that replica campaigns before the others.
   void members_have_changed(ReplicaId wanted);

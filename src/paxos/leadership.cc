@@ -125,8 +125,9 @@ void Leadership::answered(const Outgoing& outgoing, const AcceptedFields& answer
     is_preempted_ = true;
     return;
   }
-  if (answer.promised < ballot()) {
-    // Its acceptor is stopped, and has given neither a vote nor a lease.
+  from.follows = answer.promised == ballot();
+  if (!from.follows) {
+    // Its acceptor is stopped, or it cannot call this leader. It has given no vote and no lease.
     if (outgoing.count > 0) from.next = std::min(from.next, outgoing.first);
     from.values_again_at = context_.now + context_.options.heartbeat;
     return;
@@ -383,7 +384,8 @@ protocol::MessagePtr Leadership::accept_message(Slot first, std::size_t count) {
 
 void Leadership::note_progress() {
   const Slot progress = chosen() + context_.learner.learned();
-  if (is_serving() || progress != progress_) {
+  const bool is_idle = is_serving() && proposer_->next() == chosen() + 1;
+  if (is_idle || progress != progress_) {
     progress_ = progress;
     progress_at_ = context_.now;
   }
@@ -419,6 +421,22 @@ bool Leadership::may_hand_over() const {
   return is_first && chosen() > members.slot && learned && *learned > members.slot;
 }
 
+// A follower learns without its disk. So one with a slow or full disk has caught up all the same.
+bool Leadership::gets_nothing_chosen() const {
+  const Duration patience = context_.options.unchosen_max;
+  if (context_.now - progress_at_ <= patience) return false;
+  std::size_t others = 0;
+  std::size_t able = 1;
+  for (const Follower& each : followers_) {
+    if (!each.up || !context_.quorum.contains(each.id)) continue;
+    ++others;
+    const bool learns = each.learned >= chosen() || context_.now - each.learned_at <= patience;
+    if (each.follows && learns) ++able;
+  }
+  // To step down is of no use if the others cannot elect a leader.
+  return able < context_.quorum.majority() && others >= context_.quorum.majority();
+}
+
 std::string Leadership::must_step_down() const {
   const Options& options = context_.options;
   if (is_preempted_ || context_.acceptor.promised() > ballot())
@@ -442,6 +460,9 @@ std::string Leadership::must_step_down() const {
   }
   if (!is_serving() && context_.now - progress_at_ > options.election_max * 2) {
     return "it cannot learn the values chosen before";
+  }
+  if (gets_nothing_chosen()) {
+    return "nothing gets chosen, because the others do not catch up: perhaps they cannot call it";
   }
   return {};
 }

@@ -72,6 +72,9 @@ class Leadership {
   std::string must_step_down() const;
   // Whether an acceptor has promised another replica a higher ballot, and will not follow this one.
   bool is_preempted() const { return is_preempted_; }
+  // Whether proposals wait in vain, because too many followers cannot catch up. Another leader may
+  // be able to help them. Proposals that wait for disks do not count.
+  bool gets_nothing_chosen() const;
   // Whether a member list is chosen and learned here, which ends every ballot.
   bool is_over() const { return proposer_->is_over() && context_.learner.learned() >= chosen(); }
   // Ends the leadership: answers every replica that waits for a read index.
@@ -82,6 +85,7 @@ class Leadership {
   struct Follower {
     ReplicaId id;
     bool up = true;
+    bool follows = true;       // its last answer has granted a lease
     Slot next = 0;             // the first slot not sent yet
     Slot reported_chosen = 0;  // the highest chosen slot reported to it
     // The unanswered messages: those with values, those that only report chosen slots, and
@@ -150,7 +154,7 @@ class Leadership {
   TimePoint round_wanted_at_ = kLongAgo;  // each follower must get a message sent after this
 
   bool is_preempted_ = false;
-  // The progress of a new leader until it serves.
+  // When a slot was last chosen or learned, or this leader last served with no proposal open.
   Slot progress_ = 0;
   TimePoint progress_at_;
 

@@ -27,6 +27,7 @@ Paxos::Paxos(const Options& options)
       learner_(options_),
       context_(options_, acceptor_, learner_),
       elector_(context_, options_.seed),
+      reach_(context_),
       catch_up_(context_),
       submissions_(context_),
       reads_(context_) {
@@ -53,6 +54,7 @@ void Paxos::recover(protocol::Recovery recovery, TimePoint now, protocol::Effect
   acceptor_.forget(learner_.learned());
   synced_ = acceptor_.votes().empty() ? learner_.learned() : acceptor_.votes().rbegin()->first;
   elector_.start();
+  reach_.start();
   if (is_state_lost_) {
     // Nothing can be applied. So the learner stays stopped until the next start has a new state.
     learner_.take_learned([](Slot, const Value&) {});
@@ -119,17 +121,24 @@ void Paxos::begin_to_lead() {
 void Paxos::step_down_if_must() {
   if (leadership_ == nullptr) return;
   std::string reason = leadership_->must_step_down();
-  if (!reason.empty())
-    step_down(std::move(reason), leadership_->is_preempted() || leadership_->is_over());
+  if (reason.empty()) return;
+  Elector::Campaign next = Elector::Campaign::kAsUsual;
+  if (leadership_->is_preempted() || leadership_->is_over()) {
+    next = Elector::Campaign::kAtOnce;
+  } else if (leadership_->gets_nothing_chosen()) {
+    next = Elector::Campaign::kAfterTheOthers;
+  }
+  step_down(std::move(reason), next);
 }
 
-void Paxos::step_down(std::string reason, bool campaigns_at_once) {
+void Paxos::step_down(std::string reason, Elector::Campaign next) {
   stepped_down_because_ = std::move(reason);
   if (context_.is_full()) context_.may_make_way_at = context_.now + kMakeWayInterval;
   leadership_->step_down();
   leadership_.reset();
   submissions_.requeue_unless_sent_to(Ballot{});
-  elector_.has_stepped_down(campaigns_at_once);
+  elector_.has_stepped_down(next);
+  reach_.saw_leader();
 }
 
 void Paxos::apply_learned() {
@@ -150,7 +159,7 @@ void Paxos::apply_learned() {
 // A new list ends every ballot and every campaign, before this replica tells anybody of the list. A
 // leader campaigns again at once: the others have granted it a lease.
 void Paxos::change_members(const MembersAt& members) {
-  if (leadership_ != nullptr) step_down(kMembersHaveChanged, true);
+  if (leadership_ != nullptr) step_down(kMembersHaveChanged, Elector::Campaign::kAtOnce);
   context_.members = members;
   context_.quorum = protocol::Quorum(members.list.voters());
   elector_.members_have_changed(members.list.leader);
@@ -239,10 +248,12 @@ void Paxos::on(const protocol::Read& read) {
 }
 
 void Paxos::on(const protocol::PeerUp& up) {
+  reach_.peer_is_up(up.peer, true);
   if (leadership_ != nullptr) leadership_->peer_is_up(up.peer, true);
 }
 
 void Paxos::on(const protocol::PeerDown& down) {
+  reach_.peer_is_up(down.peer, false);
   if (leadership_ != nullptr) {
     leadership_->peer_is_up(down.peer, false);
   } else if (elector_.leader() == down.peer) {
@@ -276,7 +287,7 @@ void Paxos::on(const protocol::Request& request) {
   const protocol::Message& message = *request.message;
   switch (message.tag()) {
     case kPreVote:
-      on_pre_vote(request.call, as<PreVote>(message));
+      on_pre_vote(request.from, request.call, as<PreVote>(message));
       break;
     case kPrepare:
       on_prepare(request.call, as<Prepare>(message));
@@ -350,10 +361,11 @@ void Paxos::on(const protocol::SendFailed& failed) {
 
 // ---- requests of other replicas -----------------------------------------------------------------
 
-void Paxos::on_pre_vote(protocol::CallId call, const PreVote& message) {
+void Paxos::on_pre_vote(ReplicaId from, protocol::CallId call, const PreVote& message) {
   std::string why;
   PreVoteAnswerFields answer;
-  answer.granted = acceptor_.would_promise(message.ballot, context_.now, &why);
+  answer.granted = acceptor_.would_promise(message.ballot, context_.now, &why) &&
+                   !reach_.refuses_candidate(from);
   answer.promised = acceptor_.promised();
   answer.chosen = learner_.learned();
   answer.truncated = learner_.truncated();
@@ -376,6 +388,13 @@ void Paxos::on_prepare(protocol::CallId call, const Prepare& message) {
 }
 
 void Paxos::on_accept(ReplicaId from, protocol::CallId call, const Accept& message) {
+  // A leader that cannot be called gets the answer of a stopped acceptor: no vote and no lease. If
+  // its ballot is outdated, it hears of the higher one as usual.
+  if (message.ballot >= acceptor_.promised() && reach_.refuses_leader(from)) {
+    context_.respond(call,
+                     std::make_shared<Accepted>(AcceptedFields{0, Ballot{}, learner_.learned()}));
+    return;
+  }
   AcceptedFields answer;
   if (follow(message.ballot)) {
     const bool is_new = elector_.leader_ballot() != message.ballot;
@@ -464,6 +483,10 @@ std::string Paxos::why_waiting() const {
     return leadership_->is_serving()
                ? "no majority of the replicas has answered in time"
                : "the new leader has not learned yet all values chosen before it";
+  }
+  if (const ReplicaId refused = reach_.refused_leader(); refused != ReplicaId{}) {
+    return "the leader, replica " + std::to_string(refused.value) +
+           ", cannot be called from here: check its address and the firewall";
   }
   if (elector_.leader() == ReplicaId{}) {
     return "there is no leader: a majority of the replicas must be reachable to elect one";

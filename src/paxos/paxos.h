@@ -14,6 +14,7 @@
 #include "paxos/learner.h"
 #include "paxos/paxos_context.h"
 #include "paxos/paxos_options.h"
+#include "paxos/reach.h"
 #include "paxos/reads.h"
 #include "paxos/submissions.h"
 #include "protocol/protocol.h"
@@ -86,7 +87,7 @@ class Paxos final : public protocol::Protocol {
   void on(const protocol::LogRoom& room);
 
   // Requests of other replicas.
-  void on_pre_vote(protocol::CallId call, const PreVote& message);
+  void on_pre_vote(ReplicaId from, protocol::CallId call, const PreVote& message);
   void on_prepare(protocol::CallId call, const Prepare& message);
   void on_accept(ReplicaId from, protocol::CallId call, const Accept& message);
   void on_submit(protocol::CallId call, const Submit& message);
@@ -97,7 +98,7 @@ class Paxos final : public protocol::Protocol {
   std::uint32_t accept_values(const Accept& message);
   void begin_to_lead();
   void step_down_if_must();
-  void step_down(std::string reason, bool campaigns_at_once = false);
+  void step_down(std::string reason, Elector::Campaign next = Elector::Campaign::kAsUsual);
   void start_acceptor(protocol::Recovery recovery);
   void start_learner(protocol::Recovery recovery);
   void after_event();
@@ -117,6 +118,7 @@ class Paxos final : public protocol::Protocol {
   Learner learner_;
   Context context_;
   Elector elector_;
+  Reach reach_;
   CatchUp catch_up_;
   Submissions submissions_;
   Reads reads_;

@@ -85,7 +85,8 @@ struct AcceptFields {
 struct AcceptedFields {
   std::uint32_t taken = 0;  // this many of the first values are accepted, or known to be chosen
   // The highest ballot promised. If it is above that of the Accept, the Accept is refused. If it is
-  // below, it is no ballot: the acceptor is stopped, and has given neither a vote nor a lease.
+  // below, it is no ballot: the acceptor has given neither a vote nor a lease. It is stopped, or
+  // its replica cannot call this leader.
   Ballot promised;
   Slot chosen = 0;  // the last slot that the answering replica has learned
   static void fields(auto& io, auto& it) { io(it.taken, it.promised, it.chosen); }

@@ -40,6 +40,12 @@ struct Options {
   // A leader steps down if its own votes are not on disk after this time plus half a second for
   // each MiB.
   Duration disk_stall_max = milliseconds(500);
+  // A leader steps down if a proposal has waited this long for followers that cannot catch up, and
+  // no slot was chosen meanwhile.
+  Duration unchosen_max = seconds(5);
+  // A replica refuses a leader or a candidate that it could not call for this long (reach.h). That
+  // is longer than it takes to connect again.
+  Duration unreachable_max = seconds(1);
 
   // A client's write or read fails when it is this old.
   Duration request_timeout = seconds(5);

@@ -90,9 +90,14 @@ void World::run(const std::string& verb, std::uint32_t a, std::istream& words) {
   } else if (verb == "cut" && words >> b) {
     truncated_.insert({a, b});
     truncated_.insert({b, a});
+  } else if (verb == "block" && words >> b) {
+    blocked_.insert({a, b});
+    step(a, protocol::PeerDown{ReplicaId{b}, fmt::format("replica {} is down", b)});
   } else if (verb == "heal" && words >> b) {
-    truncated_.erase({a, b});
-    truncated_.erase({b, a});
+    for (const Link& link : {Link{a, b}, Link{b, a}}) {
+      truncated_.erase(link);
+      blocked_.erase(link);
+    }
   } else if (verb == "up" && words >> b) {
     step(a, protocol::PeerUp{ReplicaId{b}});
     step(b, protocol::PeerUp{ReplicaId{a}});
@@ -272,7 +277,7 @@ void World::respond(std::uint32_t id, const protocol::Respond& respond) {
 
 void World::post(Link link, InFlight message) {
   say(fmt::format("  {} -> {} {}", link.first, link.second, kind_->describe(*message.message)));
-  if (truncated_.count(link) != 0) {
+  if (truncated_.contains(link) || (!message.is_answer && blocked_.contains(link))) {
     lose(link, message);
   } else {
     links_[link].push_back(std::move(message));

@@ -24,11 +24,12 @@ namespace rkv::scenario {
 // still. All consequences of a step are written to the transcript.
 //
 // Under Paxos, replica 1 has the shortest election timeout: replica N campaigns (80 + 20 N) ms
-// after the last message of a leader. A lease lasts 80 ms, and heartbeats come every 40 ms. Under
-// two-phase commit, a vote must come within 200 ms. A participant that has voted asks for the
-// outcome after 100 ms. A message that could not be delivered is sent again after 50 ms, and a
-// conflict is tried again after 10 ms. At the start each replica reaches all others; later the
-// steps `up` and `down` change that.
+// after the last message of a leader. A lease lasts 80 ms, and heartbeats come every 40 ms. A
+// leader that could not be called for 100 ms is refused. Under two-phase commit, a vote must come
+// within 200 ms. A participant that has voted asks for the outcome after 100 ms. A message that
+// could not be delivered is sent again after 50 ms, and a conflict is tried again after 10 ms. At
+// the start of two-phase commit each replica knows that it reaches all others; the steps `up` and
+// `down` change what it knows.
 //
 // Steps, one on a line (# begins a comment, which is copied to the transcript):
 //   replicas N          the first step: N replicas of Paxos,
@@ -43,7 +44,8 @@ namespace rkv::scenario {
 //   sync R              makes everything durable that R has written
 //   settle              delivers and syncs until nothing is left to do
 //   cut A B             from now on messages between A and B are lost
-//   heal A B            ends the cut
+//   block A B           from now on calls of A to B are lost, and A knows it; B can still call A
+//   heal A B            ends a cut or a block
 //   up A B              A and B learn that they reach each other
 //   down A B            A learns that it does not reach B
 //   crash R             ends R, which loses all data that is not durable
@@ -118,6 +120,7 @@ class World {
   std::map<std::uint32_t, Replica> replicas_;
   std::map<Link, std::deque<InFlight>> links_;
   std::set<Link> truncated_;
+  std::set<Link> blocked_;                      // for calls, not for answers
   std::map<std::uint64_t, std::string> names_;  // of writes and reads, by number
   std::uint64_t next_name_ = 1;
   std::map<std::string, OperationId> operations_;  // of writes, by name
