@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/bytes.h"
 
 namespace rkv::api {
@@ -43,6 +45,22 @@ std::string_view Requests::first_key_of(const kv::Transaction& transaction) {
   if (!transaction.then.empty()) return transaction.then.front().key;
   if (!transaction.otherwise.empty()) return transaction.otherwise.front().key;
   return {};
+}
+
+// Without transactions, a del is the only write that can be tried without changing a key. So there
+// its success must end a report. Such a backend names a full disk in its role.
+WriteWatch::Kind Requests::kind_of(const kv::Command& command) const {
+  const auto adds = [](const kv::Step& step) {
+    using enum kv::Step::Kind;
+    return step.kind == kPut || step.kind == kIncr || step.kind == kAppend;
+  };
+  const kv::Transaction* const transaction = command.transaction.get();
+  const bool only_removes =
+      transaction == nullptr
+          ? command.kind == kv::Command::Kind::kDel && backend_.guarantees().atomic
+          : std::ranges::none_of(transaction->then, adds) &&
+                std::ranges::none_of(transaction->otherwise, adds);
+  return only_removes ? WriteWatch::Kind::kOnlyRemoves : WriteWatch::Kind::kAdds;
 }
 
 }  // namespace rkv::api

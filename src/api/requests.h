@@ -9,6 +9,7 @@
 #include "api/backend.h"
 #include "api/request.h"
 #include "api/rules.h"
+#include "api/write_watch.h"
 #include "base/cluster.h"
 #include "base/failpoint.h"
 #include "base/log.h"
@@ -38,6 +39,8 @@ class Requests {
   // For a front end that has a refusal of its own, which comes after these.
   const Rules& rules() const { return rules_; }
   std::string_view why_closed() const { return why_closed_(); }
+  // How the writes that passed this door have ended.
+  const WriteWatch& writes() const { return writes_; }
 
   // Every request passes this first, also those about members and sessions. Only the requests for
   // the status of the server and for the addresses of the others do not. kUnavailable: it is
@@ -72,6 +75,7 @@ class Requests {
   TracePtr begin_trace(const Caller& caller, const char* name, std::string_view key) const;
   void end_trace(const TracePtr& trace, const Status& status) const;
   static std::string_view first_key_of(const kv::Transaction& transaction);
+  WriteWatch::Kind kind_of(const kv::Command& command) const;
 
   template <typename Done>
   void propose(const kv::Command& command, Position seen, TracePtr trace, Done done);
@@ -82,16 +86,19 @@ class Requests {
   const WhyClosed why_closed_;
   net::EventLoop& loop_;
   Logger& logger_;
+  WriteWatch writes_;
 };
 
 template <typename Done>
 void Requests::propose(const kv::Command& command, Position seen, TracePtr trace, Done done) {
   RKV_FAILPOINT(client_before_write);
+  writes_.begin(loop_.now());
   backend_.write(command, seen,
-                 [this, trace = std::move(trace),
+                 [this, kind = kind_of(command), trace = std::move(trace),
                   done = std::move(done)](const replica::WriteResult& write) mutable {
                    const Status status =
                        write.status.ok() ? rules_.status_of(write.applied) : write.status;
+                   writes_.end(kind, status, loop_.now());
                    end_trace(trace, status);
                    if (RKV_FAILPOINT_FAILS(client_before_answer))
                      return;  // its outcome is unknown then

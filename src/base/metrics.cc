@@ -21,14 +21,15 @@ void Metrics::add(Metric metric) {
   metrics_.push_back(std::move(metric));
 }
 
-void Metrics::add_problem(std::function<std::string()> line) {
-  problems_.push_back(std::move(line));
+void Metrics::add_problem(std::function<std::string()> line, Metric::Shown shown) {
+  problems_.push_back({std::move(line), shown});
 }
 
-std::string Metrics::problems() const {
+std::string Metrics::problems(Metric::Shown shown) const {
   std::string text;
-  for (const std::function<std::string()>& problem : problems_) {
-    const std::string line = problem();
+  for (const Problem& problem : problems_) {
+    if (shown == Metric::Shown::kAlways && problem.shown != shown) continue;
+    const std::string line = problem.line();
     if (!line.empty()) text += (text.empty() ? "" : "; ") + line;
   }
   return text;

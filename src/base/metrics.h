@@ -35,18 +35,23 @@ class Metrics {
   void add_gauge(std::string name, std::string help, Read read,
                  Metric::Shown shown = Metric::Shown::kAlways);
   // `line` returns a problem, or what the part does about one; empty: there is none.
-  void add_problem(std::function<std::string()> line);
+  void add_problem(std::function<std::string()> line, Metric::Shown shown = Metric::Shown::kAlways);
 
   // In the order in which they were added.
   const std::vector<Metric>& all() const { return metrics_; }
-  // The lines that are not empty now, with "; " between them.
-  std::string problems() const;
+  // The lines that are not empty now, with "; " between them. kAlways: only those for UDP.
+  std::string problems(Metric::Shown shown = Metric::Shown::kOverTcp) const;
 
  private:
+  struct Problem {
+    std::function<std::string()> line;
+    Metric::Shown shown;
+  };
+
   void add(Metric metric);
 
   std::vector<Metric> metrics_;
-  std::vector<std::function<std::string()>> problems_;
+  std::vector<Problem> problems_;
 };
 
 }  // namespace rkv

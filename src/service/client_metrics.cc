@@ -1,7 +1,11 @@
 #include "service/client_metrics.h"
 
+#include <cstdint>
 #include <string>
 #include <string_view>
+
+#include "base/write_counters.h"
+#include "net/event_loop.h"
 
 namespace rkv::service {
 namespace {
@@ -70,6 +74,24 @@ void add_backend_metrics(const api::Backend& backend, Metrics& metrics) {
   metrics.add_gauge("roles_stopped", "roles that --fail has stopped", of(&Counters::roles_stopped));
 }
 
+void add_write_metrics(const api::WriteWatch& writes, Metrics& metrics) {
+  constexpr Metric::Shown kShown = Metric::Shown::kOverTcp;
+  const auto ms_of = [&writes](auto age) {
+    return [&writes, age] {
+      return static_cast<std::uint64_t>((writes.*age)(net::EventLoop::read_clock()).ms());
+    };
+  };
+  metrics.add_counter(
+      kWritesWorkedCounter, "writes of clients that have worked",
+      [&writes] { return writes.worked(); }, kShown);
+  metrics.add_gauge(kWriteWorkedAgeCounter, "milliseconds since the last write that has worked",
+                    ms_of(&api::WriteWatch::worked_age), kShown);
+  metrics.add_gauge(kWriteTroubleAgeCounter,
+                    "milliseconds for which writes have failed or waited; 0: they do not",
+                    ms_of(&api::WriteWatch::trouble_age), kShown);
+  metrics.add_problem([&writes] { return writes.problem(net::EventLoop::read_clock()); }, kShown);
+}
+
 }  // namespace
 
 void add_client_metrics(const rpc::Server& server, const api::Requests& requests,
@@ -80,6 +102,7 @@ void add_client_metrics(const rpc::Server& server, const api::Requests& requests
     const std::string_view why = requests.why_closed();
     return why.empty() ? requests.backend().role().problem : std::string(why);
   });
+  add_write_metrics(requests.writes(), metrics);
 }
 
 }  // namespace rkv::service

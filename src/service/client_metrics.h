@@ -6,8 +6,8 @@
 
 namespace rkv::service {
 
-// Adds what every server reports: of its client port, of its backend, and why it does not serve.
-// The server and the door must live as long as the registry is read.
+// Adds what every server reports: of its client port, of its backend, how its writes end, and why
+// it does not serve. The server and the door must live as long as the registry is read.
 void add_client_metrics(const rpc::Server& server, const api::Requests& requests, Metrics& metrics);
 
 }  // namespace rkv::service

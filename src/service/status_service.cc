@@ -146,7 +146,9 @@ void StatusService::send_status(rpc::Reply<kv_status_result> reply,
   }
   const protocol::Role own = backend_.role();
   const std::string role(own.name);
-  const std::string problem = metrics_.problems().substr(0, kReasonSizeMax);
+  const Metric::Shown shown =
+      reply.transport() == net::Transport::kUdp ? Metric::Shown::kAlways : Metric::Shown::kOverTcp;
+  const std::string problem = metrics_.problems(shown).substr(0, kReasonSizeMax);
   const std::string software = kSoftwareVersion;
   const twopc::View view = twopc_ == nullptr ? twopc::View() : twopc_->view();
   std::vector<kv_txn_in_doubt> in_doubt;

@@ -71,7 +71,7 @@ grep -qE 'the log is damaged: log segment [0-9]{16}.log: damaged sectors: 1' clu
 grep -q 'are lost, with records of slots up to [1-9].*; what it held is fetched from the other' \
   cluster/2/log || fail "it does not say what is lost: $(tail -n 5 cluster/2/log)"
 damaged='the log is damaged; this replica does not vote until it has fetched what it lost'
-reports_damage() { [[ $(trouble_of 2) == "$damaged" ]]; }   # first it asks the others about itself
+reports_damage() { [[ $(trouble_of 2) == "$damaged"* ]]; }  # first it asks the others about itself
 wait_until "$deadline" reports_damage || fail "its trouble is '$(trouble_of 2)'"
 
 # Replica 1 and the damaged one would be a majority, but replica 1 does not know the acknowledged

@@ -56,7 +56,13 @@ redis "$server" config set maxmemory 1 >/dev/null
 refused 'the memory of Redis is full' 3 put key 'another value'
 expect_status 0 at "$gateway" get key
 expect_status 0 at "$gateway" del key
+expect_status 0 at "$gateway" status
+expect_match 'the first line' "$error" 'writes do not: .*a write failed .*memory of Redis is full'
+refused 'the memory of Redis is full' 3 health --write
 redis "$server" config set maxmemory 0 >/dev/null
+expect_status 0 at "$gateway" health --write
+expect_status 0 at "$gateway" status
+expect_match 'the first line' "$error" 'reads and writes work'
 expect_status 0 at "$gateway" put key value
 
 step 'too few replicas for it'

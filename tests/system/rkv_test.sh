@@ -243,6 +243,7 @@ row='(leader|follower) +[1-3] +[0-9]+\.[1-3] +[0-9]+ +[0-9]+ +[0-9]+ +[0-9]+ +[0
 row+='(-|[0-9]+ms) +[0-9.]+[KM]iB +[0-9msh]+ \([0-9]+\)'
 head='id  address +role +leader  ballot +lag  applied +chosen +synced +flushed +lease +log +'
 head+='election'
+check 0 'ok' '' health --write
 check_match 0 "^$head
 1   ADDRESS1  $row
 2   ADDRESS2  $row
@@ -273,6 +274,7 @@ leaders=$("$RKV" -w json status | grep -c '"role": "leader"')
 expect_equal 'the number of leaders' "$leaders" 1
 
 step 'drawn tables'
+check 0 'ok' '' health --write
 line='-+(\+-+){12}'
 head='id \| address +\| role +\| leader \| ballot +\| lag +\| applied +\| chosen +\| synced +\| '
 head+='flushed +\| lease +\| log +\| election +'

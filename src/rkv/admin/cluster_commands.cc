@@ -8,14 +8,17 @@
 
 #include "base/json.h"
 #include "client/client.h"
+#include "client/client_id.h"
 #include "client/status_query.h"
+#include "kv/transaction.h"
 #include "rkv/admin/status_report.h"
+#include "rkv/admin/write_verdict.h"
 #include "rkv/io/output.h"
 
 namespace rkv::cli {
 namespace {
 
-constexpr Duration kReadTime = seconds(3);  // for the read that tests whether reads work
+constexpr Duration kTrialTime = seconds(3);  // for a call that tests whether such calls work
 
 Result<std::vector<ReplicaAddress>> replicas_of_file(Session& session) {
   const Result<const Cluster*> cluster = session.cluster();
@@ -88,42 +91,37 @@ Status try_to_read(const Options& options, Session& session) {
   const Result<client::Client*> client = session.client();
   if (!client.ok()) return client.status();
   client::CallOptions call;
-  call.timeout = std::min(options.timeout, kReadTime);
+  call.timeout = std::min(options.timeout, kTrialTime);
   const Status read = client.value()->get("health", call).status;
   return read.code() == StatusCode::kNotFound ? Status() : read;
 }
 
-// The reason why writes fail although reads work; empty if the replicas report none.
-std::string why_no_writes(const std::vector<StatusRow>& rows) {
-  for (const StatusRow& row : rows) {
-    const std::string name = fmt::format("replica {}", row.replica.id.value);
-    if (!row.status.ok()) {
-      const bool needs_all = std::any_of(rows.begin(), rows.end(), [](const StatusRow& each) {
-        return each.status.ok() && !each.status.value().paxos;
-      });
-      if (needs_all) return name + " is down, and a write needs all";
-      continue;
-    }
-    const client::ReplicaStatus& status = row.status.value();
-    if (status.leader != status.replica) continue;
-    if (!status.problem.empty()) return name + ": " + status.problem;
-    if (!status.paxos) continue;
-    const std::size_t all = status.peers.size() + 1;
-    const auto reached = static_cast<std::size_t>(
-        1 + std::count_if(status.peers.begin(), status.peers.end(),
-                          [](const client::PeerStatus& peer) { return peer.up; }));
-    // It may still read for a moment.
-    if (2 * reached <= all) {
-      return fmt::format("{} leads, but {} of {} replicas are down", name, all - reached, all);
-    }
-  }
-  return {};
+// Replication forward has no transactions, so this removes a key that does not exist. A full disk
+// takes that, but no put: the replicas are asked about their disks.
+Status try_to_remove(const std::string& key, const Options& options, Session& session) {
+  const Result<std::vector<ReplicaAddress>> replicas = all_replicas(options, session);
+  if (!replicas.ok()) return replicas.status();
+  const std::vector<StatusRow> rows = ask_all(replicas.value(), options);
+  const std::string why = why_no_room(rows);
+  if (!why.empty()) return Status::unavailable(why);
+  const Status removed = session.client().value()->del(key, options.call()).status;
+  return removed.code() == StatusCode::kNotFound ? Status() : removed;
 }
 
-std::string state_in_words(const std::vector<StatusRow>& rows, const Status& read) {
-  if (!read.ok()) return "no replica answers reads now: " + read.reason();
-  const std::string why = why_no_writes(rows);
-  return why.empty() ? "reads and writes work" : "reads work, writes do not: " + why;
+// Checks whether some replica takes a put now, without changing a key. The conditions of the
+// transaction contradict each other, but it is checked, logged and replicated as a put is. The key
+// is random, so that it waits for no lock.
+Status try_to_write(Options options, Session& session) {
+  const Result<client::Client*> client = session.client();
+  if (!client.ok()) return client.status();
+  options.timeout = std::min(options.timeout, kTrialTime);
+  const std::string key = fmt::format("rkv-health-{:016x}", client::draw_client_id());
+  kv::Transaction never;
+  never.compares = {kv::Compare::exists(key), kv::Compare::absent(key)};
+  never.then = {kv::Step::put(key, "")};
+  const Status written = client.value()->transact(never, options.call()).status;
+  const bool is_not_offered = written.code() == StatusCode::kInvalid;
+  return is_not_offered ? try_to_remove(key, options, session) : written;
 }
 
 }  // namespace
@@ -165,6 +163,11 @@ ExitStatus run_health(const Options& options, Session& session) {
   const Status read = try_to_read(options, session);
   if (!read.ok()) {
     write_error("health: " + read.reason());
+    return kExitUnavailable;
+  }
+  const Status written = options.write ? try_to_write(options, session) : Status();
+  if (!written.ok()) {
+    write_error("health: reads work, writes do not: " + written.reason());
     return kExitUnavailable;
   }
   write_output("ok\n");

@@ -15,7 +15,8 @@ ExitStatus run_replicas(const Options& options, Session& session);
 // replica answers a linearizable read.
 ExitStatus run_status(const Options& options, Session& session);
 
-// health: checks that some replica answers a linearizable read; kExitUnavailable if not.
+// health [--write]: checks that some replica answers a linearizable read, and with --write that
+// some replica takes a write, which changes no key. kExitUnavailable if not.
 ExitStatus run_health(const Options& options, Session& session);
 
 }  // namespace rkv::cli

@@ -275,10 +275,7 @@ std::string describe_below(const std::vector<StatusRow>& rows) {
 
 // A server without the counter is 0.1.0.
 Features features_of(const client::ReplicaStatus& status) {
-  for (const auto& [name, value] : status.counters) {
-    if (name == kFeaturesCounter) return value;
-  }
-  return 0;
+  return counter_of(status, kFeaturesCounter).value_or(0);
 }
 
 // ---- JSON ---------------------------------------------------------------------------------------
@@ -379,6 +376,14 @@ Json row_json(const StatusRow& row, Position chosen, bool with_hash) {
 }
 
 }  // namespace
+
+std::optional<std::uint64_t> counter_of(const client::ReplicaStatus& status,
+                                        std::string_view name) {
+  for (const auto& [each, value] : status.counters) {
+    if (each == name) return value;
+  }
+  return std::nullopt;
+}
 
 std::string status_table(const std::vector<StatusRow>& rows, OutputFormat format, bool with_hash) {
   const TableKind kind = kind_of(rows);

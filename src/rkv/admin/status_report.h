@@ -1,6 +1,9 @@
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/json.h"
@@ -17,6 +20,9 @@ struct StatusRow {
   std::string address;
   Result<client::ReplicaStatus> status;
 };
+
+// A counter by its name; nothing if the answer lacks it.
+std::optional<std::uint64_t> counter_of(const client::ReplicaStatus& status, std::string_view name);
 
 // The text of `rkv status` for these replicas, which are in the order of their ids: a table, drawn
 // if the format is kTable. Below it there is a line for each transaction in doubt, for each replica

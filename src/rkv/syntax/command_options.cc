@@ -185,6 +185,9 @@ Status take_option(const GivenOption& given, Options* options) {
     case OptionId::kReplace:
       options->replace = true;
       return Status();
+    case OptionId::kWrite:
+      options->write = true;
+      return Status();
     case OptionId::kOffline:
       options->offline = true;
       return Status();

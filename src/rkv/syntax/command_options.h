@@ -55,6 +55,7 @@ struct Options {
   bool comments = false;     // load: lines that begin with # are comments
   bool ignore_hash = false;  // load: accept a dump whose hash is missing or different
   bool replace = false;      // load: also remove what the dump does not have
+  bool write = false;        // health: also try a write
   bool offline = false;      // replicas: read the file, and ask no server
   bool no_wait = false;      // member: do not wait until the change is finished
   bool lost = false;         // member: the replica to remove or to replace never comes back

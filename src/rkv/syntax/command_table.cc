@@ -122,20 +122,22 @@ rkv dump --prefix user/ | gzip >users.dump.gz
 )"},
     CommandSpec{CommandId::kStatus, Place::kEverywhere, "status", "", "", 0, 0, false,
                 "show the state of every replica",
-                R"(The first line says whether reads and writes work now. The list of replicas
-comes from -f, or from the first server that answers. The exit status is 3 if a
-replica does not answer, or if no replica answers reads. rkv(1) explains the
-columns.
+                R"(The first line says whether a read works now, and how the writes of the last
+10 s have ended. The list of replicas comes from -f, or from the first server
+that answers. The exit status is 3 if a replica does not answer, or if no
+replica answers reads. rkv(1) explains the columns.
 )",
                 R"(rkv status
 rkv -f replicas.conf -w json status --state-hash
 )"},
     CommandSpec{CommandId::kHealth, Place::kEverywhere, "health", "", "", 0, 0, false,
                 "tell scripts whether the cluster serves",
-                R"(Reads a key. Prints ok, or says on standard error why no replica answers; the
-exit status is 0 or 3. It takes 3 s at most, or --timeout if that is less.
+                R"(Reads a key. With --write it also tries a write that changes no key, and is
+refused whenever a put is. Prints ok, or says on standard error what fails; the
+exit status is 0 or 3. Each call has 3 s, or --timeout if that is less.
 )",
                 R"(rkv -f replicas.conf health || logger 'rkv does not serve'
+rkv -f replicas.conf health --write
 )"},
     CommandSpec{CommandId::kReplicas, Place::kEverywhere, "replicas", "", "", 0, 0, false,
                 "list the replicas of the cluster",

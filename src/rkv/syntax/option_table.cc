@@ -84,6 +84,7 @@ const std::vector<OptionSpec>& option_table() {
       {kVersion, "version", '\0', "", "", "", false, "print the version of this program"},
       {kStateHash, "state-hash", '\0', "", "", "status", true,
        "also show a hash of all data of each replica; equal hashes, equal data"},
+      {kWrite, "write", '\0', "", "", "health", true, "also try a write; it changes no key"},
       {kIfAbsent, "if-absent", '\0', "", "", "put", true, "only if there is no such key"},
       {kIfVersion, "if-version", '\0', "N", "", "put del", true,
        "only if the key has this version; 0: if there is no such key"},

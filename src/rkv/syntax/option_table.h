@@ -21,6 +21,7 @@ enum class OptionId {
   kHelp,
   kVersion,
   kStateHash,
+  kWrite,
   kIfAbsent,
   kIfVersion,
   kIfValue,

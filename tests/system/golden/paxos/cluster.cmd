@@ -5,6 +5,7 @@ rkv -w json replicas
 rkv member list
 rkv -w json member list | grep -c '"votes": true'
 rkv member remove 9
+rkv health --write
 rkv status | wc -l
 rkv -w table status | grep -c '^+-'
 rkv -w json status | grep -c '"reachable": true'

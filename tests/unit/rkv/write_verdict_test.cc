@@ -1,0 +1,133 @@
+#include "rkv/admin/write_verdict.h"
+
+#include <cppunit/extensions/HelperMacros.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/limits.h"
+#include "base/write_counters.h"
+
+namespace rkv::cli {
+namespace {
+
+class WriteVerdictTest : public CppUnit::TestFixture {
+  CPPUNIT_TEST_SUITE(WriteVerdictTest);
+  CPPUNIT_TEST(writes_work_only_if_one_has_just_worked);
+  CPPUNIT_TEST(a_failure_outweighs_an_earlier_success);
+  CPPUNIT_TEST(full_disks_count_as_the_protocol_needs_them);
+  CPPUNIT_TEST(a_replica_that_is_down_counts_where_a_write_needs_all);
+  CPPUNIT_TEST(a_lost_link_outdates_a_success_where_a_write_needs_all);
+  CPPUNIT_TEST(a_leader_needs_a_majority);
+  CPPUNIT_TEST_SUITE_END();
+
+ public:
+  void writes_work_only_if_one_has_just_worked() {
+    make("paxos");
+    expect(kNotSeen);
+    saw(2, kWriteAgeMax);
+    expect(kNotSeen);
+    at(3).counters.clear();
+    expect("reads work; no write is reported: 'rkv health --write' tries one");
+    saw(2, seconds(1));
+    expect(kWorks);
+    CPPUNIT_ASSERT_EQUAL(std::string("no replica answers reads now: no leader"),
+                         state_in_words(rows_, Status::unavailable("no leader")));
+  }
+
+  void a_failure_outweighs_an_earlier_success() {
+    make("paxos");
+    saw(2, seconds(5));
+    saw(1, seconds(6), seconds(3));
+    at(1).problem = "a write failed";
+    expect("reads work, writes do not: replica 1: a write failed");
+    saw(2, seconds(1));
+    expect("reads work, and writes at replica 2, but not at replica 1: a write failed");
+  }
+
+  void full_disks_count_as_the_protocol_needs_them() {
+    const std::string refused =
+        std::string("reads work, writes do not: replica 3: ") + kDiskIsNearlyFull;
+    for (const std::string replication : {"2pc", "forward", "paxos"}) {
+      make(replication);
+      saw(1, seconds(1));
+      at(3).problem = kDiskIsNearlyFull;
+      expect(replication == "paxos" ? kWorks : refused);
+    }
+    at(2).problem = kDiskIsNearlyFull;
+    expect(refused);
+  }
+
+  void a_replica_that_is_down_counts_where_a_write_needs_all() {
+    for (const std::string replication : {"paxos", "redis", "forward", "2pc"}) {
+      make(replication);
+      saw(1, seconds(1));
+      rows_[2].status = Status::unavailable("no answer");
+      const bool needs_all = replication == "2pc" || replication == "forward";
+      expect(needs_all ? "reads work, writes do not: replica 3 is down, and a write needs all"
+                       : kWorks);
+    }
+    at(1).peers.pop_back();  // it is no member any more
+    at(2).peers.pop_back();
+    expect(kWorks);
+  }
+
+  void a_lost_link_outdates_a_success_where_a_write_needs_all() {
+    make("2pc");
+    at(2).peers.back() = {ReplicaId{3}, false, "no route", seconds(2)};
+    saw(1, seconds(3));
+    expect(kNotSeen);
+    saw(1, seconds(1));
+    expect(kWorks);
+  }
+
+  void a_leader_needs_a_majority() {
+    make("paxos");
+    saw(1, seconds(1));
+    at(1).peers[0].up = false;
+    expect(kWorks);
+    at(1).peers[1].up = false;
+    expect("reads work, writes do not: replica 1 leads, but 2 of 3 replicas are down");
+  }
+
+ private:
+  static constexpr const char* kWorks = "reads and writes work";
+  static constexpr const char* kNotSeen =
+      "reads work; no write was seen lately: 'rkv health --write' tries one";
+
+  // Three replicas that have seen no write. Under paxos, replica 1 leads.
+  void make(const std::string& replication) {
+    rows_.clear();
+    for (std::uint32_t id = 1; id <= 3; ++id) {
+      client::ReplicaStatus status;
+      status.replica = ReplicaId{id};
+      status.replication = replication;
+      status.counters = {{kWritesWorkedCounter, 0}};
+      if (replication == "paxos") {
+        status.paxos = client::PaxosStatus();
+        status.leader = ReplicaId{1};
+      }
+      for (std::uint32_t peer = 1; peer <= 3 && replication != "redis"; ++peer) {
+        if (peer != id) status.peers.push_back({ReplicaId{peer}, true, "", seconds(60)});
+      }
+      rows_.push_back({{ReplicaId{id}, "host", 7411, 7412}, "host:7411", status});
+    }
+  }
+  client::ReplicaStatus& at(std::uint32_t id) { return rows_[id - 1].status.value(); }
+  void saw(std::uint32_t id, Duration success_age, Duration trouble_age = {}) {
+    at(id).counters = {{kWritesWorkedCounter, 1},
+                       {kWriteWorkedAgeCounter, success_age.ms()},
+                       {kWriteTroubleAgeCounter, trouble_age.ms()}};
+  }
+  void expect(const std::string& line) const {
+    CPPUNIT_ASSERT_EQUAL(line, state_in_words(rows_, Status()));
+  }
+
+  std::vector<StatusRow> rows_;
+};
+
+CPPUNIT_TEST_SUITE_REGISTRATION(WriteVerdictTest);
+
+}  // namespace
+}  // namespace rkv::cli
