@@ -125,6 +125,8 @@ void Simulation::begin_liveness() {
   std::stable_partition(order.begin(), order.end(),
                         [this](std::size_t i) { return !has_left(*replicas_[i]); });
   const bool dead = draw_chance(random_, 0.5);
+  // Or the others can call and cannot be called: one of them may lead, and must make way.
+  const bool is_one_way = !dead && draw_chance(random_, 0.5);
   LinkMatrix blocked{};
   is_well_.assign(replicas_.size(), false);
   for (std::size_t i = 0; i < order.size(); ++i) {
@@ -133,6 +135,8 @@ void Simulation::begin_liveness() {
     if (i < well) {
       replica.resume();
       replica.start();
+    } else if (is_one_way) {
+      network_->set_unreachable(replica.id(), true);
     } else if (dead) {
       replica.keep_down(true);
       replica.crash();
