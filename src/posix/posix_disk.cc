@@ -31,6 +31,17 @@ auto uninterrupted(const Call& call) {
   }
 }
 
+// As renameat(), but fails with EEXIST if the new name exists. Some file systems take no flags for
+// that: NFS, ZFS before 2.2, and many of FUSE. There a look is enough, because no other process
+// changes the directory.
+int rename_to_new_name(int directory, const char* from, const char* to) {
+  if (::renameat2(directory, from, directory, to, RENAME_NOREPLACE) == 0) return 0;
+  if (errno != EINVAL && errno != ENOSYS && errno != EOPNOTSUPP) return -1;
+  struct stat about {};
+  if (::fstatat(directory, to, &about, AT_SYMLINK_NOFOLLOW) == 0) errno = EEXIST;
+  return errno == ENOENT ? ::renameat(directory, from, directory, to) : -1;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<PosixDisk>> PosixDisk::open(const Options& options) {
@@ -318,8 +329,7 @@ Status PosixDisk::fill_piece(Job& job) {
 Status PosixDisk::rename_file(const std::string& name, const std::string& new_name) {
   close_file(name);
   if (RKV_FAILPOINT_FAILS(disk_before_rename)) return failure("renamed", name, EIO);
-  const char* const from = name.c_str();
-  if (::renameat2(directory_, from, directory_, new_name.c_str(), RENAME_NOREPLACE) != 0) {
+  if (rename_to_new_name(directory_, name.c_str(), new_name.c_str()) != 0) {
     return failure("renamed", name, errno);
   }
   RKV_FAILPOINT(disk_after_rename);
