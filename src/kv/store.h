@@ -81,6 +81,10 @@ class Store {
   // Whether pinned states need much memory, or keep scans waiting, until the next write() makes
   // room for them on disk. The caller should then begin a write soon.
   virtual bool wants_write() const { return false; }
+  // Which further writes the store's disk has room for. Cheap. The caller should take no others,
+  // but may still apply them: they become durable when there is room.
+  enum class Room { kForAll, kForDeletes, kNone };
+  virtual Room room() const { return Room::kForAll; }
 
   // Applies the changes of one position, which must be the last one plus 1. All of them become
   // durable together with the position, or none.

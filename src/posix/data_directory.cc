@@ -6,6 +6,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
@@ -19,7 +20,8 @@
 namespace rkv::posix {
 namespace {
 
-constexpr std::uint64_t kRoomForStart = std::uint64_t{24} << 20;  // bytes
+constexpr std::uint64_t kRoomForStartMin = std::uint64_t{4} << 20;   // bytes
+constexpr std::uint64_t kRoomForStartMax = std::uint64_t{24} << 20;  // bytes
 constexpr const char* kLockName = "lock";
 constexpr const char* kStoreName = "store";
 constexpr const char* kNextStoreName = "store.next";
@@ -86,16 +88,30 @@ Status make_directory(const std::string& path) {
   return {};
 }
 
-// At each start RocksDB rewrites its list of tables, and the log creates a new file. Without room
-// for these, a start would fail halfway and use up the remaining space.
-Status check_room(const std::string& path) {
+// A new replica creates a segment of its log. Any other start lets RocksDB rewrite its list of
+// tables, and turn its write-ahead log into a table.
+std::uint64_t room_for_start(const std::string& path, DataDirectory::Content content) {
+  if (content != DataDirectory::Content::kReplica) return kRoomForStartMax;
+  std::uint64_t bytes = kRoomForStartMin;
+  std::error_code error;
+  for (const auto& file : std::filesystem::directory_iterator(path + "/" + kStoreName, error)) {
+    if (file.path().extension() != ".log") continue;
+    const std::uintmax_t size = file.file_size(error);
+    if (!error) bytes += size;
+  }
+  return std::min(bytes, kRoomForStartMax);
+}
+
+// Without this room, a start would fail halfway and use up the remaining space.
+Status check_room(const std::string& path, std::uint64_t needed_bytes) {
   struct statvfs about {};
   if (statvfs(path.c_str(), &about) != 0) return {};
-  const std::uint64_t free_bytes = std::uint64_t{about.f_bavail} * about.f_frsize;
-  if (free_bytes >= kRoomForStart) return {};
-  return directory_failure(path, "its disk is full: " + std::to_string(free_bytes >> 20) +
+  const std::uint64_t free_mib = (std::uint64_t{about.f_bavail} * about.f_frsize) >> 20;
+  const std::uint64_t needed_mib = needed_bytes >> 20;
+  if (free_mib >= needed_mib) return {};
+  return directory_failure(path, "its disk is full: " + std::to_string(free_mib) +
                                      " MiB are free, and a start needs " +
-                                     std::to_string(kRoomForStart >> 20));
+                                     std::to_string(needed_mib));
 }
 
 Result<DataDirectory::Content> look_at(const std::string& path) {
@@ -133,7 +149,7 @@ Result<DataDirectory> DataDirectory::open(const std::string& path, bool may_crea
   }
   Result<Content> content = look_at(path);
   if (!content.ok()) return content.status();
-  const Status room = check_room(path);
+  const Status room = check_room(path, room_for_start(path, content.value()));
   if (!room.ok()) return room;
   const std::string lock_path = path + "/" + kLockName;
   const int lock = ::open(lock_path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);

@@ -155,10 +155,13 @@ void Manager::peer_request(ReplicaId from, protocol::MessagePtr message, Answer 
 
 // ---- The turn ----
 
+// What is logged must be saved later, so the store needs room too. Without a log, only it counts.
 void Manager::look_at_log_room() {
-  if (log_ == nullptr) return;
-  const bool has_room = log_->has_room();
-  const protocol::LogRoom room{has_room, has_room || log_->has_room_to_free()};
+  const kv::Store::Room of_store = store_.room();
+  protocol::LogRoom room{of_store == kv::Store::Room::kForAll, of_store != kv::Store::Room::kNone};
+  if (log_ != nullptr && !log_->has_room()) {
+    room = {false, room.has_room_to_free && log_->has_room_to_free()};
+  }
   if (room != room_) queue_.add(room_ = room);
 }
 

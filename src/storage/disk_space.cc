@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
-#include <numeric>
 #include <utility>
 #include <vector>
 
@@ -17,7 +16,9 @@
 namespace rkv::storage {
 namespace {
 
-constexpr std::uint64_t kLogReserve = kDiskReserve / 2;  // bytes left on the disk, for the log
+// Bytes that RocksDB's own compactions leave free, so that deletes are still taken.
+constexpr std::uint64_t kCompactionReserve = kDiskReserve / 2;
+constexpr std::chrono::milliseconds kRecentAge{100};  // of recent_free_bytes()
 // More than any disk has. RocksDB has one limit for the size of its files. A compaction that would
 // leave less than this buffer below the limit is postponed, but a write above the limit would fail.
 constexpr std::uint64_t kCompactionBuffer = std::uint64_t{1} << 60U;
@@ -31,61 +32,77 @@ struct CopiedShare {
 constexpr std::array<CopiedShare, 5> kCopiedShares = {
     {{0.25, "0.25"}, {0.125, "0.125"}, {0.0625, "0.0625"}, {0.03125, "0.03125"}, {0, "0"}}};
 
-// The sizes of the present large values in each file, the oldest file first.
-std::vector<std::uint64_t> large_values(rocksdb::DB& database) {
-  rocksdb::ColumnFamilyMetaData content;
-  database.GetColumnFamilyMetaData(&content);
-  std::vector<rocksdb::BlobMetaData> files = std::move(content.blob_files);
-  std::sort(files.begin(), files.end(),
-            [](const auto& a, const auto& b) { return a.blob_file_number < b.blob_file_number; });
-  std::vector<std::uint64_t> sizes;
-  sizes.reserve(files.size());
-  for (const rocksdb::BlobMetaData& file : files) {
-    sizes.push_back(file.total_blob_bytes - file.garbage_blob_bytes);
+// Large values are copied only while there is a byte of garbage for this many live ones.
+constexpr std::uint64_t kLivePerGarbageMax = 4;
+
+// The sum of the oldest files, up to this share of them.
+ValueFile sum_of(const std::vector<ValueFile>& files, double share) {
+  const auto count = static_cast<std::size_t>(share * static_cast<double>(files.size()));
+  ValueFile sum;
+  for (std::size_t i = 0; i < count; ++i) {
+    sum.live += files[i].live;
+    sum.garbage += files[i].garbage;
   }
-  return sizes;
+  return sum;
 }
 
-std::uint64_t copied_bytes(const std::vector<std::uint64_t>& sizes, double share) {
-  const auto files = static_cast<std::ptrdiff_t>(share * static_cast<double>(sizes.size()));
-  return std::accumulate(sizes.begin(), sizes.begin() + files, std::uint64_t{0});
+// The garbage of all files counts, because the oldest ones must go before later ones can.
+const CopiedShare& share_to_copy(const std::vector<ValueFile>& files, std::uint64_t bytes_max) {
+  const ValueFile all = sum_of(files, 1);
+  if (all.garbage * kLivePerGarbageMax <= all.live) return kCopiedShares.back();
+  return *std::find_if(kCopiedShares.begin(), kCopiedShares.end(), [&](const CopiedShare& share) {
+    return sum_of(files, share.value).live <= bytes_max;  // true for the last one
+  });
 }
 
 }  // namespace
+
+std::vector<ValueFile> value_files(rocksdb::DB& database) {
+  rocksdb::ColumnFamilyMetaData content;
+  database.GetColumnFamilyMetaData(&content);
+  std::sort(content.blob_files.begin(), content.blob_files.end(),
+            [](const auto& a, const auto& b) { return a.blob_file_number < b.blob_file_number; });
+  std::vector<ValueFile> files;
+  files.reserve(content.blob_files.size());
+  for (const rocksdb::BlobMetaData& file : content.blob_files) {
+    files.push_back({file.total_blob_bytes - file.garbage_blob_bytes, file.garbage_blob_bytes});
+  }
+  return files;
+}
 
 DiskSpace::DiskSpace(std::string directory, rocksdb::Env* env)
     : directory_(std::move(directory)),
       env_(env),
       files_(rocksdb::NewSstFileManager(env)),
-      copied_share_(kCopiedShares.front().text) {
+      copied_share_(kCopiedShares.back().text) {
   files_->SetCompactionBufferSize(kCompactionBuffer);
 }
 
 // Practically unlimited if the system does not report it.
 std::uint64_t DiskSpace::free_bytes() const {
   std::uint64_t free = 0;
-  return env_->GetFreeSpace(directory_, &free).ok() ? free : UINT64_MAX / 2;
+  if (!env_->GetFreeSpace(directory_, &free).ok()) free = UINT64_MAX / 2;
+  last_free_ = free;
+  last_free_expires_ = Clock::now() + kRecentAge;
+  return free;
 }
 
-bool DiskSpace::has_room_for(std::uint64_t bytes) const {
-  return free_bytes() >= kLogReserve + bytes;
+std::uint64_t DiskSpace::recent_free_bytes() const {
+  return Clock::now() < last_free_expires_.load() ? last_free_.load() : free_bytes();
 }
+
+std::uint64_t DiskSpace::room() const { return std::max(free_bytes(), kFloor) - kFloor; }
 
 bool DiskSpace::is_nearly_full() const { return free_bytes() < 2 * kDiskReserve; }
 
 // If space is scarce, copies of large values may take a quarter of it. New tables take the rest.
 void DiskSpace::bound_compactions(rocksdb::DB& database) {
-  const std::uint64_t free = free_bytes();
-  const std::uint64_t room = free > kLogReserve ? free - kLogReserve : 0;
+  const std::uint64_t room = std::max(free_bytes(), kCompactionReserve) - kCompactionReserve;
   const std::uint64_t total = files_->GetTotalSize();
-  const CopiedShare* share = kCopiedShares.data();
-  std::uint64_t copied = 0;
-  if (room < 2 * total) {
-    const std::vector<std::uint64_t> sizes = large_values(database);
-    copied = copied_bytes(sizes, share->value);
-    while (copied > room / 4) copied = copied_bytes(sizes, (++share)->value);  // ends with 0
-  }
-  set_copied_share(database, share->text);
+  if (std::exchange(listed_at_bytes_, total) != total) value_files_ = value_files(database);
+  const CopiedShare& share = share_to_copy(value_files_, room < 2 * total ? room / 4 : room);
+  set_copied_share(database, share.text);
+  const std::uint64_t copied = sum_of(value_files_, share.value).live;
   const std::uint64_t tables = std::max(room - copied, kSmallTablesMax);
   files_->SetMaxAllowedSpaceUsage(total + tables + kCompactionBuffer);
 }
@@ -98,17 +115,9 @@ void DiskSpace::set_copied_share(rocksdb::DB& database, const char* share) {
   database.SetOptions({{"blob_garbage_collection_age_cutoff", share}}).PermitUncheckedError();
 }
 
-void DiskSpace::compact_all(rocksdb::DB& database, std::uint64_t state_bytes) {
-  const std::uint64_t needed = state_bytes + kLogReserve;
-  if (free_bytes() < needed || files_->GetTotalSize() < needed) return;
+void DiskSpace::lift_bound(rocksdb::DB& database) {
+  set_copied_share(database, kCopiedShares.back().text);
   files_->SetMaxAllowedSpaceUsage(0);  // no limit
-  rocksdb::CompactRangeOptions options;
-  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
-  options.blob_garbage_collection_policy = rocksdb::BlobGarbageCollectionPolicy::kForce;
-  options.blob_garbage_collection_age_cutoff = 1;  // all files with large values
-  // If this fails, nothing has changed.
-  database.CompactRange(options, nullptr, nullptr).PermitUncheckedError();
-  bound_compactions(database);
 }
 
 }  // namespace rkv::storage

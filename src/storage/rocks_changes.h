@@ -27,7 +27,7 @@ class RocksChanges {
   void add_members(const MembersAt& members) { members_ = members; }
   // Adds all changes of another object, which must come after these.
   void append(RocksChanges&& later);
-  // The bytes of all keys and values of the state after these changes.
+  // The most bytes that the entries of the state take on disk after these changes.
   void set_state_bytes(std::uint64_t bytes) { state_bytes_ = bytes; }
   std::uint64_t state_bytes() const { return state_bytes_; }
 

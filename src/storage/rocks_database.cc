@@ -18,23 +18,15 @@
 #include "kv/command.h"
 #include "kv/state_hash.h"
 #include "storage/format.h"
+#include "storage/rocks_options.h"
 #include "storage/small_tables.h"
 
 namespace rkv::storage {
 namespace {
 
-constexpr std::size_t kFailureLengthMax = 300;         // characters of a reason from RocksDB
-constexpr int kOpenFilesMax = 256;                     // descriptors RocksDB may hold
-constexpr std::size_t kWriteBufferSize = 32U << 20;    // bytes in memory before a flush
-constexpr std::uint64_t kSyncWhileWriting = 1U << 19;  // bytes of a new file between two syncs
-constexpr int kTablesBeforeCompaction = 8;             // successively flushed tables
-constexpr int kTablesUnlimited = 1 << 30;              // of them
-constexpr std::uint64_t kBlobSizeMin = 4096;           // bytes of a record that is not in a table
-constexpr std::size_t kManifestSizeMax = 4U << 20;     // bytes; each flush adds about 200
-constexpr std::size_t kInfoLogSizeMax = 1U << 20;      // bytes of one of RocksDB's own log files
-constexpr std::size_t kInfoLogsMax = 4;                // of those files
-constexpr std::size_t kRecordOverhead = 64;            // of a record in a batch, at most
-constexpr std::size_t kBatchOverhead = 4096;           // of a batch, with the metadata
+constexpr std::size_t kFailureLengthMax = 300;  // characters of a reason from RocksDB
+constexpr std::size_t kRecordOverhead = 64;     // of a record in a batch, at most
+constexpr std::size_t kBatchOverhead = 4096;    // of a batch, with the metadata
 
 rocksdb::Slice slice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 
@@ -49,48 +41,6 @@ std::string one_line(const rocksdb::Status& status) {
 std::string above(Position position, Position last) {
   return "its position " + std::to_string(position) + " is above the replica's, " +
          std::to_string(last);
-}
-
-rocksdb::Options database_options(bool create) {
-  rocksdb::Options options;
-  options.create_if_missing = create;
-  options.paranoid_checks = true;
-  options.track_and_verify_wals_in_manifest = true;
-  // Every write is synced before it is reported as durable. So a crash can only tear the end of a
-  // write that was never reported, and this mode tolerates that. A record with a wrong checksum is
-  // damage, and must stop the replica. Point-in-time recovery would silently drop every write after
-  // it, and absolute consistency would refuse the torn end that any crash may leave.
-  options.wal_recovery_mode = rocksdb::WALRecoveryMode::kTolerateCorruptedTailRecords;
-  // A recycled file ends in old records, and then damage could look like the end of the log.
-  options.recycle_log_file_num = 0;
-  // Report a failure at once. RocksDB must not retry by itself while a flush waits.
-  options.max_bgerror_resume_count = 0;
-  options.level0_file_num_compaction_trigger = kTablesBeforeCompaction;
-  // Writes must not wait for a compaction: on a nearly full disk, none may have room.
-  options.level0_slowdown_writes_trigger = kTablesUnlimited;
-  options.level0_stop_writes_trigger = kTablesUnlimited;
-  options.soft_pending_compaction_bytes_limit = 0;  // no limit
-  options.hard_pending_compaction_bytes_limit = 0;
-  options.max_manifest_file_size = kManifestSizeMax;
-  options.max_open_files = kOpenFilesMax;
-  options.max_background_jobs = 2;
-  options.write_buffer_size = kWriteBufferSize;
-  // Large values are in files of their own, and tables refer to them. So a compaction rewrites only
-  // those in its oldest files.
-  options.enable_blob_files = true;
-  options.min_blob_size = kBlobSizeMin;
-  options.blob_compression_type = options.compression;
-  options.enable_blob_garbage_collection = true;
-  options.advise_random_on_open = false;  // all files are read from their beginning to their end
-  // Sync new files in pieces, so that on a slow disk the log need not wait for a whole table.
-  options.bytes_per_sync = kSyncWhileWriting;
-  options.strict_bytes_per_sync = true;
-  options.info_log_level = rocksdb::InfoLogLevel::WARN_LEVEL;
-  options.max_log_file_size = kInfoLogSizeMax;
-  options.keep_log_file_num = kInfoLogsMax;
-  options.stats_dump_period_sec = 0;
-  options.stats_persist_period_sec = 0;
-  return options;
 }
 
 // For reading the whole database once: does not fill the cache, and verifies the checksum of each
@@ -160,15 +110,20 @@ void add_metadata(std::string_view name, const std::string& record, rocksdb::Wri
   RKV_CHECK(status.ok(), "a batch in memory takes every change");
 }
 
-// An upper limit for the bytes of the batch. A batch that grows copies what it has so far.
-std::size_t batch_size(const RocksChanges::LastChanges& last) {
-  std::size_t size = kBatchOverhead;
-  for (const RocksChanges::LastChange& change : last.entries) {
-    size += change.key.size() + change.value.size() + kRecordOverhead;
-  }
-  for (const kv::ReplyChange& change : last.replies) {
+std::size_t batch_size(const std::vector<kv::ReplyChange>& replies) {
+  std::size_t size = 0;
+  for (const kv::ReplyChange& change : replies) {
     const bool has_result = change.reply && change.reply->applied.result != nullptr;
     size += (has_result ? change.reply->applied.result->size() : 0) + kRecordOverhead;
+  }
+  return size;
+}
+
+// An upper limit for the bytes of the batch. A batch that grows copies what it has so far.
+std::size_t batch_size(const RocksChanges::LastChanges& last) {
+  std::size_t size = kBatchOverhead + batch_size(last.replies);
+  for (const RocksChanges::LastChange& change : last.entries) {
+    size += change.key.size() + change.value.size() + kRecordOverhead;
   }
   return size;
 }
@@ -232,12 +187,12 @@ Result<std::unique_ptr<RocksDatabase>> RocksDatabase::open(const Options& option
   }
   std::unique_ptr<RocksDatabase> database(
       new RocksDatabase(options, env, std::make_shared<Listener>()));
-  rocksdb::Options settings = database_options(options.create);
-  // RocksDB preallocates 35 MiB for its write-ahead log. With kFlush that log stays nearly empty.
-  settings.allow_fallocate = options.durability == Durability::kWriteAheadLog;
+  rocksdb::Options settings = database_options();
+  settings.create_if_missing = options.create;
   settings.env = env;
   settings.listeners.push_back(database->listener_);
   settings.sst_file_manager = database->space_.files();
+  settings.compaction_filter_factory = database->reclaimer_.filters();
   settings.disable_auto_compactions = true;  // until their limit is set
   rocksdb::DB* opened = nullptr;
   rocksdb::Status status = options.is_read_only
@@ -262,7 +217,8 @@ RocksDatabase::RocksDatabase(const Options& options, rocksdb::Env* env,
     : directory_(options.directory),
       durability_(options.durability),
       listener_(std::move(listener)),
-      space_(options.directory, env) {}
+      space_(options.directory, env),
+      reclaimer_(space_) {}
 
 RocksDatabase::~RocksDatabase() = default;
 
@@ -276,14 +232,18 @@ Status RocksDatabase::failure(std::string_view what, const std::string& reason) 
 }
 
 bool RocksDatabase::has_room_for(const RocksChanges& changes) const {
-  if (durability_ == Durability::kWriteAheadLog || space_.has_room_for(changes.size())) return true;
+  const auto fits = [this, room = space_.room()](std::uint64_t size) {
+    // What goes to the write-ahead log is written again, into a table, before that log is freed.
+    return (durability_ == Durability::kFlush ? size : 2 * size + unflushed_bytes(*db_)) <= room;
+  };
+  if (fits(changes.size())) return true;
   // Only the last change of each key takes room.
   const RocksChanges::LastChanges last = changes.last_changes();
-  std::uint64_t size = 0;
+  std::uint64_t size = kBatchOverhead + batch_size(last.replies);
   for (const RocksChanges::LastChange& change : last.entries) {
-    size += change.key.size() + change.value.size();
+    size += change.key.size() + change.value.size() + kEntryHeadSize;
   }
-  return space_.has_room_for(size);
+  return fits(size);
 }
 
 bool RocksDatabase::is_nearly_full() const { return space_.is_nearly_full(); }
@@ -291,7 +251,7 @@ bool RocksDatabase::is_nearly_full() const { return space_.is_nearly_full(); }
 void RocksDatabase::make_room(std::uint64_t state_bytes) {
   if (!is_nearly_full()) return;
   snapshots_->drop_all();
-  space_.compact_all(*db_, state_bytes);
+  reclaimer_.step(*db_, state_bytes);
 }
 
 // A write that bypasses the write-ahead log is durable once its table in memory is flushed. A batch

@@ -14,6 +14,7 @@
 #include "kv/memory_store.h"
 #include "kv/store.h"
 #include "storage/disk_space.h"
+#include "storage/reclaimer.h"
 #include "storage/rocks_changes.h"
 #include "storage/rocks_snapshots.h"
 #include "storage/table.h"
@@ -59,14 +60,17 @@ class RocksDatabase {
   using FailureHandler = std::function<void(const Status& failure)>;
   void set_failure_handler(FailureHandler handler);
 
-  // True if the disk has room for these changes and still enough for the log afterwards. Without
-  // room write() could fail, and then only a restart helps. Always true with kWriteAheadLog.
+  // True if the disk has room for these changes and still enough for a start afterwards. Without
+  // room write() could fail, and then only a restart helps.
   bool has_room_for(const RocksChanges& changes) const;
 
   // Whether the disk has no room for more than the state itself.
   bool is_nearly_full() const;
-  // If the disk is nearly full: drops all snapshots, and frees the space of deleted and overwritten
-  // values, if there is room for a copy of the state. Blocks until that is done.
+  // Cheap, and up to a tenth of a second old.
+  std::uint64_t free_bytes() const { return space_.recent_free_bytes(); }
+  // If the disk is nearly full: drops all snapshots, and takes a step to free the space of deleted
+  // and overwritten values (Reclaimer). Only for the thread that calls write(). `state_bytes`: that
+  // of the changes that were written last.
   void make_room(std::uint64_t state_bytes);
 
   // Writes the last change of each key and reply, and their position, atomically. `changes` must
@@ -122,6 +126,7 @@ class RocksDatabase {
   const Durability durability_;
   const std::shared_ptr<Listener> listener_;
   DiskSpace space_;
+  Reclaimer reclaimer_;
   std::unique_ptr<rocksdb::DB> db_;
   std::unique_ptr<RocksSnapshots> snapshots_;  // of db_
 };

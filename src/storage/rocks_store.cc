@@ -3,11 +3,28 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/limits.h"
+#include "storage/format.h"
 #include "storage/metadata_writer.h"
 #include "storage/rocks_hasher.h"
 #include "storage/rocks_writer.h"
 
 namespace rkv::storage {
+namespace {
+
+// The most bytes that an entry takes in a table besides its key and value.
+constexpr std::uint64_t kEntryOverhead = kEntryHeadSize + 16;
+// Bytes that must stay free when the deletes that were taken are written. The delete that is taken
+// next may remove the most keys of the greatest length.
+constexpr std::uint64_t kRoomAfterDeletes = 2 * DiskSpace::kFloor;
+static_assert(kRoomAfterDeletes >=
+              DiskSpace::kFloor + kDelRangeMax * (kKeySizeMax + kEntryOverhead));
+
+std::uint64_t bytes_on_disk(const Table& table) {
+  return table.bytes() + table.size() * kEntryOverhead;
+}
+
+}  // namespace
 
 Result<std::unique_ptr<RocksStore>> RocksStore::open(const Options& options) {
   Result<std::unique_ptr<RocksDatabase>> database =
@@ -41,7 +58,7 @@ RocksStore::RocksStore(const Options& options, std::unique_ptr<RocksDatabase> da
       if (!alive.expired()) pinned_->was_passed(at, is_kept);
     });
   };
-  writer_ = std::make_unique<RocksWriter>(*database_,
+  writer_ = std::make_unique<RocksWriter>(*database_, bytes_on_disk(table_),
                                           RocksWriter::Callbacks{durable, passed, options.fatal});
   const auto hashed = [this,
                        alive = std::weak_ptr<bool>(alive_)](const Result<kv::StateHash>& hash) {
@@ -109,7 +126,9 @@ void RocksStore::apply(Position position, std::vector<kv::Change> changes,
   if (pinned_->contains(applied_)) unfrozen_.begin_part(applied_);
   unfrozen_.last().add(position, changes);
   pinned_->save(position, changes);
+  count_deletes(position, changes);
   table_.change(changes);
+  unfrozen_.last().set_state_bytes(bytes_on_disk(table_));
   for (const kv::ReplyChange& change : others.replies) apply(change);
   if (others.epoch) {
     epoch_ = *others.epoch;
@@ -127,6 +146,16 @@ void RocksStore::skip_to(Position position, kv::OtherChanges others) {
             "a state that is not pinned skips");
   applied_ = position - 1;
   apply(position, {}, std::move(others));
+}
+
+void RocksStore::count_deletes(Position position, const std::vector<kv::Change>& changes) {
+  std::uint64_t bytes = 0;
+  for (const kv::Change& change : changes) {
+    if (!change.entry) bytes += change.key.size() + kEntryOverhead;
+  }
+  if (bytes == 0) return;
+  unwritten_deletes_.emplace_back(position, bytes);
+  unwritten_delete_bytes_ += bytes;
 }
 
 void RocksStore::apply(const kv::ReplyChange& change) {
@@ -150,7 +179,6 @@ void RocksStore::freeze() {
 void RocksStore::write_frozen() {
   if (frozen_.empty()) return;
   frozen_.join([this](Position at) { return !pinned_->contains(at); });
-  frozen_.last().set_state_bytes(table_.bytes());
   writer_->write(std::exchange(frozen_, ChangeParts()));
 }
 
@@ -158,11 +186,28 @@ std::uint64_t RocksStore::unwritten_bytes() const {
   return unfrozen_.size() + frozen_.size() + writer_->unwritten_bytes();
 }
 
+// Unwritten puts do not count against deletes, which may make them unnecessary.
+kv::Store::Room RocksStore::room() const {
+  const std::uint64_t free = database_->free_bytes();
+  if (free >= kDiskReserve + unwritten_bytes()) return Room::kForAll;
+  const bool takes_deletes =
+      free >= kDiskReserve / 2 && free >= kRoomAfterDeletes + unwritten_delete_bytes_;
+  return takes_deletes ? Room::kForDeletes : Room::kNone;
+}
+
+bool RocksStore::wants_write() const {
+  return pinned_->wants_write() || (unwritten_delete_bytes_ > 0 && room() == Room::kNone);
+}
+
 void RocksStore::set_durable_listener(DurableListener listener) { listener_ = std::move(listener); }
 
 void RocksStore::become_durable(Position position) {
   RKV_CHECK(position >= durable_ && position <= applied_, "durable is between durable and applied");
   durable_ = position;
+  while (!unwritten_deletes_.empty() && unwritten_deletes_.front().first <= position) {
+    unwritten_delete_bytes_ -= unwritten_deletes_.front().second;
+    unwritten_deletes_.pop_front();
+  }
   if (listener_) listener_(durable_);
 }
 

@@ -1,10 +1,12 @@
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
@@ -75,7 +77,9 @@ class RocksStore final : public kv::Store {
   void release_up_to(Position at, std::string_view bound, bool reverse) override {
     pinned_->release_up_to(at, bound, reverse);
   }
-  bool wants_write() const override { return pinned_->wants_write(); }
+  // Also true if the disk has room for no more deletes, and some are not written yet.
+  bool wants_write() const override;
+  Room room() const override;
   void apply(Position position, std::vector<kv::Change> changes, kv::OtherChanges others) override;
   // Applies a position without changes of entries, which may be any one above applied().
   void skip_to(Position position, kv::OtherChanges others);
@@ -98,6 +102,7 @@ class RocksStore final : public kv::Store {
   RocksStore(const Options& options, std::unique_ptr<RocksDatabase> database,
              RocksDatabase::Content content);
   void apply(const kv::ReplyChange& change);
+  void count_deletes(Position position, const std::vector<kv::Change>& changes);
   void become_durable(Position position);
   void begin_hash();
   void finish_hash(const kv::StateHash& hash);
@@ -112,6 +117,9 @@ class RocksStore final : public kv::Store {
   ChangeParts unfrozen_;  // changes applied since the last freeze()
   ChangeParts frozen_;    // changes before it, since the last write_frozen()
   Position durable_;
+  // The positions above durable_ that remove keys, and the bytes that this takes on disk.
+  std::deque<std::pair<Position, std::uint64_t>> unwritten_deletes_;
+  std::uint64_t unwritten_delete_bytes_ = 0;  // their sum
   DurableListener listener_;
   std::vector<HashDone> hash_waiting_;    // for the next hash
   std::vector<HashDone> hash_under_way_;  // for the one that was begun

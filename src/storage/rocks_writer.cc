@@ -1,18 +1,15 @@
 #include "storage/rocks_writer.h"
 
-#include <chrono>
 #include <utility>
 #include <vector>
 
 namespace rkv::storage {
-namespace {
 
-constexpr std::chrono::milliseconds kRoomInterval{500};  // between two checks of the free space
-
-}  // namespace
-
-RocksWriter::RocksWriter(RocksDatabase& database, Callbacks callbacks)
-    : database_(database), callbacks_(std::move(callbacks)), thread_([this] { run(); }) {}
+RocksWriter::RocksWriter(RocksDatabase& database, std::uint64_t state_bytes, Callbacks callbacks)
+    : database_(database),
+      callbacks_(std::move(callbacks)),
+      state_bytes_(state_bytes),
+      thread_([this] { run(); }) {}
 
 RocksWriter::~RocksWriter() {
   {
@@ -45,7 +42,7 @@ void RocksWriter::fail(const Status& failure) {
 void RocksWriter::run() {
   std::unique_lock lock(mutex_);
   while (true) {
-    changed_.wait(lock, [this] { return !gathered_.empty() || stop_ || !failure_.ok(); });
+    wait_for_work(lock);
     if (!failure_.ok()) break;
     if (gathered_.empty()) return;
     ChangeParts::Part part = gathered_.take_first();
@@ -56,7 +53,7 @@ void RocksWriter::run() {
     lock.unlock();
     if (part.keep_before != 0) keep(part.keep_before);
     if (!database_.has_room_for(changes)) {
-      database_.make_room(state_bytes);
+      database_.make_room(state_bytes_);
       lock.lock();
       if (stop_) return;
       wait_for_room(lock, std::move(changes));
@@ -68,13 +65,24 @@ void RocksWriter::run() {
     if (!failure_.ok()) break;
     lock.unlock();
     unwritten_bytes_ -= size;
+    state_bytes_ = state_bytes;
     callbacks_.durable(position);
-    database_.make_room(state_bytes);
+    database_.make_room(state_bytes_);
     lock.lock();
   }
   const Status failure = failure_;
   lock.unlock();
   callbacks_.fatal(failure);
+}
+
+// Makes room meanwhile: a replica with a full disk may get no write that would start this.
+void RocksWriter::wait_for_work(std::unique_lock<std::mutex>& lock) {
+  const auto has_work = [this] { return !gathered_.empty() || stop_ || !failure_.ok(); };
+  while (!changed_.wait_for(lock, Reclaimer::kInterval, has_work)) {
+    lock.unlock();
+    database_.make_room(state_bytes_);
+    lock.lock();
+  }
 }
 
 void RocksWriter::keep(Position at) {
@@ -95,7 +103,7 @@ void RocksWriter::wait_for_room(std::unique_lock<std::mutex>& lock, RocksChanges
   lock.unlock();
   for (const Position at : unkept) callbacks_.passed(at, false);
   lock.lock();
-  changed_.wait_for(lock, kRoomInterval, [this] { return stop_ || !failure_.ok(); });
+  changed_.wait_for(lock, Reclaimer::kInterval, [this] { return stop_ || !failure_.ok(); });
 }
 
 }  // namespace rkv::storage

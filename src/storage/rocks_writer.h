@@ -3,6 +3,7 @@
 #include <atomic>
 #include <condition_variable>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <mutex>
 #include <thread>
@@ -18,7 +19,7 @@ namespace rkv::storage {
 // The thread that writes a store's changes into its database. Changes that come while a write is
 // under way are gathered for the next one, which writes only the last change of each key. Where a
 // state is to be kept, another write begins. While the disk has no room, the changes are gathered
-// too.
+// too. Between the writes the thread makes room on a nearly full disk.
 class RocksWriter {
  public:
   struct Callbacks {
@@ -31,7 +32,8 @@ class RocksWriter {
     std::function<void(const Status& failure)> fatal;
   };
   // `database` must outlive the writer. The callbacks run on the writer's thread.
-  RocksWriter(RocksDatabase& database, Callbacks callbacks);
+  // `state_bytes`: of the state that the database has now, as in RocksChanges.
+  RocksWriter(RocksDatabase& database, std::uint64_t state_bytes, Callbacks callbacks);
   // Waits until all changes are written, unless there was a failure or no room.
   ~RocksWriter();
   RocksWriter(const RocksWriter&) = delete;
@@ -50,11 +52,13 @@ class RocksWriter {
 
  private:
   void run();
+  void wait_for_work(std::unique_lock<std::mutex>& lock);
   void keep(Position at);
   void wait_for_room(std::unique_lock<std::mutex>& lock, RocksChanges changes);
 
   RocksDatabase& database_;
   const Callbacks callbacks_;
+  std::uint64_t state_bytes_;  // as of the last write; for the writer's thread
   std::atomic<std::size_t> unwritten_bytes_ = 0;
   std::mutex mutex_;
   std::condition_variable changed_;

@@ -122,7 +122,6 @@ void SegmentedLog::set_durable_listener(DurableListener listener) {
 
 void SegmentedLog::set_live_records(LiveRecords live) { live_ = std::move(live); }
 
-// Segments that must still be created for appended batches count as used.
 bool SegmentedLog::has_room() {
   const std::uint64_t planned = options_.planned_by_others ? options_.planned_by_others() : 0;
   return has_free(options_.reserve + planned);
@@ -130,9 +129,12 @@ bool SegmentedLog::has_room() {
 
 bool SegmentedLog::has_room_to_free() { return has_free(options_.reserve / 2); }
 
+// Segments that must still be created for appended batches count as used. So does the next one,
+// once half of the last one is filled.
 bool SegmentedLog::has_free(std::uint64_t bytes) {
   if (failed_) return false;
-  const SegmentNumber wanted = std::max(end_segment_ + 1, ready_segment_);
+  const bool needs_next = 2 * end_sector_ >= end_segment_sectors_;
+  const SegmentNumber wanted = std::max(end_segment_ + (needs_next ? 1 : 0), ready_segment_);
   const std::uint64_t to_be_made = (wanted - ready_segment_) * options_.segment_size;
   return disk_.free_bytes() >= bytes + to_be_made;
 }
@@ -251,7 +253,7 @@ void SegmentedLog::record_first_segment() {
 void SegmentedLog::write_next() {
   if (failed_ || writing_ || groups_.empty() || tasks_before_writing_ > 0) return;
   if (reading_is_due()) return;
-  if (groups_.front().segment > ready_segment_) return;
+  if (groups_.front().segment > ready_segment_) return do_next_task();
   writing_ = std::move(groups_.front());
   groups_.pop_front();
   const Group& group = *writing_;
@@ -309,10 +311,16 @@ void SegmentedLog::remove_before(SegmentNumber segment) {
   do_next_task();
 }
 
+// A nearly full disk gets no segment ahead of need: the state needs that room to shrink.
+bool SegmentedLog::wants_segment() {
+  if (ready_segment_ != begun_segment_) return false;
+  return end_segment_ > ready_segment_ ||
+         disk_.free_bytes() >= options_.reserve + options_.segment_size;
+}
+
 void SegmentedLog::do_next_task() {
   if (failed_ || is_doing_task_ || reading_is_due()) return;
-  const bool wants_segment = ready_segment_ == begun_segment_;
-  if (tasks_.empty() && !wants_segment) return;
+  if (tasks_.empty() && !wants_segment()) return;
   is_doing_task_ = true;
   RKV_FAILPOINT(log_before_chore);
   if (tasks_.empty()) return create_segment();

@@ -127,6 +127,7 @@ class SegmentedLog final : public env::LogDevice {
   void write_next();
   void finish_write(SegmentNumber first_segment);
   void remove_before(SegmentNumber segment);
+  bool wants_segment();
   void do_next_task();
   void create_segment();
   bool can_reuse(SegmentNumber segment);

@@ -1,5 +1,6 @@
 // The room that large values take on the disk: RocksDB keeps them in files of their own.
 
+#include <set>
 #include <string>
 
 #include "base/limits.h"
@@ -17,6 +18,8 @@ constexpr int kOverwrites = 500;  // 12 times the state
 class LargeValuesTest : public FlushedStoreFixture {
   CPPUNIT_TEST_SUITE(LargeValuesTest);
   CPPUNIT_TEST(overwritten_values_are_removed);
+  CPPUNIT_TEST(values_that_never_change_are_not_written_again);
+  CPPUNIT_TEST(garbage_beside_live_values_is_removed);
   CPPUNIT_TEST(a_nearly_full_disk_has_the_present_values_alone);
   CPPUNIT_TEST(writes_go_on_without_room_to_remove_values);
   CPPUNIT_TEST_SUITE_END();
@@ -39,6 +42,21 @@ class LargeValuesTest : public FlushedStoreFixture {
     }
     return bytes;
   }
+  std::set<std::filesystem::path> files_of(const std::string& extension) const {
+    std::set<std::filesystem::path> paths;
+    for (const auto& file : std::filesystem::directory_iterator(directory())) {
+      if (file.path().extension() == extension) paths.insert(file.path());
+    }
+    return paths;
+  }
+  // Makes small writes until their tables are merged with those of the large values.
+  void cause_compaction() {
+    for (int i = 0; i < 8; ++i) {
+      put(*store_, "a small key", "value");
+      write_all(*store_);
+    }
+    wait_until([this] { return files_of(".sst").size() <= 8; });
+  }
   void assert_state() {
     CPPUNIT_ASSERT(failures_.empty());
     const std::uint64_t applied = store_->applied();
@@ -52,6 +70,24 @@ class LargeValuesTest : public FlushedStoreFixture {
     overwrite(kOverwrites);
     CPPUNIT_ASSERT_MESSAGE(std::to_string(bytes_on_disk()), bytes_on_disk() < 4 * kStateSize);
     assert_state();
+  }
+
+  void values_that_never_change_are_not_written_again() {
+    overwrite(kKeys);
+    const std::set<std::filesystem::path> before = files_of(".blob");
+    for (int i = 0; i < 4; ++i) cause_compaction();
+    CPPUNIT_ASSERT(files_of(".blob") == before);
+  }
+
+  // Each file keeps one live value of four.
+  void garbage_beside_live_values_is_removed() {
+    overwrite(1);
+    for (int i = 0; i < kKeys; ++i) {
+      for (const char* key : {"b", "c", "d"}) put(*store_, key, last_);
+      overwrite(1);
+    }
+    for (int i = 0; i < 100 && bytes_on_disk() >= 2 * kStateSize; ++i) cause_compaction();
+    CPPUNIT_ASSERT(bytes_on_disk() < 2 * kStateSize);
   }
 
   void a_nearly_full_disk_has_the_present_values_alone() {

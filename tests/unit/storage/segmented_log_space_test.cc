@@ -17,6 +17,7 @@ class SegmentedLogSpaceTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_cut_frees_room_without_another_append);
   CPPUNIT_TEST(the_next_segment_is_there_before_it_is_needed);
   CPPUNIT_TEST(room_is_told_before_it_is_gone);
+  CPPUNIT_TEST(deletes_that_are_taken_leave_their_reserve);
   CPPUNIT_TEST(every_failing_change_is_told_once_and_costs_nothing_durable);
   CPPUNIT_TEST_SUITE_END();
 
@@ -168,6 +169,21 @@ class SegmentedLogSpaceTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(world.failures().empty());
   }
 
+  void deletes_that_are_taken_leave_their_reserve() {
+    LogWorld world;
+    const auto log = world.open();
+    append(*log, 1);
+    world.run();
+    world.disk().faults().capacity = log->size() + LogWorld::kSegmentSize;  // half of the reserve
+    Position slot = 1;
+    while (log->has_room_to_free()) {
+      append(*log, ++slot);
+      world.run();
+    }
+    CPPUNIT_ASSERT(log->durable() == slot && slot > 10);
+    CPPUNIT_ASSERT(world.disk().free_bytes() == LogWorld::kSegmentSize);
+  }
+
   // What a run of the script has said to be durable.
   struct Promised {
     env::LogDevice::BatchNumber durable = 0;
@@ -223,7 +239,7 @@ class SegmentedLogSpaceTest : public CppUnit::TestFixture {
       }
       assert_keeps(world, promised);
     }
-    for (std::uint64_t segments = 0; segments < 4; ++segments) {
+    for (std::uint64_t segments = 0; segments < 3; ++segments) {
       LogWorld world;
       world.disk().faults().capacity = segments * LogWorld::kSegmentSize;
       const Promised promised = run_script(world);
