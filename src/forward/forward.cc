@@ -1,6 +1,7 @@
 #include "forward/forward.h"
 
 #include <memory>
+#include <optional>
 #include <utility>
 #include <variant>
 
@@ -29,11 +30,27 @@ bool Forward::is_quiet(ReplicaId /*lost*/) const {
 }
 
 // Empty: a write may begin.
-std::string Forward::why_refused() const {
+std::string Forward::why_refused(std::string_view command) const {
   for (const auto& [id, peer] : peers_) {
     if (peer.is_member && !peer.up) return peer.reason;
   }
-  return is_paused_ ? "the members of the cluster are changing" : "";
+  return is_paused_ ? "the members of the cluster are changing" : why_no_room(command);
+}
+
+// A peer reports only whether it has room for puts.
+std::string Forward::why_no_room(std::string_view command) const {
+  std::optional<ReplicaId> full;
+  for (const auto& [id, peer] : peers_) {
+    if (peer.is_member && !peer.has_room) full = id;
+  }
+  if (!room_.has_room) full = options_.self;
+  if (!full) return {};
+  if (room_.has_room_to_free && options_.frees_space && options_.frees_space(command)) return {};
+  return "the disk of replica " + std::to_string(full->value) + " is nearly full";
+}
+
+protocol::Role Forward::role() const {
+  return {"replica", ReplicaId(), room_.has_room ? "" : kDiskIsNearlyFull, room_.has_room};
 }
 
 void Forward::recover(protocol::Recovery recovery, TimePoint now, Effects& /*effects*/) {
@@ -47,7 +64,7 @@ void Forward::step(protocol::Event event, TimePoint now, Effects& effects) {
 }
 
 void Forward::on(protocol::Propose&& propose, Effects& effects) {
-  if (std::string reason = why_refused(); !reason.empty()) {
+  if (std::string reason = why_refused(*propose.command); !reason.empty()) {
     effects.emplace_back(
         protocol::Finish{propose.proposal, Status::unavailable(std::move(reason)), {}, 0});
     return;
@@ -93,6 +110,7 @@ void Forward::on(const protocol::PeerDown& down, Effects& /*effects*/) {
   Peer& peer = peers_[down.peer];
   peer.up = false;
   peer.reason = down.reason;
+  peer.has_room = true;  // it reports again before it is up
 }
 
 void Forward::flush(TimePoint now, Effects& effects) {

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/ids.h"
@@ -21,6 +23,8 @@ class Forward final : public protocol::Protocol {
     ReplicaId self;
     std::vector<ReplicaId> peers;          // every other replica of the cluster
     Duration answer_timeout = seconds(2);  // a peer that has not answered by then counts as missing
+    // Whether a command only removes keys. A nearly full disk takes no others. Null: none does.
+    std::function<bool(std::string_view command)> frees_space = {};
   };
   explicit Forward(const Options& options);
 
@@ -30,7 +34,7 @@ class Forward final : public protocol::Protocol {
   void tick(TimePoint now, protocol::Effects& effects) override;
   TimePoint next_tick() const override;
   void flush(TimePoint now, protocol::Effects& effects) override;
-  protocol::Role role() const override { return {"replica", ReplicaId(), {}}; }
+  protocol::Role role() const override;
   bool is_quiet(ReplicaId lost) const override;
   void skip_to(Position applied) override { applied_ = applied; }
 
@@ -38,7 +42,8 @@ class Forward final : public protocol::Protocol {
   struct Peer {
     bool is_member = false;  // if not, it gets no writes
     bool up = false;
-    std::string reason;  // why it is not up; names the peer
+    std::string reason;    // why it is not up; names the peer
+    bool has_room = true;  // for puts; the first 0.1.0 does not report it
   };
   // Writes that travel in one message: applied here, and on their way to the peers.
   struct Batch {
@@ -68,15 +73,18 @@ class Forward final : public protocol::Protocol {
   void on(const protocol::SetMembers& members, protocol::Effects& /*effects*/) {
     set_members(members.replicas);
   }
+  void on(const protocol::PeerRoom& room, protocol::Effects& /*effects*/) {
+    peers_[room.peer].has_room = room.has_room;
+  }
+  void on(const protocol::LogRoom& room, protocol::Effects& /*effects*/) { room_ = room; }
   // These have no effect: this protocol has no log, only the store.
   void on(const protocol::Persisted& /*persisted*/, protocol::Effects& /*effects*/) {}
   void on(const protocol::StateSaved& /*saved*/, protocol::Effects& /*effects*/) {}
-  void on(const protocol::PeerRoom& /*room*/, protocol::Effects& /*effects*/) {}
   void on(const protocol::KeepMore& /*more*/, protocol::Effects& /*effects*/) {}
-  void on(const protocol::LogRoom& /*room*/, protocol::Effects& /*effects*/) {}
 
   void set_members(const std::vector<ReplicaId>& replicas);
-  std::string why_refused() const;
+  std::string why_refused(std::string_view command) const;
+  std::string why_no_room(std::string_view command) const;
   void send_gathered(protocol::Effects& effects);
   void peer_done(protocol::CallId call, const std::string* failure, protocol::Effects& effects);
   void finish(const Batch& batch, protocol::Effects& effects) const;
@@ -86,6 +94,7 @@ class Forward final : public protocol::Protocol {
   Position applied_ = 0;  // the position of the last Apply that was decided
   std::map<ReplicaId, Peer> peers_;
   bool is_paused_ = false;  // protocol::Pause
+  protocol::LogRoom room_;  // on the disk of the store
 
   // This turn's proposals, not yet sent.
   std::vector<protocol::ProposalId> gathered_;

@@ -223,6 +223,7 @@ void Peers::set_down(Peer& peer, const std::string& reason, bool is_passing) {
     peer.log_at = kNever;
   }
   if (is_same) return;
+  peer.has_room.reset();
   const TimePoint since = peer.state.up ? loop_.now() : peer.state.since;
   peer.state = {peer.state.id, false, reason, since};
   if (listener_ != nullptr) listener_->peer_down(peer.state.id, line);

@@ -127,7 +127,7 @@ class Peers final : public env::Transport<protocol::Message> {
     bool has_news = false;             // another meeting must follow at once
     bool is_older_release = false;     // that knows only KV_PHASE_HELLO
     std::optional<Features> features;  // as it has named them on this connection
-    bool has_room = false;             // for writes, as it has reported
+    std::optional<bool> has_room;      // for writes, as it has reported since it was last down
     TimePoint log_at = kNever;         // when to log why it is down, if it still is
   };
 

@@ -48,6 +48,7 @@ MadeProtocol make_protocol(const Options& options, const Cluster& cluster,
     forward::Forward::Options forward;
     forward.self = cluster.self;
     forward.answer_timeout = options.answer_timeout;
+    forward.frees_space = kv::frees_space;
     forward.peers = std::move(replicas);
     return {std::make_unique<forward::Forward>(forward)};
   }

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Disks that are nearly full. A leader without room steps down, deletes are accepted although puts
-# are not, and a start without room logs the reason. Under 2pc deletes free space too.
+# are not, and a start without room logs the reason. The same under 2pc and forward.
 # needs: root unshare mount
 # timeout: 360
 # shellcheck disable=SC2154 # variables of lib.sh
@@ -63,12 +63,14 @@ expect_status 0 "$RKV" -s "$servers" del --prefix o
 
 step 'a start without room says so'
 kill_replicas 1
-leave_free 1 10
+leave_free 1 2
 expect_status 1 "$RKVD" --id 1 --replicas replicas.conf --data-dir replicas/1/data
 expect_one_line 'stderr' "$error"
-expect_match 'stderr' "$error" 'its disk is full: [0-9]+ MiB are free, and a start needs 24'
-rm replicas/*/data/.filler
+expect_match 'stderr' "$error" 'its disk is full: [0-9]+ MiB are free, and a start needs 4'
+leave_free 1 10
 launch 1
+wait_until "$deadline" answer 1 || fail 'a replica with 10 MiB free does not start'
+rm replicas/*/data/.filler
 wait_for_cluster
 remove_disks
 
@@ -82,6 +84,35 @@ wait_until "$deadline" refuses_puts || fail 'puts are taken'
 expect_status 0 rkv_at 1 del key
 remove_disks
 
+step 'forward: a nearly full replica stops puts at all replicas, and deletes make room'
+takes_puts() {
+  "$RKV" -s "$servers" --timeout 3 put key value >/dev/null 2>&1
+}
+make_replicas 2 --replication forward
+make_disks
+launch_all
+mkdir values
+head -c 40M /dev/urandom | split -b 1000000 - values/
+expect_status 0 "$RKV" -s "$servers" load values
+leave_free 2 40
+refuses_put_at() {   # id, key
+  rkv_at "$1" --timeout 1 put "$2" value >put.out 2>&1
+  grep -q '2 is nearly full.*nothing happened' put.out
+}
+wait_until "$deadline" refuses_put_at 1 new || fail 'puts are taken'
+kill_replicas 1 2   # the first report of a replica counts too
+launch 1
+launch 2
+for id in 1 2; do
+  wait_until "$deadline" refuses_put_at "$id" refused || fail "replica $id takes puts"
+done
+expect_status 1 rkv_at 1 get refused
+expect_match 'status' "$("$RKV" -s "$servers" status 2>&1)" 'less than 64 MiB free: only deletes'
+for name in values/*; do expect_status 0 rkv_at 1 del "${name#values/}"; done
+rm -r values
+wait_until "$deadline" takes_puts || fail 'puts are refused'
+remove_disks
+
 step 'values that are deleted make room again'
 make_replicas 1
 make_disks
@@ -92,9 +123,6 @@ head -c 200M /dev/urandom | split -a 3 -b 1000000 - values/
 "$RKV" -s "$servers" --timeout 3 load values >/dev/null 2>&1 && fail 'more fits than the disk has'
 refuses_puts || fail 'puts are taken'
 expect_status 0 rkv_at 1 del --all
-takes_puts() {
-  "$RKV" -s "$servers" --timeout 3 put key value >/dev/null 2>&1
-}
 wait_until "$deadline" takes_puts || fail 'puts are refused'
 remove_disks
 

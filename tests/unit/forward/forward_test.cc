@@ -59,12 +59,41 @@ class ForwardTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_single_replica_needs_nobody);
   CPPUNIT_TEST(a_paused_replica_refuses_writes_and_ends_those_under_way);
   CPPUNIT_TEST(writes_go_to_the_present_members);
+  CPPUNIT_TEST(a_nearly_full_replica_takes_only_deletes);
+  CPPUNIT_TEST(a_nearly_full_member_stops_puts_here_too);
   CPPUNIT_TEST_SUITE_END();
 
  public:
   void setUp() override {
-    forward_ = std::make_unique<Forward>(Forward::Options{kSelf, {kSecond, kThird}, kTimeout});
+    const auto frees_space = [](std::string_view command) { return command == "del"; };
+    forward_ = std::make_unique<Forward>(
+        Forward::Options{kSelf, {kSecond, kThird}, kTimeout, frees_space});
     recover(0);
+  }
+
+  void a_nearly_full_replica_takes_only_deletes() {
+    all_up();
+    step(protocol::LogRoom{false, true});
+    CPPUNIT_ASSERT_EQUAL(std::string("the disk of replica 1 is nearly full"), refusal_of("put"));
+    CPPUNIT_ASSERT(refusal_of("del").empty());
+    CPPUNIT_ASSERT(!forward_->role().has_room && forward_->role().problem == kDiskIsNearlyFull);
+    step(protocol::LogRoom{false, false});
+    CPPUNIT_ASSERT(!refusal_of("del").empty());
+    step(protocol::LogRoom{});
+    CPPUNIT_ASSERT(refusal_of("put").empty());
+    CPPUNIT_ASSERT(forward_->role().has_room && forward_->role().problem.empty());
+  }
+
+  void a_nearly_full_member_stops_puts_here_too() {
+    all_up();
+    step(protocol::PeerRoom{kThird, false});
+    CPPUNIT_ASSERT_EQUAL(std::string("the disk of replica 3 is nearly full"), refusal_of("put"));
+    CPPUNIT_ASSERT(refusal_of("del").empty());
+    step(protocol::PeerRoom{kThird, true});
+    CPPUNIT_ASSERT(refusal_of("put").empty());
+    step(protocol::PeerRoom{kThird, false});
+    step(protocol::SetMembers{{kSelf, kSecond}, {}});
+    CPPUNIT_ASSERT(refusal_of("put").empty());
   }
 
   void a_write_is_applied_here_first_and_sent_when_durable() {
@@ -283,6 +312,13 @@ class ForwardTest : public CppUnit::TestFixture {
   }
   Effects propose(protocol::ProposalId id, std::string command) {
     return step(protocol::Propose{id, shared(std::move(command))});
+  }
+  // Empty: the command is applied.
+  std::string refusal_of(std::string command) {
+    const Effects effects = propose(7, std::move(command));
+    CPPUNIT_ASSERT_EQUAL(std::size_t{1}, effects.size());
+    const auto* finish = std::get_if<Finish>(&effects.front());
+    return finish == nullptr ? "" : finish->status.reason();
   }
   Effects flush() {
     Effects effects;
