@@ -105,8 +105,8 @@ struct StateSaved {
   Position position = 0;
 };
 
-// Whether the log's disk has room for more than the records that must be written in any case. At
-// the start it has.
+// Whether the disks of the log and of the store have room for more than what must be written in any
+// case. At the start they have. A protocol without a log hears of the store's disk alone.
 struct LogRoom {
   bool has_room = true;
   bool has_room_to_free = true;  // for writes that free space elsewhere: deletes
