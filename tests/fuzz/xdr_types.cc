@@ -86,6 +86,12 @@ constexpr std::size_t kAnnouncedMax =
     2 * KV_STEPS_MAX * (sizeof(kv_step) + sizeof(kv_step_result)) + 4096;
 constexpr std::size_t kXdrMemoryFactor = 8;
 
+// kv_state_changes only describes a format: rkvd reads it with kv::StateChanges::decode().
+std::size_t announced_max(const Type& type) {
+  if (type.routine != rpc::untyped(xdr_kv_state_changes)) return kAnnouncedMax;
+  return kAnnouncedMax + KV_CHANGES_MAX * (sizeof(kv_key_change) + sizeof(kv_reply_change));
+}
+
 void run_xdr_types(std::string_view input) {
   Taker taker(input);
   const std::uint16_t place = taker.take_uint16();
@@ -97,7 +103,7 @@ void run_xdr_types(std::string_view input) {
   {
     Value value(type);
     const bool ok = value.decode(encoded.view(), &size);
-    RKV_CHECK(heap_in_use() <= before + kAnnouncedMax + kXdrMemoryFactor * input.size(),
+    RKV_CHECK(heap_in_use() <= before + announced_max(type) + kXdrMemoryFactor * input.size(),
               "memory is bounded by the input and the limits of kv.x");
     if (ok) {
       RKV_CHECK(size <= encoded.view().size(), "a value ends within its bytes");

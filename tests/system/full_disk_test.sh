@@ -94,6 +94,9 @@ launch_all
 mkdir values
 head -c 40M /dev/urandom | split -b 1000000 - values/
 expect_status 0 "$RKV" -s "$servers" load values
+# The end of a flush removes a write-ahead log, and would undo leave_free.
+is_flushed() { (($(find replicas/2/data -name '[0-9]*.log' | wc -l) == 1)); }
+wait_until "$deadline" is_flushed || fail 'the flush does not end'
 leave_free 2 40
 refuses_put_at() {   # id, key
   rkv_at "$1" --timeout 1 put "$2" value >put.out 2>&1

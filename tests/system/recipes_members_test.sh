@@ -70,5 +70,6 @@ wait_until "$deadline" rkv put color blue >/dev/null 2>&1 || fail "no answer: $(
 run_recipe 'rkv member move 1 HOST'
 expect_color_at "$new_address"
 expect_match 'the list' "$(rkv member list)" "$new_address +${in_place_of[HOST]##*:} "
+run_recipe 'rkv status'
 
 expect_all_recipes_run
