@@ -402,6 +402,8 @@ void Simulation::change_replicas_file(std::size_t index, std::size_t missing) {
     const bool is_missing = i == missing || (count > 3 && i == (missing + 1) % count);
     if (missing == index || i == index || !is_missing) replicas.push_back(replicas_[i]->id());
   }
+  // A new disk with a file of its own founds a separate cluster, and admission cannot tell.
+  if (missing != index && replicas.size() == 1) return;
   wrong_file_ = missing == index ? std::nullopt : std::optional(index);
   if (wrong_file_) ++counters_.wrong_files;
   replicas_[index]->set_replicas_file(std::move(replicas));
