@@ -1,7 +1,6 @@
 #include "redis/cluster_calls.h"
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
 #include <string_view>
 #include <utility>
@@ -26,7 +25,7 @@ std::string_view error_of(const ClusterCalls::Call& call, const Reply& reply) {
 bool is_passing(std::string_view error) {
   return error.starts_with("TRYAGAIN") || error.starts_with("CLUSTERDOWN") ||
          error.starts_with("LOADING") || error.starts_with("MASTERDOWN") ||
-         error.starts_with("READONLY") || error.find("non local key") != std::string_view::npos;
+         error.starts_with("READONLY") || error.find(kKeyIsElsewhere) != std::string_view::npos;
 }
 
 }  // namespace
@@ -41,45 +40,53 @@ void ClusterCalls::add(Call call) {
   waiting_.push_back(std::move(call));
 }
 
+std::size_t ClusterCalls::waiting() const {
+  std::size_t count = waiting_.size() + held_.size() + under_way_;
+  for (const auto& [server, calls] : behind_wait_) count += calls.size();
+  return count;
+}
+
 void ClusterCalls::turn() {
   std::map<Server*, std::shared_ptr<Batch>> batches;
   for (Call& call : std::exchange(waiting_, {})) {
-    Server* const server =
-        call.asked.empty() ? shards_.owner(call.slot) : shards_.server(call.asked);
+    Server* const server = call.asked ? shards_.server(*call.asked) : shards_.owner(call.slot);
     if (server == nullptr) {
-      call.asked.clear();
-      hold(std::move(call), Status::unavailable(shards_.problem()));
-      continue;
+      call.asked.reset();
+      hold(std::move(call), Status::unavailable(shards_.why_no_owner()));
+    } else if (!call.is_write) {
+      send(*server, std::move(call), nullptr);
+    } else if (const Status refusal = server->check_writes(); !refusal.ok()) {
+      call.done(refusal, Reply::kMissing);
+    } else if (const auto behind = behind_wait_.find(server); behind != behind_wait_.end()) {
+      behind->second.push_back(std::move(call));
+    } else if (options_.copies == 0 || server->replicas() < options_.copies) {
+      send(*server, std::move(call), nullptr);  // there is nothing to wait for
+    } else {
+      std::shared_ptr<Batch>& batch = batches[server];
+      if (batch == nullptr) batch = std::make_shared<Batch>();
+      send(*server, std::move(call), batch);
     }
-    std::shared_ptr<Batch> batch;
-    if (call.is_write) {
-      std::shared_ptr<Batch>& known = batches[server];
-      if (known == nullptr) known = std::make_shared<Batch>();
-      batch = known;
-    }
-    send(*server, std::move(call), batch);
   }
   for (auto& [server, batch] : batches) wait_for_copies(*server, std::move(batch));
 }
 
 void ClusterCalls::send(Server& server, Call call, const std::shared_ptr<Batch>& batch) {
   Link& link = call.is_write ? server.writes() : server.reads();
-  if (!call.asked.empty()) {
-    link.send({"ASKING"}, options_.answer_timeout, [](const Reply&) {});
-    call.asked.clear();
+  if (std::exchange(call.asked, std::nullopt)) {
+    link.send({"ASKING"}, options_.answer_timeout, [](const Reply& /*reply*/) {});
   }
   ++under_way_;
   Arguments command;
   if (call.script) command = server.command_for(*call.script, call.by_text, tag_of(call.slot));
   command.insert(command.end(), call.arguments.begin(), call.arguments.end());
   link.send(command, options_.answer_timeout,
-            [this, batch, call = std::move(call)](const Reply& reply) mutable {
+            [this, &server, batch, call = std::move(call)](const Reply& reply) mutable {
               --under_way_;
-              take(std::move(call), reply, batch.get());
+              take(server, std::move(call), reply, batch.get());
             });
 }
 
-void ClusterCalls::take(Call call, const Reply& reply, Batch* batch) {
+void ClusterCalls::take(Server& server, Call call, const Reply& reply, Batch* batch) {
   if (reply.is_missing()) {
     const Status lost = Status::unknown("a server of the Redis Cluster has not answered");
     if (call.is_write) {
@@ -90,35 +97,28 @@ void ClusterCalls::take(Call call, const Reply& reply, Batch* batch) {
     return;
   }
   const std::string_view error = error_of(call, reply);
-  if (error.empty()) {
-    call.done({}, reply);
-    if (call.copied && batch != nullptr) batch->push_back(std::move(call.copied));
-  } else if (follows_redirection(call, error)) {
-    ++redirections_;
+  if (!error.empty()) return take_error(server, std::move(call), error);
+  call.done({}, reply);
+  if (!call.copied) return;
+  if (batch == nullptr) return call.copied(0);
+  batch->push_back(std::move(call.copied));
+}
+
+void ClusterCalls::take_error(Server& server, Call call, std::string_view error) {
+  const bool is_move = error.starts_with("MOVED ");
+  const bool is_ask = error.starts_with("ASK ");
+  if (is_move || is_ask) ++redirections_;
+  if (is_move) shards_.refresh_from(server);
+  if (is_ask && !call.script) call.asked = target_of(error, server.address());
+  const bool is_forgotten = error.starts_with("NOSCRIPT") && !std::exchange(call.by_text, true);
+  if ((call.asked || is_forgotten) && loop_.now() < call.until) {
     waiting_.push_back(std::move(call));
     loop_.request_turn();
-  } else if (is_passing(error)) {
+  } else if (is_move || is_ask || is_passing(error)) {
     hold(std::move(call), status_of_error(error));
   } else {
     call.done(status_of_error(error), Reply::kMissing);
   }
-}
-
-// "MOVED 3999 10.0.0.1:6381", "ASK 3999 10.0.0.1:6381", or "NOSCRIPT ...".
-bool ClusterCalls::follows_redirection(Call& call, std::string_view error) {
-  if (error.starts_with("NOSCRIPT")) {
-    call.by_text = true;
-    return true;
-  }
-  const bool is_move = error.starts_with("MOVED ");
-  if (!is_move && !error.starts_with("ASK ")) return false;
-  const std::string name(error.substr(error.rfind(' ') + 1));
-  if (is_move) {
-    shards_.moved(call.slot, name);
-  } else {
-    call.asked = name;
-  }
-  return loop_.now() < call.until;
 }
 
 void ClusterCalls::hold(Call call, const Status& status) {
@@ -137,18 +137,17 @@ void ClusterCalls::hold(Call call, const Status& status) {
 
 // The commands of the batch come before this one on the connection, so all of them have ended.
 void ClusterCalls::wait_for_copies(Server& server, std::shared_ptr<Batch> batch) {
-  const auto end = [](Batch& ended, std::int64_t copies) {
-    for (auto& copied : std::exchange(ended, {})) copied(copies);
-  };
-  const bool waits = options_.copies > 0 && server.replicas() >= options_.copies;
-  const Arguments command = waits ? Arguments{"WAIT", std::to_string(options_.copies),
-                                              std::to_string(options_.copies_timeout.ms())}
-                                  : Arguments{"PING"};
-  server.writes().send(command, options_.answer_timeout + options_.copies_timeout,
-                       [end, waits, batch = std::move(batch), &server](const Reply& reply) {
-                         const std::int64_t others = server.replicas();
-                         end(*batch, waits && !reply.is_error() ? reply.number() : others);
-                       });
+  behind_wait_.try_emplace(&server);
+  server.writes().send(
+      {"WAIT", std::to_string(options_.copies), std::to_string(options_.copies_timeout.ms())},
+      options_.answer_timeout + options_.copies_timeout,
+      [this, &server, batch = std::move(batch)](const Reply& reply) {
+        std::vector<Call> behind = std::move(behind_wait_.extract(&server).mapped());
+        waiting_.insert(waiting_.begin(), std::make_move_iterator(behind.begin()),
+                        std::make_move_iterator(behind.end()));
+        for (auto& copied : *batch) copied(copies_in(reply));
+        loop_.request_turn();
+      });
 }
 
 }  // namespace rkv::redis

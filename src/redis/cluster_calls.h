@@ -2,11 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
-#include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/status.h"
@@ -21,8 +20,11 @@
 namespace rkv::redis {
 
 // Makes calls about single slots of a Redis Cluster, each at the server that has the slot then.
-// Follows redirections. While a slot moves or has no server, it repeats the call until its time is
-// over. For the loop's thread.
+// While a slot moves or has no server, it repeats the call until its time is over.
+//
+// Only plain commands follow ASK. A script uses keys that it does not declare, and the new server
+// of a moving slot would show those as absent that are still at the old one. The old server refuses
+// a script that uses a key which it lacks. For the loop's thread.
 class ClusterCalls {
  public:
   struct Call {
@@ -39,7 +41,7 @@ class ClusterCalls {
 
     // Set by ClusterCalls.
     TimePoint until;
-    std::string asked;  // the server that a redirection has named for the next attempt
+    std::optional<net::HostPort> asked;  // the server that ASK has named for the next attempt
     bool by_text = false;
   };
 
@@ -53,16 +55,16 @@ class ClusterCalls {
   // Sends what has come since the last turn, and one WAIT for the writes to each server.
   void turn();
 
-  std::size_t waiting() const { return waiting_.size() + held_.size() + under_way_; }
+  std::size_t waiting() const;
   std::uint64_t redirections() const { return redirections_; }
 
  private:
-  // The writes that went to one server in one turn.
+  // The writes that went to one server in one turn, and wait for their copies.
   using Batch = std::vector<UniqueFunction<void(std::int64_t copies)>>;
 
   void send(Server& server, Call call, const std::shared_ptr<Batch>& batch);
-  void take(Call call, const Reply& reply, Batch* batch);
-  bool follows_redirection(Call& call, std::string_view error);
+  void take(Server& server, Call call, const Reply& reply, Batch* batch);
+  void take_error(Server& server, Call call, std::string_view error);
   void hold(Call call, const Status& status);
   void wait_for_copies(Server& server, std::shared_ptr<Batch> batch);
 
@@ -71,6 +73,9 @@ class ClusterCalls {
   Shards& shards_;
   std::vector<Call> waiting_;
   std::vector<Call> held_;  // until the timer
+  // The servers with a WAIT under way, and the writes that are sent after it. WAIT blocks its
+  // connection, so several would add their times.
+  std::map<Server*, std::vector<Call>> behind_wait_;
   net::EventLoop::TimerId timer_ = 0;
   std::size_t under_way_ = 0;
   std::uint64_t redirections_ = 0;

@@ -38,27 +38,26 @@ Status several_slots() {
 
 ClusterGateway::ClusterGateway(net::EventLoop& loop, net::Resolver& resolver,
                                const Options& options, const ClusterId& own_id,
-                               Identified identified)
+                               StoreId::Identified identified)
     : loop_(loop),
       options_(options),
-      own_id_(own_id),
       shards_(loop, resolver, options, [this] { loop_.request_turn(); }),
-      calls_(loop, options, shards_) {
-  identify(std::move(identified));
+      calls_(loop, options, shards_),
+      store_id_(
+          loop, own_id,
+          [this](const Arguments& command, Link::Done done) {
+            ask_about_store(command, std::move(done));
+          },
+          std::move(identified)) {
+  store_id_.find();
 }
 
-// Tries again until it succeeds.
-void ClusterGateway::identify(Identified identified) {
+void ClusterGateway::ask_about_store(const Arguments& command, Link::Done done) {
   ClusterCalls::Call call;
   call.slot = slot_of(kStoreKey);
-  call.arguments = {"SET", std::string(kStoreKey), own_id_.to_string(), "NX", "GET"};
-  call.done = [this, identified = std::move(identified)](const Status& status,
-                                                         const Reply& reply) mutable {
-    if (status.ok()) {
-      identified(ClusterId::parse(reply.text()).value_or(own_id_));
-    } else {
-      identify(std::move(identified));
-    }
+  call.arguments = command;
+  call.done = [done = std::move(done)](const Status& /*status*/, const Reply& reply) mutable {
+    done(reply);
   };
   calls_.add(std::move(call));
 }
@@ -126,12 +125,13 @@ void ClusterGateway::read(std::string key, const kv::ReadOptions& /*options*/, R
   ClusterCalls::Call call;
   call.arguments = {"GET", data_key(key)};
   call.slot = slot_of(call.arguments.back());
-  call.done = [done = std::move(done)](const Status& status, const Reply& reply) mutable {
+  call.done = [key = std::move(key), done = std::move(done)](const Status& status,
+                                                             const Reply& reply) mutable {
     const std::optional<kv::Entry> entry = entry_of(reply.text());
     if (!status.ok() || reply.is_nil()) {
       done(status, nullptr, 0);
     } else if (!entry) {
-      done(not_written_by_rkv(), nullptr, 0);
+      done(not_written_by_rkv(key), nullptr, 0);
     } else {
       done(status, &*entry, entry->modified);
     }
@@ -209,10 +209,11 @@ void ClusterGateway::gather(const std::shared_ptr<PartialPage>& partial) {
     }
     append_scan(part, &call.arguments);
     call.done = [this, partial, i](const Status& status, const Reply& reply) {
-      if (!status.ok()) {
-        partial->status = status;
+      Result<kv::ScanPage> page = status.ok() ? page_of(partial->scan, reply) : status;
+      if (page.ok()) {
+        partial->answers[i] = std::move(page).value();
       } else {
-        partial->answers[i] = page_of(partial->scan, 0, reply[3], reply[4], reply[5]);
+        partial->status = page.status();
       }
       if (--partial->missing == 0) gathered(partial);
     };

@@ -12,6 +12,7 @@
 #include "redis/options.h"
 #include "redis/shards.h"
 #include "redis/store_gateway.h"
+#include "redis/store_id.h"
 
 namespace rkv::redis {
 
@@ -22,7 +23,7 @@ class ClusterGateway final : public StoreGateway {
  public:
   // As for Gateway.
   ClusterGateway(net::EventLoop& loop, net::Resolver& resolver, const Options& options,
-                 const ClusterId& own_id, Identified identified);
+                 const ClusterId& own_id, StoreId::Identified identified);
   ClusterGateway(const ClusterGateway&) = delete;
   ClusterGateway& operator=(const ClusterGateway&) = delete;
 
@@ -46,14 +47,13 @@ class ClusterGateway final : public StoreGateway {
  private:
   struct PartialPage;
 
-  void identify(Identified identified);
+  void ask_about_store(const Arguments& command, Link::Done done);
   void gather(const std::shared_ptr<PartialPage>& partial);
   void gathered(const std::shared_ptr<PartialPage>& partial);
   void count_keys();
 
   net::EventLoop& loop_;
   const Options& options_;
-  const ClusterId own_id_;
   const protocol::Guarantees guarantees_{
       .durable_log = false, .total_order = false, .atomic = true};
   std::uint64_t turns_ = 0;
@@ -67,6 +67,7 @@ class ClusterGateway final : public StoreGateway {
   bool is_counting_ = false;
   Shards shards_;
   ClusterCalls calls_;
+  StoreId store_id_;
 };
 
 }  // namespace rkv::redis

@@ -18,6 +18,7 @@ using Outcome = kv::Applied::Outcome;
 // Outcomes of the scripts beside those of kv::Applied.
 constexpr std::int64_t kFailed = 0;  // with an error of Redis
 constexpr std::int64_t kLostSeen = 7;
+constexpr std::int64_t kForeign = 8;  // the data of a key was not written by rkv
 
 constexpr std::uint64_t kCountMask = 0xffffffff;
 
@@ -94,11 +95,30 @@ std::string refusal_of(std::string_view what, std::string_view key, std::string_
          "one";
 }
 
-kv::StepsResult steps_of(const Reply& reply) {
+Status listed_without_data(std::string_view key) {
+  return Status::internal("the key " + printable(key) +
+                          " is listed, but Redis has evicted or removed its data; 'rkv del' of "
+                          "that key clears it from the list");
+}
+
+Status unexpected_reply() {
+  return Status::unknown("Redis has sent a reply that rkvd cannot read");
+}
+
+// Nothing if no script makes such a reply.
+std::optional<kv::StepsResult> steps_of(const Reply& reply) {
   constexpr std::size_t kFirstStep = 4;
+  if (reply.size() > kFirstStep + kStepsMax) return std::nullopt;
   kv::StepsResult steps;
   steps.succeeded = reply[3].number() == 1;
+  std::size_t size = 0;
   for (std::size_t i = kFirstStep; i < reply.size(); ++i) {
+    const std::int64_t kind = reply[i][0].number();
+    if (kind < 1 || kind > static_cast<std::int64_t>(kv::Step::Kind::kDelRange))
+      return std::nullopt;
+    const std::size_t value_size = reply[i][3][0].text().size();
+    size += value_size;
+    if (value_size > kValueSizeMax || size > kStepsResultSizeMax) return std::nullopt;
     steps.results.push_back(step_result_of(reply[i]));
   }
   return steps;
@@ -171,6 +191,10 @@ replica::WriteResult write_result_of(const Reply& reply, bool is_transaction) {
     result.status = status_of_error(reply[3].text());
   } else if (outcome == kLostSeen) {
     result.status = lost_writes();
+  } else if (outcome == kForeign) {
+    result.status = not_written_by_rkv(reply[3].text());
+  } else if (outcome < 0 || outcome > static_cast<std::int64_t>(Outcome::kOverLimit)) {
+    result.status = unexpected_reply();
   } else {
     applied.outcome = static_cast<Outcome>(outcome);
   }
@@ -178,7 +202,12 @@ replica::WriteResult write_result_of(const Reply& reply, bool is_transaction) {
     applied.result = std::make_shared<const std::string>(
         refusal_of(reply[3].text(), reply[4].text(), reply[5].text()));
   } else if (is_transaction && outcome == static_cast<std::int64_t>(Outcome::kApplied)) {
-    applied.result = std::make_shared<const std::string>(kv::encode_result(steps_of(reply)));
+    const std::optional<kv::StepsResult> steps = steps_of(reply);
+    if (steps) {
+      applied.result = std::make_shared<const std::string>(kv::encode_result(*steps));
+    } else {
+      result.status = unexpected_reply();
+    }
   }
   return result;
 }
@@ -192,21 +221,24 @@ std::optional<kv::Entry> entry_of(std::string_view data) {
     if (error != std::errc() || rest == end || *rest != ' ') return std::nullopt;
     at = rest + 1;
   }
+  if (static_cast<std::size_t>(end - at) > kValueSizeMax) return std::nullopt;
   entry.value.assign(at, end);
   return entry;
 }
 
-kv::ScanPage page_of(const kv::Scan& scan, Position position, const Reply& count, const Reply& more,
-                     const Reply& entries) {
+Result<kv::ScanPage> page_of(const kv::Scan& scan, const Reply& reply) {
   kv::ScanPage page;
-  page.position = position;
-  page.count = static_cast<std::uint64_t>(count.number());
-  page.more = more.number() == 1;
+  page.count = static_cast<std::uint64_t>(reply[3].number());
+  page.more = reply[4].number() == 1;
+  const Reply entries = reply[5];
   for (std::size_t i = 0; i + 1 < entries.size(); i += 2) {
     page.last = entries[i].text();
     if (scan.what == kv::RangeWhat::kCount) continue;
     std::optional<kv::Entry> entry = entry_of(entries[i + 1].text());
-    if (!entry) continue;
+    if (!entry) {
+      return entries[i + 1].text().empty() ? listed_without_data(page.last)
+                                           : not_written_by_rkv(page.last);
+    }
     if (scan.what == kv::RangeWhat::kKeys) entry->value.clear();
     page.entries.push_back(
         {page.last, std::move(entry->value), entry->version, entry->created, entry->modified});
@@ -237,9 +269,13 @@ Status lost_writes() {
           "and the next call works with the data that is left"};
 }
 
-Status not_written_by_rkv() {
-  return Status::internal("the data of this key in Redis was not written by rkv");
+Status not_written_by_rkv(std::string_view key) {
+  return Status::internal("the data of " + printable(key) +
+                          " in Redis was not written by rkv; nothing was changed. Remove " +
+                          std::string(kDataPrefix) + printable(key) + " in Redis to use the key");
 }
+
+std::int64_t copies_in(const Reply& reply) { return reply.is_error() ? 0 : reply.number(); }
 
 bool add_copies(std::int64_t copies, std::uint32_t wanted, replica::WriteResult* result) {
   const bool is_applied = result->status.ok() && result->applied.outcome == Outcome::kApplied;
@@ -250,13 +286,31 @@ bool add_copies(std::int64_t copies, std::uint32_t wanted, replica::WriteResult*
   return true;
 }
 
+std::optional<net::HostPort> target_of(std::string_view redirection, const net::HostPort& from) {
+  const std::string_view name = redirection.substr(redirection.rfind(' ') + 1);
+  const std::size_t colon = name.rfind(':');
+  if (colon == std::string_view::npos) return std::nullopt;
+  std::uint16_t port = 0;
+  std::from_chars(name.data() + colon + 1, name.data() + name.size(), port);
+  if (port == 0) return std::nullopt;
+  std::string_view host = name.substr(0, colon);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  return net::HostPort{host.empty() ? from.host : std::string(host), port};
+}
+
 Status status_of_error(std::string_view error) {
-  constexpr std::string_view kPassing[] = {"LOADING",  "MASTERDOWN",  "BUSY",    "NOREPLICAS",
-                                           "MISCONF",  "NOAUTH",      "NOPERM",  "WRONGPASS",
-                                           "READONLY", "CLUSTERDOWN", "TRYAGAIN"};
+  constexpr std::string_view kPassing[] = {"LOADING",  "MASTERDOWN", "BUSY",   "NOREPLICAS",
+                                           "MISCONF",  "NOAUTH",     "NOPERM", "WRONGPASS",
+                                           "READONLY", "CLUSTERDOWN"};
   if (error.starts_with("OOM")) {
     return Status::unavailable(
         "the memory of Redis is full (maxmemory): it takes only deletes and reads");
+  }
+  if (error.starts_with("ASK ") || error.starts_with("MOVED ") || error.starts_with("TRYAGAIN") ||
+      error.find(kKeyIsElsewhere) != std::string_view::npos) {
+    return Status::unavailable(
+        "the slot of the key is moving in the Redis Cluster; if the move was interrupted, "
+        "'redis-cli --cluster fix' ends it");
   }
   for (const std::string_view each : kPassing) {
     if (error.starts_with(each)) return Status::unavailable("Redis: " + std::string(error));

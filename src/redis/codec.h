@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,6 +11,7 @@
 #include "kv/entry.h"
 #include "kv/scan.h"
 #include "kv/transaction.h"
+#include "net/address.h"
 #include "redis/link.h"
 #include "redis/reply.h"
 #include "replica/write_queue.h"
@@ -38,13 +40,13 @@ replica::WriteResult write_result_of(const Reply& reply, bool is_transaction);
 // The entry in the data of a key; nothing if there is no such key, or if rkv has not written it.
 std::optional<kv::Entry> entry_of(std::string_view data);
 
-// A page from the parts of a reply of Script::kPage.
-kv::ScanPage page_of(const kv::Scan& scan, Position position, const Reply& count, const Reply& more,
-                     const Reply& entries);
+// The page in a reply of Script::kPage. Fails, and names the key, if a listed key has no entry.
+Result<kv::ScanPage> page_of(const kv::Scan& scan, const Reply& reply);
 
 // The state of a server, which each read returns in the first three parts of its reply.
 struct State {
   explicit State(const Reply& reply);
+  State(Position last, std::string_view lost_ranges) : position(last), lost(lost_ranges) {}
   // Whether the store has lost writes that a client with this `seen` knows. `seen` may also be
   // above the position; then a replica lags behind, and a primary has lost them.
   bool has_lost(Position seen) const;
@@ -57,11 +59,21 @@ struct State {
 Status lost_writes();
 
 // The failure of a read that finds data which rkv has not written.
-Status not_written_by_rkv();
+Status not_written_by_rkv(std::string_view key);
+
+// The number of replicas that a reply to WAIT confirms. An error confirms none.
+std::int64_t copies_in(const Reply& reply);
 
 // Makes a successful write a partly applied one, and returns true, if fewer replicas than wanted
 // have confirmed it.
 bool add_copies(std::int64_t copies, std::uint32_t wanted, replica::WriteResult* result);
+
+// The server that a redirection names: "ASK 3999 10.0.0.1:6381". An IPv6 address has no brackets
+// there. Without a host it is that of the server which has answered. Nothing if it has no port.
+std::optional<net::HostPort> target_of(std::string_view redirection, const net::HostPort& from);
+
+// A script fails with these words if it uses a key that a moving slot does not have at this server.
+inline constexpr std::string_view kKeyIsElsewhere = "non local key";
 
 // An error of Redis that ended a call before anything was changed.
 Status status_of_error(std::string_view error);

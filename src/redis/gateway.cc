@@ -9,31 +9,39 @@
 
 namespace rkv::redis {
 
-Gateway::Gateway(net::EventLoop& loop, net::Resolver& resolver, const Options& options,
-                 const ClusterId& own_id, Identified identified)
+Gateway::Gateway(net::EventLoop& loop, net::Resolver& resolver, Logger& logger,
+                 const Options& options, const ClusterId& own_id, StoreId::Identified identified)
     : loop_(loop),
+      logger_(logger),
       options_(options),
-      own_id_(own_id),
-      identified_(std::move(identified)),
+      store_id_(
+          loop, own_id,
+          [this](const Arguments& command, Link::Done done) {
+            ask_primary(command, std::move(done));
+          },
+          std::move(identified)),
       servers_(loop, resolver, options, [this] { primary_changed(); }),
       writes_(options, servers_),
       reads_(options, servers_, [this] { loop_.request_turn(); }) {}
 
 void Gateway::primary_changed() {
-  if (servers_.primary() == nullptr) return;
+  const Server* const primary = servers_.primary();
+  if (primary == nullptr) return;
+  if (std::exchange(primary_name_, primary->name()) != primary->name()) {
+    logger_.info("the Redis primary is {}", primary->name());
+  }
+  if (primary->lacks(writes_.position())) {
+    logger_.warning("Redis has lost writes: the primary {} lacks revision {}", primary->name(),
+                    writes_.position());
+  }
   writes_.primary_changed();
-  if (identified_) identify();
+  store_id_.find();
   loop_.request_turn();
 }
 
-void Gateway::identify() {
-  servers_.primary()->reads().send(
-      {"SET", std::string(kStoreKey), own_id_.to_string(), "NX", "GET"}, options_.answer_timeout,
-      [this](const Reply& reply) {
-        if (reply.is_missing() || reply.is_error() || !identified_) return;
-        const std::optional<ClusterId> known = ClusterId::parse(reply.text());
-        std::exchange(identified_, nullptr)(known.value_or(own_id_));
-      });
+void Gateway::ask_primary(const Arguments& command, Link::Done done) {
+  if (servers_.primary() == nullptr) return done(Reply::kMissing);
+  servers_.primary()->reads().send(command, options_.answer_timeout, std::move(done));
 }
 
 void Gateway::turn() {
@@ -48,18 +56,18 @@ void Gateway::write(const kv::Command& command, Position seen, WriteDone done) {
 }
 
 void Gateway::read(std::string key, const kv::ReadOptions& options, ReadDone done) {
-  reads_.get(
-      key, options,
-      [done = std::move(done)](const Status& status, Position position, const Reply& data) mutable {
-        const std::optional<kv::Entry> entry = entry_of(data.text());
-        if (!status.ok() || data.is_nil()) {
-          done(status, nullptr, position);
-        } else if (!entry) {
-          done(not_written_by_rkv(), nullptr, position);
-        } else {
-          done(status, &*entry, position);
-        }
-      });
+  reads_.get(key, options,
+             [key, done = std::move(done)](const Status& status, Position position,
+                                           const Reply& data) mutable {
+               const std::optional<kv::Entry> entry = entry_of(data.text());
+               if (!status.ok() || data.is_nil()) {
+                 done(status, nullptr, position);
+               } else if (!entry) {
+                 done(not_written_by_rkv(key), nullptr, position);
+               } else {
+                 done(status, &*entry, position);
+               }
+             });
 }
 
 void Gateway::read(std::shared_ptr<const kv::Transaction> transaction,
@@ -90,9 +98,10 @@ void Gateway::scan(kv::Scan scan, bool /*may_follow*/, const kv::ReadOptions& op
   reads_.run(Script::kPage, std::move(arguments), options,
              [done = std::move(done), scan = std::move(scan)](
                  const Status& status, Position position, const Reply& data) mutable {
-               kv::ScanPage page;
-               if (status.ok()) page = page_of(scan, position, data[3], data[4], data[5]);
-               done(status, std::move(page));
+               Result<kv::ScanPage> page = status.ok() ? page_of(scan, data) : status;
+               if (!page.ok()) return done(page.status(), {});
+               page.value().position = position;
+               done(status, std::move(page).value());
              });
 }
 

@@ -6,12 +6,14 @@
 #include <string>
 
 #include "base/ids.h"
+#include "base/log.h"
 #include "net/event_loop.h"
 #include "net/resolver.h"
 #include "redis/options.h"
 #include "redis/reads.h"
 #include "redis/servers.h"
 #include "redis/store_gateway.h"
+#include "redis/store_id.h"
 #include "redis/writes.h"
 
 namespace rkv::redis {
@@ -20,10 +22,9 @@ namespace rkv::redis {
 // the same Redis. docs/redis.txt has the promises and their limits. For the loop's thread.
 class Gateway final : public StoreGateway {
  public:
-  // `identified` is called once, when Redis has answered for the first time. `own_id` is the id of
-  // a new store. All references must outlive the object.
-  Gateway(net::EventLoop& loop, net::Resolver& resolver, const Options& options,
-          const ClusterId& own_id, Identified identified);
+  // `own_id` and `identified`: see StoreId. All references must outlive the object.
+  Gateway(net::EventLoop& loop, net::Resolver& resolver, Logger& logger, const Options& options,
+          const ClusterId& own_id, StoreId::Identified identified);
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;
 
@@ -46,14 +47,15 @@ class Gateway final : public StoreGateway {
 
  private:
   void primary_changed();
-  void identify();
+  void ask_primary(const Arguments& command, Link::Done done);
 
   net::EventLoop& loop_;
+  Logger& logger_;
   const Options& options_;
-  const ClusterId own_id_;
-  Identified identified_;  // empty when it has been called
   const protocol::Guarantees guarantees_{.durable_log = false, .total_order = true, .atomic = true};
   std::uint64_t turns_ = 0;
+  std::string primary_name_;  // as last logged
+  StoreId store_id_;
   Servers servers_;
   Writes writes_;
   Reads reads_;

@@ -1,72 +1,35 @@
 #include "redis/link.h"
 
-#include <hiredis/async.h>
 #include <sys/epoll.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
 
 namespace rkv::redis {
 
-// The functions that hiredis calls.
-struct Link::Callbacks {
-  static Link& link_of(void* data) { return *static_cast<Link*>(data); }
-
-  static void add_read(void* data) { link_of(data).want(EPOLLIN, true); }
-  static void del_read(void* data) { link_of(data).want(EPOLLIN, false); }
-  static void add_write(void* data) { link_of(data).want(EPOLLOUT, true); }
-  static void del_write(void* data) { link_of(data).want(EPOLLOUT, false); }
-  // The descriptor is closed afterwards.
-  static void clean_up(void* data) {
-    Link& link = link_of(data);
-    link.loop_.unwatch(link.descriptor_);
-    link.descriptor_ = -1;
-  }
-  // No reply: hiredis is about to free the context, and takes no more commands.
-  static void reply(redisAsyncContext* context, void* reply, void* data) {
-    if (reply == nullptr) link_of(data).end(context->c.errstr);
-    link_of(data).answered(Reply(static_cast<const redisReply*>(reply)));
-  }
-  static void connected(const redisAsyncContext* context, int status) {
-    if (status != REDIS_OK) link_of(context->data).end(context->c.errstr);
-  }
-  static void disconnected(const redisAsyncContext* context, int /*status*/) {
-    link_of(context->data).end(context->c.errstr);
-  }
-};
-
-Link::Link(net::EventLoop& loop, const net::Address& address, std::function<void()> ended)
-    : loop_(loop), ended_(std::move(ended)) {
-  context_ = redisAsyncConnect(address.host().c_str(), address.port());
+Link::Link(net::EventLoop& loop, const net::Address& address, Ended ended)
+    : loop_(loop),
+      ended_(std::move(ended)),
+      context_(redisConnectNonBlock(address.host().c_str(), address.port()), redisFree) {
   RKV_CHECK(context_ != nullptr, "there is memory for a connection");
   if (context_->err != 0) {
-    redisAsyncContext* const failed = context_;
-    end(failed->c.errstr);
-    redisAsyncFree(failed);
+    look_at_time_at(loop_.now());
     return;
   }
-  descriptor_ = context_->c.fd;
-  context_->data = this;
-  context_->ev.data = this;
-  context_->ev.addRead = Callbacks::add_read;
-  context_->ev.delRead = Callbacks::del_read;
-  context_->ev.addWrite = Callbacks::add_write;
-  context_->ev.delWrite = Callbacks::del_write;
-  context_->ev.cleanup = Callbacks::clean_up;
-  redisAsyncSetDisconnectCallback(context_, Callbacks::disconnected);
-  redisAsyncSetConnectCallback(context_, Callbacks::connected);
+  descriptor_ = context_->fd;
+  loop_.watch(descriptor_, EPOLLIN, this);
 }
 
 Link::~Link() {
-  is_dropping_ = true;
   loop_.cancel_timer(timer_);
-  if (context_ != nullptr) redisAsyncFree(std::exchange(context_, nullptr));
+  if (descriptor_ >= 0) loop_.unwatch(descriptor_);
 }
 
 void Link::send(const Arguments& command, Duration timeout, Done done) {
-  RKV_CHECK(context_ != nullptr, "an ended connection takes no commands");
+  waiting_.push_back({loop_.now() + timeout, std::move(done)});
+  if (timer_ == 0) look_at_time_at(has_ended() ? loop_.now() : waiting_.front().deadline);
+  if (has_ended()) return;
   std::vector<const char*> arguments;
   std::vector<std::size_t> sizes;
   arguments.reserve(command.size());
@@ -75,68 +38,73 @@ void Link::send(const Arguments& command, Duration timeout, Done done) {
     arguments.push_back(each.data());
     sizes.push_back(each.size());
   }
-  waiting_.push_back({loop_.now() + timeout, std::move(done)});
-  const int taken =
-      redisAsyncCommandArgv(context_, Callbacks::reply, this, static_cast<int>(arguments.size()),
-                            arguments.data(), sizes.data());
-  RKV_CHECK(taken == REDIS_OK, "a connection that has not ended takes commands");
-  if (timer_ == 0) look_at_time();
+  const int taken = redisAppendCommandArgv(context_.get(), static_cast<int>(arguments.size()),
+                                           arguments.data(), sizes.data());
+  RKV_CHECK(taken == REDIS_OK, "there is memory for a command");
+  want_to_write(true);
 }
 
 void Link::flush() {
-  const bool is_connected = context_ != nullptr && (context_->c.flags & REDIS_CONNECTED) != 0;
-  if (is_connected && (events_ & EPOLLOUT) != 0) redisAsyncHandleWrite(context_);
+  if (has_ended() || !wants_to_write_) return;
+  int is_all = 0;
+  if (redisBufferWrite(context_.get(), &is_all) != REDIS_OK) return close_with_error();
+  want_to_write(is_all == 0);
 }
 
-// Each call may end the connection.
 void Link::on_ready(std::uint32_t events) {
-  if ((events & EPOLLOUT) != 0) redisAsyncHandleWrite(context_);
-  if ((events & ~std::uint32_t{EPOLLOUT}) != 0 && context_ != nullptr) {
-    redisAsyncHandleRead(context_);
+  if ((events & ~std::uint32_t{EPOLLOUT}) != 0) take_replies();
+  if ((events & EPOLLOUT) != 0) flush();
+}
+
+void Link::take_replies() {
+  if (redisBufferRead(context_.get()) != REDIS_OK) return close_with_error();
+  while (!has_ended()) {
+    void* taken = nullptr;
+    if (redisGetReplyFromReader(context_.get(), &taken) != REDIS_OK) return close_with_error();
+    if (taken == nullptr) return;
+    const std::unique_ptr<void, decltype(&freeReplyObject)> owner(taken, freeReplyObject);
+    const Reply reply(static_cast<const redisReply*>(taken));
+    // Redis refuses a connection this way, as when it has too many.
+    if (waiting_.empty()) {
+      return close(reply.is_error() ? reason_of(reply.text()) : "it answers without a command");
+    }
+    Done done = std::move(waiting_.front().done);
+    waiting_.pop_front();
+    done(reply);
   }
 }
 
-void Link::want(std::uint32_t event, bool is_wanted) {
-  const std::uint32_t events = is_wanted ? events_ | event : events_ & ~event;
-  if (events == events_ || descriptor_ < 0) return;
-  events_ = events;
-  loop_.watch(descriptor_, events_, this);
-}
-
-void Link::answered(const Reply& reply) {
-  if (is_dropping_) return;
-  RKV_CHECK(!waiting_.empty(), "each reply belongs to a command");
-  Done done = std::move(waiting_.front().done);
-  waiting_.pop_front();
-  done(reply);
+void Link::want_to_write(bool is_wanted) {
+  if (descriptor_ < 0 || std::exchange(wants_to_write_, is_wanted) == is_wanted) return;
+  loop_.watch(descriptor_, is_wanted ? EPOLLIN | EPOLLOUT : EPOLLIN, this);
 }
 
 // Replies come in the order of the commands, so the first waiting command has waited longest.
 void Link::look_at_time() {
   timer_ = 0;
-  if (waiting_.empty() || context_ == nullptr) return;
-  const TimePoint deadline = waiting_.front().deadline;
-  if (deadline <= loop_.now()) {
-    close("it does not answer");
-    return;
-  }
-  timer_ = loop_.add_timer(deadline, [this] { look_at_time(); });
+  if (has_ended()) return close({});
+  if (context_->err != 0) return close_with_error();
+  if (waiting_.empty()) return;
+  if (waiting_.front().deadline <= loop_.now()) return close("it does not answer");
+  look_at_time_at(waiting_.front().deadline);
 }
 
-void Link::close(const char* reason) {
-  if (context_ == nullptr) return;
-  redisAsyncContext* const closed = context_;
-  end(reason);
-  redisAsyncFree(closed);  // runs the callbacks
+void Link::look_at_time_at(TimePoint when) {
+  timer_ = loop_.add_timer(when, [this] { look_at_time(); });
 }
 
-// The first call counts.
-void Link::end(const char* reason) {
-  if (is_dropping_ || context_ == nullptr) return;
-  context_ = nullptr;
-  reason_ = *reason == '\0' ? "it has closed the connection" : reason;
+void Link::close_with_error() {
+  close(context_->err == REDIS_ERR_EOF ? "it has closed the connection" : context_->errstr);
+}
+
+void Link::close(const std::string& reason) {
   loop_.cancel_timer(std::exchange(timer_, 0));
-  loop_.post(ended_);
+  if (!has_ended()) {
+    if (descriptor_ >= 0) loop_.unwatch(std::exchange(descriptor_, -1));
+    context_.reset();
+    ended_(reason);
+  }
+  for (Waiting& each : std::exchange(waiting_, {})) each.done(Reply::kMissing);
 }
 
 }  // namespace rkv::redis

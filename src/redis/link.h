@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "base/time.h"
@@ -13,41 +13,40 @@
 #include "net/event_loop.h"
 #include "redis/reply.h"
 
-struct redisAsyncContext;
-
 namespace rkv::redis {
 
 // The arguments of a command, with its name.
 using Arguments = std::vector<std::string>;
 
 // One connection to a Redis server, from its beginning to its end; it does not connect again.
-// hiredis does the protocol. For the loop's thread.
+// hiredis does the protocol. Its asynchronous interface is not used, because it aborts the process
+// at a reply without a command. For the loop's thread.
 class Link final : private net::EventLoop::Handler {
  public:
   // Runs once for each command, in their order. The reply is missing if the connection ended
   // before it came: then it is not known whether the command was run.
   using Done = UniqueFunction<void(const Reply& reply)>;
 
-  // Begins to connect. `ended` runs once, after the callbacks of all commands, when the connection
-  // is lost or cannot be made. It must not destroy the object. The loop must outlive the object.
-  Link(net::EventLoop& loop, const net::Address& address, std::function<void()> ended);
+  // Begins to connect. `ended` runs once, with the reason, when the connection is lost or cannot be
+  // made; never within the constructor. It runs before the callbacks of the waiting commands. No
+  // callback may destroy the object. The loop must outlive the object.
+  using Ended = std::function<void(const std::string& reason)>;
+  Link(net::EventLoop& loop, const net::Address& address, Ended ended);
   // Drops the callbacks that have not run.
   ~Link() override;
   Link(const Link&) = delete;
   Link& operator=(const Link&) = delete;
 
   // Sends a command with the next flush(). The connection ends if the reply takes longer than
-  // `timeout`. Must not be called after the end.
+  // `timeout`. `done` runs later, also if the connection has ended already.
   void send(const Arguments& command, Duration timeout, Done done);
   // Sends now what can be sent without waiting. Not from within a callback of a command.
   void flush();
 
   // Ends it. The callbacks run before this returns. Not from within one of them.
-  void close(const char* reason);
+  void close(const std::string& reason);
 
   bool has_ended() const { return context_ == nullptr; }
-  // Why it has ended.
-  const std::string& reason() const { return reason_; }
   std::size_t waiting() const { return waiting_.size(); }
 
  private:
@@ -55,23 +54,21 @@ class Link final : private net::EventLoop::Handler {
     TimePoint deadline;
     Done done;
   };
-  struct Callbacks;
 
   void on_ready(std::uint32_t events) override;
-  void want(std::uint32_t event, bool is_wanted);
-  void answered(const Reply& reply);
+  void take_replies();
+  void want_to_write(bool is_wanted);
   void look_at_time();
-  void end(const char* reason);
+  void look_at_time_at(TimePoint when);
+  void close_with_error();
 
   net::EventLoop& loop_;
-  std::function<void()> ended_;
-  redisAsyncContext* context_ = nullptr;  // until the end; hiredis frees it
-  int descriptor_ = -1;
-  std::uint32_t events_ = 0;
+  const Ended ended_;
+  std::unique_ptr<redisContext, decltype(&redisFree)> context_;  // null after the end
+  int descriptor_ = -1;                                          // while the loop watches it
+  bool wants_to_write_ = false;
   std::deque<Waiting> waiting_;
   net::EventLoop::TimerId timer_ = 0;
-  std::string reason_;
-  bool is_dropping_ = false;  // the destructor runs
 };
 
 }  // namespace rkv::redis

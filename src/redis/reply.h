@@ -5,6 +5,7 @@
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace rkv::redis {
@@ -47,5 +48,11 @@ class Reply {
 };
 
 inline const Reply Reply::kMissing{nullptr};
+
+// The error of Redis 'ERR something bad' as a reason for people.
+inline std::string reason_of(std::string_view error) {
+  if (error.starts_with("ERR ")) error.remove_prefix(4);
+  return std::string(error.substr(0, error.find('\n')));
+}
 
 }  // namespace rkv::redis

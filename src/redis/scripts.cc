@@ -14,13 +14,13 @@ constexpr const char* kCommon = R"lua(
 local POSITION, EPOCH, LOST, INDEX = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 local VALUE_MAX, VALUES_MAX, RESULT_MAX, RANGE_MAX = 1048576, 16777216, 1114112, 10000
 local HEADER_MAX = 64
-local APPLIED, NOT_FOUND, EXPIRED, INVALID, OVER_LIMIT, LOST_SEEN = 1, 2, 3, 4, 5, 7
+local APPLIED, NOT_FOUND, EXPIRED, INVALID, OVER_LIMIT, LOST_SEEN, FOREIGN = 1, 2, 3, 4, 5, 7, 8
 
 local function text(number) return string.format('%.0f', number) end
 
 local function data_of(entry)
   return text(entry.version) .. ' ' .. text(entry.created) .. ' ' .. text(entry.modified) .. ' ' ..
-         entry.value
+         entry.value .. (entry.tail or '')
 end
 
 -- False if there is no such key. Without its value, little of a long one is copied.
@@ -33,7 +33,7 @@ local function load(key, wants_value)
   end
   if not data or data == '' then return false end
   local version, created, modified, from = string.match(data, '^(%d+) (%d+) (%d+) ()')
-  if not version then error('rkv/' .. key .. ' was not written by rkv') end
+  if not version then error({FOREIGN, 0, 0, key}) end
   return {version = tonumber(version), created = tonumber(created), modified = tonumber(modified),
           value = wants_value and string.sub(data, from) or nil}
 end
@@ -50,6 +50,15 @@ local function is_less(a, b)
     if x ~= y then return x < y end
   end
   return #a < #b
+end
+
+local function insert_in_order(keys, key)
+  local low, high = 1, #keys + 1
+  while low < high do
+    local middle = math.floor((low + high) / 2)
+    if is_less(keys[middle], key) then low = middle + 1 else high = middle end
+  end
+  table.insert(keys, low, key)
 end
 
 local function holds(relation, a, b)
@@ -74,13 +83,17 @@ local function transact(at, position)
     error({outcome, 0, position, what, key, detail})
   end
 
-  local function current(key, wants_value)
+  -- Appends gather in the tail of an entry, so that each does not copy the whole value.
+  local function current(key, wants_value, keeps_tail)
     local entry = entries[key]
     if entry == nil or entry and wants_value and not entry.value then
       entry = load(key, wants_value)
       entries[key] = entry
       if entry and entry.value then read = read + #entry.value end
       if read > VALUES_MAX then refuse(OVER_LIMIT, 'values', key, text(read)) end
+    end
+    if entry and entry.tail and wants_value and not keeps_tail then
+      entry.value, entry.tail = entry.value .. entry.tail, nil
     end
     return entry
   end
@@ -90,9 +103,9 @@ local function transact(at, position)
     changed[key] = true
   end
 
-  local function put(key, value)
+  local function put(key, value, tail)
     local before = current(key)
-    change(key, {value = value, version = before and before.version + 1 or 1,
+    change(key, {value = value, tail = tail, version = before and before.version + 1 or 1,
                  created = before and before.created or position, modified = position})
     return entries[key].version
   end
@@ -107,8 +120,10 @@ local function transact(at, position)
   local function add(key, amount)
     local before = current(key, true)
     local value = before and before.value or '0'
-    local sign, digits = string.match(value, '^(%-?)0*(%d+)$')
+    local sign, digits = string.match(value, '^(%-?)(%d+)$')
     if not digits then refuse(INVALID, 'number', key, string.sub(value, 1, 64)) end
+    -- A pattern that also skips the zeros would take quadratic time.
+    digits = string.match(digits, '[1-9].*') or '0'
     if #digits <= 15 and #amount <= 15 then
       return text(tonumber(sign .. digits) + tonumber(amount) + 0)
     end
@@ -133,10 +148,9 @@ local function transact(at, position)
     end
     for key in pairs(changed) do
       local is_inside = not is_less(key, first) and (last == '' or is_less(key, last))
-      if entries[key] and is_inside then keys[#keys + 1] = key end
+      if entries[key] and is_inside then insert_in_order(keys, key) end
     end
     local more = #keys > RANGE_MAX
-    if more then table.sort(keys, is_less) end
     local removed = math.min(#keys, RANGE_MAX)
     for i = 1, removed do change(keys[i], false) end
     return removed, more
@@ -151,7 +165,7 @@ local function transact(at, position)
     if kind == '3' then
       local before = wants and entry_of(key, true)
       local entry = current(key)
-      if entry then change(key, false) end
+      change(key, false)  -- also if it has no data: it may be listed
       return {3, entry and entry.version or 0, '', before}
     end
     if kind == '4' then
@@ -159,10 +173,11 @@ local function transact(at, position)
       return {4, put(key, sum), sum, false}
     end
     if kind == '5' then
-      local before = current(key, true)
-      local whole = (before and before.value or '') .. value
-      if #whole > VALUE_MAX then refuse(OVER_LIMIT, 'value', key, text(#whole)) end
-      return {5, put(key, whole), text(#whole), false}
+      local before = current(key, true, true) or {value = ''}
+      local tail = (before.tail or '') .. value
+      local size = #before.value + #tail
+      if size > VALUE_MAX then refuse(OVER_LIMIT, 'value', key, text(size)) end
+      return {5, put(key, before.value, tail), text(size), false}
     end
     local removed, more = del_range(key, value)
     return {6, removed, more and '1' or '0', false}
@@ -283,8 +298,8 @@ end
 local function del(key, at)
   local before = load(key)
   redis.call('DEL', 'rkv/' .. key)
-  if not before then return {NOT_FOUND, 0, at} end
   redis.call('ZREM', INDEX, key)
+  if not before then return {NOT_FOUND, 0, at} end
   return {APPLIED, before.version, at}
 end
 

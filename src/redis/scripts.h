@@ -43,6 +43,22 @@ enum class Script {
 };
 inline constexpr std::size_t kScripts = 3;
 
+// Returns the names of the commands that writes need and the user may not run, as one text.
+//   ARGV     further commands to check, each with its arguments in one text
+inline constexpr std::string_view kDeniedCommandsScript = R"lua(
+local denied = {}
+for _, line in ipairs({'TIME', 'INFO', 'GET K', 'GETRANGE K 0 0', 'SET K 0', 'DEL K', 'INCRBY K 0',
+                       'ZADD K 0 0', 'ZREM K 0', 'ZRANGEBYLEX K 0 0', 'HMGET K 0', 'HSET K 0 0',
+                       'HDEL K 0', 'HKEYS K', 'EXPIREAT K 0', unpack(ARGV)}) do
+  local words = {}
+  for word in string.gmatch(line, '%S+') do
+    words[#words + 1] = word == 'K' and 'rkv:keys' or word
+  end
+  if not redis.acl_check_cmd(unpack(words)) then denied[#denied + 1] = words[1] end
+end
+return table.concat(denied, ', ')
+)lua";
+
 // The text of a script. Its KEYS are kPositionKey, kEpochKey, kLostKey and kIndexKey.
 std::string_view text_of(Script script);
 

@@ -17,8 +17,8 @@ namespace rkv::redis {
 // next Sentinel when one does not answer. For the loop's thread.
 class Sentinels {
  public:
-  // `found` gets the primary and then its replicas. It is called after each answer, and with an
-  // empty list when no primary is known any more. All references must outlive the object.
+  // `found` gets the primary and then its replicas. It is called after each answer. All references
+  // must outlive the object.
   using Found = std::function<void(const std::vector<net::HostPort>& servers)>;
   Sentinels(net::EventLoop& loop, net::Resolver& resolver, const Options& options, Found found);
   ~Sentinels();
@@ -32,7 +32,9 @@ class Sentinels {
 
  private:
   void connect();
-  void ask();
+  void log_in();
+  void ask_primary();
+  void ask_replicas(const net::HostPort& primary);
   void fail(const std::string& problem);
   void set_timer(std::function<void()> task);
 
@@ -44,7 +46,8 @@ class Sentinels {
   std::string name_;      // of the one that is asked
   std::unique_ptr<Link> link_;
   net::EventLoop::TimerId timer_ = 0;
-  std::vector<net::HostPort> servers_;  // of the answer that is coming
+  bool has_logged_in_ = false;  // on this connection
+  bool is_failing_ = false;     // until it connects again
   bool is_new_ = true;
   std::string problem_ = "no Sentinel has been asked yet";
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -1,10 +1,12 @@
 #include "redis/server.h"
 
-#include <algorithm>
-#include <charconv>
+#include <fmt/format.h>
+
 #include <string_view>
 #include <utility>
 
+#include "base/write_counters.h"
+#include "redis/codec.h"
 #include "redis/scripts.h"
 
 namespace rkv::redis {
@@ -13,35 +15,8 @@ namespace {
 // How often a server is asked for its role, and how long after a failure it is tried again.
 constexpr Duration kLookInterval = milliseconds(200);
 constexpr Duration kRetryInterval = milliseconds(200);
-constexpr int kMajorVersionMin = 7;
-
-// The value in a line "name:value" of INFO; empty if there is none.
-std::string_view field_of(std::string_view info, std::string_view name) {
-  std::size_t at = 0;
-  while (at < info.size()) {
-    std::string_view line = info.substr(at, info.find('\n', at) - at);
-    at += line.size() + 1;
-    if (line.ends_with('\r')) line.remove_suffix(1);
-    if (line.starts_with(name) && line.substr(name.size()).starts_with(':')) {
-      return line.substr(name.size() + 1);
-    }
-  }
-  return {};
-}
-
-template <typename Number>
-Number number_in(std::string_view text) {
-  Number number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
-}
 
 }  // namespace
-
-std::string reason_of(std::string_view error) {
-  if (error.starts_with("ERR ")) error.remove_prefix(4);
-  return std::string(error.substr(0, error.find('\n')));
-}
 
 Server::Server(net::EventLoop& loop, net::Resolver& resolver, const Options& options,
                net::HostPort address, std::function<void()> changed)
@@ -66,60 +41,47 @@ void Server::set_timer(Duration after, std::function<void()> task) {
 
 void Server::connect() {
   is_failing_ = false;
+  is_reached_ = false;
+  denied_.reset();
   resolver_.resolve(
       address_.host, address_.port,
       [this, alive = std::weak_ptr<bool>(alive_)](const Result<std::vector<net::Address>>& found) {
         if (alive.expired()) return;
         if (found.ok()) {
-          connected_to(found.value().front());
+          connected_to(found.value()[next_address_ % found.value().size()]);
         } else {
           fail(found.status().reason());
         }
       });
 }
 
+// If one connection ends, the other one is closed too: the server is either up or down.
 void Server::connected_to(const net::Address& address) {
-  const auto end = [this, alive = std::weak_ptr<bool>(alive_)] {
-    if (!alive.expired()) ended();
-  };
-  writes_ = std::make_unique<Link>(loop_, address, end);
-  reads_ = std::make_unique<Link>(loop_, address, end);
-  if (!writes_->has_ended()) greet(*writes_);
-  if (!reads_->has_ended()) greet(*reads_);
-  if (!reads_->has_ended()) ask_version();
+  const auto ended = [this](const std::string& reason) { fail(reason); };
+  writes_ = std::make_unique<Link>(loop_, address, ended);
+  reads_ = std::make_unique<Link>(loop_, address, ended);
+  greet(*writes_);
+  greet(*reads_);
+  ask_version();
 }
 
 void Server::greet(Link& link) {
-  if (options_.password.empty()) return;
-  Arguments command = {"AUTH"};
-  if (!options_.user.empty()) command.push_back(options_.user);
-  command.push_back(options_.password);
-  link.send(command, options_.answer_timeout, [this](const Reply& reply) {
+  if (options_.login.password.empty()) return;
+  link.send(options_.login.command(), options_.answer_timeout, [this](const Reply& reply) {
     if (reply.is_error()) fail("it refuses the password: " + reason_of(reply.text()));
   });
 }
 
 void Server::ask_version() {
   reads_->send({"INFO", "server"}, options_.answer_timeout, [this](const Reply& reply) {
-    if (reply.is_missing() || is_failing_) return;
-    if (reply.is_error()) {
-      fail(reason_of(reply.text()));
-      return;
+    if (is_failing_) return;
+    if (reply.is_error()) return fail(reason_of(reply.text()));
+    if (std::string why = why_unfit(reply.text(), options_); !why.empty()) {
+      return fail(std::move(why));
     }
-    const std::string_view version = field_of(reply.text(), "redis_version");
-    const bool is_of_cluster = field_of(reply.text(), "redis_mode") == "cluster";
-    if (number_in<int>(version) < kMajorVersionMin) {
-      fail("it is Redis " + std::string(version) + ", and rkvd needs " +
-           std::to_string(kMajorVersionMin) + ".0 or later");
-    } else if (field_of(reply.text(), "redis_mode") == "sentinel") {
-      fail("it is a Sentinel: give the name of its primary with --redis-sentinel");
-    } else if (is_of_cluster != options_.is_cluster) {
-      fail(is_of_cluster ? "it belongs to a Redis Cluster: use --redis-cluster"
-                         : "it does not belong to a Redis Cluster: use --redis");
-    } else {
-      load_scripts();
-      look();
-    }
+    is_reached_ = true;
+    load_scripts();
+    look();
   });
 }
 
@@ -145,44 +107,67 @@ Arguments Server::command_for(Script script, bool by_text, std::string_view tag)
 }
 
 void Server::look() {
-  if (is_looking_ || reads_ == nullptr || reads_->has_ended()) return;
+  if (is_looking_) return;
   is_looking_ = true;
   look_error_.clear();
-  const auto note = [this](const Reply& reply) {
-    if (reply.is_error() && look_error_.empty()) look_error_ = reason_of(reply.text());
-  };
-  if (!options_.is_cluster) {
-    reads_->send({"MGET", std::string(kPositionKey), std::string(kEpochKey)},
-                 options_.answer_timeout, [this, note](const Reply& reply) {
-                   note(reply);
-                   position_ = static_cast<Position>(reply[0].number());
-                   epoch_ = static_cast<Position>(reply[1].number());
-                 });
-    reads_->send({"ZCARD", std::string(kIndexKey)}, options_.answer_timeout,
-                 [this, note](const Reply& reply) {
-                   note(reply);
-                   keys_ = static_cast<std::uint64_t>(reply.number());
-                 });
+  // Redis closes idle connections if it has a `timeout`.
+  if (writes_->waiting() == 0) {
+    writes_->send({"TIME"}, options_.answer_timeout, [](const Reply& /*reply*/) {});
   }
-  reads_->send({"INFO", "replication"}, options_.answer_timeout, [this](const Reply& reply) {
-    is_looking_ = false;
-    // After a failure the timer is for the next attempt to connect.
-    if (reply.is_missing() || is_failing_) return;
-    if (reply.is_error()) {
-      fail(reason_of(reply.text()));
-    } else {
-      take_info(reply);
-    }
+  if (!denied_ || !denied_->empty()) ask_rights();
+  ask_state();
+  reads_->send({"INFO", "replication", "memory"}, options_.answer_timeout,
+               [this](const Reply& reply) {
+                 is_looking_ = false;
+                 // After a failure the timer is for the next attempt to connect.
+                 if (is_failing_) return;
+                 if (reply.is_error()) return fail(reason_of(reply.text()));
+                 take_info(reply.text());
+               });
+}
+
+// A script that is refused a command half way would leave a part of a write.
+void Server::ask_rights() {
+  Arguments command = {"EVAL", std::string(kDeniedCommandsScript), "0"};
+  if (options_.copies > 0) command.emplace_back("WAIT 0 0");
+  reads_->send(command, options_.answer_timeout, [this](const Reply& reply) {
+    if (reply.text().starts_with("NOPERM")) denied_ = "EVAL";
+    if (!reply.is_error()) denied_ = reply.text();
   });
 }
 
-void Server::take_info(const Reply& info) {
-  const bool is_primary = field_of(info.text(), "role") == "master";
+void Server::ask_state() {
+  if (options_.is_cluster) {
+    reads_->send({"CLUSTER", "MYID"}, options_.answer_timeout, [this](const Reply& reply) {
+      node_id_ = reply.is_error() ? std::string_view() : reply.text();
+    });
+    return;
+  }
+  const auto is_answer = [this](const Reply& reply) {
+    if (reply.is_error() && look_error_.empty()) look_error_ = reason_of(reply.text());
+    return !reply.is_error() && !reply.is_missing();
+  };
+  reads_->send({"MGET", std::string(kPositionKey), std::string(kEpochKey), std::string(kLostKey)},
+               options_.answer_timeout, [this, is_answer](const Reply& reply) {
+                 if (!is_answer(reply)) return;
+                 position_ = static_cast<Position>(reply[0].number());
+                 epoch_ = static_cast<Position>(reply[1].number());
+                 lost_ = reply[2].text();
+               });
+  reads_->send({"ZCARD", std::string(kIndexKey)}, options_.answer_timeout,
+               [this, is_answer](const Reply& reply) {
+                 if (is_answer(reply)) keys_ = static_cast<std::uint64_t>(reply.number());
+               });
+}
+
+void Server::take_info(std::string_view info) {
+  const bool is_primary = field_of(info, "role") == "master";
   // A replica that receives a whole state has an old one, or none.
-  const bool is_syncing = field_of(info.text(), "master_sync_in_progress") == "1";
+  const bool is_syncing = field_of(info, "master_sync_in_progress") == "1";
   const bool has_nothing = !options_.is_cluster && !is_primary && position_ == 0 &&
-                           field_of(info.text(), "master_link_status") != "up";
-  replicas_ = number_in<std::uint32_t>(field_of(info.text(), "connected_slaves"));
+                           field_of(info, "master_link_status") != "up";
+  replicas_ = static_cast<std::uint32_t>(number_of(info, "connected_slaves"));
+  memory_ = memory_of(info, options_);
   if (look_error_.empty() && is_syncing) look_error_ = "it receives the state of the primary";
   if (look_error_.empty() && has_nothing) look_error_ = "it has no data yet";
   problem_ = look_error_;
@@ -191,6 +176,23 @@ void Server::take_info(const Reply& info) {
   is_new_ = false;
   changed_();
   set_timer(kLookInterval, [this] { look(); });
+}
+
+std::string Server::warning() const {
+  if (denied_ && !denied_->empty()) {
+    return fmt::format("{}: {}: its ACL denies rkvd these commands: {}", name_, kRedisTakesNoPuts,
+                       *denied_);
+  }
+  return memory_.problem.empty() ? std::string() : name_ + ": " + memory_.problem;
+}
+
+Status Server::check_writes() const {
+  const bool is_refused = memory_.refuses_writes || (denied_ && !denied_->empty());
+  return is_refused ? Status::unavailable(warning()) : Status();
+}
+
+bool Server::lacks(Position seen) const {
+  return seen > position_ || State(position_, lost_).has_lost(seen);
 }
 
 void Server::look_again() {
@@ -207,18 +209,11 @@ void Server::close() {
   if (reads_ != nullptr) reads_->close("it is not used any more");
 }
 
-// A connection has ended. The other one is closed too, so that the server is either up or down.
-void Server::ended() {
-  if (reads_ == nullptr) return;
-  const bool is_reads = reads_->has_ended();
-  if (!is_reads && !writes_->has_ended()) return;  // of an earlier connection
-  fail(is_reads ? reads_->reason() : writes_->reason());
-}
-
 // May be called from a callback of a connection, so the connections end later.
 void Server::fail(std::string problem) {
   if (is_failing_) return;  // the first reason counts
   is_failing_ = true;
+  if (!is_reached_) ++next_address_;
   role_ = Role::kDown;
   is_new_ = false;
   is_looking_ = false;
@@ -228,6 +223,7 @@ void Server::fail(std::string problem) {
     if (!alive.expired() && is_failing_) close();
   });
   set_timer(kRetryInterval, [this] {
+    close();
     writes_.reset();
     reads_.reset();
     connect();

@@ -1,25 +1,27 @@
 #pragma once
 
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/ids.h"
+#include "base/status.h"
 #include "base/time.h"
 #include "net/address.h"
 #include "net/event_loop.h"
 #include "net/resolver.h"
+#include "redis/info.h"
 #include "redis/link.h"
 #include "redis/options.h"
 #include "redis/scripts.h"
 
 namespace rkv::redis {
-
-// The first error of Redis 'ERR something bad' as a reason for people.
-std::string reason_of(std::string_view error);
 
 // One Redis server: the connections to it, and its role and position. Reconnects by itself. For the
 // loop's thread.
@@ -36,15 +38,24 @@ class Server {
   Server& operator=(const Server&) = delete;
 
   const std::string& name() const { return name_; }  // "host:port"
+  const net::HostPort& address() const { return address_; }
   Role role() const { return role_; }
   // Why it is down.
   const std::string& problem() const { return problem_; }
+  // What an operator should know of it as a primary, with its name; mostly empty.
+  std::string warning() const;
+  // Fails with the warning if it must get no writes of clients.
+  Status check_writes() const;
 
   // As it last reported, while it is not down.
   Position position() const { return position_; }       // of the last write that it has
   Position epoch() const { return epoch_; }             // the first position of its epoch
   std::uint64_t keys() const { return keys_; }          // how many it has
   std::uint32_t replicas() const { return replicas_; }  // those that are connected to it
+
+  const std::string& node_id() const { return node_id_; }  // in a Redis Cluster
+  // Whether it lacks the write at this position, which a primary has made.
+  bool lacks(Position seen) const;
 
   // The connections, while it is not down. WAIT blocks a connection, so reads have one of their
   // own.
@@ -72,8 +83,9 @@ class Server {
   void ask_version();
   void load_scripts();
   void look();
-  void take_info(const Reply& info);
-  void ended();
+  void ask_rights();
+  void ask_state();
+  void take_info(std::string_view info);
   void fail(std::string problem);
   void set_timer(Duration after, std::function<void()> task);
 
@@ -87,7 +99,9 @@ class Server {
   std::unique_ptr<Link> reads_;
   net::EventLoop::TimerId timer_ = 0;
   std::array<std::string, kScripts> script_ids_;
-  std::string look_error_;  // while it looks: the first error
+  std::size_t next_address_ = 0;  // of those that its name has
+  bool is_reached_ = false;       // it has answered on these connections
+  std::string look_error_;        // while it looks: the first error
   bool is_new_ = true;
   bool is_failing_ = false;  // until it connects again
   bool is_looking_ = false;
@@ -97,6 +111,10 @@ class Server {
   Position epoch_ = 0;
   std::uint64_t keys_ = 0;
   std::uint32_t replicas_ = 0;
+  std::string lost_;  // the value of kLostKey
+  std::string node_id_;
+  Memory memory_;
+  std::optional<std::string> denied_;  // the commands that the user may not run; none: not asked
   // Callbacks of the resolver and the loop hold this weakly.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -112,7 +112,8 @@ bool Servers::is_starting() const {
 }
 
 std::string Servers::problem() const {
-  if (primary_ != nullptr || !conflict_.empty()) return conflict_;
+  if (!conflict_.empty()) return conflict_;
+  if (primary_ != nullptr) return primary_->warning();
   if (servers_.empty() && sentinels_ != nullptr) return sentinels_->problem();
   std::string text = "no Redis server is the primary";
   const char* separator = ": ";

@@ -2,7 +2,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <functional>
 
 #include "api/backend.h"
 #include "base/ids.h"
@@ -14,9 +13,6 @@ namespace rkv::redis {
 // A gateway to Redis as the daemon uses it, with the parts that all gateways share.
 class StoreGateway : public api::Backend {
  public:
-  // Is called once, with the id of the store. The first gateway draws it.
-  using Identified = std::function<void(const ClusterId& store)>;
-
   // Sends what has come since the last turn.
   virtual void turn() = 0;
   // Whether all calls have ended.

@@ -39,13 +39,16 @@ void Writes::add(const kv::Command& command, Position seen, Done done) {
 void Writes::turn() {
   if (!has_work()) return;
   Server* const primary = servers_.primary();
-  if (primary != nullptr) {
-    send(*primary, std::exchange(by_text_, false));
-    return;
+  const Status refusal =
+      primary == nullptr ? Status::unavailable(servers_.problem()) : primary->check_writes();
+  if (!refusal.ok()) {
+    const replica::WriteResult result = failure(refusal);
+    for (Write& write : std::exchange(waiting_, {})) end(write, result);
   }
-  wants_epoch_ = false;
-  const replica::WriteResult result = failure(Status::unavailable(servers_.problem()));
-  for (Write& write : std::exchange(waiting_, {})) end(write, result);
+  if (primary == nullptr) wants_epoch_ = false;
+  if (primary != nullptr && (refusal.ok() || (wants_epoch_ && waiting_.empty()))) {
+    send(*primary, std::exchange(by_text_, false));
+  }
 }
 
 void Writes::send(Server& primary, bool by_text) {
@@ -71,14 +74,14 @@ void Writes::send(Server& primary, bool by_text) {
             [this, wants_copies, waits, &primary](const Reply& reply) {
               take_results(primary, reply);
               if (waits) return;
-              if (wants_copies) take_copies(primary.replicas());
+              if (wants_copies) take_copies(0);
               finish();
             });
   if (!waits) return;
   const std::int64_t timeout_ms = options_.copies_timeout.ms();
   link.send({"WAIT", std::to_string(options_.copies), std::to_string(timeout_ms)},
             options_.answer_timeout + options_.copies_timeout, [this](const Reply& reply) {
-              take_copies(reply.is_missing() || reply.is_error() ? 0 : reply.number());
+              take_copies(copies_in(reply));
               finish();
             });
 }

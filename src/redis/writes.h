@@ -25,7 +25,7 @@ class Writes {
   // Both must outlive the object.
   Writes(const Options& options, Servers& servers) : options_(options), servers_(servers) {}
 
-  // `seen`: see service::Backend.
+  // `seen`: see api::Backend.
   using Done = replica::Manager::WriteDone;
   void add(const kv::Command& command, Position seen, Done done);
   // There is another primary. Its epoch must begin before anything is read there.

@@ -407,6 +407,7 @@ Status complete(const po::variables_map& values, const Raw& raw, const RedisOpti
     options.coordinator = values["coordinator"].as<std::uint32_t>();
   }
   options.replication = in_lower_case(options.replication);
+  if (Status status = check_redis_options_apply(values, options); !status.ok()) return status;
   if (options.data_dir.empty() && !uses_redis(options)) {
     return Status::invalid("--data-dir DIR is missing: where this replica keeps its data");
   }

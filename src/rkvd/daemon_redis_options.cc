@@ -20,8 +20,15 @@ constexpr const char* kOfReplicas[] = {
     "data-dir",    "create",         "cluster-id",  "restore",      "join",        "recover-alone",
     "yes",         "peer-listen",    "coordinator", "heartbeat-ms", "election-ms", "epoch-s",
     "log-keep-mb", "state-mb-per-s", "compare-s",   "fail",         "fail-seed"};
-constexpr const char* kOfRedis[] = {"redis",      "redis-cluster",  "redis-sentinel",
-                                    "redis-user", "redis-password", "redis-copies"};
+constexpr const char* kOfRedis[] = {"redis",
+                                    "redis-cluster",
+                                    "redis-sentinel",
+                                    "redis-user",
+                                    "redis-password",
+                                    "redis-copies",
+                                    "redis-sentinel-user",
+                                    "redis-sentinel-password",
+                                    "redis-allow-eviction"};
 
 bool is_given(const po::variables_map& values, const char* name) {
   return values.contains(name) && !values[name].defaulted();
@@ -29,6 +36,13 @@ bool is_given(const po::variables_map& values, const char* name) {
 
 Result<std::vector<net::HostPort>> servers_in(const std::string& option, std::string_view list,
                                               std::uint16_t default_port) {
+  // The text is not repeated: it may have a password.
+  if (list.find("://") != std::string_view::npos) {
+    return Status::invalid(option +
+                           " takes HOST:PORT, not a URL such as redis://: give a user with "
+                           "--redis-user and a password with RKVD_REDIS_PASSWORD. rkvd uses "
+                           "database 0, and no TLS (rediss://)");
+  }
   std::vector<net::HostPort> servers;
   while (!list.empty()) {
     const std::string_view text = list.substr(0, list.find(','));
@@ -58,31 +72,47 @@ po::options_description redis_options(RedisOptionTexts& texts) {
       "instead of --redis: some servers of a Redis Cluster, which spreads the keys over many")(
       "redis-sentinel", text(&texts.sentinel, "NAME"),
       "the servers of --redis are Sentinels, and know the primary by this name")(
-      "redis-user", text(&texts.user, "NAME"), "the user of the password, if not the default one")(
-      "redis-password", text(&texts.password, "PASSWORD"),
+      "redis-user", text(&texts.login.user, "NAME"),
+      "the user of the password, if not the default one")(
+      "redis-password", text(&texts.login.password, "PASSWORD"),
       "better given in the environment or in --config FILE: others can see a command line")(
+      "redis-sentinel-user", text(&texts.sentinel_login.user, "NAME"),
+      "the user of --redis-sentinel-password, if not the default one")(
+      "redis-sentinel-password", text(&texts.sentinel_login.password, "PASSWORD"),
+      "for Sentinels that ask for one. Without this option they get the user and password of "
+      "Redis")(
+      "redis-allow-eviction", po::bool_switch(&texts.allows_eviction),
+      "write to a Redis that evicts keys (maxmemory-policy allkeys-*), although it loses data")(
       "redis-copies", po::value<std::uint32_t>()->value_name("N"),
       "a write waits until so many replicas of Redis have it; without that, it is partly applied "
       "after --answer-timeout-ms. Without this option 1, or 0 with a single server");
   return group;
 }
 
-Status take_redis_options(const po::variables_map& values, const RedisOptionTexts& texts,
-                          Options& options) {
-  if (!uses_redis(options)) {
-    for (const char* const name : kOfRedis) {
-      if (is_given(values, name)) {
-        return Status::invalid(std::string("--") + name + " needs --replication redis");
-      }
+Status check_redis_options_apply(const po::variables_map& values, const Options& options) {
+  for (const char* const name : kOfRedis) {
+    if (!uses_redis(options) && is_given(values, name)) {
+      return Status::invalid(std::string("--") + name + " needs --replication redis");
     }
-    return {};
   }
   for (const char* const name : kOfReplicas) {
-    if (is_given(values, name)) {
+    if (uses_redis(options) && is_given(values, name)) {
       return Status::invalid(std::string("--") + name +
                              " has no meaning with --replication redis: Redis keeps the data");
     }
   }
+  if (is_given(values, "redis-sentinel-user") && !is_given(values, "redis-sentinel-password")) {
+    return Status::invalid("--redis-sentinel-user needs --redis-sentinel-password");
+  }
+  if (is_given(values, "redis-sentinel-password") && !is_given(values, "redis-sentinel")) {
+    return Status::invalid("--redis-sentinel-password needs --redis-sentinel");
+  }
+  return {};
+}
+
+Status take_redis_options(const po::variables_map& values, const RedisOptionTexts& texts,
+                          Options& options) {
+  if (!uses_redis(options)) return {};
   const bool has_sentinels = !texts.sentinel.empty();
   const bool is_cluster = !texts.cluster.empty();
   if (is_cluster && (has_sentinels || !texts.servers.empty())) {
@@ -99,8 +129,9 @@ Status take_redis_options(const po::variables_map& values, const RedisOptionText
   }
   redis.is_cluster = is_cluster;
   redis.sentinel_name = texts.sentinel;
-  redis.user = texts.user;
-  redis.password = texts.password;
+  redis.login = texts.login;
+  redis.sentinel_login = texts.sentinel_login.password.empty() ? texts.login : texts.sentinel_login;
+  redis.allows_eviction = texts.allows_eviction;
   redis.copies = is_cluster || has_sentinels || redis.servers.size() > 1 ? 1 : 0;
   if (values.contains("redis-copies")) redis.copies = values["redis-copies"].as<std::uint32_t>();
   if (redis.copies > kCopiesMax) {

@@ -14,16 +14,20 @@ struct RedisOptionTexts {
   std::string servers;
   std::string cluster;
   std::string sentinel;
-  std::string user;
-  std::string password;
+  redis::Login login;
+  redis::Login sentinel_login;
+  bool allows_eviction = false;
 };
 boost::program_options::options_description redis_options(RedisOptionTexts& texts);
 
 // Whether a gateway to Redis is wanted. `options` has the replication.
 inline bool uses_redis(const Options& options) { return options.replication == "redis"; }
 
-// Fills in Options::redis. kInvalid, with a reason, if an option cannot be read, or has no meaning
-// together with this replication.
+// kInvalid, with a reason, if an option has no meaning together with this replication.
+Status check_redis_options_apply(const boost::program_options::variables_map& values,
+                                 const Options& options);
+
+// Fills in Options::redis. kInvalid, with a reason, if an option cannot be read.
 Status take_redis_options(const boost::program_options::variables_map& values,
                           const RedisOptionTexts& texts, Options& options);
 

@@ -28,8 +28,8 @@ std::unique_ptr<redis::StoreGateway> make_gateway(const Node::Environment& envir
     return std::make_unique<redis::ClusterGateway>(environment.loop, environment.resolver, options,
                                                    own_id, identified);
   }
-  return std::make_unique<redis::Gateway>(environment.loop, environment.resolver, options, own_id,
-                                          identified);
+  return std::make_unique<redis::Gateway>(environment.loop, environment.resolver,
+                                          environment.logger, options, own_id, identified);
 }
 
 }  // namespace

@@ -58,7 +58,8 @@ bool_t serve(svc_req* request, const Args& args, WireResult* result,
   } else if (service.members()) {
     (*service.members().*procedure)(args, std::move(reply));
   } else {
-    send_failure(reply, arms, needs("paxos", "members", "edit the replicas file", cluster),
+    send_failure(reply, arms,
+                 needs("paxos, 2pc or forward", "members", "edit the replicas file", cluster),
                  cluster.self);
   }
   return FALSE;

@@ -9,19 +9,6 @@
 mapfile -t ports < <(free_ports 4)
 server=${ports[0]} gateway=${ports[1]} other=${ports[2]} second=${ports[3]}
 
-refused() {   # pattern of the error, exit status, arguments of rkv...
-  local pattern=$1 status=$2
-  shift 2
-  expect_status "$status" at "$gateway" --timeout 3 "$@"
-  expect_match "stderr of rkv $*" "$error" "$pattern"
-}
-is_refused() {   # pattern
-  ! error=$(at "$gateway" --timeout 3 put key value 2>&1) && [[ $error =~ $1 ]]
-}
-wait_for_refusal() {   # pattern
-  wait_until "$deadline" is_refused "$1" || fail "a put says '$error' and not '$1'"
-}
-
 step 'down'
 start_gateway "$gateway" "127.0.0.1:$server" --request-timeout-ms 500
 wait_for_refusal "no Redis server is the primary: 127.0.0.1:$server: Connection refused"
@@ -51,8 +38,19 @@ kill -CONT "${redis_pid[$server]}"
 serves "$gateway"
 expect_status 0 at "$gateway" get key
 
+step 'it hangs while a get waits'
+for read in 'get key' 'get key other' 'get --prefix k'; do
+  kill -STOP "${redis_pid[$server]}"
+  # shellcheck disable=SC2086 # its words
+  expect_status 3 at "$gateway" --timeout 1 $read
+  wait_for_refusal 'does not answer'
+  kill -CONT "${redis_pid[$server]}"
+  serves "$gateway"
+done
+
 step 'out of memory: deletes and reads go on'
 redis "$server" config set maxmemory 1 >/dev/null
+wait_for_status 'reads work, writes do not: .*Redis takes no puts: its memory is full'
 refused 'the memory of Redis is full' 3 put key 'another value'
 expect_status 0 at "$gateway" get key
 expect_status 0 at "$gateway" del key
@@ -61,8 +59,7 @@ expect_match 'the first line' "$error" 'writes do not: .*a write failed .*memory
 refused 'the memory of Redis is full' 3 health --write
 redis "$server" config set maxmemory 0 >/dev/null
 expect_status 0 at "$gateway" health --write
-expect_status 0 at "$gateway" status
-expect_match 'the first line' "$error" 'reads and writes work'
+wait_for_status 'reads and writes work'
 expect_status 0 at "$gateway" put key value
 
 step 'too few replicas for it'
@@ -86,39 +83,39 @@ expect_status 0 at "$gateway" get --prefix k
 expect_equal 'the keys' "$output" $'key\tvalue'
 redis "$server" set rkv/foreign text >/dev/null
 refused 'was not written by rkv' 7 get foreign
-refused 'was not written by rkv' 7 put foreign value
+refused 'the data of foreign in Redis was not written by rkv' 7 put foreign value
+refused 'the data of foreign in Redis was not written by rkv' 7 incr foreign
 expect_status 0 at "$gateway" get key
 
 step 'a password'
 redis "$server" config set requirepass secret >/dev/null
-kill -TERM "${gateway_pid[$gateway]}"
-wait_for_end "${gateway_pid[$gateway]}"
+stop_gateway "$gateway"
 start_gateway "$gateway" "127.0.0.1:$server"
 wait_for_refusal 'NOAUTH Authentication required'
 start_gateway "$second" "127.0.0.1:$server" --redis-password wrong
 gateway=$second wait_for_refusal 'it refuses the password: WRONGPASS'
-kill -TERM "${gateway_pid[$gateway]}"
-wait_for_end "${gateway_pid[$gateway]}"
+stop_gateway "$gateway"
 RKVD_REDIS_PASSWORD=secret start_gateway "$gateway" "127.0.0.1:$server"
 serves "$gateway"
-kill -TERM "${gateway_pid[$gateway]}"
-wait_for_end "${gateway_pid[$gateway]}"
+stop_gateway "$gateway"
 expect_equal 'the exit status after SIGTERM' "$ended_with" 0
 
-step 'another version'
-cat >old.py <<'END'
-import socketserver, sys
-class Old(socketserver.StreamRequestHandler):
-    def handle(self):
-        while count := self.rfile.readline():
-            for _ in range(int(count[1:])):
-                self.rfile.read(int(self.rfile.readline()[1:]) + 2)
-            text = b'redis_version:6.0.16\r\nredis_mode:standalone\r\n'
-            self.wfile.write(b'$%d\r\n%s\r\n' % (len(text), text))
-socketserver.ThreadingTCPServer.allow_reuse_address = True
-socketserver.ThreadingTCPServer(('127.0.0.1', int(sys.argv[1])), Old).serve_forever()
-END
+step 'servers that answer wrongly, and another version'
 mapfile -t ports < <(free_ports 1)
-start_process old.log python3 old.py "${ports[0]}"
+start_process wrong.log python3 "$(dirname "$0")/redis_wrong_server.py" "${ports[0]}" behaviour
+start_gateway "$gateway" "127.0.0.1:${ports[0]}"
+behave() { echo "$1" >behaviour.new && mv behaviour.new behaviour; }
+behave twice
+wait_for_refusal 'it answers without a command'
+behave http
+wait_for_refusal 'Protocol error'
+for behaviour in outcome step; do
+  behave "$behaviour"
+  is_unreadable() { [[ $(at "$gateway" --timeout 1 incr key 2>&1) == *'rkvd cannot read'* ]]; }
+  wait_until "$deadline" is_unreadable || fail "$behaviour: $(<"gateway.$gateway.log")"
+done
+stop_gateway "$gateway"
+expect_equal 'the exit status after SIGTERM' "$ended_with" 0
+behave old
 start_gateway "$gateway" "127.0.0.1:${ports[0]}"
 wait_for_refusal 'it is Redis 6.0.16, and rkvd needs 7.0 or later'

@@ -75,6 +75,8 @@ wait_until "$deadline" has_lines cut 4000 || fail 'the clients do not get on'
 kill_redis "$primary"
 check_losses cut "$replica"
 expect_match 'the losses' "$losses" '^[1-9][0-9]* acknowledged writes are lost, and 4 clients'
+expect_match 'the log' "$(<"gateway.${gateways[0]}.log")" \
+  "the Redis primary is 127.0.0.1:$replica.*Redis has lost writes: the primary 127.0.0.1:$replica"
 
 step 'the former primary comes back: it is not used, and status says what to do'
 start_redis "$primary"

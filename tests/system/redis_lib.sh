@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # variables of lib.sh and of the tests
 # Redis servers and gateways to them, for the tests of --replication redis; to be sourced after
 # lib.sh.
 
@@ -60,4 +60,27 @@ serves() {   # port...
     wait_until "$deadline" takes_put "$port" ||
       fail "no put at $port: $(at "$port" --timeout 1 put probe value 2>&1) $(<"gateway.$port.log")"
   done
+}
+
+stop_gateway() {   # port
+  kill -TERM "${gateway_pid[$1]}"
+  wait_for_end "${gateway_pid[$1]}"
+}
+
+# These ask the gateway at the port $gateway.
+refused() {   # pattern of the error, exit status, arguments of rkv...
+  local pattern=$1 status=$2
+  shift 2
+  expect_status "$status" at "$gateway" --timeout 3 "$@"
+  expect_match "stderr of rkv $*" "$error" "$pattern"
+}
+is_refused() {   # pattern
+  ! error=$(at "$gateway" --timeout 3 put key value 2>&1) && [[ $error =~ $1 ]]
+}
+wait_for_refusal() {   # pattern
+  wait_until "$deadline" is_refused "$1" || fail "a put says '$error' and not '$1'"
+}
+status_says() { output=$(at "$gateway" status 2>&1) || true; [[ $output =~ $1 ]]; }
+wait_for_status() {   # pattern
+  wait_until "$deadline" status_says "$1" || fail "status says '$output' and not '$1'"
 }

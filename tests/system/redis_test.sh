@@ -71,6 +71,19 @@ expect_equal 'the sum' "$output" 10
 expect_status 0 at "$one" append text ' green'
 expect_status 2 at "$one" incr text
 expect_match 'stderr' "$error" 'the value of text is "10 green", which is no decimal number'
+head -c 1048575 /dev/zero | tr '\0' 0 >zeros   # a quadratic script would take hours for these
+expect_status 0 at "$one" put padded @zeros
+expect_status 0 at "$one" append padded x
+expect_status 2 at "$one" incr padded
+expect_status 0 at "$one" put padded @zeros
+expect_status 0 at "$one" incr padded 4
+expect_equal 'the sum' "$output" 4
+printf '%s\n' 'append padded 1' 'append padded 2' 'incr padded' 'append padded a' 'get padded' \
+  'append padded b' 'append padded c' >txn
+expect_status 0 at "$one" txn <txn
+expect_match 'the get among the steps' "$output" $'413a\n'
+expect_status 0 at "$one" del padded --prev
+expect_match 'the value' "$output" 413abc
 expect_status 0 at "$one" put lock mine --if-absent
 expect_status 1 at "$two" put lock yours --if-absent
 printf '%s\n' 'if version lock = 1' then 'put lock ours' 'incr n -7' 'del text' \
@@ -107,7 +120,17 @@ expect_status 0 at "$two" del --all
 
 step 'what is not there'
 expect_status 2 at "$one" member list
-expect_match 'stderr' "$error" 'needs paxos'
+expect_match 'stderr' "$error" 'needs paxos, 2pc or forward: members'
+expect_status 2 at "$one" status --state-hash
+expect_match 'stderr' "$error" 'needs paxos, 2pc or forward: a state hash'
+
+step 'a transaction removes the first 10,000 keys of a range, with those that it has put'
+seq -f $'many/%05g\tvalue' 10001 | at "$one" load - >/dev/null 2>&1 || fail 'load'
+printf '%s\n' 'put many/00007a x' 'put many/10000a x' 'del --prefix many/' >txn
+expect_status 0 at "$one" txn <txn
+expect_status 0 at "$one" get --prefix many/ --keys-only
+expect_equal 'the rest' "$(xargs <<<"$output")" 'many/10000 many/10000a many/10001'
+expect_status 0 at "$one" del --prefix many/
 
 # Random commands on a few keys.
 commands() {   # how many, consistency of reads

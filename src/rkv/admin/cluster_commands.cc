@@ -140,6 +140,13 @@ ExitStatus run_status(const Options& options, Session& session) {
   const Result<std::vector<ReplicaAddress>> replicas = all_replicas(options, session);
   if (!replicas.ok()) return report("status", replicas.status());
   const std::vector<StatusRow> rows = ask_all(replicas.value(), options);
+  // A gateway to Redis refuses --state-hash.
+  const auto is_refused = [](const StatusRow& row) {
+    return !row.status.ok() && row.status.status().code() == StatusCode::kInvalid;
+  };
+  const auto refused = std::ranges::find_if(rows, is_refused);
+  if (options.state_hash && refused != rows.end())
+    return report("status", refused->status.status());
   const Status read = try_to_read(options, session);
   if (options.format == OutputFormat::kJson) {
     write_output(to_text(status_json(rows, options.state_hash)));

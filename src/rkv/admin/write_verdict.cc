@@ -70,6 +70,16 @@ std::string why_not_leader(const Answers& answers) {
   return {};
 }
 
+// All gateways use the same Redis, so the report of one is enough.
+std::string why_not_redis(const Answers& answers) {
+  for (const client::ReplicaStatus* status : answers) {
+    if (status->problem.find(kRedisTakesNoPuts) != std::string::npos) {
+      return problem_with_name(*status);
+    }
+  }
+  return {};
+}
+
 // The time since the last write that worked at this replica; nothing if that says nothing about the
 // present. Where a write needs all replicas, the loss of a peer outdates it.
 std::optional<Duration> last_success(const client::ReplicaStatus& status, const Answers& answers) {
@@ -137,6 +147,7 @@ std::string state_in_words(const std::vector<StatusRow>& rows, const Status& rea
   std::string why = why_not_all(rows, answers);
   if (why.empty()) why = why_no_room(rows);
   if (why.empty()) why = why_not_leader(answers);
+  if (why.empty()) why = why_not_redis(answers);
   return why.empty() ? observed_writes(answers) : "reads work, writes do not: " + why;
 }
 

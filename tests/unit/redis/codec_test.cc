@@ -60,6 +60,7 @@ class RedisCodecTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(lost_positions);
   CPPUNIT_TEST(results_of_writes);
   CPPUNIT_TEST(errors);
+  CPPUNIT_TEST(targets_of_redirections);
   CPPUNIT_TEST_SUITE_END();
 
  public:
@@ -155,6 +156,20 @@ class RedisCodecTest : public CppUnit::TestFixture {
       CPPUNIT_ASSERT(status_of_error(passing).code() == StatusCode::kUnavailable);
     }
     CPPUNIT_ASSERT(status_of_error("WRONGTYPE Operation").code() == StatusCode::kInternal);
+  }
+
+  void targets_of_redirections() {
+    const auto target = [](const char* redirection) {
+      const std::optional<net::HostPort> found = target_of(redirection, {"asked", 1});
+      return found ? found->host + " " + std::to_string(found->port) : "none";
+    };
+    CPPUNIT_ASSERT_EQUAL(std::string("10.0.0.1 6381"), target("ASK 3999 10.0.0.1:6381"));
+    CPPUNIT_ASSERT_EQUAL(std::string("::1 6381"), target("ASK 3999 ::1:6381"));
+    CPPUNIT_ASSERT_EQUAL(std::string("::1 6381"), target("ASK 3999 [::1]:6381"));
+    CPPUNIT_ASSERT_EQUAL(std::string("asked 6381"), target("ASK 3999 :6381"));
+    for (const char* const wrong : {"ASK ", "ASK 3999 host", "ASK 3999 host:", "ASK 1 h:70000"}) {
+      CPPUNIT_ASSERT_EQUAL(std::string("none"), target(wrong));
+    }
   }
 };
 
