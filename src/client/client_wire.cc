@@ -105,15 +105,6 @@ TwoPcStatus twopc_of(const kv_twopc_status& wire) {
   return twopc;
 }
 
-void take_failure(int status, const kv_failure& failure, const std::string& server,
-                  Outcome* outcome) {
-  outcome->status = failure_of_answer(status, failure, server);
-  outcome->replica = ReplicaId{failure.replica};
-  if (failure.extension.revision == 1) {
-    outcome->position = failure.extension.kv_failure_extension_u.position;
-  }
-}
-
 template <typename WriteResult, typename Ok>
 WriteOutcome write_outcome(const WriteResult& result, const Ok& ok, const kv_partly_applied& partly,
                            const kv_failure& failed, const std::string& server) {
@@ -145,6 +136,15 @@ Status failure_of_answer(int status, const kv_failure& failure, const std::strin
       failure.replica == 0 ? server : fmt::format("replica {}, {}", failure.replica, server);
   const std::string_view advice = status == KV_USE_TCP ? kUseTcp : std::string_view();
   return {code_of(status), fmt::format("{} ({}){}", reason, where, advice)};
+}
+
+void take_failure(int status, const kv_failure& failure, const std::string& server,
+                  Outcome* outcome) {
+  outcome->status = failure_of_answer(status, failure, server);
+  outcome->replica = ReplicaId{failure.replica};
+  if (failure.extension.revision == 1) {
+    outcome->position = failure.extension.kv_failure_extension_u.position;
+  }
 }
 
 void fill_put(const OperationId& operation, std::string_view key, std::string_view value,

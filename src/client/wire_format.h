@@ -41,6 +41,9 @@ kv_read_options wire_read_options(const kv::ReadOptions& options);
 
 // The failure in a server's answer: its status, and its reason together with the server's name.
 Status failure_of_answer(int status, const kv_failure& failure, const std::string& server);
+// The same as an outcome, with the replica, and the position if the failure has one.
+void take_failure(int status, const kv_failure& failure, const std::string& server,
+                  Outcome* outcome);
 
 Entry entry_of(const kv_entry& entry);
 

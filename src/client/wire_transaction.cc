@@ -183,9 +183,7 @@ TransactOutcome outcome_of(const kv_transact_result& result, const std::string& 
   TransactOutcome outcome;
   outcome.server = server;
   if (number_of(result.status) != KV_OK) {
-    const kv_failure& failure = result.kv_transact_result_u.failure;
-    outcome.status = failure_of_answer(number_of(result.status), failure, server);
-    outcome.replica = ReplicaId{failure.replica};
+    take_failure(number_of(result.status), result.kv_transact_result_u.failure, server, &outcome);
     return outcome;
   }
   const kv_transact_ok& ok = result.kv_transact_result_u.ok;
@@ -201,9 +199,7 @@ PageOutcome outcome_of(const kv_range_result& result, const std::string& server)
   PageOutcome outcome;
   outcome.server = server;
   if (number_of(result.status) != KV_OK) {
-    const kv_failure& failure = result.kv_range_result_u.failure;
-    outcome.status = failure_of_answer(number_of(result.status), failure, server);
-    outcome.replica = ReplicaId{failure.replica};
+    take_failure(number_of(result.status), result.kv_range_result_u.failure, server, &outcome);
     return outcome;
   }
   const kv_range_ok& ok = result.kv_range_result_u.ok;

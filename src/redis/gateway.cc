@@ -75,16 +75,17 @@ void Gateway::read(std::shared_ptr<const kv::Transaction> transaction,
   constexpr std::size_t kResult = 3;
   Arguments arguments;
   append_transaction(*transaction, &arguments);
-  reads_.run(Script::kRead, std::move(arguments), options,
-             [done = std::move(done)](const Status& status, Position /*position*/,
-                                      const Reply& data) mutable {
-               if (!status.ok()) {
-                 done(status, {});
-                 return;
-               }
-               const replica::WriteResult result = write_result_of(data[kResult], true);
-               done(result.status, result.applied);
-             });
+  reads_.run(
+      Script::kRead, std::move(arguments), options,
+      [done = std::move(done)](const Status& status, Position position, const Reply& data) mutable {
+        if (!status.ok()) {
+          kv::Applied nothing;
+          nothing.position = position;
+          return done(status, nothing);
+        }
+        const replica::WriteResult result = write_result_of(data[kResult], true);
+        done(result.status, result.applied);
+      });
 }
 
 void Gateway::scan(kv::Scan scan, bool /*may_follow*/, const kv::ReadOptions& options,
@@ -99,9 +100,10 @@ void Gateway::scan(kv::Scan scan, bool /*may_follow*/, const kv::ReadOptions& op
              [done = std::move(done), scan = std::move(scan)](
                  const Status& status, Position position, const Reply& data) mutable {
                Result<kv::ScanPage> page = status.ok() ? page_of(scan, data) : status;
-               if (!page.ok()) return done(page.status(), {});
-               page.value().position = position;
-               done(status, std::move(page).value());
+               const Status outcome = page.ok() ? Status() : page.status();
+               kv::ScanPage read = page.ok() ? std::move(page).value() : kv::ScanPage();
+               read.position = position;
+               done(outcome, std::move(read));
              });
 }
 

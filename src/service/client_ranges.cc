@@ -41,7 +41,11 @@ void read_page(api::Requests& requests, RangeCall call, rpc::Reply<kv_range_resu
                                                           const kv::ScanPage& page) mutable {
     if (shared->has_room(status.ok() ? wire::size_on_wire(page) : 0)) {
       if (status.ok()) return send_page(requests, call.listing, page, *shared);
-      return send_failure(*shared, kRangeArms, status, requests.cluster().self);
+      // Where states are kept, it is a state that is gone, and no write.
+      const Position seen =
+          requests.backend().keeps_states() ? 0 : api::used_options(call.options).seen;
+      return send_failure(*shared, kRangeArms, status, requests.cluster().self,
+                          position_after_loss(status, seen, page.position));
     }
     if (status.ok() && page.more && !call.listing.one_page && requests.backend().keeps_states()) {
       call.listing.scan.at = page.position;

@@ -62,9 +62,10 @@ void run_transaction(api::Requests& requests, api::Transact request,
                      rpc::Reply<kv_transact_result> reply) {
   const api::Caller caller = caller_of(reply);
   api::Transact again = kv::only_reads(*request.transaction) ? request : api::Transact();
+  const Position seen = api::used_options(request.options).seen;
   requests.transact(
       caller, std::move(request),
-      [&requests, again = std::move(again), reply = std::move(reply)](
+      [&requests, seen, again = std::move(again), reply = std::move(reply)](
           const Status& status, const kv::Applied& applied) mutable {
         const bool has_result = status.ok() && applied.result != nullptr;
         if (again.transaction != nullptr &&
@@ -76,7 +77,8 @@ void run_transaction(api::Requests& requests, api::Transact request,
         } else if (status.ok()) {
           send_steps(reply, applied, requests.cluster().self);
         } else {
-          send_failure(reply, kTransactArms, status, requests.cluster().self);
+          send_failure(reply, kTransactArms, status, requests.cluster().self,
+                       position_after_loss(status, seen, applied.position));
         }
       });
 }

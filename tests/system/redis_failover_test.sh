@@ -78,6 +78,26 @@ expect_match 'the losses' "$losses" '^[1-9][0-9]* acknowledged writes are lost, 
 expect_match 'the log' "$(<"gateway.${gateways[0]}.log")" \
   "the Redis primary is 127.0.0.1:$replica.*Redis has lost writes: the primary 127.0.0.1:$replica"
 
+step 'after a loss, a client is told once, whatever it calls next'
+told=0
+for call in 'incr n' 'get n m' 'get --prefix n'; do
+  mkfifo "calls.$((++told))"
+  start_process "told.$told.log" bash -c 'exec "$@" <"$0"' "calls.$told" \
+    "$RKV" -s "127.0.0.1:${gateways[0]}" shell
+  exec {calls}>"calls.$told"
+  echo "put mark-$told x" >&"$calls"
+  has_mark() { [[ -n $(redis "$replica" get "rkv/mark-$told") ]]; }
+  wait_until "$deadline" has_mark || fail 'the client does not write'
+  # Redis forgets that write, as in a failover.
+  redis "$replica" decr rkv:position >/dev/null
+  redis "$replica" set rkv:epoch '1 other' >/dev/null
+  expect_status 0 at "${gateways[1]}" put n 1
+  printf '%s\n' "$call" "$call" "$call" >&"$calls"
+  exec {calls}>&-
+  wait_for_end "$pid"
+  expect_equal "notices of '$call'" "$(grep -c 'has lost writes' "told.$told.log")" 1
+done
+
 step 'the former primary comes back: it is not used, and status says what to do'
 start_redis "$primary"
 says_what_to_do() {
