@@ -7,6 +7,8 @@
 #   make mutants          plants bugs in what is simulated, and says how each is found
 #   make chaos            kills, pauses, cut links, power cuts, bad disks, failing roles: ROUNDS=n,
 #                         CHAOS_TESTS="crash pause ..." for some of them
+#   make redis-nemesis    gateways to real Redis servers under resharding, failovers, kills and
+#                         pauses: MINUTES=5 REDIS=redis-server SEED=n
 #   make check-packages   make deb, and the packages on bare hosts with systemd, as root
 #   make check-containers make deb, and scripts/docker with a real engine, as root
 #   make failover         how long nobody can write after the leader is gone: KILLS=100
@@ -96,7 +98,7 @@ build/released/%/rkv: tests/system/released/build.sh tests/system/released/%.nam
 include-rules:
 	python3 tests/include_rules.py
 
-.PHONY: unit scenarios sim sim-many mutants chaos failover attacks
+.PHONY: unit scenarios sim sim-many mutants chaos failover redis-nemesis attacks
 .PHONY: fuzz fuzz-run fuzz-merge bench bench-rpc bench-replicated
 
 unit: $(BUILD)/tests
@@ -167,6 +169,9 @@ chaos: all $(CHECK_PROGRAMS)
 	BUILD=$(BUILD) CHAOS_ROUNDS=$(or $(ROUNDS),10) bash tests/system/chaos/run.sh $(CHAOS_TESTS)
 failover: all $(CHECK_PROGRAMS)
 	BUILD=$(BUILD) CHAOS_KILLS=$(or $(KILLS),100) bash tests/system/chaos/run.sh failover
+redis-nemesis: all $(BUILD)/tests
+	BUILD=$(BUILD) python3 -B tests/system/redis_nemesis/main.py $(MINUTES:%=--minutes %) \
+	  $(REDIS:%=--redis %) $(SEED:%=--seed %)
 
 # Stock libtirpc fails most of them: that is what the table says, and no error here.
 attacks: all $(CHECK_PROGRAMS)
