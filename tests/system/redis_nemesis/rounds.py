@@ -82,7 +82,7 @@ class Round:
             for writer in load.writers:
                 gaps.check_told(writer.calls)
                 if self.fault.is_sharp:
-                    verdicts.check_told_once(writer.calls)
+                    gaps.check_told_once(writer.calls)
             self.check_linearizable('left', gaps.what_is_left(calls))
         return collections.Counter({
             'operations': len(calls),

@@ -137,14 +137,6 @@ def check_nobody_is_told(calls):
             raise Violation(f'a client is told of lost writes without a cause\n{text_of(call)}')
 
 
-def check_told_once(calls):
-    """A client that has been told of a loss may go on."""
-    told = [call for call in calls if TOLD in call['said']]
-    if len(told) > 1:
-        raise Violation(f'a client is told {len(told)} times of one loss\n'
-                        f'{text_of(told[0])}\n{text_of(told[1])}')
-
-
 class Gaps:
     """The revisions that a failover of one primary has lost, from the value of rkv:lost."""
 
@@ -166,6 +158,15 @@ class Gaps:
             elif seen and is_answered(call) and call.get('slot'):
                 raise Violation('a client has seen a lost write, and goes on without being told\n'
                                 f'{text_of(seen)}\n{text_of(call)}')
+
+    def check_told_once(self, calls):
+        """A client that has been told may go on, once the new primary has begun its epoch."""
+        before_epochs = {before for before, _ in self.pairs}
+        told = [call for call in calls
+                if TOLD in call['said'] and call.get('slot') not in before_epochs]
+        if len(told) > 1:
+            raise Violation(f'a client is told {len(told)} times of one loss\n'
+                            f'{text_of(told[0])}\n{text_of(told[1])}')
 
     def what_is_left(self, calls):
         """The calls that must be linearizable. A former primary may have answered the reads."""
