@@ -174,9 +174,13 @@ pid_of() {
 runs() { pid_of "$1" >/dev/null; }
 is_gone() { ! runs "$1"; }
 
+process_is_paused() {   # pid
+  grep -q '^State:[[:space:]]*[Tt]' "/proc/$1/status" 2>/dev/null
+}
+
 is_paused() {
   local pid
-  pid=$(pid_of "$1") && grep -q '^State:[[:space:]]*[Tt]' "/proc/$pid/status" 2>/dev/null
+  pid=$(pid_of "$1") && process_is_paused "$pid"
 }
 is_not_paused() { ! is_paused "$1"; }
 

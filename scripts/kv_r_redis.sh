@@ -7,7 +7,7 @@
 # ID/redis.conf and ID/sentinel.conf are theirs, and they change them. $dir/redis has the word
 # "elsewhere" if start was given --redis: then these servers do not exist.
 
-readonly sentinel_distance=10000 sentinel_name=rkv
+readonly sentinel_distance=10000 sentinel_name=rkv redis_answer_s=2
 
 uses_redis() { [[ -f $dir/redis ]]; }
 has_redis_servers() { uses_redis && [[ $(<"$dir/redis") != elsewhere ]]; }
@@ -90,6 +90,11 @@ redis_pid_of() {   # id, redis or sentinel
   echo "$pid"
 } 2>/dev/null
 
+redis_is_paused() {   # id
+  local pid
+  pid=$(redis_pid_of "$1" redis) && process_is_paused "$pid"
+}
+
 redis_is_gone() { ! redis_pid_of "$1" redis >/dev/null && ! redis_pid_of "$1" sentinel >/dev/null; }
 
 launch_server() {   # id, redis or sentinel, option...
@@ -105,6 +110,9 @@ launch_server() {   # id, redis or sentinel, option...
 # A Sentinel learns of replicas when it asks the primary, which it does seldom. So they come first.
 launch_redis() {   # id...
   local id
+  for id; do
+    ! redis_is_paused "$id" || fail "the Redis server of replica $id is paused; see resume"
+  done
   for id; do
     write_redis_files "$id"
     launch_server "$id" redis
@@ -123,8 +131,10 @@ after $timeout s: $(tail -n 1 "$dir/$id/redis.log")"
   fi
 }
 
+# Prints nothing if the server does not answer in time. redis-cli itself would wait for ever.
 redis_at() {   # id, port, arguments...
-  redis-cli -h "${host_of[$1]}" -p "$2" "${@:3}" 2>/dev/null | tr -d '\r'
+  timeout "$redis_answer_s" redis-cli -h "${host_of[$1]}" -p "$2" "${@:3}" </dev/null 2>/dev/null |
+    tr -d '\r'
 }
 
 # Whether a Redis server is the primary, or a replica that has its data; or waits for a primary that
@@ -174,9 +184,11 @@ stop_redis() {   # id...
 list_redis() {
   local id pid state
   for id in "${local_ids[@]}"; do
-    pid=- state=stopped
+    state=stopped
     [[ ! -f $dir/$id/redis.pid ]] || state=dead
-    if pid=$(redis_pid_of "$id" redis); then
+    if pid=$(redis_pid_of "$id" redis) && process_is_paused "$pid"; then
+      state=paused
+    elif [[ -n $pid ]]; then
       state=$(redis_at "$id" "$(redis_port_of "$id")" role | head -n 1)
       [[ $state != master ]] || state=primary
       [[ $state != slave ]] || state=replica

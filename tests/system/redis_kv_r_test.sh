@@ -36,6 +36,19 @@ wait_until "$deadline" is_copy || fail "it is no replica: $(kv_r status)"
 expect_status 0 rkv_at "$first" get key
 expect_equal 'the value' "$output" 'another value'
 
+step 'status ends although a server is paused, or gives no answer'
+expect_status 0 kv_r pause "$first"
+expect_status 3 kv_r status
+expect_match 'the status' "$output" "R$first [^R]* paused"
+expect_status 1 kv_r start
+expect_match 'stderr' "$error" "replica $first is paused"
+expect_status 0 kv_r resume "$first"
+port=$(awk -v id="$first" '$1 == id { print $4 }' replicas.conf)
+expect_status 0 redis-cli -p "$port" client pause 600000 all
+expect_status 0 kv_r status
+expect_match 'the status' "$output" "R$first [^R]* running, no answer"
+expect_status 0 kv_r kill "$first"
+
 step 'refused: another replication with these data; clean removes them'
 expect_status 1 kv_r start --replication paxos
 expect_match 'stderr' "$error" 'is that of Redis'
