@@ -8,6 +8,8 @@
 # "elsewhere" if start was given --redis: then these servers do not exist.
 
 readonly sentinel_distance=10000 sentinel_name=rkv redis_answer_s=2
+# A busy primary can be silent for a second, and a needless failover may lose writes.
+readonly down_after_ms=3000
 
 uses_redis() { [[ -f $dir/redis ]]; }
 has_redis_servers() { uses_redis && [[ $(<"$dir/redis") != elsewhere ]]; }
@@ -77,7 +79,7 @@ write_redis_files() {   # id
     "bind ${host_of[$id]}" "protected-mode $protected" "dir \"$dir/$id\"" \
     'sentinel resolve-hostnames yes' \
     "sentinel monitor $sentinel_name ${host_of[$first]} $(redis_port_of "$first")\
- $((${#ids[@]} / 2 + 1))" "sentinel down-after-milliseconds $sentinel_name 1000" \
+ $((${#ids[@]} / 2 + 1))" "sentinel down-after-milliseconds $sentinel_name $down_after_ms" \
     "sentinel failover-timeout $sentinel_name 5000" >"$dir/$id/sentinel.conf"
 }
 

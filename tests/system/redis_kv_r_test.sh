@@ -17,6 +17,9 @@ done
 expect_status 0 kv_r status
 expect_equal 'the state' "$(state R1)" 'running, primary'
 expect_equal 'the state' "$(state R2)" 'running, replica'
+port=$(awk '$1 == 1 { print $4 + 10000 }' replicas.conf)
+expect_match 'the patience of a Sentinel' "$(redis-cli -p "$port" sentinel master rkv | xargs)" \
+  ' down-after-milliseconds 3000 '
 expect_status 0 kv_r stop
 expect_equal 'the state' "$(state 1) $(state R1)" 'stopped  stopped '
 [[ -z $(pgrep -f "$test_directory/cluster/") ]] || fail 'a server is left behind'
