@@ -29,6 +29,8 @@ usage: kv_r.sh [-f REPLICAS.CONF] [-d DIR] [--ssh] COMMAND
   restart ID         stop the replica if it runs, and start it with the options it had
   pause ID           hold the replica (SIGSTOP)
   resume ID          let it go on
+  promote ID         under redis, with all replicas stopped: make the copy of this replica the
+                     primary. At the next start, all others take its data in place of theirs
   logs [ID]          the log of one replica, or the ends of all
   clean [--yes]      remove all data and logs, of healthy replicas too; refused while a replica
                      runs. On a terminal it asks first, unless --yes is given
@@ -47,6 +49,13 @@ With --replication redis, start also runs a Redis server for each replica of the
 for other replicas, and a Sentinel 10000 ports above. So every host has a copy of the data, and the
 Sentinels replace a dead primary. status lists the Redis servers too, and the other commands are for
 rkvd and its Redis together. With --redis HOST:PORT,... they are others' servers, and not touched.
+
+A replica that has lost the data of its Redis gets a new copy. If it is the primary, start and
+restart refuse, because the others would copy its empty state; promote is the way on.
+
+A new cluster of Redis that is not wholly on loopback gets a password, in DIR/redis-password.
+With --ssh, all hosts get it. Without, run start on the host of the first replica, copy that file
+into DIR on each other host, and run start there. --cluster-id is not needed.
 
   $KV_R_TIMEOUT is how many seconds start, stop and restart wait for a replica (20). $RKVD and
   $RKV name the programs; without them they are looked for in build/, then beside kv_r.sh, then
@@ -261,6 +270,11 @@ command_restart() {
   need_local_id "$@"
   [[ -e $dir/to-create-$1 ]] || uses_redis || has_data "$1" ||
     fail "replica $1 has lost its data, $dir/$1/data. $after_a_loss"
+  if has_redis_servers; then
+    need_redis_programs
+    check_redis_here "$1"
+    [[ -f $dir/$1/options ]] || fail "replica $1 has lost its options, $dir/$1/options: use start"
+  fi
   stop_replicas "$1"
   stop_redis "$1"
   ! has_redis_servers || launch_redis "$1"
@@ -280,6 +294,15 @@ command_resume() {
   ! has_redis_servers || signal_redis CONT "$1"
   signal CONT "$1"
   wait_until "$timeout" is_not_paused "$1" || fail "replica $1 is still paused after $timeout s"
+}
+
+command_promote() {
+  need_replica "$@"
+  has_redis_servers || [[ -n $redis_password ]] ||
+    fail "promote is for the Redis servers of start --replication redis, and $dir has none"
+  need_redis_programs
+  promote_here "$1"
+  echo "replica $1 is the primary at the next start"
 }
 
 command_logs() {
@@ -317,7 +340,8 @@ command_clean() {
     is_gone "$id" && redis_is_gone "$id" || fail "replica $id runs; stop it first"
   done
   # Is there anything of kv_r.sh's here?
-  [[ -f $dir/cluster-id || -f $dir/sent-replicas.conf ]] || uses_redis || return 0
+  [[ -f $dir/cluster-id || -f $dir/sent-replicas.conf || -f $dir/redis-password ]] ||
+    uses_redis || return 0
   for id in "${local_ids[@]}"; do
     ! has_data "$id" || with+=("$id")
   done
@@ -325,7 +349,8 @@ command_clean() {
   for id in "${local_ids[@]}"; do
     rm -rf -- "${dir:?}/$id" "$dir/to-create-$id" "$dir/to-join-$id" || exit 1
   done
-  files=(cluster-id restore-revision redis replicas-file replicas.conf sent-replicas.conf lock)
+  files=(cluster-id restore-revision redis redis-new redis-password redis-password.new
+    replicas-file replicas.conf sent-replicas.conf lock)
   rm -f "${files[@]/#/"$dir/"}"
   rmdir --ignore-fail-on-non-empty "$dir"
 }
@@ -371,8 +396,8 @@ case $command in
   help) usage; exit 0 ;;
   demo) ((over_ssh == 0)) || usage_error 'demo is for this host alone'
     command_demo "$@" ;;
-  add | start | stop | status | kill | restart | pause | resume | logs | clean) ;;
-  survey | prepare | join | adopt)   # steps of start --ssh and add --ssh
+  add | start | stop | status | kill | restart | pause | resume | promote | logs | clean) ;;
+  survey | prepare | prepare_redis | join | adopt)   # steps of start --ssh and add --ssh
     [[ -n ${KV_R_STEP:-} ]] || usage_error "there is no command $command" ;;
   *) usage_error "there is no command $command" ;;
 esac
@@ -390,9 +415,12 @@ if ((over_ssh)); then
   exit "$worst"
 fi
 
-[[ -z $sent_replicas ]] || end_with_ssh
+if [[ -n $sent_replicas ]]; then
+  receive_secrets
+  end_with_ssh
+fi
 find_programs rkvd rkv
-if [[ $command == start || $command == prepare || $command == add || $command == join ]]; then
+if [[ $command == start || $command == prepare* || $command == add || $command == join ]]; then
   mkdir -p "$dir" || fail "cannot make $dir"
 fi
 dir=$(readlink -m "$dir")
@@ -409,4 +437,5 @@ fi
 read_replicas_file
 [[ -z $sent_replicas ]] || ((${#local_ids[@]} > 0)) ||
   fail "none of the replicas of the file has an address of this host, $(hostname)"
+[[ $command == clean ]] || read_redis_password
 "command_$command" "$@"

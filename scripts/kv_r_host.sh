@@ -312,10 +312,14 @@ launch() {
   ! is_created "$id" || forget_restore "$id"
   mapfile -d '' options <"$dir/$id/options"
   [[ ! -f $dir/to-join-$id ]] || cluster=(--join "$(<"$dir/to-join-$id")")
-  if [[ -e $dir/to-create-$id ]] && ! is_created "$id"; then
+  if uses_redis; then
+    data=()
+  elif [[ -e $dir/to-create-$id ]] && ! is_created "$id"; then
     options+=(--create --cluster-id "$(<"$dir/cluster-id")")
   fi
-  ! uses_redis || data=()
+  if has_redis_servers && [[ -n $redis_password ]]; then
+    local -x RKVD_REDIS_PASSWORD=$redis_password
+  fi
   setsid "$rkvd" --id "$id" "${cluster[@]}" "${data[@]}" "${options[@]}" </dev/null \
     >>"$dir/$id/log" 2>&1 8<&- 9>&- &
   disown

@@ -5,11 +5,14 @@
 #
 # Below $dir: redis is there from such a start until clean. ID/data belongs to the Redis server,
 # ID/redis.conf and ID/sentinel.conf are theirs, and they change them. $dir/redis has the word
-# "elsewhere" if start was given --redis: then these servers do not exist.
+# "elsewhere" if start was given --redis: then these servers do not exist. redis-new is there from
+# the creation of the cluster until the servers here have started. redis-password has the password
+# of all servers and Sentinels, if the cluster has one.
 
 readonly sentinel_distance=10000 sentinel_name=rkv redis_answer_s=2
 # A busy primary can be silent for a second, and a needless failover may lose writes.
 readonly down_after_ms=3000
+redis_password=''
 
 uses_redis() { [[ -f $dir/redis ]]; }
 has_redis_servers() { uses_redis && [[ $(<"$dir/redis") != elsewhere ]]; }
@@ -18,39 +21,82 @@ redis_port_of() {   # id
   awk -v id="$1" '$1 == id { print $4 }' <<<"$replicas_list"
 }
 
+sentinel_port_of() {   # id
+  echo $(($(redis_port_of "$1") + sentinel_distance))
+}
+
+host_for_list() {   # id
+  [[ ${host_of[$1]} == *:* ]] && echo "[${host_of[$1]}]" || echo "${host_of[$1]}"
+}
+
+all_are_local() { ((${#local_ids[@]} == ${#ids[@]})); }
+
+# ---- start -------------------------------------------------------------------------------------
+
 # Sets $replication and $redis_is_elsewhere from the options of start.
-look_for_redis() {   # option...
-  local before=''
+read_redis_options() {   # option...
+  local option before=''
   replication='' redis_is_elsewhere=0
   for option; do
     [[ $before != --replication ]] || replication=$option
     case $option in
       --replication=*) replication=${option#*=} ;;
-      --redis | --redis=*) redis_is_elsewhere=1 ;;
+      --redis | --redis=* | --redis-cluster | --redis-cluster=*) redis_is_elsewhere=1 ;;
     esac
     before=$option
   done
-  uses_redis || return 0
+}
+
+# Makes redis the replication of this start.
+keep_to_redis() {   # where the data is
   [[ ${replication:-redis} == redis ]] ||
-    fail "the data in $dir is that of Redis: start with another -d DIR, or clean first"
+    fail "the data $1 is that of Redis: start with another -d DIR, or clean first"
   [[ -n $replication ]] || rkvd_options+=(--replication redis)
   replication=redis
+}
+
+look_for_redis() {   # option...
+  read_redis_options "$@"
+  ! is_mark_of_failed_start || rm -f "$dir/redis"
+  ! uses_redis || keep_to_redis "in $dir"
+}
+
+# Version 0.1.0 left $dir/redis, and nothing else, when there was no redis-server.
+is_mark_of_failed_start() {
+  local folders=("$dir"/*/)
+  uses_redis && [[ ! -d ${folders[0]} && ! -f $dir/replicas-file && ! -f $dir/redis-new ]]
+}
+
+has_redis_programs() { [[ -n $(type -P redis-server) && -n $(type -P redis-cli) ]]; }
+
+need_redis_programs() {
+  has_redis_programs ||
+    fail 'there is no redis-server or no redis-cli; on Debian: apt-get install redis-server'
+}
+
+refuse_other_data() {
+  local id
+  ! uses_redis || return 0
+  for id in "${local_ids[@]}"; do
+    ! has_data "$id" || fail "$dir/$id/data is not that of Redis: start with another -d DIR"
+  done
 }
 
 # Starts the Redis servers of this host, and adds to $rkvd_options where they are.
 prepare_redis() {
   local id list=() copies=1
-  if ! uses_redis; then
-    for id in "${local_ids[@]}"; do
-      ! has_data "$id" || fail "$dir/$id/data is not that of Redis: start with another -d DIR"
-    done
-    ((redis_is_elsewhere)) && echo elsewhere >"$dir/redis" || echo here >"$dir/redis"
-  fi
-  has_redis_servers || return 0
-  [[ -n $(type -P redis-server) ]] ||
-    fail 'there is no redis-server; on Debian: apt-get install redis-server'
+  refuse_other_data
+  uses_redis || ((!redis_is_elsewhere)) || echo elsewhere >"$dir/redis"
+  ! uses_redis || has_redis_servers || return 0
+  need_redis_programs
+  uses_redis || create_or_join_redis
+  check_redis_here ''
+  echo here >"$dir/redis" || exit 1
+  [[ -n $redis_password ]] || is_on_loopback ||
+    echo "kv_r.sh: the Redis servers and Sentinels of this cluster have no password; see \
+docs/redis.txt" >&2
   for id in "${ids[@]}"; do
-    list+=("$(host_for_list "$id"):$(($(redis_port_of "$id") + sentinel_distance))")
+    list+=("$(host_for_list "$id"):$(sentinel_port_of "$id")")
   done
   ((${#ids[@]} > 1)) || copies=0
   rkvd_options+=(--redis "$(IFS=,; echo "${list[*]}")" --redis-sentinel "$sentinel_name"
@@ -58,30 +104,313 @@ prepare_redis() {
   launch_redis "${local_ids[@]}"
 }
 
-host_for_list() {   # id
-  [[ ${host_of[$1]} == *:* ]] && echo "[${host_of[$1]}]" || echo "${host_of[$1]}"
+# Decides what a start in a new $dir is. On several hosts, only the host of the first replica
+# creates a cluster, and only with a password that it draws. So a host that has lost all of $dir
+# cannot empty the others: they do not know the new password. With the old one, it joins them.
+create_or_join_redis() {
+  local id answer first=${ids[0]} answering=''
+  if ! all_are_local; then
+    [[ -z $redis_password ]] || return 0
+    for id in "${ids[@]}"; do
+      answer=$(sentinel_at "$id" master "$sentinel_name")
+      [[ $answer != *config-epoch* ]] || return 0   # a cluster without a password
+      [[ -z $answer ]] || answering=$id
+    done
+    [[ -z $answering ]] || fail "the cluster runs on ${host_of[$answering]} and has a password: \
+copy redis-password from its directory there to $dir, and start again"
+    [[ ${local_ids[0]} == "$first" ]] || fail "there is no $dir/redis-password: copy it from a \
+host that has it. A new cluster is started on ${host_of[$first]} first, which makes that file"
+  fi
+  [[ -n $redis_password ]] || is_on_loopback || redis_password=$(draw_password)
+  save_redis_password
+  : >"$dir/redis-new" && echo here >"$dir/redis" || exit 1
+  all_are_local || echo "The cluster is new. Copy $dir/redis-password into the directory of \
+kv_r.sh on each other host, and run start there. If those hosts have data already, run stop and \
+clean here instead, and copy their file to this host."
 }
 
-# Replica 1 of the file is the first primary. Redis and Sentinel keep later changes in these files.
-write_redis_files() {   # id
-  local id=$1 first=${ids[0]} port protected=no
-  port=$(redis_port_of "$id")
-  ! is_local_address "${host_of[$id]}" || [[ ${host_of[$id]} != 127.* ]] || protected=yes
-  mkdir -p "$dir/$id/data" || fail "cannot make $dir/$id/data"
-  if [[ ! -f $dir/$id/redis.conf ]]; then
-    {
-      printf '%s\n' "port $port" "bind ${host_of[$id]}" "protected-mode $protected" \
-        "dir \"$dir/$id/data\"" 'appendonly yes' 'save ""' 'repl-diskless-sync-delay 0'
-      [[ $id == "$first" ]] || echo "replicaof ${host_of[$first]} $(redis_port_of "$first")"
-    } >"$dir/$id/redis.conf"
-  fi
-  [[ -f $dir/$id/sentinel.conf ]] || printf '%s\n' "port $((port + sentinel_distance))" \
-    "bind ${host_of[$id]}" "protected-mode $protected" "dir \"$dir/$id\"" \
-    'sentinel resolve-hostnames yes' \
-    "sentinel monitor $sentinel_name ${host_of[$first]} $(redis_port_of "$first")\
- $((${#ids[@]} / 2 + 1))" "sentinel down-after-milliseconds $sentinel_name $down_after_ms" \
-    "sentinel failover-timeout $sentinel_name 5000" >"$dir/$id/sentinel.conf"
+# ---- the password ------------------------------------------------------------------------------
+
+is_on_loopback() {
+  local id
+  for id in "${ids[@]}"; do
+    [[ ${host_of[$id]} =~ ^(127(\.[0-9]+){3}|::1|localhost)$ ]] || return 1
+  done
 }
+
+draw_password() {
+  od -An -N32 -tx1 /dev/urandom | tr -d ' \n'
+}
+
+# Sets $redis_password. If its file is lost, the files of the servers still have it.
+read_redis_password() {
+  if [[ -f $dir/redis-password ]]; then
+    redis_password=$(<"$dir/redis-password") || exit 1
+  elif has_redis_servers; then
+    redis_password=$(sed -nE 's/^requirepass "?([0-9a-f]{64})"?$/\1/p' "$dir"/*/redis.conf \
+      2>/dev/null | head -n 1)
+  fi
+}
+
+# A file that was copied by hand may be damaged, or readable by others.
+save_redis_password() {
+  [[ -n $redis_password || -f $dir/redis-password ]] || return 0
+  [[ $redis_password =~ ^[0-9a-f]{64}$ ]] ||
+    fail "$dir/redis-password does not have 64 hexadecimal digits: copy it again, or remove it"
+  write_private_file "$dir/redis-password" "$redis_password"
+}
+
+# Replaces a file in one step. Only its owner can read it.
+write_private_file() {   # file, line...
+  rm -f "$1.new"
+  (umask 077 && printf '%s\n' "${@:2}" >"$1.new") || fail "cannot write $1"
+  mv "$1.new" "$1" || exit 1
+}
+
+# ---- who has data, and who is the primary ------------------------------------------------------
+# Replicas of Redis copy their primary, even an empty one. So a server without data starts only as a
+# replica of a primary that has data. The one exception is the first start of a cluster.
+
+# What is known of the servers, by replica: "copy", "empty", or "memory" for a server that runs
+# without its files; when the copy was written last; and whether its conf files are missing.
+declare -A redis_content=() redis_written=() redis_lacks_files=()
+# The primary, and the epoch in which Sentinels chose it. The highest epoch holds.
+primary='' primary_epoch=-1
+
+# Prints when the data of a server was written last; fails if the server would start empty. With
+# appendonly, Redis reads no dump.rdb.
+time_of_redis_data() {   # id
+  local data=$dir/$1/data files
+  files=("$data"/appendonlydir/*)
+  if grep -qs '^appendonly no' "$dir/$1/redis.conf"; then
+    files=("$data/dump.rdb")
+  elif [[ -f $data/appendonly.aof ]]; then   # Redis 6
+    files=("$data/appendonly.aof")
+  elif [[ ! -s $data/appendonlydir/appendonly.aof.manifest ]]; then
+    return 1
+  fi
+  stat -c %.6Y "${files[@]}" 2>/dev/null | tr -d ., | sort -n | tail -n 1 | grep .
+}
+
+# Prints the replica whose Redis server has this address. Sentinels write numbers in place of names.
+replica_at() {   # host, port
+  local id
+  for id in "${ids[@]}"; do
+    [[ $(redis_port_of "$id") == "$2" ]] || continue
+    if [[ ${host_of[$id]} == "$1" || $'\n'$(getent ahosts "${host_of[$id]}") == *$'\n'"$1 "* ]]
+    then
+      echo "$id"
+      return
+    fi
+  done
+}
+
+# Prints what the files of this host say, as lines for note_redis_fact.
+redis_facts() {   # the replica that is about to be stopped, or nothing
+  local id time epoch host port
+  for id in "${local_ids[@]}"; do
+    if time=$(time_of_redis_data "$id"); then
+      echo "content $id copy $time"
+    elif [[ $id != "${1:-}" ]] && redis_pid_of "$id" redis >/dev/null; then
+      echo "content $id memory"
+    else
+      echo "content $id empty"
+    fi
+    [[ -s $dir/$id/redis.conf && -s $dir/$id/sentinel.conf ]] || echo "lacks-files $id"
+    [[ -s $dir/$id/sentinel.conf ]] || continue
+    read -r epoch host port < <(awk '$2 == "monitor" { gsub(/"/, ""); address = $4 " " $5 }
+      $2 == "config-epoch" { epoch = $4 }
+      END { print (epoch == "" ? 0 : epoch), address }' "$dir/$id/sentinel.conf")
+    echo "primary $epoch $(replica_at "$host" "$port")"
+  done
+}
+
+# Prints whom the running Sentinels take for the primary, as lines for note_redis_fact.
+sentinel_facts() {
+  local id fields pattern=' ip ([^ ]+) port ([0-9]+) .* config-epoch ([0-9]+) '
+  for id in "${ids[@]}"; do
+    fields=$(sentinel_at "$id" master "$sentinel_name")
+    # During a failover, a Sentinel names the new epoch with the former primary.
+    [[ $fields != *failover_in_progress* && $fields =~ $pattern ]] || continue
+    echo "primary ${BASH_REMATCH[3]} $(replica_at "${BASH_REMATCH[@]:1:2}")"
+  done
+}
+
+note_redis_fact() {   # the words of a line
+  case $1 in
+    content) redis_content[$2]=$3 redis_written[$2]=${4:-0} ;;
+    lacks-files) redis_lacks_files[$2]=1 ;;
+    primary) (($2 <= primary_epoch)) || primary_epoch=$2 primary=${3:-} ;;
+  esac
+}
+
+note_redis_facts() {
+  local words
+  while read -ra words; do
+    note_redis_fact "${words[@]}"
+  done
+}
+
+no_redis_has_data() { [[ ${redis_content[*]} != *copy* && ${redis_content[*]} != *memory* ]]; }
+
+# Whether one of these replicas must be told who the primary is.
+needs_primary() {   # id...
+  local id
+  for id; do
+    [[ ${redis_content[$id]:-} != empty && -z ${redis_lacks_files[$id]:-} ]] || return 0
+  done
+  return 1
+}
+
+# Prints the words that call kv_r.sh for this cluster, for advice.
+own_call() {
+  local words=("$script" -f "$replicas_file")
+  [[ ! $(type -P kv_r.sh) -ef $script ]] || words[0]=kv_r.sh
+  [[ -z $dir_as_given ]] || words+=(-d "$(realpath -ms -- "$dir_as_given")")
+  ((!over_ssh)) || words+=(--ssh)
+  [[ -n ${KV_R_CALL:-} ]] && echo "$KV_R_CALL" || printf '%q ' "${words[@]}"
+}
+
+# Ends kv_r.sh, and says how a copy becomes the primary.
+advise_promotion() {   # what is wrong
+  local id best='' text call
+  for id in "${ids[@]}"; do
+    [[ ${redis_content[$id]:-} == copy ]] || continue
+    [[ -n $best ]] && ((redis_written[$id] <= redis_written[$best])) || best=$id
+  done
+  text="The copy of replica $best was written last. To make it the primary"
+  for id in "${ids[@]}"; do
+    [[ -z $best && -z ${redis_content[$id]:-} ]] || continue
+    best=$id
+    text="The copies of other hosts cannot be seen from here. If replica $id has the latest, make \
+it the primary"
+  done
+  [[ -n $best ]] || fail "$1. Nothing is started: no other replica has a copy on its disk"
+  all_are_local || [[ $over_ssh == 1 || -n ${KV_R_CALL:-} ]] ||
+    text+=". Run each line on all hosts before the next one, and on ${host_of[$best]} first"
+  call=$(own_call)
+  fail "$1. Nothing is started. $text:
+  ${call}stop
+  ${call}promote $best
+  ${call}start --replication redis"
+}
+
+# Fails unless $primary is known and has not lost its data.
+check_primary() {
+  if no_redis_has_data && ((${#redis_content[@]} == ${#ids[@]})); then
+    fail "all replicas have lost the data of Redis. Put a copy back, or begin an empty cluster:
+  $(own_call)stop
+  $(own_call)clean
+  $(own_call)start --replication redis"
+  fi
+  [[ -n $primary ]] || ! no_redis_has_data ||
+    fail 'there is no data here, and no Sentinel names the primary: start the other hosts first'
+  [[ -n $primary ]] || advise_promotion 'no Sentinel and no sentinel.conf names the primary'
+  [[ ${redis_content[$primary]:-} != empty ]] ||
+    advise_promotion "replica $primary is the primary of Redis and has lost its data; the others \
+would copy it and lose theirs"
+}
+
+# Fails unless the servers of this host can start without harm. Sets $primary if one needs it.
+check_redis_here() {   # the one replica to restart, or '' for all
+  local id starting=("$1")
+  [[ -n $1 ]] || starting=("${local_ids[@]}")
+  save_redis_password
+  note_redis_facts < <(redis_facts "$1")
+  needs_primary "${starting[@]}" || return 0
+  if [[ -f $dir/redis-new && ${starting[0]} == "${ids[0]}" ]] && no_redis_has_data; then
+    primary=${ids[0]} primary_epoch=0
+    return
+  fi
+  note_redis_facts < <(sentinel_facts)
+  check_primary
+  [[ " ${starting[*]} " != *" $primary "* ]] || return 0
+  # Sentinels could choose an empty replica that still waits for its primary.
+  for id in "${starting[@]}"; do
+    [[ ${redis_content[$id]} != empty ]] || wait_until "$timeout" is_primary "$primary" ||
+      fail "replica $id has no data, and the primary of Redis, replica $primary, does not answer. \
+Try again when it runs, or when the Sentinels have chosen another one"
+  done
+}
+
+# ---- the files of the servers ------------------------------------------------------------------
+
+# Writes the files that are missing, for $primary. Redis and Sentinel keep later changes in them.
+write_redis_files() {   # id
+  local id=$1 protected=no common lines
+  [[ ${host_of[$id]} != 127.* && -z $redis_password ]] || protected=yes
+  common=("bind ${host_of[$id]}" "protected-mode $protected")
+  [[ -z $redis_password ]] || common+=("requirepass $redis_password")
+  mkdir -p "$dir/$id/data" || fail "cannot make $dir/$id/data"
+  if [[ ! -s $dir/$id/redis.conf ]]; then
+    lines=("port $(redis_port_of "$id")" "${common[@]}" "dir \"$dir/$id/data\"" 'appendonly yes'
+      'save ""' 'repl-diskless-sync-delay 0')
+    [[ -z $redis_password ]] || lines+=("masterauth $redis_password")
+    write_private_file "$dir/$id/redis.conf" "${lines[@]}" "$(replicaof_line "$id")"
+  elif [[ ${redis_content[$id]:-} == empty ]]; then
+    point_redis_at_primary "$id"   # its file may be from a time when it was the primary
+  fi
+  if [[ ! -s $dir/$id/sentinel.conf ]]; then
+    lines=("port $(sentinel_port_of "$id")" "${common[@]}" "dir \"$dir/$id\""
+      'sentinel resolve-hostnames yes'
+      "sentinel monitor $sentinel_name $(primary_address) $((${#ids[@]} / 2 + 1))"
+      "sentinel down-after-milliseconds $sentinel_name $down_after_ms"
+      "sentinel failover-timeout $sentinel_name 5000")
+    [[ -z $redis_password ]] || lines+=("sentinel auth-pass $sentinel_name $redis_password")
+    write_private_file "$dir/$id/sentinel.conf" "${lines[@]}" "$(epoch_lines)"
+  fi
+}
+
+primary_address() { echo "${host_of[$primary]} $(redis_port_of "$primary")"; }
+
+replicaof_line() {   # id
+  [[ $1 == "$primary" ]] || echo "replicaof $(primary_address)"
+}
+
+epoch_lines() {
+  echo "sentinel config-epoch $sentinel_name $primary_epoch"
+  echo "sentinel current-epoch $primary_epoch"
+}
+
+point_redis_at_primary() {   # id
+  local file=$dir/$1/redis.conf kept
+  kept=$(sed -E '/^(replicaof|slaveof) /d' "$file") || exit 1
+  write_private_file "$file" "$kept" "$(replicaof_line "$1")"
+}
+
+point_sentinel_at_primary() {   # id
+  local file=$dir/$1/sentinel.conf kept
+  kept=$(awk -v address="$(primary_address)" '$2 == "monitor" { $4 = address; $5 = $6; NF = 5 }
+    $2 !~ /^(known-replica|known-slave|config-epoch|current-epoch)$/' "$file") || exit 1
+  write_private_file "$file" "$kept" "$(epoch_lines)"
+}
+
+# Fails unless this replica can become the primary, as far as it is known here.
+check_promotion() {   # id
+  [[ ${redis_content[$1]:-copy} == copy ]] ||
+    fail "replica $1 has no data of Redis: as the primary it would empty the others"
+}
+
+# Makes a replica the primary in the files of this host. Its epoch is the time. So it is above the
+# epochs of all earlier failovers, also for a host that is down now.
+promote_here() {   # id
+  local id
+  for id in "${ids[@]}"; do
+    if ! redis_is_gone "$id" || [[ -n $(redis_at "$id" "$(redis_port_of "$id")" ping) ]]; then
+      fail "the Redis of replica $id runs; stop all replicas first"
+    fi
+  done
+  note_redis_facts < <(redis_facts)
+  check_promotion "$1"
+  primary=$1 primary_epoch=$((primary_epoch < EPOCHSECONDS ? EPOCHSECONDS : primary_epoch + 1))
+  for id in "${local_ids[@]}"; do
+    write_redis_files "$id"
+    point_redis_at_primary "$id"
+    point_sentinel_at_primary "$id"
+  done
+}
+
+# ---- processes ---------------------------------------------------------------------------------
 
 # The pid of a server if it runs: its output goes to the file of this replica.
 redis_pid_of() {   # id, redis or sentinel
@@ -103,8 +432,11 @@ launch_server() {   # id, redis or sentinel, option...
   local id=$1 what=$2
   shift 2
   ! redis_pid_of "$id" "$what" >/dev/null || return 0
-  setsid redis-server "$dir/$id/$what.conf" "$@" </dev/null >>"$dir/$id/$what.log" 2>&1 \
-    8<&- 9>&- &
+  (
+    # A server writes its conf file anew, with the mode that this mask leaves.
+    [[ -z $redis_password ]] || umask 077
+    exec setsid redis-server "$dir/$id/$what.conf" "$@"
+  ) </dev/null >>"$dir/$id/$what.log" 2>&1 8<&- 9>&- &
   disown
   echo $! >"$dir/$id/$what.pid"
 }
@@ -123,11 +455,12 @@ launch_redis() {   # id...
     wait_until "$timeout" has_state "$id" || fail "the Redis server of replica $id has no data \
 after $timeout s: $(tail -n 1 "$dir/$id/redis.log")"
   done
+  rm -f "$dir/redis-new"
   for id; do
     launch_server "$id" sentinel --sentinel
   done
   # The other hosts may come later.
-  if ((${#local_ids[@]} == ${#ids[@]})); then
+  if all_are_local; then
     wait_until "$timeout" sentinels_know_all "$@" ||
       fail "the Sentinels do not find one another and all replicas of Redis after $timeout s"
   fi
@@ -135,24 +468,38 @@ after $timeout s: $(tail -n 1 "$dir/$id/redis.log")"
 
 # Prints nothing if the server does not answer in time. redis-cli itself would wait for ever.
 redis_at() {   # id, port, arguments...
+  [[ -z $redis_password ]] || local -x REDISCLI_AUTH=$redis_password
   timeout "$redis_answer_s" redis-cli -h "${host_of[$1]}" -p "$2" "${@:3}" </dev/null 2>/dev/null |
     tr -d '\r'
 }
 
-# Whether a Redis server is the primary, or a replica that has its data; or waits for a primary that
-# is on another host.
+# Prints the answer as one line.
+sentinel_at() {   # id, arguments of SENTINEL...
+  redis_at "$1" "$(sentinel_port_of "$1")" sentinel "${@:2}" | paste -sd ' '
+}
+
+is_primary() {   # id
+  [[ $(redis_at "$1" "$(redis_port_of "$1")" role) == master* ]]
+}
+
+# Whether a Redis server is the primary, or a replica that has its data; or has a copy and waits for
+# a primary that is on another host. A replica that was empty must have its copy on the disk.
 has_state() {   # id
   local info
-  info=$(redis_at "$1" "$(redis_port_of "$1")" info replication)
-  [[ $info == *role:master* || $info == *master_link_status:up* ]] ||
-    { [[ $info == *role:slave* ]] && ((${#local_ids[@]} < ${#ids[@]})); }
+  info=$(redis_at "$1" "$(redis_port_of "$1")" info)
+  [[ $info != *role:master* ]] || return 0
+  if [[ ${redis_content[$1]:-} == empty ]]; then
+    [[ $info == *master_link_status:up* && $info == *aof_rewrite_in_progress:0* &&
+      $info == *aof_rewrite_scheduled:0* ]]
+  else
+    [[ $info == *master_link_status:up* ]] || { [[ $info == *role:slave* ]] && ! all_are_local; }
+  fi
 }
 
 sentinels_know_all() {   # id...
   local id fields others=$((${#ids[@]} - 1))
   for id; do
-    fields=$(redis_at "$id" "$(($(redis_port_of "$id") + sentinel_distance))" \
-      sentinel master "$sentinel_name" | paste -sd ' ')
+    fields=$(sentinel_at "$id" master "$sentinel_name")
     [[ $fields == *" num-slaves $others num-other-sentinels $others "* ]] || return 1
   done
 }

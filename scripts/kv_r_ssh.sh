@@ -7,6 +7,9 @@
 #   prepare  when none has any: every host notes the cluster's new id, and what is to be created
 #   start    a host that is not reached now can be started later; it has its note
 #
+# Under redis, prepare_redis takes the place of prepare. It gives the password and the primary to
+# the hosts that lack them. Hosts with a replica that has no data start after the others.
+#
 # add names the new host to the cluster, and has two steps:
 #   join     the new host starts the replica, and waits until it votes
 #   adopt    every host takes the new replicas file
@@ -20,6 +23,9 @@ sent_bytes_max=32768   # of a replicas file: it travels as an argument
 declare -a hosts=()
 declare -A ids_at=() exit_of=() ssh_process_of=() cluster_at=() content_of=() state_seen=()
 this_host='' revision_noted='' work='' remote_dir='' worst=0
+declare -A redis_at_host=()   # new, used or elsewhere
+host_without_redis=''
+declare -a secrets=()   # NAME=VALUE, for the environment on the hosts
 
 # Sets $hosts, in the order of the file, and $ids_at. All names of this host count as one.
 group_by_host() {
@@ -60,22 +66,32 @@ replicas_text() {
 }
 
 # Becomes kv_r.sh on a host, with these arguments. Its stdin there never ends: when it does, ssh is
-# gone (see end_with_ssh).
+# gone (see end_with_ssh). Passwords go through that stdin, because others can see a command line.
 become_kv_r_at() {   # host, argument...
   local host=$1 name words settings
   shift
-  settings=(KV_R_SSH=0 KV_R_STEP=1 "KV_R_TIMEOUT=$timeout")
+  settings=(KV_R_SSH=0 KV_R_STEP=1 "KV_R_TIMEOUT=$timeout" "KV_R_CALL=$(own_call)")
   if [[ $host == "$this_host" ]]; then
+    ((${#secrets[@]} == 0)) || export "${secrets[@]}"
     exec env "${settings[@]}" bash "$script" -f "$replicas_file" -d "$dir" "$@" </dev/null
   fi
   for name in RKVD RKV "${!RKVD_@}"; do
-    [[ -z ${!name:-} ]] || settings+=("$name=${!name}")
+    if [[ $name == *PASSWORD ]]; then
+      secrets+=("$name=${!name:-}")
+    elif [[ -n ${!name:-} ]]; then
+      settings+=("$name=${!name}")
+    fi
   done
+  settings+=("KV_R_SECRETS=${#secrets[@]}")
   words=(env "${settings[@]}" bash "${KV_R_REMOTE:-$script}")
   [[ -z $remote_dir ]] || words+=(-d "$remote_dir")
   words+=(--sent-replicas "$(replicas_text)" "$@")
   exec bash -c "${KV_R_SSH_COMMAND:-$default_ssh_command} \"\$@\"" ssh "$host" \
-    "exec $(quote_words "${words[@]}")" <> <(:)
+    "exec $(quote_words "${words[@]}")" <> <(print_secrets)
+}
+
+print_secrets() {
+  ((${#secrets[@]} == 0)) || printf '%s\0' "${secrets[@]}"
 }
 
 note_exit() {   # exit status
@@ -134,7 +150,7 @@ report_output() {   # hosts, as words
 # ---- the commands ------------------------------------------------------------------------------
 
 # Asks all hosts what they have: sets $cluster_at by host, $content_of and $state_seen by replica,
-# and $revision_noted.
+# $revision_noted, and what is known of Redis.
 survey() {
   local host word id content state
   run_at "${hosts[*]}" survey
@@ -145,6 +161,13 @@ survey() {
         cluster) cluster_at[$host]=$id ;;
         revision) revision_noted=${id:-$revision_noted} ;;
         replica) content_of[$id]=$content state_seen[$id]=$state ;;
+        redis) redis_at_host[$host]=$id ;;
+        no-redis-server) host_without_redis=$host ;;
+        password)
+          [[ $command != start || ${redis_password:-$id} == "$id" ]] ||
+            fail "$host has another redis-password than the hosts before it: those are two clusters"
+          redis_password=$id ;;
+        *) note_redis_fact "$word" "$id" "$content" "$state" ;;
       esac
     done <"$work/$host.out"
   done
@@ -188,19 +211,94 @@ ${host_of[$silent]} did not answer"
   ((worst == 0)) || fail 'nothing is started: the cluster could not be prepared on all hosts'
 }
 
+# Whether a host has a replica that must be told who the primary of Redis is.
+host_needs_primary() {   # host
+  local there
+  read -ra there <<<"${ids_at[$1]}"
+  needs_primary "${there[@]}"
+}
+
+# Creates the cluster of Redis, or fails unless it can start without harm, by what survey found.
+prepare_redis_at_hosts() {   # hosts that have answered...
+  local host id age=used targets=() secrets=() worst_before=$worst
+  [[ -z $host_without_redis ]] || fail "there is no redis-server or no redis-cli on \
+$host_without_redis; on Debian: apt-get install redis-server"
+  needs_primary "${ids[@]}" || return 0
+  for id in "${ids[@]}"; do
+    [[ ${content_of[$id]:-} != data || -n ${redis_at_host[$(host_at "$id")]:-} ]] ||
+      fail "the data of replica $id on ${host_of[$id]} is not that of Redis: start with another \
+-d DIR"
+  done
+  if no_redis_has_data && [[ ${redis_at_host[*]} != *used* ]]; then
+    (($# == ${#hosts[@]})) || fail 'the cluster is not created: all hosts are needed for that'
+    [[ -n $redis_password ]] || is_on_loopback || redis_password=$(draw_password)
+    age=new primary=${ids[0]} primary_epoch=0
+  else
+    check_primary
+  fi
+  for host; do
+    ! host_needs_primary "$host" || targets+=("$host")
+  done
+  secrets=("KV_R_REDIS_PASSWORD=$redis_password") worst=0
+  run_at "${targets[*]}" prepare_redis "$age" "$primary" "$primary_epoch"
+  ((worst == 0)) || fail 'nothing is started: Redis could not be prepared on all hosts'
+  worst=$worst_before
+}
+
+start_at() {   # host...
+  (($# > 0)) || return 0
+  run_at "$*" start "${rkvd_options[@]}"
+  report_output "$*"
+}
+
+# A replica without data needs a primary that runs, so its host comes later.
+start_redis_at_hosts() {   # hosts that have answered...
+  local host early=() late=()
+  prepare_redis_at_hosts "$@"
+  for host; do
+    if host_needs_primary "$host" && [[ $host != "$(host_at "$primary")" ]]; then
+      late+=("$host")
+    else
+      early+=("$host")
+    fi
+  done
+  start_at "${early[@]}"
+  start_at "${late[@]}"
+}
+
 start_at_hosts() {
   local host answered=()
   parse_start_options "${#ids[@]}" "$@"
   [[ -z $cluster_id || $cluster_id =~ ^[0-9a-fA-F]{32}$ ]] ||
     usage_error "--cluster-id $cluster_id is not 32 hexadecimal digits"
   survey
-  prepare_cluster "$cluster_id"
   for host in "${hosts[@]}"; do
     ((${exit_of[$host]} != 0)) || answered+=("$host")
   done
-  ((${#answered[@]} > 0)) || return
-  run_at "${answered[*]}" start "${rkvd_options[@]}"
-  report_output "${answered[*]}"
+  read_redis_options "${rkvd_options[@]}"
+  ((${#redis_at_host[@]} == 0)) || keep_to_redis 'on the hosts'
+  if [[ $replication != redis ]]; then
+    prepare_cluster "$cluster_id"
+    start_at "${answered[@]}"
+  elif [[ ${redis_at_host[*]} == *elsewhere* ]] ||
+    ((redis_is_elsewhere && ${#redis_at_host[@]} == 0)); then
+    start_at "${answered[@]}"
+  else
+    start_redis_at_hosts "${answered[@]}"
+  fi
+}
+
+# A host that has lost its directory is left out: start tells it of the primary.
+promote_at_hosts() {
+  need_replica "$@"
+  survey
+  refuse_running_replicas
+  [[ ${redis_at_host[*]} == *used* ]] ||
+    fail 'promote is for the Redis servers of start --replication redis, and no host has any'
+  [[ -n ${redis_content[$1]:-} ]] || fail "${host_of[$1]} did not say whether replica $1 has data"
+  check_promotion "$1"
+  run_at "${!redis_at_host[*]}" promote "$1"
+  report_output "${!redis_at_host[*]}"
 }
 
 # Prints the members as a replicas file, those that have not joined yet among them.
@@ -250,6 +348,17 @@ show_status() {
     fi
     printf '%s\n' "$row"
   done
+  for id in "${ids[@]}"; do
+    awk -v id="R$id" '$1 == id' "$work/$(host_at "$id").out"
+  done
+}
+
+refuse_running_replicas() {
+  local id
+  for id in "${ids[@]}"; do
+    [[ ${state_seen[$id]:-} != running && ${state_seen[$id]:-} != paused ]] ||
+      fail "replica $id runs on ${host_of[$id]}; stop it first"
+  done
 }
 
 # Nothing is removed anywhere while a replica runs somewhere.
@@ -257,10 +366,9 @@ clean_hosts() {
   local id with=''
   check_clean_arguments "$@"
   survey
+  refuse_running_replicas
   for id in "${ids[@]}"; do
     [[ ${content_of[$id]:-} != data ]] || with+=", $id on ${host_of[$id]}"
-    [[ ${state_seen[$id]:-} != running && ${state_seen[$id]:-} != paused ]] ||
-      fail "replica $id runs on ${host_of[$id]}; stop it first"
   done
   [[ -z $with ]] || confirm_clean "replicas ${with#, }" "$@"
   run_at "${hosts[*]}" clean
@@ -298,6 +406,7 @@ drive_hosts() {   # command, argument...
         run_at "$(host_at "$1")" "$command" "$1"
         report_output "$(host_at "$1")"
       fi ;;
+    promote) promote_at_hosts "$@" ;;
     clean) clean_hosts "$@" ;;
     *)
       (($# == 0)) || usage_error "$command takes no arguments"
@@ -309,6 +418,16 @@ drive_hosts() {   # command, argument...
 }
 
 # ---- there, for the host that asks -------------------------------------------------------------
+
+# Takes the passwords that become_kv_r_at has sent into the environment.
+receive_secrets() {
+  local count secret
+  for ((count = ${KV_R_SECRETS:-0}; count > 0; --count)); do
+    IFS= read -rd '' -t "$timeout" secret ||
+      fail 'a password has not arrived: KV_R_SSH_COMMAND must pass its stdin on'
+    export "${secret?}"
+  done
+}
 
 # From now on the end of stdin, which ssh holds open, ends kv_r.sh at its next wait: nobody is there
 # any more to wait for it. rkvd has a session of its own and stays.
@@ -341,7 +460,7 @@ take_sent_replicas() {
   if [[ -f $kept ]] && ! cmp -s "$unsaved" "$kept"; then
     case $command in
       join | adopt) ;;
-      start | prepare | survey)
+      start | prepare* | survey)
         ! any_runs_here || fail "replicas run with another replicas file, $kept: stop them with \
 that one first" ;;
       *) fail "$kept is another replicas file than the one that was sent: use that one, or replace \
@@ -350,7 +469,7 @@ it with start" ;;
     [[ $command == survey || $command == join || $command == adopt ]] ||
       echo "kv_r.sh: $kept was another one and is replaced" >&2
   fi
-  if [[ $command == start || $command == prepare || $command == join || $command == adopt ]]; then
+  if [[ $command == start || $command == prepare* || $command == join || $command == adopt ]]; then
     cp "$unsaved" "$kept.new" && mv "$kept.new" "$kept" || exit 1
   fi
   [[ ! -f $kept || $command == survey ]] || replicas_file=$kept
@@ -372,6 +491,30 @@ command_survey() {
       content=lost
     fi
     echo "replica $id $content $(state_of "$id")"
+  done
+  has_redis_programs || echo no-redis-server
+  [[ -z $redis_password ]] || echo "password $redis_password"
+  redis_facts
+  if ! uses_redis || is_mark_of_failed_start; then
+    return 0
+  elif ! has_redis_servers; then
+    echo 'redis elsewhere'
+  elif [[ -f $dir/redis-new ]]; then
+    echo 'redis new'
+  else
+    echo 'redis used'
+  fi
+}
+
+command_prepare_redis() {   # new or used, the primary, its epoch
+  local id
+  refuse_other_data
+  redis_password=${KV_R_REDIS_PASSWORD:-} primary=$2 primary_epoch=$3
+  save_redis_password
+  [[ $1 != new ]] || : >"$dir/redis-new" || exit 1
+  echo here >"$dir/redis" || exit 1
+  for id in "${local_ids[@]}"; do
+    write_redis_files "$id"
   done
 }
 

@@ -8,8 +8,21 @@ prepare_cluster 3
 state() { kv_r status | awk -v id="$1" '$1 == id { print $4, $5 }'; }
 primary() { kv_r status | awk '$5 == "primary" { print substr($1, 2) }'; }
 
+step 'a start without redis-server does not bind the directory to Redis'
+mkdir programs
+ln -s /usr/bin/* programs
+rm -f programs/redis-server
+PATH=$PWD/programs expect_status 1 kv_r start --replication redis
+expect_match 'stderr' "$error" 'there is no redis-server'
+[[ ! -e cluster/redis ]] || fail 'the directory is marked'
+echo here >cluster/redis   # as version 0.1.0 left it
+PATH=$PWD/programs expect_status 0 kv_r start
+expect_status 0 kv_r stop
+expect_status 0 kv_r clean
+
 step 'start, use, stop, and start again with the same data'
 expect_status 0 kv_r start --replication redis
+[[ ! -e cluster/redis-password ]] || fail 'a cluster on loopback has a password'
 expect_status 0 rkv_at 1 put key value
 for id in 1 2 3; do
   expect_status 0 rkv_at "$id" get key --consistency sequential
