@@ -67,9 +67,9 @@ expect_equal 'the sum' "$output" 101
 step 'a server leaves while the gateway is stopped, and becomes a cluster of its own'
 kill -STOP "${gateway_pid[$gateway]}"
 expect_ok "$second" flushall
-give_slot "$slot" "$first" "$second"
 expect_ok "$first" cluster forget "$(id_of "$second")"
 expect_ok "$second" cluster reset soft   # it keeps its id
+expect_ok "$first" cluster addslots "$slot"
 expect_ok "$second" cluster addslotsrange 0 16383
 wait_until "$deadline" is_whole "$second" || fail 'no second cluster'
 is_idle() { redis "$second" client list | grep -qE ' idle=([4-9]|[1-9][0-9]+) '; }

@@ -86,8 +86,7 @@ for call in 'incr n' 'get n m' 'get --prefix n'; do
     "$RKV" -s "127.0.0.1:${gateways[0]}" shell
   exec {calls}>"calls.$told"
   echo "put mark-$told x" >&"$calls"
-  has_mark() { [[ -n $(redis "$replica" get "rkv/mark-$told") ]]; }
-  wait_until "$deadline" has_mark || fail 'the client does not write'
+  wait_until "$deadline" grep -qs 'ok version' "told.$told.log" || fail 'the client does not write'
   # Redis forgets that write, as in a failover.
   redis "$replica" decr rkv:position >/dev/null
   redis "$replica" set rkv:epoch '1 other' >/dev/null
