@@ -240,14 +240,15 @@ local TAG = string.match(POSITION, '{.*}$') or ''
 -- server that becomes the primary has never heard of the last epoch.
 local POSITIONS_PER_SECOND = 2097152
 
-local now = tonumber(redis.call('TIME')[1])
+local clock = redis.call('TIME')
+local now, microseconds = tonumber(clock[1]), tonumber(clock[2])
 local position = tonumber(redis.call('GET', POSITION) or 0)
 local epoch, server = string.match(redis.call('GET', EPOCH) or '0 none', '^(%d+) (%w+)')
 epoch = tonumber(epoch)
 
 local function begin_epoch(here)
   local lost = redis.call('GET', LOST) or ''
-  epoch = math.max(position, tonumber(ARGV[1]), now * POSITIONS_PER_SECOND) + 1
+  epoch = math.max(position, tonumber(ARGV[1]), now * POSITIONS_PER_SECOND + 2 * microseconds) + 1
   -- Of very many epochs the two oldest become one, all of whose positions count as lost.
   if #lost > 1024 then lost = string.gsub(lost, '^(%d+) %d+ %d+ (%d+)', '%1 %2') end
   -- The command that changes nothing has Redis take the others even if its memory is full.
