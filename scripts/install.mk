@@ -62,6 +62,7 @@ INSTALLED = \
     644:scripts/kv_r_host.sh:$(PREFIX)/share/rkv/kv_r_host.sh \
     644:scripts/kv_r_ssh.sh:$(PREFIX)/share/rkv/kv_r_ssh.sh \
     644:scripts/kv_r_redis.sh:$(PREFIX)/share/rkv/kv_r_redis.sh \
+    644:scripts/kv_r_redis_primary.sh:$(PREFIX)/share/rkv/kv_r_redis_primary.sh \
     644:$(STAGE)/rkv.bash:$(PREFIX)/share/bash-completion/completions/rkv \
     644:$(STAGE)/rkv.zsh:$(PREFIX)/share/zsh/$(ZSH_FOLDER)/_rkv \
     644:$(STAGE)/rkv.fish:$(PREFIX)/share/fish/vendor_completions.d/rkv.fish \

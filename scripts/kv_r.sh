@@ -1,6 +1,6 @@
 #!/bin/bash
 # kv_r.sh: starts and drives the replicas of an rkv cluster, those on this host or, over ssh, all.
-# See --help. It sources kv_r_host.sh for what concerns one host, and kv_r_ssh.sh for the others.
+# See --help. It sources kv_r_host.sh for one host, kv_r_ssh.sh for the others, and kv_r_redis*.sh.
 
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"   # for: sh kv_r.sh
 set +o posix
@@ -98,14 +98,18 @@ script=$(readlink -f "$0")
 here=${script%/*}
 parts=$here
 [[ -f $parts/kv_r_host.sh ]] || parts=$here/../share/rkv
-[[ -r $parts/kv_r_host.sh && -r $parts/kv_r_ssh.sh && -r $parts/kv_r_redis.sh ]] ||
-  fail "kv_r_host.sh and others are neither in $here nor in $parts: install rkv again"
+for part in host ssh redis redis_primary; do
+  [[ -r $parts/kv_r_$part.sh ]] ||
+    fail "kv_r_$part.sh and others are neither in $here nor in $parts: install rkv again"
+done
 # shellcheck source=scripts/kv_r_host.sh
 . "$parts/kv_r_host.sh"
 # shellcheck source=scripts/kv_r_ssh.sh
 . "$parts/kv_r_ssh.sh"
 # shellcheck source=scripts/kv_r_redis.sh
 . "$parts/kv_r_redis.sh"
+# shellcheck source=scripts/kv_r_redis_primary.sh
+. "$parts/kv_r_redis_primary.sh"
 
 # ---- commands ----------------------------------------------------------------------------------
 

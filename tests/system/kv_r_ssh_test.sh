@@ -252,7 +252,7 @@ expect_status 0 kv_r_all start
 step 'by an installed kv_r.sh with the parts where make install puts them'
 mkdir -p installed/bin installed/share/rkv
 cp "$repository/scripts/kv_r.sh" installed/bin
-cp "$repository"/scripts/kv_r_{host,ssh,redis}.sh installed/share/rkv
+cp "$repository"/scripts/kv_r_{host,ssh,redis,redis_primary}.sh installed/share/rkv
 export KV_R_REMOTE=$test_directory/installed/bin/kv_r.sh
 expect_states 0 running running running
 export KV_R_REMOTE=$test_directory/nowhere/kv_r.sh
