@@ -47,27 +47,35 @@ std::size_t ClusterCalls::waiting() const {
 }
 
 void ClusterCalls::turn() {
-  std::map<Server*, std::shared_ptr<Batch>> batches;
+  Batches batches;
   for (Call& call : std::exchange(waiting_, {})) {
     Server* const server = call.asked ? shards_.server(*call.asked) : shards_.owner(call.slot);
     if (server == nullptr) {
       call.asked.reset();
       hold(std::move(call), Status::unavailable(shards_.why_no_owner()));
-    } else if (!call.is_write) {
-      send(*server, std::move(call), nullptr);
-    } else if (const Status refusal = server->check_writes(); !refusal.ok()) {
-      call.done(refusal, Reply::kMissing);
-    } else if (const auto behind = behind_wait_.find(server); behind != behind_wait_.end()) {
-      behind->second.push_back(std::move(call));
-    } else if (options_.copies == 0 || server->replicas() < options_.copies) {
-      send(*server, std::move(call), nullptr);  // there is nothing to wait for
+    } else if (call.is_write) {
+      send_write(*server, std::move(call), batches);
     } else {
-      std::shared_ptr<Batch>& batch = batches[server];
-      if (batch == nullptr) batch = std::make_shared<Batch>();
-      send(*server, std::move(call), batch);
+      send(*server, std::move(call), nullptr);
     }
   }
   for (auto& [server, batch] : batches) wait_for_copies(*server, std::move(batch));
+}
+
+void ClusterCalls::send_write(Server& server, Call call, Batches& batches) {
+  if (const Status refusal = server.check_writes(); !refusal.ok()) {
+    return call.done(refusal, Reply::kMissing);
+  }
+  if (const auto behind = behind_wait_.find(&server); behind != behind_wait_.end()) {
+    return behind->second.push_back(std::move(call));
+  }
+  // If too few replicas are connected, there is nothing to wait for.
+  if (options_.copies == 0 || server.replicas() < options_.copies) {
+    return send(server, std::move(call), nullptr);
+  }
+  std::shared_ptr<Batch>& batch = batches[&server];
+  if (batch == nullptr) batch = std::make_shared<Batch>();
+  send(server, std::move(call), batch);
 }
 
 void ClusterCalls::send(Server& server, Call call, const std::shared_ptr<Batch>& batch) {

@@ -61,7 +61,9 @@ class ClusterCalls {
  private:
   // The writes that went to one server in one turn, and wait for their copies.
   using Batch = std::vector<UniqueFunction<void(std::int64_t copies)>>;
+  using Batches = std::map<Server*, std::shared_ptr<Batch>>;
 
+  void send_write(Server& server, Call call, Batches& batches);
   void send(Server& server, Call call, const std::shared_ptr<Batch>& batch);
   void take(Server& server, Call call, const Reply& reply, Batch* batch);
   void take_error(Server& server, Call call, std::string_view error);

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "kv/session_table.h"
+#include "redis/scripts.h"
 
 namespace rkv::redis {
 namespace {
