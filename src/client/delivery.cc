@@ -69,8 +69,12 @@ void Delivery::send(Operation& operation) {
                              operation.options.consistency == Consistency::kSequential;
   const Position seen = is_sequential || ids_.tell_seen() ? seen_ : 0;
   operation.send(pool_->channel(*server), id, seen, answer_deadline(operation),
-                 [this, &operation, index = *server](const rpc::CallOutcome& outcome,
-                                                     const Operation::Answer& answer) {
+                 [this, seen, &operation, index = *server](const rpc::CallOutcome& outcome,
+                                                           const Operation::Answer& answer) {
+                   // Redis has lost what this client has seen. It goes on from the store's
+                   // position, which may be lower: a former primary counts on its own.
+                   const bool is_loss = answer.status.code() == StatusCode::kRevisionGone;
+                   if (is_loss && answer.position != 0 && seen == seen_) seen_ = answer.position;
                    copy_ended(operation, index, outcome, answer);
                  });
 }

@@ -117,12 +117,10 @@ void Reads::take(const Server& server, bool is_primary, Read read, const Reply& 
   const State state(reply);
   const Position seen = read.options.consistency == Consistency::kEventual ? 0 : read.options.seen;
   const bool is_behind = seen > state.position;
-  if (seen != 0 && state.has_lost(seen)) {
+  if (seen != 0 && (state.has_lost(seen) || (is_behind && is_primary))) {
     read.done(lost_writes(), state.position, Reply::kMissing);
     return;
   }
-  // The epoch of a new primary begins in a moment. Only then can the client go on from a position.
-  if (is_behind && is_primary) return try_again(std::move(read), lost_writes());
   if (is_behind) {
     read.needs_primary = true;
     waiting_.push_back(std::move(read));

@@ -80,7 +80,10 @@ expect_match 'the log' "$(<"gateway.${gateways[0]}.log")" \
 
 step 'after a loss, a client is told once, whatever it calls next'
 told=0
-for call in 'incr n' 'get n m' 'get --prefix n'; do
+for call in 'incr n' 'get n m' 'get --prefix n' 'put n 2'; do
+  # The last client has written at a former primary whose revisions are ahead of the store's.
+  [[ $call == put* ]] && ahead=1000000 || ahead=0
+  redis "$replica" incrby rkv:position "$ahead" >/dev/null
   mkfifo "calls.$((++told))"
   start_process "told.$told.log" bash -c 'exec "$@" <"$0"' "calls.$told" \
     "$RKV" -s "127.0.0.1:${gateways[0]}" shell
@@ -88,8 +91,8 @@ for call in 'incr n' 'get n m' 'get --prefix n'; do
   echo "put mark-$told x" >&"$calls"
   wait_until "$deadline" grep -qs 'ok version' "told.$told.log" || fail 'the client does not write'
   # Redis forgets that write, as in a failover.
-  redis "$replica" decr rkv:position >/dev/null
-  redis "$replica" set rkv:epoch '1 other' >/dev/null
+  redis "$replica" decrby rkv:position $((ahead + 1)) >/dev/null
+  ((ahead > 0)) || redis "$replica" set rkv:epoch '1 other' >/dev/null
   expect_status 0 at "${gateways[1]}" put n 1
   printf '%s\n' "$call" "$call" "$call" >&"$calls"
   exec {calls}>&-
