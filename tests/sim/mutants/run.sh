@@ -10,8 +10,9 @@
 # that are not compared. The unit tests of the log, of recovery, of the acceptor, of the session
 # table and of the admission find these.
 #
-# One bug is too rare for these seeds: a new leader proposes a list of members before an entry of
-# its own ballot is chosen. The unit test MembersTest finds it.
+# Two bugs are too rare for these seeds. A new leader proposes a list of members before an entry of
+# its own ballot is chosen; the unit test MembersTest finds that. Under 2pc, a member that has
+# prepared its own removal goes on serving reads; no test finds that.
 #
 #   run.sh build/mutants/sim [BUG...]
 set -u
