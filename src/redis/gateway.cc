@@ -56,18 +56,20 @@ void Gateway::write(const kv::Command& command, Position seen, WriteDone done) {
 }
 
 void Gateway::read(std::string key, const kv::ReadOptions& options, ReadDone done) {
-  reads_.get(key, options,
-             [key, done = std::move(done)](const Status& status, Position position,
-                                           const Reply& data) mutable {
-               const std::optional<kv::Entry> entry = entry_of(data.text());
-               if (!status.ok() || data.is_nil()) {
-                 done(status, nullptr, position);
-               } else if (!entry) {
-                 done(not_written_by_rkv(key), nullptr, position);
-               } else {
-                 done(status, &*entry, position);
-               }
-             });
+  reads_.get(
+      key, options,
+      [done = std::move(done)](const Status& status, Position position, const Reply& data) mutable {
+        const std::optional<kv::Entry> entry = entry_of(data.text());
+        if (!status.ok() || data.is_nil()) {
+          done(status, nullptr, position);
+        } else if (!entry) {
+          // A copy of the key for this message would slow every get.
+          done(Status::internal("the data of this key in Redis was not written by rkv"), nullptr,
+               position);
+        } else {
+          done(status, &*entry, position);
+        }
+      });
 }
 
 void Gateway::read(std::shared_ptr<const kv::Transaction> transaction,
