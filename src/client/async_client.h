@@ -81,7 +81,8 @@ class AsyncClient {
   std::size_t operations_under_way() const;
   std::size_t bytes_under_way() const;  // of their keys and values
 
-  // The token of kSequential: the highest slot of any answer so far. It never decreases.
+  // The token of kSequential: the highest slot of any answer so far. It decreases only when Redis
+  // has lost writes that this client has seen.
   Position seen() const;
   // Raises seen() to a position from another client, or from an earlier run of the program.
   void saw(Position position);

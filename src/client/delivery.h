@@ -44,7 +44,8 @@ class Delivery {
   // are any. Nothing may be sent afterwards.
   void close();
 
-  // The highest position of any answer so far, which sequential reads are sent with.
+  // The highest position of any answer so far, which sequential reads are sent with. After Redis
+  // has lost it, the position that the refusal names.
   Position seen() const { return seen_; }
   void saw(Position position) {
     if (position > seen_) seen_ = position;
