@@ -20,16 +20,16 @@ VERSION := $(shell sed -n 's/.*kSoftwareVersion = "\(.*\)".*/\1/p' src/base/vers
 SONAME := librkv.so.0
 SHARED_LIBRARY := $(BUILD)/lib/librkv.so.$(VERSION)
 STATIC_LIBRARY := $(BUILD)/lib/librkv.a
-LIBRKV_OBJECT := $(call object,src/librkv/librkv.cc)
+LIBRKV_OBJECTS := $(call objects,$(wildcard src/librkv/*.cc))
 LIBRKV_SOURCES := $(filter $(patsubst %,src/%/%,base client kv librkv net rpc),$(LIBRARY_SOURCES))
 all: $(SHARED_LIBRARY) $(STATIC_LIBRARY)
 
 # The linker takes from src.a what these functions need, and no more.
-$(SHARED_LIBRARY): src/librkv/librkv.map $(LIBRKV_OBJECT) $(BUILD)/src.a
+$(SHARED_LIBRARY): src/librkv/librkv.map $(LIBRKV_OBJECTS) $(BUILD)/src.a
 	@mkdir -p $(@D)
 	$(call SAY,link)
 	$(LINK) -shared -Wl,-soname,$(SONAME) -Wl,--version-script=$< $(if $(SAN),,-Wl,-z,defs) \
-	  -o $@ $(LIBRKV_OBJECT) $(BUILD)/src.a -lfmt -ltirpc
+	  -o $@ $(LIBRKV_OBJECTS) $(BUILD)/src.a -lfmt -ltirpc
 # A program takes what it needs from it in the same way.
 $(STATIC_LIBRARY): $(call objects,$(LIBRKV_SOURCES)) $(GEN)/kv_xdr.o
 	@mkdir -p $(@D)

@@ -29,16 +29,11 @@ bool count_visit(librkv::Client& client, const std::string& page, librkv::WriteR
 }
 
 int print_visits(librkv::Client& client) {
-  std::string next;
-  do {
-    const librkv::Page page = client.list(librkv::Range::of_prefix(kVisits), {}, next);
-    if (!page.ok()) return fail("cannot list the pages", page);
-    for (const librkv::ListedEntry& each : page.entries) {
-      std::cout << each.entry.value << ' ' << each.key.substr(kVisits.size()) << '\n';
-    }
-    next = page.next;
-  } while (!next.empty());
-  return EXIT_SUCCESS;
+  librkv::Scan scan = client.scan(librkv::Range::of_prefix(kVisits));
+  for (const auto& [key, entry] : scan) {
+    std::cout << entry.value << ' ' << key.substr(kVisits.size()) << '\n';
+  }
+  return scan.result().ok() ? EXIT_SUCCESS : fail("cannot list the pages", scan.result());
 }
 
 }  // namespace

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "base/limits.h"
@@ -48,6 +50,56 @@ Transaction one_step(Step step, const WriteConditions& conditions) {
   return transaction;
 }
 
+// The outcome of a del in a transaction, which itself succeeds without a key.
+WriteOutcome del_outcome(WriteOutcome outcome) {
+  if (outcome.status.ok() && outcome.condition_held && outcome.key_version == 0) {
+    outcome.status = {StatusCode::kNotFound,
+                      fmt::format("there is no such key ({})", outcome.server)};
+  }
+  return outcome;
+}
+
+void begin_write(AsyncClient& client, const Step& write, const CallOptions& options,
+                 AsyncClient::WriteDone done) {
+  if (write.kind == Step::Kind::kPut && !write.wants_entry) {
+    return client.put(write.key, write.value, std::move(done), options);
+  }
+  const bool is_del = write.kind == Step::Kind::kDel;
+  if (is_del && !write.wants_entry) return client.del(write.key, std::move(done), options);
+  client.transact(
+      {{}, {write}, {}},
+      [is_del, done = std::move(done)](TransactOutcome transacted) mutable {
+        WriteOutcome outcome = write_outcome(std::move(transacted));
+        done(is_del ? del_outcome(std::move(outcome)) : std::move(outcome));
+      },
+      options);
+}
+
+// The progress of write_many(). The callbacks share it, since an exception may end the call first.
+struct Batch {
+  static constexpr std::size_t kCallsMax = 512;          // under way at once
+  static constexpr std::size_t kBytesMax = 1024 * 1024;  // of their keys and values
+
+  std::vector<WriteOutcome> outcomes;
+  std::set<std::string> keys;  // of the writes under way
+  std::size_t bytes = 0;
+  Status stop;  // why no more writes are sent
+
+  bool has_room(const std::string& key) const {
+    return keys.size() < kCallsMax && bytes < kBytesMax && !keys.contains(key);
+  }
+  void take(std::size_t index, WriteOutcome outcome) {
+    const StatusCode code = outcome.status.code();
+    const bool is_unclear = code == StatusCode::kUnavailable || code == StatusCode::kBusy ||
+                            code == StatusCode::kUnknown || code == StatusCode::kExpired;
+    if (is_unclear && stop.ok()) {
+      stop = Status::unavailable("not sent, since an earlier write failed: " +
+                                 outcome.status.reason());
+    }
+    outcomes[index] = std::move(outcome);
+  }
+};
+
 }  // namespace
 
 class Client::State {
@@ -58,12 +110,15 @@ class Client::State {
   // Begins an operation with `begin(client, done)` and returns the outcome that `done` gets.
   template <typename T, typename Begin>
   T run(const Begin& begin) {
-    std::optional<T> outcome;
-    begin(client_, [&outcome](T ended) { outcome = std::move(ended); });
-    // Every operation ends by its deadline, so the loop needs none.
-    loop_.run_until([&outcome] { return outcome.has_value(); }, kNever);
-    return std::move(*outcome);
+    // Shared, because the operation outlives this call if an exception ends the wait.
+    const auto outcome = std::make_shared<std::optional<T>>();
+    begin(client_, [outcome](T ended) { *outcome = std::move(ended); });
+    wait_until([&outcome] { return outcome->has_value(); });
+    return std::move(**outcome);
   }
+  // Every operation ends by its deadline, so the loop needs none.
+  void wait_until(const std::function<bool()>& done) { loop_.run_until(done, kNever); }
+  Status usable() const { return loop_.status(); }
 
   AsyncClient& client() { return client_; }
 
@@ -76,6 +131,8 @@ Client::Client(std::vector<Server> servers, const ClientOptions& options)
     : state_(std::make_unique<State>(std::move(servers), options)) {}
 
 Client::~Client() = default;
+
+Status Client::usable() const { return state_->usable(); }
 
 WriteOutcome Client::put(std::string_view key, std::string_view value, const CallOptions& options) {
   return state_->run<WriteOutcome>([&](AsyncClient& client, AsyncClient::WriteDone done) {
@@ -100,12 +157,7 @@ WriteOutcome Client::del(std::string_view key, const WriteConditions& conditions
                          const CallOptions& options) {
   if (conditions == WriteConditions{}) return del(key, options);
   Step step = Step::del(std::string(key), conditions.wants_previous);
-  WriteOutcome outcome = write_outcome(transact(one_step(std::move(step), conditions), options));
-  if (outcome.status.ok() && outcome.condition_held && outcome.key_version == 0) {
-    outcome.status = {StatusCode::kNotFound,
-                      fmt::format("there is no such key ({})", outcome.server)};
-  }
-  return outcome;
+  return del_outcome(write_outcome(transact(one_step(std::move(step), conditions), options)));
 }
 
 WriteOutcome Client::incr(std::string_view key, std::int64_t amount, const CallOptions& options) {
@@ -116,6 +168,30 @@ WriteOutcome Client::append(std::string_view key, std::string_view value,
                             const CallOptions& options) {
   return write_outcome(
       transact({{}, {Step::append(std::string(key), std::string(value))}, {}}, options));
+}
+
+std::vector<WriteOutcome> Client::write_many(const std::vector<Step>& writes,
+                                             const CallOptions& options) {
+  const auto batch = std::make_shared<Batch>();
+  batch->outcomes.resize(writes.size());
+  for (std::size_t i = 0; i < writes.size(); ++i) {
+    const Step& write = writes[i];
+    state_->wait_until([&] { return batch->has_room(write.key); });
+    if (!batch->stop.ok()) {
+      batch->outcomes[i].status = batch->stop;
+      continue;
+    }
+    const std::size_t size = write.key.size() + write.value.size();
+    batch->bytes += size;
+    const auto key = batch->keys.insert(write.key).first;
+    begin_write(state_->client(), write, options, [batch, i, key, size](WriteOutcome outcome) {
+      batch->keys.erase(key);
+      batch->bytes -= size;
+      batch->take(i, std::move(outcome));
+    });
+  }
+  state_->wait_until([&batch] { return batch->keys.empty(); });
+  return std::move(batch->outcomes);
 }
 
 ReadOutcome Client::get(std::string_view key, const CallOptions& options) {
@@ -204,5 +280,6 @@ Result<ChangedMembers> Client::change_members(const MemberChange& change,
 
 Position Client::seen() const { return state_->client().seen(); }
 void Client::saw(Position position) { state_->client().saw(position); }
+std::vector<Server> Client::servers() const { return state_->client().servers(); }
 
 }  // namespace rkv::client

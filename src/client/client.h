@@ -30,7 +30,7 @@ struct WriteConditions {
 
 // Calls a cluster, one operation at a time. Each call returns when the operation has ended, within
 // its timeout. For one thread at a time. It uses an AsyncClient, whose comment describes retries.
-// Nothing runs between two operations.
+// Nothing runs between two operations. After std::bad_alloc the client can only be destroyed.
 //
 // A put or del without a condition, and every plain get, is one PUT, DEL or GET. A put or del that
 // has a condition or returns the previous entry is a transaction, and so are incr and append.
@@ -42,6 +42,9 @@ class Client {
   ~Client();
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
+
+  // kUnavailable if the system had no descriptors for the client. Then nothing else may be called.
+  Status usable() const;
 
   WriteOutcome put(std::string_view key, std::string_view value, const CallOptions& options = {});
   WriteOutcome put(std::string_view key, std::string_view value, const WriteConditions& conditions,
@@ -56,6 +59,13 @@ class Client {
   // Appends to a value; a missing key is created.
   WriteOutcome append(std::string_view key, std::string_view value,
                       const CallOptions& options = {});
+
+  // Sends many writes at once: steps of the kinds put, del, incr and append. Returns an outcome for
+  // each. They are not a transaction, but the writes of one key keep their order. Each has the
+  // whole timeout. When one ends without a clear answer, those that are not sent yet fail as
+  // kUnavailable.
+  std::vector<WriteOutcome> write_many(const std::vector<Step>& writes,
+                                       const CallOptions& options = {});
 
   ReadOutcome get(std::string_view key, const CallOptions& options = {});
   // Up to kStepsMax keys are read in one transaction, so all values are of the same moment. More
@@ -81,6 +91,8 @@ class Client {
   // The token of Consistency::kSequential; see AsyncClient.
   Position seen() const;
   void saw(Position position);
+  // The servers in use: those given, then those discovered.
+  std::vector<Server> servers() const;
 
  private:
   class State;

@@ -34,45 +34,53 @@ constexpr std::array<std::pair<StatusCode, librkv::Code>, 12> kCodes = {{
     {StatusCode::kRevisionGone, librkv::Code::kRevisionGone},
 }};
 
-template <typename Outcome, typename Result>
-void take_outcome(const Outcome& outcome, Result* result) {
+void take_outcome(const client::Outcome& outcome, librkv::Result* result) {
   take_status(outcome.status, result);
   result->server = outcome.server;
+  result->revision = outcome.position;
+}
+
+librkv::Entry entry_of(client::Entry entry) {
+  return {std::move(entry.value), entry.version, entry.created, entry.modified};
 }
 
 std::optional<librkv::Entry> entry_of(std::optional<client::Entry> entry) {
   if (!entry) return std::nullopt;
-  return librkv::Entry{std::move(entry->value), entry->version};
+  return entry_of(*std::move(entry));
+}
+
+client::Compare::Relation relation_of(librkv::Relation relation) {
+  switch (relation) {
+    case librkv::Relation::kEqual:
+      return client::Compare::Relation::kEqual;
+    case librkv::Relation::kNotEqual:
+      return client::Compare::Relation::kNotEqual;
+    case librkv::Relation::kLess:
+      return client::Compare::Relation::kLess;
+    case librkv::Relation::kGreater:
+      return client::Compare::Relation::kGreater;
+  }
+  RKV_CHECK(false, "relation out of range");
 }
 
 client::Compare compare_of(const librkv::Compare& compare) {
+  using Target = client::Compare::Target;
+  const client::Compare::Relation relation = relation_of(compare.relation);
   switch (compare.kind) {
     case librkv::Compare::Kind::kExists:
       return client::Compare::exists(compare.key);
     case librkv::Compare::Kind::kAbsent:
       return client::Compare::absent(compare.key);
     case librkv::Compare::Kind::kVersion:
-      return client::Compare::version(compare.key, compare.version);
+      return {compare.key, Target::kVersion, relation, compare.version, {}};
+    case librkv::Compare::Kind::kCreated:
+      return {compare.key, Target::kCreated, relation, compare.version, {}};
+    case librkv::Compare::Kind::kModified:
+      return {compare.key, Target::kModified, relation, compare.version, {}};
     case librkv::Compare::Kind::kValue:
-      return client::Compare::value_is(compare.key, compare.value);
+      return {compare.key, Target::kValue, relation, 0, compare.value};
   }
   RKV_CHECK(false, "kind of compare out of range");
-}
-
-client::Step step_of(const librkv::Step& step) {
-  switch (step.kind) {
-    case librkv::Step::Kind::kGet:
-      return client::Step::get(step.key);
-    case librkv::Step::Kind::kPut:
-      return client::Step::put(step.key, step.value);
-    case librkv::Step::Kind::kDel:
-      return client::Step::del(step.key);
-    case librkv::Step::Kind::kIncr:
-      return client::Step::incr(step.key, step.amount);
-    case librkv::Step::Kind::kAppend:
-      return client::Step::append(step.key, step.value);
-  }
-  RKV_CHECK(false, "kind of step out of range");
 }
 
 client::Consistency consistency_of(librkv::Consistency consistency) {
@@ -101,16 +109,47 @@ Duration duration_of(std::chrono::milliseconds time) {
   return milliseconds(std::min(time, kTimeoutMax).count());
 }
 
-client::CallOptions call_options_of(std::chrono::milliseconds timeout,
-                                    librkv::Consistency consistency) {
-  client::CallOptions options;
-  options.timeout = duration_of(timeout);
-  options.consistency = consistency_of(consistency);
-  return options;
+client::ClientOptions client_options_of(const librkv::ClientOptions& options) {
+  client::ClientOptions made;
+  made.timeout = duration_of(options.timeout);
+  if (options.udp) made.transport = net::Transport::kUdp;
+  return made;
+}
+
+client::CallOptions call_options_of(std::chrono::milliseconds timeout) {
+  return {.timeout = duration_of(timeout)};
+}
+
+client::CallOptions call_options_of(const librkv::ReadOptions& options) {
+  return {duration_of(options.timeout), consistency_of(options.consistency),
+          duration_of(options.max_staleness), true};
+}
+
+client::CallOptions call_options_of(const librkv::ListOptions& options) {
+  return call_options_of(
+      librkv::ReadOptions{options.timeout, options.consistency, options.max_staleness});
 }
 
 client::WriteConditions conditions_of(const librkv::WriteOptions& options) {
   return {options.if_absent, options.if_version, options.if_value, options.wants_previous};
+}
+
+client::Step step_of(const librkv::Step& step) {
+  switch (step.kind) {
+    case librkv::Step::Kind::kGet:
+      return client::Step::get(step.key);
+    case librkv::Step::Kind::kPut:
+      return client::Step::put(step.key, step.value, step.wants_previous);
+    case librkv::Step::Kind::kDel:
+      return client::Step::del(step.key, step.wants_previous);
+    case librkv::Step::Kind::kIncr:
+      return client::Step::incr(step.key, step.amount);
+    case librkv::Step::Kind::kAppend:
+      return client::Step::append(step.key, step.value);
+    case librkv::Step::Kind::kDelRange:
+      return client::Step::del_range(step.key, step.value);
+  }
+  RKV_CHECK(false, "kind of step out of range");
 }
 
 client::Transaction transaction_of(const librkv::Transaction& transaction) {
@@ -146,7 +185,41 @@ void take_status(const Status& status, librkv::Result* result) {
 librkv::ReadResult result_of(client::ReadOutcome outcome) {
   librkv::ReadResult result;
   take_outcome(outcome, &result);
-  result.entry = {std::move(outcome.entry.value), outcome.entry.version};
+  result.entry = entry_of(std::move(outcome.entry));
+  return result;
+}
+
+librkv::ReadManyResult result_of(client::ReadManyOutcome outcome) {
+  librkv::ReadManyResult result;
+  take_outcome(outcome, &result);
+  for (auto& entry : outcome.entries) result.entries.push_back(entry_of(std::move(entry)));
+  result.at_once = outcome.at_once;
+  return result;
+}
+
+librkv::CountResult result_of(const client::CountOutcome& outcome) {
+  librkv::CountResult result;
+  take_outcome(outcome, &result);
+  if (result.ok()) result.count = outcome.count;
+  return result;
+}
+
+librkv::CountResult result_of(const client::RemoveRangeOutcome& outcome) {
+  librkv::CountResult result;
+  take_outcome(outcome, &result);
+  result.count = outcome.removed;
+  result.at_once = outcome.at_once;
+  return result;
+}
+
+librkv::ReplicasResult result_of(const Result<client::ReplicaList>& list) {
+  librkv::ReplicasResult result;
+  take_status(list.status(), &result);
+  if (!list.ok()) return result;
+  result.server = list.value().server;
+  for (const ReplicaAddress& each : list.value().replicas) {
+    result.replicas.push_back({each.id.value, each.host, each.client_port});
+  }
   return result;
 }
 
@@ -165,12 +238,27 @@ librkv::WriteResult result_of(client::WriteOutcome outcome) {
   return result;
 }
 
+librkv::BatchResult result_of(std::vector<client::WriteOutcome> outcomes) {
+  librkv::BatchResult result;
+  result.writes.reserve(outcomes.size());
+  for (client::WriteOutcome& outcome : outcomes) {
+    const bool has_failed = !outcome.status.ok() && outcome.status.code() != StatusCode::kNotFound;
+    if (result.ok() && (has_failed || outcome.position >= result.revision)) {
+      take_outcome(outcome, &result);
+      if (!has_failed) take_status(Status(), &result);
+    }
+    result.writes.push_back(result_of(std::move(outcome)));
+  }
+  return result;
+}
+
 librkv::TransactResult result_of(client::TransactOutcome outcome) {
   librkv::TransactResult result;
   take_outcome(outcome, &result);
   result.succeeded = outcome.succeeded;
   for (client::StepResult& step : outcome.results) {
-    result.steps.push_back({entry_of(std::move(step.entry)), step.version, step.number});
+    result.steps.push_back(
+        {entry_of(std::move(step.entry)), step.version, step.number, step.removed, step.more});
   }
   return result;
 }
@@ -179,8 +267,7 @@ librkv::Page result_of(client::PageOutcome outcome) {
   librkv::Page page;
   take_outcome(outcome, &page);
   for (client::RangeEntry& each : outcome.entries) {
-    page.entries.push_back(
-        {std::move(each.key), {std::move(each.entry.value), each.entry.version}});
+    page.entries.push_back({std::move(each.key), entry_of(std::move(each.entry))});
   }
   if (!outcome.next.empty()) page.next = outcome.server + kEndOfServer + outcome.next;
   return page;

@@ -2,10 +2,12 @@
 
 #include <chrono>
 #include <string_view>
+#include <vector>
 
 #include "base/status.h"
 #include "base/time.h"
 #include "client/client.h"
+#include "client/listing.h"
 #include "librkv/librkv.h"
 
 // Between the types that librkv.h promises to programs and those of src/client, which may change
@@ -16,10 +18,12 @@ StatusCode status_code_of(librkv::Code code);  // kConditionFailed is kOk there
 
 // Less than 0 counts as a time that is over already, and more than a year as a year.
 Duration duration_of(std::chrono::milliseconds time);
-client::CallOptions call_options_of(
-    std::chrono::milliseconds timeout,
-    librkv::Consistency consistency = librkv::Consistency::kLinearizable);
+client::ClientOptions client_options_of(const librkv::ClientOptions& options);
+client::CallOptions call_options_of(std::chrono::milliseconds timeout);
+client::CallOptions call_options_of(const librkv::ReadOptions& options);
+client::CallOptions call_options_of(const librkv::ListOptions& options);
 client::WriteConditions conditions_of(const librkv::WriteOptions& options);
+client::Step step_of(const librkv::Step& step);
 client::Transaction transaction_of(const librkv::Transaction& transaction);
 // The query for the page that `next` of the page before names; empty: for the first page.
 client::RangeQuery query_of(const librkv::Range& range, const librkv::ListOptions& options,
@@ -27,7 +31,12 @@ client::RangeQuery query_of(const librkv::Range& range, const librkv::ListOption
 
 void take_status(const Status& status, librkv::Result* result);
 librkv::ReadResult result_of(client::ReadOutcome outcome);
+librkv::ReadManyResult result_of(client::ReadManyOutcome outcome);
+librkv::CountResult result_of(const client::CountOutcome& outcome);
+librkv::CountResult result_of(const client::RemoveRangeOutcome& outcome);
+librkv::ReplicasResult result_of(const Result<client::ReplicaList>& list);
 librkv::WriteResult result_of(client::WriteOutcome outcome);
+librkv::BatchResult result_of(std::vector<client::WriteOutcome> outcomes);
 librkv::TransactResult result_of(client::TransactOutcome outcome);
 librkv::Page result_of(client::PageOutcome outcome);
 

@@ -1,20 +1,53 @@
 #include "librkv/librkv.h"
 
-#include <optional>
+#include <cerrno>
+#include <cstdio>
+#include <new>
+#include <system_error>
+#include <type_traits>
 #include <utility>
 
 #include "base/limits.h"
+#include "base/replicas_config.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "base/version.h"
 #include "client/client.h"
+#include "client/health.h"
+#include "client/listing.h"
+#include "librkv/connection.h"
 #include "librkv/convert.h"
 
 namespace librkv {
+namespace {
 
 using rkv::library::call_options_of;
 using rkv::library::conditions_of;
 using rkv::library::result_of;
+using rkv::library::take_status;
+using Caller = rkv::client::Client;
+using Servers = rkv::Result<std::vector<rkv::client::Server>>;
+
+constexpr std::size_t kReplicasFileSizeMax = 64 * 1024;
+
+Servers servers_of_file(const std::string& path) {
+  const auto failure = [&path](const std::string& why) {
+    return rkv::Status::invalid(path + ": " + why);
+  };
+  std::string text(kReplicasFileSizeMax + 1, '\0');
+  std::FILE* file = std::fopen(path.c_str(), "re");
+  if (file == nullptr) return failure(std::generic_category().message(errno));
+  text.resize(std::fread(text.data(), 1, text.size(), file));
+  const int error = std::ferror(file) != 0 ? errno : 0;
+  static_cast<void>(std::fclose(file));
+  if (error != 0) return failure(std::generic_category().message(error));
+  if (text.size() > kReplicasFileSizeMax) return failure("a replicas file has 64 KiB at most");
+  const auto replicas = rkv::parse_replicas(text, path);
+  if (!replicas.ok()) return replicas.status();
+  return rkv::client::servers_of(replicas.value());
+}
+
+}  // namespace
 
 static_assert(kHeaderVersion == rkv::kSoftwareVersion);
 static_assert(kKeySizeMax == rkv::kKeySizeMax && kValueSizeMax == rkv::kValueSizeMax);
@@ -32,83 +65,146 @@ Range Range::of_prefix(std::string_view prefix) {
   return {std::move(range.first), std::move(range.end)};
 }
 
-// Either a client, or the reason why there is none.
+// A connection, for which no call throws.
 class Client::State {
  public:
-  State(rkv::Result<std::vector<rkv::client::Server>> servers, const ClientOptions& options)
-      : status_(servers.status()) {
-    if (!status_.ok()) return;
-    rkv::client::ClientOptions its_options;
-    its_options.timeout = rkv::library::duration_of(options.timeout);
-    if (options.udp) its_options.transport = rkv::net::Transport::kUdp;
-    client_.emplace(std::move(servers).value(), its_options);
-  }
+  State(Servers servers, const ClientOptions& options)
+      : connection_(std::move(servers), rkv::library::client_options_of(options)) {}
 
-  // Returns what `call` makes of the client.
-  template <typename T, typename Call>
-  T run(const Call& call) {
-    if (client_) return call(*client_);
-    T result;
-    rkv::library::take_status(status_, &result);
+  // Returns what `call` makes of the client. `state` is null after a move.
+  template <typename Call>
+  static auto run(const std::unique_ptr<State>& state, const Call& call) noexcept {
+    std::invoke_result_t<Call, Caller&> result;
+    try {
+      const rkv::Status status =
+          state == nullptr ? rkv::Status::invalid("this client was moved to another variable")
+                           : state->connection_.use([&](Caller& client) { result = call(client); });
+      if (!status.ok()) take_status(status, &result);
+    } catch (const std::bad_alloc&) {
+      result.code = Code::kInternal;
+      result.reason = "out of memory";  // short enough to need none
+    }
     return result;
   }
 
  private:
-  const rkv::Status status_;
-  std::optional<rkv::client::Client> client_;
+  rkv::library::Connection connection_;
 };
 
 Client::Client(std::string_view servers, const ClientOptions& options)
-    : state_(std::make_unique<State>(rkv::client::parse_servers(servers), options)) {}
+    : Client(std::make_unique<State>(rkv::client::parse_servers(servers), options)) {}
+Client::Client(std::unique_ptr<State> state) : state_(std::move(state)) {}
+Client Client::from_file(const std::string& path, const ClientOptions& options) {
+  return Client(std::make_unique<State>(servers_of_file(path), options));
+}
 Client::~Client() = default;
 Client::Client(Client&& other) noexcept = default;
 Client& Client::operator=(Client&& other) noexcept = default;
 
 ReadResult Client::get(std::string_view key, const ReadOptions& options) {
-  return state_->run<ReadResult>([&](rkv::client::Client& client) {
-    return result_of(client.get(key, call_options_of(options.timeout, options.consistency)));
+  return State::run(state_, [&](Caller& client) {
+    rkv::client::CallOptions call = call_options_of(options);
+    rkv::client::ReadOutcome outcome = client.get(key, call);
+    // The longest values that a datagram holds leave no room for the revisions.
+    if (outcome.status.code() == rkv::StatusCode::kOverLimit) {
+      call.wants_revisions = false;
+      outcome = client.get(key, call);
+    }
+    return result_of(std::move(outcome));
+  });
+}
+
+ReadManyResult Client::get_many(const std::vector<std::string>& keys, const ReadOptions& options) {
+  return State::run(state_, [&](Caller& client) {
+    return result_of(client.get_many(keys, call_options_of(options)));
   });
 }
 
 WriteResult Client::put(std::string_view key, std::string_view value, const WriteOptions& options) {
-  return state_->run<WriteResult>([&](rkv::client::Client& client) {
+  return State::run(state_, [&](Caller& client) {
     return result_of(
         client.put(key, value, conditions_of(options), call_options_of(options.timeout)));
   });
 }
 
 WriteResult Client::del(std::string_view key, const WriteOptions& options) {
-  return state_->run<WriteResult>([&](rkv::client::Client& client) {
+  return State::run(state_, [&](Caller& client) {
     return result_of(client.del(key, conditions_of(options), call_options_of(options.timeout)));
   });
 }
 
 WriteResult Client::incr(std::string_view key, std::int64_t amount,
                          std::chrono::milliseconds timeout) {
-  return state_->run<WriteResult>([&](rkv::client::Client& client) {
+  return State::run(state_, [&](Caller& client) {
     return result_of(client.incr(key, amount, call_options_of(timeout)));
   });
 }
 
 WriteResult Client::append(std::string_view key, std::string_view value,
                            std::chrono::milliseconds timeout) {
-  return state_->run<WriteResult>([&](rkv::client::Client& client) {
+  return State::run(state_, [&](Caller& client) {
     return result_of(client.append(key, value, call_options_of(timeout)));
   });
 }
 
 TransactResult Client::transact(const Transaction& transaction, std::chrono::milliseconds timeout) {
-  return state_->run<TransactResult>([&](rkv::client::Client& client) {
+  return State::run(state_, [&](Caller& client) {
     return result_of(
         client.transact(rkv::library::transaction_of(transaction), call_options_of(timeout)));
   });
 }
 
 Page Client::list(const Range& range, const ListOptions& options, std::string_view next) {
-  return state_->run<Page>([&](rkv::client::Client& client) {
-    return result_of(client.range(rkv::library::query_of(range, options, next),
-                                  call_options_of(options.timeout, options.consistency)));
+  return State::run(state_, [&](Caller& client) {
+    return result_of(
+        client.range(rkv::library::query_of(range, options, next), call_options_of(options)));
   });
+}
+
+BatchResult Client::batch(const std::vector<Step>& writes, std::chrono::milliseconds timeout) {
+  return State::run(state_, [&](Caller& client) {
+    std::vector<rkv::client::Step> steps;
+    steps.reserve(writes.size());
+    for (const Step& write : writes) {
+      if (write.kind == Step::Kind::kGet || write.kind == Step::Kind::kDelRange) {
+        BatchResult refused;
+        take_status(rkv::Status::invalid("a batch takes put, del, incr and append only"), &refused);
+        return refused;
+      }
+      steps.push_back(rkv::library::step_of(write));
+    }
+    return result_of(client.write_many(steps, call_options_of(timeout)));
+  });
+}
+
+CountResult Client::del_range(const Range& range, std::chrono::milliseconds timeout) {
+  return State::run(state_, [&](Caller& client) {
+    return result_of(client.delete_range({range.first, range.end}, call_options_of(timeout)));
+  });
+}
+
+CountResult Client::count(const Range& range, const ReadOptions& options) {
+  return State::run(state_, [&](Caller& client) {
+    return result_of(count_range(client, {range.first, range.end}, call_options_of(options)));
+  });
+}
+
+Result Client::health(const HealthOptions& options) {
+  return State::run(state_, [&](Caller& client) {
+    const rkv::Duration timeout = rkv::library::duration_of(options.timeout);
+    rkv::Status status = try_to_read(client, timeout);
+    if (status.ok() && options.write) {
+      status = try_to_write(client, timeout, [] { return rkv::Status(); });
+    }
+    Result result;
+    take_status(status, &result);
+    return result;
+  });
+}
+
+ReplicasResult Client::replicas(std::chrono::milliseconds timeout) {
+  return State::run(
+      state_, [&](Caller& client) { return result_of(client.replicas(call_options_of(timeout))); });
 }
 
 }  // namespace librkv

@@ -8,6 +8,8 @@
 #include <array>
 #include <cerrno>
 #include <ctime>
+#include <new>
+#include <system_error>
 
 #include "base/check.h"
 
@@ -25,21 +27,24 @@ std::uint64_t event_key(int descriptor, std::uint32_t generation) {
 
 }  // namespace
 
-EventLoop::EventLoop()
-    : epoll_(epoll_create1(EPOLL_CLOEXEC)),
-      wake_event_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
-      now_(read_clock()) {
-  RKV_CHECK(epoll_ >= 0 && wake_event_ >= 0, "no descriptors left for an event loop");
+EventLoop::EventLoop() : epoll_(epoll_create1(EPOLL_CLOEXEC)), now_(read_clock()) {
+  if (epoll_ >= 0) wake_event_ = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   epoll_event event{};
   event.events = EPOLLIN;
   event.data.u64 = event_key(wake_event_, 0);
-  RKV_CHECK(epoll_ctl(epoll_, EPOLL_CTL_ADD, wake_event_, &event) == 0, "epoll takes an eventfd");
+  if (wake_event_ < 0 || epoll_ctl(epoll_, EPOLL_CTL_ADD, wake_event_, &event) != 0) error_ = errno;
 }
 
 EventLoop::~EventLoop() {
   RKV_CHECK(in_loop_thread(), "an event loop is destroyed while it runs");
-  close(wake_event_);
-  close(epoll_);
+  if (wake_event_ >= 0) close(wake_event_);
+  if (epoll_ >= 0) close(epoll_);
+}
+
+Status EventLoop::status() const {
+  if (error_ == 0) return Status();
+  return Status::unavailable("this process cannot wait for the network: " +
+                             std::generic_category().message(error_));
 }
 
 TimePoint EventLoop::read_clock() {
@@ -54,6 +59,7 @@ bool EventLoop::in_loop_thread() const {
 }
 
 void EventLoop::run() {
+  RKV_CHECK(error_ == 0, status().reason());
   runner_.store(std::this_thread::get_id(), std::memory_order_release);
   while (!stopping_.load(std::memory_order_acquire)) turn(kNever);
   stopping_.store(false, std::memory_order_release);
@@ -61,6 +67,7 @@ void EventLoop::run() {
 }
 
 bool EventLoop::run_until(const std::function<bool()>& done, TimePoint deadline) {
+  RKV_CHECK(error_ == 0, status().reason());
   runner_.store(std::this_thread::get_id(), std::memory_order_release);
   bool is_done = done();
   while (!is_done && read_clock() < deadline) {
@@ -127,7 +134,9 @@ void EventLoop::watch(int descriptor, std::uint32_t events, Handler* handler) {
   event.events = events;
   event.data.u64 = event_key(descriptor, watch.generation);
   const int operation = is_new ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
-  RKV_CHECK(epoll_ctl(epoll_, operation, descriptor, &event) == 0, "epoll takes every descriptor");
+  if (epoll_ctl(epoll_, operation, descriptor, &event) == 0) return;
+  RKV_CHECK(errno == ENOMEM || errno == ENOSPC, "epoll takes every descriptor");
+  throw std::bad_alloc();
 }
 
 void EventLoop::unwatch(int descriptor) {

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/status.h"
 #include "base/time.h"
 
 namespace rkv::net {
@@ -41,10 +42,15 @@ class EventLoop {
   using HookId = std::uint64_t;
   enum class TurnPhase { kStep, kFlush };
 
+  // See status().
   EventLoop();
   ~EventLoop();
   EventLoop(const EventLoop&) = delete;
   EventLoop& operator=(const EventLoop&) = delete;
+
+  // kUnavailable if the system had no descriptors or no memory for the loop. Such a loop must not
+  // run.
+  Status status() const;
 
   // Runs turns until stop(). Returns at the end of the turn in which stop() was seen.
   void run();
@@ -69,7 +75,7 @@ class EventLoop {
 
   // Watches a descriptor, level-triggered, for `events` (EPOLLIN, EPOLLOUT or both; errors and
   // hangups are always reported). A second call for the same descriptor changes its events and
-  // handler.
+  // handler. Throws std::bad_alloc if the kernel has no memory for it.
   void watch(int descriptor, std::uint32_t events, Handler* handler);
   // Call this before closing the descriptor. The handler is not called any more.
   void unwatch(int descriptor);
@@ -106,6 +112,7 @@ class EventLoop {
 
   int epoll_ = -1;
   int wake_event_ = -1;
+  int error_ = 0;  // the errno of the constructor
   TimePoint now_;
   bool turn_requested_ = false;
   std::atomic<bool> stopping_{false};

@@ -3,19 +3,37 @@
 #include <netdb.h>
 
 #include <cerrno>
+#include <chrono>
 #include <mutex>
+#include <new>
 #include <system_error>
 #include <thread>
 #include <utility>
 
 #include "base/check.h"
+#include "base/function_ref.h"
 
 namespace rkv::net {
 namespace {
 
+constexpr int kAttemptsMax = 36'000;  // an hour
+constexpr std::chrono::milliseconds kAttemptPause{100};
+
 std::string failure_text(int code) {
   if (code == EAI_SYSTEM) return std::generic_category().message(errno);
   return gai_strerror(code);
+}
+
+// Runs `work` again while memory is short. An exception would end the program, since no caller can
+// catch it on the thread of a look-up.
+void insist(FunctionRef<void()> work) {
+  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+    try {
+      return work();
+    } catch (const std::bad_alloc&) {
+      std::this_thread::sleep_for(kAttemptPause);
+    }
+  }
 }
 
 }  // namespace
@@ -36,12 +54,12 @@ Result<std::vector<Address>> resolve_now(const std::string& host, std::uint16_t 
   if (code != 0) {
     return Status::unavailable("cannot look up '" + host + "': " + failure_text(code));
   }
+  const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> owner(found, freeaddrinfo);
   std::vector<Address> addresses;
   for (const addrinfo* entry = found; entry != nullptr; entry = entry->ai_next) {
     if (entry->ai_family != AF_INET && entry->ai_family != AF_INET6) continue;
     addresses.emplace_back(entry->ai_addr, entry->ai_addrlen);
   }
-  freeaddrinfo(found);
   if (addresses.empty()) {
     return Status::unavailable("cannot look up '" + host + "': it has no IPv4 or IPv6 address");
   }
@@ -108,9 +126,11 @@ void Resolver::look_up_next() {
     queue_.pop_front();
     ++threads_;
     const auto look_up = [mailbox = mailbox_, place] {
-      mailbox->post([place, result = resolve_now(place.first, place.second)](
-                        Resolver& resolver) { resolver.finish(place, result); },
-                    mailbox);
+      insist([&] {
+        mailbox->post([place, result = resolve_now(place.first, place.second)](
+                          Resolver& resolver) { resolver.finish(place, result); },
+                      mailbox);
+      });
     };
     try {
       std::thread(look_up).detach();

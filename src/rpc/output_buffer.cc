@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <cstring>
+#include <new>
 
 #include "base/check.h"
 #include "rpc/record.h"
@@ -35,7 +36,7 @@ char* OutputBuffer::reserve(std::size_t size) {
 void OutputBuffer::move_to(std::size_t capacity) {
   const std::size_t used = end_ - begin_;
   char* block = static_cast<char*>(std::malloc(capacity));
-  RKV_CHECK(block != nullptr, "out of memory for output");
+  if (block == nullptr) throw std::bad_alloc();
   if (used > 0) std::memcpy(block, data_ + begin_, used);
   std::free(data_);
   data_ = block;

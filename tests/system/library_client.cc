@@ -1,33 +1,20 @@
-// library_client SERVERS [udp]: calls every function of librkv.h at an empty cluster, and says what
-// was not as it should be. library_test builds it outside of the source tree.
+// library_client SERVERS [udp]: calls every function of librkv 0.1.0 at an empty cluster, and says
+// what was not as it should be. library_test builds it with the header of that release too.
+
+namespace librkv {
+class Client;  // programs may declare it
+}
 
 #include <librkv.h>
 
 #include <chrono>
 #include <cstdlib>
-#include <iostream>
 #include <string>
 #include <utility>
 
+#include "library_expect.h"
+
 namespace {
-
-using librkv::Code;
-
-int failures = 0;
-
-void expect(bool holds, const std::string& what) {
-  if (holds) return;
-  std::cerr << "library_client: not so: " << what << '\n';
-  ++failures;
-}
-
-void expect(const librkv::Result& result, Code code, const std::string& what) {
-  expect(result.code == code, what + " ends with '" + std::string(librkv::to_string(code)) +
-                                  "', but with '" + std::string(librkv::to_string(result.code)) +
-                                  "': " + result.reason);
-  expect(result.ok() == (code == Code::kOk) && result.ok() == result.reason.empty(),
-         what + " has a reason if it fails");
-}
 
 void check_writes(librkv::Client& client) {
   expect(client.get("a"), Code::kNotFound, "a get of no key");
@@ -38,6 +25,8 @@ void check_writes(librkv::Client& client) {
   const librkv::ReadResult read = client.get("a");
   expect(read, Code::kOk, "a get");
   expect(read.entry.value == std::string("1\0 2", 4) && read.entry.version == 1, "a get gets it");
+  const auto& [value, version] = read.entry;
+  expect(value.size() == 4 && version == 1, "an entry has two parts");
   expect(client.append("a", "3"), Code::kOk, "an append");
   expect(client.get("a").entry.value.size() == 5, "an append appends");
   expect(client.incr("n", 5).number == 5 && client.incr("n", -7).number == -2, "incr counts");
@@ -77,6 +66,8 @@ void check_transactions(librkv::Client& client) {
   expect(moved.succeeded && moved.steps.size() == 5 && moved.steps[0].entry &&
              moved.steps[0].entry->value == "two" && moved.steps[3].number == 1,
          "its compares hold, and it has all results");
+  auto [entry, version, number] = moved.steps.at(3);
+  expect(!entry && version == 1 && number == 1, "the result of a step has three parts");
   const librkv::TransactResult again = client.transact(move);
   expect(again, Code::kOk, "the same again");
   expect(

@@ -36,6 +36,9 @@ client=$repository/tests/system/library_client.cc
 compile g++ -std=c++17 "${strict[@]}" -o library_client "$client" "${flags[@]}"
 read -ra static < <(pkg-config --cflags --libs --static librkv)
 compile g++ -std=c++20 -o static_client "$client" "${static[@]/#-lrkv/$prefix/lib/librkv.a}"
+for name in features process; do
+  compile g++ -std=c++17 "${strict[@]}" -o "$name" "${client/_client/_$name}" "${flags[@]}"
+done
 cp "$examples/hello.c" "$prefix/include/rpcsvc/kv.x" .
 rpcgen -M kv.x || fail 'rpcgen'
 compile gcc -I/usr/include/tirpc -o hello hello.c kv_clnt.c kv_xdr.c -ltirpc
@@ -49,6 +52,23 @@ step 'every function, over TCP and UDP'
 start_cluster 3
 servers=$(IFS=,; echo "${address_of_replica[*]:1}")
 expect_status 0 ./library_client "$servers"
+"$RKV" -s "$servers" del --all >/dev/null || fail 'the keys cannot be removed'
+expect_status 0 ./features "$servers" replicas.conf
+
+step 'a program forks, and runs out of descriptors and of memory'
+sanitized || expect_status 0 ./process "$servers"   # a sanitizer has an allocator of its own
+
+step 'a program that was compiled with the header of release 0.1.0'
+mkdir released
+if git -C "$repository" show 02d8c1b:src/librkv/librkv.h >released/librkv.h 2>/dev/null; then
+  sed -i "s/\"0.1.0\"/\"$(pkg-config --modversion librkv)\"/" released/librkv.h
+  compile g++ -std=c++17 -Ireleased -o released_client "$client" "${flags[@]}"
+  ! nm -C released_client | grep -q 'librkv::.*v2' || fail 'it has the present header'
+  "$RKV" -s "$servers" del --all >/dev/null || fail 'the keys cannot be removed'
+  expect_status 0 ./released_client "$servers"
+fi
+
+step 'the static library'
 "$RKV" -s "$servers" del --all >/dev/null || fail 'the keys cannot be removed'
 unset LD_LIBRARY_PATH
 expect_status 0 ./static_client "${address_of_replica[3]}"

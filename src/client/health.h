@@ -1,0 +1,17 @@
+#pragma once
+
+#include "base/function_ref.h"
+#include "base/status.h"
+#include "base/time.h"
+#include "client/client.h"
+
+namespace rkv::client {
+
+// Checks whether some replica answers a linearizable read now.
+Status try_to_read(Client& client, Duration timeout);
+
+// Checks whether some replica takes a put now, without changing a key. Replication forward can only
+// be tried with a del, which a full disk takes too. So `check_room` is asked first there.
+Status try_to_write(Client& client, Duration timeout, FunctionRef<Status()> check_room);
+
+}  // namespace rkv::client
