@@ -1,5 +1,7 @@
 #include "base/json.h"
 
+#include <fmt/format.h>
+
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -31,7 +33,36 @@ std::optional<std::uint64_t> find_number(const Json& object, const std::string& 
   return found->get<std::uint64_t>();
 }
 
-Json parse_json(std::string_view text) { return Json::parse(text, nullptr, false); }
+Status check_json_limits(std::string_view text, std::size_t items_max) {
+  std::size_t levels = 0;
+  std::size_t items = 0;
+  bool is_in_string = false;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    if (c == '"') is_in_string = !is_in_string;
+    if (is_in_string) {
+      if (c == '\\') ++i;
+      continue;
+    }
+    const bool opens = c == '[' || c == '{';
+    if ((c == ']' || c == '}') && levels > 0) --levels;
+    if (opens && ++levels > kJsonLevelsMax) {
+      return {StatusCode::kOverLimit,
+              fmt::format("the JSON has more than {} levels, which is the limit", kJsonLevelsMax)};
+    }
+    if ((opens || c == ',') && ++items > items_max) {
+      return {StatusCode::kOverLimit,
+              fmt::format("the JSON has more than {} fields and elements, which is the limit",
+                          items_max)};
+    }
+  }
+  return Status();
+}
+
+Json parse_json(std::string_view text, std::size_t items_max) {
+  if (!check_json_limits(text, items_max).ok()) return Json::value_t::discarded;
+  return Json::parse(text, nullptr, false);
+}
 
 std::string to_text(const Json& json) {
   return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
