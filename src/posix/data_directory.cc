@@ -144,6 +144,8 @@ Result<DataDirectory> DataDirectory::open(const std::string& path, bool may_crea
     }
     const Status made = make_directory(path);
     if (!made.ok()) return made;
+    // For its owner alone. Some file systems have no modes, so a failure is no reason to stop.
+    chmod(path.c_str(), S_IRWXU);
   } else if (!S_ISDIR(about.st_mode)) {
     return directory_failure(path, "is not a directory");
   }
