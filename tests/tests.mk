@@ -189,7 +189,7 @@ check-containers: deb
 
 # A program for each target, by clang, with everything that it tests.
 FUZZ_TARGETS := record_stream call_header reply_header connection xdr_types client_results \
-                peer_messages text_input
+                peer_messages dump_reader text_input
 FUZZ_CXX ?= clang++
 FUZZ_CC ?= clang
 FUZZ := build/fuzz

@@ -2,10 +2,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "base/json.h"
 #include "base/limits.h"
@@ -14,15 +16,17 @@
 namespace rkv {
 
 // The lines of a dump, as docs/dump.txt describes them: a header, a line for each key in bytewise
-// order, and an end with the number of keys and their hash.
+// order, and an end with the number of keys, their hash, and the hash of the header.
 
 // The beginning of the first line of every dump.
 constexpr std::string_view kDumpBeginning = "{\"rkv_dump\":";
 // The longest line in bytes. Every byte of a key or value may be written as \u00NN.
 constexpr std::size_t kDumpLineMax = 6 * (kKeySizeMax + kValueSizeMax) + 256;
+// The most fields and elements in the JSON of one line.
+constexpr std::size_t kDumpLineItemsMax = 256;
 
-// XXH3 with 128 bits over every key and value. Each is hashed as its length (8 bytes, big-endian)
-// and its bytes.
+// The hashes in the end of a dump. Both are XXH3 with 128 bits. One is over every key and value,
+// each as its length (8 bytes, big-endian) and its bytes. The other one is over the header.
 class DumpHash {
  public:
   DumpHash();
@@ -35,10 +39,15 @@ class DumpHash {
   std::string bytes() const;  // 16, in the canonical order
   std::string hex() const;
 
+  // `fields`: as for dump_header(), or a header that was read. Their order does not matter.
+  void set_header(const Json& fields);
+  const std::string& header_hex() const { return header_hex_; }  // empty: no header was set
+
  private:
   struct State;
   std::unique_ptr<State> state_;
   std::uint64_t keys_ = 0;
+  std::string header_hex_;
 };
 
 // Each line ends with a newline. `fields` follow the version of the format.
@@ -46,12 +55,22 @@ std::string dump_header(const Json& fields);
 std::string dump_entry(std::string_view key, std::string_view value);
 std::string dump_end(const DumpHash& hash);
 
+// The range that a dump is of: a prefix, or else its bounds. An empty bound is none.
+struct DumpRange {
+  std::optional<std::string> prefix;
+  std::string from;
+  std::string to;
+};
+
 // Reads a dump line by line and checks it as a whole. Empty lines are ignored.
 class DumpReader {
  public:
   // `ignores_hash`: the dump may have been edited. Its header, its end, or both may be missing, and
-  // the number of keys and the hash in its end are not checked.
-  explicit DumpReader(bool ignores_hash = false) : ignores_hash_(ignores_hash) {}
+  // the number of keys and the hashes in its end are not checked. `if_edited` is the advice behind
+  // the failures that `ignores_hash` would avoid; it must outlive the reader.
+  explicit DumpReader(bool ignores_hash = false,
+                      std::string_view if_edited = "--ignore-hash loads a dump that was edited")
+      : ignores_hash_(ignores_hash), if_edited_(if_edited) {}
 
   struct Entry {
     std::string key;
@@ -60,27 +79,60 @@ class DumpReader {
 
   // Takes a line without its newline. Returns an entry, or nothing for the header and the end. If
   // the line is wrong, or if the end does not match the lines before it: kInvalid with "line N:
-  // REASON".
+  // REASON". kOverLimit in the same form if the line is over a limit.
   Result<std::optional<Entry>> take(std::string_view line);
   // To be called at the end of the input: kInvalid if the dump has no end, because then it was cut
   // off.
   Status finish() const;
 
   const DumpHash& hash() const { return hash_; }
+  bool has_header() const { return header_ != nullptr; }
   // The fields of the header, which must have been read.
   const Json& header() const;
+  // The range that the header names; header and end must have been read. kInvalid if the range is
+  // in doubt: its fields are wrong, or the end has no hash of the header and a field is unknown.
+  Result<DumpRange> range() const;
 
  private:
   Result<std::optional<Entry>> take_json(const Json& json);
   Status take_header(const Json& json);
   Status take_end(const Json& json);
-  Status failure(const std::string& what) const;
+  Status failure(std::string_view what, StatusCode code = StatusCode::kInvalid) const;
+  std::string with_advice(std::string_view what) const;
 
   const bool ignores_hash_;
+  const std::string_view if_edited_;
   std::uint64_t line_ = 0;
   bool ended_ = false;
+  bool is_header_checked_ = false;
   std::shared_ptr<const Json> header_;  // null until it is read
   DumpHash hash_;
+};
+
+// Reads the entries of a whole dump from a source of bytes, and holds one line at a time.
+class DumpEntries {
+ public:
+  // Reads up to `size` bytes into the buffer, and returns their number; 0 only at the end.
+  using Read = std::function<Result<std::size_t>(char* buffer, std::size_t size)>;
+
+  // `if_edited`: as for DumpReader.
+  DumpEntries(Read read, std::string_view if_edited)
+      : read_(std::move(read)), reader_(false, if_edited) {}
+
+  // Nothing at the end of a complete dump. Fails as the source or DumpReader does; a line that is
+  // too long fails without waiting for its end. Must not be called after the end or a failure.
+  Result<std::optional<DumpReader::Entry>> next();
+
+  const DumpReader& reader() const { return reader_; }
+
+ private:
+  Result<std::optional<std::string_view>> next_line();
+
+  const Read read_;
+  DumpReader reader_;
+  std::string buffer_;
+  std::size_t taken_ = 0;  // this many first bytes of the buffer have been returned as lines
+  bool has_ended_ = false;
 };
 
 }  // namespace rkv

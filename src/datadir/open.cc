@@ -228,9 +228,8 @@ Status open_files(const DataOptions& options, const Status& fits, ReplicaData& d
     return created.ok() ? load_members(options, data.members) : created;
   }
   if (!options.restore_file.empty()) {
-    return in_directory(options,
-                        " has data, and --restore is only for a new replica: name an empty "
-                        "directory, or leave --restore out");
+    const Status same = check_restored_before(options, data.files.store(), data.files.logger());
+    if (!same.ok()) return same;
   }
   const Status loaded = load_members(options, data.members);
   if (!loaded.ok()) return loaded;

@@ -1,12 +1,19 @@
 #include "datadir/restore.h"
 
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
-#include <fstream>
+#include <filesystem>
 #include <optional>
+#include <string_view>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -24,16 +31,85 @@ constexpr std::uint64_t kUnwrittenMax = std::uint64_t{32} << 20;  // bytes
 constexpr const char* kRestoreIsStopped =
     "rkvd: told to stop; the restore is not finished, and the same command begins it again\n";
 
-// Reads the header of the dump, and raises the store above its revision.
-Result<Position> begin_above(const DataOptions& options, std::istream& lines, DumpReader& dump,
-                             storage::RocksStore& store) {
-  if (lines.peek() != kDumpBeginning.front()) {
-    return Status::invalid("this is not a dump; unpack it first if it is compressed");
+constexpr std::string_view kRestoreIfEdited =
+    "if it was edited on purpose, start without --restore and use 'rkv load --ignore-hash'";
+
+// A form in which `rkv load` takes a dump, and rkvd does not.
+struct OtherDumpForm {
+  std::string_view mark;  // its first bytes
+  std::string_view name;
+  std::string_view converter;
+};
+constexpr std::array<OtherDumpForm, 5> kOtherDumpForms = {{
+    {"\x1f\x8b", "packed with gzip", "gzip -dc"},
+    {"\x28\xb5\x2f\xfd", "packed with zstd", "zstd -dc"},
+    {"\x50\x2a\x4d\x18", "packed with zstd", "zstd -dc"},  // as pzstd begins it
+    {"\xff\xfe", "in UTF-16", "iconv -f UTF-16 -t UTF-8"},
+    {"\xfe\xff", "in UTF-16", "iconv -f UTF-16 -t UTF-8"},
+}};
+constexpr std::size_t kOtherDumpMarkMax = 4;
+
+// The dump that --restore names.
+class DumpToRestore {
+ public:
+  explicit DumpToRestore(const std::string& file)
+      : descriptor_(file == "-" ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
+                                : ::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY)),
+        open_error_(descriptor_ < 0 ? errno : 0),
+        entries_([this](char* buffer, std::size_t size) { return read(buffer, size); },
+                 kRestoreIfEdited) {}
+  ~DumpToRestore() {
+    if (descriptor_ >= 0) close(descriptor_);
   }
-  std::string header;
-  std::getline(lines, header);
-  const Status taken = dump.take(header).status();
-  if (!taken.ok()) return taken;
+  DumpToRestore(const DumpToRestore&) = delete;
+  DumpToRestore& operator=(const DumpToRestore&) = delete;
+
+  // As DumpEntries::next(), but all that is wrong with the file is kInvalid.
+  Result<std::optional<DumpReader::Entry>> next() {
+    if (descriptor_ < 0) return Status::invalid(std::strerror(open_error_));
+    Result<std::optional<DumpReader::Entry>> entry = entries_.next();
+    if (entry.ok() || entry.status().code() == StatusCode::kUnavailable) return entry;
+    return Status::invalid(reader().has_header() ? entry.status().reason()
+                                                 : why_no_dump(entry.status()));
+  }
+  const DumpReader& reader() const { return entries_.reader(); }
+
+ private:
+  Result<std::size_t> read(char* buffer, std::size_t size) {
+    ssize_t count = ::read(descriptor_, buffer, size);
+    while (count < 0 && errno == EINTR) count = ::read(descriptor_, buffer, size);
+    if (count < 0) {
+      return Status(errno == EISDIR ? StatusCode::kInvalid : StatusCode::kUnavailable,
+                    std::strerror(errno));
+    }
+    const std::string_view bytes(buffer, static_cast<std::size_t>(count));
+    beginning_ += bytes.substr(0, kOtherDumpMarkMax - beginning_.size());
+    is_empty_ = beginning_.empty();
+    return bytes.size();
+  }
+
+  std::string why_no_dump(const Status& failure) const {
+    if (is_empty_) return "it is empty, and even a dump without keys has two lines";
+    for (const OtherDumpForm& form : kOtherDumpForms) {
+      if (!beginning_.starts_with(form.mark)) continue;
+      return fmt::format(
+          "it is {}; restore what '{} <FILE' prints, from a file or with --restore -", form.name,
+          form.converter);
+    }
+    if (beginning_.empty() || beginning_.starts_with('{')) return failure.reason();
+    return "this is not a dump; unpack it first if it is compressed";
+  }
+
+  const int descriptor_;
+  const int open_error_;
+  std::string beginning_;  // enough for each mark
+  bool is_empty_ = false;
+  DumpEntries entries_;
+};
+
+// Raises the store above the revision in the header of the dump.
+Result<Position> begin_above(const DataOptions& options, const DumpReader& dump,
+                             storage::RocksStore& store) {
   const Position known = std::max<Position>(find_number(dump.header(), "revision").value_or(0), 1);
   // The replicas of a cluster must agree, and their clocks do not.
   const bool uses_clock = options.restore_revision == 0 && options.replicas_file.empty();
@@ -43,12 +119,10 @@ Result<Position> begin_above(const DataOptions& options, std::istream& lines, Du
   return first;
 }
 
-Status fill(std::istream& lines, DumpReader& dump, storage::RocksStore& store,
-            net::EventLoop& loop) {
-  for (std::string line; std::getline(lines, line);) {
-    Result<std::optional<DumpReader::Entry>> taken = dump.take(line);
-    if (!taken.ok()) return taken.status();
-    if (!taken.value()) continue;
+// `taken`: the first entry of the dump.
+Status fill(Result<std::optional<DumpReader::Entry>> taken, DumpToRestore& dump,
+            storage::RocksStore& store, net::EventLoop& loop) {
+  for (; taken.ok() && taken.value(); taken = dump.next()) {
     DumpReader::Entry& entry = *taken.value();
     const Position position = store.applied() + 1;
     std::vector<kv::Change> changes;
@@ -58,8 +132,22 @@ Status fill(std::istream& lines, DumpReader& dump, storage::RocksStore& store,
     if (store.unwritten_bytes() < kUnwrittenMax) continue;
     if (Status status = write_applied(store, loop); !status.ok()) return status;
   }
-  if (lines.bad()) return Status::unavailable(std::strerror(errno));
-  return dump.finish();
+  return taken.status();
+}
+
+// The same for each way to spell the path. Links are not followed: the file may be gone later.
+std::string full_name_of_dump(const std::string& file) {
+  std::error_code error;
+  const std::filesystem::path path = std::filesystem::absolute(file, error);
+  return file == "-" || error ? file : path.lexically_normal().string();
+}
+
+// Whether the file now has a dump with another header. A pipe is not read.
+bool is_other_dump(const std::string& file, std::string_view header_hex) {
+  std::error_code error;
+  if (file == "-" || !std::filesystem::is_regular_file(file, error)) return false;
+  DumpToRestore dump(file);
+  return dump.next().ok() && dump.reader().hash().header_hex() != header_hex;
 }
 
 std::string with_revision(std::string hash, Position first) {
@@ -76,22 +164,53 @@ std::string with_revision(std::string hash, Position first) {
 Result<std::string> restore(const DataOptions& options, storage::RocksStore& store,
                             net::EventLoop& loop, Logger& logger) {
   const posix::ExitOnStop exit_on_stop(kRestoreIsStopped);
-  const std::string& file = options.restore_file;
+  const std::string file = printable(options.restore_file, 300);
   const auto refuse = [&file](const Status& status) {
     return Status(status.code(), "--restore " + file + ": " + status.reason());
   };
-  std::ifstream lines(file, std::ios::binary);
-  if (!lines) return refuse(Status::invalid(std::strerror(errno)));
-  DumpReader dump;
-  const Result<Position> first = begin_above(options, lines, dump, store);
+  DumpToRestore dump(options.restore_file);
+  Result<std::optional<DumpReader::Entry>> entry = dump.next();
+  if (!entry.ok()) return refuse(entry.status());
+  const Result<Position> first = begin_above(options, dump.reader(), store);
   if (!first.ok()) return refuse(first.status());
   logger.info("restoring the keys of {}, from revision {} on", file, first.value());
-  Status status = fill(lines, dump, store, loop);
+  const DumpHash& hash = dump.reader().hash();
+  Status status = fill(std::move(entry), dump, store, loop);
   if (status.ok()) status = write_applied(store, loop);
+  if (status.ok()) {
+    status = store.put_metadata(kRestoredFromKey,
+                                hash.header_hex() + " " + full_name_of_dump(options.restore_file));
+  }
   if (!status.ok()) return refuse(status);
-  logger.info("restored {} of {}, hash {}", counted(dump.hash().keys(), "key"), file,
-              dump.hash().hex());
-  return with_revision(dump.hash().bytes(), first.value());
+  logger.info("restored {} of {}, hash {}", counted(hash.keys(), "key"), file, hash.hex());
+  return with_revision(hash.bytes(), first.value());
+}
+
+Status check_restored_before(const DataOptions& options, storage::RocksStore& store,
+                             Logger& logger) {
+  const Result<std::optional<std::string>> found = store.metadata(kRestoredFromKey);
+  if (!found.ok()) return found.status();
+  const std::string record = found.value().value_or("");
+  const std::size_t blank = record.find(' ');
+  const std::string name = blank == std::string::npos ? "" : record.substr(blank + 1);
+  if (name != full_name_of_dump(options.restore_file)) {
+    return in_directory(
+        options,
+        fmt::format(" has data{}, and --restore is only for a new replica: name an empty "
+                    "directory, or leave --restore out",
+                    name.empty() ? "" : " that was restored from " + printable(name, 300)));
+  }
+  const std::string file = printable(options.restore_file, 300);
+  if (is_other_dump(options.restore_file, record.substr(0, blank))) {
+    logger.warning(
+        "--restore {}: this is another dump than the one that made the replica, and it is not "
+        "restored. The replica goes on with its data; a restore needs an empty data directory",
+        file);
+  } else {
+    logger.info("--restore {} was done at an earlier start; the replica goes on with its data",
+                file);
+  }
+  return {};
 }
 
 ClusterId restored_cluster(const ClusterId& given, const std::string& hash) {

@@ -13,8 +13,12 @@ namespace rkv::datadir {
 
 // Metadata of a state that was restored: what restore() has returned.
 constexpr const char* kRestoredKey = "restored";
+// And where it came from: the hash of the dump's header in hexadecimal, a blank, and the argument
+// of --restore as an absolute path, or "-".
+constexpr const char* kRestoredFromKey = "restored_from";
 
-// Fills an empty store from the dump (`rkv dump`) that the options name. All is durable on success.
+// Fills an empty store from the dump (`rkv dump`) that the options name; "-" is standard input.
+// All is durable on success.
 // Each key gets version 1, and a position of its own, in the order of the dump and from the first
 // revision on (first_revision.h). So replicas of a cluster that are restored from one file, with
 // the same options, have the same state at the same position. Runs turns of the loop. Meanwhile
@@ -23,6 +27,12 @@ constexpr const char* kRestoredKey = "restored";
 // revision.
 Result<std::string> restore(const DataOptions& options, storage::RocksStore& store,
                             net::EventLoop& loop, Logger& logger);
+
+// For a start with --restore on a directory that has a replica. Succeeds if a restore from a file
+// of that name has made the replica, so that the option may stay; the file need not exist any more.
+// Changes nothing. Logs a warning if the file is another dump by now.
+Status check_restored_before(const DataOptions& options, storage::RocksStore& store,
+                             Logger& logger);
 
 // The id of a cluster that is restored. It combines the id that the operator has given with the
 // result of restore(). So a replica that was restored from another file, at another revision, or

@@ -89,8 +89,9 @@ po::options_description identity_options(Options& options) {
       "cluster-id", text(&options.cluster_id, "ID"),
       "the cluster's id: 32 hexadecimal digits, the same for all its replicas")(
       "restore", text(&options.restore_file, "FILE"),
-      "create the replica with the keys of this dump (rkv backup); for a cluster, give all its "
-      "replicas the same file. Refused if the data directory has data")(
+      "create the replica with the keys of this dump (rkv backup); - is standard input. For a "
+      "cluster, give all its replicas the same dump. Later starts with this FILE go on with the "
+      "replica's data. Refused if the data directory has other data")(
       "restore-revision", po::value<std::uint64_t>(&options.restore_revision)->value_name("N"),
       "with --restore: the first revision, the same at all replicas. Without it, a single replica "
       "takes 2^20 times the seconds since 2020. Otherwise, and if the dump has reached N, it is "

@@ -7,12 +7,14 @@
 #include <initializer_list>
 #include <map>
 #include <memory>
+#include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/dump_format.h"
 #include "corpus.h"
 #include "fuzz.h"
 #include "kv/command.h"
@@ -431,6 +433,27 @@ void add_types(Seeds& seeds, Parts& parts) {
   inputs.push_back(words({place_of("kv_del_args")}).substr(2) + encoded(xdr_kv_del_args, del));
 }
 
+// ---- dumps --------------------------------------------------------------------------------------
+
+void add_dumps(Seeds& seeds) {
+  std::vector<std::string>& inputs = seeds["dump_reader"];
+  for (const char* fields :
+       {R"({"cluster":"c","replication":"paxos","revision":7})", R"({"prefix":"a"})",
+        R"({"from_base64":"AA==","to":"z","revision":null})", R"({"x":[[{"y":-1.5e300}],true]})"}) {
+    const Json header = parse_json(fields);
+    DumpHash hash;
+    inputs.push_back('\3' + dump_header(header) + dump_end(hash));
+    hash.add("a", "\"text\"\n");
+    hash.add("a\xff", "");
+    const std::string lines =
+        dump_header(header) + dump_entry("a", "\"text\"\n") + "\r\n" + dump_entry("a\xff", "");
+    hash.set_header(header);
+    inputs.push_back('\xff' + lines + dump_end(hash));
+  }
+  inputs.push_back("\7{\"rkv_dump\":1,\"x\":" + std::string(kJsonLevelsMax - 1, '[') +
+                   std::string(kJsonLevelsMax - 1, ']') + "}\n" + dump_end(DumpHash()));
+}
+
 // ---- text ---------------------------------------------------------------------------------------
 
 void add_text(Seeds& seeds) {
@@ -466,6 +489,7 @@ std::map<std::string, std::vector<std::string>> make_seeds() {
   add_results(seeds, parts);
   add_peer_messages(seeds);
   add_types(seeds, parts);
+  add_dumps(seeds);
   add_text(seeds);
   return seeds;
 }

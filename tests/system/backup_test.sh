@@ -12,8 +12,8 @@ make_lines() {   # character, range of numbers...
     { printf "key/%06d\t%s%d\n", $1, v, $1 }'
 }
 
-end_of() {   # dump
-  tail -n 1 "$1"
+end_of() {   # dump; the number of its keys, and their hash
+  tail -n 1 "$1" | cut -d , -f 1,2
 }
 
 start_cluster 3
@@ -33,7 +33,7 @@ expect_status 0 "$RKV" backup quiet.dump
 } >busy.dump || fail 'the dump, or a load, failed'
 expect_match 'the second load' "$(<second.out)" "^loaded $keys keys, 0 errors"
 expect_equal 'the end of the dump' "$(end_of busy.dump)" "$(end_of quiet.dump)"
-cmp <(tail -n +2 busy.dump) <(tail -n +2 quiet.dump) || fail 'the dumps differ'
+cmp <(sed '1d;$d' busy.dump) <(sed '1d;$d' quiet.dump) || fail 'the dumps differ'
 
 step 'load --replace puts, removes and leaves'
 expect_status 0 "$RKV" put other/key value
@@ -123,8 +123,8 @@ kill "$alone_pid"
 wait_for_end "$alone_pid"
 
 step 'a directory with data, and a damaged dump, are refused'
-expect_status 2 "$RKVD" --data-dir alone --listen "$alone" --restore quiet.dump
-expect_match 'stderr' "$error" 'has data, and --restore is only for a new replica'
+expect_status 2 "$RKVD" --data-dir alone --listen "$alone" --restore again.dump
+expect_match 'stderr' "$error" 'has data .*, and --restore is only for a new replica'
 expect_status 2 "$RKVD" --data-dir cut --listen "$alone" --restore cut.dump
 expect_match 'stderr' "$error" '--restore cut.dump: the dump has no end'
 expect_status 2 "$RKVD" --data-dir cut --listen "$alone" --restore missing.dump

@@ -17,6 +17,10 @@ kill_after_checkpoint() {   # file, arguments...
   [[ -e $file ]] || fail "rkv $* makes no $file: $error"
 }
 
+without_header() {   # dump
+  sed -e 1d -e '$s/,"header_xxh3_128".*//' "$1"
+}
+
 start_cluster 3
 export RKV_SERVERS=${address_of_replica[1]}
 
@@ -74,8 +78,7 @@ expect_equal 'the keys of the dump' "$(tail -n 1 during.dump | grep -o '"keys":[
 step 'a round trip'
 expect_status 0 "$RKV" load first.dump
 expect_status 0 "$RKV" dump --prefix many/ again.dump
-expect_equal 'the end of the dump' "$(tail -n 1 again.dump)" "$(tail -n 1 first.dump)"
-cmp <(tail -n +2 first.dump) <(tail -n +2 again.dump) || fail 'the dumps differ'
+cmp <(without_header first.dump) <(without_header again.dump) || fail 'the dumps differ'
 
 step 'a dump that is killed goes on with its revision'
 kill_after_checkpoint killed.dump.part.place dump --prefix many/ killed.dump
@@ -83,8 +86,9 @@ kill_after_checkpoint killed.dump.part.place dump --prefix many/ killed.dump
 "$RKV" put many/1 changed >/dev/null || fail 'put'
 expect_status 0 "$RKV" dump --prefix many/ --resume killed.dump
 expect_match 'stderr' "$error" '^rkv: dump: continues after [0-9]+ keys$'
-expect_equal 'the end of the dump' "$(tail -n 1 killed.dump)" "$(tail -n 1 first.dump)"
-[[ ! -e killed.dump.part && ! -e killed.dump.part.place ]] || fail 'something is left behind'
+cmp <(without_header first.dump) <(without_header killed.dump) || fail 'the dumps differ'
+expect_match 'the end of the dump' "$(tail -n 1 killed.dump)" header_xxh3_128
+expect_equal 'the files' "$(echo killed.dump*)" killed.dump
 
 step 'a dump of a revision that is gone'
 kill_after_checkpoint gone.dump.part.place dump --prefix many/ gone.dump

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <functional>
+#include <future>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -21,6 +22,10 @@
 
 namespace rkv::cli {
 namespace {
+
+// How often a dump asks for a page while its output is blocked. A replica keeps the revision for a
+// minute after each page, so several of these calls may fail.
+constexpr std::chrono::seconds kKeepRevisionInterval{5};
 
 // A dump in progress: reads pages and writes lines.
 class Dump {
@@ -44,12 +49,16 @@ class Dump {
 
   Status begin();
   Status write_pages(const Write& write, const std::function<Status()>& note);
+  Status write_to_output(std::string_view lines);
+  void keep_revision();
   Status go_on_with(DumpFile& file, const DumpCheckpoint& checkpoint);
 
   client::Client& client_;
   const Options& options_;
   Progress progress_;
-  client::RangeQuery query_;
+  client::RangeQuery query_;                       // for the next page
+  std::optional<client::PageOutcome> page_ahead_;  // the answer to it, if it was read early
+  bool has_last_page_ = false;
   Json header_;
   bool is_one_revision_ = false;
   std::uint64_t keys_total_ = 0;  // 0: not known
@@ -75,12 +84,14 @@ Status Dump::begin() {
 
 Status Dump::write_pages(const Write& write, const std::function<Status()>& note) {
   while (true) {
-    client::PageOutcome page = client_.range(query_, options_.call());
+    client::PageOutcome page =
+        page_ahead_ ? *std::exchange(page_ahead_, {}) : client_.range(query_, options_.call());
     if (!page.status.ok()) return page.status;
     if (is_one_revision_) revision_ = page.position;
     std::string lines;
     if (!has_begun_) {
       header_["revision"] = is_one_revision_ ? Json(page.position) : Json();
+      hash_.set_header(header_);
       lines = dump_header(header_);
       has_begun_ = true;
     }
@@ -90,22 +101,41 @@ Status Dump::write_pages(const Write& write, const std::function<Status()>& note
     }
     const bool is_last = page.next.empty();
     if (is_last) lines += dump_end(hash_);
+    has_last_page_ = is_last;
+    query_.go_on(std::move(page));
     if (Status status = write(lines); !status.ok()) return status;
     progress_.show(hash_.keys(), keys_total_, hash_.keys());
     if (is_last) return Status();
-    query_.go_on(std::move(page));
     if (Status status = note(); !status.ok()) return status;
   }
 }
 
+// Asks for the next page, for the first time or again. It keeps the answer, because the replica
+// drops the revision soon after the last page. A failure is left to the call that needs the page.
+void Dump::keep_revision() {
+  if (!is_one_revision_ || has_last_page_) return;
+  client::PageOutcome page = client_.range(query_, options_.call());
+  if (!page.status.ok()) return;
+  has_last_page_ = page.next.empty();
+  page_ahead_ = std::move(page);
+}
+
+// The reader may stall for any time, so another thread writes. If the system has no thread for
+// that, get() writes.
+Status Dump::write_to_output(std::string_view lines) {
+  std::future<bool> written = std::async(std::launch::async | std::launch::deferred, [lines] {
+    write_output(lines);
+    return flush_output();
+  });
+  while (written.wait_for(kKeepRevisionInterval) == std::future_status::timeout) keep_revision();
+  // close_output() reports the reason.
+  return written.get() ? Status() : Status::internal("the output cannot be written");
+}
+
 Status Dump::to_output() {
   if (Status status = begin(); !status.ok()) return status;
-  const auto write = [](std::string_view lines) {
-    write_output(lines);
-    // close_output() reports the reason.
-    return flush_output() ? Status() : Status::internal("the output cannot be written");
-  };
-  return write_pages(write, [] { return Status(); });
+  return write_pages([this](std::string_view lines) { return write_to_output(lines); },
+                     [] { return Status(); });
 }
 
 Status Dump::go_on_with(DumpFile& file, const DumpCheckpoint& checkpoint) {

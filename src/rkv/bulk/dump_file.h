@@ -22,7 +22,8 @@ struct DumpCheckpoint {
 
 // The file of a dump while it is written. The data goes to FILE.part. After every page,
 // FILE.part.place records how to continue. An interrupted dump leaves both files; commit() turns
-// them into FILE.
+// them into FILE. Only their owner may read them. A lock on FILE.part covers both: while one object
+// has them, create() and reopen() of all others fail as kBusy.
 class DumpFile {
  public:
   explicit DumpFile(std::string path);
@@ -42,7 +43,8 @@ class DumpFile {
   // Appends the bytes; does not buffer.
   Status write(std::string_view bytes);
   Status save_checkpoint(const DumpCheckpoint& checkpoint);
-  // Syncs the file, renames it to FILE, and removes the checkpoint.
+  // Syncs the file, removes the checkpoint, and renames the file to FILE. It gets the owner and the
+  // rights of the FILE that it replaces, as far as the system allows; it never gets wider rights.
   Status commit();
   // Removes both files, because there is nothing to continue.
   void discard();
@@ -51,7 +53,13 @@ class DumpFile {
   std::uint64_t size() const { return size_; }
 
  private:
-  Status open_part(int flags);
+  // Opens and locks FILE.part. `is_new`: an empty one takes the place of any that is there.
+  Status take_part(bool is_new);
+  // Whether the name FILE.part still means the open file.
+  bool has_part() const;
+  Status check_part() const;
+  void close_part();
+  void remove_checkpoint();
 
   const std::string path_;
   const std::string part_path_;

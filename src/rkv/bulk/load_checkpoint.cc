@@ -60,6 +60,8 @@ Status LoadCheckpoint::note(std::uint64_t keys) {
                                             "\n");
 }
 
-void LoadCheckpoint::remove() { unlink(checkpoint_path_.c_str()); }
+void LoadCheckpoint::remove() {
+  if (read().ok()) unlink(checkpoint_path_.c_str());
+}
 
 }  // namespace rkv::cli

@@ -10,7 +10,8 @@ namespace rkv::cli {
 
 // The progress of loading a file into a cluster, recorded in FILE.loaded beside it: the number of
 // keys, from the first one on, that are stored in the cluster. If that file is missing, a load
-// starts from the beginning, which costs nothing but time.
+// starts from the beginning, which costs nothing but time. Several loads may use it at once: each
+// record is true by itself, and the last one stays.
 class LoadCheckpoint {
  public:
   // `stamp`: of the open file that the keys come from; `path` may name another file later.
@@ -24,7 +25,7 @@ class LoadCheckpoint {
   std::uint64_t keys() const { return keys_; }
 
   Status note(std::uint64_t keys);
-  // The load is complete.
+  // The load is complete. A record stays if a load into another cluster has written it meanwhile.
   void remove();
 
  private:

@@ -28,59 +28,40 @@
 namespace rkv::cli {
 namespace {
 
-// Reads the entries of a dump one after another.
-class DumpEntries {
- public:
-  explicit DumpEntries(InputFile& file) : text_(file), lines_(text_, kDumpLineMax) {}
-
-  // Nothing at the end of a complete dump.
-  Result<std::optional<DumpReader::Entry>> next() {
-    while (true) {
-      const Result<std::optional<std::string>> line = lines_.next();
-      if (!line.ok()) return line.status();
-      if (!line.value()) break;
-      Result<std::optional<DumpReader::Entry>> entry = reader_.take(*line.value());
-      if (!entry.ok() || entry.value()) return entry;
-    }
-    if (Status status = reader_.finish(); !status.ok()) return status;
-    return std::optional<DumpReader::Entry>();
-  }
-
-  // The range that the dump is of. Known once next() has returned.
-  client::Range range() const {
-    const Json& header = reader_.header();
-    if (const auto prefix = find_bytes(header, "prefix")) return client::Range::of_prefix(*prefix);
-    return {find_bytes(header, "from").value_or(""), find_bytes(header, "to").value_or("")};
-  }
-
- private:
-  TextInput text_;
-  LineReader lines_;
-  DumpReader reader_;
-};
+// `text` must outlive the result.
+DumpEntries entries_of_dump(Input& text) {
+  return {[&text](char* buffer, std::size_t size) { return text.read(buffer, size); },
+          "a dump that was edited needs --ignore-hash in place of --replace"};
+}
 
 // Reads the whole dump, and returns its range. Its keys must be in order and in the range.
 Result<client::Range> check(InputFile& file, Progress& progress) {
-  DumpEntries dump(file);
+  TextInput text(file);
+  DumpEntries dump = entries_of_dump(text);
   const std::uint64_t size = file.size();
+  std::string first;
   std::string last;
-  client::Range range;
   while (true) {
     const Result<std::optional<DumpReader::Entry>> entry = dump.next();
     if (!entry.ok()) return entry.status();
-    range = dump.range();
     if (!entry.value()) break;
     const std::string& key = entry.value()->key;
-    if (key < range.first || (!range.end.empty() && key >= range.end)) {
-      return Status::invalid(
-          fmt::format("key {} is not in the range of the dump", printable(key, 300)));
-    }
     if (key <= last) {
       return Status::invalid(
           fmt::format("key {} is not behind the one before it", printable(key, 300)));
     }
+    if (first.empty()) first = key;
     last = key;
     progress.show(size - file.size(), size, 0);
+  }
+  const Result<DumpRange> named = dump.reader().range();
+  if (!named.ok()) return named.status();
+  const auto& [prefix, from, to] = named.value();
+  const client::Range range = prefix ? client::Range::of_prefix(*prefix) : client::Range{from, to};
+  for (const std::string& key : {first, last}) {
+    if (key.empty() || (key >= range.first && (range.end.empty() || key < range.end))) continue;
+    return Status::invalid(
+        fmt::format("key {} is not in the range of the dump", printable(key, 300)));
   }
   if (Status status = file.rewind(); !status.ok()) return status;
   return range;
@@ -117,7 +98,8 @@ class Replacement {
     client::ListingOptions listing_options;
     listing_options.call = options_.call();
     client::Listing listing(client_, range, listing_options);
-    DumpEntries dump(file);
+    TextInput text(file);
+    DumpEntries dump = entries_of_dump(text);
     const std::uint64_t size = file.size();
     std::uint64_t keys = 0;
     bool is_there = listing.next();

@@ -115,7 +115,7 @@ whole state: `rkvd --restore FILE` starts a new cluster from it. Under paxos, it
 shows one revision, whatever is written meanwhile. The other replications need
 --consistency eventual. The data goes to FILE.part, which is synced and renamed
 when it is complete; without FILE it goes to standard output. --resume works for
-about a minute.
+about a minute. Only its owner may read a new FILE; an old one keeps its mode.
 )",
                 R"(rkv backup monday.dump
 rkv dump --prefix user/ | gzip >users.dump.gz

@@ -136,9 +136,16 @@ Result<std::string> read_file(const std::string& path, std::size_t size_max) {
   return read_all(*file.value(), size_max);
 }
 
-Status replace_file(const std::string& path, std::string_view content) {
-  const std::string fresh = path + ".new";
-  const int descriptor = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
+Status replace_file(const std::string& path, std::string_view content, unsigned mode) {
+  // A name is taken while another program writes, or if one was killed just then.
+  constexpr int kNamesMax = 1000;
+  std::string fresh;
+  int descriptor = -1;
+  for (int number = 0; number < kNamesMax; ++number) {
+    fresh = number == 0 ? path + ".new" : fmt::format("{}.new{}", path, number);
+    descriptor = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+    if (descriptor >= 0 || errno != EEXIST) break;
+  }
   if (descriptor < 0) return system_failure(fresh, errno);
   const ssize_t count = ::write(descriptor, content.data(), content.size());
   int error = count < 0 ? errno : 0;

@@ -87,7 +87,11 @@ class LineReader {
 Result<std::string> read_all(Input& input, std::size_t size_max);
 Result<std::string> read_file(const std::string& path, std::size_t size_max);
 
+// The mode of files that have keys or values in them.
+constexpr unsigned kOwnerOnlyMode = 0600;
+
 // Replaces a file. If the program is interrupted, the file is either the old one or the new one.
-Status replace_file(const std::string& path, std::string_view content);
+// Several programs may replace it at once. `mode` is that of the new file, less the umask.
+Status replace_file(const std::string& path, std::string_view content, unsigned mode = 0666);
 
 }  // namespace rkv::cli

@@ -30,6 +30,7 @@ const Pairs kPairs = {{std::string("\0k", 2), "v"},
 
 std::string dump_of(const Pairs& pairs) {
   DumpHash hash;
+  hash.set_header({{"revision", 7}});
   std::string text = dump_header({{"revision", 7}});
   for (const auto& [key, value] : pairs) {
     hash.add(key, value);
@@ -52,6 +53,9 @@ class DumpFormatTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(gives_back_what_was_written);
   CPPUNIT_TEST(a_dump_is_known_by_its_beginning);
   CPPUNIT_TEST(notices_what_is_cut_or_changed);
+  CPPUNIT_TEST(notices_a_changed_header);
+  CPPUNIT_TEST(limits_count_no_text);
+  CPPUNIT_TEST(a_file_has_one_writer);
   CPPUNIT_TEST(takes_an_edited_dump_if_asked);
   CPPUNIT_TEST(takes_a_dump_as_it_is_saved);
   CPPUNIT_TEST(a_file_goes_on_where_its_place_says);
@@ -128,6 +132,51 @@ class DumpFormatTest : public CppUnit::TestFixture {
         load(replaced(text, "{\"key\":\"a\"", "{\"key\":\"a\",\"key_base64\":\"AA==\"")));
   }
 
+  void notices_a_changed_header() {
+    const std::string text = dump_of(kPairs);
+    for (std::size_t at = 0; text[at] != '\n'; ++at) {
+      std::string changed = text;
+      changed[at] = static_cast<char>(changed[at] ^ 1);
+      DumpReader reader;
+      std::istringstream lines(changed);
+      bool is_taken = true;
+      for (std::string line; is_taken && std::getline(lines, line);) {
+        is_taken = reader.take(line).ok();
+      }
+      CPPUNIT_ASSERT_MESSAGE(changed, !is_taken);
+    }
+    // XXH3 of {"revision":7,"rkv_dump":1}.
+    CPPUNIT_ASSERT_MESSAGE(
+        text, text.ends_with(",\"header_xxh3_128\":\"7a2f5b9d007c2226e63c689ef3bc35e8\"}\n"));
+  }
+
+  void limits_count_no_text() {
+    const Pairs pairs = {{"a\\", "\\\"" + std::string(1000, '[') + std::string(1000, ',')}};
+    CPPUNIT_ASSERT(load(dump_of(pairs)).empty() && loaded_ == pairs);
+    const auto nested = [](std::size_t levels) {
+      return parse_json(std::string(levels, '[') + std::string(levels, ']'));
+    };
+    CPPUNIT_ASSERT(nested(kJsonLevelsMax).is_array() && nested(kJsonLevelsMax + 1).is_discarded());
+    CPPUNIT_ASSERT(parse_json("[1,2]", 2).is_array() && parse_json("[1,2,3]", 2).is_discarded());
+  }
+
+  void a_file_has_one_writer() {
+    const std::string path = directory_ + "/d";
+    DumpFile first(path);
+    CPPUNIT_ASSERT(first.create().ok() && first.write("first").ok());
+    DumpFile second(path);
+    CPPUNIT_ASSERT(second.create().code() == StatusCode::kBusy);
+    CPPUNIT_ASSERT(first.commit().ok() && content(path) == "first");
+    // Somebody removes the part of a dump that runs, and starts another one.
+    CPPUNIT_ASSERT(second.create().ok());
+    std::filesystem::remove(path + ".part");
+    DumpFile third(path);
+    CPPUNIT_ASSERT(third.create().ok() && third.write("third").ok());
+    CPPUNIT_ASSERT(!second.save_checkpoint({}).ok() && !second.commit().ok());
+    second.discard();
+    CPPUNIT_ASSERT(content(path) == "first" && third.commit().ok() && content(path) == "third");
+  }
+
   void takes_an_edited_dump_if_asked() {
     rules_.ignore_hash = true;
     const std::string text = dump_of(kPairs);
@@ -158,7 +207,7 @@ class DumpFormatTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(load(windows + "\r\n\r\n").empty() && loaded_ == kPairs);
     // A program that sorts the fields.
     const std::string header = text.substr(0, text.find('\n'));
-    CPPUNIT_ASSERT(load(replaced(text, header, R"({"cluster":"x","rkv_dump":1})")).empty());
+    CPPUNIT_ASSERT(load(replaced(text, header, R"({"revision": 7, "rkv_dump": 1})")).empty());
     CPPUNIT_ASSERT(loaded_ == kPairs);
   }
 

@@ -23,6 +23,7 @@ FileStamp stamp_of(const InputFile& file) {
 class LoadCheckpointTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(LoadCheckpointTest);
   CPPUNIT_TEST(goes_on_where_it_was_noted);
+  CPPUNIT_TEST(leaves_the_files_of_another_load_alone);
   CPPUNIT_TEST(does_not_go_on_with_another_file);
   CPPUNIT_TEST(does_not_go_on_with_a_file_that_has_changed);
   CPPUNIT_TEST(does_not_go_on_in_another_cluster);
@@ -47,6 +48,15 @@ class LoadCheckpointTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(std::uint64_t{9}, later.keys());
     later.remove();
     CPPUNIT_ASSERT(!std::filesystem::exists(path_ + ".loaded"));
+  }
+
+  void leaves_the_files_of_another_load_alone() {
+    write("lines.loaded.new", "begun");
+    LoadCheckpoint other(path_, stamp_of(*InputFile::open(path_).value()), "other");
+    CPPUNIT_ASSERT(other.note(7).ok());
+    CPPUNIT_ASSERT_EQUAL(std::string("begun"), read_file(path_ + ".loaded.new", 9).value());
+    place().remove();
+    CPPUNIT_ASSERT(other.read().ok() && other.keys() == 7);
   }
 
   void does_not_go_on_with_another_file() {

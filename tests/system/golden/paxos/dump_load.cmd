@@ -15,7 +15,7 @@ rkv dump --prefix dl/none/
 rkv del --prefix dl/
 rkv load dl.dump
 rkv dump --prefix dl/ again.dump
-tail -n 1 dl.dump | cmp - <(tail -n 1 again.dump)
+tail -qn 1 dl.dump again.dump | cut -d , -f 1,2 | uniq -u
 rkv -w json load dl.dump
 rkv load - <dl.dump
 rkv load --resume dl.dump
