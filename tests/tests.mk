@@ -190,6 +190,7 @@ check-containers: deb
 # A program for each target, by clang, with everything that it tests.
 FUZZ_TARGETS := record_stream call_header reply_header connection xdr_types client_results \
                 peer_messages dump_reader text_input
+FUZZ_TARGETS += $(addprefix load_,lines csv env properties json get any packed)
 FUZZ_CXX ?= clang++
 FUZZ_CC ?= clang
 FUZZ := build/fuzz
@@ -206,7 +207,8 @@ FUZZ_LIBRARY := $(wildcard src/base/*.cc src/net/*.cc src/rpc/*.cc) \
                 $(addprefix src/wire/,peer_messages.cc transaction_codec.cc wire.cc) \
                 $(addprefix src/rkv/syntax/,words.cc command_options.cc option_table.cc \
                   command_table.cc files.cc) \
-                $(addprefix src/rkv/bulk/,load_source.cc load_json_forms.cc load_lines_form.cc) \
+                $(addprefix src/rkv/bulk/,load_source.cc load_choice.cc json_events.cc) \
+                $(wildcard src/rkv/bulk/load_*_form.cc) \
                 $(addprefix src/rkv/io/,text_input.cc unpacked_input.cc)
 FUZZ_OBJECTS := $(FUZZ_LIBRARY:%.cc=$(FUZZ)/obj/%.o) \
                 $(addprefix $(FUZZ)/obj/,kv_xdr.o ledger_xdr.o ledger_svc.o)
@@ -215,7 +217,7 @@ $(FUZZ_TARGETS:%=$(FUZZ)/%): $(FUZZ)/%: $(FUZZ)/obj/tests/fuzz/%.o \
                               $(FUZZ)/obj/tests/fuzz/reference_records.o $(FUZZ)/src.a
 	$(call SAY,C++)
 	$(FUZZ_CXX) $(FUZZ_SANITIZE) -fsanitize=fuzzer -pthread -o $@ $^ \
-	  -ltirpc -lfmt -lxxhash -lz -lzstd
+	  -ltirpc -lfmt -lxxhash -lz -lzstd -lcsv
 $(FUZZ)/src.a: $(FUZZ_OBJECTS)
 	rm -f $@
 	ar rcs $@ $^

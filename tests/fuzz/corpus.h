@@ -25,5 +25,7 @@ Status write_corpus(const std::string& path, std::vector<Input> inputs);
 // The first inputs of every target, by its name: encodings as rkv makes them, and text as people
 // write it. They follow kv.x, so no file has them.
 std::map<std::string, std::vector<std::string>> make_seeds();
+// Adds those of the targets load_*.
+void add_load_seeds(std::map<std::string, std::vector<std::string>>& seeds);
 
 }  // namespace rkv::fuzz

@@ -491,6 +491,7 @@ std::map<std::string, std::vector<std::string>> make_seeds() {
   add_types(seeds, parts);
   add_dumps(seeds);
   add_text(seeds);
+  add_load_seeds(seeds);
   return seeds;
 }
 

@@ -204,7 +204,9 @@ void check_load_file(std::string_view text, std::string_view sizes) {
   sink.settle = [] {};
   sink.wanted = [] { return true; };
   fed_input().feed(text, sizes);
-  cli::load_file(fed_input().file(), {}, sink);
+  cli::LoadRules rules;
+  rules.format = cli::LoadFormat::kTsv;
+  cli::load_file(fed_input().file(), rules, sink);
   if (text.starts_with(kDumpBeginning)) {
     const auto failures =
         std::count_if(loaded.begin(), loaded.end(), [](const Loaded& each) { return !each.ok; });

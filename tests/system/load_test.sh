@@ -111,7 +111,8 @@ cat >consul.json <<'END'
 	}
 ]
 END
-expect_loaded '2 keys, 0 errors, 12 bytes' '' consul.json
+expect_loaded '2 keys, 0 errors, 12 bytes' \
+  'rkv: load: 1 key with flags of Consul, which rkv does not keep' consul.json
 expect_value app/motd $'hello\nworld\n'
 printf '{"header":{"cluster_id":14841639068965178418,"revision":4},"kvs":[%s],"count":1}\n' \
   '{"key":"L3JlZ2lzdHJ5L2E=","create_revision":2,"mod_revision":4,"version":3,"value":"AAH/"}' |

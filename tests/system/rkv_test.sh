@@ -200,7 +200,7 @@ check 6 'loaded 3 keys, 1 error, 6 bytes in T s (R keys/s)' \
 rkv: load: 1 name left out: it is no regular file' load tree
 printf 'l1\tone\nl2\tt\tw\0o\nl4\nl3\t' >lines
 check 2 'loaded 3 keys, 1 error, 8 bytes in T s (R keys/s)' \
-  'rkv: load: line 3: invalid: no tab between a key and a value' load lines
+  'rkv: load: line 3: invalid: no tab between a key and a value' load --format tsv lines
 "$RKV" get l2 | cmp - <(printf 't\tw\0o') || fail 'a loaded line came back changed'
 expect_status 0 "$RKV" -w json load - < <(printf 'l1\t1\nl1\t2\nl1\t3\n')
 expect_match 'stdout of rkv load' "$output" '"keys": 3,

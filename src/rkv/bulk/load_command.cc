@@ -69,10 +69,12 @@ class Failures {
   ExitStatus worst_ = kExitOk;
 };
 
-// Counts the keys that came more than once.
+// Counts the keys that came more than once, among the first kKeysMax.
 class RepeatedKeys {
  public:
-  void add(const std::string& key) { hashes_.push_back(std::hash<std::string>()(key)); }
+  void add(const std::string& key) {
+    if (hashes_.size() < kKeysMax) hashes_.push_back(std::hash<std::string>()(key));
+  }
 
   std::uint64_t count() {
     std::sort(hashes_.begin(), hashes_.end());
@@ -85,6 +87,8 @@ class RepeatedKeys {
   }
 
  private:
+  static constexpr std::size_t kKeysMax = 16 * 1024 * 1024;
+
   std::vector<std::size_t> hashes_;  // need less memory than the keys
 };
 
@@ -98,7 +102,7 @@ Status load_source(const std::string& source, InputFile* file, const LoadRules& 
   }
   std::error_code error;
   if (source != "-" && std::filesystem::is_directory(source, error)) {
-    const std::uint64_t left_out = load_directory(source, sink);
+    const std::uint64_t left_out = load_directory(source, rules, sink);
     if (left_out > 0) {
       progress.erase();
       write_error(fmt::format("load: {} left out: {} no regular file{}", counted(left_out, "name"),
@@ -143,6 +147,10 @@ void write_totals(const client::LoaderTotals& totals, const Failures& failures,
   write_done(to_text(object));
 }
 
+bool describes_file(const Options& options) {
+  return options.load_format != LoadFormat::kNotGiven || options.header.has_value();
+}
+
 // A load in progress: from a source, through a loader, with its progress recorded if --resume is
 // given.
 class Load {
@@ -152,7 +160,8 @@ class Load {
   Load(const Options& options, const std::vector<client::Server>& servers, client::Client& client,
        client::HistoryRecorder* recorder)
       : options_(options),
-        rules_{options.comments, options.ignore_hash},
+        rules_{options.comments, options.ignore_hash, options.load_format, options.header,
+               options.skip_hidden},
         client_(client),
         failures_(progress_),
         loader_(
@@ -199,6 +208,13 @@ class Load {
     const bool is_regular = source != "-" && std::filesystem::is_regular_file(source, error);
     if (options_.resume && !is_regular) {
       return Status::invalid("--resume goes with a regular FILE only");
+    }
+    const bool is_directory = source != "-" && std::filesystem::is_directory(source, error);
+    if (is_directory && describes_file(options_)) {
+      return Status::invalid("--format and --header go with a FILE only");
+    }
+    if (options_.skip_hidden && (is_regular || source == "-")) {
+      return Status::invalid("--skip-hidden goes with a DIR only");
     }
     if (!is_regular) return Status();
     Result<std::unique_ptr<InputFile>> opened = InputFile::open(source);
@@ -286,6 +302,11 @@ class Load {
 }  // namespace
 
 ExitStatus run_load(const Options& options, Session& session) {
+  if (options.replace && (describes_file(options) || options.skip_hidden)) {
+    return report_not_tried(
+        "load", Status::invalid(
+                    "--replace takes a dump only, without --format, --header and --skip-hidden"));
+  }
   if (options.replace) return run_replace(options, session);
   if (options.transport == net::Transport::kUdp) {
     return report_not_tried("load", Status::invalid("goes over TCP only, without -t udp"));

@@ -4,9 +4,10 @@
 #include <optional>
 #include <utility>
 
-#include "base/counted.h"
 #include "base/limits.h"
 #include "rkv/bulk/load_form.h"
+#include "rkv/bulk/load_text_form.h"
+#include "rkv/syntax/files.h"
 #include "rkv/syntax/words.h"
 
 namespace rkv::cli {
@@ -17,11 +18,6 @@ bool is_blank(std::string_view line) {
   const std::size_t tab = line.find('\t');
   return line.find_first_not_of(kBlanks) == std::string_view::npos &&
          (tab == 0 || tab == std::string_view::npos);
-}
-
-std::string trimmed(const std::string& text) {
-  const std::size_t begin = std::min(text.find_first_not_of(kBlanks), text.size());
-  return text.substr(begin, text.find_last_not_of(kBlanks) + 1 - begin);
 }
 
 // Whether the line has control characters that no text has in any encoding.
@@ -40,6 +36,7 @@ class LinesForm : public LoadForm {
     while (!bytes.empty() && goes_on()) {
       const std::size_t end = std::min(bytes.find('\n'), bytes.size());
       size_ += end;
+      if (size_ > kLoadLineMax) return refuse_long_line();
       line_.append(bytes.substr(0, std::min(end, kKept - line_.size())));
       if (end > 0) has_return_ = bytes[end - 1] == '\r';
       if (end == bytes.size()) return;
@@ -60,11 +57,9 @@ class LinesForm : public LoadForm {
     } else if (size_ > 0) {
       end_line();
     }
-    if (odd_lines_ == 0) return;
-    sink_.note(
-        fmt::format("{} with a quote or a blank before the key or the value, which is stored "
-                    "with it; the first is line {}",
-                    counted(odd_lines_, "line"), first_odd_line_));
+    if (!guesses() || is_refused_) return;
+    for (const Remark* each : {&quotes_, &tabs_, &controls_, &colons_}) each->tell(sink_);
+    if (!has_other_backslash_) escapes_.tell(sink_);
   }
 
  private:
@@ -72,6 +67,8 @@ class LinesForm : public LoadForm {
   static constexpr std::size_t kKept = kKeySizeMax + 1 + kValueSizeMax + 2;
 
   bool goes_on() const { return !is_refused_ && sink_.wanted(); }
+
+  bool guesses() const { return rules_.format != LoadFormat::kTsv; }
 
   void end_line() {
     ++number_;
@@ -98,14 +95,26 @@ class LinesForm : public LoadForm {
                        number_, ends[has_return_ ? 1 : 0], ends[has_return_ ? 0 : 1]));
   }
 
-  void refuse(std::string why) {
+  void refuse_long_line() {
+    refuse(fmt::format("line {}: {}", number_ + 1, line_too_long(kLoadLineMax).reason()),
+           StatusCode::kOverLimit);
+  }
+
+  void refuse(std::string why, StatusCode code = StatusCode::kInvalid) {
     is_refused_ = true;
-    sink_.fail({}, Status::invalid(std::move(why)));
+    sink_.fail({}, {code, std::move(why)});
   }
 
   void take_line() {
     std::size_t tab = line_.find('\t');
-    if (tab == std::string::npos && rules_.comments) tab = line_.find(' ');
+    if (tab == std::string::npos && rules_.comments) {
+      if (guesses() && is_assignment(line_)) {
+        return refuse(
+            fmt::format("line {} looks like KEY=VALUE: give --format env, or properties", number_));
+      }
+      tab = line_.find(' ');
+      if (tab != std::string::npos && tab > 0 && line_[tab - 1] == ':') colons_.add(number_);
+    }
     if (tab == std::string::npos && has_controls(line_)) {
       refuse(fmt::format("line {} has no tab, and bytes that are not text: this is a binary file",
                          number_));
@@ -121,17 +130,24 @@ class LinesForm : public LoadForm {
       fail({StatusCode::kOverLimit,
             fmt::format("the key has {} bytes, the limit is {}", tab, kKeySizeMax)});
     } else {
-      const std::string value = line_.substr(tab + 1);
-      put(line_.substr(0, tab), rules_.comments ? trimmed(value) : value);
+      const std::string_view key = std::string_view(line_).substr(0, tab);
+      std::string_view value = std::string_view(line_).substr(tab + 1);
+      if (rules_.comments) value = without_blanks(value);
+      look_for_other_forms(key, value);
+      sink_.put(std::string(key), std::string(value));
     }
   }
 
-  void put(std::string key, std::string value) {
-    const auto is_odd = [](std::string_view text) { return text.find_first_of(" \t\"") == 0; };
-    if (is_odd(key) || is_odd(value)) {
-      if (++odd_lines_ == 1) first_odd_line_ = number_;
-    }
-    sink_.put(std::move(key), std::move(value));
+  void look_for_other_forms(std::string_view key, std::string_view value) {
+    const auto is_odd = [](std::string_view text) {
+      return text.starts_with(' ') || text.starts_with('\t') || text.starts_with('"');
+    };
+    if (is_odd(key) || is_odd(value)) quotes_.add(number_);
+    if (!rules_.comments && value.find('\t', 1) != value.npos) tabs_.add(number_);
+    if (has_controls(key)) controls_.add(number_);
+    if (has_other_backslash_ || line_.find('\\') == std::string::npos) return;
+    has_other_backslash_ = !without_get_escapes(line_);
+    escapes_.add(number_);
   }
 
   void fail(const Status& status) { sink_.fail(fmt::format("line {}", number_), status); }
@@ -140,16 +156,21 @@ class LinesForm : public LoadForm {
   const LoadSink& sink_;
   const LoadRules rules_;
   std::uint64_t number_ = 0;
-  std::string line_;         // its first kKept bytes
-  std::size_t size_ = 0;     // of the whole line
-  bool has_return_ = false;  // it ends with one so far
-  // Lines with quotes or blanks that a spreadsheet may have added.
-  std::uint64_t odd_lines_ = 0;
-  std::uint64_t first_odd_line_ = 0;
+  std::string line_;                      // its first kKept bytes
+  std::size_t size_ = 0;                  // of the whole line
+  bool has_return_ = false;               // it ends with one so far
   std::optional<bool> ends_with_return_;  // whether every line ends with CR, as the first one does
   bool is_last_ = false;                  // a line without a newline, which does not count as
                                           // another line end
   bool is_refused_ = false;
+  bool has_other_backslash_ = false;  // one that get does not print
+  Remark quotes_{"with a quote or a blank before the key or the value, which is stored with it"};
+  Remark tabs_{"with a third column or a tab at the end, which is stored as a part of the value"};
+  Remark controls_{"with bytes in the key that are not text, as in a binary file"};
+  Remark colons_{
+      "with a colon after the key, which is stored with it unless --format is properties"};
+  Remark escapes_{
+      "with \\\\ or \\xNN as get prints them, which only --format get turns back into bytes"};
 };
 
 }  // namespace

@@ -11,8 +11,9 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/dump_format.h"
 #include "base/limits.h"
+#include "rkv/bulk/load_choice.h"
+#include "rkv/bulk/load_json_form.h"
 #include "rkv/io/text_input.h"
 
 namespace rkv::cli {
@@ -28,81 +29,59 @@ struct Found {
   std::uint64_t left_out = 0;
 };
 
-// Handles one entry of a directory; returns true for a directory that must be read too.
-bool take_entry(const fs::directory_entry& entry, const std::string& key, Found* found) {
+// Kubernetes keeps the files of a ConfigMap or a Secret in a directory "..DATE", to which this link
+// points. The names that a pod uses are links into it.
+constexpr std::string_view kVolumeLink = "..data";
+
+// A directory that is still to be read.
+struct Folder {
+  std::string prefix;  // its path from the root; "" is the root
+  bool is_in_volume =
+      false;  // a link has led here. No further one is followed, so there is no loop
+};
+
+bool points_into_volume(const fs::path& link) {
   std::error_code error;
-  const bool is_link = entry.is_symlink(error);
-  if (!is_link && entry.is_directory(error)) return true;
-  if (entry.is_regular_file(error)) {
-    found->keys.push_back(key);
-  } else {
-    ++found->left_out;
-  }
-  return false;
+  const fs::path target = fs::read_symlink(link, error);
+  return target == kVolumeLink / link.filename();
 }
 
-void walk(const fs::path& root, const LoadSink& sink, Found* found) {
-  // Directories still to read, as paths from the root; "" is the root.
-  std::vector<std::string> to_read = {""};
-  while (!to_read.empty()) {
-    const std::string prefix = std::move(to_read.back());
-    to_read.pop_back();
-    const fs::path directory = prefix.empty() ? root : root / prefix;
-    std::error_code error;
-    fs::directory_iterator entries(directory, error);
-    for (; !error && entries != fs::directory_iterator(); entries.increment(error)) {
-      const std::string name = entries->path().filename().string();
-      const std::string key = prefix.empty() ? name : fmt::format("{}/{}", prefix, name);
-      if (take_entry(*entries, key, found)) to_read.push_back(key);
+// Reads one directory, and adds those in it to `to_read`.
+std::error_code read_folder(const fs::path& directory, const Folder& folder, const LoadRules& rules,
+                            Found* found, std::vector<Folder>* to_read) {
+  std::error_code error;
+  std::error_code ignored;
+  const bool is_volume = !folder.is_in_volume && fs::is_symlink(directory / kVolumeLink, ignored);
+  fs::directory_iterator entries(directory, error);
+  for (; !error && entries != fs::directory_iterator(); entries.increment(error)) {
+    const std::string name = entries->path().filename().string();
+    if ((rules.skip_hidden && name.starts_with('.')) || (is_volume && name.starts_with(".."))) {
+      continue;
     }
+    std::string key = folder.prefix.empty() ? name : fmt::format("{}/{}", folder.prefix, name);
+    const bool is_link = entries->is_symlink(ignored);
+    const bool is_followed = !is_link || (is_volume && points_into_volume(entries->path()));
+    if (is_followed && entries->is_directory(ignored)) {
+      to_read->push_back({std::move(key), folder.is_in_volume || is_link});
+    } else if (entries->is_regular_file(ignored)) {
+      found->keys.push_back(std::move(key));
+    } else {
+      ++found->left_out;
+    }
+  }
+  return error;
+}
+
+void walk(const fs::path& root, const LoadRules& rules, const LoadSink& sink, Found* found) {
+  std::vector<Folder> to_read(1);
+  while (!to_read.empty()) {
+    const Folder folder = std::move(to_read.back());
+    to_read.pop_back();
+    const fs::path directory = folder.prefix.empty() ? root : root / folder.prefix;
+    const std::error_code error = read_folder(directory, folder, rules, found, &to_read);
     if (error) sink.fail(directory.string(), Status::internal(error.message()));
   }
 }
-
-// The format that the beginning of the file shows.
-class FoundForm : public LoadForm {
- public:
-  FoundForm(const LoadSink& sink, const LoadRules& rules) : sink_(sink), rules_(rules) {}
-
-  void take(std::string_view bytes) override {
-    if (form_ != nullptr) return form_->take(bytes);
-    beginning_ += bytes;
-    if (!may_be_json() || has_first_line()) choose();
-  }
-
-  void finish() override {
-    if (form_ == nullptr) choose();
-    form_->finish();
-  }
-
- private:
-  bool may_be_json() const { return beginning_.starts_with('{') || beginning_.starts_with('['); }
-
-  // Or enough of it to know whether it has a key and a tab.
-  bool has_first_line() const {
-    return beginning_.size() > kKeySizeMax || beginning_.find_first_of("\t\n") != std::string::npos;
-  }
-
-  void choose() {
-    const std::string_view line = std::string_view(beginning_).substr(0, beginning_.find('\n'));
-    const bool is_json = may_be_json() && line.find('\t') == std::string_view::npos;
-    const bool is_edited_dump = is_json && (line.find("\"rkv_dump\"") != std::string_view::npos ||
-                                            line.starts_with("{\"key"));
-    if (line.starts_with(kDumpBeginning) || is_edited_dump) {
-      form_ = load_dump_form(sink_, rules_);
-    } else if (is_json) {
-      form_ = load_export_form(sink_);
-    } else {
-      form_ = load_lines_form(sink_, rules_);
-    }
-    form_->take(std::exchange(beginning_, {}));
-  }
-
-  const LoadSink& sink_;
-  const LoadRules rules_;
-  std::unique_ptr<LoadForm> form_;
-  std::string beginning_;  // until the form is known
-};
 
 // Ignores keys, and keeps the failure for which a file is refused.
 LoadSink checking_sink(Status* refusal) {
@@ -117,16 +96,135 @@ LoadSink checking_sink(Status* refusal) {
   return sink;
 }
 
-Status with_name(const Input& file, const Status& status) {
-  return {status.code(), fmt::format("{}: {}", printable(file.name(), 300), status.reason())};
+// Null for JSON, whose parser asks for its input.
+std::unique_ptr<LoadForm> make_form(LoadChoice::Form form, const LoadSink& sink,
+                                    const LoadRules& rules) {
+  switch (form) {
+    case LoadChoice::Form::kLines:
+      return load_lines_form(sink, rules);
+    case LoadChoice::Form::kDump:
+      return load_dump_form(sink, rules);
+    case LoadChoice::Form::kCsv:
+      return load_csv_form(sink, rules);
+    case LoadChoice::Form::kEnv:
+      return load_env_form(sink);
+    case LoadChoice::Form::kProperties:
+      return load_properties_form(sink);
+    case LoadChoice::Form::kGet:
+      return load_get_form(sink);
+    default:
+      return nullptr;
+  }
 }
+
+// The load of one input.
+class InputLoad {
+ public:
+  // `on_read` is called whenever bytes have been read.
+  InputLoad(Input& input, const LoadRules& rules, const LoadSink& sink,
+            std::function<void()> on_read)
+      : text_(input), rules_(rules), sink_(sink), on_read_(std::move(on_read)), of_form_(sink) {
+    of_form_.put = [this](std::string key, std::string value) {
+      is_empty_ = false;
+      sink_.put(std::move(key), std::move(value));
+    };
+    of_form_.fail = [this](const std::string& name, const Status& status) {
+      is_empty_ = false;
+      if (!name.empty()) return sink_.fail(name, status);
+      if (refusal_.ok()) refusal_ = status;
+    };
+  }
+
+  void run() {
+    const Result<LoadChoice> choice = choose();
+    const Status status = choice.ok() ? load(choice.value()) : choice.status();
+    if (!read_failure_.ok()) return sink_.fail({}, read_failure_);
+    if (status.ok() || !sink_.wanted()) return;
+    sink_.fail({}, {status.code(), fmt::format("{}: {}", name(), status.reason())});
+  }
+
+ private:
+  std::string name() const { return printable(text_.name(), 300); }
+
+  // Empty at the end, and if nothing more is wanted.
+  Result<std::string_view> read() {
+    if (has_ended_ || !sink_.wanted()) return std::string_view();
+    if (!text_.ready()) sink_.settle();
+    const Result<std::size_t> count = text_.read(buffer_.data(), buffer_.size());
+    if (!count.ok()) return read_failure_ = count.status();
+    has_ended_ = count.value() == 0;
+    if (!has_ended_) on_read_();
+    return std::string_view(buffer_).substr(0, count.value());
+  }
+
+  // The same, but from the first byte on.
+  Result<std::string_view> next() {
+    if (std::exchange(has_begun_, true) || beginning_.empty()) return read();
+    return std::string_view(beginning_);
+  }
+
+  Result<LoadChoice> choose() {
+    while (true) {
+      const Result<std::string_view> bytes = read();
+      if (!bytes.ok()) return bytes.status();
+      beginning_ += bytes.value();
+      const Result<std::optional<LoadChoice>> choice =
+          choose_load_form(text_.name(), beginning_, bytes.value().empty(), rules_);
+      if (!choice.ok()) return choice.status();
+      if (const std::optional<LoadChoice>& chosen = choice.value()) return *chosen;
+    }
+  }
+
+  Status load(const LoadChoice& choice) {
+    if (rules_.header && choice.form != LoadChoice::Form::kCsv) {
+      return Status::invalid("--header goes with CSV only; --format csv also takes tabs");
+    }
+    if (!choice.doubt.empty()) sink_.note(fmt::format("{}: {}", name(), choice.doubt));
+    const std::unique_ptr<LoadForm> form = make_form(choice.form, of_form_, rules_);
+    if (form == nullptr) {
+      const bool takes_object = choice.form == LoadChoice::Form::kJson;
+      return load_json([this] { return next(); }, rules_, takes_object, of_form_);
+    }
+    // A binary file may have some lines that look valid. None of them must be stored.
+    const LoadSink checking = checking_sink(&refusal_);
+    make_form(choice.form, checking, rules_)->take(beginning_);
+    while (refusal_.ok()) {
+      const Result<std::string_view> bytes = next();
+      if (!bytes.ok()) return bytes.status();
+      if (bytes.value().empty()) break;
+      form->take(bytes.value());
+    }
+    if (refusal_.ok()) form->finish();
+    // A failed export leaves an empty file. A dump without keys says so itself.
+    if (refusal_.ok() && is_empty_ && has_ended_ && choice.form != LoadChoice::Form::kDump) {
+      sink_.note(fmt::format(
+          "{} {}", name(),
+          beginning_.empty() ? "is empty; has the program that wrote it failed?" : "has no keys"));
+    }
+    return refusal_;
+  }
+
+  TextInput text_;
+  const LoadRules rules_;
+  const LoadSink& sink_;
+  const std::function<void()> on_read_;
+  LoadSink of_form_;  // what the form reports to
+  std::string buffer_ = std::string(kReadSize, '\0');
+  std::string beginning_;   // what was read to choose the form
+  bool has_begun_ = false;  // next() has returned it
+  bool has_ended_ = false;
+  bool is_empty_ = true;  // no key and no failure so far
+  Status read_failure_;   // has the name of the input
+  Status refusal_;
+};
 
 }  // namespace
 
-std::uint64_t load_directory(const std::string& directory, const LoadSink& sink) {
+std::uint64_t load_directory(const std::string& directory, const LoadRules& rules,
+                             const LoadSink& sink) {
   Found found;
   const fs::path root(directory);
-  walk(root, sink, &found);
+  walk(root, rules, sink, &found);
   std::sort(found.keys.begin(), found.keys.end());
   const std::size_t total = found.keys.size();
   std::size_t done = 0;
@@ -145,33 +243,14 @@ std::uint64_t load_directory(const std::string& directory, const LoadSink& sink)
   return found.left_out;
 }
 
+void load_input(Input& input, const LoadRules& rules, const LoadSink& sink) {
+  InputLoad(input, rules, sink, [] {}).run();
+}
+
 void load_file(InputFile& file, const LoadRules& rules, const LoadSink& sink) {
-  TextInput text(file);
-  LoadSink named = sink;
-  named.fail = [&](const std::string& name, const Status& status) {
-    sink.fail(name, name.empty() ? with_name(file, status) : status);
-  };
-  FoundForm form(named, rules);
   const std::uint64_t total = file.size();
-  std::string buffer(kReadSize, '\0');
-  bool is_first = true;
-  while (sink.wanted()) {
-    if (!text.ready()) sink.settle();
-    const Result<std::size_t> count = text.read(buffer.data(), buffer.size());
-    if (!count.ok()) return sink.fail({}, count.status());
-    if (count.value() == 0) break;
-    const std::string_view bytes = std::string_view(buffer).substr(0, count.value());
-    // A binary file may have some lines that look valid. None of them must be stored.
-    if (std::exchange(is_first, false)) {
-      Status refusal;
-      const LoadSink checking = checking_sink(&refusal);
-      FoundForm(checking, rules).take(bytes);
-      if (!refusal.ok()) return named.fail({}, refusal);
-    }
-    form.take(bytes);
-    sink.reached(total - std::min(total, file.size()), total);
-  }
-  form.finish();
+  const auto on_read = [&] { sink.reached(total - std::min(total, file.size()), total); };
+  InputLoad(file, rules, sink, on_read).run();
 }
 
 Status check_file(InputFile& file, const LoadRules& rules,

@@ -12,12 +12,16 @@ namespace rkv::cli {
 
 // Loads each regular file under the directory, with its path from there as the key, in bytewise
 // order of the keys. Symbolic links to regular files count as files; links to directories are not
-// followed. Returns the number of entries that were ignored because they are neither files nor
-// directories.
-std::uint64_t load_directory(const std::string& directory, const LoadSink& sink);
+// followed. A volume of Kubernetes, which has a link "..data", is loaded as a pod sees it. Returns
+// the number of entries that were ignored because they are neither files nor directories.
+std::uint64_t load_directory(const std::string& directory, const LoadRules& rules,
+                             const LoadSink& sink);
 
-// Loads a file of any format that load_form.h has, read through a TextInput. The first bytes tell
-// the format, and also the first line if the file may be JSON.
+// Loads an input of any form that load_choice.h has, read through a TextInput. Makes a note if the
+// input has no keys and does not say so itself. Does not call `sink.reached`.
+void load_input(Input& input, const LoadRules& rules, const LoadSink& sink);
+
+// The same for a file, with calls of `sink.reached`.
 void load_file(InputFile& file, const LoadRules& rules, const LoadSink& sink);
 
 // Reads a file to its end, and fails if load_file() would refuse any part of it. `reached`: as in

@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <initializer_list>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/plain_text.h"
@@ -20,6 +20,17 @@ constexpr std::string_view kUtf8Mark = "\xef\xbb\xbf";
 constexpr std::string_view kUtf16LittleMark = "\xff\xfe";
 constexpr std::string_view kUtf16BigMark = "\xfe\xff";
 
+// All beginnings of packed data.
+std::vector<std::string> packing_marks() {
+  constexpr int kSkippableKinds = 16;
+  std::vector<std::string> marks = {std::string(kGzipMark), std::string(kZstdMark)};
+  for (int kind = 0; kind < kSkippableKinds; ++kind) {
+    marks.emplace_back(kZstdSkippableMark).front() =
+        static_cast<char>(kZstdSkippableMark[0] + kind);
+  }
+  return marks;
+}
+
 // An input whose first bytes can be examined before they are read.
 class PeekedInput : public Input {
  public:
@@ -27,7 +38,7 @@ class PeekedInput : public Input {
 
   // The mark at the beginning of the input; empty if it has none of these. Reads no more bytes than
   // necessary.
-  Result<std::string_view> find_mark(std::initializer_list<std::string_view> marks) {
+  Result<std::string_view> find_mark(const std::vector<std::string_view>& marks) {
     while (true) {
       bool may_be_one = false;
       for (const std::string_view mark : marks) {
@@ -115,12 +126,14 @@ Status TextInput::open() {
     layers_.push_back(std::move(layer));
     top_ = layers_.back().get();
   };
+  const std::vector<std::string> marks = packing_marks();
   auto packed = std::make_unique<PeekedInput>(*top_);
-  const Result<std::string_view> packing = packed->find_mark({kGzipMark, kZstdMark});
+  const Result<std::string_view> packing = packed->find_mark({marks.begin(), marks.end()});
   if (!packing.ok()) return packing.status();
   add(std::move(packed));
-  if (packing.value() == kGzipMark) add(unpack_gzip(*top_));
-  if (packing.value() == kZstdMark) add(unpack_zstd(*top_));
+  if (!packing.value().empty()) {
+    add(packing.value() == kGzipMark ? unpack_gzip(*top_) : unpack_zstd(*top_));
+  }
 
   auto text = std::make_unique<PeekedInput>(*top_);
   const Result<std::string_view> mark =

@@ -66,6 +66,15 @@ Status take_format(const GivenOption& given, Options* options) {
   return Status();
 }
 
+Status take_load_format(const GivenOption& given, Options* options) {
+  for (const auto& [name, format] : kLoadFormats) {
+    if (given.value != name) continue;
+    options->load_format = format;
+    return Status();
+  }
+  return must_be(given, "tsv, csv, env, properties, json, get, consul or etcd");
+}
+
 Status take_consistency(const GivenOption& given, Options* options) {
   if (given.value == "linearizable") {
     options->consistency = client::Consistency::kLinearizable;
@@ -175,6 +184,15 @@ Status take_option(const GivenOption& given, Options* options) {
       return Status();
     case OptionId::kAll:
       options->all = true;
+      return Status();
+    case OptionId::kFormat:
+      return take_load_format(given, options);
+    case OptionId::kHeader:
+      if (given.value != "yes" && given.value != "no") return must_be(given, "yes or no");
+      options->header = given.value == "yes";
+      return Status();
+    case OptionId::kSkipHidden:
+      options->skip_hidden = true;
       return Status();
     case OptionId::kComments:
       options->comments = true;

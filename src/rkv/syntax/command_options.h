@@ -12,6 +12,7 @@
 #include "client/server.h"
 #include "net/endpoint.h"
 #include "rkv/syntax/bench_options.h"
+#include "rkv/syntax/load_format.h"
 #include "rkv/syntax/option_table.h"
 
 namespace rkv::cli {
@@ -59,6 +60,9 @@ struct Options {
   bool offline = false;      // replicas: read the file, and ask no server
   bool no_wait = false;      // member: do not wait until the change is finished
   bool lost = false;         // member: the replica to remove or to replace never comes back
+  LoadFormat load_format = LoadFormat::kNotGiven;
+  std::optional<bool> header;  // load: whether the first row of CSV is a header
+  bool skip_hidden = false;    // load: leave out names that begin with a dot
   BenchOptions bench;
   std::vector<GivenOption> given;  // the options that were given explicitly, for check_options()
 

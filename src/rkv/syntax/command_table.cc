@@ -97,15 +97,18 @@ printf 'if absent lock\nthen\nput lock me\n' | rkv txn -
                 "put many keys, fast",
                 R"(Loads each regular file under a directory, with its path from there as the key.
 A file or standard input (-) may be a dump, lines KEY<TAB>VALUE (no newline in a
-value), or the JSON of `consul kv export` or `etcdctl get --prefix '' -w json`.
-It may be packed with gzip or zstd, or saved by Windows. If a key comes more
-than once, the last value is stored. Prints the numbers of stored keys and of
-errors; the exit status is that of the worst error. Under paxos, --replace makes
-the range of a dump, or all keys, equal to the dump: it puts only what differs.
+value), or the JSON of `consul kv export`, `etcdctl get` or `rkv get`. A name
+that ends in .csv, .env, .properties or .json (one object) tells these formats;
+so does --format. The lines of `rkv get` need --format get. A file may be packed
+with gzip or zstd, or saved by Windows. If a key comes more than once, the last
+value is stored. The exit status is that of the worst error. Under paxos,
+--replace makes the range of a dump, or all keys, equal to the dump: it puts
+only what differs.
 )",
                 R"(rkv load /usr/share/zoneinfo
 rkv load users.dump.gz
 rkv load --replace monday.dump
+rkv load --format env /etc/os-release
 consul kv export | rkv load -
 )"},
     CommandSpec{CommandId::kDump, Place::kEverywhere, "dump", "backup", "[FILE|-]", 0, 1, false,

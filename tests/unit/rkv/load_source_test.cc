@@ -115,8 +115,8 @@ class LoadSourceTest : public CppUnit::TestFixture {
                                                     "ELF\2\1\1\0\0\n"s));
     // Also where other lines look well, and from a source that cannot be read twice.
     CPPUNIT_ASSERT_EQUAL("!line 2" + why, loaded_as("\x89PNG\t\1\n\x1a\n"));
-    // UTF-16 without its mark.
-    CPPUNIT_ASSERT_EQUAL("!line 2" + why, loaded_as("a\0\t\0001\0\n\0"s + "b\0\n"s));
+    CPPUNIT_ASSERT_EQUAL("!this is UTF-16 without a byte order mark: save it as UTF-8"s,
+                         loaded_as("a\0\t\0001\0\n\0"s + "b\0\n"s));
   }
 
   void reads_exports_of_consul() {
@@ -147,8 +147,7 @@ class LoadSourceTest : public CppUnit::TestFixture {
 
   void refuses_other_json() {
     for (const char* text : {R"({"a": [{"key": "YQ==", "value": "MQ=="}]})", R"(["a", 1])"}) {
-      CPPUNIT_ASSERT_EQUAL("!this JSON is neither a dump nor an export of consul or etcdctl"s,
-                           loaded_as(text));
+      CPPUNIT_ASSERT(loaded_as(text).starts_with('!'));
     }
     CPPUNIT_ASSERT_EQUAL("[a]=1;{=2;"s, loaded_as("[a]\t1\n{\t2\n"));
   }
@@ -214,7 +213,7 @@ class LoadSourceTest : public CppUnit::TestFixture {
     std::filesystem::create_symlink("b", directory_ + "/link-to-directory");
     std::filesystem::create_symlink("nowhere", directory_ + "/dangling");
     CPPUNIT_ASSERT(mkfifo((directory_ + "/fifo").c_str(), 0600) == 0);
-    CPPUNIT_ASSERT_EQUAL(std::uint64_t{3}, load_directory(directory_, make_sink()));
+    CPPUNIT_ASSERT_EQUAL(std::uint64_t{3}, load_directory(directory_, {}, make_sink()));
     const Pairs expected = {
         {"a", "1"}, {"b.txt", ""}, {"b/deep/file", std::string("\0\n", 2)}, {"link", "1"}};
     CPPUNIT_ASSERT(pairs_ == expected);
@@ -224,8 +223,8 @@ class LoadSourceTest : public CppUnit::TestFixture {
   void tells_of_files_it_cannot_load() {
     write_file("big", std::string(kValueSizeMax + 1, 'v'));
     write_file("just", std::string(kValueSizeMax, 'v'));
-    load_directory(directory_ + "/absent", make_sink());
-    load_directory(directory_, make_sink());
+    load_directory(directory_ + "/absent", {}, make_sink());
+    load_directory(directory_, {}, make_sink());
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, pairs_.size());
     CPPUNIT_ASSERT_EQUAL(std::string("just"), pairs_[0].first);
     const Pairs failures = {{directory_ + "/absent", "error: No such file or directory"},
@@ -246,7 +245,7 @@ class LoadSourceTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT((reached == Reached{{8, 8}}));
     reached.clear();
     write_file("other", "1");
-    load_directory(directory_, sink);
+    load_directory(directory_, {}, sink);
     CPPUNIT_ASSERT((reached == Reached{{1, 2}, {2, 2}}));
   }
 

@@ -74,6 +74,8 @@ class TextInputTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(TextInputTest);
   CPPUNIT_TEST(leaves_other_bytes_as_they_are);
   CPPUNIT_TEST(unpacks_gzip_and_zstd);
+  CPPUNIT_TEST(unpacks_what_other_packers_write);
+  CPPUNIT_TEST(limits_the_memory_of_zstd);
   CPPUNIT_TEST(notices_damage);
   CPPUNIT_TEST(converts_what_windows_writes);
   CPPUNIT_TEST_SUITE_END();
@@ -101,6 +103,26 @@ class TextInputTest : public CppUnit::TestFixture {
                                          "a")));
   }
 
+  void unpacks_what_other_packers_write() {
+    CPPUNIT_ASSERT_EQUAL("a"s, read("\x50\x2a\x4d\x18\1\0\0\0x"s + zstd("a")));
+    CPPUNIT_ASSERT_EQUAL("a"s, read("\x5f\x2a\x4d\x18\0\0\0\0"s + zstd("a")));
+    CPPUNIT_ASSERT_EQUAL("a"s, read(gzip("a") + std::string(10'000, '\0')));
+    // A window of 512 MiB, and a last block with one byte.
+    CPPUNIT_ASSERT_EQUAL("a"s, read("\x28\xb5\x2f\xfd\0\x98\x09\0\0a"s));
+  }
+
+  void limits_the_memory_of_zstd() {
+    // A window of 512 MiB, and blocks of 128 KiB of one byte.
+    std::string packed = "\x28\xb5\x2f\xfd\0\x98"s;
+    for (int i = 0; i < 4096; ++i) packed += "\2\0\x10x"s;
+    GivenInput given(packed, packed.size());
+    TextInput input(given);
+    std::string buffer(100'000, '\0');
+    Result<std::size_t> count = buffer.size();
+    while (count.ok() && count.value() > 0) count = input.read(buffer.data(), buffer.size());
+    CPPUNIT_ASSERT_EQUAL(StatusCode::kOverLimit, count.status().code());
+  }
+
   void notices_damage() {
     std::string text;
     for (int i = 0; i < 10'000; ++i) text += std::to_string(i * 7919);
@@ -113,7 +135,8 @@ class TextInputTest : public CppUnit::TestFixture {
     std::string damaged = gzip(text);
     damaged[damaged.size() - 6] ^= 1;  // in its checksum
     CPPUNIT_ASSERT_EQUAL("(given: the compressed data is damaged)"s, read(damaged));
-    CPPUNIT_ASSERT_EQUAL("(given: the compressed data is damaged)"s, read(zstd("a") + "wrong"));
+    CPPUNIT_ASSERT_EQUAL("(given: the compressed data is damaged (Unknown frame descriptor))"s,
+                         read(zstd("a") + "wrong"));
   }
 
   void converts_what_windows_writes() {

@@ -1,0 +1,213 @@
+#include "rkv/bulk/load_choice.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+#include <vector>
+
+#include "base/dump_format.h"
+#include "rkv/bulk/load_text_form.h"
+
+namespace rkv::cli {
+namespace {
+
+using ChosenForm = LoadChoice::Form;
+
+// A form that the end of a name tells.
+struct Ending {
+  std::string_view format;  // the ending without its dot, and the word for --format
+  ChosenForm form;
+  std::string_view separators;  // one of them follows the key
+};
+
+const Ending* ending_of(std::string_view path) {
+  static constexpr std::array<Ending, 4> kEndings = {{{"env", ChosenForm::kEnv, "="},
+                                                      {"properties", ChosenForm::kProperties, "="},
+                                                      {"csv", ChosenForm::kCsv, ",;"},
+                                                      {"json", ChosenForm::kJson, "{["}}};
+  std::string name = in_lower_case(path.substr(path.rfind('/') + 1));
+  if (name.ends_with(".gz") || name.ends_with(".zst")) name.erase(name.rfind('.'));
+  for (const Ending& ending : kEndings) {
+    if (name.ends_with(fmt::format(".{}", ending.format))) return &ending;
+  }
+  return name.starts_with(".env.") ? kEndings.data() : nullptr;  // such as .env.local
+}
+
+// Whether the text begins as ASCII does in UTF-16, in either byte order.
+bool is_unmarked_utf16(std::string_view text) {
+  constexpr std::size_t kLookedAt = 8;
+  if (text.size() < kLookedAt) return false;
+  const std::size_t zeros_at = text.front() == '\0' ? 0 : 1;
+  for (std::size_t i = 0; i < kLookedAt; ++i) {
+    if (i % 2 == zeros_at ? text[i] != '\0' : text[i] < '\t') return false;
+  }
+  return true;
+}
+
+// Refuses files whose bytes might pass as lines.
+Status check_other_formats(std::string_view text) {
+  using std::string_view_literals::operator""sv;
+  struct Mark {
+    std::size_t place;
+    std::string_view bytes;
+    std::string_view what;
+  };
+  constexpr std::array<Mark, 10> kMarks = {{
+      {0, "\xfd\x37zXZ\0"sv, "packed with xz: unpack it first"},
+      {0, "BZh91AY&SY", "packed with bzip2: unpack it first"},
+      {0, "\x04\x22\x4d\x18", "packed with lz4: unpack it first"},
+      {0, "7z\xbc\xaf\x27\x1c", "a 7z archive: unpack it first"},
+      {0, "\x1f\x8b\x08", "packed twice: unpack it first"},
+      {0, "\x28\xb5\x2f\xfd", "packed twice: unpack it first"},
+      {0, "PK\x03\x04", "a zip archive or a spreadsheet: unpack it, or save it as CSV"},
+      {0, "SQLite format 3\0"sv, "a database of SQLite: export two columns as CSV"},
+      {257, "ustar\0"sv, "a tar archive: unpack it, and load the directory"},
+      {257, "ustar  \0"sv, "a tar archive: unpack it, and load the directory"},
+  }};
+  for (const Mark& mark : kMarks) {
+    if (text.size() > mark.place && text.substr(mark.place).starts_with(mark.bytes)) {
+      return Status::invalid(fmt::format("this is {}", mark.what));
+    }
+  }
+  if (!is_unmarked_utf16(text)) return Status();
+  return Status::invalid("this is UTF-16 without a byte order mark: save it as UTF-8");
+}
+
+bool has_key_and_tab(std::string_view line) {
+  const std::size_t tab = line.find('\t');
+  return tab != 0 && tab != line.npos;
+}
+
+// The lines at the beginning of a file, without blank ones and without comments.
+struct FirstLines {
+  // `is_final`: no more text will be looked at, so a line counts without its end.
+  FirstLines(std::string_view text, bool is_final) {
+    while (!text.empty()) {
+      const std::size_t end = text.find('\n');
+      if (end == text.npos && !is_final) break;
+      std::string_view line = text.substr(0, end);
+      text.remove_prefix(std::min(line.size() + 1, text.size()));
+      if (line.ends_with('\r')) line.remove_suffix(1);
+      const std::string_view words = without_indent(line);
+      const bool is_comment = words.starts_with('#') || words.starts_with("// ");
+      has_tab |= has_key_and_tab(line);
+      has_comment_first |= is_comment && lines.empty();
+      if (!words.empty() && !is_comment) lines.push_back(line);
+    }
+  }
+
+  std::vector<std::string_view> lines;
+  bool has_comment_first = false;
+  bool has_tab = false;  // after a key, in any line
+};
+
+// `is_likely`: nothing speaks against JSON, so that a bracket is enough.
+bool begins_json(std::string_view line, bool is_likely) {
+  if (has_key_and_tab(line)) return false;
+  line = without_indent(line);
+  if (!line.starts_with('{') && !line.starts_with('[')) return false;
+  const std::string_view rest = without_indent(line.substr(1));
+  return is_likely || rest.empty() || rest.find_first_of(line.front() == '{' ? "\"}" : "{]") == 0;
+}
+
+// A dump whose header is changed or missing.
+bool begins_edited_dump(std::string_view line, const LoadRules& rules) {
+  if (!without_indent(line).starts_with('{')) return false;
+  if (line.find("\"rkv_dump\"") != line.npos) return true;
+  const bool has_key = line.starts_with("{\"key\"") || line.starts_with("{\"key_base64\"");
+  if (rules.ignore_hash) return has_key;
+  const bool has_value = line.find("\"value\"") != line.npos ||  //
+                         line.find("\"value_base64\"") != line.npos;
+  return has_key && has_value && rules.format == LoadFormat::kNotGiven;
+}
+
+ChosenForm form_of(LoadFormat format, std::string_view line, const LoadRules& rules) {
+  switch (format) {
+    case LoadFormat::kCsv:
+      return ChosenForm::kCsv;
+    case LoadFormat::kEnv:
+      return ChosenForm::kEnv;
+    case LoadFormat::kProperties:
+      return ChosenForm::kProperties;
+    case LoadFormat::kGet:
+      return begins_json(line, false) ? ChosenForm::kExport : ChosenForm::kGet;
+    case LoadFormat::kJson:
+      return begins_edited_dump(line, rules) ? ChosenForm::kDump : ChosenForm::kJson;
+    case LoadFormat::kConsul:
+    case LoadFormat::kEtcd:
+      return ChosenForm::kExport;
+    default:
+      return ChosenForm::kLines;
+  }
+}
+
+// Lines of keys and values stay that, whatever the name of their file is.
+LoadChoice choose_by_ending(const Ending& ending, const FirstLines& first, const LoadRules& rules) {
+  if (first.lines.empty()) return {first.has_tab ? ChosenForm::kLines : ending.form, {}};
+  const std::string_view line = first.lines.front();
+  const std::size_t key_end = has_key_and_tab(line) ? line.find('\t')
+                              : rules.comments      ? line.find(' ')
+                                                    : line.npos;
+  if (key_end == line.npos) return {ending.form, {}};
+  const bool fits_ending = line.find_first_of(ending.separators) < key_end ||
+                           (ending.separators == "=" && is_assignment(line));
+  if (!fits_ending) return {ChosenForm::kLines, {}};
+  if (!std::all_of(first.lines.begin(), first.lines.end(), has_key_and_tab)) {
+    return {ending.form, {}};
+  }
+  return {ChosenForm::kLines,
+          fmt::format("the lines have tabs, so they are read as KEY<TAB>VALUE; --format {} reads "
+                      "the file as its name says",
+                      ending.format)};
+}
+
+// Why a file without tabs that begins with this line is refused; empty if it is not.
+std::string_view other_form_of(std::string_view line, const LoadRules& rules) {
+  if (is_assignment(line)) return "this looks like KEY=VALUE: give --format env, or properties";
+  const std::size_t separator = line.find_first_of(",;");
+  const bool ends_key = separator != line.npos && (!rules.comments || separator < line.find(' '));
+  return ends_key ? "this has no tabs and looks like CSV: give --format csv" : "";
+}
+
+}  // namespace
+
+Result<std::optional<LoadChoice>> choose_load_form(std::string_view name,
+                                                   std::string_view beginning, bool is_all,
+                                                   const LoadRules& rules) {
+  const std::optional<LoadChoice> not_yet;
+  const auto chosen = [](ChosenForm form) { return std::optional(LoadChoice{form, {}}); };
+  const bool is_final = is_all || beginning.size() >= kLoadBeginningMax;
+  beginning = beginning.substr(0, kLoadBeginningMax);
+  if (beginning.starts_with(kDumpBeginning)) return chosen(ChosenForm::kDump);
+  const FirstLines first(beginning, is_final);
+  if (first.lines.empty() && !first.has_tab && !is_final) return not_yet;
+  const std::string_view line = first.lines.empty() ? "" : first.lines.front();
+  if (rules.format != LoadFormat::kTsv) {
+    if (Status status = check_other_formats(beginning); !status.ok()) return status;
+  }
+  if (is_all && beginning.find_first_not_of(" \t\r\n") == beginning.npos) {
+    return chosen(rules.header ? ChosenForm::kCsv : ChosenForm::kLines);
+  }
+  if (rules.format != LoadFormat::kNotGiven) return chosen(form_of(rules.format, line, rules));
+
+  const Ending* const ending = ending_of(name);
+  const bool is_named_json = ending != nullptr && ending->form == ChosenForm::kJson;
+  if (begins_json(line, line.data() == beginning.data() && ending == nullptr)) {
+    if (first.has_comment_first) {
+      return Status::invalid("this is JSON after a comment, and JSON has none: remove the comment");
+    }
+    if (begins_edited_dump(line, rules)) return chosen(ChosenForm::kDump);
+    return chosen(is_named_json ? ChosenForm::kJson : ChosenForm::kExport);
+  }
+  if (ending != nullptr) {
+    return is_final ? std::optional(choose_by_ending(*ending, first, rules)) : not_yet;
+  }
+  const std::string_view other_form = first.has_tab ? "" : other_form_of(line, rules);
+  if (other_form.empty()) return chosen(ChosenForm::kLines);
+  if (!is_final) return not_yet;
+  return Status::invalid(std::string(other_form));
+}
+
+}  // namespace rkv::cli

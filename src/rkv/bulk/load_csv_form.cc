@@ -1,0 +1,176 @@
+#include <csv.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/counted.h"
+#include "rkv/bulk/load_form.h"
+#include "rkv/bulk/load_text_form.h"
+
+namespace rkv::cli {
+namespace {
+
+constexpr std::size_t kCsvColumnsMax = 1024;
+constexpr std::size_t kCsvBufferStep = 64 * 1024;  // libcsv enlarges its buffer by equal steps
+
+// The commas, semicolons and tabs of a line that are not between quotes.
+std::string csv_separators_in(std::string_view line) {
+  std::string found;
+  bool is_quoted = false;
+  for (const char c : line) {
+    if (c == '"') is_quoted = !is_quoted;
+    if (!is_quoted && (c == ',' || c == ';' || c == '\t')) found += c;
+  }
+  return found;
+}
+
+// Whether the text is UTF-8. Unlike is_text(), it takes the CR of a line break.
+bool is_csv_text(std::string text) {
+  std::erase(text, '\r');
+  return is_text(text);
+}
+
+class CsvForm : public TextForm {
+ public:
+  CsvForm(const LoadSink& sink, const LoadRules& rules) : TextForm(sink), rules_(rules) {
+    RKV_CHECK(csv_init(&parser_, CSV_STRICT) == 0, "libcsv takes a parser");
+    csv_set_space_func(&parser_, [](unsigned char) { return 0; });  // blanks belong to a field
+    csv_set_blk_size(&parser_, kCsvBufferStep);
+  }
+  ~CsvForm() override { csv_free(&parser_); }
+  CsvForm(const CsvForm&) = delete;
+  CsvForm& operator=(const CsvForm&) = delete;
+
+ private:
+  bool take_line(std::string_view line) override {
+    if (!is_in_row_) {
+      if (line.find_first_not_of(" \t\r") == line.npos) return false;
+      if (rules_.comments && line.starts_with('#')) return false;
+      if (!has_separator_ && !find_separator(line)) return false;
+    }
+    is_in_row_ = true;
+    parse(line);
+    parse("\n");
+    return is_in_row_;
+  }
+
+  void take_end(bool is_open) override {
+    if (is_open) return refuse("a quote is not closed: \"");
+    for (const Remark* each : {&two_separators_, &blanks_, &other_bytes_}) each->tell(sink());
+  }
+
+  // Returns whether the line is a row too.
+  bool find_separator(std::string_view line) {
+    constexpr std::string_view kOfExcel = "sep=";
+    has_separator_ = true;
+    if (line.ends_with('\r')) line.remove_suffix(1);
+    if (line.starts_with(kOfExcel) && line.size() == kOfExcel.size() + 1) {
+      csv_set_delim(&parser_, static_cast<unsigned char>(line.back()));
+      return false;
+    }
+    const std::string found = csv_separators_in(line);
+    if (found.empty()) return true;
+    csv_set_delim(&parser_, static_cast<unsigned char>(found.front()));
+    if (found.find_first_not_of(found.front()) != found.npos) remark(two_separators_);
+    return true;
+  }
+
+  void parse(std::string_view bytes) {
+    const auto on_field = [](void* field, std::size_t size, void* form) {
+      static_cast<CsvForm*>(form)->take_field({static_cast<const char*>(field), size});
+    };
+    const auto on_row = [](int, void* form) { static_cast<CsvForm*>(form)->end_row(); };
+    if (csv_parse(&parser_, bytes.data(), bytes.size(), on_field, on_row, this) == bytes.size()) {
+      return;
+    }
+    refuse(csv_error(&parser_) == CSV_EPARSE
+               ? "a quote is misplaced: it must enclose a whole field, and is doubled within one"
+               : csv_strerror(csv_error(&parser_)));
+  }
+
+  void take_field(std::string_view field) {
+    is_in_row_ = true;
+    if (row_.size() < kCsvColumnsMax) {
+      row_.emplace_back(field);
+    } else if (goes_on()) {
+      refuse(fmt::format("more than {} columns, which is the limit", kCsvColumnsMax),
+             StatusCode::kOverLimit);
+    }
+  }
+
+  void end_row() {
+    is_in_row_ = false;
+    std::vector<std::string> row = std::exchange(row_, {});
+    // Spreadsheets write empty rows, and empty columns at the end.
+    const std::size_t written = row.size();
+    while (!row.empty() && row.back().empty()) row.pop_back();
+    if (row.empty() || !goes_on()) return;
+    if (std::exchange(is_first_row_, false) && take_header(row)) return;
+    if (written < columns_ || row.size() > columns_) {
+      return refuse_columns(written < columns_ ? written : row.size());
+    }
+    row.resize(columns_);
+    std::string& key = row[key_column_];
+    std::string& value = row[value_column_];
+    if (without_blanks(key) != key || value.starts_with(' ')) remark(blanks_);
+    if (!is_csv_text(key) || !is_csv_text(value)) remark(other_bytes_);
+    put(std::move(key), std::move(value));
+  }
+
+  // Returns whether the first row is a header.
+  bool take_header(const std::vector<std::string>& row) {
+    if (rules_.header == false) return false;
+    const auto column = [&row](std::string_view name) -> std::optional<std::size_t> {
+      for (std::size_t i = 0; i < row.size(); ++i) {
+        if (in_lower_case(without_blanks(row[i])) == name) return i;
+      }
+      return std::nullopt;
+    };
+    const std::optional<std::size_t> key = column("key") ? column("key") : column("name");
+    const std::optional<std::size_t> value = column("value");
+    if (!key || !value) return rules_.header.has_value();
+    key_column_ = *key;
+    value_column_ = *value;
+    columns_ = row.size();
+    has_names_ = true;
+    return true;
+  }
+
+  void refuse_columns(std::size_t count) {
+    const std::string_view advice =
+        count < columns_ ? "a row needs all of them, with commas or semicolons between them"
+        : has_names_     ? "put a value that has the separator between quotes"
+                         : "put a value that has the separator between quotes, or name two "
+                           "columns key and value in the first row";
+    refuse(fmt::format("{} and not {}: {}", counted(count, "column"), columns_, advice));
+  }
+
+  const LoadRules rules_;
+  csv_parser parser_{};
+  bool has_separator_ = false;
+  bool is_in_row_ = false;
+  bool is_first_row_ = true;
+  bool has_names_ = false;  // the header has named the columns
+  std::vector<std::string> row_;
+  std::size_t columns_ = 2;
+  std::size_t key_column_ = 0;
+  std::size_t value_column_ = 1;
+  Remark two_separators_{
+      "with two kinds of separators, of which the first one counts, unless the file begins with a "
+      "line such as sep=;"};
+  Remark blanks_{"with a blank beside the key or before the value, which is stored with it"};
+  Remark other_bytes_{"with bytes that are not text in UTF-8, which are stored as they are"};
+};
+
+}  // namespace
+
+std::unique_ptr<LoadForm> load_csv_form(const LoadSink& sink, const LoadRules& rules) {
+  return std::make_unique<CsvForm>(sink, rules);
+}
+
+}  // namespace rkv::cli

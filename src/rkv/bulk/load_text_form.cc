@@ -1,0 +1,116 @@
+#include "rkv/bulk/load_text_form.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/counted.h"
+#include "rkv/syntax/words.h"
+
+namespace rkv::cli {
+
+std::string_view without_indent(std::string_view text) {
+  return text.substr(std::min(text.find_first_not_of(kBlanks), text.size()));
+}
+
+std::string_view without_blanks(std::string_view text) {
+  text = without_indent(text);
+  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
+}
+
+std::string in_lower_case(std::string_view text) {
+  std::string lower(text);
+  for (char& c : lower) {
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  }
+  return lower;
+}
+
+bool is_assignment(std::string_view line) {
+  constexpr std::string_view kExport = "export ";
+  line = without_indent(line);
+  if (line.starts_with(kExport)) line = without_indent(line.substr(kExport.size()));
+  const std::size_t end = line.find_first_of(" \t=,;");
+  return end != 0 && end != line.npos && without_indent(line.substr(end)).starts_with('=');
+}
+
+std::optional<std::string> without_get_escapes(std::string_view text) {
+  std::string bytes;
+  while (true) {
+    const std::size_t backslash = text.find('\\');
+    bytes += text.substr(0, backslash);
+    if (backslash == text.npos) return bytes;
+    text.remove_prefix(backslash + 1);
+    if (text.starts_with('\\')) {
+      bytes += '\\';
+      text.remove_prefix(1);
+      continue;
+    }
+    if (!text.starts_with('x') || text.size() < 3) return std::nullopt;
+    const std::optional<std::string> byte = from_hex(text.substr(1, 2));
+    if (!byte) return std::nullopt;
+    bytes += *byte;
+    text.remove_prefix(3);
+  }
+}
+
+void Remark::tell(const LoadSink& sink) const {
+  if (count_ == 0) return;
+  sink.note(
+      fmt::format("{} {}; the first is line {}", counted(count_, "line"), what_, first_line_));
+}
+
+void TextForm::take(std::string_view bytes) {
+  while (!bytes.empty() && goes_on()) {
+    const std::string_view part = bytes.substr(0, bytes.find('\n'));
+    if (part.find('\0') != part.npos) {
+      return refuse("a NUL byte: this is a binary file, or UTF-16 without a byte order mark");
+    }
+    const bool ends_line = part.size() < bytes.size();
+    record_size_ += part.size() + (ends_line ? 1 : 0);
+    if (record_size_ > kLineSizeMax) {
+      return refuse(fmt::format("more than {} bytes for one key, which is the limit{}",
+                                kLineSizeMax, is_open_ ? "; is a quote not closed?" : ""),
+                    StatusCode::kOverLimit);
+    }
+    line_ += part;
+    if (!ends_line) return;
+    end_line();
+    bytes.remove_prefix(part.size() + 1);
+  }
+}
+
+void TextForm::finish() {
+  if (goes_on() && !line_.empty()) end_line();
+  if (goes_on()) take_end(is_open_);
+}
+
+void TextForm::end_line() {
+  is_open_ = take_line(line_);
+  line_.clear();
+  ++lines_;
+  if (is_open_) return;
+  record_line_ = lines_ + 1;
+  record_size_ = 0;
+}
+
+std::optional<std::string_view> TextForm::without_return(std::string_view line) {
+  if (line.ends_with('\r')) line.remove_suffix(1);
+  if (line.find('\r') == line.npos) return line;
+  refuse("a CR within the line: save the file with LF or CRLF");
+  return std::nullopt;
+}
+
+void TextForm::put(std::string key, std::string value) {
+  if (key.empty()) return refuse("the key is empty, it needs at least 1 byte");
+  sink_.put(std::move(key), std::move(value));
+}
+
+void TextForm::refuse(std::string_view why, StatusCode code) {
+  if (std::exchange(is_refused_, true)) return;
+  sink_.fail({}, {code, fmt::format("line {}: {}", record_line_, why)});
+}
+
+}  // namespace rkv::cli
