@@ -61,7 +61,8 @@ class CsvForm : public TextForm {
 
   void take_end(bool is_open) override {
     if (is_open) return refuse("a quote is not closed: \"");
-    for (const Remark* each : {&two_separators_, &blanks_, &other_bytes_}) each->tell(sink());
+    for (const Remark* each : {&two_separators_, &comments_, &blanks_, &other_bytes_})
+      each->tell(sink());
   }
 
   // Returns whether the line is a row too.
@@ -117,6 +118,12 @@ class CsvForm : public TextForm {
     row.resize(columns_);
     std::string& key = row[key_column_];
     std::string& value = row[value_column_];
+    if (rules_.header != false && names_keys(key) && names_values(value)) {
+      return refuse(
+          "a header that is not the first row: remove the rows above it, or store all rows with "
+          "--header no");
+    }
+    if (!rules_.comments && key.starts_with('#')) remark(comments_);
     if (without_blanks(key) != key || value.starts_with(' ')) remark(blanks_);
     if (!is_csv_text(key) || !is_csv_text(value)) remark(other_bytes_);
     put(std::move(key), std::move(value));
@@ -163,6 +170,7 @@ class CsvForm : public TextForm {
   Remark two_separators_{
       "with two kinds of separators, of which the first one counts, unless the file begins with a "
       "line such as sep=;"};
+  Remark comments_{"with # before the key, which only --comments takes for a comment"};
   Remark blanks_{"with a blank beside the key or before the value, which is stored with it"};
   Remark other_bytes_{"with bytes that are not text in UTF-8, which are stored as they are"};
 };

@@ -58,6 +58,8 @@ class LinesForm : public LoadForm {
       end_line();
     }
     if (!guesses() || is_refused_) return;
+    if (has_header_)
+      sink_.note("line 1 looks like a header, and is stored; --format csv leaves it out");
     for (const Remark* each : {&quotes_, &tabs_, &controls_, &colons_}) each->tell(sink_);
     if (!has_other_backslash_) escapes_.tell(sink_);
   }
@@ -144,6 +146,7 @@ class LinesForm : public LoadForm {
     };
     if (is_odd(key) || is_odd(value)) quotes_.add(number_);
     if (!rules_.comments && value.find('\t', 1) != value.npos) tabs_.add(number_);
+    if (number_ == 1 && names_keys(key) && names_values(value)) has_header_ = true;
     if (has_controls(key)) controls_.add(number_);
     if (has_other_backslash_ || line_.find('\\') == std::string::npos) return;
     has_other_backslash_ = !without_get_escapes(line_);
@@ -163,6 +166,7 @@ class LinesForm : public LoadForm {
   bool is_last_ = false;                  // a line without a newline, which does not count as
                                           // another line end
   bool is_refused_ = false;
+  bool has_header_ = false;
   bool has_other_backslash_ = false;  // one that get does not print
   Remark quotes_{"with a quote or a blank before the key or the value, which is stored with it"};
   Remark tabs_{"with a third column or a tab at the end, which is stored as a part of the value"};

@@ -64,7 +64,9 @@ class PropertiesForm : public TextForm {
 
   void take_end(bool) override {
     end_entry();
-    if (goes_on()) lone_keys_.tell(sink());
+    if (!goes_on()) return;
+    lone_keys_.tell(sink());
+    quotes_.tell(sink());
   }
 
   void end_entry() {
@@ -75,12 +77,14 @@ class PropertiesForm : public TextForm {
     rest = without_indent(rest);
     if (rest.empty()) remark(lone_keys_);
     if (rest.find_first_of("=:") == 0) rest = without_indent(rest.substr(1));
+    if (rest.find_first_of("\"'") == 0) remark(quotes_);
     std::optional<std::string> value = take_property_text(&rest, "");
     if (!key || !value) return refuse("\\u needs the four hexadecimal digits of a character");
     put(*std::move(key), *std::move(value));
   }
 
   std::string entry_;  // its lines so far, joined
+  Remark quotes_{"with a quote before the value, which is stored with it unless --format is env"};
   Remark lone_keys_{"with a key alone, which gets an empty value"};
 };
 

@@ -10,6 +10,14 @@
 #include "rkv/syntax/words.h"
 
 namespace rkv::cli {
+namespace {
+
+bool is_header_word(std::string_view text, std::string_view word) {
+  text = without_blanks(text);
+  return text.size() == word.size() && in_lower_case(text) == word;
+}
+
+}  // namespace
 
 std::string_view without_indent(std::string_view text) {
   return text.substr(std::min(text.find_first_not_of(kBlanks), text.size()));
@@ -35,6 +43,12 @@ bool is_assignment(std::string_view line) {
   const std::size_t end = line.find_first_of(" \t=,;");
   return end != 0 && end != line.npos && without_indent(line.substr(end)).starts_with('=');
 }
+
+bool names_keys(std::string_view word) {
+  return is_header_word(word, "key") || is_header_word(word, "name");
+}
+
+bool names_values(std::string_view word) { return is_header_word(word, "value"); }
 
 std::optional<std::string> without_get_escapes(std::string_view text) {
   std::string bytes;

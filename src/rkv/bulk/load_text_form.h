@@ -22,6 +22,10 @@ std::string in_lower_case(std::string_view text);
 // Whether the line begins with a word and "=", as those of .env files do.
 bool is_assignment(std::string_view line);
 
+// Whether these are the words that a header has above the keys and above the values.
+bool names_keys(std::string_view word);
+bool names_values(std::string_view word);
+
 // Undoes the escapes that `rkv get` prints. Nothing if the text has another backslash.
 std::optional<std::string> without_get_escapes(std::string_view text);
 

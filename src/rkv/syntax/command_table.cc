@@ -95,20 +95,14 @@ printf 'if absent lock\nthen\nput lock me\n' | rkv txn -
 )"},
     CommandSpec{CommandId::kLoad, Place::kEverywhere, "load", "", "DIR|FILE|-", 1, 1, true,
                 "put many keys, fast",
-                R"(Loads each regular file under a directory, with its path from there as the key.
-A file or standard input (-) may be a dump, lines KEY<TAB>VALUE (no newline in a
-value), or the JSON of `consul kv export`, `etcdctl get` or `rkv get`. A name
-that ends in .csv, .env, .properties or .json (one object) tells these formats;
-so does --format. The lines of `rkv get` need --format get. A file may be packed
-with gzip or zstd, or saved by Windows. If a key comes more than once, the last
-value is stored. The exit status is that of the worst error. Under paxos,
---replace makes the range of a dump, or all keys, equal to the dump: it puts
-only what differs.
+                R"(Loads the files under a DIR, with their paths as keys. A FILE, or standard input
+(-), may be a dump, lines KEY<TAB>VALUE, or a JSON export of Consul, etcd or
+get. Others need --format, or an ending: .csv, .env, .properties, .json. Each
+may be packed with gzip or zstd. Of a key that comes twice, the last value
+stays. The exit status is that of the worst error.
 )",
-                R"(rkv load /usr/share/zoneinfo
-rkv load users.dump.gz
+                R"(rkv load users.csv.gz
 rkv load --replace monday.dump
-rkv load --format env /etc/os-release
 consul kv export | rkv load -
 )"},
     CommandSpec{CommandId::kDump, Place::kEverywhere, "dump", "backup", "[FILE|-]", 0, 1, false,

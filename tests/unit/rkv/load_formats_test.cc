@@ -92,6 +92,7 @@ class LoadFormatsTest : public CppUnit::TestFixture {
 
   void warns_of_lines_that_look_different() {
     expect("f", "a\t1\t\n", "a=1\t;", "third column");
+    expect("f", "Key\tValue\n", "Key=Value;", "a header");
     expect("f", "a\1\t1\n", "a\1=1;", "binary");
     expect("f", "a\tC:\\\\dir\n", "a=C:\\\\dir;", "--format get");
     expect("f", "a\t\\\\host\\share\n", "a=\\\\host\\share;");
@@ -127,6 +128,7 @@ class LoadFormatsTest : public CppUnit::TestFixture {
     expect("f.properties", "! c\n# c\\\na = 1\nb:2 \nc 3\nd\\ e\\==x\\\n   y\\\\\nf=\\t\\",
            "a=1;b=2 ;c=3;d e==xy\\;f=\t;");
     expect("f.properties", "a=\\u00fc\\ud83d\\ude00\n", "a=\xc3\xbc\xf0\x9f\x98\x80;");
+    expect("f.properties", "a='1'\n", "a='1';", "a quote");
     expect("f.properties", "a\n", "a=;", "a key alone");
     expect_refused("f.properties", "a=C:\\users\n", "\\u needs");
     expect_refused("f.properties", "a=\\ud83d\n", "\\u needs");
@@ -142,6 +144,8 @@ class LoadFormatsTest : public CppUnit::TestFixture {
     expect("f.csv", "a, 1\n", "a= 1;", "a blank");
     expect("f.csv", "a,\xfc\n", "a=\xfc;", "UTF-8");
     expect_refused("f.csv", "a,1\nb,1,5\n", "line 2: 3 columns and not 2");
+    expect("f.csv", "# a,b\n", "# a=b;", "--comments");
+    expect_refused("f.csv", "Report,\nkey,value\n", "line 2: a header that is not the first row");
     expect_refused("f.csv", "Title\na,1\n", "line 1: 1 column and not 2");
     expect_refused("f.csv", "a,1\nb,\"x\nc,2\n", "line 2: a quote is not closed");
     expect_refused("f.csv", "a,5\" disk\n", "a quote is misplaced");

@@ -132,7 +132,7 @@ class LoadSourceTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL("web/port=80;web/=;gr\xc3\xbcn=;entry 4;"s,
                          loaded_as("[" + entries + "]\n"));
     CPPUNIT_ASSERT_EQUAL(""s, loaded_as("[]"));
-    CPPUNIT_ASSERT_EQUAL("!line 9: this is not JSON in UTF-8; is the file cut off here?"s,
+    CPPUNIT_ASSERT_EQUAL("entry 4;!line 9: this is not JSON in UTF-8; is the file cut off here?"s,
                          loaded_as("[" + entries));
   }
 
