@@ -8,7 +8,8 @@
 #   make help             these targets, those of scripts/install.mk (install, packages), and those
 #                         of tests/tests.mk: tools for tests
 #
-#   CXXFLAGS, CFLAGS, LDFLAGS, CXX, CC     as usual: make CXXFLAGS="-O0 -g" for a debugger
+#   CXXFLAGS, CFLAGS, LDFLAGS, CXX, CC     as usual: make CXXFLAGS="-O0 -g" for a debugger, or
+#                                          make CXX=clang++
 #   SAN=address,undefined or SAN=thread    with sanitizers, in a folder of its own
 #   UNITY=1                                compiles related sources as one unit: a whole build
 #                                          takes a third less time, the next one after a change more
@@ -40,15 +41,20 @@ CFLAGS ?= -O2 -g1
 PIC := -fPIC -fno-semantic-interposition
 SANITIZE := $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer)
 WARNINGS := -Wall -Wextra -Wconversion -Wshadow -Winvalid-pch
+# $(call gcc_only,OPTIONS): clang warns of options that it does not know.
+IS_CLANG := $(findstring clang,$(shell $(CXX) --version 2>/dev/null))
+gcc_only = $(if $(IS_CLANG),,$(1))
+# With this, -Wconversion means to clang what it means to GCC.
+WARNINGS += $(if $(IS_CLANG),-Wno-sign-conversion)
 # A newer compiler has new warnings, and they must not stop the build of a user.
 WERROR ?= $(filter check,$(MAKECMDGOALS))
 AS_ERRORS := $(if $(filter-out 0,$(WERROR)),-Werror)
 WARN := $(WARNINGS) $(AS_ERRORS)
 # GCC warns of what the code of a sanitizer may leave uninitialized, not the program.
-WARN += $(if $(SAN),-Wno-maybe-uninitialized)
+WARN += $(if $(SAN),$(call gcc_only,-Wno-maybe-uninitialized))
 INCLUDE := -iquote src -iquote tests -isystem $(GEN) -isystem /usr/include/tirpc
 # A unit with several sources includes them: none is the main file, and their names are neighbours.
-WARN += $(if $(UNITY),-Wno-subobject-linkage -Wno-shadow)
+WARN += $(if $(UNITY),$(call gcc_only,-Wno-subobject-linkage) -Wno-shadow)
 COMPILE_CXX = $(CXX) -std=c++20 $(WARN) $(INCLUDE) $(SANITIZE) $(PIC) -pthread $(CPPFLAGS) \
               $(CXXFLAGS)
 # What rpcgen makes is C, and is compiled as it comes; it warns of unused things.

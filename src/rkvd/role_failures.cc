@@ -1,6 +1,7 @@
 #include "rkvd/role_failures.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <charconv>

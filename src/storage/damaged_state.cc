@@ -13,6 +13,7 @@
 #include "base/crc32c.h"
 #include "base/failpoint.h"
 #include "base/xdr.h"
+#include "storage/rocks_open.h"
 #include "storage/state_folder.h"
 
 namespace rkv::storage {
@@ -70,9 +71,8 @@ rocksdb::Status read_all(rocksdb::DB& database) {
 bool is_damaged(const std::string& folder) {
   rocksdb::Options options;
   options.paranoid_checks = true;
-  rocksdb::DB* opened = nullptr;
-  const rocksdb::Status status = rocksdb::DB::OpenForReadOnly(options, folder, &opened);
-  const std::unique_ptr<rocksdb::DB> database(opened);
+  std::unique_ptr<rocksdb::DB> database;
+  const rocksdb::Status status = open_rocksdb(options, folder, OpenFor::kReading, database);
   return is_damage(status.ok() ? read_all(*database) : status);
 }
 

@@ -18,6 +18,7 @@
 #include "kv/command.h"
 #include "kv/state_hash.h"
 #include "storage/format.h"
+#include "storage/rocks_open.h"
 #include "storage/rocks_options.h"
 #include "storage/small_tables.h"
 
@@ -194,12 +195,10 @@ Result<std::unique_ptr<RocksDatabase>> RocksDatabase::open(const Options& option
   settings.sst_file_manager = database->space_.files();
   settings.compaction_filter_factory = database->reclaimer_.filters();
   settings.disable_auto_compactions = true;  // until their limit is set
-  rocksdb::DB* opened = nullptr;
-  rocksdb::Status status = options.is_read_only
-                               ? rocksdb::DB::OpenForReadOnly(settings, directory, &opened)
-                               : rocksdb::DB::Open(settings, directory, &opened);
+  const OpenFor purpose = options.is_read_only ? OpenFor::kReading : OpenFor::kWriting;
+  rocksdb::Status status = open_rocksdb(settings, directory, purpose, database->db_);
   if (!status.ok()) return open_failure(directory, status);
-  database->db_.reset(opened);
+  rocksdb::DB* const opened = database->db_.get();
   database->snapshots_ = std::make_unique<RocksSnapshots>(*opened);
   database->space_.bound_compactions(*opened);
   if (options.compacts) {

@@ -27,6 +27,13 @@ src.h.gch obj/src/base/bytes.o
 tests.h.gch obj/tests/main.o
 END
 
+step 'clang gets no option that only GCC knows'
+echo 'echo Debian clang version 19' >clang
+expect_status 0 run_make -n CXX="sh $test_directory/clang" UNITY=1 SAN=address check
+expect_match 'the options of clang' "$(options_for src.h.gch)" ' -Wno-sign-conversion '
+expect_equal "GCC's options" \
+  "$(grep -oE -- '-Wno-(subobject-linkage|maybe-uninitialized|stringop-overflow)' <<<"$output")" ''
+
 step 'a missing package'
 expect_status 2 run_make RPCGEN=no-such-rpcgen "$test_directory/build/packages"
 expect_match 'stderr' "$error" 'missing: no-such-rpcgen.*sh scripts/deps.sh build'

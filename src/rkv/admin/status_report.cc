@@ -1,6 +1,7 @@
 #include "rkv/admin/status_report.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstdint>

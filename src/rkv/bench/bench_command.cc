@@ -110,9 +110,8 @@ Status check_plot_file(const std::string& name) {
 // A benchmark in progress. Keys that may exist are known at any time, so that it can remove them.
 class Bench {
  public:
-  Bench(const Options& options, BenchRun run, const BenchLoad::Settings& settings)
-      : options_(options),
-        run_(std::move(run)),
+  Bench(BenchRun run, const BenchLoad::Settings& settings)
+      : run_(std::move(run)),
         may_exist_(run_.options.keys),
         random_(client::draw_client_id()),
         load_(settings) {}
@@ -138,7 +137,6 @@ class Bench {
   void show_run(Duration time);
   void note_put(const BenchOperation& operation, const Status& status);
 
-  const Options& options_;
   BenchRun run_;
   bool has_run_ = false;
   std::vector<bool> may_exist_;  // by key
@@ -346,7 +344,7 @@ ExitStatus write_results(const BenchRun& run, const Options& options) {
 ExitStatus run_in_cluster(const Options& options, const BenchRun& run,
                           const BenchLoad::Settings& settings, bool has_ranges) {
   const StopSignals signals;
-  Bench bench(options, run, settings);
+  Bench bench(run, settings);
   const Status measured = bench.measure();
   // Before anything is printed, as that may end the process (SIGPIPE).
   const Status removed = bench.remove_keys();

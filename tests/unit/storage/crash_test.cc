@@ -20,6 +20,7 @@
 #include "crash_writer.h"
 #include "faulty_file_system.h"
 #include "power_cut_file_system.h"
+#include "storage/rocks_open.h"
 #include "store_fixture.h"
 
 namespace rkv::storage {
@@ -329,9 +330,8 @@ class FlushedCrashTest : public CrashFixture {
       }
       write_all(*store);
     }
-    rocksdb::DB* opened = nullptr;
-    CPPUNIT_ASSERT(rocksdb::DB::OpenForReadOnly({}, directory(), &opened).ok());
-    const std::unique_ptr<rocksdb::DB> database(opened);
+    std::unique_ptr<rocksdb::DB> database;
+    CPPUNIT_ASSERT(open_rocksdb({}, directory(), OpenFor::kReading, database).ok());
     rocksdb::TablePropertiesCollection tables;
     CPPUNIT_ASSERT(database->GetPropertiesOfAllTables(&tables).ok());
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, tables.size());

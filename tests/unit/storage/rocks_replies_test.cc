@@ -10,6 +10,7 @@
 #include "base/random.h"
 #include "kv/state_machine.h"
 #include "storage/format.h"
+#include "storage/rocks_open.h"
 #include "store_fixture.h"
 
 namespace rkv::storage {
@@ -127,10 +128,10 @@ class RocksRepliesTest : public StoreFixture {
   }
 
   std::unique_ptr<rocksdb::DB> open_database() {
-    rocksdb::DB* database = nullptr;
-    const rocksdb::Status status = rocksdb::DB::Open({}, directory(), &database);
+    std::unique_ptr<rocksdb::DB> database;
+    const rocksdb::Status status = open_rocksdb({}, directory(), OpenFor::kWriting, database);
     CPPUNIT_ASSERT_MESSAGE(status.ToString(), status.ok());
-    return std::unique_ptr<rocksdb::DB>(database);
+    return database;
   }
 
   void write_one_reply() {

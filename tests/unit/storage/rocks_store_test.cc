@@ -6,6 +6,7 @@
 #include "faulty_file_system.h"
 #include "kv/state_hash.h"
 #include "storage/format.h"
+#include "storage/rocks_open.h"
 #include "store_fixture.h"
 
 namespace rkv::storage {
@@ -285,10 +286,10 @@ class RocksStoreTest : public StoreFixture {
   }
 
   std::unique_ptr<rocksdb::DB> open_database() {
-    rocksdb::DB* database = nullptr;
-    const rocksdb::Status status = rocksdb::DB::Open({}, directory(), &database);
+    std::unique_ptr<rocksdb::DB> database;
+    const rocksdb::Status status = open_rocksdb({}, directory(), OpenFor::kWriting, database);
     CPPUNIT_ASSERT_MESSAGE(status.ToString(), status.ok());
-    return std::unique_ptr<rocksdb::DB>(database);
+    return database;
   }
 
   void records_are_as_the_format_says() {
