@@ -310,6 +310,11 @@ bool Admission::knows_others(const Meeting& meeting) const {
   });
 }
 
+bool Admission::waits_for_first_meeting() const {
+  const auto is_older = [](const auto& each) { return each.second.is_older_release; };
+  return problem_ == why_not_founded() && std::none_of(peers_.begin(), peers_.end(), is_older);
+}
+
 std::string Admission::why_not_founded() const {
   std::string missing;
   for (const auto& [id, peer] : peers_) {

@@ -86,6 +86,8 @@ class Admission {
     if (!problem_.empty()) return problem_;
     return why_removed_.empty() ? why_told_removed_ : why_removed_;
   }
+  // Whether the problem is only that the replicas of a new cluster have not all met yet.
+  bool waits_for_first_meeting() const;
   // Why this replica does not work with a peer; empty if it does.
   std::string why_down(ReplicaId peer) const;
   // True if messages from this start of a peer are accepted.

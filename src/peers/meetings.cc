@@ -75,7 +75,11 @@ void Meetings::log_problem() {
   log_timer_ = loop_.add_timer(net::EventLoop::read_clock() + kProblemLogDelay, [this] {
     log_timer_ = 0;
     is_problem_logged_ = true;
-    logger_.error("this replica does not serve: {}", problem_seen_);
+    if (admission_.waits_for_first_meeting()) {
+      logger_.warning("this replica does not serve: {}", problem_seen_);
+    } else {
+      logger_.error("this replica does not serve: {}", problem_seen_);
+    }
   });
 }
 

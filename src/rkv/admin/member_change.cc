@@ -143,7 +143,7 @@ Status wait_for_change(const MemberChange& change, const client::ChangedMembers&
   std::string shown;
   while (true) {
     const Result<client::Members> now = watch.ask();
-    ChangeStage stage{Kind::kUnderWay, "no member with the change answers"};
+    ChangeStage stage{Kind::kUnderWay, "waiting for a member that has the change"};
     if (now.ok() && now.value().slot >= changed.slot) {
       stage = stage_of(change, changed.id, now.value());
     }
