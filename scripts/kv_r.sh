@@ -18,13 +18,15 @@ usage: kv_r.sh [-f REPLICAS.CONF] [-d DIR] [--ssh] COMMAND
                      another. Creates the cluster when none has data yet. Those that run already
                      are left as they are. With --restore FILE, the new cluster has the keys of
                      this dump. A start that has failed can be repeated.
-  stop               stop them (SIGTERM, then SIGKILL for one that does not end in time)
+  stop               stop them, and all other replicas in DIR (SIGTERM, then SIGKILL for one that
+                     does not end in time)
   status             list id, pid, address and state: running, paused, stopped, dead (ended
                      without stop), elsewhere. Exit status 0: all on this host run, 3: not all do
   add HOST[:PORT[:PEER_PORT]] [OPTION...]
                      add a replica on this host to a running cluster: rkv member add, and rkvd
                      with these options. Waits until it votes. From then on, the replicas are
-                     those of DIR/replicas.conf. With --ssh, HOST may be any host
+                     those of DIR/replicas.conf, also where -f names an older file with the earlier
+                     ones. With --ssh, HOST may be any host
   kill ID            kill -9
   restart ID         stop the replica if it runs, and start it with the options it had
   pause ID           hold the replica (SIGSTOP)
@@ -57,8 +59,8 @@ A new cluster of Redis that is not wholly on loopback gets a password, in DIR/re
 With --ssh, all hosts get it. Without, run start on the host of the first replica, copy that file
 into DIR on each other host, and run start there. --cluster-id is not needed.
 
-  $KV_R_TIMEOUT is how many seconds start, stop and restart wait for a replica (20). $RKVD and
-  $RKV name the programs; without them they are looked for in build/, then beside kv_r.sh, then
+  $KV_R_TIMEOUT is how many seconds start, stop, restart and add wait for a replica (20). $RKVD
+  and $RKV name the programs; without them they are looked for in build/, then beside kv_r.sh, then
   in $PATH. Without --ssh, a cluster on several hosts is created by running start on each of them
   with the same --cluster-id.
 
@@ -141,6 +143,7 @@ run start on each host with the same --cluster-id, 32 hexadecimal digits"
   else
     revision=$(draw_revision)   # not with other hosts, each of which would draw its own
   fi
+  check_ports_are_free
   note_creation "${given:-$(draw_cluster_id)}" "$revision"
 }
 
@@ -224,7 +227,7 @@ command_start() {
 
 command_stop() {
   (($# == 0)) || usage_error 'stop takes no arguments'
-  stop_replicas "${local_ids[@]}"
+  stop_replicas "${local_ids[@]}" "${unlisted_ids[@]}"
   stop_redis "${local_ids[@]}"
 }
 
@@ -243,6 +246,9 @@ command_status() {
     printf '%-4s %-8s %-24s %s\n' "$id" "$pid" "$(address_of "$id")" "$state"
   done
   ! has_redis_servers || list_redis
+  for id in "${unlisted_ids[@]}"; do
+    is_gone "$id" || echo "kv_r.sh: replica $id runs too, and is not in $replicas_file" >&2
+  done
   say_outdated
   return $status
 }
@@ -259,6 +265,7 @@ command_add() {
   "$rkv" -f "$replicas_file" -w simple replicas >"$new_file.new" || exit 1
   mv "$new_file.new" "$new_file" || exit 1
   rm -f "$dir/to-join-$id"
+  note_earlier_list
   use_replicas_file "$new_file"
   echo "added: $id. The replicas are now those of $new_file"
 }
@@ -338,23 +345,23 @@ check_clean_arguments() {
 }
 
 command_clean() {
-  local id files with=()
+  local id files with=() all=("${local_ids[@]}" "${unlisted_ids[@]}")
   check_clean_arguments "$@"
-  for id in "${local_ids[@]}"; do
+  for id in "${all[@]}"; do
     is_gone "$id" && redis_is_gone "$id" || fail "replica $id runs; stop it first"
   done
   # Is there anything of kv_r.sh's here?
   [[ -f $dir/cluster-id || -f $dir/sent-replicas.conf || -f $dir/redis-password ]] ||
     uses_redis || return 0
-  for id in "${local_ids[@]}"; do
+  for id in "${all[@]}"; do
     ! has_data "$id" || with+=("$id")
   done
   ((${#with[@]} == 0)) || confirm_clean "replicas ${with[*]} in $dir" "$@"
-  for id in "${local_ids[@]}"; do
+  for id in "${all[@]}"; do
     rm -rf -- "${dir:?}/$id" "$dir/to-create-$id" "$dir/to-join-$id" || exit 1
   done
   files=(cluster-id restore-revision redis redis-new redis-password redis-password.new
-    replicas-file replicas.conf sent-replicas.conf lock)
+    replicas-file replicas.conf earlier-lists sent-replicas.conf lock)
   rm -f "${files[@]/#/"$dir/"}"
   rmdir --ignore-fail-on-non-empty "$dir"
 }
@@ -415,6 +422,7 @@ if ((over_ssh)); then
   find_programs rkv
   find_replicas_file
   read_replicas_file
+  follow_additions
   drive_hosts "$command" "$@"
   exit "$worst"
 fi
@@ -439,6 +447,8 @@ else
   find_replicas_file
 fi
 read_replicas_file
+[[ -n $sent_replicas ]] || follow_additions
+find_unlisted
 [[ -z $sent_replicas ]] || ((${#local_ids[@]} > 0)) ||
   fail "none of the replicas of the file has an address of this host, $(hostname)"
 [[ $command == clean ]] || read_redis_password

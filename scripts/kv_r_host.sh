@@ -34,7 +34,7 @@ find_programs() {   # name...
 
 # ---- the replicas file -------------------------------------------------------------------------
 
-declare -a ids=() local_ids=()
+declare -a ids=() local_ids=() unlisted_ids=()
 own_list='' own_name=''   # the addresses and the name of this host, once they were needed
 declare -A host_of=() client_port_of=()
 
@@ -66,6 +66,35 @@ read_replicas_file() {
     host_of[$id]=$host client_port_of[$id]=$client
     ! is_local "$host" || local_ids+=("$id")
   done <<<"$replicas_list"
+}
+
+list_checksum() {
+  cksum <<<"$replicas_list"
+}
+
+# Notes that add has made the present list of replicas outdated.
+note_earlier_list() {
+  list_checksum >>"$dir/earlier-lists" || exit 1
+}
+
+# A file that has the replicas from before an add stands for the file that add has written, unless
+# it was written later: the added replica may have been removed again.
+follow_additions() {
+  [[ -f $dir/replicas.conf && ! $replicas_file -nt $dir/replicas.conf ]] &&
+    grep -qsxF "$(list_checksum)" "$dir/earlier-lists" || return 0
+  replicas_file=$(readlink -f "$dir/replicas.conf") ids=() local_ids=()
+  read_replicas_file
+}
+
+# Sets $unlisted_ids to the replicas in $dir that the file does not have: one that was removed from
+# the cluster, or one whose add was interrupted.
+find_unlisted() {
+  local options id
+  unlisted_ids=()
+  for options in "$dir"/*/options; do
+    id=${options%/options} && id=${id##*/}
+    [[ ! $id =~ ^[0-9]+$ || " ${ids[*]} " == *" $id "* ]] || unlisted_ids+=("$id")
+  done
 }
 
 # Makes this the replicas file of $dir. Replicas that run know of the change by themselves.
@@ -142,8 +171,8 @@ need_local_id() {
 # there from the cluster's creation, and to-create-ID from then until that replica has answered for
 # the first time. restore-revision is the first revision if the cluster is created with --restore,
 # and ID/restored is the last line of that dump. to-join-ID has the address of a member until an
-# added replica votes, and replicas.conf is the replicas file since then. sent-replicas.conf is the
-# replicas file that kv_r.sh --ssh has sent.
+# added replica votes, and replicas.conf is the replicas file since then. earlier-lists has the
+# checksums of the lists before. sent-replicas.conf is the file that kv_r.sh --ssh has sent.
 
 # Prints the pid of a replica if it runs. A pid file can be older than the last boot: the process
 # must be rkvd with this replica's data directory.
@@ -235,10 +264,16 @@ answers() {
   [[ $status =~ \{\"id\":$1,\"address\":\"[^\"]*\",\"reachable\":true ]]
 }
 
-# Whether the replica is a member of the cluster that has its vote.
-votes() {
-  "$rkv" -f "$replicas_file" -w simple member list 2>/dev/null |
-    awk -v id="$1" '$1 == id && $4 == "votes" { found = 1 } END { exit !found }'
+# Sets $stage to what the member list says of a replica: "has not joined", "receives the state" or
+# "votes". It is empty if the list does not have the replica, or no member answers.
+read_stage() {
+  stage=$("$rkv" -f "$replicas_file" -w simple member list 2>/dev/null |
+    awk -v id="$1" '$1 == id' | grep -oE 'has not joined|receives the state|votes' | tail -n 1)
+}
+
+votes_or_ended() {
+  read_stage "$1"
+  [[ $stage == votes ]] || ! runs "$1"
 }
 
 # Whether no replica says that one of those that run here is down.
@@ -400,8 +435,10 @@ name_member() {   # HOST[:PORT[:PEER_PORT]]
   join=$(sed -n 's/^ *"join": *"\(.*\)".*/\1/p' <<<"$answer")
 }
 
-# Starts that replica here with $rkvd_options, and waits until it votes.
+# Starts that replica here with $rkvd_options, and waits until it votes. Only the transfer of the
+# state may take longer than $timeout.
 start_member() {   # id, address of a member
+  local stage
   if ! runs "$1"; then
     mkdir -p "$dir/$1" || fail "cannot make $dir/$1"
     [[ -z $2 ]] || echo "$2" >"$dir/to-join-$1"
@@ -409,11 +446,12 @@ start_member() {   # id, address of a member
     ((${#rkvd_options[@]} == 0)) || printf '%s\0' "${rkvd_options[@]}" >"$dir/$1/options"
     launch "$1"
   fi
-  until votes "$1"; do   # a large state takes its time
-    [[ -z $gone ]] || exit 1
-    runs "$1" || { say_ended "$1"; exit 1; }
-    pause_briefly
+  until wait_until "$timeout" votes_or_ended "$1"; do
+    [[ $stage == 'receives the state' ]] || fail "replica $1 ${stage:-is in no list of members} \
+after $timeout s. It goes on trying, and add may be repeated. Its log: $(last_log_line "$1")"
+    echo "kv_r.sh: replica $1 still receives the state" >&2
   done
+  runs "$1" || { say_ended "$1"; exit 1; }
 }
 
 stop_replicas() {
@@ -439,6 +477,18 @@ stop_replicas() {
 
 
 # ---- the creation of a cluster -----------------------------------------------------------------
+
+# Fails if another program takes calls where a replica of a new cluster is to take them.
+check_ports_are_free() {
+  local id
+  [[ " ${rkvd_options[*]}" != *' --listen'* && -z ${RKVD_LISTEN:-} ]] || return 0
+  for id in "${local_ids[@]}"; do
+    # shellcheck disable=SC2016 # arguments of that shell
+    ! timeout 1 bash -c ': <"/dev/tcp/$0/$1"' "${host_of[$id]}" "${client_port_of[$id]}" \
+      2>/dev/null || fail "replica $id cannot have $(address_of "$id"): another program listens \
+there. Stop it (the package's replica: systemctl stop rkvd), or name other ports in a file for -f"
+  done
+}
 
 draw_cluster_id() {
   od -An -N16 -tx1 /dev/urandom | tr -d ' \n'

@@ -314,7 +314,7 @@ members_file() {
 }
 
 add_at_host() {   # HOST[:PORT[:PEER_PORT]], options of rkvd...
-  local id join host
+  local id join host earlier_list=$replicas_list
   (($# > 0)) || usage_error 'add takes the address of the new replica'
   parse_start_options 1 "${@:2}"
   name_member "$1"
@@ -327,6 +327,7 @@ add_at_host() {   # HOST[:PORT[:PEER_PORT]], options of rkvd...
   run_at "$host" join "$id" "$join" "${rkvd_options[@]}"
   ((worst == 0)) || fail "replica $id does not vote yet: repeat add when $host is well"
   mkdir -p "$dir" && cp "$replicas_file" "$dir/replicas.conf" || exit 1
+  replicas_list=$earlier_list note_earlier_list
   replicas_file=$dir/replicas.conf
   echo "$replicas_file" >"$dir/replicas-file"
   run_at "${hosts[*]}" adopt
@@ -372,6 +373,7 @@ clean_hosts() {
   done
   [[ -z $with ]] || confirm_clean "replicas ${with#, }" "$@"
   run_at "${hosts[*]}" clean
+  ((worst != 0)) || rm -f "$dir/earlier-lists"
 }
 
 end_hosts() {

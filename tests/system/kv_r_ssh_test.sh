@@ -333,7 +333,10 @@ expect_status 0 kv_r_new status
 expect_equal 'the states' "$(awk 'NR > 1 { printf "%s ", $4 }' <<<"$output")" \
   'running running running running '
 expect_status 0 kv_r_new restart 4
-expect_status 0 kv_r_new stop
+expect_status 0 kv_r_all stop   # with the file from before the add
+expect_status 3 kv_r_new status
+expect_equal 'the states' "$(awk 'NR > 1 { printf "%s ", $4 }' <<<"$output")" \
+  'stopped stopped stopped stopped '
 expect_status 0 kv_r_new start
 expect_equal 'the value' "$("$RKV" -s "$network.4" --timeout "$deadline" get key)" value
 expect_status 0 kv_r_new stop

@@ -152,17 +152,31 @@ expect_status 0 kv_r stop
 expect_status 0 kv_r clean
 mv replicas.conf.old replicas.conf
 
-step 'a replica that cannot start is named, with the reason; the next start makes up for it'
+step 'no replica of a new cluster is started while another program has one of its ports'
 mapfile -t other_ports < <(free_ports 1)
 start_process other.log "$RKVD" --data-dir other --listen "${address_of_replica[2]}" \
   --peer-listen "127.0.0.1:${other_ports[0]}"
 other=$pid
 other_answers() { rkv_at 2 status >/dev/null 2>&1; }
 wait_until "$deadline" other_answers || fail "rkvd does not answer: $(<other.log)"
+expect_status 1 kv_r start
+expect_one_line 'stderr' "$error"
+expect_match 'stderr' "$error" "replica 2 cannot have ${address_of_replica[2]}: another program"
+expect_equal 'the states' "$(state 1) $(state 3)" 'stopped stopped'
+kill -TERM "$other"
+wait_for_end "$other"
+
+step 'a replica that cannot start is named, with the reason; the next start makes up for it'
+peer_port=$(awk '$1 == 2 { print $4 }' replicas.conf)
+start_process other.log "$RKVD" --data-dir other --listen "127.0.0.1:$peer_port" \
+  --peer-listen "127.0.0.1:${other_ports[0]}"
+other=$pid
+other_answers() { "$RKV" -s "127.0.0.1:$peer_port" health >/dev/null 2>&1; }
+wait_until "$deadline" other_answers || fail "rkvd does not answer: $(<other.log)"
 expect_status 1 env KV_R_TIMEOUT=10 bash "$repository/scripts/kv_r.sh" -f replicas.conf \
   -d cluster start
 expect_one_line 'stderr' "$error"
-expect_match 'stderr' "$error" 'replica 2 .*'"${port_of_replica[2]}"
+expect_match 'stderr' "$error" "replica 2 .*$peer_port"
 expect_equal 'the state' "$(state 2)" dead
 kill -TERM "$other"
 wait_for_end "$other"
