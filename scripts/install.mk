@@ -78,9 +78,8 @@ INSTALLED = \
     644:$(STAGE)/librkv.pc:$(LIBDIR)/pkgconfig/librkv.pc \
     644:$(STATIC_LIBRARY):$(LIBDIR)/librkv.a \
     644:$(SHARED_LIBRARY):$(LIBDIR)/librkv.so.$(VERSION) \
-    $(foreach file,readme.txt LICENSE replicas.conf docs/rpc.sample,\
-        644:$(file):$(DOC)/$(notdir $(file))) \
-    $(foreach file,$(wildcard docs/*.txt docs/examples/*) $(RULES),644:$(file):$(DOC)/$(file))
+    $(foreach file,readme.txt LICENSE replicas.conf docs/rpc.sample $(RULES) \
+        $(wildcard docs/*.txt docs/examples/*.*),644:$(file):$(DOC)/$(file))
 LIBRARY_LINKS = $(LIBDIR)/$(SONAME) $(LIBDIR)/librkv.so
 
 # The linker remembers the libraries of its own folders.
@@ -111,7 +110,7 @@ SOURCE_FILES = { git ls-files --cached --others --exclude-standard 2>/dev/null |
 RELEASE := rkv-$(VERSION)
 dist:
 	@mkdir -p $(BUILD)
-	$(SOURCE_FILES) | tar --owner=0 --group=0 --numeric-owner --transform='s|^|$(RELEASE)/|' \
+	$(SOURCE_FILES) | tar --owner=0 --group=0 --numeric-owner --transform='s|^|$(RELEASE)/|S' \
 	  -czf $(BUILD)/$(RELEASE).tar.gz -T -
 	@echo $(BUILD)/$(RELEASE).tar.gz
 

@@ -5,7 +5,7 @@
 # timeout: 180
 . "$(dirname "$0")/lib.sh"
 
-client=$repository/tests/system/kv_client.py
+client=$repository/docs/examples/kv_client.py
 check() {
   PYTHONDONTWRITEBYTECODE=1 python3 "$repository/tests/system/kv_client_check.py" "$@"
 }

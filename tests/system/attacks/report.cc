@@ -22,7 +22,7 @@ constexpr const char* kPreface =
 that runs on svc_run() of libtirpc. It prints all figures and writes this section. Each attack has a
 new server on the same machine. Meanwhile a well-behaved client calls NULL, PUT and GET, one call at
 a time, every fourth one on a new connection, and checks each answer. The sources of the attacks are
-in tests/system/attacks.
+in tests/system/attacks of the source tree.
 
     ms          the longest call of the well-behaved client while rkvd was attacked
     MiB         the largest growth of the memory of rkvd
