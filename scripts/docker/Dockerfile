@@ -4,7 +4,10 @@
 #
 #   docker run -d --name rkv1 -v rkv1:/var/lib/rkvd rkv           a replica of its own
 #   docker exec rkv1 rkv put greeting hello
-FROM debian:12-slim
+
+# The system on which the packages were built.
+ARG BASE=debian:12-slim
+FROM $BASE
 COPY *.deb client.sh /packages/
 RUN install="apt-get install -q -y --no-install-recommends" \
     && { $install /packages/*.deb || { apt-get update -q && $install /packages/*.deb; }; } \

@@ -2,13 +2,17 @@
 # compose, and builds the image.
 #
 #   export CLUSTER_ID=$(uuidgen | tr -d -)      once: it must stay the same
-#   docker-compose -f scripts/docker/compose.yaml up -d
-#   docker-compose -f scripts/docker/compose.yaml exec rkv1 rkv put greeting hello
+#   docker compose -p rkv -f scripts/docker/compose.yaml up -d
+#   docker compose -p rkv -f scripts/docker/compose.yaml exec rkv1 rkv put greeting hello
+#
+# The older program docker-compose works too. The file names no project: the names of the volumes
+# begin with the project's, so a cluster that was started without -p would not find its data.
 version: "3.7"
 
 x-replica: &replica
   image: rkv
   restart: unless-stopped
+  labels: [rkv.compose]   # for deploy.sh status and run_client.sh
   environment:
     RKVD_REPLICAS: /etc/rkv/replicas.conf
     RKVD_CREATE: "yes"

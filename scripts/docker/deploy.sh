@@ -9,49 +9,64 @@ usage: deploy.sh [OPTION...] [start|status|stop|clean]
   start     build the image, start the replicas in containers (rkv1, rkv2 ...) on a private network,
             and print their addresses. The default. Goes on with the data of an earlier start. A
             container that was removed is made again, from the new image, if its volume is there
-  status    print the addresses, and what the replicas say of themselves
+  status    print the addresses, and what the replicas say of themselves; also for compose.yaml
   stop      stop the containers
   clean     remove them and all data, which is in volumes of the same names
 
-  --replicas N          how many, 3 to 16 or 1 (5); for a new cluster
+  --replicas N          how many, 3 to 16 or 1 (5)
   --port P              the port at which rkv1 is published (7411); the others follow
   --publish ADDRESS     publish the ports at this address of the host instead of 127.0.0.1. There
                         are no passwords: everybody who reaches the ports can read and write
   --packages DIR        the packages of rkv, and those that they need if there is no network.
                         Without it, those in build/deb, which are made if there are none
+  --base IMAGE          the system that the packages were built for. Without it, the Debian or
+                        Ubuntu of this host; on other hosts debian:12-slim
+
+A cluster keeps --replicas, --port and --publish: a later start needs none of them.
 END
 }
 
-fail() {
-  echo "deploy.sh: $1" >&2
-  exit "${2:-1}"
-}
-
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+# shellcheck source=scripts/docker/containers.sh
+. "$here/containers.sh"
 top=$here/../..
 network=rkv
-command=start count=5 port=7411 address=127.0.0.1 packages=
+health_timeout_s=60
+command=start count='' port='' address='' packages='' base=''
 
 read_options() {
   while (($# > 0)); do
     case $1 in
       -h | --help) usage; exit 0 ;;
-      --replicas | --port | --publish | --packages)
-        (($# > 1)) || fail "$1 needs a value" 2
+      --replicas | --port | --publish | --packages | --base)
+        [[ -n ${2:-} ]] || fail "$1 needs a value" 2
         case $1 in
           --replicas) count=$2 ;;
           --port) port=$2 ;;
           --publish) address=$2 ;;
           --packages) packages=$2 ;;
+          --base) base=$2 ;;
         esac
         shift 2 ;;
       start | status | stop | clean) command=$1; shift ;;
       *) fail "what is '$1'? See deploy.sh --help" 2 ;;
     esac
   done
-  [[ $count =~ ^[0-9]{1,2}$ ]] && ((count >= 1 && count <= 16)) || fail "'$count' replicas?" 2
-  [[ $port =~ ^[0-9]{1,5}$ ]] && ((port >= 1 && port + count <= 65536)) || fail "port '$port'?" 2
+  [[ ${count:-5} =~ ^([1-9]|1[0-6])$ ]] || fail "'$count' replicas?" 2
+  [[ ${port:-7411} =~ ^[1-9][0-9]{0,4}$ ]] && ((${port:-7411} + ${count:-5} <= 65536)) ||
+    fail "port '$port'?" 2
 }
+
+# Packages need the libraries of the system on which they were built.
+image_of_host() (
+  # shellcheck disable=SC1091 # a file of the host
+  [[ ! -r /etc/os-release ]] || . /etc/os-release
+  case ${ID:-} in
+    debian) echo "debian:${VERSION_ID:-$VERSION_CODENAME}-slim" ;;
+    ubuntu) echo "ubuntu:$VERSION_ID" ;;
+    *) echo debian:12-slim ;;
+  esac
+)
 
 build_image() {
   local context
@@ -60,62 +75,117 @@ build_image() {
     compgen -G "$packages/rkvd_*.deb" >/dev/null || make -C "$top" deb >&2 || fail 'make deb failed'
   fi
   compgen -G "$packages/rkvd_*.deb" >/dev/null || fail "there is no package of rkvd in $packages"
+  base=${base:-$(image_of_host)}
   context=$(mktemp -d) || exit
   cp "$here/client.sh" "$packages"/*.deb "$context" &&
     rm -f "$context"/*-dbgsym_*.deb "$context"/librkv*.deb &&
-    docker build --quiet --tag rkv --file "$here/Dockerfile" "$context" >/dev/null
+    docker build --quiet --tag rkv --build-arg "BASE=$base" --file "$here/Dockerfile" "$context" \
+      >/dev/null
   local status=$?
   rm -r "$context"
-  ((status == 0)) || fail 'the image cannot be built'
+  ((status == 0)) ||
+    fail "the image cannot be built on $base. If the packages are for another system, use --base"
 }
 
-replicas() {   # the containers, by name
-  docker ps --all --filter label=rkv.replica --format '{{.Names}}' | sort -V
+# ---- what there is of a cluster -----------------------------------------------------------------
+# The volumes are the cluster: docker system prune removes stopped containers and their network.
+
+replicas() {
+  containers rkv.replica
 }
 
-# The id of the cluster, and its first size, are labels of the network.
+volume_ids() {
+  docker volume ls --quiet | sed -nE 's/^rkv([1-9][0-9]*)$/\1/p' | sort -n
+}
+
+# A setting of the first start. Release 0.1.0 wrote labels on the network alone.
 label() {   # name
-  docker network inspect --format "{{index .Labels \"rkv.$1\"}}" "$network" 2>/dev/null
+  local format="{{index .Labels \"rkv.$1\"}}"
+  {
+    docker volume ls --filter "label=rkv.$1" --format "{{.Label \"rkv.$1\"}}"
+    docker network inspect --format "$format" "$network"
+  } 2>/dev/null | grep -m 1 .
 }
+
+create_volumes() {
+  local id cluster
+  cluster=$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')
+  for ((id = 1; id <= count; ++id)); do
+    docker volume create --label rkv.replica --label "rkv.cluster=$cluster" \
+      --label "rkv.replicas=$count" --label "rkv.port=$port" --label "rkv.address=$address" \
+      "rkv$id" >/dev/null || exit
+  done
+}
+
+# Takes the settings of the cluster that exists. Options must not contradict them.
+take_settings() {
+  local had name at
+  had=$(label replicas)
+  [[ -z $count || -z $had || $count == "$had" ]] || fail "the cluster was created with --replicas \
+$had. docs/containers.txt says how to change its members; deploy.sh clean removes it and its data" 2
+  count=${had:-${count:-$(volume_ids | tail -n 1)}}
+  for name in $(replicas); do
+    at=$(published_at "$name")
+    [[ -n $at && $name =~ ^rkv[1-9][0-9]*$ ]] || continue
+    had=$((${at##*:} - ${name#rkv} + 1))
+    [[ ${address:-${at%:*}}:${port:-$had} == "${at%:*}:$had" ]] || fail "$name is published at \
+$at. For other ports, first remove the containers, which keeps the data: \
+docker rm --force $(replicas | paste -sd' ')" 2
+    address=${at%:*} port=$had
+    return
+  done
+  port=${port:-$(label port)} address=${address:-$(label address)}
+}
+
+# ---- commands -----------------------------------------------------------------------------------
 
 make_replica() {   # id, replicas file
-  local name=rkv$1 at=$address:$((port + $1 - 1))
+  local name=rkv$1 at=$address:$((port + $1 - 1)) cluster
+  local options=(--replicas /etc/rkv/replicas.conf)
   [[ -z $(docker ps --all --quiet --filter "name=^$name\$") ]] || return 0
+  cluster=$(label cluster)
+  if (($1 > count)); then   # it has joined later
+    options=(--join "rkv$(volume_ids | grep -vx -m 1 "$1"):7411")
+  elif [[ -n $cluster ]]; then
+    options+=(--create --cluster-id "$cluster")
+  fi
   docker create --name "$name" --hostname "$name" --network "$network" --restart unless-stopped \
     --label rkv.replica --volume "$name:/var/lib/rkvd" \
-    --publish "$at:7411/tcp" --publish "$at:7411/udp" \
-    rkv --id "$1" --replicas /etc/rkv/replicas.conf --create --cluster-id "$(label cluster)" \
-    >/dev/null && docker cp "$2" "$name:/etc/rkv/replicas.conf" >/dev/null ||
-    fail "$name cannot be created"
+    --publish "$at:7411/tcp" --publish "$at:7411/udp" rkv --id "$1" "${options[@]}" >/dev/null &&
+    docker cp "$2" "$name:/etc/rkv/replicas.conf" >/dev/null || fail "$name cannot be created"
+}
+
+# A stopped container remembers its network by an id, which is another one after a prune.
+make_network() {
+  local name
+  ! docker network inspect "$network" >/dev/null 2>&1 || return 0
+  docker network create "$network" >/dev/null || exit
+  for name in $(replicas); do
+    docker network disconnect --force "$network" "$name" 2>/dev/null
+    docker network connect "$network" "$name" || exit
+  done
 }
 
 start() {
-  local id file is_new=
+  local id file is_new=yes
+  [[ -z $(volume_ids) ]] || { is_new='' && take_settings; }
+  count=${count:-5} port=${port:-7411} address=${address:-127.0.0.1}
   build_image
-  if [[ -z $(label cluster) ]]; then
-    is_new=yes
-    docker network create --label "rkv.cluster=$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')" \
-      --label "rkv.replicas=$count" "$network" >/dev/null || exit
-  fi
-  count=$(label replicas)
+  [[ -z $is_new ]] || create_volumes
+  make_network
   file=$(mktemp) || exit
   chmod 644 "$file"
   for ((id = 1; id <= count; ++id)); do echo "$id rkv$id"; done >"$file"
-  for ((id = 1; id <= count; ++id)); do
-    # One without a volume was replaced.
-    if [[ -n $is_new ]] || docker volume inspect "rkv$id" >/dev/null 2>&1; then
-      make_replica "$id" "$file"
-    fi
-  done
+  for id in $(volume_ids); do make_replica "$id" "$file"; done   # one without was replaced
   rm "$file"
   # shellcheck disable=SC2046 # names without blanks
   docker start $(replicas) >/dev/null || exit
   wait_for_health
-  print_addresses
+  print_addresses rkv.replica
 }
 
 wait_for_health() {
-  local end=$((SECONDS + 60)) name
+  local end=$((SECONDS + health_timeout_s)) name
   for name in $(replicas); do
     until docker exec "$name" rkv health >/dev/null 2>&1; do
       ((SECONDS < end)) || fail "$name does not serve; docker logs $name says why"
@@ -124,11 +194,24 @@ wait_for_health() {
   done
 }
 
-print_addresses() {
+print_addresses() {   # label
   local name
-  for name in $(replicas); do
-    echo "$name $(docker port "$name" 7411/tcp 2>/dev/null | head -n 1)"
-  done
+  for name in $(containers "$1"); do echo "$name $(published_at "$name")"; done
+}
+
+status() {
+  local kind=rkv.replica running
+  [[ -n $(replicas) ]] || kind=rkv.compose
+  [[ -n $(containers $kind) ]] || fail 'there are no replicas'
+  print_addresses $kind
+  running=$(containers $kind --filter status=running | head -n 1)
+  [[ -n $running ]] || fail 'no replica runs'
+  docker exec "$running" rkv -s "$(servers_of $kind "$running")" status
+}
+
+refuse_compose() {   # command of compose
+  [[ -n $(replicas) || -z $(containers rkv.compose) ]] ||
+    fail "the replicas are those of compose.yaml: use its command '$1' (docs/containers.txt)"
 }
 
 stop() {
@@ -138,28 +221,30 @@ stop() {
   [[ -z $names ]] || docker stop $names >/dev/null || exit
 }
 
+# Removes only volumes that are known to be of the cluster.
 clean() {
-  local id names
-  count=$(label replicas) || fail 'there is no cluster'
+  local id names volumes
+  names=$(replicas) count=$(label replicas)
+  volumes=$({
+    docker volume ls --quiet --filter label=rkv.replica
+    for ((id = 1; id <= ${count:-0}; ++id)); do echo "rkv$id"; done
+    echo "$names"
+  } | grep . | sort -u)
+  if [[ -z $volumes ]]; then
+    refuse_compose 'down --volumes'
+    [[ -z $(volume_ids) ]] || fail "the volumes rkvN have no label of deploy.sh. If their data may \
+go: docker volume rm $(volume_ids | sed 's/^/rkv/' | paste -sd' ')"
+    fail 'there is no cluster'
+  fi
   stop
-  names=$(replicas)
-  # shellcheck disable=SC2086
+  # shellcheck disable=SC2086 # names without blanks
   [[ -z $names ]] || docker rm $names >/dev/null || exit
-  for ((id = 1; id <= count; ++id)); do names+=" rkv$id"; done
   # shellcheck disable=SC2086 # --force: one that was replaced has no volume any more
-  docker volume rm --force $names >/dev/null && docker network rm "$network" >/dev/null
+  docker volume rm --force $volumes >/dev/null || exit
+  ! docker network inspect "$network" >/dev/null 2>&1 || docker network rm "$network" >/dev/null
 }
 
 read_options "$@"
-command -v docker >/dev/null || fail 'there is no docker'
-docker version >/dev/null || exit
-case $command in
-  start) start ;;
-  status)
-    print_addresses
-    first=$(replicas | head -n 1)
-    [[ -n $first ]] || fail 'there are no replicas'
-    docker exec "$first" rkv -s "$(replicas | paste -sd,)" status ;;
-  stop) stop ;;
-  clean) clean ;;
-esac
+need_engine
+[[ $command != stop ]] || refuse_compose stop
+"$command"

@@ -1,9 +1,11 @@
 # shellcheck shell=bash disable=SC2034 # for those that source this
-# Bare installations of Debian 12 for the checks of packages and containers. They are made once, in
-# build/debian, which needs a network. What is made from them needs none.
+# Bare installations of this Debian for the checks of packages and containers. They are made once,
+# in build/debian, which needs a network. What is made from them needs none.
 
 debian=$repository/build/debian
 packages=$repository/build/deb
+suite=$(. /etc/os-release && echo "$VERSION_CODENAME")
+base_image=debian:$(. /etc/os-release && echo "${VERSION_ID:-$suite}")-slim
 
 # What the packages of rkv depend on, without versions, alternatives and one another.
 dependencies() {
@@ -26,8 +28,8 @@ make_bare_debian() {
     --customize-hook='APT_CONFIG="$MMDEBSTRAP_APT_CONFIG" apt-get -q -q --yes --download-only \
       --no-install-recommends install $NEEDED' \
     --customize-hook='mv "$1"/var/cache/apt/archives/*.deb "$TO"' \
-    bookworm "$debian/base.tar" || return 1
+    "$suite" "$debian/base.tar" || return 1
   mmdebstrap --quiet --variant=minbase --include=systemd-sysv,dbus,iproute2,procps \
-    bookworm "$debian/host.tar" || return 1
+    "$suite" "$debian/host.tar" || return 1
   touch "$debian/complete"
 }

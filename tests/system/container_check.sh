@@ -68,7 +68,7 @@ address_in() { docker inspect --format '{{.NetworkSettings.Networks.rkv.IPAddres
 step 'an engine, and a base image without a registry'
 make_bare_debian || fail 'mmdebstrap'
 start_engine
-docker import "$debian/base.tar" debian:12-slim >/dev/null || fail 'docker import'
+docker import "$debian/base.tar" "$base_image" >/dev/null || fail 'docker import'
 mkdir context && cp "$packages"/*.deb "$debian"/needed/*.deb context || fail 'make deb comes first'
 
 step 'deploy.sh'
@@ -76,9 +76,12 @@ expect_status 0 deploy --packages context
 expect_equal 'the addresses' "$output" "$(printf 'rkv%s 127.0.0.1:741%s\n' 1 1 2 2 3 3 4 4 5 5)"
 expect_equal 'what others can reach' "$(there ss -Hltun | grep -v '127\.0\.0\.')" ''
 expect_equal 'the user' "$(docker exec rkv1 whoami)" rkvd
+for name in rkv1 rkv2 rkv3 rkv4 rkv5; do
+  expect_equal "errors of $name" "$(docker logs "$name" 2>&1 | grep -i ' error ')" ''
+done
 expect_status 0 docker exec rkv1 sh -c '! command -v gcc && ! command -v cc'
 echo "  the image has $(($(docker image inspect --format '{{.Size}}' rkv) / 1000000)) MB," \
-  "$(($(docker image inspect --format '{{.Size}}' debian:12-slim) / 1000000)) of them Debian"
+  "$(($(docker image inspect --format '{{.Size}}' "$base_image") / 1000000)) of them Debian"
 
 step 'run_client.sh, over TCP and UDP'
 run_client() { there bash "$top/scripts/docker/run_client.sh" "$@"; }
@@ -100,6 +103,11 @@ done
 step 'a container is killed: the others go on, and it catches up'
 docker kill rkv1 >/dev/null || fail 'docker kill'
 wait_until "$deadline" rkv_in rkv2 put killed 1 >/dev/null 2>&1 || fail 'no write without rkv1'
+expect_status 3 deploy status
+expect_match 'status without rkv1' "$output" 'rkv2:7411 +(leader|follower)'
+expect_status 0 run_client client-of-rkv1 7411 TCP <<<'get killed'
+expect_match 'the client of rkv1' "$output" 'get killed -> 1$'
+expect_status 2 run_client u 7412 TCP
 docker start rkv1 >/dev/null
 wait_until "$deadline" has_key rkv1 killed 1 || fail 'rkv1 does not catch up'
 
@@ -133,10 +141,23 @@ done
 step 'one loses its data and is replaced'
 docker rm --force rkv4 >/dev/null && docker volume rm rkv4 >/dev/null || fail 'docker rm'
 expect_status 0 rkv_in rkv1 member replace 4 rkv6 --no-wait
-docker run --detach --name rkv6 --network rkv --label rkv.replica --volume rkv6:/var/lib/rkvd \
-  rkv --join rkv1:7411 --id 6 >/dev/null || fail 'docker run'
+recipe=$(sed -n '/^    docker volume create/,/--id 6$/p' "$top/docs/containers.txt")
+expect_status 0 bash -ec "$recipe"
 expect_status 0 docker exec rkv1 rkv --timeout "$deadline" member replace 4 rkv6
 wait_until "$deadline" has_key rkv6 cut 2 || fail 'rkv6 does not have the data'
+expect_status 0 run_client client-of-rkv6 7416 UDP <<<'get cut'
+expect_match 'the client of rkv6' "$output" 'get cut -> 2$'
+
+step 'the cluster outlives a prune of its network, and of its containers'
+for what in network system; do
+  expect_status 0 deploy stop
+  expect_status 0 docker "$what" prune --force
+  expect_status 0 deploy --packages context
+  expect_equal 'the addresses' "$output" "$(printf 'rkv%s 127.0.0.1:741%s\n' 1 1 2 2 3 3 5 5 6 6)"
+  expect_equal "the value after $what prune" "$(rkv_in rkv6 get cut)" 2
+done
+expect_status 0 deploy stop
+expect_status 0 docker system prune --force
 
 step 'clean; then three replicas, other ports, and a restart'
 expect_status 0 deploy clean
@@ -147,20 +168,46 @@ expect_equal 'the addresses' "$output" "$(printf 'rkv%s 127.0.0.2:750%s\n' 1 0 2
 expect_status 0 rkv_in rkv1 put kept value
 expect_status 0 deploy stop
 docker rm rkv2 >/dev/null   # as for a new image; its volume is there
-expect_status 0 deploy --packages context --port 7500 --publish 127.0.0.2
+expect_status 2 deploy --packages context --replicas 5
+expect_match 'stderr' "$error" 'created with --replicas 3'
+expect_status 2 deploy --packages context --port 1111
+expect_match 'stderr' "$error" 'published at 127.0.0.2:7500.*docker rm --force rkv1 rkv3$'
+expect_status 0 deploy --packages context
+expect_equal 'the addresses' "$output" "$(printf 'rkv%s 127.0.0.2:750%s\n' 1 0 2 1 3 2)"
 expect_equal 'the value' "$(rkv_in rkv2 get kept)" value
 expect_status 0 deploy status
 expect_match 'status' "$output" 'rkv3:7411 +(leader|follower)'
-expect_status 0 deploy clean
 expect_status 2 deploy --replicas many
+
+step 'volumes without labels, as release 0.1.0 made them, and nothing else'
+expect_status 0 deploy stop
+expect_status 0 docker system prune --force
+for name in rkv1 rkv2 rkv3; do
+  folder=$(docker volume inspect --format '{{.Mountpoint}}' "$name")
+  mv "$folder" kept && mkdir "$folder" && docker volume rm "$name" >/dev/null &&
+    docker volume create "$name" >/dev/null && mv -T kept "$folder" || fail "$name keeps its labels"
+done
+expect_status 1 deploy clean
+expect_match 'stderr' "$error" 'docker volume rm rkv1 rkv2 rkv3$'
+expect_status 0 deploy --packages context
+expect_equal 'the value' "$(rkv_in rkv3 get kept)" value
+expect_status 0 deploy clean
+expect_equal 'what is left' "$(docker ps -aq; docker volume ls -q)" ''
 
 step 'five replicas by the compose file'
 export CLUSTER_ID=000102030405060708090a0b0c0d0e0f
 compose() { there docker-compose -p five -f "$top/scripts/docker/compose.yaml" "$@"; }
 compose up -d >compose.log 2>&1 || fail "docker-compose: $(<compose.log)"
-wait_until "$deadline" is_healthy five_rkv1_1 || fail 'the replicas do not serve'
-expect_status 0 rkv_in five_rkv1_1 put greeting hello
-expect_status 0 rkv_in five_rkv5_1 get greeting
+mapfile -t names < <(docker ps --filter label=rkv.compose --format '{{.Names}}' | sort)
+for name in "${names[@]}"; do
+  wait_until "$deadline" is_healthy "$name" || fail "$name does not serve"
+done
+expect_status 0 run_client client-of-compose 7411 TCP <<<'put greeting hello'
+expect_status 0 rkv_in "${names[4]}" get greeting
 expect_equal 'the value' "$output" hello
+expect_status 0 deploy status
+expect_match 'status' "$output" 'rkv5:7411 +(leader|follower)'
+expect_status 1 deploy stop
+expect_match 'stderr' "$error" 'those of compose.yaml'
 compose down --volumes >compose.log 2>&1 || fail "docker-compose: $(<compose.log)"
 echo 'ok'
