@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs what is missing, builds, and runs all checks and tests. Needs nothing but Debian 12.
+# Installs what is missing, builds, and runs all checks and tests. Needs only Debian 12 or 13.
 # Arguments go to make: sh scripts/check.sh SAN=address
 set -eu
 cd "$(dirname "$0")/.."

@@ -2,7 +2,8 @@
 # Installs the Debian packages that are missing for what is asked:
 #   build   to compile rkvd and rkv          check   to run the tests
 #   lint    to run make lint                 fuzz    to run make fuzz
-#   bench   what make bench compares with    deb     to make and check packages
+#   bench   what make bench compares with    deb     to run make deb
+#   check-packages, check-containers         to run the targets of make with these names
 #   all     what build, check, lint and fuzz need (the default)
 # As root, or through sudo where there is one; otherwise it says what to install and fails. When
 # nothing is missing it does nothing. No service is started by it.
@@ -15,9 +16,16 @@ build_packages='g++ gcc cpp make libc6-dev libtirpc-dev rpcsvc-proto libboost-pr
 check_packages='libcppunit-dev pkg-config rpcbind strace python3 tshark openssh-client
   openssh-server iproute2 patch e2fsprogs mount zsh fish redis-server'
 lint_packages='clang-format clang-tidy git liburing-dev python3 shellcheck flake8 mypy'
-fuzz_packages='clang libclang-rt-14-dev'   # of Debian 12, whose clang is version 14
+fuzz_packages='clang libclang-rt-dev'
 bench_packages='etcd-server libzookeeper-java default-jre-headless redis-server liburing-dev'
-deb_packages='debhelper lintian mmdebstrap systemd-container docker.io docker-compose'
+deb_packages='debhelper build-essential'
+bare_hosts_packages="$deb_packages mmdebstrap iproute2 procps"
+check_packages_packages="$bare_hosts_packages lintian systemd-container"
+check_containers_packages="$bare_hosts_packages docker.io docker-compose"
+# From Debian 13 on, the command docker has a package of its own.
+if grep -qsE '^(1[3-9]|[2-9][0-9])\.' /etc/debian_version; then
+  check_containers_packages="$check_containers_packages docker-cli"
+fi
 policy=/usr/sbin/policy-rc.d
 
 fail() {
@@ -35,9 +43,11 @@ for set_name; do
     fuzz) wanted="$wanted $fuzz_packages" ;;
     bench) wanted="$wanted $bench_packages" ;;
     deb) wanted="$wanted $deb_packages" ;;
-    all) wanted="$build_packages $check_packages $lint_packages $fuzz_packages" ;;
+    check-packages) wanted="$wanted $check_packages_packages" ;;
+    check-containers) wanted="$wanted $check_containers_packages" ;;
+    all) wanted="$wanted $build_packages $check_packages $lint_packages $fuzz_packages" ;;
     -h | --help) sed -n '2,/^set/s/^# \{0,1\}//p' "$0"; exit 0 ;;
-    *) fail "no such set of packages: $set_name (build, check, lint, fuzz, bench, deb or all)" 2 ;;
+    *) fail "no such set of packages: $set_name; sh scripts/deps.sh --help lists them" 2 ;;
   esac
 done
 

@@ -143,15 +143,44 @@ expect_equal 'where it listens' \
     tr '\n' ' ')" '127.0.0.1:7411 [::1]:7411 '
 expect_status 0 at_host 1 systemd-analyze verify --man=no rkvd.service rkvd@1.service
 
+step 'the manual has the names by which it is cited, and the library has examples'
+for file in rkv/docs/members.txt rkv/src/paxos/PROTOCOL.txt rkv/docs/examples/kv_client.py; do
+  [[ -f host-1/usr/share/doc/$file ]] || fail "there is no $file"
+done
+dpkg-deb -c "$packages"/librkv-dev_*.deb | grep '/examples/visits\.cc$' >/dev/null ||
+  fail 'librkv-dev has no example'
+
+step 'kv_r.sh starts nothing beside the replica of the package'
+expect_status 1 at_host 1 kv_r.sh -d /root/five start
+expect_match 'stderr' "$error" 'systemctl stop rkvd'
+expect_equal 'what runs' "$(at_host 1 pgrep -x rkvd)" "$(main_process 1)"
+
+step 'systemd starts a replica again and again, until its address is there'
+echo "RKVD_LISTEN=$network.99:7411" >>host-3/etc/rkv/rkvd.env
+at_host 3 systemctl restart --no-block rkvd
+has_failed_often() { (($(at_host 3 systemctl show --property=NRestarts --value rkvd) > 6)); }
+wait_until "$deadline" has_failed_often || fail 'systemd has given up'
+ip -n kv3 address add "$network.99/24" dev eth0
+wait_until "$deadline" rkv_on 3 -s "$network.99" health >/dev/null 2>&1 || fail 'it does not serve'
+sed -i '$d' host-3/etc/rkv/rkvd.env
+expect_status 0 at_host 3 systemctl restart rkvd
+
 step 'the hosts become a cluster'
+expect_status 3 at_host 2 rkvd-join kv1 kv2
+expect_match 'stderr' "$error" 'rkv member move 1 kv1$'
 expect_status 0 rkv_on 1 member move 1 kv1
 expect_status 0 rkv_on 2 put mine 1
 expect_status 1 at_host 2 rkvd-join kv1 kv2
-expect_match 'stderr' "$error" 'has 1 keys.*--discard-local-data'
+expect_match 'stderr' "$error" 'has keys \(1\).*--discard-local-data'
+expect_status 1 at_host 2 rkvd-join --discard-local-data kv1 kv22
+expect_match 'stderr' "$error" "cannot look up 'kv22', and nothing is changed"
 expect_status 0 rkv_on 2 get mine
 expect_status 0 at_host 2 rkvd-join --discard-local-data kv1 kv2
 expect_match 'stdout' "$output" '^ok: this host is replica 2$'
+expect_status 124 at_host 3 timeout 8 rkvd-join kv1 "$network.33"
+expect_match 'stderr' "$error" "$network.33 is no address of this host.*waiting: replica 3 "
 expect_status 0 at_host 3 rkvd-join kv1 kv3
+expect_match 'stderr' "$error" 'replica 3 at .* is removed'
 expect_status 0 at_host 3 rkvd-join kv1 kv3   # it may be repeated
 for number in 1 2 3; do
   expect_status 0 rkv_on "$number" -s "kv$number" get greeting
@@ -203,14 +232,23 @@ for number in 1 2 3; do
   printf 'RKVD_CREATE=yes\nRKVD_CLUSTER_ID=000102030405060708090a0b0c0d0e0f\n' \
     >"host-2/etc/rkv/rkvd-$number.env"
 done
-expect_status 0 at_host 2 systemctl start rkvd@1 rkvd@2 rkvd@3
+mkdir host-2/etc/systemd/system/rkvd@2.socket.d
+sed -n '/^    \[Socket]/,/^$/s/^ *//p' "$top/docs/services.txt" \
+  >host-2/etc/systemd/system/rkvd@2.socket.d/override.conf
+expect_status 0 at_host 2 systemctl enable --now rkvd@2.socket
+expect_status 0 at_host 2 systemctl enable --now rkvd@1 rkvd@2 rkvd@3
 together() { rkv_on 2 -f /etc/rkv/replicas.conf "$@"; }
 wait_until "$deadline" together put many replicas >/dev/null 2>&1 || fail 'they do not serve'
+chmod 751 host-2/var/lib/rkvd
+before=$(at_host 2 pgrep -x rkvd)
 at_host 2 sh -c 'apt-get install -q -y --reinstall /packages/rkvd_*.deb' >upgrade.log 2>&1 ||
   fail "apt-get: $(<upgrade.log)"
 wait_until "$deadline" together get many >/dev/null 2>&1 || fail 'the upgrade has stopped them'
 [[ -z $(at_host 2 sh -c 'ls -l /proc/*/exe' 2>/dev/null | grep 'rkvd (deleted)') ]] ||
   fail 'the old program still runs'
+expect_equal 'replicas that were not restarted' "$(at_host 2 pgrep -x rkvd | grep -xF "$before")" ''
+expect_equal 'complaints' "$(grep -iE 'invalid unit|changed on disk' upgrade.log)" ''
+expect_equal 'the mode that was set' "$(stat -c %a host-2/var/lib/rkvd)" 751
 
 step 'removal keeps data; purge removes settings, and data only if told so'
 expect_status 0 at_host 1 apt-get remove -q -y rkvd
@@ -221,11 +259,20 @@ echo 'rkvd rkvd/remove-data boolean true' | at_host 2 debconf-set-selections
 expect_status 0 at_host 2 apt-get purge -q -y rkvd
 [[ ! -e host-2/etc/rkv && ! -e host-2/var/lib/rkvd ]] || fail 'purge leaves data'
 expect_equal 'what still runs' "$(at_host 2 pgrep -x rkvd)" ''
+echo 'rkvd rkvd/remove-data boolean true' | at_host 3 debconf-set-selections
+at_host 3 mount --bind /var/lib/rkvd /var/lib/rkvd || fail 'mount'
+expect_status 0 at_host 3 apt-get purge -q -y rkvd
+expect_equal 'what is left below a mount point' "$(ls -A host-3/var/lib/rkvd)" ''
 for number in 1 2 3; do stop_host "$number"; done
 
-step 'sizes, in KiB: of the package, and installed'
+step 'sizes in MB, of the package and installed; docs/packages.txt has them within a quarter'
 for package in "$packages"/*.deb; do
-  [[ $package == *-dbgsym_* ]] || printf '  %-12s %6d %6d\n' \
-    "$(dpkg-deb -f "$package" Package)" $(($(stat -c %s "$package") / 1024)) \
-    "$(dpkg-deb -f "$package" Installed-Size)"
-done
+  [[ $package == *-dbgsym_* ]] ||
+    echo "$(dpkg-deb -f "$package" Package) $(stat -c %s "$package")" \
+      "$(dpkg-deb -f "$package" Installed-Size)"
+done | awk '
+  function is_near(said, real) { return (said - real) ^ 2 <= (real / 4 + 0.05) ^ 2 }
+  NR == FNR { if ($3 == "MB") { file[$1] = $2; installed[$1] = $4 }; next }
+  { printf "  %-12s %4.1f %4.1f\n", $1, $2 / 1e6, $3 * 1024 / 1e6 }
+  !is_near(file[$1], $2 / 1e6) || !is_near(installed[$1], $3 * 1024 / 1e6) { is_wrong = 1 }
+  END { exit is_wrong }' "$top/docs/packages.txt" - || fail 'docs/packages.txt has other sizes'
