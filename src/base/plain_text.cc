@@ -50,11 +50,14 @@ Result<std::string> to_utf8(std::string bytes) {
 Result<std::string> to_plain_text(std::string bytes) {
   Result<std::string> text = to_utf8(std::move(bytes));
   if (!text.ok()) return text;
+  const std::string_view all = text.value();
+  const std::string_view first_line = all.substr(0, all.find('\n'));
+  const bool returns_end_lines =
+      first_line.find_first_not_of('\r', first_line.find('\r')) != std::string_view::npos;
   std::string plain;
-  plain.reserve(text.value().size());
-  for (std::size_t i = 0; i < text.value().size(); ++i) {
-    const std::string_view rest = std::string_view(text.value()).substr(i, 2);
-    if (rest != "\r\n") plain += rest.front();
+  plain.reserve(all.size());
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if (all.substr(i, 2) != "\r\n") plain += returns_end_lines && all[i] == '\r' ? '\n' : all[i];
   }
   return plain;
 }

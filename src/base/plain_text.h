@@ -15,7 +15,7 @@ namespace rkv {
 // file.
 Result<std::string> to_utf8(std::string bytes);
 
-// The same, and also replaces "\r\n" by "\n".
+// The same, and also replaces "\r\n" by "\n". If the first line ends with "\r" alone, so may all.
 Result<std::string> to_plain_text(std::string bytes);
 
 }  // namespace rkv

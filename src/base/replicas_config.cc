@@ -47,19 +47,20 @@ bool is_ipv4(std::string_view text) {
   }
 }
 
-// True if the text has only characters of an IPv6 address. The operating system finds other errors
-// when the address is used, because base has no inet_pton().
-bool looks_like_ipv6(std::string_view text) {
-  const std::string_view address = text.substr(0, text.find('%'));
-  return std::count(address.begin(), address.end(), ':') >= 2 &&
-         std::all_of(address.begin(), address.end(),
-                     [](char c) { return is_hex_digit(c) || c == ':' || c == '.'; });
-}
-
 bool looks_like_name(std::string_view text) {
   return std::all_of(text.begin(), text.end(), [](char c) {
     return is_letter(c) || is_digit(c) || c == '-' || c == '.' || c == '_';
   });
+}
+
+// True if the text has only characters of an IPv6 address. The operating system finds other errors
+// when the address is used, because base has no inet_pton().
+bool looks_like_ipv6(std::string_view text) {
+  const std::string_view address = text.substr(0, text.find('%'));
+  const std::string_view zone = text.substr(std::min(address.size() + 1, text.size()));
+  return looks_like_name(zone) && std::count(address.begin(), address.end(), ':') >= 2 &&
+         std::all_of(address.begin(), address.end(),
+                     [](char c) { return is_hex_digit(c) || c == ':' || c == '.'; });
 }
 
 // Returns the host without brackets, or the reason why the text is not a host.

@@ -20,8 +20,8 @@ struct Server {
   bool operator==(const Server&) const = default;
 };
 
-// Parses `HOST[:PORT],...` with at least one host. The default port is kDefaultClientPort. Fails
-// with kInvalid and a reason that quotes the wrong part.
+// Parses `HOST[:PORT],...` with at least one host. Blanks around a host are ignored. The default
+// port is kDefaultClientPort. Fails with kInvalid and a reason that quotes the wrong part.
 Result<std::vector<Server>> parse_servers(std::string_view text);
 
 // The client ports of these replicas, in their order.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "net/host_list.h"
 #include "net/resolver.h"
 
 namespace rkv::net {
@@ -45,7 +46,9 @@ Result<HostPort> split_listen_option(const std::string& option, std::uint16_t po
   const std::size_t begin = option.starts_with(':') ? 1 : 0;
   const bool is_port =
       option.size() > begin && option.find_first_not_of("0123456789", begin) == std::string::npos;
-  return split_host_port(is_port ? kEveryHost + (":" + option.substr(begin)) : option, port);
+  if (is_port) return split_host_port(kEveryHost + (":" + option.substr(begin)), port);
+  Result<HostPort> split = split_host_port(option, port);
+  return split.ok() && split.value().host == kEveryHost ? split : parse_host_port(option, port);
 }
 
 Result<std::vector<ListenAddress>> listen_addresses(const std::string& option,

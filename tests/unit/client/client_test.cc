@@ -390,13 +390,16 @@ class ServerListTest : public CppUnit::TestFixture {
   void reads_hosts_and_ports() {
     const std::vector<Server> expected = {
         {"a", 7411}, {"10.0.0.1", 80}, {"::1", 7411}, {"fe80::1", 9}};
-    const Result<std::vector<Server>> servers = parse_servers("a,10.0.0.1:80,::1,[fe80::1]:9");
+    const Result<std::vector<Server>> servers =
+        parse_servers(" a, 10.0.0.1:80 ,\t::1,[fe80::1]:9\r\n");
     CPPUNIT_ASSERT(servers.ok() && servers.value() == expected);
     CPPUNIT_ASSERT_EQUAL(std::string("[fe80::1]:9"), expected[3].name());
   }
 
   void refuses_what_is_no_list() {
-    for (const char* text : {"", ",", "a,", ",a", "a:", "a:0", "a:65536", "a:b", "[::1"}) {
+    for (const char* text :
+         {"", ",", "a,", ",a", "a:", "a:0", "a:65536", "a:b", "[::1", "a b", "a;b", "a, ,b",
+          "http://a:1", "a:1:2", "a/b", "7411", "1.2.3.256", "::1%$x"}) {
       const Result<std::vector<Server>> servers = parse_servers(text);
       CPPUNIT_ASSERT_MESSAGE(text, servers.status().code() == StatusCode::kInvalid);
     }
