@@ -297,6 +297,16 @@ std::string Admission::find_problem() const {
              list_of(peer.meeting.replicas);
     }
   }
+  return why_waiting();
+}
+
+bool Admission::only_waits() const {
+  const bool has_older = std::any_of(peers_.begin(), peers_.end(),
+                                     [](const auto& each) { return each.second.is_older_release; });
+  return !problem_.empty() && problem_ == why_waiting() && (durable_.is_founded || !has_older);
+}
+
+std::string Admission::why_waiting() const {
   if (!durable_.is_founded) return why_not_founded();
   return is_ready_ ? std::string() : "it is asking the other replicas what they remember of it";
 }
@@ -308,11 +318,6 @@ bool Admission::knows_others(const Meeting& meeting) const {
   return std::any_of(meeting.disks.begin(), meeting.disks.end(), [&own](const auto& each) {
     return std::find(own.begin(), own.end(), each.first) == own.end();
   });
-}
-
-bool Admission::waits_for_first_meeting() const {
-  const auto is_older = [](const auto& each) { return each.second.is_older_release; };
-  return problem_ == why_not_founded() && std::none_of(peers_.begin(), peers_.end(), is_older);
 }
 
 std::string Admission::why_not_founded() const {

@@ -86,8 +86,8 @@ class Admission {
     if (!problem_.empty()) return problem_;
     return why_removed_.empty() ? why_told_removed_ : why_removed_;
   }
-  // Whether the problem is only that the replicas of a new cluster have not all met yet.
-  bool waits_for_first_meeting() const;
+  // Whether the problem is a normal part of a start: it ends when the other replicas have answered.
+  bool only_waits() const;
   // Why this replica does not work with a peer; empty if it does.
   std::string why_down(ReplicaId peer) const;
   // True if messages from this start of a peer are accepted.
@@ -133,6 +133,7 @@ class Admission {
   void remember();
   bool is_ready(TimePoint now) const;
   std::string find_problem() const;
+  std::string why_waiting() const;
   std::string why_not_founded() const;
   bool accepts(ReplicaId id, const Peer& peer) const;
   bool knows_others(const Meeting& meeting) const;

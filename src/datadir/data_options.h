@@ -19,7 +19,7 @@ struct DataOptions {
   std::string cluster_id;         // empty: not given
   std::string restore_file;       // a dump to create the replica from; empty: none
   Position restore_revision = 0;  // the first revision of that replica; 0: not given
-  std::string join;               // HOST:PORT of a member of the cluster to join; empty: none
+  std::string join;               // HOST:PORT,... of members of the cluster to join; empty: none
   bool yes = false;               // do not ask for confirmation
   std::string replication;  // empty: not given; then that of the data directory, or paxos for a
                             // new one

@@ -1,7 +1,9 @@
 #include "datadir/join.h"
 
 #include <string>
+#include <utility>
 
+#include "net/host_list.h"
 #include "net/listen_address.h"
 #include "peers/join_call.h"
 #include "posix/system.h"
@@ -14,10 +16,10 @@ constexpr Duration kAskTime = seconds(2);  // for the members, at a start that c
 
 Result<peers::Joined> ask_to_join(const DataOptions& options, ReplicaId id, const DiskId& disk,
                                   Duration time_max, ReplicaFiles& files) {
-  const Result<net::HostPort> member = net::split_listen_option(options.join, kDefaultClientPort);
-  if (!member.ok()) return member.status();
-  Result<peers::Joined> joined = peers::join(member.value().host, member.value().port, id, disk,
-                                             time_max, files.loop(), files.logger());
+  const Result<std::vector<net::HostPort>> members = members_to_ask(options.join);
+  if (!members.ok()) return members.status();
+  Result<peers::Joined> joined =
+      peers::join(members.value(), id, disk, time_max, files.loop(), files.logger());
   const bool has_lease = joined.ok() && joined.value().replication == Replication::kPaxos;
   if (has_lease && joined.value().lease_ms != options.paxos.lease.ms()) {
     const std::string lease = std::to_string(joined.value().lease_ms);
@@ -45,6 +47,17 @@ Status join(const DataOptions& options, ReplicaFiles& files, const DiskId& disk,
 }
 
 }  // namespace
+
+Result<std::vector<net::HostPort>> members_to_ask(const std::string& option) {
+  std::vector<net::HostPort> members;
+  for (const std::string_view item : net::list_items(option)) {
+    Result<net::HostPort> member = net::split_listen_option(std::string(item), kDefaultClientPort);
+    if (!member.ok()) return Status::invalid("--join " + member.status().reason());
+    if (member.value().host == net::kEveryHost) member.value().host = "localhost";
+    members.push_back(std::move(member).value());
+  }
+  return members;
+}
 
 Result<Identity> identity_to_join(const DataOptions& options, ReplicaFiles& files) {
   const Result<peers::Joined> cluster =

@@ -1,16 +1,24 @@
 #pragma once
 
+#include <string>
+#include <vector>
+
 #include "admission/disk_record.h"
 #include "base/status.h"
 #include "datadir/data_options.h"
 #include "datadir/identity.h"
 #include "datadir/replica_files.h"
 #include "datadir/stored_members.h"
+#include "net/address.h"
 
 namespace rkv::datadir {
 
-// The calls of a start with --join to the member that the option names. They run turns of the loop,
-// for at most 10 s each. A failure has a reason for people.
+// Parses the text of --join: HOST[:PORT],... A PORT alone is on this host. kInvalid with a reason
+// for people.
+Result<std::vector<net::HostPort>> members_to_ask(const std::string& option);
+
+// The calls of a start with --join to the members that the option names. They run turns of the
+// loop, for at most 10 s each. A failure has a reason for people.
 
 // The identity of a new replica. The cluster knows its number. Its disk gets an id here, which
 // meet_cluster() shows when the directory is complete: so an interrupted start can be repeated.

@@ -201,9 +201,9 @@ std::string last_written(const posix::DataDirectory& directory) {
 void print_survivor(const Survivor& survivor, const std::string& written) {
   const Identity& identity = survivor.identity;
   const LoggedWrites& writes = survivor.writes;
-  fmt::print("Replica {} of cluster {}, replication {}: {} keys at position {}, last written {}.\n",
+  fmt::print("Replica {} of cluster {}, replication {}: {} at position {}, last written {}.\n",
              identity.replica.value, identity.cluster.to_string(), name_of(identity.replication),
-             survivor.keys, writes.whole, written);
+             counted(survivor.keys, "key"), writes.whole, written);
   if (writes.promised) {
     fmt::print("It knows the outcomes up to position {}, and has promised ballot {}.{}.\n",
                writes.decided, writes.promised->round, writes.promised->replica.value);

@@ -2,11 +2,14 @@
 
 #include <kv.h>
 
+#include <algorithm>
 #include <cstring>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
+#include "net/resolver.h"
 #include "rpc/channel.h"
 #include "wire/wire.h"
 
@@ -15,7 +18,7 @@ namespace {
 
 constexpr rpc::Procedure<kv_join_args, kv_join_result> kJoin = {
     KV_PROG, KV_V1, JOIN, xdr_kv_join_args, xdr_kv_join_result};
-constexpr Duration kPause = milliseconds(200);  // between two attempts
+constexpr Duration kPause = milliseconds(200);  // between two rounds of attempts
 
 MemberList list_from_wire(const kv_member_list& wire) {
   MemberList list;
@@ -72,25 +75,55 @@ Result<Joined> ask(rpc::Channel& channel, const kv_join_args& args, TimePoint de
   return joined->has_value() ? std::move(**joined) : Status::unavailable("no answer");
 }
 
+struct AskedMember {
+  std::unique_ptr<rpc::Channel> channel;
+  Status failure;  // of the last attempt
+};
+
+Status failure_of_all(const std::vector<AskedMember>& members) {
+  StatusCode code = StatusCode::kUnavailable;
+  std::string reasons;
+  for (const auto& [channel, failure] : members) {
+    if (failure.ok()) continue;
+    if (failure.code() == StatusCode::kInvalid) code = failure.code();
+    reasons += (reasons.empty() ? "at " : "; at ") + channel->name() + ": " + failure.reason();
+  }
+  return {code, "cannot join the cluster " + reasons};
+}
+
 }  // namespace
 
-Result<Joined> join(const std::string& host, std::uint16_t port, ReplicaId id, const DiskId& disk,
+Result<Joined> join(const std::vector<net::HostPort>& members, ReplicaId id, const DiskId& disk,
                     Duration time_max, net::EventLoop& loop, Logger& logger) {
   net::Resolver resolver(loop);
-  rpc::Channel channel(loop, resolver, logger, host, port, {});
+  std::vector<AskedMember> asked;
+  asked.reserve(members.size());
+  for (const auto& [host, port] : members) {
+    asked.push_back(
+        {std::make_unique<rpc::Channel>(loop, resolver, logger, host, port, rpc::ChannelOptions()),
+         Status()});
+  }
   kv_join_args args{};
   args.id = id.value;
   std::memcpy(args.disk, disk.bytes.data(), disk.bytes.size());
-  const TimePoint deadline = net::EventLoop::read_clock() + time_max;
-  Result<Joined> joined = ask(channel, args, deadline, loop);
-  while (!joined.ok() && joined.status().code() != StatusCode::kInvalid &&
-         net::EventLoop::read_clock() + kPause < deadline) {
-    loop.run_until([] { return false; }, net::EventLoop::read_clock() + kPause);
-    joined = ask(channel, args, deadline, loop);
+  const auto now = net::EventLoop::read_clock;
+  const TimePoint deadline = now() + time_max;
+  // A member that hangs must leave time for the others.
+  const Duration share{time_max.ns / static_cast<std::int64_t>(members.size())};
+  for (bool is_first_round = true;; is_first_round = false) {
+    for (auto& [channel, failure] : asked) {
+      if (!is_first_round && now() >= deadline) break;
+      Result<Joined> joined = ask(*channel, args, std::min(deadline, now() + share), loop);
+      if (joined.ok()) return joined;
+      failure = joined.status();
+    }
+    Status failure = failure_of_all(asked);
+    if (failure.code() == StatusCode::kInvalid || now() + kPause >= deadline) return failure;
+    if (is_first_round) {
+      logger.info("{}; trying again for up to {} s", failure.reason(), time_max.ms() / 1000);
+    }
+    loop.run_until([] { return false; }, now() + kPause);
   }
-  if (joined.ok()) return joined;
-  return Status(joined.status().code(),
-                "cannot join the cluster at " + channel.name() + ": " + joined.status().reason());
 }
 
 }  // namespace rkv::peers

@@ -1,7 +1,7 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
+#include <vector>
 
 #include "base/cluster.h"
 #include "base/ids.h"
@@ -9,8 +9,8 @@
 #include "base/member_list.h"
 #include "base/status.h"
 #include "base/time.h"
+#include "net/address.h"
 #include "net/event_loop.h"
-#include "net/resolver.h"
 
 namespace rkv::peers {
 
@@ -23,10 +23,12 @@ struct Joined {
   MembersAt members;
 };
 
-// Asks a member, at its client port, to let a replica with this disk join. All 0: only asks for the
-// number and the cluster. `id`: the number of the replica; none: the only one that is to join. May
-// be repeated. Runs turns of the loop, for at most `time_max`. Fails with a reason for people.
-Result<Joined> join(const std::string& host, std::uint16_t port, ReplicaId id, const DiskId& disk,
+// Asks members, at their client ports and one after the other, to let a replica with this disk
+// join. All 0: only asks for the number and the cluster. `id`: the number of the replica; none: the
+// only one that is to join. May be repeated. Runs turns of the loop, for at most `time_max`, and
+// logs why it waits. Fails with a reason for people: kInvalid if a member refuses and no other one
+// agrees.
+Result<Joined> join(const std::vector<net::HostPort>& members, ReplicaId id, const DiskId& disk,
                     Duration time_max, net::EventLoop& loop, Logger& logger);
 
 }  // namespace rkv::peers

@@ -75,8 +75,8 @@ void Meetings::log_problem() {
   log_timer_ = loop_.add_timer(net::EventLoop::read_clock() + kProblemLogDelay, [this] {
     log_timer_ = 0;
     is_problem_logged_ = true;
-    if (admission_.waits_for_first_meeting()) {
-      logger_.warning("this replica does not serve: {}", problem_seen_);
+    if (admission_.only_waits()) {
+      logger_.warning("this replica does not serve yet: {}", problem_seen_);
     } else {
       logger_.error("this replica does not serve: {}", problem_seen_);
     }

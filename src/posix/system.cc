@@ -65,12 +65,13 @@ int take_over_signals() {
   struct sigaction ignore {};
   ignore.sa_handler = SIG_IGN;
   sigaction(SIGPIPE, &ignore, nullptr);
-  sigset_t stops;
-  sigemptyset(&stops);
-  sigaddset(&stops, SIGTERM);
-  sigaddset(&stops, SIGINT);
-  RKV_CHECK(pthread_sigmask(SIG_BLOCK, &stops, nullptr) == 0, "signals can be blocked");
-  const int descriptor = signalfd(-1, &stops, SFD_CLOEXEC | SFD_NONBLOCK);
+  sigset_t taken;
+  sigemptyset(&taken);
+  sigaddset(&taken, SIGTERM);
+  sigaddset(&taken, SIGINT);
+  sigaddset(&taken, SIGHUP);
+  RKV_CHECK(pthread_sigmask(SIG_BLOCK, &taken, nullptr) == 0, "signals can be blocked");
+  const int descriptor = signalfd(-1, &taken, SFD_CLOEXEC | SFD_NONBLOCK);
   RKV_CHECK(descriptor >= 0, "there is a descriptor for signals");
   return descriptor;
 }

@@ -18,9 +18,9 @@ void fill_random(void* bytes, std::size_t size);
 // limit.
 std::uint64_t raise_descriptor_limit();
 
-// Makes SIGTERM and SIGINT readable from the returned descriptor, so that they no longer end the
-// process. Also ignores SIGPIPE. Call it before any thread is started, because threads inherit
-// these settings.
+// Makes SIGTERM, SIGINT and SIGHUP readable from the returned descriptor, so that they no longer
+// end the process. Also ignores SIGPIPE. Call it before any thread is started, because threads
+// inherit these settings.
 int take_over_signals();
 // Reads one such signal from the descriptor; 0 if there is none.
 int read_signal(int descriptor);

@@ -3,6 +3,8 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
+#include <csignal>
+#include <cstdlib>
 #include <utility>
 
 #include "base/failpoint.h"
@@ -50,7 +52,7 @@ Status check_coordinator(const Options& options, const std::vector<ReplicaAddres
 
 }  // namespace
 
-// Calls stop() on the loop's thread when a signal to stop arrives.
+// Hands signals to the daemon, on the loop's thread.
 class Daemon::SignalHandler final : public net::EventLoop::Handler {
  public:
   explicit SignalHandler(Daemon& daemon)
@@ -65,7 +67,8 @@ class Daemon::SignalHandler final : public net::EventLoop::Handler {
   SignalHandler& operator=(const SignalHandler&) = delete;
 
   void on_ready(std::uint32_t /*events*/) override {
-    if (posix::read_signal(descriptor_) != 0) daemon_.stop("told to stop");
+    if (const int signal = posix::read_signal(descriptor_); signal != 0)
+      daemon_.take_signal(signal);
   }
 
  private:
@@ -202,6 +205,18 @@ void Daemon::restart(const char* why) {
   if (stage_ != Stage::kServing) return;
   restarts_ = true;
   stop(why);
+}
+
+void Daemon::take_signal(int signal) {
+  if (signal == SIGHUP) {
+    logger_.info("SIGHUP is ignored: rkvd reads its options only when it starts");
+  } else if (node_ == nullptr) {
+    // The start waits for a member or a disk. It has taken no call, and may end at any point.
+    logger_.info("told to stop while starting: stopping at once");
+    std::_Exit(EXIT_SUCCESS);
+  } else {
+    stop("told to stop");
+  }
 }
 
 void Daemon::stop(const char* why) {

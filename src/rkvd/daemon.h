@@ -24,10 +24,10 @@ namespace rkv::daemon {
 // One start of rkvd: makes a node, opens its ports, and serves until it is told to stop.
 class Daemon {
  public:
-  // Takes over SIGTERM and SIGINT of the process. Listens on the sockets that the service manager
-  // handed over; the options give the other addresses. Fails with a reason for people. Then nothing
-  // was changed, but with --create a failed creation may have left files behind. The arguments must
-  // outlive the daemon.
+  // Takes over SIGTERM, SIGINT and SIGHUP of the process. The first two end the process while the
+  // start waits. Listens on the sockets that the service manager handed over; the options give the
+  // other addresses. Fails with a reason for people. Then nothing was changed, but with --create a
+  // failed creation may have left files behind. The arguments must outlive the daemon.
   static Result<std::unique_ptr<Daemon>> start(const Options& options, Logger& logger,
                                                posix::ServiceManager& manager);
   ~Daemon();
@@ -53,6 +53,7 @@ class Daemon {
   Status register_with_rpcbind();
   void announce();
   void tell_manager(const Status& status);
+  void take_signal(int signal);
   void stop(const char* why);
   void restart(const char* why);
   void stop_further();

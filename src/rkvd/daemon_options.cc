@@ -11,9 +11,11 @@
 #include <typeinfo>
 
 #include "base/bytes.h"
+#include "base/election_times.h"
 #include "base/replicas_config.h"
 #include "base/version.h"
 #include "datadir/first_revision.h"
+#include "datadir/join.h"
 #include "net/listen_address.h"
 #include "posix/system.h"
 #include "rkvd/daemon_redis_options.h"
@@ -58,9 +60,9 @@ struct Raw {
   std::uint32_t record_timeout_s = 30;
   std::uint32_t write_timeout_s = 30;
   std::uint32_t answer_timeout_ms = 2000;
-  std::uint32_t heartbeat_ms = 20;
-  std::uint32_t election_ms = 150;
-  std::uint32_t request_timeout_ms = 5000;
+  std::uint32_t heartbeat_ms = kDefaultHeartbeatMs;
+  std::uint32_t election_ms = kDefaultElectionMs;
+  std::uint32_t request_timeout_ms = kDefaultRequestTimeoutMs;
   std::uint32_t log_keep_mb = 64;
   std::uint32_t state_mb_per_s = 40;
   std::uint32_t compare_s = 60;
@@ -96,10 +98,10 @@ po::options_description identity_options(Options& options) {
       "with --restore: the first revision, the same at all replicas. Without it, a single replica "
       "takes 2^20 times the seconds since 2020. Otherwise, and if the dump has reached N, it is "
       "the dump's revision plus 2^40")(
-      "join", text(&options.join, "HOST:PORT"),
-      "create a replica that joins a running cluster, by way of this member; first name this host "
-      "with rkv member add. Needs no --replicas. Later starts ask this member for the present "
-      "members")(
+      "join", text(&options.join, "HOST:PORT,..."),
+      "create a replica that joins a running cluster, by way of the first of these members that "
+      "answers; first name this host with rkv member add. Needs no --replicas. Later starts ask "
+      "them for the present members")(
       "recover-alone", po::bool_switch(&options.recover_alone),
       "do not serve, but make the replica in the data directory the only one of a new cluster: for "
       "clusters that have lost too many replicas")("yes", po::bool_switch(&options.yes),
@@ -116,7 +118,8 @@ po::options_description network_options(Options& options, Raw& raw) {
       "listen", po::value<std::string>(&options.listen)->value_name("HOST:PORT"),
       "address for clients, instead of that in the replicas file; PORT alone: on all addresses")(
       "peer-listen", po::value<std::string>(&options.peer_listen)->value_name("HOST:PORT"),
-      "address for the other replicas, instead of that in the replicas file")(
+      "address for the other replicas, instead of that in the replicas file; without that file, "
+      "the port is the one after the client port")(
       "udp", po::value<bool>(&options.udp)->default_value(true, "on")->value_name("on|off"),
       "serve clients over UDP too, at the same port")(
       "rpcbind",
@@ -334,7 +337,6 @@ Status check_limits(const Options& options) {
 // An election timeout must cover a few heartbeats, or a busy machine would start elections without
 // need.
 Status take_replication(const Raw& raw, Options& options) {
-  constexpr std::uint32_t kHeartbeatsPerElection = 3;
   constexpr std::uint32_t kTimeMax = 60'000;     // milliseconds
   constexpr std::uint32_t kLogKeepMax = 16'384;  // MiB
   if (raw.answer_timeout_ms == 0) return Status::invalid("--answer-timeout-ms must be at least 1");
@@ -422,7 +424,7 @@ Status complete(const po::variables_map& values, const Raw& raw, const RedisOpti
   if (status.ok()) status = check_restore(options);
   if (status.ok()) status = check_listen("--listen", options.listen);
   if (status.ok()) status = check_listen("--peer-listen", options.peer_listen);
-  if (status.ok()) status = check_listen("--join", options.join);
+  if (status.ok() && !options.join.empty()) status = datadir::members_to_ask(options.join).status();
   if (status.ok() && !options.join.empty() && options.create) {
     status = Status::invalid("--create is for a new cluster, and --join for one that runs");
   }

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <cstdint>
 #include <string>
 #include <utility>
 
@@ -126,10 +127,13 @@ Result<ReplicaAddress> address_from_ports(const Options& options, const Ports& p
     if (given.value().host != net::kEveryHost) own.host = given.value().host;
     own.client_port = given.value().port;
   }
-  // For the time when it is not alone any more.
+  // The peer port is for the time when it is not alone any more. Then the member list stores it.
+  if (options.replicas_file.empty() && own.client_port != UINT16_MAX) {
+    own.peer_port = static_cast<std::uint16_t>(own.client_port + 1);
+  }
   if (!options.peer_listen.empty()) {
     const Result<net::HostPort> given =
-        net::split_listen_option(options.peer_listen, kDefaultPeerPort);
+        net::split_listen_option(options.peer_listen, own.peer_port);
     if (!given.ok()) return given.status();
     own.peer_port = given.value().port;
   }

@@ -44,8 +44,8 @@ Result<Ports> open_ports(const Options& options, const ReplicaAddress& own,
 Result<std::vector<net::Address>> listen_for_peers(const Options& options,
                                                    const ReplicaAddress& own, rpc::Server& server);
 
-// The address to report for a replica that no replicas file names: where it listens. What the ports
-// and options leave open is taken from `own`.
+// The address to report for a replica that no replicas file names: where it listens. Its peer port
+// follows the client port. What the ports and options leave open is taken from `own`.
 Result<ReplicaAddress> address_from_ports(const Options& options, const Ports& ports,
                                           ReplicaAddress own);
 

@@ -5,6 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/counted.h"
+#include "base/election_times.h"
 #include "posix/system.h"
 
 namespace rkv::daemon {
@@ -87,6 +89,11 @@ ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir
   status.show_peers(peers_);
   if (protocol_.paxos != nullptr) status.show_paxos(*protocol_.paxos, *data_->files.log());
   if (protocol_.twopc != nullptr) status.show_twopc(*protocol_.twopc, *data_->files.log());
+  if (protocol_.paxos != nullptr) {
+    environment.metrics.add_gauge(
+        kElectionCounter, "the value of --election-ms",
+        [this] { return std::uint64_t{environment_.cluster.lease_ms}; }, Metric::Shown::kOverTcp);
+  }
   if (addresses_ == nullptr) return;
   environment.peer_server.set_accept_filter(
       [this](const net::Address& from) { return addresses_->admits(from); });
@@ -223,12 +230,13 @@ Status ReplicaNode::begin(const Ports& ports) {
       std::any_of(endpoints.begin(), endpoints.end(),
                   [](const net::Endpoint& each) { return each.transport == net::Transport::kUdp; });
   environment_.logger.info(
-      "replica {} of cluster {}, replication {}, has started (start number {}): {} keys, "
+      "replica {} of cluster {}, replication {}, has started (start number {}): {}, "
       "clients at {} ({}){}{}",
       environment_.cluster.self.value, environment_.cluster.id.to_string(),
       environment_.cluster.replication_name, environment_.cluster.incarnation,
-      data_->files.store().keys(), list_of(ports.clients), takes_udp ? "tcp and udp" : "tcp",
-      ports.peers.empty() ? "" : ", peers at ", list_of(ports.peers));
+      counted(data_->files.store().keys(), "key"), list_of(ports.clients),
+      takes_udp ? "tcp and udp" : "tcp", ports.peers.empty() ? "" : ", peers at ",
+      list_of(ports.peers));
   return {};
 }
 
