@@ -165,8 +165,8 @@ class Branch {
     }
     if (__builtin_add_overflow(*number, step.amount, &result->number)) {
       return refuse(Outcome::kInvalid, "the value of " + printable(step.key) + " is " +
-                                           std::to_string(*number) + ", and with " +
-                                           std::to_string(step.amount) + " more over 64 bits");
+                                           std::to_string(*number) + ", and adding " +
+                                           std::to_string(step.amount) + " overflows 64 bits");
     }
     result->version = put(step.key, std::to_string(result->number));
     return true;

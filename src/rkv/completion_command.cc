@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "client/listing.h"
 #include "rkv/io/output.h"
 #include "rkv/syntax/completion.h"
+#include "rkv/syntax/shell_quoting.h"
 #include "rkv/syntax/words.h"
 
 namespace rkv::cli {
@@ -29,11 +31,11 @@ struct Script {
 };
 
 constexpr std::array kScripts = {
-    // After a = or a : bash begins a new word, and replaces only that word.
+    // Bash replaces only $2: the text behind an open quote, a blank, a = or a :.
     Script{"bash", R"(# Completion of rkv for bash.
 _rkv() {
-  local line=${COMP_LINE:0:COMP_POINT} found typed kept= i
-  if ! found=$("${1/#\~/$HOME}" completion words "$line" 2>/dev/null); then
+  local line=${COMP_LINE:0:COMP_POINT} found
+  if ! found=$("${1/#\~/$HOME}" completion -- bash-words "$line" "$2" 2>/dev/null); then
     if [[ $2 == @* ]]; then
       compopt -o filenames
       mapfile -t COMPREPLY < <(compgen -P @ -f -- "${2#@}")
@@ -42,17 +44,7 @@ _rkv() {
     fi
     return
   fi
-  [[ -n $found ]] || return
-  typed=${line##*[[:blank:]]}
-  mapfile -t COMPREPLY <<<"$found"
-  for i in "${!COMPREPLY[@]}"; do
-    COMPREPLY[i]=${COMPREPLY[i]%%$'\t'*}
-    if [[ ${COMP_WORDS[COMP_CWORD]} != [\'\"]* ]]; then
-      printf -v "COMPREPLY[i]" %q "${COMPREPLY[i]}"
-      kept=${typed%"${typed##*[:=]}"}
-    fi
-    COMPREPLY[i]=${COMPREPLY[i]#"$kept"}
-  done
+  [[ -z $found ]] || mapfile -t COMPREPLY <<<"$found"
 }
 complete -F _rkv rkv
 )"},
@@ -114,23 +106,28 @@ std::vector<std::string> keys_with(const std::string& prefix, client::Client& cl
   return keys;
 }
 
-void print_keys(const std::vector<std::string>& words) {
+std::vector<Choices::Word> key_choices(const std::vector<std::string>& words) {
   std::vector<const char*> arguments = {"rkv"};
   for (const std::string& word : words) arguments.push_back(word.c_str());
   const Result<Options> typed = parse_options(static_cast<int>(arguments.size()), arguments.data());
-  if (!typed.ok()) return;
+  if (!typed.ok()) return {};
   Options options = typed.value();
   options.history_file.reset();
   Session session(std::move(options));
   const Result<client::Client*> client = session.client();
-  if (!client.ok()) return;
-  for (const std::string& key : keys_with(words.back(), *client.value())) {
-    // Other keys cannot be typed.
-    if (is_text(key) && key.find_first_of("\t\n") == key.npos) write_output(key + "\n");
+  if (!client.ok()) return {};
+  std::vector<Choices::Word> keys;
+  for (std::string& key : keys_with(words.back(), *client.value())) {
+    // Other keys cannot be typed, or would be taken for options.
+    const bool fits =
+        is_text(key) && key.find_first_of("\t\n") == key.npos && !key.starts_with('-');
+    if (fits) keys.push_back({std::move(key), ""});
   }
+  return keys;
 }
 
-ExitStatus print_words(std::string_view line) {
+// Nothing if a file name is expected.
+std::optional<std::vector<Choices::Word>> choices_at_end(std::string_view line) {
   std::vector<std::string> words;
   // The added character makes sure that there is a last word, even if it is empty.
   for (Word& word : split_roughly(std::string(line) + '.')) {
@@ -140,19 +137,28 @@ ExitStatus print_words(std::string_view line) {
   }
   words.back().pop_back();
   words.erase(words.begin());  // the program
-  if (words.empty()) return kExitNotFound;
-  const Choices choices = choices_for({words.begin(), words.end() - 1}, words.back(), false);
-  switch (choices.kind) {
-    case Choices::Kind::kFiles:
-      return kExitNotFound;
-    case Choices::Kind::kKeys:
-      print_keys(words);
-      return kExitOk;
-    case Choices::Kind::kWords:
-      break;
-  }
-  for (const Choices::Word& word : choices.words) {
+  if (words.empty()) return std::nullopt;
+  Choices choices = choices_for({words.begin(), words.end() - 1}, words.back(), false);
+  if (choices.kind == Choices::Kind::kFiles) return std::nullopt;
+  return choices.kind == Choices::Kind::kKeys ? key_choices(words) : std::move(choices.words);
+}
+
+ExitStatus print_words(std::string_view line) {
+  const std::optional<std::vector<Choices::Word>> words = choices_at_end(line);
+  if (!words) return kExitNotFound;
+  for (const Choices::Word& word : *words) {
     write_output(fmt::format("{}{}{}\n", word.text, word.about.empty() ? "" : "\t", word.about));
+  }
+  return kExitOk;
+}
+
+ExitStatus print_bash_words(std::string_view line, std::string_view replaced) {
+  const std::optional<std::vector<Choices::Word>> words = choices_at_end(line);
+  if (!words) return kExitNotFound;
+  if (!line.ends_with(replaced)) return kExitOk;
+  line.remove_suffix(replaced.size());
+  for (const Choices::Word& word : *words) {
+    if (const auto insertion = bash_insertion(line, word.text)) write_output(*insertion + "\n");
   }
   return kExitOk;
 }
@@ -162,6 +168,9 @@ ExitStatus print_words(std::string_view line) {
 ExitStatus run_completion(const Options& options, Session&) {
   const std::vector<std::string>& arguments = options.arguments;
   if (arguments.size() == 2 && arguments[0] == "words") return print_words(arguments[1]);
+  if (arguments.size() == 3 && arguments[0] == "bash-words") {
+    return print_bash_words(arguments[1], arguments[2]);
+  }
   const auto* const script =
       std::find_if(kScripts.begin(), kScripts.end(),
                    [&](const Script& each) { return each.shell == arguments[0]; });

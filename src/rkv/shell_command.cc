@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <sstream>
 #include <string>
@@ -13,6 +14,7 @@
 
 #include "base/version.h"
 #include "rkv/commands.h"
+#include "rkv/io/command_log.h"
 #include "rkv/io/history_file.h"
 #include "rkv/io/line_editor.h"
 #include "rkv/io/line_source.h"
@@ -37,7 +39,9 @@ std::string with_place(const std::string& reason, std::string_view line, const L
 }
 
 // Runs a line. Returns its status, or nothing if the line ends the shell.
-std::optional<ExitStatus> run_line(std::string_view line, Session& session) {
+std::optional<ExitStatus> run_line(const std::string& line, Session& session) {
+  std::optional<CommandLog> log;
+  if (session.options().timed) log.emplace(line, *session.lines());
   const Result<Options> options = parse_shell_line(line, session.options());
   if (!options.ok()) {
     const bool has_lines = begins_transaction(line);
@@ -50,7 +54,11 @@ std::optional<ExitStatus> run_line(std::string_view line, Session& session) {
   const Options& asked = options.value();
   const std::string command = to_command_name(asked.command, true);
   if (command.empty()) return kExitOk;
-  if (command != "exit") return run_command(asked, session);
+  if (command != "exit") {
+    const ExitStatus status = run_command(asked, session);
+    if (log) log->finish();
+    return status;
+  }
   if (asked.help) {
     write_output(topic_help(command, true));
     return kExitOk;
@@ -74,21 +82,30 @@ class LinesOfShell {
   Session& session_;
 };
 
-ExitStatus run_script(Session& session) {
-  FileLines lines(InputFile::standard_input());
+struct ScriptEnd {
+  ExitStatus worst = kExitOk;
+  bool is_at_end = false;  // of the file; false: something has ended the shell
+};
+
+ScriptEnd run_script(std::unique_ptr<InputFile> file, Session& session) {
+  FileLines lines(std::move(file));
   const LinesOfShell in_use(session, lines);
   ExitStatus worst = kExitOk;
   while (true) {
     const Result<std::optional<std::string>> line = lines.next(kPrompt);
-    if (!line.ok()) return worse_of(worst, report("shell", line.status()));
-    if (!line.value()) return worst;
+    if (!line.ok()) return {worse_of(worst, report("shell", line.status())), false};
+    if (!line.value()) return {worst, true};
     const std::optional<ExitStatus> status = run_line(*line.value(), session);
-    if (!status) return worst;
+    if (!status) return {worst, false};
     worst = worse_of(worst, *status);
     // Flushed after each command, because the program that writes the commands may wait for the
     // answer. Stops if the output cannot be written any more.
-    if (!flush_output()) return worst;
+    if (!flush_output()) return {worst, false};
   }
+}
+
+ExitStatus run_input(Session& session) {
+  return run_script(InputFile::standard_input(), session).worst;
 }
 
 // The history of the shell. After the first failure to read or write it, the failure is reported
@@ -122,7 +139,7 @@ class ShellHistory {
 ExitStatus run_interactive(Session& session) {
   ShellHistory history;
   LineEditor editor(kPrompt, history.load());
-  if (!editor.ok()) return run_script(session);
+  if (!editor.ok()) return run_input(session);
   TypedLines lines(editor);
   const LinesOfShell in_use(session, lines);
   if (output_is_terminal()) {
@@ -151,11 +168,23 @@ ExitStatus run_interactive(Session& session) {
   }
 }
 
+ExitStatus run_all(Session& session) {
+  ScriptEnd first{kExitOk, true};
+  if (const std::optional<std::string>& path = session.options().init_file) {
+    Result<std::unique_ptr<InputFile>> file = InputFile::open(*path);
+    if (!file.ok()) return report("shell", file.status());
+    first = run_script(std::move(file).value(), session);
+  }
+  if (!first.is_at_end) return first.worst;
+  if (isatty(STDIN_FILENO) == 1) return run_interactive(session);
+  return worse_of(first.worst, run_input(session));
+}
+
 }  // namespace
 
 ExitStatus run_shell(const Options& options, Session&) {
   Session shell(options, Session::Kind::kShell);
-  const ExitStatus status = isatty(STDIN_FILENO) == 1 ? run_interactive(shell) : run_script(shell);
+  const ExitStatus status = run_all(shell);
   if (const Status recorded = shell.history_status(); !recorded.ok()) {
     return worse_of(status, report("history", recorded));
   }

@@ -19,6 +19,13 @@ export RKV_SERVERS=${address_of_replica[1]}
 for pair in color=blue user:1=Ada 'two words=2' 'dir/größe=5' 'dir/$HOME=6'; do
   "$RKV" put "${pair%=*}" "${pair##*=}" >/dev/null || fail "put $pair"
 done
+# Keys that a shell would run or change. Each is its own value.
+# shellcheck disable=SC2016
+odd_keys=('a$(touch ran)' 'b`touch ran`' "j';touch ran;'" 'k";touch ran;"' "e\\" 'f!!'
+  'g:$(touch ran)' 'h*' 'i=~ {1,2}')
+for key in "${odd_keys[@]}" --all; do
+  "$RKV" put -- "$key" "$key" >/dev/null || fail "put $key"
+done
 echo 'from a file' >value.txt
 
 output_is() {
@@ -56,11 +63,26 @@ for shell in 'bash --noprofile --rcfile bashrc -i' 'zsh -i' 'fish -i'; do
   expect_typed 'rkv put file @val\t' 'ok version 1'
   expect_equal 'the value from a file' "$("$RKV" get file)" 'from a file'
   "$RKV" del file >/dev/null || fail 'del file'
+  if [[ $shell == bash* ]]; then
+    for key in "${odd_keys[@]}"; do
+      for quote in '' '"' "'"; do expect_typed "rkv get $quote${key:0:1}\t" "$key"; done
+    done
+    expect_typed "rkv get j'\t" "${odd_keys[2]}"
+    expect_typed 'rkv get g:\t' "${odd_keys[6]}"
+    expect_typed 'rkv get g:"\t' "${odd_keys[6]}"
+    [[ ! -e ran ]] || fail 'a key was run as a command'
+  fi
   type_keys 'exit\n'
   leave 0
 done
 
+step 'a key is not offered where it would be an option, or be quoted by other rules'
+expect_status 0 "$RKV" completion words 'rkv del '
+[[ $output != *--all* ]] || fail "the keys: $output"
+expect_status 0 "$RKV" completion bash-words "rkv get \$'' 'a" a
+expect_equal 'the keys' "$output" ''
+
 step 'no server'
 kv_r stop >/dev/null || fail 'stop'
-expect_status 0 "$RKV" completion words 'rkv get c'
+expect_status 0 "$RKV" completion words 'rkv get col'
 expect_equal 'the keys' "$output" ''

@@ -86,6 +86,50 @@ std::vector<StatusRow> ask_all(const std::vector<ReplicaAddress>& replicas,
   return rows;
 }
 
+// This host may know a replica by another address than the cluster does, such as a published port
+// of a container. So the servers that were named stand in for the replicas that did not answer.
+// Returns whether one does.
+bool ask_named(std::vector<client::Server> named, const Options& options,
+               std::vector<StatusRow>& rows) {
+  const auto has_answer = [](const StatusRow& row) { return row.status.ok(); };
+  if (std::ranges::all_of(rows, has_answer)) return false;
+  std::erase_if(named, [&rows](const client::Server& server) {
+    return std::ranges::find(rows, server.name(), &StatusRow::address) != rows.end();
+  });
+  if (named.empty()) return false;
+  const Duration timeout =
+      options.state_hash ? options.timeout : std::min(options.timeout, kTrialTime);
+  std::vector<Result<client::ReplicaStatus>> answers =
+      client::ask_status(named, options.state_hash, timeout, options.transport);
+  bool stands_in = false;
+  for (std::size_t i = 0; i < named.size(); ++i) {
+    if (!answers[i].ok()) continue;
+    const client::ReplicaStatus& status = answers[i].value();
+    const auto other = std::ranges::find_if(rows, has_answer);
+    if (other != rows.end() && other->status.value().cluster != status.cluster) continue;
+    for (StatusRow& row : rows) {
+      if (row.status.ok() || row.replica.id != status.replica) continue;
+      row = {row.replica, named[i].name(), status};
+      stands_in = true;
+    }
+  }
+  return stands_in;
+}
+
+// Without the replicas that did not answer here, but are connected with one that did.
+std::vector<StatusRow> without_hidden(const std::vector<StatusRow>& rows) {
+  std::vector<StatusRow> rest = rows;
+  for (const StatusRow& row : rows) {
+    if (!row.status.ok()) continue;
+    for (const client::PeerStatus& peer : row.status.value().peers) {
+      std::erase_if(rest, [&peer](const StatusRow& each) {
+        return peer.up && !each.status.ok() && each.replica.id == peer.id;
+      });
+    }
+  }
+  return rest;
+}
+
 // Checks whether some replica answers a linearizable read now. The key need not exist.
 Status try_to_read(const Options& options, Session& session) {
   const Result<client::Client*> client = session.client();
@@ -139,7 +183,9 @@ ExitStatus run_replicas(const Options& options, Session& session) {
 ExitStatus run_status(const Options& options, Session& session) {
   const Result<std::vector<ReplicaAddress>> replicas = all_replicas(options, session);
   if (!replicas.ok()) return report("status", replicas.status());
-  const std::vector<StatusRow> rows = ask_all(replicas.value(), options);
+  std::vector<StatusRow> rows = ask_all(replicas.value(), options);
+  const bool has_other_addresses = ask_named(session.cluster().value()->servers, options, rows);
+  const std::vector<StatusRow> judged = has_other_addresses ? without_hidden(rows) : rows;
   // A gateway to Redis refuses --state-hash.
   const auto is_refused = [](const StatusRow& row) {
     return !row.status.ok() && row.status.status().code() == StatusCode::kInvalid;
@@ -151,11 +197,11 @@ ExitStatus run_status(const Options& options, Session& session) {
   if (options.format == OutputFormat::kJson) {
     write_output(to_text(status_json(rows, options.state_hash)));
   } else if (output_is_terminal()) {
-    write_output(state_in_words(rows, read) + "\n");
+    write_output(state_in_words(judged, read) + "\n");
     write_output((options.all ? status_table : short_status_table)(rows, options.format,
                                                                    options.state_hash));
   } else {
-    write_error("status: " + state_in_words(rows, read));
+    write_error("status: " + state_in_words(judged, read));
     write_output(status_table(rows, options.format, options.state_hash));
   }
   if (options.all && options.format != OutputFormat::kJson) write_output(describe_features(rows));
@@ -163,10 +209,19 @@ ExitStatus run_status(const Options& options, Session& session) {
                                     [](const StatusRow& row) { return !row.status.ok(); });
   if (failed == 0) return read.ok() ? kExitOk : kExitUnavailable;
   write_error(fmt::format("status: {} of {} replicas did not answer", failed, rows.size()));
+  if (const std::size_t hidden = rows.size() - judged.size(); hidden > 0) {
+    write_error(fmt::format(
+        "status: the cluster reaches {} of them, but this host does not: name them with -s too, by "
+        "addresses that work here",
+        hidden));
+  }
   return kExitUnavailable;
 }
 
 ExitStatus run_health(const Options& options, Session& session) {
+  if (const Result<const Cluster*> named = session.cluster(); !named.ok()) {
+    return report("health", named.status());
+  }
   const Status read = try_to_read(options, session);
   if (!read.ok()) {
     write_error("health: " + read.reason());

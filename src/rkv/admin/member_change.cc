@@ -140,19 +140,25 @@ ChangeStage stage_of(const MemberChange& change, ReplicaId id, const client::Mem
 
 Status wait_for_change(const MemberChange& change, const client::ChangedMembers& changed,
                        ChangeWatch& watch) {
+  // A single replica restarts after its first change, so a short silence is not shown.
+  constexpr int kSilentAsksMax = 25;
   std::string shown;
+  int silent_asks = 0;
   while (true) {
     const Result<client::Members> now = watch.ask();
-    ChangeStage stage{Kind::kUnderWay, "waiting for a member that has the change"};
-    if (now.ok() && now.value().slot >= changed.slot) {
-      stage = stage_of(change, changed.id, now.value());
-    }
+    const bool is_silent = !now.ok() || now.value().slot < changed.slot;
+    silent_asks = is_silent ? std::min(silent_asks + 1, kSilentAsksMax) : 0;
+    const ChangeStage stage =
+        is_silent ? ChangeStage{Kind::kUnderWay, "no member with the change has answered yet"}
+                  : stage_of(change, changed.id, now.value());
     if (stage.kind == Kind::kFailed) return Status::unavailable(stage.text);
-    if (stage.text != shown) watch.show(stage.text);
+    if (stage.text != shown && (!is_silent || silent_asks == kSilentAsksMax)) {
+      shown = stage.text;
+      watch.show(shown);
+    }
     if (stage.kind == Kind::kDone) return Status();
-    shown = stage.text;
     if (!watch.pause()) {
-      return Status::unknown(shown + "; the change goes on, and the command may be repeated");
+      return Status::unknown(stage.text + "; the change goes on, and the command may be repeated");
     }
   }
 }

@@ -11,12 +11,15 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/election_times.h"
 #include "base/json.h"
 #include "client/client.h"
 #include "client/status_query.h"
 #include "net/event_loop.h"
 #include "rkv/admin/member_change.h"
+#include "rkv/admin/status_report.h"
 #include "rkv/io/output.h"
+#include "rkv/syntax/shell_quoting.h"
 
 namespace rkv::cli {
 namespace {
@@ -130,6 +133,28 @@ std::string server_to_join(const client::Members& members, ReplicaId leaves) {
   return found;
 }
 
+// The options of rkvd that a new replica must share with the members, each with a blank before it.
+// Empty for the defaults, and if no member tells them: rkvd then names what it lacks.
+std::string shared_options(const std::vector<client::Server>& servers) {
+  for (const Result<client::ReplicaStatus>& status : client::ask_status(servers, false, kAskTime)) {
+    if (!status.ok()) continue;
+    if (const auto& twopc = status.value().twopc; twopc && twopc->coordinator != ReplicaId{}) {
+      return fmt::format(" --coordinator {}", twopc->coordinator.value);
+    }
+    const auto election_ms = counter_of(status.value(), kElectionCounter);
+    if (!election_ms || *election_ms == kDefaultElectionMs) continue;
+    std::string text = fmt::format(" --election-ms {}", *election_ms);
+    if (const auto most = *election_ms / kHeartbeatsPerElection; most < kDefaultHeartbeatMs) {
+      text += fmt::format(" --heartbeat-ms {}", most);
+    }
+    if (*election_ms > kDefaultRequestTimeoutMs) {
+      text += fmt::format(" --request-timeout-ms {}", *election_ms);
+    }
+    return text;
+  }
+  return {};
+}
+
 Json in_doubt_json(const client::ChangedMembers& changed) {
   Json list = Json::array();
   for (const client::ChangedMembers::Ended& each : changed.ended) {
@@ -157,9 +182,9 @@ std::string in_doubt_text(const client::ChangedMembers& changed) {
   return text.empty() ? text : "writes that were in doubt, by their first key:\n" + text;
 }
 
-// `before`: the members before the change.
+// `before`: the members before the change. `shared`: what shared_options() has returned.
 void print_accepted(const MemberChange& change, const client::ChangedMembers& changed,
-                    const client::Members& before, OutputFormat format) {
+                    const client::Members& before, const std::string& shared, OutputFormat format) {
   const Member* const known = before.list.find(changed.id);
   std::string join;
   if (change.kind == MemberChange::Kind::kAdd && (known == nullptr || !known->has_joined())) {
@@ -176,8 +201,8 @@ void print_accepted(const MemberChange& change, const client::ChangedMembers& ch
     write_done(fmt::format("ok replica {}\n", changed.id.value));
     write_done(in_doubt_text(changed));
     if (!join.empty()) {
-      write_done(fmt::format("start it on {}:\n  rkvd --join {} --id {} --data-dir DIR\n",
-                             change.address.host, join, changed.id.value));
+      write_done(fmt::format("start it on {}:\n  rkvd --join {} --id {} --data-dir DIR{}\n",
+                             change.address.host, shell_word(join), changed.id.value, shared));
     }
   }
   flush_output();
@@ -204,6 +229,11 @@ ExitStatus run_change(const std::string& name, const MemberChange& change, const
   for (int i = 0; i < kRestartPauses && !before.ok() && watch.pause(); ++i) before = watch.ask();
   if (!before.ok()) return report_not_tried(name, before.status());
 
+  // Before the change, after which a single replica restarts.
+  const bool proposes_start =
+      change.kind == MemberChange::Kind::kAdd && options.format != OutputFormat::kJson;
+  const std::string shared = proposes_start ? shared_options(watch.servers()) : "";
+
   // Unlike that of the session, this client goes on while an earlier change is not finished.
   client::ClientOptions client_options;
   client_options.timeout = options.timeout;
@@ -212,7 +242,7 @@ ExitStatus run_change(const std::string& name, const MemberChange& change, const
   client::Client client(watch.servers(), client_options);
   const Result<client::ChangedMembers> changed = client.change_members(change);
   if (!changed.ok()) return report_write(name, changed.status());
-  print_accepted(change, changed.value(), before.value(), options.format);
+  print_accepted(change, changed.value(), before.value(), shared, options.format);
   if (options.no_wait) return kExitOk;
   const Status finished = wait_for_change(change, changed.value(), watch);
   return finished.ok() ? kExitOk : report(name, finished);

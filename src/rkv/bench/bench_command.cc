@@ -25,6 +25,7 @@
 #include "rkv/io/progress.h"
 #include "rkv/io/stop_signals.h"
 #include "rkv/syntax/files.h"
+#include "rkv/syntax/shell_quoting.h"
 
 namespace rkv::cli {
 namespace {
@@ -38,16 +39,6 @@ constexpr std::size_t kPreparingBytes = std::size_t{4} << 20;  // of the values 
 // Of the process, besides a socket for each connection.
 constexpr std::size_t kOtherDescriptors = 32;
 
-// A word for a POSIX shell.
-std::string shell_word(const std::string& text) {
-  constexpr std::string_view kPlain =
-      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:,=@%+[]";
-  if (!text.empty() && text.find_first_not_of(kPlain) == std::string::npos) return text;
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return word + "'";
-}
-
 // The command that removes the keys; it asks the same servers.
 std::string removing_command(const Options& options, const std::string& prefix, bool has_ranges) {
   std::string rkv = "rkv";
@@ -57,8 +48,8 @@ std::string removing_command(const Options& options, const std::string& prefix, 
   }
   const std::string word = shell_word(prefix);
   if (has_ranges) return fmt::format("{} del --prefix {}", rkv, word);
-  return fmt::format("{0} ls --consistency eventual {1} | xargs -d '\\n' -n 1000 {0} del", rkv,
-                     word);
+  return fmt::format("{0} ls -0 --consistency eventual -- {1} | xargs -0 -r -n 1000 {0} del --",
+                     rkv, word);
 }
 
 Result<BenchRun> plan_run(const Options& options) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <string_view>
 #include <utility>
 
 #include "rkv/syntax/words.h"
@@ -11,6 +12,24 @@ namespace {
 
 // The prompt while a quote is open. As wide as the prompts of the shell and of txn.
 constexpr const char* kPromptInQuotes = "...> ";
+
+Status quoted_too_long(std::uint64_t line) {
+  return {StatusCode::kOverLimit,
+          fmt::format("a quote of line {} is not closed within {} bytes, which is the limit", line,
+                      kLineSizeMax)};
+}
+
+// Whether there is text behind a CR that is outside of quotes.
+bool has_bare_return(std::string_view line) {
+  line = line.substr(0, line.find_last_not_of('\r') + 1);
+  char quote = '\0';
+  for (std::size_t end = line.find('\r'); end != std::string_view::npos; end = line.find('\r')) {
+    quote = open_quote(line.substr(0, end), quote);
+    if (quote == '\0') return true;
+    line.remove_prefix(end + 1);
+  }
+  return false;
+}
 
 }  // namespace
 
@@ -25,10 +44,11 @@ Result<std::optional<std::string>> LineSource::next(const std::string& prompt) {
     ++lines_read_;
     if (is_dropped()) return std::optional<std::string>("");
     quote = open_quote(*line.value(), quote);
-    text = text ? std::move(*text) + "\n" + *line.value() : *line.value();
-    if (text->size() > kLineSizeMax) return failure(line_too_long(kLineSizeMax));
+    (text ? text->append("\n") : text.emplace()).append(*line.value());
+    if (text->size() > kLineSizeMax) return failure(quoted_too_long(line_));
     if (quote == '\0') break;
   }
+  if (text && listener_) listener_(*text);
   return text;
 }
 
@@ -42,6 +62,12 @@ FileLines::FileLines(std::unique_ptr<InputFile> file)
 
 Result<std::optional<std::string>> FileLines::read_line(const std::string&) {
   Result<std::optional<std::string>> line = lines_.next();
+  // Not taken for line ends: a CR in the data of a script would then begin a command.
+  if (std::exchange(is_first_, false) && line.ok() && line.value() &&
+      has_bare_return(*line.value())) {
+    return Status::invalid(
+        R"(line 1 ends with CR alone, not with LF or CRLF; tr '\r' '\n' converts such text)");
+  }
   const bool has_return = line.ok() && line.value() && line.value()->ends_with('\r');
   if (has_return) line.value()->pop_back();
   return line;

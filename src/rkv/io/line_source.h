@@ -1,9 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "base/status.h"
 #include "rkv/io/line_editor.h"
@@ -24,6 +26,8 @@ class LineSource {
   Result<std::optional<std::string>> next(const std::string& prompt);
   // The number of the line with which the last result of next() began; the first line is 1.
   std::uint64_t line() const { return line_; }
+  // next() calls `listener` with each line that it returns.
+  void listen(std::function<void(const std::string&)> listener) { listener_ = std::move(listener); }
   // Whether a person types the lines, and can correct a wrong one.
   virtual bool is_interactive() const = 0;
 
@@ -36,12 +40,14 @@ class LineSource {
  private:
   Status failure(const Status& status);
 
+  std::function<void(const std::string&)> listener_;
   bool has_failed_ = false;
   std::uint64_t line_ = 0;
   std::uint64_t lines_read_ = 0;
 };
 
-// The lines of a file, which is read through a TextInput. Lines may end with CRLF.
+// The lines of a file, which is read through a TextInput. Lines may end with CRLF. A file whose
+// first line ends with CR alone is kInvalid.
 class FileLines : public LineSource {
  public:
   explicit FileLines(std::unique_ptr<InputFile> file);
@@ -54,6 +60,7 @@ class FileLines : public LineSource {
   const std::unique_ptr<InputFile> file_;
   TextInput text_;
   LineReader lines_;
+  bool is_first_ = true;
 };
 
 // Lines that are typed at a terminal.

@@ -17,6 +17,8 @@ namespace {
 int first_output_error = 0;     // an errno
 bool holds_done_write = false;  // the unwritten output has the result of a write that is done
 
+Diversion* present_diversion = nullptr;
+
 using Cells = std::vector<std::string>;
 
 // The number of characters in UTF-8 text; wide and combining ones count as one.
@@ -88,13 +90,19 @@ std::string_view first_character(std::string_view bytes) {
   return is_text(character) && character != kByteOrderMark ? character : std::string_view();
 }
 
-}  // namespace
-
-void write_output(std::string_view bytes) {
+void write_undiverted(std::string_view bytes) {
   if (std::fwrite(bytes.data(), 1, bytes.size(), stdout) != bytes.size() &&
       first_output_error == 0) {
     first_output_error = errno;
   }
+}
+
+}  // namespace
+
+void divert_output(Diversion* diversion) { present_diversion = diversion; }
+
+void write_output(std::string_view bytes) {
+  present_diversion != nullptr ? present_diversion->write(bytes) : write_undiverted(bytes);
 }
 
 void write_done(std::string_view bytes) {
@@ -103,6 +111,7 @@ void write_done(std::string_view bytes) {
 }
 
 bool flush_output() {
+  if (present_diversion != nullptr) write_undiverted(present_diversion->flush());
   if (std::fflush(stdout) != 0 && first_output_error == 0) first_output_error = errno;
   if (first_output_error == 0) holds_done_write = false;
   return first_output_error == 0;
@@ -116,12 +125,13 @@ ExitStatus close_output(ExitStatus status) {
   return status == kExitOk ? kExitError : status;
 }
 
-bool output_is_terminal() { return isatty(STDOUT_FILENO) == 1; }
-bool error_is_terminal() { return isatty(STDERR_FILENO) == 1; }
+bool output_is_terminal() { return present_diversion == nullptr && isatty(STDOUT_FILENO) == 1; }
+bool error_is_terminal() { return present_diversion == nullptr && isatty(STDERR_FILENO) == 1; }
 
 void write_error(std::string_view line) {
   // In one call, so that lines of several processes on one terminal do not mix.
-  const std::string text = fmt::format("rkv: {}\n", line);
+  const std::string text = fmt::format("rkv: {}\n", readable(line, SIZE_MAX).text);
+  if (present_diversion != nullptr) return present_diversion->write(text);
   std::fwrite(text.data(), 1, text.size(), stderr);
 }
 

@@ -25,7 +25,18 @@ bool flush_output();
 bool output_is_terminal();
 bool error_is_terminal();
 
-// Writes "rkv: " and the line to standard error.
+// Takes the text for standard output and standard error in their place.
+class Diversion {
+ public:
+  virtual ~Diversion() = default;
+  virtual void write(std::string_view bytes) = 0;
+  // At each flush_output(): returns the text to write to standard output.
+  virtual std::string flush() = 0;
+};
+// Null ends the diversion. Until then, neither of the two counts as a terminal.
+void divert_output(Diversion* diversion);
+
+// Writes "rkv: " and the line to standard error. Bytes that are not text become \xNN.
 void write_error(std::string_view line);
 
 // Writes a failure to standard error, as "rkv: <what>: <code>: <reason>", and returns its exit

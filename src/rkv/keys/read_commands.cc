@@ -2,11 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/counted.h"
 #include "base/json.h"
 #include "client/client.h"
 #include "client/listing.h"
@@ -71,6 +73,16 @@ ExitStatus count_keys(const Options& options, const client::Range& range, client
   return kExitOk;
 }
 
+// False if the key has a NUL byte: the reader would take its parts for other keys.
+bool print_with_null(const std::string& key) {
+  if (key.find('\0') != std::string::npos) {
+    write_error(fmt::format("ls: left out, because it has a NUL byte: {}", on_one_line(key)));
+    return false;
+  }
+  write_output(output_is_terminal() ? on_one_line(key) + '\n' : key + '\0');
+  return true;
+}
+
 ExitStatus get_range(const Options& options, const client::Range& range, client::Client& client) {
   client::ListingOptions listing_options;
   listing_options.keys_only = options.keys_only;
@@ -79,8 +91,13 @@ ExitStatus get_range(const Options& options, const client::Range& range, client:
   listing_options.call = options.call();
   client::Listing listing(client, range, listing_options);
   EntryPrinter printer(options.format, options.keys_only);
+  bool has_all = true;
   while (listing.next()) {
-    printer.add(listing.entry().key, listing.entry().entry);
+    if (options.null_ends_keys) {
+      has_all &= print_with_null(listing.entry().key);
+    } else {
+      printer.add(listing.entry().key, listing.entry().entry);
+    }
     // Stops if the output cannot be written any more.
     if (listing.count() % EntryPrinter::kTableRowsMax == 0 && !flush_output()) return kExitError;
   }
@@ -92,10 +109,10 @@ ExitStatus get_range(const Options& options, const client::Range& range, client:
     write_error(fmt::format("{}: no key begins with {}, and a prefix is not a pattern",
                             options.command, on_one_line(*options.prefix)));
   }
-  if (status.ok()) return kExitOk;
+  if (status.ok()) return has_all ? kExitOk : kExitError;
   const ExitStatus exit_status = report(options.command, status);
-  write_error(fmt::format("{}: that is not all: the {} keys before it were printed",
-                          options.command, listing.count()));
+  write_error(fmt::format("{}: that is not all: the listing ended after {}", options.command,
+                          counted(listing.count(), "key")));
   return exit_status;
 }
 
@@ -142,6 +159,15 @@ ExitStatus run_list(const Options& given, Session& session) {
   options.prefix = given.arguments.empty() ? "" : given.arguments[0];
   options.keys_only = !given.count_only;
   options.arguments.clear();
+  if (options.null_ends_keys) {
+    const bool has_format = std::ranges::any_of(
+        given.given, [](const GivenOption& each) { return each.id == OptionId::kOutput; });
+    if (given.count_only || (has_format && given.format != OutputFormat::kSimple)) {
+      return report("ls",
+                    Status::invalid("-0 goes with neither --count-only, -w table nor -w json"));
+    }
+    options.format = OutputFormat::kSimple;
+  }
   return run_get(options, session);
 }
 

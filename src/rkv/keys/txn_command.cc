@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,6 +24,9 @@ namespace rkv::cli {
 namespace {
 
 constexpr const char* kTxnPrompt = "txn> ";
+// Of a file with one transaction, with its comments and empty lines.
+constexpr std::uint64_t kTxnLinesMax = 100'000;
+constexpr std::size_t kTxnTextSizeMax = std::size_t{64} << 20;
 
 // The transaction that `txn` has read; nothing if the user has dropped it.
 using Read = Result<std::optional<client::Transaction>>;
@@ -33,6 +37,7 @@ using Read = Result<std::optional<client::Transaction>>;
 Read read_transaction(LineSource& lines, const std::string& source, bool needs_end) {
   TxnParser parser(source);
   Status first_failure;
+  std::size_t text_size = 0;
   while (!parser.ended() || !needs_end) {
     const Result<std::optional<std::string>> line = lines.next(kTxnPrompt);
     if (!line.ok()) return line.status();
@@ -41,11 +46,18 @@ Read read_transaction(LineSource& lines, const std::string& source, bool needs_e
       if (needs_end) return Status::invalid("the input ends before 'end'");
       break;
     }
+    text_size += line.value()->size();
+    if (!needs_end && (lines.line() > kTxnLinesMax || text_size > kTxnTextSizeMax)) {
+      return Status(StatusCode::kOverLimit,
+                    fmt::format("{} has more than {} lines or {} bytes, which is the limit", source,
+                                kTxnLinesMax, kTxnTextSizeMax));
+    }
     const Status status = parser.take(*line.value());
     if (status.ok()) {
       if (parser.ended() && lines.is_interactive()) break;
     } else if (lines.is_interactive()) {
       write_error(fmt::format("txn: {}; the line is dropped", status.reason()));
+      flush_output();
     } else if (first_failure.ok()) {
       first_failure = status;
     }
@@ -100,6 +112,7 @@ bool has_lines_of_its_own(const Options& options) {
 }
 
 void drop_transaction(LineSource& lines) {
+  if (lines.is_interactive()) flush_output();
   while (true) {
     const Result<std::optional<std::string>> line = lines.next(kTxnPrompt);
     if (!line.ok()) {

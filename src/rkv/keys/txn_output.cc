@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/counted.h"
 #include "base/json.h"
 #include "rkv/io/output.h"
 #include "rkv/keys/entry_output.h"
@@ -67,7 +68,7 @@ Line describe(const Step& step, const StepResult& result) {
     case Step::Kind::kDelRange:
       return {fmt::format("'{}' to {}", key,
                           step.value.empty() ? "the end" : "'" + on_one_line(step.value) + "'"),
-              fmt::format("ok, {} keys removed{}", result.removed,
+              fmt::format("ok, {} removed{}", counted(result.removed, "key"),
                           result.more ? "; there are more" : "")};
   }
   RKV_CHECK(false, "kind of step out of range");

@@ -83,7 +83,7 @@ struct StepWords {
 };
 
 Result<StepWords> split_step(const std::string& name, Words words) {
-  Result<SplitWords> split = split_options(std::move(words));
+  Result<SplitWords> split = split_options(std::move(words), name);
   if (!split.ok()) return split.status();
   for (const GivenOption& given : split.value().options) {
     const bool is_range = given.id == OptionId::kPrefix || given.id == OptionId::kFrom ||

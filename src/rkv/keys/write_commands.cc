@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/counted.h"
 #include "base/json.h"
 #include "base/parse_number.h"
 #include "client/client.h"
@@ -96,7 +97,7 @@ ExitStatus remove_range(const Options& options, const client::Range& range,
   const client::RemoveRangeOutcome outcome = client.delete_range(range, options.call());
   if (!outcome.status.ok()) return report_write("del", outcome.status);
   if (options.format != OutputFormat::kJson) {
-    write_done(fmt::format("ok, {} keys removed\n", outcome.removed));
+    write_done(fmt::format("ok, {} removed\n", counted(outcome.removed, "key")));
     return kExitOk;
   }
   Json object;
@@ -125,13 +126,13 @@ ExitStatus remove_several(const Options& options, client::Client& client) {
       return report_write("del", outcome.status);
     } else {
       return report_write(
-          "del", Status::unknown(fmt::format("{} keys were removed; then {}: {}", removed,
+          "del", Status::unknown(fmt::format("{} removed; then {}: {}", counted(removed, "key"),
                                              on_one_line(key), outcome.status.to_string())));
     }
   }
   const ExitStatus status = missing.empty() ? kExitOk : kExitNotFound;
   if (options.format != OutputFormat::kJson) {
-    write_done(fmt::format("ok, {} keys removed\n", removed));
+    write_done(fmt::format("ok, {} removed\n", counted(removed, "key")));
     return status;
   }
   write_done(json_text({{"removed", removed}, {"missing", std::move(missing)}}, outcome));

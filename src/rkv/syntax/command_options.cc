@@ -179,6 +179,9 @@ Status take_option(const GivenOption& given, Options* options) {
     case OptionId::kReverse:
       options->reverse = true;
       return Status();
+    case OptionId::kNull:
+      options->null_ends_keys = true;
+      return Status();
     case OptionId::kResume:
       options->resume = true;
       return Status();
@@ -214,6 +217,12 @@ Status take_option(const GivenOption& given, Options* options) {
       return Status();
     case OptionId::kLost:
       options->lost = true;
+      return Status();
+    case OptionId::kInit:
+      options->init_file = given.value;
+      return Status();
+    case OptionId::kTimed:
+      options->timed = true;
       return Status();
     case OptionId::kReadsPercent:
     case OptionId::kValueSize:

@@ -51,6 +51,7 @@ struct Options {
   bool keys_only = false;
   bool count_only = false;
   bool reverse = false;
+  bool null_ends_keys = false;
   bool resume = false;
   bool all = false;          // del: every key; status: every column
   bool comments = false;     // load: lines that begin with # are comments
@@ -63,6 +64,9 @@ struct Options {
   LoadFormat load_format = LoadFormat::kNotGiven;
   std::optional<bool> header;  // load: whether the first row of CSV is a header
   bool skip_hidden = false;    // load: leave out names that begin with a dot
+  bool timed = false;        // shell: print a log of the commands
+
+  std::optional<std::string> init_file;  // shell: its commands run first
   BenchOptions bench;
   std::vector<GivenOption> given;  // the options that were given explicitly, for check_options()
 

@@ -40,11 +40,13 @@ rkv get --prefix user/ --limit 10
     CommandSpec{CommandId::kList, Place::kEverywhere, "ls", "list keys", "[PREFIX]", 0, 1, false,
                 "list keys: all, or those that begin with PREFIX",
                 R"(PREFIX is not a pattern: a * in it matches only a *. `rkv get --prefix PREFIX`
-prints the values too.
+prints the values too. With -0 the keys are not escaped, as xargs -0 needs them.
+A key that has a NUL byte is then left out, and the exit status is 7.
 )",
                 R"(rkv ls
 rkv ls user/
 rkv ls --count-only
+rkv ls -0 old/ | xargs -0 -r -n 1000 rkv del --
 )"},
     CommandSpec{CommandId::kDel, Place::kEverywhere, "del", "delete rm remove", "KEY... or a range",
                 0, kKeysMax, false, "remove keys",
@@ -195,7 +197,7 @@ also when it fails or is interrupted, and names those that it could not remove.
 )",
                 ""},
     CommandSpec{CommandId::kCompletion, Place::kCommandLine, "completion", "", "bash|zsh|fish", 1,
-                2, false, "print a script that completes rkv in your shell",
+                3, false, "print a script that completes rkv in your shell",
                 R"(The tab key then completes commands, options, and keys, for which it asks the
 servers. `make install` puts these scripts where the shells find them.
 )",

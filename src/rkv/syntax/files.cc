@@ -86,30 +86,33 @@ Status line_too_long(std::size_t line_max) {
 }
 
 Result<std::optional<std::string>> LineReader::next() {
-  bool is_too_long = false;
   while (true) {
-    const std::size_t end = buffer_.find('\n', searched_);
-    if (end != std::string::npos || ended_) {
-      if (end == std::string::npos && buffer_.empty() && !is_too_long) {
-        return std::optional<std::string>();
-      }
-      std::string line = buffer_.substr(0, end);
-      buffer_.erase(0, end == std::string::npos ? end : end + 1);
-      searched_ = 0;
-      if (!is_too_long && line.size() <= line_max_) return std::optional(std::move(line));
-      return line_too_long(line_max_);
+    const std::size_t end = std::min(buffer_.find('\n', searched_), buffer_.size());
+    const bool has_newline = end < buffer_.size();
+    const std::string_view line = std::string_view(buffer_).substr(begin_, end - begin_);
+    const bool is_skipped = is_skipping_;
+    const bool is_whole = has_newline || (ended_ && !line.empty());
+    searched_ = has_newline ? end + 1 : end;
+    if (is_skipped || is_whole || line.size() > line_max_) {
+      begin_ = searched_;
+      is_skipping_ = !has_newline;
+      if (!is_skipped && line.size() > line_max_) return line_too_long(line_max_);
+      if (!is_skipped) return std::optional<std::string>(line);
+      if (has_newline) continue;
     }
-    if (buffer_.size() > line_max_) {
-      is_too_long = true;
-      buffer_.clear();
-    }
-    searched_ = buffer_.size();
-    buffer_.resize(searched_ + kChunk);
-    const Result<std::size_t> count = input_.read(buffer_.data() + searched_, kChunk);
-    buffer_.resize(searched_ + (count.ok() ? count.value() : 0));
-    if (!count.ok()) return count.status();
-    ended_ = count.value() == 0;
+    if (ended_) return std::optional<std::string>();
+    if (Status status = read_more(); !status.ok()) return status;
   }
+}
+
+Status LineReader::read_more() {
+  buffer_.erase(0, std::exchange(begin_, 0));
+  searched_ = buffer_.size();
+  buffer_.resize(searched_ + kChunk);
+  const Result<std::size_t> count = input_.read(buffer_.data() + searched_, kChunk);
+  buffer_.resize(searched_ + (count.ok() ? count.value() : 0));
+  ended_ = count.ok() && count.value() == 0;
+  return count.status();
 }
 
 Result<std::string> read_all(Input& input, std::size_t size_max) {

@@ -72,14 +72,18 @@ class LineReader {
   LineReader(Input& input, std::size_t line_max) : input_(input), line_max_(line_max) {}
 
   // The next line without its newline, as soon as it has arrived; nothing at the end. A line that
-  // is too long is kOverLimit and is skipped: the next call returns the line after it.
+  // is too long is kOverLimit, without a wait for its end. The next call returns the line after it.
   Result<std::optional<std::string>> next();
 
  private:
+  Status read_more();
+
   Input& input_;
   const std::size_t line_max_;
-  std::string buffer_;        // read and not returned yet
-  std::size_t searched_ = 0;  // there is no newline in this many first bytes of the buffer
+  std::string buffer_;
+  std::size_t begin_ = 0;     // of the bytes in the buffer that are not returned yet
+  std::size_t searched_ = 0;  // there is no newline from begin_ up to here
+  bool is_skipping_ = false;  // the rest of a line that was too long
   bool ended_ = false;
 };
 

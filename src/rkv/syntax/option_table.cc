@@ -20,7 +20,7 @@ struct Written {
   std::optional<std::string> value;
 };
 
-// "-5", "-5.5", "-.5", "-5 %": no option begins with a digit.
+// "-5", "-5.5", "-.5", "-5 %".
 bool is_negative_number(std::string_view text) {
   text.remove_prefix(1);
   if (text.starts_with('.')) text.remove_prefix(1);
@@ -30,6 +30,12 @@ bool is_negative_number(std::string_view text) {
 bool looks_like_option(const Word& word) {
   return !word.literal && word.text.size() > 1 && word.text.front() == '-' &&
          !is_negative_number(word.text);
+}
+
+// `command` is empty before the command.
+bool is_null_option(const Word& word, std::string_view command) {
+  return word == Word{"-0", false} &&
+         (command.empty() || to_command_name(std::string(command), true) == "ls");
 }
 
 template <typename Matches>
@@ -97,6 +103,7 @@ const std::vector<OptionSpec>& option_table() {
       {kKeysOnly, "keys-only", '\0', "", "", "get", true, "without the values"},
       {kCountOnly, "count-only", '\0', "", "", kListings, true, "only how many keys there are"},
       {kReverse, "reverse", '\0', "", "", kListings, true, "from the last key to the first"},
+      {kNull, "null", '0', "", "", "ls", true, "each key as it is, and a NUL byte behind it"},
       {kResume, "resume", '\0', "", "", "dump load", true,
        "continue where an earlier run with it was interrupted"},
       {kAll, "all", '\0', "", "", "del status", true, "del: every key; status: every column"},
@@ -118,6 +125,9 @@ const std::vector<OptionSpec>& option_table() {
        "do not wait until the change is finished; it goes on"},
       {kLost, "lost", '\0', "", "", "member", true,
        "remove, replace: the replica is off, and never comes back"},
+      {kInit, "init", '\0', "FILE", "", "shell", false, "first run the commands of FILE"},
+      {kTimed, "timed", '\0', "", "", "shell", false,
+       "a line for each command: when it began, how long it took, and its result"},
       {kReadsPercent, "reads", '\0', "PERCENT", "", "bench", false,
        "share of gets in a mix; the default is 50"},
       {kValueSize, "value-size", '\0', "BYTES", "", "bench", false, "of each value; 128"},
@@ -159,7 +169,7 @@ bool has_option(const OptionSpec& spec, std::string_view command) {
   return is_found;
 }
 
-Result<SplitWords> split_options(std::vector<Word> words) {
+Result<SplitWords> split_options(std::vector<Word> words, std::string_view command) {
   SplitWords split;
   for (std::size_t i = 0; i < words.size(); ++i) {
     if (!words[i].literal && words[i].text == "--") {
@@ -167,7 +177,9 @@ Result<SplitWords> split_options(std::vector<Word> words) {
                 std::back_inserter(split.rest));
       break;
     }
-    if (!looks_like_option(words[i])) {
+    const std::string_view name =
+        command.empty() && !split.rest.empty() ? split.rest.front().text : command;
+    if (!looks_like_option(words[i]) && !is_null_option(words[i], name)) {
       split.rest.push_back(std::move(words[i]));
       continue;
     }

@@ -33,6 +33,7 @@ enum class OptionId {
   kKeysOnly,
   kCountOnly,
   kReverse,
+  kNull,
   kResume,
   kAll,
   kFormat,
@@ -44,6 +45,8 @@ enum class OptionId {
   kOffline,
   kNoWait,
   kLost,
+  kInit,
+  kTimed,
   kReadsPercent,
   kValueSize,
   kKeys,
@@ -96,6 +99,8 @@ struct SplitWords {
 // value of a short option may also follow its letter. Literal words, a lone "-", and words that
 // begin like a negative number are not options. Options cannot be abbreviated, so that a new option
 // never makes an old command ambiguous. A wrong option is kInvalid with a reason for the user.
-Result<SplitWords> split_options(std::vector<Word> words);
+// -0 is an option of ls only, and a number elsewhere. `command`: that of the words, if they lack
+// it.
+Result<SplitWords> split_options(std::vector<Word> words, std::string_view command = {});
 
 }  // namespace rkv::cli

@@ -399,9 +399,9 @@ class EvaluationTest : public CppUnit::TestFixture {
 
   void incr_over_64_bits_is_refused_as_a_whole() {
     assert_refused(some(), {put("a", "1"), incr("n", INT64_MAX)}, Outcome::kInvalid,
-                   "the value of n is 41, and with 9223372036854775807 more over 64 bits");
+                   "the value of n is 41, and adding 9223372036854775807 overflows 64 bits");
     assert_refused({{"n", {"-2", 1, 1, 1}}}, {incr("n", INT64_MIN)}, Outcome::kInvalid,
-                   "the value of n is -2, and with -9223372036854775808 more over 64 bits");
+                   "the value of n is -2, and adding -9223372036854775808 overflows 64 bits");
   }
 
   void append_over_the_limit_is_refused_as_a_whole() {

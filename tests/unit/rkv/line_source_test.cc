@@ -38,7 +38,8 @@ class LineSourceTest : public CppUnit::TestFixture {
         "1[a]2(" + line_too_long(kLineSizeMax).reason() + "; nothing after it is read)";
     CPPUNIT_ASSERT_EQUAL(expected, read("a\n" + std::string(kLineSizeMax + 1, 'x') + "\nb\n"));
     const std::string half(kLineSizeMax / 2, 'x');
-    CPPUNIT_ASSERT_EQUAL(expected, read("a\n'" + half + "\n" + half + "'\nb\n"));
+    CPPUNIT_ASSERT(read("a\n'" + half + "\n" + half + "'\nb\n")
+                       .starts_with("1[a]2(a quote of line 2 is not closed within "));
   }
 
  private:

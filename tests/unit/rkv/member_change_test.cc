@@ -137,9 +137,11 @@ class MemberChangeTest : public CppUnit::TestFixture {
                      members(7, {voter(1), newcomer(false)}), Status::unavailable("no route"),
                      members(8, {voter(1), newcomer(true)}), members(9, {voter(1), voter(4)})});
     assert_text("ok", wait_for_change({{}, {}, {}}, {kNew, 7}, watch));
-    const std::string nobody = "no member with the change answers";
-    CPPUNIT_ASSERT((watch.shown == Texts{nobody, "replica 4 has not joined yet", nobody,
+    CPPUNIT_ASSERT((watch.shown == Texts{"replica 4 has not joined yet",
                                          "replica 4 receives the state", "replica 4 votes"}));
+    FakeWatch silent(std::deque<Result<client::Members>>(100, Status::unavailable("no route")));
+    CPPUNIT_ASSERT(!wait_for_change({{}, {}, {}}, {kNew, 7}, silent).ok());
+    CPPUNIT_ASSERT((silent.shown == Texts{"no member with the change has answered yet"}));
   }
 
   void waits_until_a_replica_is_replaced() {
