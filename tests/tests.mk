@@ -189,7 +189,7 @@ check-containers: deb
 
 # A program for each target, by clang, with everything that it tests.
 FUZZ_TARGETS := record_stream call_header reply_header connection xdr_types client_results \
-                peer_messages dump_reader text_input
+                peer_messages dump_reader command_files text_input
 FUZZ_TARGETS += $(addprefix load_,lines csv env properties json get any packed)
 FUZZ_CXX ?= clang++
 FUZZ_CC ?= clang
@@ -200,7 +200,9 @@ FUZZ_SANITIZE := -fsanitize=address,undefined -fno-sanitize=function -fno-saniti
 FUZZ_FLAGS := -O1 -g $(INCLUDE) $(FUZZ_SANITIZE) -fsanitize=fuzzer-no-link -pthread
 FUZZ_LIBRARY := $(wildcard src/base/*.cc src/net/*.cc src/rpc/*.cc) \
                 tests/unit/rpc/ledger_service.cc src/kv/command.cc \
-                src/kv/transaction.cc \
+                src/kv/transaction.cc src/kv/range.cc src/rkvd/options_text.cc \
+                $(addprefix src/rkv/,io/line_source.cc keys/txn_parser.cc syntax/selection.cc \
+                  syntax/value_argument.cc) \
                 src/client/server.cc src/client/client_wire.cc src/client/wire_transaction.cc \
                 src/paxos/paxos_messages.cc src/twopc/twopc_messages.cc \
                 src/peers/peer_checks.cc src/rkv/shell_line.cc \

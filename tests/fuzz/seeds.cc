@@ -456,6 +456,25 @@ void add_dumps(Seeds& seeds) {
 
 // ---- text ---------------------------------------------------------------------------------------
 
+void add_command_files(Seeds& seeds) {
+  const std::vector<std::vector<std::string>> texts_by_reader = {
+      {"if version a = 3\nif value b != 'x\ny'\nif exists c\nthen\n put a 1 --prev\n incr n -5\n"
+       "else\n get a\n append l \"\\x00\"\n del --from a --to b\nend\n",
+       "# all\r\nif absent a\r\nif modified a < 2\r\nthen\r\ndel --prefix p\r\n", "put a 1\rend\r"},
+      {"put a 'b\nc'\nls -0 a\ntxn --prev\nget a -w json --timeout 1\nend\nEXIT",
+       "put it's\nget a\n"},
+      {"# one\ndata_dir = \"/srv/a b\" ; here\nid=3\n", "[rkvd]\n", "id = 1\rudp = 'off'\r"},
+      {"a, 10.0.0.1:80 ,::1,[fe80::1%eth0]:9", "http://a:1", "a b", "7411"},
+      {"1 a\r2 [fe80::1%eth0] 1 2 # two\r",
+       "\xef\xbb\xbf"
+       "1 10.0.0.1\r\n"}};
+  for (std::size_t reader = 0; reader < texts_by_reader.size(); ++reader) {
+    for (const std::string& text : texts_by_reader[reader]) {
+      seeds["command_files"].push_back(static_cast<char>(reader) + text);
+    }
+  }
+}
+
 void add_text(Seeds& seeds) {
   std::vector<std::string>& inputs = seeds["text_input"];
   for (const char* file : {"1 127.0.0.1\n2 127.0.0.1 7421 7422\n", "# all\n1\thost-a 1 2 # one\n\n",
@@ -490,6 +509,7 @@ std::map<std::string, std::vector<std::string>> make_seeds() {
   add_peer_messages(seeds);
   add_types(seeds, parts);
   add_dumps(seeds);
+  add_command_files(seeds);
   add_text(seeds);
   add_load_seeds(seeds);
   return seeds;
