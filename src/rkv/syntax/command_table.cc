@@ -163,9 +163,8 @@ rkv member move-leader 2
 )"},
     CommandSpec{CommandId::kShell, Place::kCommandLine, "shell", "", "", 0, 0, false,
                 "run commands from the terminal or a script",
-                R"(All lines share one client and its connections. A script goes on after a failed
-command; its exit status is that of the worst failure, in the order 8, 4, 7, 3,
-5, 6, 2, 1.
+                R"(All lines share one client and its connections. A script goes on after a
+failure, and ends with the worst exit status: 8, 4, 7, 3, 5, 6, 2, then 1.
 
 A line is a command. It may have the options of the command, -w, --timeout,
 --consistency and --max-staleness. '...' and "..." keep blanks in a word. Except

@@ -127,7 +127,7 @@ const std::vector<OptionSpec>& option_table() {
        "remove, replace: the replica is off, and never comes back"},
       {kInit, "init", '\0', "FILE", "", "shell", false, "first run the commands of FILE"},
       {kTimed, "timed", '\0', "", "", "shell", false,
-       "a line for each command: when it began, how long it took, and its result"},
+       "print a log: each command with its time and its result"},
       {kReadsPercent, "reads", '\0', "PERCENT", "", "bench", false,
        "share of gets in a mix; the default is 50"},
       {kValueSize, "value-size", '\0', "BYTES", "", "bench", false, "of each value; 128"},
@@ -159,7 +159,7 @@ const OptionSpec* find_option(std::string_view word) {
     const std::string_view name = word.substr(2, word.find('=') - 2);
     return find_spec([&](const OptionSpec& spec) { return spec.name == name; });
   }
-  if (word.size() < 2 || word.front() != '-') return nullptr;
+  if (word.size() < 2 || word.front() != '-' || word[1] == '\0') return nullptr;
   return find_spec([&](const OptionSpec& spec) { return spec.letter == word[1]; });
 }
 
