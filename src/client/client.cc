@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "base/counted.h"
 #include "base/limits.h"
 #include "net/event_loop.h"
 
@@ -241,8 +242,9 @@ RemoveRangeOutcome Client::delete_range(const Range& range, const CallOptions& o
     static_cast<Outcome&>(outcome) = transacted;
     if (!outcome.status.ok()) {
       if (outcome.removed > 0) {
-        outcome.status = Status::unknown(fmt::format("{} keys were removed; then: {}",
-                                                     outcome.removed, outcome.status.to_string()));
+        outcome.status =
+            Status::unknown(fmt::format("it removed {}; then: {}", counted(outcome.removed, "key"),
+                                        outcome.status.to_string()));
       }
       return outcome;
     }

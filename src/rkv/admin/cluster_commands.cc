@@ -8,7 +8,7 @@
 
 #include "base/json.h"
 #include "client/client.h"
-#include "client/client_id.h"
+#include "client/health.h"
 #include "client/status_query.h"
 #include "kv/transaction.h"
 #include "rkv/admin/status_report.h"
@@ -130,42 +130,22 @@ std::vector<StatusRow> without_hidden(const std::vector<StatusRow>& rows) {
   return rest;
 }
 
-// Checks whether some replica answers a linearizable read now. The key need not exist.
 Status try_to_read(const Options& options, Session& session) {
   const Result<client::Client*> client = session.client();
   if (!client.ok()) return client.status();
-  client::CallOptions call;
-  call.timeout = std::min(options.timeout, kTrialTime);
-  const Status read = client.value()->get("health", call).status;
-  return read.code() == StatusCode::kNotFound ? Status() : read;
+  return client::try_to_read(*client.value(), std::min(options.timeout, kTrialTime));
 }
 
-// Replication forward has no transactions, so this removes a key that does not exist. A full disk
-// takes that, but no put: the replicas are asked about their disks.
-Status try_to_remove(const std::string& key, const Options& options, Session& session) {
-  const Result<std::vector<ReplicaAddress>> replicas = all_replicas(options, session);
-  if (!replicas.ok()) return replicas.status();
-  const std::vector<StatusRow> rows = ask_all(replicas.value(), options);
-  const std::string why = why_no_room(rows);
-  if (!why.empty()) return Status::unavailable(why);
-  const Status removed = session.client().value()->del(key, options.call()).status;
-  return removed.code() == StatusCode::kNotFound ? Status() : removed;
-}
-
-// Checks whether some replica takes a put now, without changing a key. The conditions of the
-// transaction contradict each other, but it is checked, logged and replicated as a put is. The key
-// is random, so that it waits for no lock.
 Status try_to_write(Options options, Session& session) {
   const Result<client::Client*> client = session.client();
   if (!client.ok()) return client.status();
   options.timeout = std::min(options.timeout, kTrialTime);
-  const std::string key = fmt::format("rkv-health-{:016x}", client::draw_client_id());
-  kv::Transaction never;
-  never.compares = {kv::Compare::exists(key), kv::Compare::absent(key)};
-  never.then = {kv::Step::put(key, "")};
-  const Status written = client.value()->transact(never, options.call()).status;
-  const bool is_not_offered = written.code() == StatusCode::kInvalid;
-  return is_not_offered ? try_to_remove(key, options, session) : written;
+  return client::try_to_write(*client.value(), options.timeout, [&] {
+    const Result<std::vector<ReplicaAddress>> replicas = all_replicas(options, session);
+    if (!replicas.ok()) return replicas.status();
+    const std::string why = why_no_room(ask_all(replicas.value(), options));
+    return why.empty() ? Status() : Status::unavailable(why);
+  });
 }
 
 }  // namespace

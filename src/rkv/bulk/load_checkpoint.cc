@@ -24,8 +24,12 @@ bool has_stamp(const Json& json, const FileStamp& stamp) {
 
 }  // namespace
 
-LoadCheckpoint::LoadCheckpoint(const std::string& path, const FileStamp& stamp, std::string cluster)
-    : checkpoint_path_(path + ".loaded"), stamp_(stamp), cluster_(std::move(cluster)) {}
+LoadCheckpoint::LoadCheckpoint(const std::string& path, const FileStamp& stamp, std::string cluster,
+                               std::string form)
+    : checkpoint_path_(path + ".loaded"),
+      stamp_(stamp),
+      cluster_(std::move(cluster)),
+      form_(std::move(form)) {}
 
 Status LoadCheckpoint::read() {
   if (access(checkpoint_path_.c_str(), F_OK) != 0) return Status();
@@ -46,6 +50,9 @@ Status LoadCheckpoint::read() {
     return refused(fmt::format("is about a load into cluster {}, not into this one, {}",
                                printable(*cluster), cluster_));
   }
+  if (find_bytes(json, "form").value_or("") != form_) {
+    return refused("is about a load with another --format or --header");
+  }
   keys_ = *keys;
   return Status();
 }
@@ -54,6 +61,7 @@ Status LoadCheckpoint::note(std::uint64_t keys) {
   return replace_file(checkpoint_path_, to_line(Json{{"rkv_load_place", kLoadCheckpointVersion},
                                                      {"keys", keys},
                                                      {"cluster", cluster_},
+                                                     {"form", form_},
                                                      {"inode", stamp_.inode},
                                                      {"size", stamp_.size},
                                                      {"modified_ns", stamp_.modified_ns}}) +

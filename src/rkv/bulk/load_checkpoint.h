@@ -14,9 +14,11 @@ namespace rkv::cli {
 // record is true by itself, and the last one stays.
 class LoadCheckpoint {
  public:
+  // `form`: the options that say how the file is read; empty: none.
   // `stamp`: of the open file that the keys come from; `path` may name another file later.
   // `cluster`: the id of the cluster that they go to.
-  LoadCheckpoint(const std::string& path, const FileStamp& stamp, std::string cluster);
+  LoadCheckpoint(const std::string& path, const FileStamp& stamp, std::string cluster,
+                 std::string form = {});
 
   // Reads the record, if there is one. kInvalid if it belongs to another file, to this file before
   // it was changed, or to another cluster, which may lack keys that this one has.
@@ -32,6 +34,7 @@ class LoadCheckpoint {
   const std::string checkpoint_path_;  // path of the record
   const FileStamp stamp_;
   const std::string cluster_;
+  const std::string form_;
   std::uint64_t keys_ = 0;
 };
 

@@ -151,6 +151,15 @@ bool describes_file(const Options& options) {
   return options.load_format != LoadFormat::kNotGiven || options.header.has_value();
 }
 
+std::string form_of(const Options& options) {
+  std::string form;
+  for (const auto& [name, format] : kLoadFormats) {
+    if (format == options.load_format) form = name;
+  }
+  if (options.header) form += *options.header ? " with header" : " without header";
+  return form;
+}
+
 // A load in progress: from a source, through a loader, with its progress recorded if --resume is
 // given.
 class Load {
@@ -237,7 +246,7 @@ class Load {
     call.timeout = options_.timeout;
     const Result<client::ReplicaStatus> server = client_.status(false, call);
     if (!server.ok()) return server.status();
-    checkpoint_.emplace(source, stamp_, server.value().cluster.to_string());
+    checkpoint_.emplace(source, stamp_, server.value().cluster.to_string(), form_of(options_));
     if (Status status = checkpoint_->read(); !status.ok()) return status;
     if (checkpoint_->keys() > 0) {
       progress_.erase();

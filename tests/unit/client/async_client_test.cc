@@ -481,7 +481,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
     assert_code(StatusCode::kUnknown, outcome);
     CPPUNIT_ASSERT_EQUAL(std::uint64_t{2}, outcome.removed);
     CPPUNIT_ASSERT(outcome.certainty() == Certainty::kUnknown);
-    CPPUNIT_ASSERT(contains(outcome.status.reason(), "2 keys were removed; then: invalid: "));
+    CPPUNIT_ASSERT(contains(outcome.status.reason(), "it removed 2 keys; then: invalid: "));
     replica.expect({failing(kInvalidOnWire)});
     assert_code(StatusCode::kInvalid, client.delete_range({}));
   }

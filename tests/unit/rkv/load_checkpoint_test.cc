@@ -71,6 +71,7 @@ class LoadCheckpointTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(
         path_ + ".loaded is not about this file as it is now: remove it to start again", reason());
     CPPUNIT_ASSERT(LoadCheckpoint(path_, stamp_of(*file), "c1").read().ok());
+    CPPUNIT_ASSERT(!LoadCheckpoint(path_, stamp_of(*file), "c1", "csv").read().ok());
   }
 
   void does_not_go_on_with_a_file_that_has_changed() {
