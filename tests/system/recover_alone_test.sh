@@ -26,7 +26,7 @@ look_at() {   # id
   expect_status 1 "$RKVD" --recover-alone --data-dir "replicas/$1/data" <<<no
   expect_equal 'stderr' "$error" 'rkvd: not confirmed; nothing changed'
   expect_match 'what it says' "$output" \
-    "^Replica $1 of cluster [0-9a-f]{32}, replication [a-z2]+: ([0-9]+) keys at position ([0-9]+)"
+    "^Replica $1 of cluster [0-9a-f]{32}, replication [a-z2]+: ([0-9]+) keys? at position ([0-9]+)"
   keys=${BASH_REMATCH[1]} position=${BASH_REMATCH[2]}
   expect_equal 'the files after a no' "$(files_of "$1")" "$before"
 }
