@@ -81,7 +81,8 @@ $(call share_unit,src/daemon,$(addprefix src/,api datadir members peers redis rk
   storage transfer wire posix/log_sink.cc))
 $(call share_unit,src/rkv,$(patsubst %/,%,$(wildcard src/rkv/*/)))
 $(call share_unit,src/common,\
-  $(addprefix src/,base client net rpc rpc/rpcbind kv/command.cc kv/range.cc kv/transaction.cc))
+  $(addprefix src/,base client net rpc rpc/rpcbind kv/command.cc kv/lease.cc \
+    kv/range.cc kv/transaction.cc))
 $(call share_unit,src/kv,src/base/dump_format.cc)
 unit = $(or $(UNIT_$(1)/),$(UNIT_$(dir $(1))),$(patsubst %/,%,$(dir $(1))))
 object = $(BUILD)/$(if $(call united,$(1)),unity/$(call unit,$(1)),obj/$(1:.cc=)).o

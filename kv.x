@@ -30,10 +30,10 @@
  *   IPv6 packet. If either is longer, the status is KV_USE_TCP: the call was not run, or it changes
  *   nothing and its result is too long. Every result of PUT and DEL fits.
  * - A client that gets no reply over UDP sends the same bytes again, from the same port. A replica
- *   remembers each PUT, DEL and TXN that it received over UDP, by the sender and all the bytes,
- *   together with the reply. It does not run a copy: the copy gets the reply of the first call,
- *   whatever its status, and no reply while the first call is being run. A client that has a reply
- *   and wants to try again draws another xid.
+ *   remembers each PUT, DEL, TXN, LEASE_GRANT and LEASE_REVOKE that it received over UDP, by the
+ *   sender and all the bytes, together with the reply. It does not run a copy: the copy gets the
+ *   reply of the first call, whatever its status, and no reply while the first call is being run. A
+ *   client that has a reply and wants to try again draws another xid.
  * - A replica forgets such a call 60 seconds after its reply, or when 8192 later calls or 16 MiB of
  *   them have been answered. It forgets all of them when it is restarted. Other replicas never knew
  *   them. A copy that arrives after that, or at another replica, is run. Under replication paxos
@@ -72,6 +72,10 @@ const KV_TXN_KEYS_MAX = 64;         /* keys that one transaction locks */
 const KV_DECISIONS_MAX = 4096;      /* outcomes in one KV_PHASE_TXN_DECIDE */
 const KV_QUERIES_MAX = 512;         /* transactions in one KV_PHASE_TXN_QUERY */
 const KV_IN_DOUBT_MAX = 16;         /* transactions in doubt in one STATUS */
+const KV_WAIT_MS_MAX = 20000;       /* of one WATCH; the stubs of rpcgen wait 25 s for an answer */
+const KV_LEASES_MAX = 1000000;      /* leases in one cluster */
+const KV_LEASE_KEYS_MAX = 10000;    /* keys on one lease */
+const KV_RENEW_MAX = 1024;          /* leases in one LEASE_RENEW */
 
 /* ---- shared by both programs ------------------------------------------------------------- */
 
@@ -90,7 +94,7 @@ case 0x7fffffff:
 /* How a call ended. The numbers up to 8 are also the exit statuses of the rkv command. */
 enum kv_status {
     KV_OK = 0,
-    KV_NOT_FOUND = 1,               /* there is no such key */
+    KV_NOT_FOUND = 1,               /* there is no such key, or no such lease */
     KV_INVALID = 2,                 /* the request is not valid; nothing happened */
     KV_UNAVAILABLE = 3,             /* not possible now, see the reason; nothing happened */
     KV_UNKNOWN = 4,                 /* it may have happened, or may yet */
@@ -113,7 +117,8 @@ enum kv_status {
                                        list again from the beginning. Replication `redis`: the store
                                        has lost writes that the client has seen (`seen`); nothing
                                        happened, and the client may go on from the position in the
-                                       extension of the failure */
+                                       extension of the failure. WATCH, and RANGE at a revision:
+                                       this replica has not kept that history; another one may */
     KV_REMOVED = 16                 /* between replicas: the sender is not a member any more */
 };
 
@@ -122,6 +127,8 @@ typedef opaque kv_value<KV_VALUE_MAX>;
 typedef string kv_reason<KV_REASON_MAX>;
 typedef string kv_host<KV_HOST_MAX>;
 typedef string kv_name<KV_NAME_MAX>;
+typedef unsigned hyper kv_features; /* KV_FEATURE_* */
+typedef unsigned hyper kv_lease_id; /* 0: no lease */
 
 /*
  * Names one write, so that it is applied once even if it is sent several times. `client` is a
@@ -160,6 +167,9 @@ case 1:
                                        arguments is not case 0: as in kv_get_ok and kv_del_ok, for a
                                        later sequential read. Of KV_REVISION_GONE: where the client
                                        may go on, if its call had a `seen` */
+case 2:
+    unsigned hyper oldest;          /* KV_FEATURE_WATCH: of KV_REVISION_GONE from WATCH, or from
+                                       RANGE at a revision: the first revision in the history */
 };
 
 /* Why a call failed: one line for people, and the id of the replica that answered. */
@@ -251,6 +261,8 @@ case 1:
     kv_read_options options;
 case 2:
     void;                           /* KV_LINEARIZABLE; KV_NOT_FOUND carries its position */
+case 3:
+    kv_read_options with_lease;     /* KV_FEATURE_LEASES: as case 1; return the key's lease too */
 };
 
 struct kv_get_args {
@@ -268,11 +280,18 @@ struct kv_revisions {
     unsigned hyper modified;        /* the last write that changed the key */
 };
 
+struct kv_leased {
+    kv_revisions revisions;
+    kv_lease_id lease;
+};
+
 union kv_get_ok_extension switch (unsigned int revision) {
 case 0:
     void;
 case 1:
-    kv_revisions revisions;         /* when the arguments have case 1 */
+    kv_revisions revisions;         /* when the arguments have case 1 or 3 */
+case 2:
+    kv_leased leased;               /* when they have case 3, and the key has a lease */
 };
 
 struct kv_get_ok {
@@ -459,10 +478,19 @@ default:
 
 /* A new replica, whose address KV_MEMBER_ADD has named, shows its disk. It receives the state from
    another member, and gets its vote, by itself. */
+union kv_join_extension switch (unsigned int revision) {
+case 0:
+    void;
+case 1:
+    kv_features features;           /* KV_FEATURE_LEASES. In the arguments: those of the new
+                                       replica, which is KV_DENIED if it lacks one of the level (see
+                                       RAISE_LEVEL). In the answer to such arguments: the level */
+};
+
 struct kv_join_args {
     unsigned int id;                /* its number; 0: that of the only one that is to join */
     opaque disk[KV_DISK_ID_SIZE];   /* all 0: nothing changes, and the answer is the same */
-    kv_extension extension;
+    kv_join_extension extension;
 };
 
 struct kv_join_ok {
@@ -472,7 +500,7 @@ struct kv_join_ok {
     unsigned int lease_ms;          /* it must have the same lease */
     unsigned hyper slot;            /* of the member list */
     kv_member_list list;
-    kv_extension extension;
+    kv_join_extension extension;
 };
 
 union kv_join_result switch (kv_status status) {
@@ -506,6 +534,8 @@ struct kv_peer {
  */
 const KV_FEATURE_FEATURES = 1;      /* since 0.2.0: it has these two counters, and FEATURES */
 const KV_FEATURE_STATE_CHANGES = 2; /* since 0.2.0: STATE_CHANGES */
+const KV_FEATURE_WATCH = 4;         /* since 0.2.0: WATCH, and RANGE at a revision */
+const KV_FEATURE_LEASES = 8;        /* since 0.2.0: LEASE_*, COMPACT and RAISE_LEVEL */
 
 struct kv_counter {
     kv_name name;
@@ -515,8 +545,9 @@ struct kv_counter {
 /*
  * XXH3 with 128 bits, in canonical (big-endian) form, over every key in bytewise order, each as:
  * the key's length (8 bytes, big-endian), the key, its version (8), the value's length (8), the
- * value.
- * Replicas with equal keys, versions and values have equal hashes.
+ * value, and its lease (8) if it has one. Then over every lease in the order of the ids: id, time
+ * to live in ms, and the revision of its last renewal (8 each). Replicas with equal keys, versions,
+ * values and leases have equal hashes.
  */
 struct kv_state_hash {
     opaque hash[KV_STATE_HASH_SIZE];
@@ -677,7 +708,8 @@ enum kv_compare_target {
     KV_COMPARE_VERSION = 2,         /* of a missing key: 0 */
     KV_COMPARE_CREATED = 3,         /* revision that created the key; of a missing key: 0 */
     KV_COMPARE_MODIFIED = 4,        /* revision that changed it last; of a missing key: 0 */
-    KV_COMPARE_VALUE = 5            /* bytewise; a missing key fulfils KV_NOT_EQUAL only */
+    KV_COMPARE_VALUE = 5,           /* bytewise; a missing key fulfils KV_NOT_EQUAL only */
+    KV_COMPARE_LEASE = 6            /* KV_FEATURE_LEASES: its id; of a missing key, or without: 0 */
 };
 
 enum kv_relation {
@@ -708,8 +740,11 @@ enum kv_step_kind {
     KV_STEP_INCR = 4,               /* adds to a signed 64-bit decimal number; a missing key counts
                                        as 0 */
     KV_STEP_APPEND = 5,             /* appends to the value; a missing key is created */
-    KV_STEP_DEL_RANGE = 6           /* removes the keys of a range, at most KV_DEL_RANGE_MAX; at
+    KV_STEP_DEL_RANGE = 6,          /* removes the keys of a range, at most KV_DEL_RANGE_MAX; at
                                        most one such step in a branch */
+    KV_STEP_PUT_LEASED = 7          /* KV_FEATURE_LEASES: a put of a key that ends with a lease. Its
+                                       result is of the kind KV_STEP_PUT. The transaction is
+                                       KV_NOT_FOUND if there is no such lease */
 };
 
 struct kv_step_get {
@@ -721,6 +756,11 @@ struct kv_step_put {
     kv_key key;
     kv_value value;
     bool wants_previous;            /* return the entry that was there before */
+};
+
+struct kv_step_put_leased {
+    kv_step_put put;
+    kv_lease_id lease;              /* not 0 */
 };
 
 struct kv_step_del {
@@ -758,6 +798,8 @@ case KV_STEP_APPEND:
     kv_step_append append;
 case KV_STEP_DEL_RANGE:
     kv_step_del_range del_range;
+case KV_STEP_PUT_LEASED:
+    kv_step_put_leased put_leased;
 };
 
 struct kv_transaction {
@@ -766,12 +808,21 @@ struct kv_transaction {
     kv_step otherwise<KV_STEPS_MAX>;
 };
 
+union kv_transact_extension switch (unsigned int revision) {
+case 0:
+    void;
+case 1:
+    void;                           /* KV_FEATURE_LEASES: return the leases of the entries too */
+case 0x7fffffff:
+    unsigned int never_sent;        /* see kv_extension */
+};
+
 struct kv_transact_args {
     kv_operation_id operation;
     kv_transaction transaction;     /* at most KV_COMMAND_MAX - 64 bytes when encoded */
     kv_read_options options;        /* all 0 if the transaction writes; but under redis it may have
                                        `seen` */
-    kv_extension extension;
+    kv_transact_extension extension;
 };
 
 /* The value, version and revisions of a key. */
@@ -834,10 +885,18 @@ struct kv_steps_result {
     kv_step_result results<KV_STEPS_MAX>;
 };
 
+union kv_transact_ok_extension switch (unsigned int revision) {
+case 0:
+    void;
+case 1:
+    kv_lease_id leases<KV_STEPS_MAX>;   /* if they were wanted, and an entry has one: for each
+                                           result, the lease of its entry */
+};
+
 struct kv_transact_ok {
     kv_steps_result steps;
     unsigned hyper position;        /* as in PUT and GET */
-    kv_extension extension;
+    kv_transact_ok_extension extension;
 };
 
 union kv_transact_result switch (kv_status status) {
@@ -860,6 +919,11 @@ default:
  *
  * Under 2pc and forward the pages have no common revision. Only KV_EVENTUAL is possible there, each
  * page shows the current state of the replica, and any replica may be asked for any page.
+ *
+ * With a revision in the extension, all pages show the state just after that revision. This needs
+ * paxos. The replica reads them from its history (see WATCH) and keeps nothing for the next page,
+ * so any replica may be asked for any page. The read options are not used. A revision that the
+ * cluster has not reached is KV_INVALID, and one that is older than the history KV_REVISION_GONE.
  */
 
 enum kv_range_what {
@@ -870,6 +934,15 @@ enum kv_range_what {
 };
 
 typedef opaque kv_token<KV_TOKEN_MAX>;
+
+union kv_range_extension switch (unsigned int revision) {
+case 0:
+    void;
+case 1:
+    void;                           /* KV_FEATURE_LEASES: return the leases of the entries too */
+case 2:
+    unsigned hyper at;              /* KV_FEATURE_WATCH: the same, and read at this revision */
+};
 
 struct kv_range_args {
     kv_bound first;                 /* empty: from the first key on */
@@ -888,7 +961,7 @@ struct kv_range_args {
     bool one_page;                  /* no other page will be asked for: the replica keeps nothing
                                        for one, and `next` only says whether there are more
                                        entries */
-    kv_extension extension;
+    kv_range_extension extension;
 };
 
 struct kv_range_entry {
@@ -896,17 +969,186 @@ struct kv_range_entry {
     kv_entry entry;
 };
 
+struct kv_range_more {
+    unsigned hyper position;        /* the present revision of this replica */
+    kv_lease_id leases<KV_ENTRIES_MAX>; /* for each entry; empty if none has a lease */
+};
+
+union kv_range_ok_extension switch (unsigned int revision) {
+case 0:
+    void;
+case 1:
+    kv_range_more more;             /* when the arguments have case 2; or case 1, and an entry has a
+                                       lease */
+};
+
 struct kv_range_ok {
     kv_range_entry entries<KV_ENTRIES_MAX>;
     unsigned hyper count;           /* keys that this page covers */
     unsigned hyper revision;        /* the state that this page shows; see `position` in GET */
     kv_token next;                  /* empty: this is the last page */
-    kv_extension extension;
+    kv_range_ok_extension extension;
 };
 
 union kv_range_result switch (kv_status status) {
 case KV_OK:
     kv_range_ok ok;
+default:
+    kv_failure failure;
+};
+
+/* ---- WATCH: wait for changes (KV_FEATURE_WATCH) ----------------------------------------------
+ *
+ * A long poll, over TCP and under paxos only. The answer has all changes of the watched keys from
+ * the revision `from` up to below `next`. They are in the order of their revisions, and of their
+ * keys within one. Call again with `next` and `next_skip`, at any replica: nothing is kept between
+ * two calls. The answer comes with the first change, or after `wait_ms`, or when the replica stops.
+ *
+ * Each replica keeps the latest changes in memory (rkvd --history-mb), and loses most of them when
+ * it restarts. KV_REVISION_GONE says that it lacks some that were asked for; another replica may
+ * have them. A replica that is cut off from its leader answers KV_UNAVAILABLE. One that hangs does
+ * not answer: turn to another one some time after `wait_ms`.
+ */
+
+struct kv_watch_args {
+    kv_bound first;                 /* as in kv_range_args */
+    kv_bound end;
+    bool one_key;                   /* only the key `first`; `end` is empty */
+    unsigned hyper from;            /* the first revision that is wanted. 0: the answer comes at
+                                       once, without events, and `next` is the revision after the
+                                       present */
+    unsigned int skip;              /* events of that revision that the client has: `next_skip` */
+    unsigned int wait_ms;           /* a higher number than KV_WAIT_MS_MAX means that */
+    unsigned int size_max;          /* as in kv_range_args */
+    bool wants_previous;            /* return the entry before each change */
+    bool no_puts;                   /* leave these changes out */
+    bool no_dels;
+    kv_extension extension;
+};
+
+struct kv_event {
+    unsigned hyper revision;
+    kv_key key;
+    kv_entry_if_there entry;        /* not present: the key was removed */
+    kv_lease_id lease;
+    kv_entry_if_there previous;     /* if it was wanted and the key existed */
+    kv_lease_id previous_lease;
+};
+
+struct kv_watch_ok {
+    kv_event events<KV_ENTRIES_MAX>;
+    unsigned hyper next;            /* never below `from` */
+    unsigned int next_skip;         /* not 0: the revision `next` does not fit one answer. This many
+                                       of its events have been sent, the last ones in this answer */
+    unsigned hyper position;        /* the present revision of this replica */
+    kv_extension extension;
+};
+
+union kv_watch_result switch (kv_status status) {
+case KV_OK:
+    kv_watch_ok ok;
+default:
+    kv_failure failure;
+};
+
+/* ---- leases (KV_FEATURE_LEASES) ---------------------------------------------------------------
+ *
+ * A lease ends when it has not been renewed for its time to live (TTL), or when it is revoked. Then
+ * all its keys are removed, at one revision. KV_STEP_PUT_LEASED puts a key on a lease. Any other
+ * put takes it off; an increment and an append leave it there. Leases need paxos.
+ *
+ * A lease never ends early. If all clocks are right within a twelfth, its holder may rely on it for
+ * 11/12 of the TTL, from the moment when it SENT the grant or its last successful renewal. A lease
+ * may end late: its time does not run while the cluster has no leader.
+ *
+ * The first LEASE_GRANT, COMPACT or writing TXN with KV_COMPARE_LEASE raises the level of the
+ * cluster: from then on release 0.1.0 cannot be a member. That call is KV_UNAVAILABLE unless all
+ * members are up and have the feature.
+ */
+
+struct kv_lease_grant_args {
+    kv_operation_id operation;
+    kv_lease_id id;                 /* 0: the cluster chooses one below 2^63. KV_INVALID if it
+                                       exists */
+    unsigned hyper ttl_ms;          /* from a second to ten years */
+    kv_extension extension;
+};
+
+struct kv_lease_revoke_args {
+    kv_operation_id operation;
+    kv_lease_id id;
+    kv_extension extension;
+};
+
+/* Drops the history below a revision, at all replicas. rkv itself never needs this. */
+struct kv_compact_args {
+    unsigned hyper revision;        /* KV_INVALID if the cluster has not reached it */
+    kv_extension extension;
+};
+
+struct kv_number_ok {
+    unsigned hyper number;          /* LEASE_GRANT: the id. LEASE_REVOKE: the number of keys that
+                                       were removed. COMPACT: the highest revision of an earlier
+                                       one */
+    unsigned hyper position;        /* as in PUT */
+    kv_extension extension;
+};
+
+union kv_number_result switch (kv_status status) {
+case KV_OK:
+    kv_number_ok ok;
+default:
+    kv_failure failure;
+};
+
+/* A second copy does no harm, so it has no operation id. */
+struct kv_lease_renew_args {
+    kv_lease_id ids<KV_RENEW_MAX>;
+    kv_extension extension;
+};
+
+struct kv_lease_renew_ok {
+    unsigned hyper ttls_ms<KV_RENEW_MAX>;   /* for each id; 0: there is no such lease */
+    unsigned hyper position;
+    kv_extension extension;
+};
+
+union kv_lease_renew_result switch (kv_status status) {
+case KV_OK:
+    kv_lease_renew_ok ok;
+default:
+    kv_failure failure;
+};
+
+struct kv_lease {
+    kv_lease_id id;
+    unsigned hyper ttl_ms;
+    unsigned hyper left_ms;         /* as this replica counts; the holder must not rely on it */
+    unsigned int keys;              /* their number */
+};
+
+/* A read of one lease, or of a page of all. */
+struct kv_lease_read_args {
+    kv_lease_id id;                 /* of one: KV_NOT_FOUND if there is none. Of all: the page
+                                       begins above this id */
+    bool all;
+    bool wants_keys;                /* of one */
+    kv_bound keys_after;            /* the keys begin above this one */
+    kv_read_options options;
+    kv_extension extension;
+};
+
+struct kv_lease_read_ok {
+    kv_lease leases<KV_ENTRIES_MAX>;    /* in the order of their ids */
+    kv_key keys<KV_LEASE_KEYS_MAX>;     /* in their order, at most KV_PAGE_MAX bytes */
+    bool more;                      /* further leases, or further keys, did not fit */
+    unsigned hyper position;
+    kv_extension extension;
+};
+
+union kv_lease_read_result switch (kv_status status) {
+case KV_OK:
+    kv_lease_read_ok ok;
 default:
     kv_failure failure;
 };
@@ -945,8 +1187,26 @@ enum kv_command_kind {
     KV_COMMAND_TXN = 3,
     KV_COMMAND_EPOCH = 4,           /* made by the cluster itself: begins an epoch, see
                                        kv_operation_id */
-    KV_COMMAND_MEMBERS = 5          /* under replication paxos: the member list from the next slot
+    KV_COMMAND_MEMBERS = 5,         /* under replication paxos: the member list from the next slot
                                        on. Void if the list before it is not the one at `after` */
+    KV_COMMAND_LEVEL = 6,           /* KV_FEATURE_LEASES, as all below: see RAISE_LEVEL */
+    KV_COMMAND_COMPACT = 7,
+    KV_COMMAND_GRANT = 8,
+    KV_COMMAND_RENEW = 9,
+    KV_COMMAND_REVOKE = 10,
+    KV_COMMAND_EXPIRE = 11          /* made by the leader: a revoke that is void if the lease was
+                                       renewed after `renewed` */
+};
+
+struct kv_command_level {
+    kv_features features;           /* the cluster uses these from the next slot on */
+    unsigned hyper members;         /* void unless this is the slot of the member list in force */
+};
+
+struct kv_command_lease {
+    kv_lease_id ids<KV_RENEW_MAX>;  /* one, except for KV_COMMAND_RENEW */
+    unsigned hyper ttl_ms;          /* KV_COMMAND_GRANT; else 0 */
+    unsigned hyper renewed;         /* KV_COMMAND_EXPIRE; else 0 */
 };
 
 struct kv_command_put {
@@ -969,6 +1229,15 @@ case KV_COMMAND_EPOCH:
     unsigned hyper epoch;           /* begins only if it is the next one */
 case KV_COMMAND_MEMBERS:
     kv_member_list members;
+case KV_COMMAND_LEVEL:
+    kv_command_level level;
+case KV_COMMAND_COMPACT:
+    unsigned hyper revision;
+case KV_COMMAND_GRANT:
+case KV_COMMAND_RENEW:
+case KV_COMMAND_REVOKE:
+case KV_COMMAND_EXPIRE:
+    kv_command_lease lease;
 };
 
 struct kv_command_body {
@@ -1652,9 +1921,13 @@ default:
  * FEATURES (KV_FEATURE_FEATURES): a replica asks a peer what it can do, once on each connection.
  * PROC_UNAVAIL means release 0.1.0. No replica sends a peer a new arm or command unless that
  * peer has named its feature.
+ *
+ * RAISE_LEVEL (KV_FEATURE_LEASES) has the same types. The level of a cluster is the set of features
+ * whose commands may be in its log. A replica that wants to raise it checks that all members have
+ * named these features. It then calls this at each of them. A member answers when its data
+ * directory says, durably, that only programs with these features may open it. Then the replica
+ * proposes KV_COMMAND_LEVEL.
  */
-
-typedef unsigned hyper kv_features; /* KV_FEATURE_* */
 
 struct kv_features_args {
     kv_envelope envelope;
@@ -1693,6 +1966,12 @@ program KV_PROG {
         kv_members_result MEMBERS(kv_members_args) = 9;
         kv_change_members_result CHANGE_MEMBERS(kv_change_members_args) = 10;
         kv_join_result JOIN(kv_join_args) = 11;
+        kv_watch_result WATCH(kv_watch_args) = 12;
+        kv_number_result LEASE_GRANT(kv_lease_grant_args) = 13;
+        kv_lease_renew_result LEASE_RENEW(kv_lease_renew_args) = 14;
+        kv_number_result LEASE_REVOKE(kv_lease_revoke_args) = 15;
+        kv_lease_read_result LEASE_READ(kv_lease_read_args) = 16;
+        kv_number_result COMPACT(kv_compact_args) = 17;
     } = 1;
 } = 0x20006b76;
 
@@ -1706,5 +1985,6 @@ program KV_PEER_PROG {
         kv_change_list_result CHANGE_LIST(kv_change_list_args) = 6;
         kv_features_result FEATURES(kv_features_args) = 7;
         kv_state_changes_result STATE_CHANGES(kv_state_changes_args) = 8;
+        kv_features_result RAISE_LEVEL(kv_features_args) = 9;
     } = 1;
 } = 0x20006b77;

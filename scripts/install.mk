@@ -75,6 +75,7 @@ INSTALLED = \
     644:$(BUILD)/rkvd-join.8:$(PREFIX)/share/man/man8/rkvd-join.8 \
     644:kv.x:$(PREFIX)/include/rpcsvc/kv.x \
     644:src/librkv/librkv.h:$(PREFIX)/include/librkv.h \
+    644:src/librkv/librkv_coordination.h:$(PREFIX)/include/librkv_coordination.h \
     644:$(STAGE)/librkv.pc:$(LIBDIR)/pkgconfig/librkv.pc \
     644:$(STATIC_LIBRARY):$(LIBDIR)/librkv.a \
     644:$(SHARED_LIBRARY):$(LIBDIR)/librkv.so.$(VERSION) \

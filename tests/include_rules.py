@@ -95,6 +95,8 @@ def wrong_include(folder, quote, header, sees):
         if folder in OS_FREE and OS_HEADERS.fullmatch(header):
             return f'src/{folder} is free of the operating system: no <{header}>'
         return None
+    if folder == 'librkv' and header == 'librkv.h':
+        return None   # the headers are installed without their folder
     if '/' not in header:
         return f'"{header}" does not say its folder: "folder/file.h"'
     target = header.split('/')[0]

@@ -200,9 +200,10 @@ FUZZ_SANITIZE := -fsanitize=address,undefined -fno-sanitize=function -fno-saniti
 FUZZ_FLAGS := -O1 -g $(INCLUDE) $(FUZZ_SANITIZE) -fsanitize=fuzzer-no-link -pthread
 FUZZ_LIBRARY := $(wildcard src/base/*.cc src/net/*.cc src/rpc/*.cc) \
                 tests/unit/rpc/ledger_service.cc src/kv/command.cc \
-                src/kv/transaction.cc src/kv/range.cc src/rkvd/options_text.cc \
+                src/kv/lease.cc src/kv/transaction.cc src/kv/range.cc src/rkvd/options_text.cc \
                 $(addprefix src/rkv/,io/line_source.cc keys/txn_parser.cc syntax/selection.cc \
                   syntax/value_argument.cc) \
+                src/client/wire_coordination.cc \
                 src/client/server.cc src/client/client_wire.cc src/client/wire_transaction.cc \
                 src/paxos/paxos_messages.cc src/twopc/twopc_messages.cc \
                 src/peers/peer_checks.cc src/rkv/shell_line.cc \

@@ -5,7 +5,10 @@
 #include <string_view>
 
 #include "base/ids.h"
+#include "base/time.h"
 #include "kv/command.h"
+#include "kv/event.h"
+#include "kv/lease.h"
 #include "kv/read_options.h"
 #include "kv/scan.h"
 #include "kv/transaction.h"
@@ -48,6 +51,17 @@ struct Page {
   kv::ReadOptions options;
   bool is_first = true;
   bool is_only = false;  // the client will ask for no other page
+};
+
+struct ReadLeases {
+  kv::LeaseQuery query;
+  kv::ReadOptions options;
+};
+
+// A long poll for changes.
+struct Watch {
+  kv::EventQuery query;
+  Duration wait;
 };
 
 }  // namespace rkv::api

@@ -7,6 +7,24 @@
 #include "base/bytes.h"
 
 namespace rkv::api {
+namespace {
+
+const char* name_of_coordination(kv::Command::Kind kind) {
+  switch (kind) {
+    case kv::Command::Kind::kGrant:
+      return "lease grant";
+    case kv::Command::Kind::kRenew:
+      return "lease renew";
+    case kv::Command::Kind::kRevoke:
+      return "lease revoke";
+    case kv::Command::Kind::kCompact:
+      return "compact";
+    default:
+      return "txn with lease";
+  }
+}
+
+}  // namespace
 
 Requests::Requests(const Cluster& cluster, Backend& backend, WhyClosed why_closed,
                    net::EventLoop& loop, Logger& logger)
@@ -20,6 +38,79 @@ Requests::Requests(const Cluster& cluster, Backend& backend, WhyClosed why_close
 Status Requests::admit(const Caller& /*caller*/) const {
   const std::string_view why = why_closed_();
   return why.empty() ? Status() : Status::unavailable(std::string(why));
+}
+
+void Requests::serve_coordination(replica::Manager& manager, LevelGate& gate) {
+  manager_ = &manager;
+  gate_ = &gate;
+}
+
+// Under 2pc and forward a position means nothing at another replica. Redis can lose writes that it
+// has acknowledged, and so would give a lock to two holders.
+Status Requests::check_coordination(std::string_view what) const {
+  if (manager_ != nullptr) return {};
+  return needs("paxos", what, "use a cluster with that replication", cluster_);
+}
+
+void Requests::coordinate(const Caller& caller, kv::Command command, Coordinated done) {
+  using enum kv::Command::Kind;
+  Status valid = check_coordination(command.kind == kCompact ? "a compaction" : "a lease");
+  if (valid.ok()) valid = rules_.check(command);
+  if (!valid.ok()) return done(valid, {});
+  // Before the level is raised there is no lease, so a call that names one need not raise it.
+  const kv::LeaseId named = command.transaction != nullptr
+                                ? kv::first_lease_of(*command.transaction)
+                            : command.lease != nullptr ? command.lease->ids.front()
+                                                       : 0;
+  const bool may_raise =
+      command.kind != kRenew && command.kind != kRevoke && (command.kind == kGrant || named == 0);
+  TracePtr trace = begin_trace(caller, name_of_coordination(command.kind), kv::lease_name(named));
+  gate_->pass(may_raise, [this, named, command = std::move(command), trace = std::move(trace),
+                          done = std::move(done)](const Status& passed) mutable {
+    if (!passed.ok()) {
+      end_trace(trace, passed);
+      return done(passed.code() == StatusCode::kNotFound ? kv::no_such_lease(named) : passed, {});
+    }
+    propose(
+        command, 0, std::move(trace),
+        [done = std::move(done)](const Status& status, const replica::WriteResult& write) mutable {
+          done(status, write.applied);
+        });
+  });
+}
+
+void Requests::read_leases(const Caller& caller, ReadLeases request, LeasesRead done) {
+  Status valid = check_coordination("a lease");
+  if (valid.ok()) valid = rules_.check(request);
+  if (!valid.ok()) return done(valid, {}, 0);
+  TracePtr trace = begin_trace(caller, "lease read", kv::lease_name(request.query.id));
+  manager_->when_readable(
+      used_options(request.options),
+      [this, query = std::move(request.query), trace = std::move(trace),
+       done = std::move(done)](const Status& current) mutable {
+        const kv::LeasePage page = current.ok() ? manager_->leases(query) : kv::LeasePage();
+        const bool is_missing = current.ok() && !query.all && page.leases.empty();
+        const Status status = is_missing ? kv::no_such_lease(query.id) : current;
+        end_trace(trace, status);
+        done(status, page, manager_->store().applied());
+      });
+}
+
+replica::Watches::Id Requests::watch(const Caller& caller, Watch request,
+                                     replica::Watches::Done done) {
+  Status valid = check_coordination("a watch");
+  if (valid.ok()) valid = rules_.check(request);
+  if (!valid.ok()) {
+    done(valid, {});
+    return 0;
+  }
+  TracePtr trace = begin_trace(caller, "watch", request.query.range.first);
+  return manager_->watch(std::move(request.query), std::min(request.wait, kv::kWatchWaitMax),
+                         [this, trace = std::move(trace), done = std::move(done)](
+                             const Status& status, kv::EventPage&& page) mutable {
+                           end_trace(trace, status);
+                           done(status, std::move(page));
+                         });
 }
 
 Requests::TracePtr Requests::begin_trace(const Caller& caller, const char* name,
@@ -54,6 +145,9 @@ WriteWatch::Kind Requests::kind_of(const kv::Command& command) const {
     using enum kv::Step::Kind;
     return step.kind == kPut || step.kind == kIncr || step.kind == kAppend;
   };
+  if (command.kind >= kv::Command::Kind::kLevel && command.kind != kv::Command::Kind::kGrant) {
+    return WriteWatch::Kind::kOnlyRemoves;
+  }
   const kv::Transaction* const transaction = command.transaction.get();
   const bool only_removes =
       transaction == nullptr

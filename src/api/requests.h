@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "api/backend.h"
+#include "api/level_gate.h"
 #include "api/request.h"
 #include "api/rules.h"
 #include "api/write_watch.h"
@@ -64,6 +65,22 @@ class Requests {
   // The client has the last page of a listing: its state need not be kept.
   void end_listing(const kv::Scan& scan) { backend_.last_page_sent(scan); }
 
+  // Without this, watches, leases and reads at a revision are refused. Both must outlive the
+  // object.
+  void serve_coordination(replica::Manager& manager, LevelGate& gate);
+  Features level() const { return gate_ == nullptr ? 0 : gate_->level(); }
+
+  // A grant, renewal, revoke or compaction, or a transaction that writes and uses leases.
+  using Coordinated = UniqueFunction<void(const Status& status, const kv::Applied& applied)>;
+  void coordinate(const Caller& caller, kv::Command command, Coordinated done);
+  // kNotFound: a query for one lease has found none.
+  using LeasesRead =
+      UniqueFunction<void(const Status& status, const kv::LeasePage& page, Position position)>;
+  void read_leases(const Caller& caller, ReadLeases request, LeasesRead done);
+  // Returns a number for end_watch(); 0 if the request was refused.
+  replica::Watches::Id watch(const Caller& caller, Watch request, replica::Watches::Done done);
+  void end_watch(replica::Watches::Id id) { manager_->end_watch(id); }
+
  private:
   // The line that is logged when a request ends. Null unless the log has the level debug.
   struct Trace {
@@ -75,6 +92,8 @@ class Requests {
   TracePtr begin_trace(const Caller& caller, const char* name, std::string_view key) const;
   void end_trace(const TracePtr& trace, const Status& status) const;
   static std::string_view first_key_of(const kv::Transaction& transaction);
+  // `what`: "a watch", "a lease".
+  Status check_coordination(std::string_view what) const;
   WriteWatch::Kind kind_of(const kv::Command& command) const;
 
   template <typename Done>
@@ -87,6 +106,8 @@ class Requests {
   net::EventLoop& loop_;
   Logger& logger_;
   WriteWatch writes_;
+  replica::Manager* manager_ = nullptr;  // both are null unless coordination is served
+  LevelGate* gate_ = nullptr;
 };
 
 template <typename Done>
@@ -135,10 +156,13 @@ void Requests::read(const Caller& caller, Read request, Done done) {
 
 template <typename Done>
 void Requests::transact(const Caller& caller, Transact request, Done done) {
-  const Status valid = rules_.check(request);
+  const bool uses_leases = kv::uses_leases(*request.transaction);
+  Status valid = uses_leases ? check_coordination("a lease") : Status();
+  if (valid.ok()) valid = rules_.check(request);
   if (!valid.ok()) return done(valid, kv::Applied());
-  TracePtr trace = begin_trace(caller, "txn", first_key_of(*request.transaction));
+  const std::string_view first_key = first_key_of(*request.transaction);
   if (kv::only_reads(*request.transaction)) {
+    TracePtr trace = begin_trace(caller, "txn", first_key);
     return backend_.read(std::move(request.transaction), used_options(request.options),
                          [this, trace = std::move(trace), done = std::move(done)](
                              const Status& read, const kv::Applied& applied) mutable {
@@ -151,8 +175,9 @@ void Requests::transact(const Caller& caller, Transact request, Done done) {
   command.kind = kv::Command::Kind::kTransaction;
   command.operation = request.operation;
   command.transaction = std::move(request.transaction);
+  if (uses_leases) return coordinate(caller, std::move(command), std::move(done));
   propose(
-      command, request.options.seen, std::move(trace),
+      command, request.options.seen, begin_trace(caller, "txn", first_key),
       [done = std::move(done)](const Status& status, const replica::WriteResult& write) mutable {
         done(status, write.applied);
       });
@@ -161,7 +186,8 @@ void Requests::transact(const Caller& caller, Transact request, Done done) {
 template <typename Done>
 void Requests::scan(const Caller& caller, const Page& request, Done done,
                     Backend::ScanWanted is_wanted) {
-  const Status valid = rules_.check(request);
+  Status valid = request.scan.as_of != 0 ? check_coordination("a read at a revision") : Status();
+  if (valid.ok()) valid = rules_.check(request);
   if (!valid.ok()) return done(valid, kv::ScanPage());
   backend_.scan(
       request.scan, !request.is_only, used_options(request.options),

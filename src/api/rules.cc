@@ -70,6 +70,19 @@ Status Rules::check(const Transact& transact) const {
   return Status::invalid("a transaction that writes has no read options: all are 0");
 }
 
+Status Rules::check(const Watch& watch) const {
+  const kv::Range& range = watch.query.range;
+  if (range.is_one_key()) return kv::validate_key(range.first);
+  if (range.end.empty() || range.first < range.end) return {};
+  return Status::invalid("the range is empty: its end is not above its first key");
+}
+
+Status Rules::check(const kv::Command& command) const {
+  const Status status = check_operation(command.operation);
+  if (!status.ok() || command.lease == nullptr) return status;
+  return kv::validate_lease_order(command.kind, *command.lease);
+}
+
 // Where no states are kept, but writes have a total order, one page can still show one state.
 Status Rules::check(const Page& page) const {
   const kv::ReadOptions& options = page.options;
@@ -96,7 +109,7 @@ Status Rules::status_of(const kv::Applied& applied) const {
     case kv::Applied::Outcome::kApplied:
       return {};
     case kv::Applied::Outcome::kNotFound:
-      return {StatusCode::kNotFound, "no such key"};
+      return {StatusCode::kNotFound, applied.result == nullptr ? "no such key" : *applied.result};
     case kv::Applied::Outcome::kExpired:
       return {StatusCode::kExpired,
               "the epoch of the operation id is over: the write was not applied now, and it is "

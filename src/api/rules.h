@@ -20,6 +20,10 @@ class Rules {
   Status check(const Write& write) const;
   Status check(const Read& read) const;
   Status check(const Transact& transact) const;
+  Status check(const ReadLeases& read) const { return check_options(read.options); }
+  Status check(const Watch& watch) const;
+  // For Requests::coordinate(). A transaction is not looked at.
+  Status check(const kv::Command& command) const;
   // The scan is not looked at.
   Status check(const Page& page) const;
 

@@ -9,5 +9,7 @@ namespace rkv {
 
 // The least time that passes on any clock during the true time `span`.
 constexpr Duration by_slow_clock(Duration span) { return span / 12 * 11; }
+// The most time that passes on any clock during the true time `span`.
+constexpr Duration by_fast_clock(Duration span) { return span + span / 12 + Duration{1}; }
 
 }  // namespace rkv

@@ -7,8 +7,10 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <system_error>
 #include <utility>
 
 #include "base/bytes.h"
@@ -56,12 +58,18 @@ struct DumpHash::State {
 DumpHash::DumpHash() : state_(std::make_unique<State>()) { XXH3_128bits_reset(&state_->xxh3); }
 DumpHash::~DumpHash() = default;
 
-void DumpHash::add(std::string_view key, std::string_view value) {
+void DumpHash::add(std::string_view key, std::string_view value, const DumpLease& lease) {
   for (const std::string_view bytes : {key, value}) {
     std::string size;
     append_uint64(size, bytes.size());
     XXH3_128bits_update(&state_->xxh3, size.data(), size.size());
     XXH3_128bits_update(&state_->xxh3, bytes.data(), bytes.size());
+  }
+  if (lease.id != 0) {
+    std::string numbers;
+    append_uint64(numbers, lease.id);
+    append_uint64(numbers, lease.ttl_ms);
+    XXH3_128bits_update(&state_->xxh3, numbers.data(), numbers.size());
   }
   ++keys_;
 }
@@ -76,15 +84,20 @@ void DumpHash::set_header(const Json& fields) {
   const std::map<std::string, Json> by_name(header.get_ref<const Json::object_t&>().begin(),
                                             header.get_ref<const Json::object_t&>().end());
   const std::string text = to_line(Json::object_t(by_name.begin(), by_name.end()));
+  has_leases_ = find_number(header, "rkv_dump") == kDumpVersionWithLeases;
   header_hex_ = to_hex(canonical_bytes(XXH3_128bits(text.data(), text.size())));
 }
 
 std::string dump_header(const Json& fields) { return to_line(with_version(fields)) + "\n"; }
 
-std::string dump_entry(std::string_view key, std::string_view value) {
+std::string dump_entry(std::string_view key, std::string_view value, const DumpLease& lease) {
   Json entry;
   add_bytes(entry, "key", key);
   add_bytes(entry, "value", value);
+  if (lease.id != 0) {
+    entry["lease"] = fmt::format("{:x}", lease.id);
+    entry["ttl_ms"] = lease.ttl_ms;
+  }
   return to_line(entry) + "\n";
 }
 
@@ -137,8 +150,22 @@ Result<std::optional<DumpReader::Entry>> DumpReader::take_json(const Json& json)
   if (key->size() > kKeySizeMax || value->size() > kValueSizeMax) {
     return failure("the key or the value is longer than a key or a value may be");
   }
-  hash_.add(*key, *value);
-  return std::optional(Entry{*std::move(key), *std::move(value)});
+  const Result<DumpLease> lease = lease_of(json);
+  if (!lease.ok()) return lease.status();
+  hash_.add(*key, *value, lease.value());
+  return std::optional(Entry{*std::move(key), *std::move(value), lease.value()});
+}
+
+// Version 1 ignores unknown fields. An edited dump may have lost its header.
+Result<DumpLease> DumpReader::lease_of(const Json& json) const {
+  DumpLease lease;
+  if (!json.contains("ttl_ms") || (header_ != nullptr && !hash_.has_leases())) return lease;
+  const std::string id = find_bytes(json, "lease").value_or("");
+  const auto [end, error] = std::from_chars(id.data(), id.data() + id.size(), lease.id, 16);
+  lease.ttl_ms = find_number(json, "ttl_ms").value_or(0);
+  if (error == std::errc() && end == id.data() + id.size() && lease.id != 0 && lease.ttl_ms != 0)
+    return lease;
+  return failure("the lease or its ttl_ms is wrong");
 }
 
 const Json& DumpReader::header() const {
@@ -170,7 +197,7 @@ Result<DumpRange> DumpReader::range() const {
 Status DumpReader::take_header(const Json& json) {
   const std::optional<std::uint64_t> version = find_number(json, "rkv_dump");
   if (!version) return failure(with_advice("this is not the header of a dump"));
-  if (*version != kFormatVersion) {
+  if (*version != kFormatVersion && *version != kDumpVersionWithLeases) {
     return failure(
         fmt::format("this is version {} of the format, which this rkv does not know", *version));
   }

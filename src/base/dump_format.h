@@ -25,8 +25,18 @@ constexpr std::size_t kDumpLineMax = 6 * (kKeySizeMax + kValueSizeMax) + 256;
 // The most fields and elements in the JSON of one line.
 constexpr std::size_t kDumpLineItemsMax = 256;
 
+// A dump has this version if a key has a lease, so that release 0.1.0 refuses it. Else it has 1.
+constexpr std::uint64_t kDumpVersionWithLeases = 2;
+
+// The lease of a key.
+struct DumpLease {
+  std::uint64_t id = 0;  // in the cluster that was dumped; 0: the key has none
+  std::uint64_t ttl_ms = 0;
+};
+
 // The hashes in the end of a dump. Both are XXH3 with 128 bits. One is over every key and value,
-// each as its length (8 bytes, big-endian) and its bytes. The other one is over the header.
+// each as its length (8 bytes, big-endian) and its bytes, and over the id and the TTL of a lease.
+// The other one is over the header.
 class DumpHash {
  public:
   DumpHash();
@@ -34,7 +44,7 @@ class DumpHash {
   DumpHash(const DumpHash&) = delete;
   DumpHash& operator=(const DumpHash&) = delete;
 
-  void add(std::string_view key, std::string_view value);
+  void add(std::string_view key, std::string_view value, const DumpLease& lease = {});
   std::uint64_t keys() const { return keys_; }
   std::string bytes() const;  // 16, in the canonical order
   std::string hex() const;
@@ -42,17 +52,20 @@ class DumpHash {
   // `fields`: as for dump_header(), or a header that was read. Their order does not matter.
   void set_header(const Json& fields);
   const std::string& header_hex() const { return header_hex_; }  // empty: no header was set
+  // Whether that header has kDumpVersionWithLeases.
+  bool has_leases() const { return has_leases_; }
 
  private:
   struct State;
   std::unique_ptr<State> state_;
   std::uint64_t keys_ = 0;
   std::string header_hex_;
+  bool has_leases_ = false;
 };
 
-// Each line ends with a newline. `fields` follow the version of the format.
+// Each line ends with a newline. `fields` follow the version of the format, or replace it.
 std::string dump_header(const Json& fields);
-std::string dump_entry(std::string_view key, std::string_view value);
+std::string dump_entry(std::string_view key, std::string_view value, const DumpLease& lease = {});
 std::string dump_end(const DumpHash& hash);
 
 // The range that a dump is of: a prefix, or else its bounds. An empty bound is none.
@@ -75,6 +88,7 @@ class DumpReader {
   struct Entry {
     std::string key;
     std::string value;
+    DumpLease lease = {};
   };
 
   // Takes a line without its newline. Returns an entry, or nothing for the header and the end. If
@@ -95,6 +109,7 @@ class DumpReader {
 
  private:
   Result<std::optional<Entry>> take_json(const Json& json);
+  Result<DumpLease> lease_of(const Json& json) const;
   Status take_header(const Json& json);
   Status take_end(const Json& json);
   Status failure(std::string_view what, StatusCode code = StatusCode::kInvalid) const;

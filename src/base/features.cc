@@ -8,7 +8,8 @@ namespace rkv {
 namespace {
 
 // By the number of the bit.
-constexpr std::array<std::string_view, 2> kFeatureNames = {"features", "state-changes"};
+constexpr std::array<std::string_view, 4> kFeatureNames = {"features", "state-changes", "watch",
+                                                           "leases"};
 static_assert(kOwnFeatures >> kFeatureNames.size() == 0, "each feature has a name");
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,6 +15,7 @@
 #include "client/request_check.h"
 #include "client/write_ids.h"
 #include "client/write_session.h"
+#include "kv/command.h"
 
 namespace rkv::client {
 namespace {
@@ -94,7 +96,7 @@ void AsyncClient::State::start(std::unique_ptr<Operation> operation, const Statu
 
 void AsyncClient::State::gave_up(Operation& operation) {
   if (!operations_.is_closed()) {
-    ended(operation, failure_so_far(operation));
+    ended(operation, operation.gone.ok() ? failure_so_far(operation) : operation.gone);
     return;
   }
   const bool in_doubt = operation.effect == Effect::kWrites && operation.may_have_run;
@@ -165,6 +167,35 @@ void AsyncClient::transact(Transaction transaction, TransactDone done, const Cal
 void AsyncClient::range(RangeQuery query, PageDone done, const CallOptions& options) {
   const Status status = check_range(query);
   state_->start(make_range(std::move(query), options, std::move(done)), status);
+}
+
+void AsyncClient::watch(EventQuery query, Duration wait, EventsDone done,
+                        const CallOptions& options) {
+  const Status status = check_watch(query);
+  wait = query.from == 0 ? Duration() : std::clamp(wait, Duration(), kv::kWatchWaitMax);
+  state_->start(make_watch(std::move(query), wait, options, std::move(done)), status);
+}
+
+void AsyncClient::grant(Duration ttl, LeaseId id, NumberDone done, const CallOptions& options) {
+  const Status status = kv::validate_ttl(static_cast<std::uint64_t>(ttl.ms()));
+  state_->start(make_grant(ttl, id, options, std::move(done)), status);
+}
+
+void AsyncClient::renew(std::vector<LeaseId> ids, RenewDone done, const CallOptions& options) {
+  const Status status = kv::validate_lease_order(kv::Command::Kind::kRenew, {ids});
+  state_->start(make_renew(std::move(ids), options, std::move(done)), status);
+}
+
+void AsyncClient::revoke(LeaseId id, NumberDone done, const CallOptions& options) {
+  state_->start(make_revoke(id, options, std::move(done)));
+}
+
+void AsyncClient::read_leases(LeaseQuery query, LeasesDone done, const CallOptions& options) {
+  state_->start(make_read_leases(std::move(query), options, std::move(done)));
+}
+
+void AsyncClient::compact(Position revision, NumberDone done, const CallOptions& options) {
+  state_->start(make_compact(revision, options, std::move(done)));
 }
 
 void AsyncClient::replicas(ReplicasDone done, const CallOptions& options) {

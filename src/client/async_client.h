@@ -46,6 +46,10 @@ class AsyncClient {
   using ReadDone = UniqueFunction<void(ReadOutcome)>;
   using TransactDone = UniqueFunction<void(TransactOutcome)>;
   using PageDone = UniqueFunction<void(PageOutcome)>;
+  using EventsDone = UniqueFunction<void(EventsOutcome)>;
+  using NumberDone = UniqueFunction<void(NumberOutcome)>;
+  using RenewDone = UniqueFunction<void(RenewOutcome)>;
+  using LeasesDone = UniqueFunction<void(LeasesOutcome)>;
   using ReplicasDone = UniqueFunction<void(Result<ReplicaList>)>;
   using StatusDone = UniqueFunction<void(Result<ReplicaStatus>)>;
   using MembersDone = UniqueFunction<void(Result<Members>)>;
@@ -66,6 +70,20 @@ class AsyncClient {
   void transact(Transaction transaction, TransactDone done, const CallOptions& options = {});
   // One page.
   void range(RangeQuery query, PageDone done, const CallOptions& options = {});
+
+  // Watches and leases; kv.x has their rules. They need paxos.
+
+  // One long poll. Its timeout begins after `wait`. kRevisionGone: no server that answers has the
+  // history. Watcher makes a stream of these calls.
+  void watch(EventQuery query, Duration wait, EventsDone done, const CallOptions& options = {});
+  // The number is the id. `id` 0: the cluster chooses it.
+  void grant(Duration ttl, LeaseId id, NumberDone done, const CallOptions& options = {});
+  void renew(std::vector<LeaseId> ids, RenewDone done, const CallOptions& options = {});
+  // The number is that of the removed keys. kNotFound: there is no such lease.
+  void revoke(LeaseId id, NumberDone done, const CallOptions& options = {});
+  void read_leases(LeaseQuery query, LeasesDone done, const CallOptions& options = {});
+  void compact(Position revision, NumberDone done, const CallOptions& options = {});
+
   // The replicas of the cluster, as the first server that answers knows them.
   void replicas(ReplicasDone done, const CallOptions& options = {});
   // The status of the first server that answers. `state_hash`: see ask_status() in status_query.h,

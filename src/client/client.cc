@@ -62,7 +62,7 @@ WriteOutcome del_outcome(WriteOutcome outcome) {
 
 void begin_write(AsyncClient& client, const Step& write, const CallOptions& options,
                  AsyncClient::WriteDone done) {
-  if (write.kind == Step::Kind::kPut && !write.wants_entry) {
+  if (write.kind == Step::Kind::kPut && !write.wants_entry && write.lease == 0) {
     return client.put(write.key, write.value, std::move(done), options);
   }
   const bool is_del = write.kind == Step::Kind::kDel;
@@ -145,6 +145,7 @@ WriteOutcome Client::put(std::string_view key, std::string_view value,
                          const WriteConditions& conditions, const CallOptions& options) {
   if (conditions == WriteConditions{}) return put(key, value, options);
   Step step = Step::put(std::string(key), std::string(value), conditions.wants_previous);
+  step.lease = conditions.lease;
   return write_outcome(transact(one_step(std::move(step), conditions), options));
 }
 
@@ -252,6 +253,52 @@ RemoveRangeOutcome Client::delete_range(const Range& range, const CallOptions& o
     if (!transacted.results.front().more) return outcome;
     outcome.at_once = false;
   }
+}
+
+EventsOutcome Client::watch(const EventQuery& query, Duration wait, const CallOptions& options) {
+  return state_->run<EventsOutcome>([&](AsyncClient& client, AsyncClient::EventsDone done) {
+    client.watch(query, wait, std::move(done), options);
+  });
+}
+
+NumberOutcome Client::grant(Duration ttl, const CallOptions& options) {
+  return state_->run<NumberOutcome>([&](AsyncClient& client, AsyncClient::NumberDone done) {
+    client.grant(ttl, 0, std::move(done), options);
+  });
+}
+
+RenewOutcome Client::renew(LeaseId id, const CallOptions& options) {
+  auto outcome = state_->run<RenewOutcome>([&](AsyncClient& client, AsyncClient::RenewDone done) {
+    client.renew({id}, std::move(done), options);
+  });
+  if (outcome.status.ok() && outcome.ttls.front() == Duration())
+    outcome.status = kv::no_such_lease(id);
+  return outcome;
+}
+
+NumberOutcome Client::revoke(LeaseId id, const CallOptions& options) {
+  return state_->run<NumberOutcome>([&](AsyncClient& client, AsyncClient::NumberDone done) {
+    client.revoke(id, std::move(done), options);
+  });
+}
+
+LeasesOutcome Client::read_leases(LeaseQuery query, const CallOptions& options) {
+  LeasesOutcome all;
+  for (bool more = true; more;) {
+    const auto outcome =
+        state_->run<LeasesOutcome>([&](AsyncClient& client, AsyncClient::LeasesDone done) {
+          client.read_leases(query, std::move(done), options);
+        });
+    static_cast<Outcome&>(all) = outcome;
+    const kv::LeasePage& page = outcome.page;
+    if (!query.all) all.page.leases.clear();
+    all.page.leases.insert(all.page.leases.end(), page.leases.begin(), page.leases.end());
+    all.page.keys.insert(all.page.keys.end(), page.keys.begin(), page.keys.end());
+    more = outcome.status.ok() && page.more;
+    if (more && query.all) query.id = page.leases.back().id;
+    if (more && !query.all) query.keys_after = page.keys.back();
+  }
+  return all;
 }
 
 Result<ReplicaList> Client::replicas(const CallOptions& options) {

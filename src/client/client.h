@@ -24,6 +24,7 @@ struct WriteConditions {
   std::optional<std::uint64_t> if_version;
   std::optional<std::string> if_value;
   bool wants_previous = false;  // return the entry that was there before
+  LeaseId lease = 0;  // of a put: the key ends with this lease. kNotFound if there is no such lease
 
   bool operator==(const WriteConditions&) const = default;
 };
@@ -79,6 +80,15 @@ class Client {
   // has the whole timeout. After a failure `removed` is the number of keys that were certainly
   // removed.
   RemoveRangeOutcome delete_range(const Range& range, const CallOptions& options = {});
+
+  // See AsyncClient.
+  EventsOutcome watch(const EventQuery& query, Duration wait, const CallOptions& options = {});
+  NumberOutcome grant(Duration ttl, const CallOptions& options = {});
+  // kNotFound: there is no such lease.
+  RenewOutcome renew(LeaseId id, const CallOptions& options = {});
+  NumberOutcome revoke(LeaseId id, const CallOptions& options = {});
+  // All pages: every lease, or every key of one. They need not be of one moment.
+  LeasesOutcome read_leases(LeaseQuery query, const CallOptions& options = {});
 
   // The replicas of the cluster, as the first server that answers knows them.
   Result<ReplicaList> replicas(const CallOptions& options = {});

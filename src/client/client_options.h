@@ -25,6 +25,8 @@ struct CallOptions {
   Duration max_staleness{};
   // get: return the revisions too. Transactions and ranges always return them.
   bool wants_revisions = false;
+  // get, transactions and ranges: return the leases of the entries too. get then returns revisions.
+  bool wants_leases = false;
 };
 
 struct ClientOptions {

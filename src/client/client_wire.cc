@@ -21,6 +21,7 @@ static_assert(KV_KEY_MAX == kKeySizeMax && KV_VALUE_MAX == kValueSizeMax);
 // The cases of the extensions of GET, PUT and DEL.
 constexpr u_int kGetWithOptions = 1;
 constexpr u_int kGetWithMissingPosition = 2;
+constexpr u_int kGetWithLease = 3;
 constexpr u_int kPutWithSeen = 1;
 constexpr u_int kDelWithMissingPosition = 1;
 constexpr u_int kDelWithSeen = 2;
@@ -63,11 +64,6 @@ void take_partly(const kv_partly_applied& partly, const std::string& server,
     reason = fmt::format("perhaps not applied at replica {}", list_of(outcome->missing));
   }
   outcome->status = {StatusCode::kPartlyApplied, fmt::format("{} ({})", reason, server)};
-}
-
-Duration duration_of_ms(std::uint64_t ms) {
-  constexpr std::uint64_t kMax = INT64_MAX / 1'000'000;
-  return milliseconds(static_cast<std::int64_t>(std::min(ms, kMax)));
 }
 
 PaxosStatus paxos_of(const kv_paxos_status& wire) {
@@ -123,6 +119,11 @@ WriteOutcome write_outcome(const WriteResult& result, const Ok& ok, const kv_par
 
 }  // namespace
 
+Duration duration_of_ms(std::uint64_t ms) {
+  constexpr std::uint64_t kMax = INT64_MAX / 1'000'000;
+  return milliseconds(static_cast<std::int64_t>(std::min(ms, kMax)));
+}
+
 std::string one_line(const char* text) {
   const std::string_view bytes = text == nullptr ? std::string_view() : text;
   const bool plain = is_text(bytes) && bytes.find_first_of("\t\n") == std::string_view::npos;
@@ -172,6 +173,12 @@ void fill_get(std::string_view key, const ReadOptions& options, bool wants_revis
   args->extension.kv_get_extension_u.options = wire_read_options(options);
 }
 
+void ask_for_lease(kv_get_args* args) {
+  const kv_read_options options = args->extension.kv_get_extension_u.options;
+  args->extension.revision = kGetWithLease;
+  args->extension.kv_get_extension_u.with_lease = options;
+}
+
 void fill_del(const OperationId& operation, std::string_view key, Position seen,
               kv_del_args* args) {
   *args = {};
@@ -206,6 +213,11 @@ ReadOutcome outcome_of(const kv_get_result& result, const std::string& server) {
     const kv_revisions& revisions = ok.extension.kv_get_ok_extension_u.revisions;
     outcome.entry.created = revisions.created;
     outcome.entry.modified = revisions.modified;
+  } else if (ok.extension.revision == 2) {
+    const auto& [revisions, lease] = ok.extension.kv_get_ok_extension_u.leased;
+    outcome.entry.created = revisions.created;
+    outcome.entry.modified = revisions.modified;
+    outcome.entry.lease = lease;
   }
   return outcome;
 }

@@ -30,6 +30,10 @@ struct kv_range_result;
 struct kv_session_result;
 struct kv_members_result;
 struct kv_change_members_result;
+struct kv_watch_result;
+struct kv_number_result;
+struct kv_lease_renew_result;
+struct kv_lease_read_result;
 
 namespace rkv::client {
 
@@ -45,6 +49,8 @@ void fill_put(const OperationId& operation, std::string_view key, std::string_vi
               Position seen, kv_put_args* args);
 void fill_get(std::string_view key, const ReadOptions& options, bool wants_revisions,
               kv_get_args* args);
+// For arguments that were filled with `wants_revisions`.
+void ask_for_lease(kv_get_args* args);
 void fill_del(const OperationId& operation, std::string_view key, Position seen, kv_del_args* args);
 void fill_range(const RangeQuery& query, const ReadOptions& options, kv_range_args* args);
 void fill_change_members(const MemberChange& change, kv_change_members_args* args);
@@ -53,7 +59,7 @@ void fill_change_members(const MemberChange& change, kv_change_members_args* arg
 class TransactArgs {
  public:
   TransactArgs(const OperationId& operation, const Transaction& transaction,
-               const ReadOptions& options);
+               const ReadOptions& options, bool wants_leases = false);
   ~TransactArgs();
   TransactArgs(const TransactArgs&) = delete;
   TransactArgs& operator=(const TransactArgs&) = delete;
@@ -69,6 +75,10 @@ WriteOutcome outcome_of(const kv_del_result& result, const std::string& server);
 ReadOutcome outcome_of(const kv_get_result& result, const std::string& server);
 TransactOutcome outcome_of(const kv_transact_result& result, const std::string& server);
 PageOutcome outcome_of(const kv_range_result& result, const std::string& server);
+EventsOutcome outcome_of(const kv_watch_result& result, const std::string& server);
+NumberOutcome outcome_of(const kv_number_result& result, const std::string& server);
+RenewOutcome outcome_of(const kv_lease_renew_result& result, const std::string& server);
+LeasesOutcome outcome_of(const kv_lease_read_result& result, const std::string& server);
 Result<ReplicaList> replicas_of(const kv_replicas_result& result, const std::string& server);
 Result<ReplicaStatus> status_of(const kv_status_result& result, const std::string& server);
 Result<Session> session_of(const kv_session_result& result, const std::string& server);

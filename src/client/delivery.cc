@@ -52,7 +52,10 @@ void Delivery::send(Operation& operation) {
   if (!server) server = pool_->choose(operation.tried);
   const bool may_give_up =
       !options_.retry_until_deadline && !operation.may_have_run && !operation.was_busy;
-  if ((!server && may_give_up) || would_end_in_doubt(operation)) {
+  // Every server that answers has said that the history is gone.
+  const bool is_gone =
+      !server && !operation.gone.ok() && !std::exchange(operation.was_unavailable, false);
+  if (is_gone || (!server && may_give_up) || would_end_in_doubt(operation)) {
     listener_.gave_up(operation);
     return;
   }
@@ -73,7 +76,8 @@ void Delivery::send(Operation& operation) {
                                                            const Operation::Answer& answer) {
                    // Redis has lost what this client has seen. It goes on from the store's
                    // position, which may be lower: a former primary counts on its own.
-                   const bool is_loss = answer.status.code() == StatusCode::kRevisionGone;
+                   const bool is_loss = answer.status.code() == StatusCode::kRevisionGone &&
+                                        !operation.reads_history;
                    if (is_loss && answer.position != 0 && seen == seen_) seen_ = answer.position;
                    copy_ended(operation, index, outcome, answer);
                  });
@@ -99,6 +103,8 @@ TimePoint Delivery::answer_deadline(const Operation& operation) const {
   const auto left = static_cast<std::int64_t>(servers - operation.tried.size() + 1);
   const Duration share = (operation.deadline - start) / left;
   if (operation.is_slow) return start + share;
+  if (operation.wait != Duration())
+    return std::min(operation.deadline, start + operation.wait + kAnswerTimeout);
   const int doublings = std::min(operation.rounds, kAnswerTimeoutDoublingsMax);
   const Duration longest = kAnswerTimeout * (std::int64_t{1} << doublings);
   // Every server has had its share. From now on a write gets more time: if it is cut off while a
@@ -130,12 +136,28 @@ void Delivery::copy_ended(Operation& operation, ServerPool::Index server,
     listener_.gave_up(operation);
     return;
   }
+  const bool is_older = outcome.error.re_status == RPC_CANTDECODEARGS;
+  if (!std::exchange(operation.is_for_older_server, false) && is_older &&
+      operation.can_forgo_leases()) {
+    operation.is_for_older_server = true;
+    operation.tried.pop_back();
+    operation.first_server = pool_->name(server);
+    send(operation);
+    return;
+  }
+  const bool lacks_features =
+      operation.needs_features && (is_older || outcome.error.re_status == RPC_PROCUNAVAIL);
   std::string reason = outcome.answered() ? answer.status.reason() : outcome.reason;
+  if (lacks_features)
+    reason = pool_->name(server) + " runs an older version without watches and leases: upgrade it";
   std::erase_if(operation.reasons, [server](const auto& each) { return each.server == server; });
   if (!reason.empty()) {
     operation.reasons.push_back({server, std::move(reason), outcome.answered()});
   }
-  if (outcome.answered()) {
+  if (lacks_features) {
+    operation.answerer = {};
+    send(operation);
+  } else if (outcome.answered()) {
     answered(operation, server, answer);
   } else {
     not_answered(operation, server, outcome);
@@ -179,6 +201,7 @@ void Delivery::answered(Operation& operation, ServerPool::Index server,
   const StatusCode code = answer.status.code();
   operation.answerer = {pool_->name(server), pool_->replica(server)};
   operation.was_busy = code == StatusCode::kBusy;
+  operation.was_unavailable |= operation.was_busy || code == StatusCode::kUnavailable;
   pool_->answered(server);
   if (code == StatusCode::kBusy) {
     busy(operation, server);
@@ -196,6 +219,9 @@ void Delivery::answered(Operation& operation, ServerPool::Index server,
   if (code == StatusCode::kUnknown) {
     operation.may_have_run |= is_write;
     is_write ? go_on_in_doubt(operation) : send(operation);
+  } else if (code == StatusCode::kRevisionGone && operation.reads_history) {
+    operation.gone = answer.status;
+    send(operation);
   } else if (code == StatusCode::kExpired && is_write) {
     expired(operation, answer.status);
   } else if (code == StatusCode::kDenied && operation.may_have_run) {

@@ -46,6 +46,8 @@ std::string_view name_of(Compare::Target target) {
       return "created";
     case Compare::Target::kModified:
       return "modified";
+    case Compare::Target::kLease:
+      return "lease";
     case Compare::Target::kValue:
       return "value";
   }

@@ -1,9 +1,11 @@
 #include "client/listing.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "base/limits.h"
+#include "client/request_check.h"
 
 namespace rkv::client {
 
@@ -12,6 +14,7 @@ Listing::Listing(Client& client, Range range, const ListingOptions& options)
   query_.range = std::move(range);
   query_.reverse = options.reverse;
   query_.what = options.keys_only ? RangeWhat::kKeys : RangeWhat::kEntries;
+  query_.revision = options.revision;
   query_.size_max = options.page_size_max;
 }
 
@@ -47,8 +50,10 @@ void Listing::next_page() {
   if (page_.status.ok()) revision_ = page_.position;
 }
 
-CountOutcome count_range(Client& client, const Range& range, const CallOptions& options) {
+CountOutcome count_range(Client& client, const Range& range, const CallOptions& options,
+                         Position revision) {
   RangeQuery query;
+  query.revision = revision;
   query.range = range;
   query.what = RangeWhat::kCount;
   CountOutcome outcome;
@@ -59,6 +64,25 @@ CountOutcome count_range(Client& client, const Range& range, const CallOptions& 
     outcome.count += page.count;
     query.go_on(std::move(page));
   } while (outcome.status.ok() && !query.token.empty());
+  return outcome;
+}
+
+ReadOutcome get_at(Client& client, std::string_view key, Position revision,
+                   const CallOptions& options) {
+  ReadOutcome outcome;
+  outcome.status = check_key(key);
+  if (!outcome.status.ok()) return outcome;
+  RangeQuery query;
+  // No key is longer than the longest, so that one is the only key with its prefix.
+  query.range = key.size() < kKeySizeMax ? Range::of_key(key) : Range::of_prefix(key);
+  query.revision = revision;
+  PageOutcome page = client.range(query, options);
+  static_cast<Outcome&>(outcome) = page;
+  if (!page.entries.empty()) {
+    outcome.entry = std::move(page.entries.front().entry);
+  } else if (page.status.ok()) {
+    outcome.status = {StatusCode::kNotFound, "no such key at revision " + std::to_string(revision)};
+  }
   return outcome;
 }
 

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 #include "base/ids.h"
 #include "base/status.h"
@@ -18,6 +19,7 @@ struct ListingOptions {
   std::uint64_t limit = 0;          // entries in all; 0: no limit
   std::uint32_t page_entries = 0;   // of one page; 0: the highest number allowed
   std::uint32_t page_size_max = 0;  // bytes of one page; 0: the highest number allowed
+  Position revision = 0;            // see RangeQuery
   CallOptions call;                 // for each page
 };
 
@@ -65,6 +67,11 @@ struct CountOutcome : Outcome {
 
   Certainty certainty() const { return certainty_of_read(status); }
 };
-CountOutcome count_range(Client& client, const Range& range, const CallOptions& options = {});
+CountOutcome count_range(Client& client, const Range& range, const CallOptions& options = {},
+                         Position revision = 0);
+
+// Reads a key as it was at a revision. kNotFound: it did not exist then.
+ReadOutcome get_at(Client& client, std::string_view key, Position revision,
+                   const CallOptions& options = {});
 
 }  // namespace rkv::client

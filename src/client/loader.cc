@@ -37,6 +37,7 @@ ClientOptions client_options(const LoaderOptions& options) {
 // sent.
 struct Value {
   std::string bytes;
+  LeaseId lease = 0;
   std::uint64_t puts = 1;                 // number of these puts
   std::uint64_t size_all = bytes.size();  // bytes of their values
 };
@@ -54,7 +55,7 @@ class Loader::State {
   State& operator=(const State&) = delete;
 
   Status start();
-  void put(const std::string& key, std::string value);
+  void put(const std::string& key, std::string value, LeaseId lease);
   void drain() {
     loop_.run_until([this] { return keys_.empty(); }, kNever);
   }
@@ -113,7 +114,7 @@ void Loader::State::adapt_window(std::size_t size, TimePoint begun) {
   }
 }
 
-void Loader::State::put(const std::string& key, std::string value) {
+void Loader::State::put(const std::string& key, std::string value, LeaseId lease) {
   Status status = check_key(key);
   if (status.ok()) status = check_value(value);
   const std::size_t size = key.size() + value.size();
@@ -128,9 +129,9 @@ void Loader::State::put(const std::string& key, std::string value) {
   bytes_ += size;
   const auto [place, is_new] = keys_.try_emplace(key);
   if (is_new) {
-    begin(key, {std::move(value)});
+    begin(key, {std::move(value), lease});
   } else {
-    hold_back(key, {std::move(value)}, &place->second);
+    hold_back(key, {std::move(value), lease}, &place->second);
   }
   ++bunch_calls_;
   bunch_bytes_ += size;
@@ -140,11 +141,15 @@ void Loader::State::put(const std::string& key, std::string value) {
 void Loader::State::begin(const std::string& key, Value value) {
   const std::size_t size = key.size() + value.bytes.size();
   std::string bytes = std::exchange(value.bytes, {});
-  client_.put(
-      key, std::move(bytes),
-      [this, key, value, size, begun = net::EventLoop::read_clock()](const WriteOutcome& outcome) {
-        if (!stopping_) ended(key, value, size, begun, outcome.status);
-      });
+  auto done = [this, key, value, size,
+               begun = net::EventLoop::read_clock()](const Outcome& outcome) {
+    const bool has_expired = outcome.status.code() == StatusCode::kNotFound;
+    if (!stopping_) ended(key, value, size, begun, has_expired ? Status() : outcome.status);
+  };
+  if (value.lease == 0) return client_.put(key, std::move(bytes), std::move(done));
+  Transaction transaction{{}, {Step::put(key, std::move(bytes))}, {}};
+  transaction.then.front().lease = value.lease;
+  client_.transact(std::move(transaction), std::move(done));
 }
 
 // Keeps the value until the present put of this key has ended. One value is enough: a
@@ -211,7 +216,9 @@ Loader::Loader(const std::vector<Server>& servers, const LoaderOptions& options,
 Loader::~Loader() = default;
 
 Status Loader::start() { return state_->start(); }
-void Loader::put(const std::string& key, std::string value) { state_->put(key, std::move(value)); }
+void Loader::put(const std::string& key, std::string value, LeaseId lease) {
+  state_->put(key, std::move(value), lease);
+}
 void Loader::drain() { state_->drain(); }
 bool Loader::gave_up() const { return state_->gave_up(); }
 Position Loader::seen() const { return state_->seen(); }

@@ -11,6 +11,7 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "client/client_options.h"
+#include "client/results.h"
 #include "client/server.h"
 
 namespace rkv::client {
@@ -58,7 +59,8 @@ class Loader {
   Status start();
 
   // Begins a put; waits while the window is full. A key or value over its limit fails at once.
-  void put(const std::string& key, std::string value);
+  // If its lease has ended, the put counts as stored: the key would be gone by now.
+  void put(const std::string& key, std::string value, LeaseId lease = 0);
 
   // Waits until every put has ended.
   void drain();

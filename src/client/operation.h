@@ -60,6 +60,10 @@ class Operation {
   // True if a copy without an answer makes the outcome unknown.
   virtual bool can_end_in_doubt() const { return effect == Effect::kWrites; }
 
+  // True if it can be sent without the extension that asks for leases. Release 0.1.0 does not know
+  // that, and has no leases.
+  virtual bool can_forgo_leases() const { return false; }
+
   const Effect effect;
   const std::size_t size;  // bytes of keys and values
   const CallOptions options;
@@ -81,10 +85,18 @@ class Operation {
   std::vector<ServerPool::Index> tried;  // in this round
   std::string first_server;              // the server to try first; empty: any
   bool is_of_first_server = false;       // no other server can execute it, even if that one is busy
+  bool is_for_older_server = false;      // the next copy forgoes leases
+  bool needs_features = false;           // release 0.1.0 cannot execute it
+  Duration wait;                         // for which a server may hold it back on purpose
+  // Set if it reads the history, of which each server has another amount.
+  bool reads_history = false;
+  Status gone;                   // a server has not kept that history
+  bool was_unavailable = false;  // in this round, a server that may have kept it could not serve
   // The latest reason of each server why the operation did not end there.
   std::vector<Reason> reasons;
 
  protected:
+  bool asks_for_leases() const { return options.wants_leases && !is_for_older_server; }
   ReadOptions read_options(Position seen) const {
     return {options.consistency, seen, options.max_staleness};
   }

@@ -42,7 +42,7 @@ Operation& OperationTable::add(std::unique_ptr<Operation> operation) {
   Operation& taken = *operation;
   const Duration timeout = taken.options.timeout;
   taken.begun = net::EventLoop::read_clock();
-  taken.deadline = taken.begun + (timeout.ns > 0 ? timeout : options_.timeout);
+  taken.deadline = taken.begun + taken.wait + (timeout.ns > 0 ? timeout : options_.timeout);
   operations_.emplace(&taken, std::move(operation));
   return taken;
 }

@@ -9,12 +9,10 @@
 #include "base/xdr.h"
 #include "client/client_wire.h"
 #include "client/history_recorder.h"
+#include "client/outcome_operation.h"
 
 namespace rkv::client {
 namespace {
-
-template <typename Args, typename Results>
-using Routine = rpc::Procedure<Args, Results>;
 
 constexpr Routine<kv_put_args, kv_put_result> kPut = {KV_PROG, KV_V1, PUT, xdr_kv_put_args,
                                                       xdr_kv_put_result};
@@ -36,58 +34,6 @@ constexpr Routine<kv_change_members_args, kv_change_members_result> kChangeMembe
     KV_PROG, KV_V1, CHANGE_MEMBERS, xdr_kv_change_members_args, xdr_kv_change_members_result};
 constexpr Routine<kv_session_args, kv_session_result> kSession = {
     KV_PROG, KV_V1, SESSION, xdr_kv_session_args, xdr_kv_session_result};
-
-// An operation whose callback gets an outcome of this type.
-template <typename T>
-class OutcomeOperation : public Operation {
- public:
-  using Done = UniqueFunction<void(T)>;
-  OutcomeOperation(Effect what, std::size_t bytes, const CallOptions& how, Done done)
-      : Operation(what, bytes, how), done_(std::move(done)) {}
-
-  void end(const Status& status, const Answerer& from) override {
-    T outcome = take(status, from);
-    done_(std::move(outcome));
-  }
-
- protected:
-  // Makes a call and converts its result with outcome_of().
-  template <typename Args, typename Results>
-  void send_call(rpc::CallChannel& channel, const Routine<Args, Results>& routine, const Args& args,
-                 TimePoint until, CopyDone done) {
-    channel.call<Args, Results>(routine, args, until,
-                                [this, server = &channel.name(), done = std::move(done)](
-                                    const rpc::CallOutcome& outcome, Results& result) {
-                                  if (!outcome.answered()) {
-                                    done(outcome, {});
-                                    return;
-                                  }
-                                  answer_ = outcome_of(result, *server);
-                                  check(answer_);
-                                  done(outcome, {answer_.status, answer_.position});
-                                });
-  }
-
-  // Turns an answer that does not match the request into a failure.
-  virtual void check(T&) const {}
-  // Fills in fields that follow from the request, with or without an answer.
-  virtual void complete(T&) const {}
-  const T& answer() const { return answer_; }
-
- private:
-  T take(const Status& status, const Answerer& from) {
-    T outcome;
-    if (!from.server.empty()) outcome = std::move(answer_);
-    outcome.status = status;
-    outcome.server = from.server;
-    outcome.replica = from.replica;
-    complete(outcome);
-    return outcome;
-  }
-
-  Done done_;
-  T answer_;
-};
 
 class PutOperation final : public OutcomeOperation<WriteOutcome> {
  public:
@@ -138,12 +84,14 @@ class GetOperation final : public OutcomeOperation<ReadOutcome> {
   void send(rpc::CallChannel& channel, const OperationId&, Position seen, TimePoint until,
             CopyDone done) override {
     kv_get_args args;
-    fill_get(key_, read_options(seen), options.wants_revisions, &args);
+    fill_get(key_, read_options(seen), options.wants_revisions || options.wants_leases, &args);
+    if (asks_for_leases()) ask_for_lease(&args);
     send_call(channel, kGet, args, until, std::move(done));
   }
   void record(HistoryRecorder& recorder, const HistoryRecorder::Call& call) const override {
     recorder.get(call, key_, options.consistency, answer());
   }
+  bool can_forgo_leases() const override { return options.wants_leases; }
 
  private:
   const std::string key_;
@@ -154,17 +102,21 @@ class TransactOperation final : public OutcomeOperation<TransactOutcome> {
   TransactOperation(Transaction transaction, const CallOptions& how, Done done)
       : OutcomeOperation(kv::only_reads(transaction) ? Effect::kReads : Effect::kWrites,
                          xdr::size_of(transaction), how, std::move(done)),
-        transaction_(std::move(transaction)) {}
+        transaction_(std::move(transaction)) {
+    needs_features = kv::uses_leases(transaction_);
+  }
 
   void send(rpc::CallChannel& channel, const OperationId& id, Position seen, TimePoint until,
             CopyDone done) override {
     const TransactArgs args(effect == Effect::kReads ? OperationId{} : id, transaction_,
-                            read_options(seen));
+                            read_options(seen), asks_for_leases() || needs_features);
     send_call(channel, kTransact, args.args(), until, std::move(done));
   }
   void record(HistoryRecorder& recorder, const HistoryRecorder::Call& call) const override {
-    recorder.transact(call, transaction_, options.consistency, answer());
+    // The format of a history has no leases.
+    if (!needs_features) recorder.transact(call, transaction_, options.consistency, answer());
   }
+  bool can_forgo_leases() const override { return options.wants_leases && !needs_features; }
 
  private:
   void complete(TransactOutcome& outcome) const override {
@@ -192,7 +144,8 @@ class RangeOperation final : public OutcomeOperation<PageOutcome> {
                          query.range.first.size() + query.range.end.size() + query.token.size(),
                          how, std::move(done)),
         query_(std::move(query)) {
-    if (query_.token.empty()) return;
+    needs_features = reads_history = query_.revision != 0;
+    if (query_.token.empty() || reads_history) return;
     first_server = query_.server;
     is_of_first_server = true;
   }
@@ -201,11 +154,13 @@ class RangeOperation final : public OutcomeOperation<PageOutcome> {
             CopyDone done) override {
     kv_range_args args;
     fill_range(query_, read_options(seen), &args);
+    if (asks_for_leases() && !reads_history) args.extension.revision = 1;
     send_call(channel, kRange, args, until, std::move(done));
   }
   void record(HistoryRecorder& recorder, const HistoryRecorder::Call& call) const override {
-    recorder.list(call, query_, options.consistency, answer());
+    if (!reads_history) recorder.list(call, query_, options.consistency, answer());
   }
+  bool can_forgo_leases() const override { return options.wants_leases && !needs_features; }
 
  private:
   const RangeQuery query_;

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "client/async_client.h"
 #include "client/operation.h"
@@ -30,5 +31,19 @@ std::unique_ptr<Operation> make_change_members(MemberChange change, const CallOp
                                                AsyncClient::ChangeMembersDone done);
 std::unique_ptr<Operation> make_session(const CallOptions& options,
                                         UniqueFunction<void(Result<Session>)> done);
+
+// coordination_operations.cc
+std::unique_ptr<Operation> make_watch(EventQuery query, Duration wait, const CallOptions& options,
+                                      AsyncClient::EventsDone done);
+std::unique_ptr<Operation> make_grant(Duration ttl, LeaseId id, const CallOptions& options,
+                                      AsyncClient::NumberDone done);
+std::unique_ptr<Operation> make_renew(std::vector<LeaseId> ids, const CallOptions& options,
+                                      AsyncClient::RenewDone done);
+std::unique_ptr<Operation> make_revoke(LeaseId id, const CallOptions& options,
+                                       AsyncClient::NumberDone done);
+std::unique_ptr<Operation> make_read_leases(LeaseQuery query, const CallOptions& options,
+                                            AsyncClient::LeasesDone done);
+std::unique_ptr<Operation> make_compact(Position revision, const CallOptions& options,
+                                        AsyncClient::NumberDone done);
 
 }  // namespace rkv::client

@@ -26,6 +26,7 @@ struct RangeQuery {
   // No further page will be asked for, so the server keeps nothing for one. Then `next` of the
   // answer is not a token: it only tells whether there are more entries.
   bool one_page = false;
+  Position revision = 0;  // not 0: read the state at this revision, at any server that has it
   // For the history: the last key of the pages before; empty: not known.
   std::string behind;
 

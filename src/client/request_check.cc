@@ -34,6 +34,13 @@ Status check_range(const RangeQuery& query) {
   return Status();
 }
 
+Status check_watch(const EventQuery& query) {
+  if (query.range.is_one_key()) return check_key(query.range.first);
+  RangeQuery bounds;
+  bounds.range = query.range;
+  return check_range(bounds);
+}
+
 Status check_transaction(const Transaction& transaction) {
   if (transaction.then.empty() && transaction.otherwise.empty()) {
     return Status::invalid("the transaction has no step, it needs at least one");

@@ -13,6 +13,7 @@ namespace rkv::client {
 // at the server.
 Status check_key(std::string_view key);
 Status check_value(std::string_view value);
+Status check_watch(const EventQuery& query);
 Status check_range(const RangeQuery& query);
 // kInvalid if it has no step, else the result of kv::validate_transaction() and kv::fits_command().
 Status check_transaction(const Transaction& transaction);

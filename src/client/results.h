@@ -11,6 +11,8 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "kv/entry.h"
+#include "kv/event.h"
+#include "kv/lease.h"
 #include "kv/state_hash.h"
 #include "kv/transaction.h"
 
@@ -21,6 +23,10 @@ namespace rkv::client {
 // replicas.
 using kv::Compare;
 using kv::Entry;
+using kv::Event;
+using kv::EventQuery;
+using kv::LeaseId;
+using kv::LeaseQuery;
 using kv::StateHash;
 using kv::Step;
 using kv::StepResult;
@@ -105,8 +111,30 @@ struct PageOutcome : Outcome {
   std::vector<RangeEntry> entries;
   std::uint64_t count = 0;  // of the keys that this page covers
   std::string next;         // for RangeQuery::token; empty: this is the last page
+  Position present = 0;     // with RangeQuery::revision: the present one at that server
 
   Certainty certainty() const { return certainty_of_read(status); }
+};
+
+// One answer of WATCH; kv_watch_ok in kv.x.
+struct EventsOutcome : Outcome {
+  std::vector<Event> events;
+  Position next = 0;
+  std::uint32_t next_skip = 0;
+  Position oldest = 0;  // kRevisionGone: where the history of the last server asked begins
+};
+
+// The outcome of a grant, a revoke or a compaction; kv_number_ok in kv.x.
+struct NumberOutcome : Outcome {
+  std::uint64_t number = 0;
+};
+
+struct RenewOutcome : Outcome {
+  std::vector<Duration> ttls;  // on success: for each lease; 0: there is no such lease
+};
+
+struct LeasesOutcome : Outcome {
+  kv::LeasePage page;
 };
 
 // The answer to SESSION.

@@ -3,11 +3,13 @@
 #include <kv.h>
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "base/ids.h"
 #include "base/status.h"
+#include "base/time.h"
 #include "client/results.h"
 #include "kv/read_options.h"
 #include "rpc/xdr_stream.h"
@@ -31,6 +33,9 @@ inline std::string bytes_of(const char* data, u_int size) {
 // Makes a text from a server printable: one line without control characters.
 std::string one_line(const char* text);
 
+// Cut to what a Duration holds.
+Duration duration_of_ms(std::uint64_t ms);
+
 using rpc::number_of;
 
 inline kv_operation_id wire_operation(const OperationId& operation) {
@@ -46,5 +51,6 @@ void take_failure(int status, const kv_failure& failure, const std::string& serv
                   Outcome* outcome);
 
 Entry entry_of(const kv_entry& entry);
+std::optional<Entry> entry_if_there(const kv_entry_if_there& wire);
 
 }  // namespace rkv::client

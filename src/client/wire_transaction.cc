@@ -50,7 +50,12 @@ kv_step wire_step(const Step& step) {
       arms.get = {key, wants_entry};
       return wire;
     case Step::Kind::kPut:
-      arms.put = {key, value, wants_entry};
+      if (step.lease == 0) {
+        arms.put = {key, value, wants_entry};
+      } else {
+        wire.kind = KV_STEP_PUT_LEASED;
+        arms.put_leased = {{key, value, wants_entry}, step.lease};
+      }
       return wire;
     case Step::Kind::kDel:
       arms.del = {key, wants_entry};
@@ -67,11 +72,6 @@ kv_step wire_step(const Step& step) {
       return wire;
   }
   RKV_CHECK(false, "kind of step out of range");
-}
-
-std::optional<Entry> entry_if_there(const kv_entry_if_there& wire) {
-  if (wire.present == 0) return std::nullopt;
-  return entry_of(wire.kv_entry_if_there_u.entry);
 }
 
 StepResult step_result_of(const kv_step_result& wire) {
@@ -135,6 +135,11 @@ Entry entry_of(const kv_entry& entry) {
           entry.revisions.created, entry.revisions.modified};
 }
 
+std::optional<Entry> entry_if_there(const kv_entry_if_there& wire) {
+  if (wire.present == 0) return std::nullopt;
+  return entry_of(wire.kv_entry_if_there_u.entry);
+}
+
 struct TransactArgs::State {
   std::vector<kv_compare> compares;
   std::vector<kv_step> then;
@@ -143,13 +148,14 @@ struct TransactArgs::State {
 };
 
 TransactArgs::TransactArgs(const OperationId& operation, const Transaction& transaction,
-                           const ReadOptions& options)
+                           const ReadOptions& options, bool wants_leases)
     : state_(std::make_unique<State>()) {
   for (const Compare& each : transaction.compares) state_->compares.push_back(wire_compare(each));
   for (const Step& each : transaction.then) state_->then.push_back(wire_step(each));
   for (const Step& each : transaction.otherwise) state_->otherwise.push_back(wire_step(each));
   kv_transact_args& args = state_->args;
   args.operation = wire_operation(operation);
+  args.extension.revision = wants_leases ? 1 : 0;
   args.transaction.compares = {static_cast<u_int>(state_->compares.size()),
                                state_->compares.data()};
   args.transaction.then = {static_cast<u_int>(state_->then.size()), state_->then.data()};
@@ -177,6 +183,7 @@ void fill_range(const RangeQuery& query, const ReadOptions& options, kv_range_ar
   args->options = wire_read_options(options);
   refer(query.token, &args->token.kv_token_val, &args->token.kv_token_len);
   args->one_page = query.one_page ? TRUE : FALSE;
+  if (query.revision != 0) args->extension = {2, {query.revision}};
 }
 
 TransactOutcome outcome_of(const kv_transact_result& result, const std::string& server) {
@@ -191,6 +198,10 @@ TransactOutcome outcome_of(const kv_transact_result& result, const std::string& 
   outcome.succeeded = ok.steps.succeeded != 0;
   for (u_int i = 0; i < ok.steps.results.results_len; ++i) {
     outcome.results.push_back(step_result_of(ok.steps.results.results_val[i]));
+  }
+  if (ok.extension.revision == 1) {
+    const auto& leases = ok.extension.kv_transact_ok_extension_u.leases;
+    kv::set_leases({leases.leases_val, leases.leases_len}, outcome.results);
   }
   return outcome;
 }
@@ -208,6 +219,13 @@ PageOutcome outcome_of(const kv_range_result& result, const std::string& server)
     const kv_range_entry& each = ok.entries.entries_val[i];
     outcome.entries.push_back(
         {bytes_of(each.key.kv_key_val, each.key.kv_key_len), entry_of(each.entry)});
+  }
+  if (ok.extension.revision == 1) {
+    const auto& [present, leases] = ok.extension.kv_range_ok_extension_u.more;
+    outcome.present = present;
+    for (u_int i = 0; i < std::min(leases.leases_len, ok.entries.entries_len); ++i) {
+      outcome.entries[i].entry.lease = leases.leases_val[i];
+    }
   }
   outcome.count = ok.count;
   outcome.position = ok.revision;

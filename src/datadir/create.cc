@@ -22,6 +22,7 @@ Status restore_state(const DataOptions& options, ReplicaFiles& files) {
   if (!hash.ok()) return hash.status();
   Identity identity = files.identity();
   identity.cluster = restored_cluster(identity.cluster, hash.value());
+  identity.level = store.coordination().marks().level;
   files.set_identity(identity);
   const Status status = store.put_metadata(kRestoredKey, hash.value());
   if (!status.ok()) return status;

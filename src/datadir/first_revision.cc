@@ -49,6 +49,8 @@ void begin_at_revision(storage::RocksStore& store, Position first,
   kv::OtherChanges others;
   others.epoch = std::max(first >> kRevisionsPerEpochShift, store.epoch() + kEpochsToExpire);
   others.members = std::move(members);
+  // A watcher of the old cluster must learn that it has missed changes, also one of a single key.
+  others.marks = kv::StateMarks{store.coordination().marks().level, first};
   store.visit_replies([&others](const kv::ReplyId& id, const kv::Reply& /*reply*/) {
     others.replies.push_back({id, std::nullopt});
   });

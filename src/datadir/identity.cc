@@ -16,6 +16,7 @@ constexpr std::uint32_t kFormatWithDisk = 2;
 constexpr std::uint32_t kFormatRecovered = 3;    // also has log_cluster
 constexpr std::uint32_t kFormatWithMembers = 4;  // says of both of them whether they are there
 constexpr std::uint32_t kFormatRecovering = 5;   // recovering_to, and then one of the other formats
+constexpr std::uint32_t kFormatWithLevel = 6;    // level, and then one of the other formats
 constexpr std::uint32_t kSingleReplicaId = 1;
 
 Status wrong_directory(const DataOptions& options, const std::string& what) {
@@ -61,6 +62,10 @@ Status check_coordinator(const Identity& identity, const DataOptions& options) {
 
 std::string Identity::encode() const {
   std::string bytes;
+  if (level != 0) {
+    append_uint32(bytes, kFormatWithLevel);
+    append_uint64(bytes, level);
+  }
   if (recovering_to != 0) {
     append_uint32(bytes, kFormatRecovering);
     append_uint64(bytes, recovering_to);
@@ -90,6 +95,14 @@ Result<Identity> Identity::decode(std::string_view bytes) {
   XdrReader reader(bytes);
   std::uint32_t format = reader.read_uint32();
   Identity identity;
+  if (format == kFormatWithLevel) {
+    identity.level = reader.read_uint64();
+    format = reader.read_uint32();
+  }
+  if ((identity.level & ~kOwnFeatures) != 0) {
+    return Status::internal("its cluster uses features that this version lacks (" +
+                            names_of_features(identity.level & ~kOwnFeatures) + "): upgrade rkvd");
+  }
   if (format == kFormatRecovering) {
     identity.recovering_to = reader.read_uint64();
     format = reader.read_uint32();

@@ -7,13 +7,14 @@
 
 #include "admission/disk_record.h"
 #include "base/cluster.h"
+#include "base/features.h"
 #include "base/ids.h"
 #include "base/status.h"
 #include "datadir/data_options.h"
 
 namespace rkv::datadir {
 
-// The identity of a data directory. Written once, when the directory is created.
+// The identity of a data directory. Written when the directory is created.
 struct Identity {
   ClusterId cluster;
   ReplicaId replica;
@@ -29,6 +30,9 @@ struct Identity {
   // Not 0 while --recover-alone is unfinished: the position to which it raises the state. Every
   // release refuses to start such a replica.
   Position recovering_to = 0;
+  // The log or the state may have commands and records of these features. Releases that lack one of
+  // them refuse the directory.
+  Features level = 0;
 
   std::string encode() const;
   static Result<Identity> decode(std::string_view bytes);
@@ -43,6 +47,8 @@ constexpr const char* kJoinedKey = "joined";
 constexpr const char* kNewestMembersKey = "told";
 // Under 2pc and forward: protocol::ListRecord.
 constexpr const char* kListKey = "list";
+// replica::LeaseTimer::Memory.
+constexpr const char* kLeaseTimesKey = "lease_times";
 // This replica, as it was in the last list that had it.
 constexpr const char* kSelfKey = "self";
 

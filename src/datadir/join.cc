@@ -68,6 +68,7 @@ Result<Identity> identity_to_join(const DataOptions& options, ReplicaFiles& file
   identity.replica = cluster.value().id;
   identity.replication = cluster.value().replication;
   identity.has_members = true;
+  identity.level = cluster.value().level;
   identity.disk.emplace();
   posix::fill_random(identity.disk->bytes.data(), identity.disk->bytes.size());
   return identity;

@@ -164,6 +164,12 @@ Status load_received(const DataOptions& options, ReplicaFiles& files, Position& 
   return {};
 }
 
+Status load_lease_times(ReplicaData& data) {
+  const Result<std::optional<std::string>> found = data.files.store().metadata(kLeaseTimesKey);
+  if (found.ok()) data.lease_times = found.value().value_or("");
+  return found.status();
+}
+
 Status check_replicas(const DataOptions& options, const std::vector<ReplicaAddress>& replicas,
                       const ReplicaData& data) {
   if (data.files.identity().single) return {};
@@ -249,6 +255,7 @@ Result<std::unique_ptr<ReplicaData>> open_replica(const DataOptions& options,
   Status status = open_files(options, fits, *data);
   if (status.ok()) status = load_record(options, data->files, data->record);
   if (status.ok()) status = load_received(options, data->files, data->received);
+  if (status.ok()) status = load_lease_times(*data);
   if (status.ok()) status = meet_cluster(options, data->files, data->record.disk, data->members);
   if (status.ok() && data->members.newest().slot == 0) {
     status = fits.ok() ? check_replicas(options, replicas, *data) : fits;

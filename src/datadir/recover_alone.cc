@@ -243,6 +243,7 @@ Identity identity_alone(const Survivor& survivor) {
   identity.replica = survivor.identity.replica;
   identity.replication = survivor.identity.replication;
   identity.single = true;
+  identity.level = survivor.identity.level;
   identity.has_members = !survivor.lists.empty();
   identity.disk.emplace();
   posix::fill_random(identity.cluster.bytes.data(), identity.cluster.bytes.size());

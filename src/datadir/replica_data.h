@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "admission/disk_record.h"
@@ -32,7 +33,8 @@ struct ReplicaData {
   // The disks and starts of all replicas. The last start of this replica is the present one.
   admission::Record record;
   Incarnation incarnation = 0;
-  Position received = 0;  // protocol::Recovery::received
+  std::string lease_times;  // replica::LeaseTimer::Memory::saved
+  Position received = 0;    // protocol::Recovery::received
   // Set if the state was damaged. The store is empty then, and must not be used: the replica waits
   // for the state of another one, and then starts again. Only with paxos, and with a whole log.
   std::optional<LostState> lost;

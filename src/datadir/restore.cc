@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <cstring>
 #include <filesystem>
+#include <map>
 #include <optional>
 #include <string_view>
 #include <system_error>
@@ -22,6 +23,7 @@
 #include "base/dump_format.h"
 #include "base/json.h"
 #include "datadir/first_revision.h"
+#include "kv/lease_evaluation.h"
 #include "posix/exit_on_stop.h"
 
 namespace rkv::datadir {
@@ -119,16 +121,50 @@ Result<Position> begin_above(const DataOptions& options, const DumpReader& dump,
   return first;
 }
 
+// Gives the leases of a dump new ids, so that no old holder can renew them.
+class RestoredLeases {
+ public:
+  RestoredLeases(const DataOptions& options, const kv::Store& store)
+      : has_paxos_(options.replication.empty() || options.replication == "paxos"), store_(store) {}
+
+  // The id for a key that is applied at the next position. `others` gets a lease that is new.
+  Result<kv::LeaseId> id_for(const DumpLease& dumped, kv::OtherChanges& others) {
+    if (dumped.id == 0) return kv::LeaseId{0};
+    if (!has_paxos_)
+      return Status::invalid("it has keys with leases, which need replication paxos");
+    const kv::LeaseTable& leases = store_.coordination().leases();
+    kv::LeaseId& id = ids_[dumped.id];
+    if (id != 0 && leases.find(id)->keys.size() < kv::kLeaseKeysMax) return id;
+    if (id != 0 || ids_.size() > kv::kLeasesMax) {
+      return Status::invalid("it has too many leases, or too many keys on one");
+    }
+    if (Status status = kv::validate_ttl(dumped.ttl_ms); !status.ok()) return status;
+    const Position position = store_.applied() + 1;
+    id = kv::new_lease_id(leases, position);
+    others.leases.push_back({id, kv::Lease{dumped.ttl_ms, position}});
+    others.marks = kv::StateMarks{kFeatureLeases, store_.coordination().marks().compacted};
+    return id;
+  }
+
+ private:
+  const bool has_paxos_;
+  const kv::Store& store_;
+  std::map<std::uint64_t, kv::LeaseId> ids_;
+};
+
 // `taken`: the first entry of the dump.
-Status fill(Result<std::optional<DumpReader::Entry>> taken, DumpToRestore& dump,
-            storage::RocksStore& store, net::EventLoop& loop) {
+Status fill(RestoredLeases leases, Result<std::optional<DumpReader::Entry>> taken,
+            DumpToRestore& dump, storage::RocksStore& store, net::EventLoop& loop) {
   for (; taken.ok() && taken.value(); taken = dump.next()) {
     DumpReader::Entry& entry = *taken.value();
     const Position position = store.applied() + 1;
+    kv::OtherChanges others;
+    const Result<kv::LeaseId> lease = leases.id_for(entry.lease, others);
+    if (!lease.ok()) return lease.status();
     std::vector<kv::Change> changes;
-    changes.push_back(
-        {std::move(entry.key), kv::Entry{std::move(entry.value), 1, position, position}});
-    store.apply(position, std::move(changes), {});
+    changes.push_back({std::move(entry.key),
+                       kv::Entry{std::move(entry.value), 1, position, position, lease.value()}});
+    store.apply(position, std::move(changes), std::move(others));
     if (store.unwritten_bytes() < kUnwrittenMax) continue;
     if (Status status = write_applied(store, loop); !status.ok()) return status;
   }
@@ -175,7 +211,7 @@ Result<std::string> restore(const DataOptions& options, storage::RocksStore& sto
   if (!first.ok()) return refuse(first.status());
   logger.info("restoring the keys of {}, from revision {} on", file, first.value());
   const DumpHash& hash = dump.reader().hash();
-  Status status = fill(std::move(entry), dump, store, loop);
+  Status status = fill({options, store}, std::move(entry), dump, store, loop);
   if (status.ok()) status = write_applied(store, loop);
   if (status.ok()) {
     status = store.put_metadata(kRestoredFromKey,

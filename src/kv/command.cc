@@ -26,6 +26,9 @@ struct CommandView {
   std::shared_ptr<const Transaction> transaction;
   std::uint64_t epoch = 0;
   std::shared_ptr<const MemberList> members;
+  std::shared_ptr<const LeaseOrder> lease;
+  Features features = 0;
+  Position position = 0;
 };
 
 // Ignores the contents of padding bytes, as libtirpc does: they have no meaning, and replicas that
@@ -47,13 +50,15 @@ Result<CommandView> parse_command(std::string_view bytes) {
     const Status valid = command.members->validate();
     if (!valid.ok()) return Status::invalid("a damaged member list: " + valid.reason());
   }
+  if (command.lease != nullptr) {
+    const Status valid = validate_lease_order(command.kind, *command.lease);
+    if (!valid.ok()) return Status::invalid(valid.reason());
+  }
   return command;
 }
 
-// Commands that the cluster itself makes, which name no key.
-bool is_of_cluster(Command::Kind kind) {
-  return kind == Command::Kind::kEpoch || kind == Command::Kind::kMembers;
-}
+// Commands that name no key.
+bool is_of_cluster(Command::Kind kind) { return kind >= Command::Kind::kEpoch; }
 
 void check_limits(const Command& command) {
   if (command.kind == Command::Kind::kPut || command.kind == Command::Kind::kDel) {
@@ -65,6 +70,8 @@ void check_limits(const Command& command) {
             "a kTransaction has a transaction");
   RKV_CHECK((command.kind == Command::Kind::kMembers) == (command.members != nullptr),
             "a kMembers has a list");
+  RKV_CHECK((command.kind >= Command::Kind::kGrant) == (command.lease != nullptr),
+            "a command about leases has an order");
 }
 
 }  // namespace
@@ -113,7 +120,9 @@ bool frees_space(std::string_view command) {
   const Result<CommandView> parsed = parse_command(command);
   if (!parsed.ok()) return false;
   const CommandView& view = parsed.value();
-  if (view.transaction == nullptr) return view.kind != Command::Kind::kPut;
+  if (view.transaction == nullptr) {
+    return view.kind != Command::Kind::kPut && view.kind != Command::Kind::kGrant;
+  }
   const auto frees = [](const Step& step) {
     return step.kind == Step::Kind::kGet || step.kind == Step::Kind::kDel ||
            step.kind == Step::Kind::kDelRange;
@@ -133,7 +142,10 @@ Result<Command> decode_command(std::string_view bytes) {
                  std::string(view.value),
                  std::move(view.transaction),
                  view.epoch,
-                 std::move(view.members)};
+                 std::move(view.members),
+                 std::move(view.lease),
+                 view.features,
+                 view.position};
 }
 
 std::shared_ptr<const MemberList> members_in(std::string_view command) {
@@ -144,6 +156,17 @@ std::shared_ptr<const MemberList> members_in(std::string_view command) {
   if (!head.ok() || kind != Command::Kind::kMembers) return nullptr;
   Result<CommandView> parsed = parse_command(command);
   return parsed.ok() ? std::move(parsed.value().members) : nullptr;
+}
+
+Status validate_lease_order(Command::Kind kind, const LeaseOrder& order) {
+  if (order.ids.size() > kRenewMax) {
+    return {StatusCode::kOverLimit,
+            "one call renews " + std::to_string(kRenewMax) + " leases at most"};
+  }
+  if (kind == Command::Kind::kRenew ? order.ids.empty() : order.ids.size() != 1) {
+    return Status::invalid("the call names no lease, or too many");
+  }
+  return kind == Command::Kind::kGrant ? validate_ttl(order.ttl_ms) : Status();
 }
 
 Status validate_key(std::string_view key) {

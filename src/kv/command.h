@@ -4,14 +4,17 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/features.h"
 #include "base/ids.h"
 #include "base/limits.h"
 #include "base/member_list.h"
 #include "base/status.h"
 #include "base/xdr.h"
+#include "kv/lease.h"
 #include "kv/transaction.h"
 
 namespace rkv::kv {
@@ -24,8 +27,14 @@ struct Command {
     kTransaction = 3,
     kEpoch = 4,    // proposed by a replica: begins an epoch of operations, see SessionTable
     kMembers = 5,  // the member list from the next position on
+    kLevel = 6,    // proposed by a replica: raises StateMarks::level. All below need that level
+    kCompact = 7,
+    kGrant = 8,
+    kRenew = 9,
+    kRevoke = 10,
+    kExpire = 11,  // proposed by the leader, see replica::LeaseTimer
   };
-  friend constexpr Kind last_of(Kind /*any*/) { return Kind::kMembers; }
+  friend constexpr Kind last_of(Kind /*any*/) { return Kind::kExpire; }
 
   Kind kind = Kind::kPut;
   OperationId operation;
@@ -34,6 +43,15 @@ struct Command {
   std::shared_ptr<const Transaction> transaction = nullptr;  // kTransaction
   std::uint64_t epoch = 0;                                   // kEpoch
   std::shared_ptr<const MemberList> members = nullptr;       // kMembers
+  std::shared_ptr<const LeaseOrder> lease = nullptr;         // kGrant, kRenew, kRevoke and kExpire
+  Features features = 0;                                     // kLevel
+  Position position = 0;  // kCompact: its revision; kLevel: the slot of the member list
+
+  static Command of_lease(Kind kind, LeaseOrder order, const OperationId& operation = {}) {
+    Command command{kind, operation, {}, {}};
+    command.lease = std::make_shared<const LeaseOrder>(std::move(order));
+    return command;
+  }
 
   // Encoded as kv_command_body in kv.x.
   static void fields(auto& io, auto& it) {
@@ -54,6 +72,18 @@ struct Command {
       case Kind::kMembers:
         io(it.members);
         break;
+      case Kind::kLevel:
+        io(it.features, it.position);
+        break;
+      case Kind::kCompact:
+        io(it.position);
+        break;
+      case Kind::kGrant:
+      case Kind::kRenew:
+      case Kind::kRevoke:
+      case Kind::kExpire:
+        io(it.lease);
+        break;
     }
     io(xdr::Extension());
   }
@@ -63,7 +93,7 @@ struct Command {
 struct Applied {
   enum class Outcome : std::uint32_t {
     kApplied = 1,
-    kNotFound = 2,  // a kDel of a key that was not there; nothing was changed
+    kNotFound = 2,  // nothing was changed: there is no such key for a kDel, or no such lease
     // Nothing was changed: the operation is older than those that are remembered for its client. So
     // it is unknown whether an earlier command with its id was applied.
     kExpired = 3,
@@ -73,17 +103,19 @@ struct Applied {
   };
 
   Outcome outcome = Outcome::kApplied;
-  std::uint64_t version = 0;  // kPut: the key's new version; kDel: the version it had; or 0
-  Position position = 0;      // of the command; of a retry: of the command that it repeats
-  // For a kTransaction: its encoded StepsResult. For kInvalid, kOverLimit and kFull: the reason.
-  // Otherwise null.
+  // kPut: the key's new version; kDel: the version it had; kGrant, kRevoke and kCompact: `number`
+  // of kv_number_ok in kv.x. Otherwise 0.
+  std::uint64_t version = 0;
+  Position position = 0;  // of the command; of a retry: of the command that it repeats
+  // For a kTransaction: its encoded StepsResult; for a kRenew: its encoded Renewed. For kInvalid,
+  // kOverLimit, kFull, and a lease that was not found: the reason. Otherwise null.
   SharedBytes result = nullptr;
 
   // Compares the bytes of the result, not its address.
   bool operator==(const Applied& other) const;
 };
 
-// Whether an encoded command removes keys and adds nothing. False if the bytes are not a command.
+// Whether an encoded command adds nothing to the state. False if the bytes are not a command.
 bool frees_space(std::string_view command);
 
 // The list of an encoded kMembers; null if the command is of another kind. Quick for those.
@@ -113,6 +145,9 @@ inline constexpr std::string_view kEpochKey("\0", 1);
 
 // Decodes a command; fails if validate_command() does.
 Result<Command> decode_command(std::string_view bytes);
+
+// Whether the order fits this kind of command; kInvalid or kOverLimit if not.
+Status validate_lease_order(Command::Kind kind, const LeaseOrder& order);
 
 // Whether a key may be stored: kInvalid if it is empty, kOverLimit if it is too long.
 Status validate_key(std::string_view key);

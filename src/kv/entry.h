@@ -10,7 +10,11 @@
 
 namespace rkv::kv {
 
-// The entry of a key, as it is stored and as results return it. Encoded as kv_entry in kv.x.
+// Names a lease; 0 is none.
+using LeaseId = std::uint64_t;
+
+// The entry of a key, as it is stored and as results return it. Encoded as kv_entry in kv.x, which
+// has no lease.
 struct Entry {
   std::string value;          // empty in a result that was not asked for it
   std::uint64_t version = 0;  // how often the key was written since it was created, from 1
@@ -18,6 +22,7 @@ struct Entry {
   // was created before this was kept.
   Position created = 0;
   Position modified = 0;
+  LeaseId lease = 0;  // the key is removed when this lease ends
   bool operator==(const Entry&) const = default;
   static void fields(auto& io, auto& it) {
     io(xdr::bytes(it.value, kValueSizeMax), it.version, it.created, it.modified);
@@ -31,10 +36,17 @@ struct EntryInRange {
   std::uint64_t version = 0;
   Position created = 0;
   Position modified = 0;
+  LeaseId lease = 0;
 };
 
 inline EntryInRange view_of(std::string_view key, const Entry& entry) {
-  return {key, entry.value, entry.version, entry.created, entry.modified};
+  return {key, entry.value, entry.version, entry.created, entry.modified, entry.lease};
+}
+inline Entry copy_of(const EntryInRange& view) {
+  return {std::string(view.value), view.version, view.created, view.modified, view.lease};
+}
+inline Entry without_value(const Entry& entry) {
+  return {{}, entry.version, entry.created, entry.modified, entry.lease};
 }
 
 }  // namespace rkv::kv

@@ -44,6 +44,8 @@ std::uint64_t number_of(Compare::Target target, const Entry* entry) {
       return entry->created;
     case Compare::Target::kModified:
       return entry->modified;
+    case Compare::Target::kLease:
+      return entry->lease;
     case Compare::Target::kValue:
       break;
   }
@@ -110,8 +112,8 @@ class Branch {
         return true;
       case Step::Kind::kPut:
         if (step.wants_entry) return_entry(step, true, result);
-        result->version = put(step.key, step.value);
-        return true;
+        result->version = put(step.key, step.value, step.lease);
+        return step.lease == 0 || check_lease(step.lease);
       case Step::Kind::kDel:
         if (step.wants_entry) return_entry(step, true, result);
         result->version = del(step.key);
@@ -130,13 +132,26 @@ class Branch {
   void return_entry(const Step& step, bool with_value, StepResult* result) const {
     const Entry* entry = current(step.key);
     if (entry == nullptr) return;
-    result->entry = Entry{with_value ? entry->value : std::string(), entry->version, entry->created,
-                          entry->modified};
+    result->entry = with_value ? *entry : without_value(*entry);
   }
 
-  std::uint64_t put(const std::string& key, std::string value) {
+  // Whether the lease exists, and takes the keys that the steps so far have put on it.
+  bool check_lease(LeaseId id) {
+    const LeaseTable::Row* row = read_set_.leases == nullptr ? nullptr : read_set_.leases->find(id);
+    if (row == nullptr) return refuse(Outcome::kNotFound, no_such_lease(id).reason());
+    std::size_t keys = row->keys.size();
+    for (const auto& [key, entry] : changed_) {
+      keys += entry && entry->lease == id ? 1 : 0;
+      keys -= row->keys.count(key);
+    }
+    return keys <= kLeaseKeysMax ||
+           refuse(Outcome::kOverLimit, "lease " + lease_name(id) + " has " +
+                                           std::to_string(kLeaseKeysMax) + " keys, the limit");
+  }
+
+  std::uint64_t put(const std::string& key, std::string value, LeaseId lease) {
     const Entry* before = current(key);
-    Entry entry{std::move(value), 1, position_, position_};
+    Entry entry{std::move(value), 1, position_, position_, lease};
     if (before != nullptr) {
       entry.version = before->version + 1;
       entry.created = before->created;
@@ -168,7 +183,8 @@ class Branch {
                                            std::to_string(*number) + ", and adding " +
                                            std::to_string(step.amount) + " overflows 64 bits");
     }
-    result->version = put(step.key, std::to_string(result->number));
+    result->version =
+        put(step.key, std::to_string(result->number), before == nullptr ? 0 : before->lease);
     return true;
   }
 
@@ -181,8 +197,8 @@ class Branch {
                                              std::to_string(kValueSizeMax));
     }
     result->size = size;
-    result->version =
-        put(step.key, before == nullptr ? step.value : std::string(before->value) + step.value);
+    result->version = before == nullptr ? put(step.key, step.value, 0)
+                                        : put(step.key, before->value + step.value, before->lease);
     return true;
   }
 

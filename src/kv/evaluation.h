@@ -9,6 +9,7 @@
 #include "base/ids.h"
 #include "kv/command.h"
 #include "kv/entry.h"
+#include "kv/lease_table.h"
 #include "kv/store.h"
 #include "kv/transaction.h"
 
@@ -24,6 +25,7 @@ struct ReadSet {
   // The first keys of the range that each branch removes, as many as range_scan() asks for.
   std::vector<std::string> then_range;
   std::vector<std::string> otherwise_range;
+  const LeaseTable* leases = nullptr;  // of the same state; null: there are none
 };
 
 // The scan that finds the keys of the range that these steps remove; nothing if they remove none.

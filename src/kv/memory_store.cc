@@ -9,6 +9,7 @@ namespace rkv::kv {
 
 MemoryStore::MemoryStore(const MemoryStore& other)
     : table_(other.table_),
+      coordination_(other.applied_, other.coordination_.leases(), other.coordination_.marks()),
       replies_(other.replies_),
       epoch_(other.epoch_),
       members_(other.members_),
@@ -31,7 +32,17 @@ void MemoryStore::get(std::string_view key, GetDone done) {
 }
 
 void MemoryStore::scan(const Scan& scan, ScanDone done) {
-  done(scan_entries(table_, history_, scan, applied_));
+  if (scan.as_of == 0) return done(scan_entries(table_, history_, scan, applied_));
+  RangeReader reader(table_, scan, [](const auto& row) { return view_of(row.first, row.second); });
+  done(coordination_.scan(scan, [&reader] { return reader.next(); }));
+}
+
+EventPage MemoryStore::events(const EventQuery& query) const {
+  return coordination_.events(query, [this](std::string_view key, Entry& entry) {
+    const auto found = table_.find(key);
+    if (found != table_.end()) entry = found->second;
+    return found != table_.end();
+  });
 }
 
 Position MemoryStore::pin() {
@@ -41,8 +52,12 @@ Position MemoryStore::pin() {
 
 void MemoryStore::apply(Position position, std::vector<Change> changes, OtherChanges others) {
   RKV_CHECK(position == applied_ + 1, "changes are applied in the order of their positions");
+  coordination_.begin(position, others);
   for (Change& each : changes) {
     const auto found = table_.find(each.key);
+    const bool exists = found != table_.end();
+    const EntryInRange before = exists ? view_of(each.key, found->second) : EntryInRange();
+    coordination_.note(each, exists ? &before : nullptr);
     if (history_.wants_changes()) {
       history_.save(each.key, found == table_.end() ? nullptr : &found->second, position);
     }
@@ -54,6 +69,7 @@ void MemoryStore::apply(Position position, std::vector<Change> changes, OtherCha
       table_.erase(found);
     }
   }
+  coordination_.end();
   change(replies_, others.replies);
   if (others.epoch) epoch_ = *others.epoch;
   if (others.members) members_ = std::move(*others.members);
@@ -76,7 +92,8 @@ void MemoryStore::set_durable_listener(DurableListener listener) {
 
 void MemoryStore::hash(HashDone done) {
   StateHasher hasher;
-  for (const auto& [key, entry] : table_) hasher.add(key, entry.version, entry.value);
+  for (const auto& [key, entry] : table_) hasher.add(key, entry.version, entry.value, entry.lease);
+  for (const auto& [id, row] : coordination_.leases().rows()) hasher.add(id, row.lease);
   done(hasher.finish(applied_));
 }
 

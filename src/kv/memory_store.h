@@ -20,7 +20,7 @@ class MemoryStore : public Store {
   static void change(ReplyTable& table, const std::vector<ReplyChange>& changes);
 
   MemoryStore() = default;
-  // Copies the other store without its listener and its pins.
+  // Copies the other store without its listener, its pins and its history.
   MemoryStore(const MemoryStore& other);
   MemoryStore& operator=(const MemoryStore&) = delete;
 
@@ -35,6 +35,9 @@ class MemoryStore : public Store {
   void visit_replies(ReplyVisitor visitor) const override;
   std::uint64_t epoch() const override { return epoch_; }
   const MembersAt& members() const override { return members_; }
+  const Coordination& coordination() const override { return coordination_; }
+  void keep_history(std::size_t bytes_max) override { coordination_.keep_history(bytes_max); }
+  EventPage events(const EventQuery& query) const override;
   void freeze() override { frozen_ = applied_; }
   void write_frozen() override;
   void set_durable_listener(DurableListener listener) override;
@@ -46,6 +49,7 @@ class MemoryStore : public Store {
  private:
   EntryMap table_;
   History history_;
+  Coordination coordination_{0, {}, {}};
   ReplyTable replies_;
   std::uint64_t epoch_ = 0;
   MembersAt members_;

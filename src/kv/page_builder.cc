@@ -21,7 +21,7 @@ bool PageBuilder::add(const EntryInRange& entry) {
   if (scan_.what == RangeWhat::kCount) return true;
   page_.entries.push_back({std::string(entry.key),
                            std::string(scan_.what == RangeWhat::kKeys ? "" : entry.value),
-                           entry.version, entry.created, entry.modified});
+                           entry.version, entry.created, entry.modified, entry.lease});
   return true;
 }
 

@@ -13,6 +13,13 @@ struct Range {
 
   // Every key that begins with `prefix`; if it is empty, all keys.
   static Range of_prefix(std::string_view prefix);
+  // This key alone. The end may be a byte longer than a key can be.
+  static Range of_key(std::string_view key) { return {std::string(key), std::string(key) + '\0'}; }
+
+  bool contains(std::string_view key) const { return key >= first && (end.empty() || key < end); }
+  bool is_one_key() const {
+    return end.size() == first.size() + 1 && end.back() == '\0' && end.starts_with(first);
+  }
   bool operator==(const Range&) const = default;
 };
 

@@ -42,6 +42,7 @@ struct Scan {
   // Only for a store that does not list keys in their order: the last key of the page before. Then
   // `first` and `end` are those of the whole range.
   std::string behind = {};
+  Position as_of = 0;  // not 0: read the state at this position from the history; `at` is 0
 };
 
 struct ScannedEntry {
@@ -50,6 +51,7 @@ struct ScannedEntry {
   std::uint64_t version = 0;
   Position created = 0;
   Position modified = 0;
+  LeaseId lease = 0;
   bool operator==(const ScannedEntry&) const = default;
 };
 
@@ -63,6 +65,9 @@ struct ScanPage {
   bool gone = false;          // the state is not kept any more: the page has nothing else
   Position position = 0;      // of the state that was read
   std::uint32_t listing = 0;  // Scan::listing of the next page; not set by a store
+  // With Scan::as_of: the last position that was applied, and Coordination::oldest().
+  Position present = 0;
+  Position oldest = 0;
 };
 
 // The rest of a range after a page that has `more`.

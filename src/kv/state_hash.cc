@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/xdr.h"
 
 namespace rkv::kv {
 
@@ -32,7 +33,8 @@ StateHasher::StateHasher() : state_(std::make_unique<State>()) {}
 
 StateHasher::~StateHasher() = default;
 
-void StateHasher::add(std::string_view key, std::uint64_t version, std::string_view value) {
+void StateHasher::add(std::string_view key, std::uint64_t version, std::string_view value,
+                      LeaseId lease) {
   std::string head;
   append_uint64(head, key.size());
   head.append(key);
@@ -40,7 +42,12 @@ void StateHasher::add(std::string_view key, std::uint64_t version, std::string_v
   append_uint64(head, value.size());
   state_->add(head);
   state_->add(value);
+  if (lease != 0) state_->add(xdr::encode(lease));
   ++keys_;
+}
+
+void StateHasher::add(LeaseId id, const Lease& lease) {
+  state_->add(xdr::encode(id, lease.ttl_ms, lease.renewed));
 }
 
 StateHash StateHasher::finish(Position position) const {

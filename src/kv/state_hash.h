@@ -7,10 +7,11 @@
 #include <string_view>
 
 #include "base/ids.h"
+#include "kv/lease.h"
 
 namespace rkv::kv {
 
-// A hash over every key, version and value; kv_state_hash in kv.x defines it.
+// A hash over every key, version, value and lease; kv_state_hash in kv.x defines it.
 struct StateHash {
   std::array<std::uint8_t, 16> hash{};
   Position position = 0;          // the last write that it covers
@@ -26,7 +27,9 @@ class StateHasher {
   StateHasher(const StateHasher&) = delete;
   StateHasher& operator=(const StateHasher&) = delete;
 
-  void add(std::string_view key, std::uint64_t version, std::string_view value);
+  void add(std::string_view key, std::uint64_t version, std::string_view value, LeaseId lease = 0);
+  // After all keys, in the order of the ids.
+  void add(LeaseId id, const Lease& lease);
   // The hash of everything added; `position` is the last write that it covers.
   StateHash finish(Position position) const;
 

@@ -11,6 +11,7 @@
 #include "base/limits.h"
 #include "kv/change_notes.h"
 #include "kv/evaluation.h"
+#include "kv/lease_evaluation.h"
 
 namespace rkv::kv {
 
@@ -32,6 +33,8 @@ class StateMachine::ReadSetLoader : public std::enable_shared_from_this<ReadSetL
   // The callbacks keep the object alive.
   void run() {
     waiting_ = 1;  // for run() itself
+    // Only a write looks at them, and nothing else is applied while it waits.
+    read_set_.leases = &store_.coordination().leases();
     for (const std::string& key : keys_) look_for(key);
     look_for(range_scan(transaction_->then), &read_set_.then_range);
     look_for(range_scan(transaction_->otherwise), &read_set_.otherwise_range);
@@ -52,7 +55,7 @@ class StateMachine::ReadSetLoader : public std::enable_shared_from_this<ReadSetL
   void take(const std::string& key, const Entry* entry) {
     std::optional<Entry>& found = read_set_.entries[key];
     if (entry == nullptr) return;
-    found = Entry{{}, entry->version, entry->created, entry->modified};
+    found = without_value(*entry);
     if (!with_value_.contains(key)) return;
     read_set_.values_size += entry->value.size();
     if (read_set_.values_size <= kTxnValuesSizeMax) found->value = entry->value;
@@ -118,6 +121,7 @@ void StateMachine::catch_up(StateChanges changes) {
 
 void StateMachine::store(Position position, std::vector<Change> changes, OtherChanges others) {
   if (watcher_) watcher_(position, changes, others.replies);
+  if (observer_) observer_(position, changes, others.leases);
   store_.apply(position, std::move(changes), std::move(others));
 }
 
@@ -160,7 +164,7 @@ void StateMachine::read(std::shared_ptr<const Transaction> transaction, ApplyDon
 
 void StateMachine::scan(Scan scan, bool pins, Store::ScanDone done) {
   after_applies([this, scan = std::move(scan), pins, done = std::move(done)]() mutable {
-    const bool may_pin = pins && scan.at == 0;
+    const bool may_pin = pins && scan.at == 0 && scan.as_of == 0;
     const Position pinned = may_pin ? store_.pin() : 0;
     store_.scan(scan, [this, alive = std::weak_ptr<bool>(alive_), may_pin, pinned,
                        done = std::move(done)](ScanPage&& page) {
@@ -230,6 +234,11 @@ void StateMachine::begin_first() {
     }
   }
   busy_ = true;
+  if (first.command.kind >= Command::Kind::kLevel) {
+    LeaseEvaluation result = evaluate_lease_command(first.command, store_, first.position);
+    finish(result.applied, std::move(result.changes), std::move(result.others));
+    return;
+  }
   if (first.command.transaction != nullptr) {
     begin_transaction(first.command.transaction, first.position);
     return;
@@ -303,10 +312,10 @@ void StateMachine::finish_single(const Entry* before) {
   finish(applied, std::move(changes));
 }
 
-void StateMachine::finish(const Applied& applied, std::vector<Change> changes) {
+void StateMachine::finish(const Applied& applied, std::vector<Change> changes,
+                          OtherChanges others) {
   const Waiting first = std::move(waiting_.front());
   waiting_.pop_front();
-  OtherChanges others;
   // With kRecognise a known operation does not get here. With kRemember every command is applied. A
   // later command may have reported already that no client waits for this one, or its epoch may be
   // over: then its result is not remembered.

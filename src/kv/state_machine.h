@@ -60,6 +60,10 @@ class StateMachine {
   using Watcher = std::function<void(Position position, const std::vector<Change>& changes,
                                      const std::vector<ReplyChange>& replies)>;
   void watch(Watcher watcher) { watcher_ = std::move(watcher); }
+  // The same, for the parts of a replica that follow watched keys and leases.
+  using Observer = std::function<void(Position position, const std::vector<Change>& changes,
+                                      const std::vector<LeaseChange>& leases)>;
+  void observe(Observer observer) { observer_ = std::move(observer); }
   // For a state that is a copy of another one, and to which no command was applied yet: applies the
   // changes of that one. They must reach a later position. sessions() lacks them until
   // load_sessions().
@@ -68,6 +72,8 @@ class StateMachine {
 
   // Each of these reads the state as it is after every command applied before the call.
 
+  // Runs `task`, which may read the store itself.
+  void after_applies(UniqueFunction<void()> task);
   void read(std::string_view key, Store::GetDone done);
   // Runs a transaction that only reads. The outcome is kApplied, kInvalid or kOverLimit.
   void read(std::shared_ptr<const Transaction> transaction, ApplyDone done);
@@ -102,7 +108,6 @@ class StateMachine {
   void begin_first();
   void begin_transaction(const std::shared_ptr<const Transaction>& transaction, Position position);
   void add(Waiting waiting);
-  void after_applies(UniqueFunction<void()> task);
   bool has_session(const Command& command) const;
   void gather(const std::shared_ptr<const Transaction>& transaction,
               UniqueFunction<void(const ReadSet&)> done);
@@ -111,13 +116,14 @@ class StateMachine {
   void finish_epoch();
   void finish_members();
   void finish_single(const Entry* before);
-  void finish(const Applied& applied, std::vector<Change> changes);
+  void finish(const Applied& applied, std::vector<Change> changes, OtherChanges others = {});
 
   Store& store_;
   const Sessions sessions_mode_;
   const SessionLimits session_limits_;
   SessionTable sessions_;
   Watcher watcher_;
+  Observer observer_;
   Position last_position_;       // of the last apply()
   std::deque<Waiting> waiting_;  // the first one may be in progress
   bool busy_ = false;            // a read for the first one is in progress

@@ -1,61 +1,28 @@
 #pragma once
 
-#include <compare>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <optional>
-#include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/function_ref.h"
 #include "base/ids.h"
 #include "base/member_list.h"
-#include "kv/command.h"
+#include "kv/changes.h"
+#include "kv/coordination.h"
 #include "kv/entry.h"
+#include "kv/event.h"
 #include "kv/scan.h"
 #include "kv/state_hash.h"
 
 namespace rkv::kv {
 
-// A key with its new entry, or with nothing if the key is removed.
-struct Change {
-  std::string key;
-  std::optional<Entry> entry;
-};
-
-// Identifies a reply that is kept for retries: a client, and the write that the reply is for.
-struct ReplyId {
-  std::uint64_t client = 0;  // never 0
-  std::uint64_t sequence = 0;
-  auto operator<=>(const ReplyId&) const = default;
-};
-
-// The reply to a write, kept so that a retry gets it and is not applied again.
-struct Reply {
-  Applied applied;                      // never kExpired or kFull
-  std::uint64_t first_outstanding = 0;  // of the client, as known after this write
-  bool operator==(const Reply&) const = default;
-};
-
-// A reply to keep from now on, or (nothing) to drop.
-struct ReplyChange {
-  ReplyId id;
-  std::optional<Reply> reply;
-};
-
-// The changes at one position that are not changes of entries.
-struct OtherChanges {
-  std::vector<ReplyChange> replies = {};
-  std::optional<std::uint64_t> epoch = {};  // of the session table: the one that begins
-  std::optional<MembersAt> members = {};    // the list that is in force from the next position on
-};
-
-// Holds the state: keys, entries, the session table's epoch, the replies kept for retries, and the
-// position of the last write. Changes are visible to reads at once, and durable later. Used from
-// one thread, which also runs the callbacks. A callback may run before the call returns or in a
-// later turn; callers must handle both. Callbacks that have not run when the store is destroyed are
-// dropped.
+// Holds the state: keys, entries, leases, the session table's epoch, the replies kept for retries,
+// and the position of the last write. Changes are visible to reads at once, and durable later. Used
+// from one thread, which also runs the callbacks. A callback may run before the call returns or in
+// a later turn; callers must handle both. Callbacks that have not run when the store is destroyed
+// are dropped.
 class Store {
  public:
   virtual ~Store() = default;
@@ -98,6 +65,14 @@ class Store {
   virtual std::uint64_t epoch() const = 0;
   // The newest member list at applied(). Slot 0: the members never changed.
   virtual const MembersAt& members() const = 0;
+
+  // The leases and the marks at applied(), and how much history there is.
+  virtual const Coordination& coordination() const = 0;
+  // From now on, keeps the latest changes in this much memory, for events() and Scan::as_of. Then
+  // the changes of each position must be in the order of their keys. The history is not durable.
+  virtual void keep_history(std::size_t bytes_max) = 0;
+  // The changes from a position on, which is not 0. Takes at most about as long as a scan.
+  virtual EventPage events(const EventQuery& query) const = 0;
 
   // Starts to make everything applied so far durable. Changes that come while an earlier write is
   // in progress are gathered into the next one. Does nothing if nothing is new.

@@ -15,6 +15,9 @@ bool reads(const Step& step) { return step.kind == Step::Kind::kGet; }
 bool removes_range(const Step& step) { return step.kind == Step::Kind::kDelRange; }
 
 Status validate_step(const Step& step) {
+  if (step.lease != 0 && step.kind != Step::Kind::kPut) {
+    return Status::invalid("only a put can have a lease");
+  }
   if (step.kind != Step::Kind::kDelRange) {
     Status status = validate_key(step.key);
     return status.ok() ? validate_value(step.value) : status;
@@ -99,11 +102,54 @@ std::set<std::string, std::less<>> keys_of_values(const Transaction& transaction
   return keys;
 }
 
-std::string encode_result(const StepsResult& result) { return xdr::encode(result); }
+LeaseId first_lease_of(const Transaction& transaction) {
+  for (const std::vector<Step>* steps : {&transaction.then, &transaction.otherwise}) {
+    for (const Step& step : *steps) {
+      if (step.lease != 0) return step.lease;
+    }
+  }
+  return 0;
+}
+
+bool uses_leases(const Transaction& transaction) {
+  return first_lease_of(transaction) != 0 ||
+         std::ranges::count(transaction.compares, Compare::Target::kLease, &Compare::target) > 0;
+}
+
+std::vector<LeaseId> leases_of(const std::vector<StepResult>& results) {
+  std::vector<LeaseId> leases;
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    const std::optional<Entry>& entry = results[i].entry;
+    if (!entry || entry->lease == 0) continue;
+    leases.resize(results.size());
+    leases[i] = entry->lease;
+  }
+  return leases;
+}
+
+void set_leases(std::span<const LeaseId> leases, std::vector<StepResult>& results) {
+  for (std::size_t i = 0; i < std::min(leases.size(), results.size()); ++i) {
+    if (std::optional<Entry>& entry = results[i].entry) entry->lease = leases[i];
+  }
+}
+
+std::string encode_result(const StepsResult& result) {
+  const std::vector<LeaseId> leases = leases_of(result.results);
+  return leases.empty() ? xdr::encode(result) : xdr::encode(result, xdr::list(leases, kStepsMax));
+}
 
 Result<StepsResult> decode_result(std::string_view bytes) {
   StepsResult result;
-  const Status status = xdr::decode(bytes, result);
+  std::vector<LeaseId> leases;
+  xdr::Reader reader(bytes);
+  reader(result);
+  if (reader.position() < bytes.size()) reader(xdr::list(leases, kStepsMax));
+  set_leases(leases, result.results);
+  if (leases != leases_of(result.results) ||
+      (leases.empty() && xdr::size_of(result) < bytes.size())) {
+    reader.fail("it has bytes after its end");
+  }
+  const Status status = reader.finish();
   if (!status.ok()) return Status::invalid("a damaged result: " + status.reason());
   return result;
 }

@@ -4,8 +4,10 @@
 #include <functional>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -27,9 +29,10 @@ struct Compare {
     kCreated = 3,
     kModified = 4,
     kValue = 5,
+    kLease = 6,
   };
   enum class Relation : std::uint32_t { kEqual = 1, kNotEqual = 2, kLess = 3, kGreater = 4 };
-  friend constexpr Target last_of(Target /*any*/) { return Target::kValue; }
+  friend constexpr Target last_of(Target /*any*/) { return Target::kLease; }
   friend constexpr Relation last_of(Relation /*any*/) { return Relation::kGreater; }
 
   std::string key;
@@ -80,6 +83,10 @@ struct Step {
   std::int64_t amount = 0;  // kIncr
   // kGet: whether to return the value too. kPut and kDel: whether to return the entry before.
   bool wants_entry = false;
+  LeaseId lease = 0;  // kPut: the key ends with this lease
+
+  // On the wire, a put with a lease has this kind of its own.
+  static constexpr std::uint32_t kPutLeased = 7;
 
   static Step get(std::string key) { return {Kind::kGet, std::move(key), {}, 0, true}; }
   static Step put(std::string key, std::string value, bool wants_previous = false) {
@@ -101,13 +108,22 @@ struct Step {
 
   bool operator==(const Step&) const = default;
   static void fields(auto& io, auto& it) {
-    io(it.kind, xdr::bytes(it.key, kKeySizeMax));
+    std::uint32_t kind = it.lease != 0 ? kPutLeased : static_cast<std::uint32_t>(it.kind);
+    io(kind, xdr::bytes(it.key, kKeySizeMax));
+    if constexpr (std::remove_cvref_t<decltype(io)>::kReads) {
+      if (kind < 1 || kind > kPutLeased) return io.fail("a step is of an unknown kind");
+      it.kind = kind == kPutLeased ? Kind::kPut : static_cast<Kind>(kind);
+    }
     switch (it.kind) {
       case Kind::kGet:
       case Kind::kDel:
         return io(it.wants_entry);
       case Kind::kPut:
-        return io(xdr::bytes(it.value, kValueSizeMax), it.wants_entry);
+        io(xdr::bytes(it.value, kValueSizeMax), it.wants_entry);
+        if (kind != kPutLeased) return;
+        io(it.lease);
+        if (it.lease == 0) io.fail("a put with a lease has the lease 0");
+        return;
       case Kind::kIncr:
         return io(it.amount);
       case Kind::kAppend:
@@ -166,6 +182,7 @@ struct StepsResult {
   bool operator==(const StepsResult&) const = default;
   static void fields(auto& io, auto& it) { io(it.succeeded, xdr::list(it.results, kStepsMax)); }
 };
+// If an entry has a lease, the leases of all results follow, as a list.
 std::string encode_result(const StepsResult& result);
 // kInvalid, with a reason, if the bytes are not exactly one result.
 Result<StepsResult> decode_result(std::string_view bytes);
@@ -179,6 +196,15 @@ bool only_reads(const Transaction& transaction);
 
 // Whether it needs one order of all writes, because it uses revisions or removes a range.
 bool needs_total_order(const Transaction& transaction);
+
+// The lease of its first put that has one; 0 if there is none.
+LeaseId first_lease_of(const Transaction& transaction);
+// Whether it puts a key on a lease, or compares a key's lease.
+bool uses_leases(const Transaction& transaction);
+// The lease of the entry of each result; empty if none has one.
+std::vector<LeaseId> leases_of(const std::vector<StepResult>& results);
+// The reverse; leases beyond the results are ignored.
+void set_leases(std::span<const LeaseId> leases, std::vector<StepResult>& results);
 
 // Every key that the transaction names, each once, in bytewise order; not the keys of a range.
 std::vector<std::string> keys_of(const Transaction& transaction);

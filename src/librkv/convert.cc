@@ -40,15 +40,6 @@ void take_outcome(const client::Outcome& outcome, librkv::Result* result) {
   result->revision = outcome.position;
 }
 
-librkv::Entry entry_of(client::Entry entry) {
-  return {std::move(entry.value), entry.version, entry.created, entry.modified};
-}
-
-std::optional<librkv::Entry> entry_of(std::optional<client::Entry> entry) {
-  if (!entry) return std::nullopt;
-  return entry_of(*std::move(entry));
-}
-
 client::Compare::Relation relation_of(librkv::Relation relation) {
   switch (relation) {
     case librkv::Relation::kEqual:
@@ -77,6 +68,8 @@ client::Compare compare_of(const librkv::Compare& compare) {
       return {compare.key, Target::kCreated, relation, compare.version, {}};
     case librkv::Compare::Kind::kModified:
       return {compare.key, Target::kModified, relation, compare.version, {}};
+    case librkv::Compare::Kind::kLease:
+      return {compare.key, Target::kLease, relation, compare.version, {}};
     case librkv::Compare::Kind::kValue:
       return {compare.key, Target::kValue, relation, 0, compare.value};
   }
@@ -117,12 +110,12 @@ client::ClientOptions client_options_of(const librkv::ClientOptions& options) {
 }
 
 client::CallOptions call_options_of(std::chrono::milliseconds timeout) {
-  return {.timeout = duration_of(timeout)};
+  return {.timeout = duration_of(timeout), .wants_leases = true};
 }
 
 client::CallOptions call_options_of(const librkv::ReadOptions& options) {
   return {duration_of(options.timeout), consistency_of(options.consistency),
-          duration_of(options.max_staleness), true};
+          duration_of(options.max_staleness), true, true};
 }
 
 client::CallOptions call_options_of(const librkv::ListOptions& options) {
@@ -131,7 +124,8 @@ client::CallOptions call_options_of(const librkv::ListOptions& options) {
 }
 
 client::WriteConditions conditions_of(const librkv::WriteOptions& options) {
-  return {options.if_absent, options.if_version, options.if_value, options.wants_previous};
+  return {options.if_absent, options.if_version, options.if_value, options.wants_previous,
+          options.lease};
 }
 
 client::Step step_of(const librkv::Step& step) {
@@ -139,7 +133,7 @@ client::Step step_of(const librkv::Step& step) {
     case librkv::Step::Kind::kGet:
       return client::Step::get(step.key);
     case librkv::Step::Kind::kPut:
-      return client::Step::put(step.key, step.value, step.wants_previous);
+      return {client::Step::Kind::kPut, step.key, step.value, 0, step.wants_previous, step.lease};
     case librkv::Step::Kind::kDel:
       return client::Step::del(step.key, step.wants_previous);
     case librkv::Step::Kind::kIncr:
@@ -169,10 +163,20 @@ client::RangeQuery query_of(const librkv::Range& range, const librkv::ListOption
   query.reverse = options.reverse;
   query.what = options.keys_only ? client::RangeWhat::kKeys : client::RangeWhat::kEntries;
   query.limit = options.limit;
+  query.revision = options.revision;
   const std::size_t end = std::min(next.find(kEndOfServer), next.size());
   query.server = next.substr(0, end);
   query.token = next.substr(std::min(end + 1, next.size()));
   return query;
+}
+
+librkv::Entry entry_of(client::Entry entry) {
+  return {std::move(entry.value), entry.version, entry.created, entry.modified, entry.lease};
+}
+
+std::optional<librkv::Entry> entry_of(std::optional<client::Entry> entry) {
+  if (!entry) return std::nullopt;
+  return entry_of(*std::move(entry));
 }
 
 void take_status(const Status& status, librkv::Result* result) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -29,6 +30,8 @@ client::Transaction transaction_of(const librkv::Transaction& transaction);
 client::RangeQuery query_of(const librkv::Range& range, const librkv::ListOptions& options,
                             std::string_view next);
 
+librkv::Entry entry_of(client::Entry entry);
+std::optional<librkv::Entry> entry_of(std::optional<client::Entry> entry);
 void take_status(const Status& status, librkv::Result* result);
 librkv::ReadResult result_of(client::ReadOutcome outcome);
 librkv::ReadManyResult result_of(client::ReadManyOutcome outcome);

@@ -2,9 +2,7 @@
 
 #include <cerrno>
 #include <cstdio>
-#include <new>
 #include <system_error>
-#include <type_traits>
 #include <utility>
 
 #include "base/limits.h"
@@ -15,7 +13,7 @@
 #include "client/client.h"
 #include "client/health.h"
 #include "client/listing.h"
-#include "librkv/connection.h"
+#include "librkv/client_state.h"
 #include "librkv/convert.h"
 
 namespace librkv {
@@ -25,8 +23,6 @@ using rkv::library::call_options_of;
 using rkv::library::conditions_of;
 using rkv::library::result_of;
 using rkv::library::take_status;
-using Caller = rkv::client::Client;
-using Servers = rkv::Result<std::vector<rkv::client::Server>>;
 
 constexpr std::size_t kReplicasFileSizeMax = 64 * 1024;
 
@@ -65,32 +61,6 @@ Range Range::of_prefix(std::string_view prefix) {
   return {std::move(range.first), std::move(range.end)};
 }
 
-// A connection, for which no call throws.
-class Client::State {
- public:
-  State(Servers servers, const ClientOptions& options)
-      : connection_(std::move(servers), rkv::library::client_options_of(options)) {}
-
-  // Returns what `call` makes of the client. `state` is null after a move.
-  template <typename Call>
-  static auto run(const std::unique_ptr<State>& state, const Call& call) noexcept {
-    std::invoke_result_t<Call, Caller&> result;
-    try {
-      const rkv::Status status =
-          state == nullptr ? rkv::Status::invalid("this client was moved to another variable")
-                           : state->connection_.use([&](Caller& client) { result = call(client); });
-      if (!status.ok()) take_status(status, &result);
-    } catch (const std::bad_alloc&) {
-      result.code = Code::kInternal;
-      result.reason = "out of memory";  // short enough to need none
-    }
-    return result;
-  }
-
- private:
-  rkv::library::Connection connection_;
-};
-
 Client::Client(std::string_view servers, const ClientOptions& options)
     : Client(std::make_unique<State>(rkv::client::parse_servers(servers), options)) {}
 Client::Client(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -104,10 +74,11 @@ Client& Client::operator=(Client&& other) noexcept = default;
 ReadResult Client::get(std::string_view key, const ReadOptions& options) {
   return State::run(state_, [&](Caller& client) {
     rkv::client::CallOptions call = call_options_of(options);
+    if (options.revision != 0) return result_of(get_at(client, key, options.revision, call));
     rkv::client::ReadOutcome outcome = client.get(key, call);
     // The longest values that a datagram holds leave no room for the revisions.
     if (outcome.status.code() == rkv::StatusCode::kOverLimit) {
-      call.wants_revisions = false;
+      call.wants_revisions = call.wants_leases = false;
       outcome = client.get(key, call);
     }
     return result_of(std::move(outcome));
@@ -116,6 +87,11 @@ ReadResult Client::get(std::string_view key, const ReadOptions& options) {
 
 ReadManyResult Client::get_many(const std::vector<std::string>& keys, const ReadOptions& options) {
   return State::run(state_, [&](Caller& client) {
+    if (options.revision != 0) {
+      ReadManyResult refused;
+      take_status(rkv::Status::invalid("get_many() reads the present only"), &refused);
+      return refused;
+    }
     return result_of(client.get_many(keys, call_options_of(options)));
   });
 }
@@ -185,7 +161,8 @@ CountResult Client::del_range(const Range& range, std::chrono::milliseconds time
 
 CountResult Client::count(const Range& range, const ReadOptions& options) {
   return State::run(state_, [&](Caller& client) {
-    return result_of(count_range(client, {range.first, range.end}, call_options_of(options)));
+    return result_of(
+        count_range(client, {range.first, range.end}, call_options_of(options), options.revision));
   });
 }
 

@@ -13,6 +13,8 @@
 // Programs that were linked with one release go on with later ones as long as the soname is the
 // same. Build a program anew when the soname changes.
 //
+// librkv_coordination.h adds watchers, leases and locks.
+//
 // Two things may surprise: ok() of a transaction does not say that its compares held, and a timeout
 // of 0 in ClientOptions makes every call fail.
 
@@ -41,7 +43,7 @@ inline constexpr std::size_t kStepsMax = 64;               // of each branch of 
 // Why a call failed. A later release may add codes: take an unknown one for kUnknown.
 enum class Code {
   kOk = 0,
-  kNotFound = 1,         // there is no such key
+  kNotFound = 1,         // there is no such key, or no such lease
   kConditionFailed = 2,  // a condition of a put or del did not hold; nothing happened
   kInvalid = 3,          // the call makes no sense; nothing happened
   kUnavailable = 4,      // no replica could do it in time; nothing happened
@@ -52,7 +54,7 @@ enum class Code {
   kPartlyApplied = 9,    // replication forward: done, but perhaps not at all replicas
   kBusy = 10,            // too much to do; nothing happened
   kExpired = 11,         // not done now; it is not known whether an earlier try did it
-  kRevisionGone = 12,    // a listing took too long: begin it again
+  kRevisionGone = 12,    // a listing took too long, or the history is gone
 };
 // The name of a code: "not found", "outcome unknown", ...
 std::string_view to_string(Code code);
@@ -87,237 +89,249 @@ enum class Relation { kEqual = 0, kNotEqual = 1, kLess = 2, kGreater = 3 };
 
 // The names in this namespace are used without it. It keeps their symbols apart from those of the
 // smaller structs of release 0.1.0.
-inline namespace v2 __attribute__((abi_tag("v2"))) {
+inline namespace [[gnu::abi_tag("v2")]] v2 {
 
-  // Room for the fields of later releases, in which 0 means "as before". Leave it alone.
-  struct Spare {
-    std::array<std::uint64_t, 4> words{};
+// Room for the fields of later releases, in which 0 means "as before". Leave it alone.
+struct Spare {
+  std::array<std::uint64_t, 4> words{};
+};
+
+// What every result has.
+struct [[nodiscard]] Result {
+  Code code = Code::kOk;
+  std::string reason;  // for people, in one line; empty on success
+  std::string server;  // "host:port" of the replica that answered; empty if none did
+  // A revision numbers a write. Under replication paxos it is the same at all replicas, and
+  // grows. This is the revision of the write, or that of the state that was read.
+  std::uint64_t revision = 0;
+  Spare spare{};
+
+  bool ok() const { return code == Code::kOk; }
+};
+
+struct Entry {
+  std::string value;
+  std::uint64_t version = 0;   // how often the key was changed since it was created, from 1
+  std::uint64_t created = 0;   // the revision that created the key; 0: not known
+  std::uint64_t modified = 0;  // the revision that changed it last; 0: not known
+  std::uint64_t lease = 0;     // the key is removed when this lease ends; 0: none
+  Spare spare{};
+
+  // For `auto [value, version] = entry`.
+  template <std::size_t kIndex>
+  auto& get() {
+    return std::get<kIndex>(std::tie(value, version));
+  }
+  template <std::size_t kIndex>
+  auto& get() const {
+    return std::get<kIndex>(std::tie(value, version));
+  }
+};
+
+struct ReadResult : Result {
+  Entry entry;  // on success
+};
+
+struct ReadManyResult : Result {
+  std::vector<std::optional<Entry>> entries;  // on success: in the order of the keys
+  bool at_once = true;  // false: there were over kStepsMax keys, read at several moments
+};
+
+// The result of count() and del_range().
+struct CountResult : Result {
+  std::uint64_t count = 0;  // of keys; del_range(): also after a failure
+  bool at_once = true;      // false: del_range() took several transactions
+};
+
+struct WriteResult : Result {
+  // On success: the version after a put, incr or append, and before a del.
+  std::uint64_t version = 0;
+  // The entry before the write, if it was wanted and there was one. With kConditionFailed: the
+  // present entry, with its value only if it was wanted.
+  std::optional<Entry> previous;
+  std::int64_t number = 0;  // incr: the new number
+};
+
+// Not ok() if a write failed: then it has the code and the reason of the first one. A del that
+// found no key does not count as failed here.
+struct BatchResult : Result {
+  std::vector<WriteResult> writes;  // one for each write; empty if the batch could not be run
+};
+
+struct ReadOptions {
+  std::chrono::milliseconds timeout{0};  // 0: that of the client
+  Consistency consistency = Consistency::kLinearizable;
+  // With kEventual: the read sees every write that was acknowledged this long ago. 0: no bound.
+  std::chrono::milliseconds max_staleness{0};
+  Spare spare{};
+  // Not 0: read the state at this revision. kRevisionGone if no replica has it any more. Not for
+  // get_many().
+  std::uint64_t revision = 0;
+};
+
+// Conditions, which must all hold, and what else a put or del may have.
+struct WriteOptions {
+  std::chrono::milliseconds timeout{0};     // 0: that of the client
+  bool if_absent = false;                   // there is no such key
+  std::optional<std::uint64_t> if_version;  // 0: there is no such key
+  std::optional<std::string> if_value;
+  bool wants_previous = false;  // return the entry before the write
+  std::uint64_t lease = 0;      // put: the key ends with this lease; kNotFound if there is none
+  Spare spare{};
+};
+
+// A condition of a transaction.
+struct Compare {
+  enum class Kind {
+    kExists = 0,
+    kAbsent = 1,
+    kVersion = 2,
+    kValue = 3,
+    kCreated = 4,
+    kModified = 5,
+    kLease = 6
   };
+  Kind kind = Kind::kExists;
+  std::string key;
+  std::uint64_t version = 0;             // the operand of kVersion to kLease, but for kValue
+  std::string value;                     // the operand of kValue
+  Relation relation = Relation::kEqual;  // not for kExists and kAbsent
+  Spare spare{};
 
-  // What every result has.
-  struct [[nodiscard]] Result {
-    Code code = Code::kOk;
-    std::string reason;  // for people, in one line; empty on success
-    std::string server;  // "host:port" of the replica that answered; empty if none did
-    // A revision numbers a write. Under replication paxos it is the same at all replicas, and
-    // grows. This is the revision of the write, or that of the state that was read.
-    std::uint64_t revision = 0;
-    Spare spare{};
+  static Compare exists(std::string key) { return {Kind::kExists, std::move(key), 0, {}}; }
+  static Compare absent(std::string key) { return {Kind::kAbsent, std::move(key), 0, {}}; }
+  static Compare version_is(std::string key, std::uint64_t version) {
+    return {Kind::kVersion, std::move(key), version, {}};
+  }
+  static Compare value_is(std::string key, std::string value) {
+    return {Kind::kValue, std::move(key), 0, std::move(value)};
+  }
+  // The version and the revisions of a missing key are 0. Revisions need replication paxos or
+  // redis.
+  static Compare version_is(std::string key, Relation relation, std::uint64_t version) {
+    return {Kind::kVersion, std::move(key), version, {}, relation};
+  }
+  static Compare created_is(std::string key, Relation relation, std::uint64_t revision) {
+    return {Kind::kCreated, std::move(key), revision, {}, relation};
+  }
+  static Compare modified_is(std::string key, Relation relation, std::uint64_t revision) {
+    return {Kind::kModified, std::move(key), revision, {}, relation};
+  }
+  // A missing key, and one without a lease, has the lease 0.
+  static Compare lease_is(std::string key, Relation relation, std::uint64_t lease) {
+    return {Kind::kLease, std::move(key), lease, {}, relation};
+  }
+  // Values are compared bytewise. For a missing key only kNotEqual holds.
+  static Compare value_is(std::string key, Relation relation, std::string value) {
+    return {Kind::kValue, std::move(key), 0, std::move(value), relation};
+  }
+};
 
-    bool ok() const { return code == Code::kOk; }
-  };
+// A step of a transaction, or a write of a batch.
+struct Step {
+  enum class Kind { kGet = 0, kPut = 1, kDel = 2, kIncr = 3, kAppend = 4, kDelRange = 5 };
+  Kind kind = Kind::kGet;
+  std::string key;              // kDelRange: `first` of the range
+  std::string value;            // kPut, kAppend; kDelRange: `end` of the range
+  std::int64_t amount = 0;      // kIncr
+  bool wants_previous = false;  // kPut, kDel: return the entry before
+  std::uint64_t lease = 0;      // kPut: as in WriteOptions
+  Spare spare{};
 
-  struct Entry {
-    std::string value;
-    std::uint64_t version = 0;   // how often the key was changed since it was created, from 1
-    std::uint64_t created = 0;   // the revision that created the key; 0: not known
-    std::uint64_t modified = 0;  // the revision that changed it last; 0: not known
-    Spare spare{};
+  static Step get(std::string key) { return {Kind::kGet, std::move(key), {}, 0}; }
+  static Step put(std::string key, std::string value) {
+    return {Kind::kPut, std::move(key), std::move(value), 0};
+  }
+  static Step del(std::string key) { return {Kind::kDel, std::move(key), {}, 0}; }
+  static Step incr(std::string key, std::int64_t amount) {
+    return {Kind::kIncr, std::move(key), {}, amount};
+  }
+  static Step append(std::string key, std::string value) {
+    return {Kind::kAppend, std::move(key), std::move(value), 0};
+  }
+  // One in each branch at most. Needs replication paxos or redis.
+  static Step del_range(Range range) {
+    return {Kind::kDelRange, std::move(range.first), std::move(range.end), 0};
+  }
+};
 
-    // For `auto [value, version] = entry`.
-    template <std::size_t kIndex>
-    auto& get() {
-      return std::get<kIndex>(std::tie(value, version));
-    }
-    template <std::size_t kIndex>
-    auto& get() const {
-      return std::get<kIndex>(std::tie(value, version));
-    }
-  };
+// Does the steps of `then` if every compare holds, or else those of `otherwise`: all at one
+// moment, or none.
+struct Transaction {
+  std::vector<Compare> compares;
+  std::vector<Step> then;
+  std::vector<Step> otherwise;
+};
 
-  struct ReadResult : Result {
-    Entry entry;  // on success
-  };
+struct StepResult {
+  // kGet: the entry. kPut and kDel: the entry before, if it was wanted. Nothing: there was no
+  // key.
+  std::optional<Entry> entry;
+  std::uint64_t version = 0;  // the new one; kDel: the removed one, 0 if there was no such key
+  std::int64_t number = 0;    // kIncr: the new number
+  std::uint64_t removed = 0;  // kDelRange: the number of keys, at most 10,000
+  bool more = false;          // kDelRange: the range has more keys than that
+  Spare spare{};
 
-  struct ReadManyResult : Result {
-    std::vector<std::optional<Entry>> entries;  // on success: in the order of the keys
-    bool at_once = true;  // false: there were over kStepsMax keys, read at several moments
-  };
+  // For `auto [entry, version, number] = step`.
+  template <std::size_t kIndex>
+  auto& get() {
+    return std::get<kIndex>(std::tie(entry, version, number));
+  }
+  template <std::size_t kIndex>
+  auto& get() const {
+    return std::get<kIndex>(std::tie(entry, version, number));
+  }
+};
 
-  // The result of count() and del_range().
-  struct CountResult : Result {
-    std::uint64_t count = 0;  // of keys; del_range(): also after a failure
-    bool at_once = true;      // false: del_range() took several transactions
-  };
+// ok() says that the transaction ran, even if a compare failed: look at `succeeded`. A put or del
+// whose condition fails is not ok().
+struct TransactResult : Result {
+  bool succeeded = false;         // every compare held, so the steps of `then` were done
+  std::vector<StepResult> steps;  // the results of the branch that was done, in its order
+};
 
-  struct WriteResult : Result {
-    // On success: the version after a put, incr or append, and before a del.
-    std::uint64_t version = 0;
-    // The entry before the write, if it was wanted and there was one. With kConditionFailed: the
-    // present entry, with its value only if it was wanted.
-    std::optional<Entry> previous;
-    std::int64_t number = 0;  // incr: the new number
-  };
+struct ListOptions {
+  std::chrono::milliseconds timeout{0};  // 0: that of the client
+  Consistency consistency = Consistency::kLinearizable;
+  bool reverse = false;     // from the last key to the first
+  bool keys_only = false;   // the values are empty
+  std::uint32_t limit = 0;  // entries of a page; 0: as many as fit, at most 10,000
+  std::chrono::milliseconds max_staleness{0};  // as in ReadOptions
+  std::uint64_t revision = 0;                  // the same
+  Spare spare{};
+};
 
-  // Not ok() if a write failed: then it has the code and the reason of the first one. A del that
-  // found no key does not count as failed here.
-  struct BatchResult : Result {
-    std::vector<WriteResult> writes;  // one for each write; empty if the batch could not be run
-  };
+struct ListedEntry {
+  std::string key;
+  Entry entry;
+};
 
-  struct ReadOptions {
-    std::chrono::milliseconds timeout{0};  // 0: that of the client
-    Consistency consistency = Consistency::kLinearizable;
-    // With kEventual: the read sees every write that was acknowledged this long ago. 0: no bound.
-    std::chrono::milliseconds max_staleness{0};
-    Spare spare{};
-  };
+// A page of a range.
+struct Page : Result {
+  std::vector<ListedEntry> entries;
+  std::string next;  // for the call of the next page; empty: this is the last one
+};
 
-  // Conditions, which must all hold, and what else a put or del may have.
-  struct WriteOptions {
-    std::chrono::milliseconds timeout{0};     // 0: that of the client
-    bool if_absent = false;                   // there is no such key
-    std::optional<std::uint64_t> if_version;  // 0: there is no such key
-    std::optional<std::string> if_value;
-    bool wants_previous = false;  // return the entry before the write
-    Spare spare{};
-  };
+struct HealthOptions {
+  std::chrono::milliseconds timeout{0};  // for each trial; 0: that of the client
+  // Try a write too; it changes no key. Under replication forward it does not notice a full disk.
+  bool write = false;
+  Spare spare{};
+};
 
-  // A condition of a transaction.
-  struct Compare {
-    enum class Kind {
-      kExists = 0,
-      kAbsent = 1,
-      kVersion = 2,
-      kValue = 3,
-      kCreated = 4,
-      kModified = 5
-    };
-    Kind kind = Kind::kExists;
-    std::string key;
-    std::uint64_t version = 0;             // the operand of kVersion, kCreated and kModified
-    std::string value;                     // the operand of kValue
-    Relation relation = Relation::kEqual;  // not for kExists and kAbsent
-    Spare spare{};
+struct Replica {
+  std::uint32_t id = 0;
+  std::string host;
+  std::uint16_t port = 0;  // for clients
+  Spare spare{};
+};
 
-    static Compare exists(std::string key) { return {Kind::kExists, std::move(key), 0, {}}; }
-    static Compare absent(std::string key) { return {Kind::kAbsent, std::move(key), 0, {}}; }
-    static Compare version_is(std::string key, std::uint64_t version) {
-      return {Kind::kVersion, std::move(key), version, {}};
-    }
-    static Compare value_is(std::string key, std::string value) {
-      return {Kind::kValue, std::move(key), 0, std::move(value)};
-    }
-    // The version and the revisions of a missing key are 0. Revisions need replication paxos or
-    // redis.
-    static Compare version_is(std::string key, Relation relation, std::uint64_t version) {
-      return {Kind::kVersion, std::move(key), version, {}, relation};
-    }
-    static Compare created_is(std::string key, Relation relation, std::uint64_t revision) {
-      return {Kind::kCreated, std::move(key), revision, {}, relation};
-    }
-    static Compare modified_is(std::string key, Relation relation, std::uint64_t revision) {
-      return {Kind::kModified, std::move(key), revision, {}, relation};
-    }
-    // Values are compared bytewise. For a missing key only kNotEqual holds.
-    static Compare value_is(std::string key, Relation relation, std::string value) {
-      return {Kind::kValue, std::move(key), 0, std::move(value), relation};
-    }
-  };
+struct ReplicasResult : Result {
+  std::vector<Replica> replicas;
+};
 
-  // A step of a transaction, or a write of a batch.
-  struct Step {
-    enum class Kind { kGet = 0, kPut = 1, kDel = 2, kIncr = 3, kAppend = 4, kDelRange = 5 };
-    Kind kind = Kind::kGet;
-    std::string key;              // kDelRange: `first` of the range
-    std::string value;            // kPut, kAppend; kDelRange: `end` of the range
-    std::int64_t amount = 0;      // kIncr
-    bool wants_previous = false;  // kPut, kDel: return the entry before
-    Spare spare{};
-
-    static Step get(std::string key) { return {Kind::kGet, std::move(key), {}, 0}; }
-    static Step put(std::string key, std::string value) {
-      return {Kind::kPut, std::move(key), std::move(value), 0};
-    }
-    static Step del(std::string key) { return {Kind::kDel, std::move(key), {}, 0}; }
-    static Step incr(std::string key, std::int64_t amount) {
-      return {Kind::kIncr, std::move(key), {}, amount};
-    }
-    static Step append(std::string key, std::string value) {
-      return {Kind::kAppend, std::move(key), std::move(value), 0};
-    }
-    // One in each branch at most. Needs replication paxos or redis.
-    static Step del_range(Range range) {
-      return {Kind::kDelRange, std::move(range.first), std::move(range.end), 0};
-    }
-  };
-
-  // Does the steps of `then` if every compare holds, or else those of `otherwise`: all at one
-  // moment, or none.
-  struct Transaction {
-    std::vector<Compare> compares;
-    std::vector<Step> then;
-    std::vector<Step> otherwise;
-  };
-
-  struct StepResult {
-    // kGet: the entry. kPut and kDel: the entry before, if it was wanted. Nothing: there was no
-    // key.
-    std::optional<Entry> entry;
-    std::uint64_t version = 0;  // the new one; kDel: the removed one, 0 if there was no such key
-    std::int64_t number = 0;    // kIncr: the new number
-    std::uint64_t removed = 0;  // kDelRange: the number of keys, at most 10,000
-    bool more = false;          // kDelRange: the range has more keys than that
-    Spare spare{};
-
-    // For `auto [entry, version, number] = step`.
-    template <std::size_t kIndex>
-    auto& get() {
-      return std::get<kIndex>(std::tie(entry, version, number));
-    }
-    template <std::size_t kIndex>
-    auto& get() const {
-      return std::get<kIndex>(std::tie(entry, version, number));
-    }
-  };
-
-  // ok() says that the transaction ran, even if a compare failed: look at `succeeded`. A put or del
-  // whose condition fails is not ok().
-  struct TransactResult : Result {
-    bool succeeded = false;         // every compare held, so the steps of `then` were done
-    std::vector<StepResult> steps;  // the results of the branch that was done, in its order
-  };
-
-  struct ListOptions {
-    std::chrono::milliseconds timeout{0};  // 0: that of the client
-    Consistency consistency = Consistency::kLinearizable;
-    bool reverse = false;     // from the last key to the first
-    bool keys_only = false;   // the values are empty
-    std::uint32_t limit = 0;  // entries of a page; 0: as many as fit, at most 10,000
-    std::chrono::milliseconds max_staleness{0};  // as in ReadOptions
-    Spare spare{};
-  };
-
-  struct ListedEntry {
-    std::string key;
-    Entry entry;
-  };
-
-  // A page of a range.
-  struct Page : Result {
-    std::vector<ListedEntry> entries;
-    std::string next;  // for the call of the next page; empty: this is the last one
-  };
-
-  struct HealthOptions {
-    std::chrono::milliseconds timeout{0};  // for each trial; 0: that of the client
-    // Try a write too; it changes no key. Under replication forward it does not notice a full disk.
-    bool write = false;
-    Spare spare{};
-  };
-
-  struct Replica {
-    std::uint32_t id = 0;
-    std::string host;
-    std::uint16_t port = 0;  // for clients
-    Spare spare{};
-  };
-
-  struct ReplicasResult : Result {
-    std::vector<Replica> replicas;
-  };
-
-}  // namespace )
+}  // namespace gnu::abi_tag("v2")]]v2
 
 class Scan;
 
@@ -389,6 +403,9 @@ class Client {
   ReplicasResult replicas(std::chrono::milliseconds timeout = {});
 
  private:
+  friend class Lease;  // librkv_coordination.h
+  friend class Lock;
+  friend class Watcher;
   class State;
   explicit Client(std::unique_ptr<State> state);
 

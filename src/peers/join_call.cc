@@ -56,6 +56,7 @@ Result<Joined> result_of(const rpc::CallOutcome& outcome, const kv_join_result& 
   joined.id = {ok.id};
   joined.replication = static_cast<Replication>(rpc::number_of(ok.replication));
   joined.lease_ms = ok.lease_ms;
+  if (ok.extension.revision == 1) joined.level = ok.extension.kv_join_extension_u.features;
   joined.members = {ok.slot, list_from_wire(ok.list)};
   const Status valid = joined.members.list.validate();
   if (!valid.ok()) return Status::unavailable("its member list is wrong: " + valid.reason());
@@ -63,15 +64,21 @@ Result<Joined> result_of(const rpc::CallOutcome& outcome, const kv_join_result& 
 }
 
 // One attempt. Fails with kInvalid if another one would fail in the same way.
-Result<Joined> ask(rpc::Channel& channel, const kv_join_args& args, TimePoint deadline,
+Result<Joined> ask(rpc::Channel& channel, kv_join_args args, TimePoint deadline,
                    net::EventLoop& loop) {
   // The callback may run when the function has ended.
   const auto joined = std::make_shared<std::optional<Result<Joined>>>();
+  const auto is_older = std::make_shared<bool>(false);
   channel.call<kv_join_args, kv_join_result>(
-      kJoin, args, deadline, [joined](const rpc::CallOutcome& outcome, kv_join_result& result) {
+      kJoin, args, deadline,
+      [joined, is_older](const rpc::CallOutcome& outcome, kv_join_result& result) {
+        *is_older = outcome.error.re_status == RPC_CANTDECODEARGS;
         joined->emplace(result_of(outcome, result));
       });
   loop.run_until([&joined] { return joined->has_value(); }, deadline + kPause);
+  // Release 0.1.0 does not know the extension.
+  if (*is_older && std::exchange(args.extension.revision, 0) != 0)
+    return ask(channel, args, deadline, loop);
   return joined->has_value() ? std::move(**joined) : Status::unavailable("no answer");
 }
 
@@ -105,6 +112,7 @@ Result<Joined> join(const std::vector<net::HostPort>& members, ReplicaId id, con
   }
   kv_join_args args{};
   args.id = id.value;
+  args.extension = {1, {kOwnFeatures}};
   std::memcpy(args.disk, disk.bytes.data(), disk.bytes.size());
   const auto now = net::EventLoop::read_clock;
   const TimePoint deadline = now() + time_max;

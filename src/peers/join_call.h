@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/cluster.h"
+#include "base/features.h"
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/member_list.h"
@@ -21,6 +22,7 @@ struct Joined {
   Replication replication = Replication::kPaxos;
   std::uint32_t lease_ms = 0;  // the new replica must have the same
   MembersAt members;
+  Features level = 0;  // the features that the cluster uses
 };
 
 // Asks members, at their client ports and one after the other, to let a replica with this disk

@@ -325,6 +325,14 @@ Features Peers::common_features() const {
   return common;
 }
 
+Status Peers::check_features(ReplicaId peer, Features features) const {
+  if (!is_up(peer)) return Status::unavailable(name_of(peer) + " is down: start it, or remove it");
+  const std::optional<Features> named = peers_.at(peer).features;
+  if (!named) return Status::unavailable(name_of(peer) + " has not named its features yet");
+  if ((features & ~*named) == 0) return {};
+  return Status::unavailable(name_of(peer) + " runs an older version: upgrade it");
+}
+
 std::vector<env::PeerState> Peers::states() const {
   std::vector<env::PeerState> states;
   for (const auto& [id, peer] : peers_) states.push_back(peer.state);

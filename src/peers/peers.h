@@ -109,6 +109,8 @@ class Peers final : public env::Transport<protocol::Message> {
   bool is_up(ReplicaId peer) const;
   // The features that this replica and all its peers have. A peer that is down has none.
   Features common_features() const;
+  // kUnavailable, with advice, unless this peer is up and has named these features.
+  Status check_features(ReplicaId peer, Features features) const;
   // From now on this replica takes part, but serves no clients.
   void refuse_clients(std::string reason) { why_refused_ = std::move(reason); }
   // Why this replica does not serve, as a line for an operator; empty: it serves.

@@ -11,6 +11,8 @@
 namespace rkv::replica {
 namespace {
 
+constexpr Duration kHistoryAgeStep = seconds(1);
+
 // The client id for writes that come without one. Its top bit is set; clients draw their ids at
 // random with the top bit clear. `first_number` is random too.
 std::uint64_t own_client_of(const Manager::Environment& environment) {
@@ -48,9 +50,18 @@ Manager::Manager(std::unique_ptr<protocol::Protocol> protocol, const Environment
               queue_),
       reads_(state_machine_, store_, guarantees_, limits, gate_, queue_),
       pages_(state_machine_, store_, gate_, queue_, limits, !guarantees_.durable_log),
+      watches_(state_machine_, store_, reads_, queue_),
+      lease_timer_(environment.self, store_, writes_, environment.lease_times),
       saver_(store_, log_, *protocol_, limits, queue_),
       role_switch_(*protocol_, log_, environment.incarnation, queue_) {
   RKV_CHECK(guarantees_.durable_log == (log_ != nullptr), "a protocol that needs a log has one");
+  if (guarantees_.total_order) {
+    store_.keep_history(limits.history_bytes_max);
+    state_machine_.observe([this](Position position, const auto& changes, const auto& leases) {
+      watches_.changed(position, changes);
+      lease_timer_.changed(leases);
+    });
+  }
   protocol::Recovery recovery{
       store_.applied(),         environment.incarnation, {},
       environment.first_number, environment.received,    environment.is_state_lost};
@@ -138,12 +149,28 @@ void Manager::scan(kv::Scan scan, bool may_follow, const kv::ReadOptions& option
   kv::ReadOptions how = options;
   // A pinned state does not change.
   if (scan.at != 0) how = {kv::Consistency::kEventual, 0, {}};
-  PageQueue::Page page{std::move(scan), may_follow && guarantees_.total_order, std::move(done),
-                       std::move(is_wanted)};
+  // Nor does a past one. A replica that lags must not call a revision a future one.
+  if (scan.as_of != 0) how = {};
+  if (scan.as_of != 0 && scan.as_of <= store_.applied())
+    how.consistency = kv::Consistency::kEventual;
+  const bool pins = may_follow && guarantees_.total_order && scan.as_of == 0;
+  PageQueue::Page page{std::move(scan), pins, std::move(done), std::move(is_wanted)};
   reads_.wait(how, [this, page = std::move(page)](const Status& may_begin) mutable {
     if (!may_begin.ok()) return page.done(may_begin, {});
     pages_.add(std::move(page));
   });
+}
+
+void Manager::when_readable(const kv::ReadOptions& options, ReadQueue::Proceed done) {
+  const Status room = check_room_for_read();
+  if (!room.ok()) return done(room);
+  reads_.wait(options, [this, done = std::move(done)](const Status& status) mutable {
+    state_machine_.after_applies([status, done = std::move(done)]() mutable { done(status); });
+  });
+}
+
+Duration Manager::history_age(TimePoint now) const {
+  return now - TimePoint{applied_at_.time_of(store_.coordination().oldest(), now.ns)};
 }
 
 void Manager::peer_request(ReplicaId from, protocol::MessagePtr message, Answer answer) {
@@ -173,7 +200,9 @@ void Manager::turn(TimePoint now) {
   ++turns_;
   saver_.begin_turn();
   reads_.begin_turn(now);
-  writes_.keep_epoch(protocol_->role().leader, now);
+  const ReplicaId leader = protocol_->role().leader;
+  writes_.keep_epoch(leader, now);
+  lease_timer_.begin_turn(now, leader);
   protocol::Effects effects;
   role_switch_.turn(store_.applied(), now, effects);
   for (protocol::Event& event : queue_.take()) protocol_->step(std::move(event), now, effects);
@@ -182,13 +211,16 @@ void Manager::turn(TimePoint now) {
   execute(effects);
   reads_.end_turn(now);
   pages_.end_turn(now);
+  watches_.end_turn(now, leader != ReplicaId{});
   saver_.end_turn(now);
+  if (now - noted_at_ >= kHistoryAgeStep) applied_at_.add(store_.applied(), (noted_at_ = now).ns);
   queue_.end(has_work());
 }
 
 TimePoint Manager::next_turn() const {
   return std::min({protocol_->next_tick(), saver_.next_turn(), reads_.next_turn(),
-                   pages_.next_turn(), writes_.next_epoch_look()});
+                   pages_.next_turn(), writes_.next_epoch_look(), watches_.next_turn(),
+                   lease_timer_.next_turn()});
 }
 
 bool Manager::quiet() const { return writes_.size() == 0 && reads_waiting() == 0 && gate_.empty(); }
@@ -204,6 +236,11 @@ ManagerCounters Manager::counters() const {
   counters.turns = turns_;
   counters.role_failures = role_switch_.failures();
   counters.roles_stopped = role_switch_.stopped();
+  counters.watches = watches_.size();
+  counters.leases = store_.coordination().leases().rows().size();
+  counters.leases_expired = lease_timer_.expired();
+  counters.history_oldest = store_.coordination().oldest();
+  counters.history_bytes = store_.coordination().history_bytes();
   return counters;
 }
 

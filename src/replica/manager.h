@@ -20,13 +20,16 @@
 #include "kv/state_machine.h"
 #include "kv/store.h"
 #include "protocol/protocol.h"
+#include "replica/lease_timer.h"
 #include "replica/manager_limits.h"
 #include "replica/page_queue.h"
 #include "replica/read_queue.h"
 #include "replica/role_switch.h"
 #include "replica/state_saver.h"
 #include "replica/sync_gate.h"
+#include "replica/timeline.h"
 #include "replica/turn_queue.h"
+#include "replica/watches.h"
 #include "replica/write_queue.h"
 
 namespace rkv::replica {
@@ -38,10 +41,15 @@ struct ManagerCounters {
   std::uint64_t writes = 0;         // of clients, begun
   std::uint64_t writes_failed = 0;  // of those, ended without success
   std::uint64_t reads = 0;
-  std::uint64_t peer_requests = 0;  // messages of other replicas
-  std::uint64_t turns = 0;          // in which there was work to do
-  std::uint64_t role_failures = 0;  // roles that were stopped for a test
-  std::uint64_t roles_stopped = 0;  // of those, not running again, now
+  std::uint64_t peer_requests = 0;   // messages of other replicas
+  std::uint64_t turns = 0;           // in which there was work to do
+  std::uint64_t role_failures = 0;   // roles that were stopped for a test
+  std::uint64_t roles_stopped = 0;   // of those, not running again, now
+  std::uint64_t watches = 0;         // calls that have not ended, now
+  std::uint64_t leases = 0;          // now
+  std::uint64_t leases_expired = 0;  // by proposals of this replica
+  std::uint64_t history_oldest = 0;  // the first position in the history, now
+  std::uint64_t history_bytes = 0;   // now
 };
 
 // The replica: owns one replication protocol and the state machine. Only the manager turns the
@@ -62,6 +70,7 @@ class Manager {
     std::uint64_t first_number = 1;  // protocol::Recovery
     Position received = 0;           // the same
     bool is_state_lost = false;      // the same
+    LeaseTimer::Memory lease_times = {};
   };
 
   // Starts the protocol from the contents of the store and the log. `wanted` is called when turn()
@@ -76,7 +85,8 @@ class Manager {
   // if a limit refuses the call. Callbacks that have not run when the manager is destroyed are
   // dropped.
 
-  // A client's write. Must not be a kEpoch, which only replicas propose.
+  // A client's write. Must not be a kEpoch or a kExpire, which only the manager proposes. A command
+  // that needs a level (kv::StateMarks) must not come before the store has it.
   using WriteDone = WriteQueue::Done;
   void write(const kv::Command& command, WriteDone done);
 
@@ -98,6 +108,8 @@ class Manager {
   // of that page can be bounded if writes have a total order, or if the protocol locks no keys;
   // otherwise the result is kInvalid. The result is durable at this replica.
   //
+  // A page with Scan::as_of is read from the history, and nothing is kept for the next one.
+  //
   // Pages wait for one another. If a page is not `is_wanted` any more when its time has come, it is
   // not read, and ends as kUnavailable.
   using ScanDone = PageQueue::Done;
@@ -108,6 +120,21 @@ class Manager {
   // position is kept only for a repeated call. Before this call it is kept as long as after any
   // other page.
   void last_page_sent(const kv::Scan& scan) { pages_.last_page_sent(scan); }
+
+  // The following need a total order of writes.
+
+  // See Watches.
+  Watches::Id watch(kv::EventQuery query, Duration wait, Watches::Done done) {
+    return watches_.begin(std::move(query), wait, std::move(done));
+  }
+  void end_watch(Watches::Id id) { watches_.end_now(id); }
+  // Runs `done` when the store is as recent as the options ask for, or with the reason why not.
+  void when_readable(const kv::ReadOptions& options, ReadQueue::Proceed done);
+  // The leases in the store as it is.
+  kv::LeasePage leases(const kv::LeaseQuery& query) const { return lease_timer_.read(query); }
+  // For how long this replica has had the oldest change in its history, at least.
+  Duration history_age(TimePoint now) const;
+  const kv::Store& store() const { return store_; }
 
   const protocol::Guarantees& guarantees() const { return guarantees_; }
   // The current epoch of operations, as far as this replica knows.
@@ -173,7 +200,7 @@ class Manager {
  private:
   bool has_work() const {
     return !queue_.empty() || role_switch_.has_work() || reads_.has_work() || saver_.has_work() ||
-           pages_.has_work();
+           pages_.has_work() || watches_.has_work();
   }
   std::size_t reads_waiting() const { return reads_.size() + pages_.size(); }
   // The reason to refuse another read, if too many wait.
@@ -204,6 +231,10 @@ class Manager {
   WriteQueue writes_;
   ReadQueue reads_;
   PageQueue pages_;
+  Watches watches_;
+  LeaseTimer lease_timer_;
+  Timeline applied_at_;
+  TimePoint noted_at_ = kLongAgo;  // the last moment in it
   StateSaver saver_;
   RoleSwitch role_switch_;
   // Requests of other replicas without an answer yet. Not iterated: looked up by number only.

@@ -24,6 +24,8 @@ struct Limits {
   // coordinates under 2pc.
   Duration epoch_age_max = seconds(15 * 60);
   Listings::Limits listings;
+  // Memory for the history of changes, if writes have a total order.
+  std::size_t history_bytes_max = std::size_t{64} << 20;
   kv::SessionLimits sessions;  // the same at all replicas; other values are for tests
   // If writes are durable in a log, the state is saved in the background, one save at a time. A
   // save starts when this many applied writes or this many bytes of commands are not saved, or when

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "replica/watches.h"
+
 namespace rkv::replica {
 
 PageQueue::PageQueue(kv::StateMachine& state_machine, kv::Store& store, SyncGate& gate,
@@ -30,7 +32,8 @@ void PageQueue::end_turn(TimePoint now) {
       page.done(Status::unavailable("nobody waits for this page any more"), {});
       continue;
     }
-    ++begun;
+    // A page at a revision may read the whole history, so it is the last one of its turn.
+    begun = page.scan.as_of != 0 ? at_once_ : begun + 1;
     read(std::move(page));
   }
   listings_.tick(now);
@@ -45,7 +48,13 @@ void PageQueue::read(Page&& page) {
   state_machine_.scan(scan, pins, [this, scan, pins, shared](kv::ScanPage&& read) {
     if (pins) was_read(scan, read);
     Status status;
-    if (read.gone) {
+    if (read.gone && scan.as_of > read.present) {
+      status =
+          Status::invalid("revision " + std::to_string(scan.as_of) +
+                          " is in the future: the cluster is at " + std::to_string(read.present));
+    } else if (read.gone && scan.as_of != 0) {
+      status = history_is_gone(scan.as_of, store_.coordination());
+    } else if (read.gone) {
       status = {StatusCode::kRevisionGone,
                 "the state of revision " + std::to_string(scan.at) +
                     " is not kept at this replica any more; list again from the beginning"};

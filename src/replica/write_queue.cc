@@ -9,6 +9,12 @@
 #include "base/failpoint.h"
 
 namespace rkv::replica {
+namespace {
+
+// Renewals may wait beyond the limit of writes: a lease must not end because others write much.
+constexpr std::size_t kRenewalsExtra = 1024;
+
+}  // namespace
 
 WriteQueue::WriteQueue(const Self& self, const protocol::Guarantees& guarantees,
                        const Limits& limits, const kv::SessionTable& sessions, TurnQueue& queue)
@@ -21,8 +27,10 @@ WriteQueue::WriteQueue(const Self& self, const protocol::Guarantees& guarantees,
 
 // With a total order, a protocol may replicate a write twice if it cannot know the outcome of the
 // first attempt. The state recognises the second one by its operation id, so every write gets one.
+// A renewal needs none, and so a full table of sessions cannot refuse it.
 void WriteQueue::begin(const kv::Command& command, Done done) {
-  if (writes_.size() >= waiting_max_) {
+  const bool is_renewal = command.kind == kv::Command::Kind::kRenew;
+  if (writes_.size() >= waiting_max_ + (is_renewal ? kRenewalsExtra : 0)) {
     const Status busy(StatusCode::kBusy, "too many writes are waiting at this replica");
     done(WriteResult{busy, {}, {}});
     return;
@@ -31,7 +39,7 @@ void WriteQueue::begin(const kv::Command& command, Done done) {
   Write& write = writes_[id];
   write.done = std::move(done);
   ++begun_;
-  if (guarantees_.total_order && command.operation.client == 0) {
+  if (guarantees_.total_order && command.operation.client == 0 && !is_renewal) {
     kv::Command named = command;
     named.operation = next_own_operation();
     write.own_sequence = named.operation.sequence;
@@ -67,9 +75,13 @@ void WriteQueue::keep_epoch(ReplicaId leader, TimePoint now) {
   kv::Command command;
   command.kind = kv::Command::Kind::kEpoch;
   command.epoch = sessions_.epoch() + 1;
+  begin_own(command, [this](const WriteResult&) { epoch_keeper_.proposal_ended(); });
+}
+
+void WriteQueue::begin_own(const kv::Command& command, Done done) {
   const protocol::ProposalId id = queue_.next_number();
   Write& write = writes_[id];
-  write.done = [this](const WriteResult&) { epoch_keeper_.proposal_ended(); };
+  write.done = std::move(done);
   write.is_of_client = false;
   propose(id, command);
 }

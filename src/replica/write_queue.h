@@ -40,6 +40,8 @@ class WriteQueue {
   using Done = UniqueFunction<void(const WriteResult& result)>;
   // Proposes a client's write. Refuses it at once if too many wait.
   void begin(const kv::Command& command, Done done);
+  // Proposes a command of the replica itself, which may be applied twice. The caller limits them.
+  void begin_own(const kv::Command& command, Done done);
 
   // Proposes the next epoch of operations when it is time. `leader`: the one that this replica
   // knows.
@@ -64,7 +66,7 @@ class WriteQueue {
     Done done;
     std::optional<kv::Applied> applied;
     std::uint64_t own_sequence = 0;  // of the operation id given here; 0: it came with one
-    bool is_of_client = true;        // if not, it begins an epoch
+    bool is_of_client = true;        // if not, it came by begin_own()
     bool is_finished = false;        // successfully; only the result of its apply is missing
   };
   using Writes = std::unordered_map<protocol::ProposalId, Write>;

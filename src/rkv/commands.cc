@@ -16,6 +16,9 @@
 #include "rkv/bulk/dump_command.h"
 #include "rkv/bulk/load_command.h"
 #include "rkv/completion_command.h"
+#include "rkv/coordination/lease_command.h"
+#include "rkv/coordination/lock_command.h"
+#include "rkv/coordination/watch_command.h"
 #include "rkv/io/output.h"
 #include "rkv/keys/demo_command.h"
 #include "rkv/keys/read_commands.h"
@@ -85,6 +88,12 @@ ExitStatus run(CommandId id, const Options& options, Session& session) {
       return run_append(options, session);
     case CommandId::kTxn:
       return run_txn(options, session);
+    case CommandId::kWatch:
+      return run_watch(options, session);
+    case CommandId::kLease:
+      return run_lease(options, session);
+    case CommandId::kLock:
+      return run_lock(options, session);
     case CommandId::kLoad:
       return run_load(options, session);
     case CommandId::kDump:

@@ -64,6 +64,8 @@ struct Raw {
   std::uint32_t election_ms = kDefaultElectionMs;
   std::uint32_t request_timeout_ms = kDefaultRequestTimeoutMs;
   std::uint32_t log_keep_mb = 64;
+  std::uint32_t history_mb = 64;
+  std::uint32_t watches_max = 65536;
   std::uint32_t state_mb_per_s = 40;
   std::uint32_t compare_s = 60;
   std::uint32_t epoch_s = 900;
@@ -176,6 +178,10 @@ po::options_description replication_options(Options& options, Raw& raw) {
       "log-keep-mb", number(&raw.log_keep_mb),
       "paxos: MiB of writes that are kept in memory and in the log for lagging replicas; a replica "
       "that has missed more fetches the whole state of another one")(
+      "history-mb", number(&raw.history_mb),
+      "paxos: MiB of memory for the latest changes, which watches and reads at a revision need")(
+      "watches-max", number(&raw.watches_max),
+      "paxos: the most watches that wait at this replica; one host may have half of them")(
       "state-mb-per-s", number(&raw.state_mb_per_s),
       "paxos: the most MiB a second of its state that this replica sends to another one; 0: no "
       "limit")(
@@ -370,6 +376,9 @@ Status take_replication(const Raw& raw, Options& options) {
     return Status::invalid("--log-keep-mb must be from 1 to " + std::to_string(kLogKeepMax));
   }
   options.paxos.kept_bytes = std::size_t{raw.log_keep_mb} << 20;
+  options.history_bytes = std::size_t{raw.history_mb} << 20;
+  options.client_limits.parked_max = raw.watches_max;
+  options.client_limits.parked_per_host_max = (std::size_t{raw.watches_max} + 1) / 2;
   options.state_bytes_per_second = std::uint64_t{raw.state_mb_per_s} << 20;
   options.compare_interval = seconds(raw.compare_s);
   options.paxos.request_timeout = milliseconds(raw.request_timeout_ms);

@@ -38,6 +38,7 @@ struct Options : datadir::DataOptions {
   twopc::Options twopc;                      // only its times; the replicas are not set
   Duration epoch_age;                        // of paxos and 2pc
   std::uint64_t state_bytes_per_second = 0;  // that are sent to a lagging replica; 0: no limit
+  std::size_t history_bytes = 0;             // of paxos
   redis::Options redis;                      // replication redis
   Duration compare_interval;                 // of the states of all replicas; 0: never
   std::vector<RoleFailure> role_failures;

@@ -17,9 +17,10 @@ constexpr std::uint32_t kCopiesMax = 15;
 
 // Options for data that a replica keeps itself, and for the protocols between replicas.
 constexpr const char* kOfReplicas[] = {
-    "data-dir",    "create",         "cluster-id",  "restore",      "join",        "recover-alone",
-    "yes",         "peer-listen",    "coordinator", "heartbeat-ms", "election-ms", "epoch-s",
-    "log-keep-mb", "state-mb-per-s", "compare-s",   "fail",         "fail-seed"};
+    "data-dir",       "create",    "cluster-id",  "restore",     "join",
+    "recover-alone",  "yes",       "peer-listen", "coordinator", "heartbeat-ms",
+    "election-ms",    "epoch-s",   "log-keep-mb", "history-mb",  "watches-max",
+    "state-mb-per-s", "compare-s", "fail",        "fail-seed"};
 constexpr const char* kOfRedis[] = {"redis",
                                     "redis-cluster",
                                     "redis-sentinel",

@@ -8,6 +8,7 @@
 #include "base/counted.h"
 #include "base/election_times.h"
 #include "posix/system.h"
+#include "service/client_metrics.h"
 
 namespace rkv::daemon {
 namespace {
@@ -85,6 +86,7 @@ ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir
   if (const std::string removal = data_->members.removal(data_->record.disk); !removal.empty())
     meetings_.removed(removal);
   client_service_.serve_members(editor_);
+  if (protocol_.paxos != nullptr) serve_coordination();
   service::StatusService& status = client_service_.status();
   status.show_peers(peers_);
   if (protocol_.paxos != nullptr) status.show_paxos(*protocol_.paxos, *data_->files.log());
@@ -138,12 +140,22 @@ replica::Manager ReplicaNode::make_manager() {
   limits.writes_waiting_max = environment_.options.client_limits.calls_max;
   limits.reads_waiting_max = environment_.options.client_limits.calls_max;
   limits.epoch_age_max = environment_.options.epoch_age;
-  return replica::Manager(
-      std::move(protocol_.protocol),
-      replica::Manager::Environment{data_->files.store(), peers_, data_->files.log(),
-                                    environment_.cluster.self, environment_.cluster.incarnation,
-                                    draw_first_number(), data_->received, data_->lost.has_value()},
-      limits, net::EventLoop::read_clock(), [this] { environment_.loop.request_turn(); });
+  limits.history_bytes_max = environment_.options.history_bytes;
+  const auto save_lease_times = [this](std::string bytes) {
+    data_->files.store().put_metadata(datadir::kLeaseTimesKey, std::move(bytes), [] {});
+  };
+  return replica::Manager(std::move(protocol_.protocol),
+                          replica::Manager::Environment{data_->files.store(),
+                                                        peers_,
+                                                        data_->files.log(),
+                                                        environment_.cluster.self,
+                                                        environment_.cluster.incarnation,
+                                                        draw_first_number(),
+                                                        data_->received,
+                                                        data_->lost.has_value(),
+                                                        {data_->lease_times, save_lease_times}},
+                          limits, net::EventLoop::read_clock(),
+                          [this] { environment_.loop.request_turn(); });
 }
 
 std::unique_ptr<transfer::StateTransfer> ReplicaNode::make_state_transfer() {
@@ -166,6 +178,13 @@ members::Changes& ReplicaNode::make_changes() {
                                  peer_service_, environment_.metrics, environment_.loop,
                                  environment_.logger, environment_.restart})
       .changes();
+}
+
+void ReplicaNode::serve_coordination() {
+  level_raiser_.emplace(members::LevelRaiser::Environment{
+      environment_.cluster, *data_, manager_, peers_, peer_service_, environment_.logger});
+  requests_.serve_coordination(manager_, *level_raiser_);
+  service::add_coordination_metrics(manager_, environment_.metrics);
 }
 
 void ReplicaNode::members_changed(const members::Membership::View& view) {
@@ -244,6 +263,7 @@ Status ReplicaNode::begin(const Ports& ports) {
 void ReplicaNode::turn() {
   manager_.turn(net::EventLoop::read_clock());
   changes_.after_turn();
+  if (level_raiser_) level_raiser_->after_turn();
   membership_.follow(environment_.loop.now());
   const protocol::Role role = manager_.role();
   role_log_.log_problem(role);

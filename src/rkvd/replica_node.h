@@ -11,6 +11,7 @@
 #include "datadir/replica_data.h"
 #include "members/changes.h"
 #include "members/editor.h"
+#include "members/level_raiser.h"
 #include "members/log_changes.h"
 #include "members/membership.h"
 #include "peers/meetings.h"
@@ -56,6 +57,7 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   std::unique_ptr<transfer::StateTransfer> make_state_transfer();
   members::Changes& make_changes();
   void members_changed(const members::Membership::View& view);
+  void serve_coordination();
   std::uint64_t batches() const;
   Status check_own_address(const ReplicaAddress& own) const;
   Status begin_role_failures();
@@ -81,7 +83,8 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   members::Changes& changes_;
   members::Membership membership_;
   members::Editor editor_;
-  std::unique_ptr<RoleFailures> role_failures_;  // null without --fail
+  std::optional<members::LevelRaiser> level_raiser_;  // under paxos
+  std::unique_ptr<RoleFailures> role_failures_;       // null without --fail
   RoleLog role_log_;
   net::EventLoop::TimerId turn_timer_ = 0;
   TimePoint turn_timer_at_ = kNever;

@@ -37,6 +37,7 @@ Connection::Connection(Server& server, std::uint32_t slot, std::uint32_t generat
 }
 
 Connection::~Connection() {
+  forget_parked(parked_.size());
   waiting_for_room_.clear();  // destroys their tokens, which do not find this connection any more
   server_.counters_.output_bytes -= output_size();
   server_.counters_.input_bytes -= input_held_;
@@ -221,6 +222,39 @@ void Connection::call_answered() {
   active_ = server_.loop_.now();
 }
 
+std::uint64_t Connection::park(UniqueFunction<void()> must_end) {
+  const auto of_host = server_.parked_per_host_.find(host_);
+  const bool host_is_full = of_host != server_.parked_per_host_.end() &&
+                            of_host->second >= server_.limits_.parked_per_host_max;
+  if (host_is_full || server_.counters_.calls_parked >= server_.limits_.parked_max) return 0;
+  ++server_.parked_per_host_[host_];
+  ++server_.counters_.calls_parked;
+  --calls_waiting_;
+  parked_.emplace_hint(parked_.end(), ++last_parked_, std::move(must_end));
+  return last_parked_;
+}
+
+void Connection::unpark(std::uint64_t number) {
+  ++calls_waiting_;
+  forget_parked(parked_.erase(number));
+}
+
+void Connection::forget_parked(std::size_t count) {
+  if (count == 0) return;
+  server_.counters_.calls_parked -= count;
+  const auto of_host = server_.parked_per_host_.find(host_);
+  if ((of_host->second -= count) == 0) server_.parked_per_host_.erase(of_host);
+}
+
+// A call that ends removes itself from the table.
+void Connection::end_parked() {
+  for (auto each = parked_.begin(); each != parked_.end();) {
+    const std::uint64_t number = each->first;
+    if (UniqueFunction<void()> must_end = std::move(each->second)) must_end();
+    each = parked_.upper_bound(number);
+  }
+}
+
 void Connection::flush() {
   unwritten_ = false;
   if (closed_) return;
@@ -247,6 +281,7 @@ void Connection::flush() {
 
 void Connection::finish() {
   if (closed_) return;
+  end_parked();
   finishing_ = true;
   stream_->finish_output();
   if (reading_) {
@@ -258,17 +293,18 @@ void Connection::finish() {
 
 void Connection::stop_reading() {
   reading_ = false;
+  end_parked();
   update_watch();
   close_if_done();
 }
 
 void Connection::close_if_done() {
-  if (!reading_ && calls_waiting_ == 0 && output_size() == 0) close();
+  if (!reading_ && calls_waiting_ == 0 && parked_.empty() && output_size() == 0) close();
 }
 
 void Connection::check_deadlines(TimePoint now) {
   const ServerLimits& limits = server_.limits_;
-  const bool owes_nothing = calls_waiting_ == 0 && output_size() == 0;
+  const bool owes_nothing = calls_waiting_ == 0 && parked_.empty() && output_size() == 0;
   const char* reason = nullptr;
   if (owes_nothing && !reader_.in_record() && now - active_ > limits.idle_timeout) {
     reason = "idle";
@@ -318,6 +354,7 @@ void Connection::close() {
   server_.counters_.input_bytes -= std::exchange(input_held_, 0);
   server_.loop_.unwatch(descriptor());
   server_.close_connection(slot_);
+  end_parked();
 }
 
 }  // namespace rkv::rpc

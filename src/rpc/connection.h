@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -52,6 +53,12 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   // Runs the task in a later turn, when there is room. The task is destroyed with the connection.
   void when_room(UniqueFunction<void()> task);
 
+  // For ReplyToken::park(). Returns a number for unpark(); 0: a limit is reached.
+  std::uint64_t park(UniqueFunction<void()> must_end);
+  void unpark(std::uint64_t number);
+  // Tells all parked calls to end.
+  void end_parked();
+
   const net::Address& address() const { return address_; }  // of the client
   const std::string& host() const { return host_; }
   std::size_t output_size() const { return output_.content().size(); }
@@ -71,6 +78,7 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   void note_record_progress();
   void update_watch();
   void stop_reading();
+  void forget_parked(std::size_t count);
   void close_if_done();
   void close_malformed(const char* what);
   void close();
@@ -82,8 +90,10 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   const std::string host_;
   RecordReader reader_;
   OutputBuffer output_;
-  std::list<UniqueFunction<void()>> waiting_for_room_;  // a deque takes memory even when empty
-  std::size_t calls_waiting_ = 0;
+  std::list<UniqueFunction<void()>> waiting_for_room_;      // a deque takes memory even when empty
+  std::size_t calls_waiting_ = 0;                           // without the parked ones
+  std::map<std::uint64_t, UniqueFunction<void()>> parked_;  // empty function: it was told to end
+  std::uint64_t last_parked_ = 0;
   std::size_t input_held_ = 0;  // bytes of memory of reader_ that the server has counted
 
   bool reading_ = true;     // false: the client has closed its side

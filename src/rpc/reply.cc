@@ -21,20 +21,37 @@ ReplyToken::ReplyToken(ReplyToken&& other) noexcept
       handle_(other.handle_),
       procedure_(other.procedure_),
       xid_(other.xid_),
-      request_size_(other.request_size_) {}
+      request_size_(other.request_size_),
+      parked_(other.parked_) {}
 
 ReplyToken::~ReplyToken() {
   if (server_ == nullptr) return;
+  unpark();
   server_->use_token(handle_, request_size_,
                      [this](Caller& caller) { caller.answer_system_error(xid_); });
 }
 
 void ReplyToken::send(xdrproc_t routine, const void* result) {
   RKV_CHECK(server_ != nullptr, "a call is answered once");
+  unpark();
   Server* server = std::exchange(server_, nullptr);
   server->use_token(handle_, request_size_, [this, routine, result](Caller& caller) {
     caller.answer(procedure_, xid_, routine, result);
   });
+}
+
+bool ReplyToken::park(UniqueFunction<void()> must_end) {
+  RKV_CHECK(parked_ == 0, "a call is parked once");
+  Connection* connection = server_->connection_at(handle_);
+  if (connection != nullptr) parked_ = connection->park(std::move(must_end));
+  if (parked_ != 0) server_->token_released(request_size_);
+  return parked_ != 0;
+}
+
+void ReplyToken::unpark() {
+  if (parked_ == 0) return;
+  server_->token_taken(request_size_);
+  if (Connection* connection = server_->connection_at(handle_)) connection->unpark(parked_);
 }
 
 net::Address ReplyToken::sender() const { return server_->sender_at(handle_); }

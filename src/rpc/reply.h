@@ -52,12 +52,20 @@ class ReplyToken {
   // already, runs `task` now. If it is lost while waiting, `task` never runs.
   void wait_for_room(UniqueFunction<void(ReplyToken)> task) &&;
 
+  // For a call over TCP that waits for an event, perhaps for long. From now on it counts only in
+  // the limits of parked calls; false: they are reached. `must_end` runs once if the call should be
+  // answered at once: its client has closed the connection, or the server stops.
+  [[nodiscard]] bool park(UniqueFunction<void()> must_end);
+
  private:
+  void unpark();
+
   Server* server_ = nullptr;  // null: answered, or moved from
   ReplyHandle handle_;
   ProcedureId procedure_;
   std::uint32_t xid_ = 0;
   std::uint32_t request_size_ = 0;
+  std::uint64_t parked_ = 0;  // its number at its connection; 0: it is not parked
 };
 
 // A ReplyToken for a procedure whose result is a T.
@@ -70,6 +78,9 @@ class Reply {
   net::Address sender() const { return token_.sender(); }
   bool is_wanted() const { return token_.is_wanted(); }
   bool has_room(std::size_t size) const { return token_.has_room(size); }
+  [[nodiscard]] bool park(UniqueFunction<void()> must_end) {
+    return token_.park(std::move(must_end));
+  }
   void wait_for_room(UniqueFunction<void(Reply)> task) && {
     std::move(token_).wait_for_room(
         [routine = routine_, task = std::move(task)](ReplyToken token) mutable {

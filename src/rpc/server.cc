@@ -127,6 +127,9 @@ void Server::stop_taking_calls() {
   listeners_.clear();
   endpoints_.clear();
   refusing_ = true;
+  for (Slot& slot : slots_) {
+    if (slot.connection != nullptr) slot.connection->end_parked();
+  }
 }
 
 void Server::hang_up() {
@@ -211,10 +214,12 @@ bool Server::version_range(std::uint32_t program, std::uint32_t* low, std::uint3
   return true;
 }
 
-bool Server::overloaded() const {
-  return refusing_ || counters_.calls_waiting >= limits_.calls_max ||
-         call_bytes_ >= limits_.call_bytes_max ||
-         counters_.output_bytes >= limits_.output_bytes_max;
+bool Server::overloaded(const ProcedureId& procedure) const {
+  if (refusing_ || counters_.output_bytes >= limits_.output_bytes_max) return true;
+  if (counters_.calls_waiting < limits_.calls_max && call_bytes_ < limits_.call_bytes_max)
+    return false;
+  return std::ranges::count(urgent_, procedure) == 0 ||
+         counters_.calls_waiting >= limits_.calls_max + limits_.urgent_calls_extra;
 }
 
 bool Server::remembers_duplicates(const ProcedureId& procedure) const {
@@ -231,11 +236,15 @@ void Server::token_taken(std::size_t request_size) {
   call_bytes_ += request_size;
 }
 
+void Server::token_released(std::size_t request_size) {
+  --counters_.calls_waiting;
+  call_bytes_ -= request_size;
+}
+
 void Server::use_token(const ReplyHandle& handle, std::size_t request_size,
                        FunctionRef<void(Caller&)> answer) {
   RKV_CHECK(loop_.in_loop_thread(), "calls are answered on the loop's thread");
-  --counters_.calls_waiting;
-  call_bytes_ -= request_size;
+  token_released(request_size);
   if (handle.transport == net::Transport::kUdp) {
     DatagramCaller caller = datagram_ports_[handle.port]->release(handle.slot, handle.generation);
     answer(caller);

@@ -41,8 +41,14 @@ struct ServerLimits {
   std::size_t connections_max = 16384;    // more are closed at once
   std::size_t connections_per_host_max = 16384;
   std::size_t calls_max = 65536;  // calls waiting for their reply: more get the overload reply
-  std::size_t call_bytes_max = 256 << 20;           // bytes of those calls: the same
-  std::size_t calls_per_connection_max = 4096;      // more are not read until some are answered
+  std::size_t call_bytes_max = 256 << 20;       // bytes of those calls: the same
+  std::size_t calls_per_connection_max = 4096;  // more are not read until some are answered
+  // Calls that wait for an event (ReplyToken::park()). They count in none of the three limits
+  // above.
+  std::size_t parked_max = 65536;
+  std::size_t parked_per_host_max = 32768;
+  // Calls of urgent procedures (Server::make_urgent()) are taken this far beyond calls_max.
+  std::size_t urgent_calls_extra = 1024;
   std::size_t output_per_connection_max = 4 << 20;  // bytes of unread replies: the same
   // Bytes of unread replies of all connections (they take up to twice as much memory). Over this
   // limit new calls get the overload reply, and calls that wait already get SYSTEM_ERR. If 7/8 of
@@ -71,10 +77,11 @@ struct ServerLimits {
   Duration write_timeout = seconds(30);      // the client reads no replies for this long: closed
 };
 
-// Counters of a server. The first four show the present state; the others only grow.
+// Counters of a server. The first five show the present state; the others only grow.
 struct ServerCounters {
   std::uint64_t connections = 0;    // open now
   std::uint64_t calls_waiting = 0;  // for their reply, now
+  std::uint64_t calls_parked = 0;   // not counted in calls_waiting, now
   std::uint64_t output_bytes = 0;   // encoded and not written, now
   std::uint64_t input_bytes = 0;    // of memory for incomplete records, now
   std::uint64_t accepted = 0;
@@ -135,6 +142,10 @@ class Server {
   // run. Calls that got the overload reply, or were too long, did not run, so their copies are new
   // calls.
   void remember_duplicates(std::uint32_t program, std::uint32_t version, std::uint32_t procedure);
+  // Calls of this procedure, which must be small, are taken even if too many other calls wait.
+  void make_urgent(std::uint32_t program, std::uint32_t version, std::uint32_t procedure) {
+    urgent_.push_back({program, version, procedure});
+  }
   void set_accept_filter(AcceptFilter filter) { accept_filter_ = std::move(filter); }
 
   // Listens on one more address; with port 0 the kernel picks the port. Returns the bound address.
@@ -158,8 +169,9 @@ class Server {
 
   // A clean shutdown has three steps. Take the next one when the previous one is done, or has taken
   // too long:
-  // 1. stop_taking_calls(): accepts no more connections. New calls get the overload reply; calls
-  //    under way are answered. Done when quiet(): every reply is written.
+  // 1. stop_taking_calls(): accepts no more connections. New calls get the overload reply; parked
+  //    calls are told to end; calls under way are answered.
+  //    Done when quiet(): every reply is written.
   // 2. close_connections(): tells every client that nothing more will come, drops their further
   //    input, and reads no more datagrams. (If the server closed at once, the kernel would discard
   //    replies that are not yet read.) Done when counters().connections is 0: every client has
@@ -201,14 +213,15 @@ class Server {
   // Calls.
   const Program* find_program(std::uint32_t program, std::uint32_t version) const;
   bool version_range(std::uint32_t program, std::uint32_t* low, std::uint32_t* high) const;
-  bool overloaded() const;
+  bool overloaded(const ProcedureId& procedure) const;
   bool remembers_duplicates(const ProcedureId& procedure) const;
   // True if a reply of this size may be made in this turn.
   bool turn_has_room(std::size_t answer_size) const;
   std::string encode_results(xdrproc_t routine, const void* result) const;
   void token_taken(std::size_t request_size);
-  // The connection that a reply must go to; null if it is lost, or if the call came over UDP.
+  void token_released(std::size_t request_size);
   net::Address sender_at(const ReplyHandle& handle) const;
+  // The connection that a reply must go to; null if it is lost, or if the call came over UDP.
   Connection* connection_at(const ReplyHandle& handle) const;
   // Ends the wait of a call: runs `answer` on its caller, unless its connection is lost.
   void use_token(const ReplyHandle& handle, std::size_t request_size,
@@ -234,6 +247,7 @@ class Server {
   std::map<ProcedureId, std::string> overload_replies_;
   std::map<ProcedureId, EncodedDatagramReply> datagram_replies_;
   std::vector<ProcedureId> remembered_;  // a few
+  std::vector<ProcedureId> urgent_;      // the same
   DuplicateCache duplicates_;
   ReadScratch scratch_;
 
@@ -247,6 +261,7 @@ class Server {
   std::vector<Slot> slots_;
   std::vector<std::uint32_t> free_slots_;
   std::unordered_map<std::string, std::size_t> connections_per_host_;
+  std::unordered_map<std::string, std::size_t> parked_per_host_;
   std::vector<std::uint32_t> unread_;     // slots with records left for the next turn
   std::vector<std::uint32_t> unwritten_;  // slots with new output
   std::vector<std::uint32_t> closed_;     // slots to destroy at the end of the turn

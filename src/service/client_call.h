@@ -37,6 +37,31 @@ void send_failure(rpc::Reply<WireResult>& reply, WireUnion WireResult::*arms, co
   reply.send(result);
 }
 
+// Answers that the history begins at `oldest`, if the status says so; else as send_failure().
+template <typename WireResult, typename WireUnion>
+void send_history_failure(rpc::Reply<WireResult>& reply, WireUnion WireResult::*arms,
+                          const Status& status, ReplicaId replica, Position oldest) {
+  if (status.code() != StatusCode::kRevisionGone) return send_failure(reply, arms, status, replica);
+  std::string reason = status.reason();
+  WireResult result{};
+  result.status = KV_REVISION_GONE;
+  kv_failure& failure = (result.*arms).failure;
+  failure = wire::failure_to_wire(reason, replica);
+  failure.extension.revision = 2;
+  failure.extension.kv_failure_extension_u.oldest = oldest;
+  reply.send(result);
+}
+
+// Answers that a call cannot be served over UDP.
+template <typename WireResult, typename WireUnion>
+void send_use_tcp(rpc::Reply<WireResult>& reply, WireUnion WireResult::*arms, std::string reason,
+                  ReplicaId replica) {
+  WireResult result{};
+  result.status = KV_USE_TCP;
+  (result.*arms).failure = wire::failure_to_wire(reason, replica);
+  reply.send(result);
+}
+
 // Answers that there is no such key. `position` is where that was so, if the client asked for it.
 template <typename WireResult, typename WireUnion>
 void send_not_found(rpc::Reply<WireResult>& reply, WireUnion WireResult::*arms,

@@ -105,4 +105,26 @@ void add_client_metrics(const rpc::Server& server, const api::Requests& requests
   add_write_metrics(requests.writes(), metrics);
 }
 
+void add_coordination_metrics(const replica::Manager& manager, Metrics& metrics) {
+  constexpr Metric::Shown kShown = Metric::Shown::kOverTcp;
+  using Counters = replica::ManagerCounters;
+  const auto of = [&manager](auto field) {
+    return [&manager, field] { return manager.counters().*field; };
+  };
+  metrics.add_gauge("watches", "calls of WATCH that wait", of(&Counters::watches), kShown);
+  metrics.add_gauge("leases", "leases in the state", of(&Counters::leases), kShown);
+  metrics.add_counter("leases_expired", "leases that this replica has ended as the leader",
+                      of(&Counters::leases_expired), kShown);
+  metrics.add_gauge("history_oldest", "the first revision that a watch can begin with",
+                    of(&Counters::history_oldest), kShown);
+  metrics.add_gauge("history_bytes", "bytes of memory for the history",
+                    of(&Counters::history_bytes), kShown);
+  metrics.add_gauge(
+      "history_age_ms", "milliseconds that the history reaches back",
+      [&manager] {
+        return static_cast<std::uint64_t>(manager.history_age(net::EventLoop::read_clock()).ms());
+      },
+      kShown);
+}
+
 }  // namespace rkv::service

@@ -10,4 +10,7 @@ namespace rkv::service {
 // it does not serve. The server and the door must live as long as the registry is read.
 void add_client_metrics(const rpc::Server& server, const api::Requests& requests, Metrics& metrics);
 
+// Adds the metrics of watches, leases and the history. Both must outlive the registry's use.
+void add_coordination_metrics(const replica::Manager& manager, Metrics& metrics);
+
 }  // namespace rkv::service

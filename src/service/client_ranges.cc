@@ -23,7 +23,7 @@ void send_page(api::Requests& requests, const wire::Listing& listing, const kv::
                rpc::Reply<kv_range_result>& reply) {
   const std::string token =
       wire::token_behind(listing, page, requests.cluster(), requests.backend().keeps_states());
-  const wire::OutgoingPage outgoing(page, token);
+  const wire::OutgoingPage outgoing(page, token, listing.wants_leases);
   kv_range_result result{};
   result.status = KV_OK;
   result.kv_range_result_u.ok = outgoing.wire();
@@ -41,13 +41,18 @@ void read_page(api::Requests& requests, RangeCall call, rpc::Reply<kv_range_resu
                                                           const kv::ScanPage& page) mutable {
     if (shared->has_room(status.ok() ? wire::size_on_wire(page) : 0)) {
       if (status.ok()) return send_page(requests, call.listing, page, *shared);
+      if (call.listing.scan.as_of != 0) {
+        return send_history_failure(*shared, kRangeArms, status, requests.cluster().self,
+                                    page.oldest);
+      }
       // Where states are kept, it is a state that is gone, and no write.
       const Position seen =
           requests.backend().keeps_states() ? 0 : api::used_options(call.options).seen;
       return send_failure(*shared, kRangeArms, status, requests.cluster().self,
                           position_after_loss(status, seen, page.position));
     }
-    if (status.ok() && page.more && !call.listing.one_page && requests.backend().keeps_states()) {
+    const bool is_pinned = page.more && !call.listing.one_page && call.listing.scan.as_of == 0;
+    if (status.ok() && is_pinned && requests.backend().keeps_states()) {
       call.listing.scan.at = page.position;
       call.listing.scan.listing = page.listing;
     }

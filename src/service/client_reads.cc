@@ -10,9 +10,12 @@
 namespace rkv::service {
 namespace {
 
-// The cases of GET's extensions: none; with options for reading, and revisions in the answer.
+// The cases of GET's extensions: none; with options for reading, and revisions in the answer; with
+// the lease too.
 constexpr u_int kPlain = 0;
 constexpr u_int kWithOptions = 1;
+constexpr u_int kWithLease = 3;
+constexpr u_int kAnswerWithLease = 2;
 
 constexpr auto kGetArms = &kv_get_result::kv_get_result_u;
 
@@ -24,7 +27,10 @@ void send_entry(const kv::Entry& entry, Position position, u_int extension,
   ok.value = wire::value_to_wire(entry.value);
   ok.key_version = entry.version;
   ok.position = position;
-  if (extension == kWithOptions) {
+  if (extension == kWithLease && entry.lease != 0) {
+    ok.extension.revision = kAnswerWithLease;
+    ok.extension.kv_get_ok_extension_u.leased = {{entry.created, entry.modified}, entry.lease};
+  } else if (extension == kWithOptions || extension == kWithLease) {
     ok.extension.revision = kWithOptions;
     ok.extension.kv_get_ok_extension_u.revisions = {entry.created, entry.modified};
   }
@@ -66,6 +72,8 @@ void get(api::Requests& requests, const kv_get_args& args, rpc::Reply<kv_get_res
   request.key = wire::view_of(args.key);
   if (args.extension.revision == kWithOptions) {
     request.options = wire::from_wire(args.extension.kv_get_extension_u.options);
+  } else if (args.extension.revision == kWithLease) {
+    request.options = wire::from_wire(args.extension.kv_get_extension_u.with_lease);
   }
   read_key(requests, std::move(request), args.extension.revision, std::move(reply));
 }

@@ -95,8 +95,20 @@ ClientService::ClientService(api::Requests& requests, rpc::Server& server, Metri
   set_replies(server, JOIN, kRead, xdr_kv_join_result, &kv_join_result::kv_join_result_u, self);
   set_replies(server, STATUS, kRead, xdr_kv_status_result, &kv_status_result::kv_status_result_u,
               self);
+  set_replies(server, WATCH, kRead, xdr_kv_watch_result, &kv_watch_result::kv_watch_result_u, self);
+  set_replies(server, LEASE_GRANT, kWrite, xdr_kv_number_result,
+              &kv_number_result::kv_number_result_u, self);
+  set_replies(server, LEASE_RENEW, kWrite, xdr_kv_lease_renew_result,
+              &kv_lease_renew_result::kv_lease_renew_result_u, self);
+  set_replies(server, LEASE_REVOKE, kWrite, xdr_kv_number_result,
+              &kv_number_result::kv_number_result_u, self);
+  set_replies(server, LEASE_READ, kRead, xdr_kv_lease_read_result,
+              &kv_lease_read_result::kv_lease_read_result_u, self);
+  set_replies(server, COMPACT, kWrite, xdr_kv_number_result, &kv_number_result::kv_number_result_u,
+              self);
+  server.make_urgent(KV_PROG, KV_V1, LEASE_RENEW);
   // The procedures that can write: plain rpcgen stubs give their writes no operation id.
-  for (const std::uint32_t procedure : {PUT, DEL, TXN}) {
+  for (const std::uint32_t procedure : {PUT, DEL, TXN, LEASE_GRANT, LEASE_REVOKE}) {
     server.remember_duplicates(KV_PROG, KV_V1, procedure);
   }
 }
@@ -144,6 +156,37 @@ bool_t change_members_1_svc(kv_change_members_args* args, kv_change_members_resu
 bool_t join_1_svc(kv_join_args* args, kv_join_result* result, svc_req* request) {
   return serve(request, *args, result, xdr_kv_join_result, &kv_join_result::kv_join_result_u,
                &MemberService::join);
+}
+
+bool_t watch_1_svc(kv_watch_args* args, kv_watch_result* result, svc_req* request) {
+  return serve(request, *args, result, xdr_kv_watch_result, &kv_watch_result::kv_watch_result_u,
+               watch);
+}
+
+bool_t lease_grant_1_svc(kv_lease_grant_args* args, kv_number_result* result, svc_req* request) {
+  return serve(request, *args, result, xdr_kv_number_result, &kv_number_result::kv_number_result_u,
+               grant_lease);
+}
+
+bool_t lease_renew_1_svc(kv_lease_renew_args* args, kv_lease_renew_result* result,
+                         svc_req* request) {
+  return serve(request, *args, result, xdr_kv_lease_renew_result,
+               &kv_lease_renew_result::kv_lease_renew_result_u, renew_leases);
+}
+
+bool_t lease_revoke_1_svc(kv_lease_revoke_args* args, kv_number_result* result, svc_req* request) {
+  return serve(request, *args, result, xdr_kv_number_result, &kv_number_result::kv_number_result_u,
+               revoke_lease);
+}
+
+bool_t lease_read_1_svc(kv_lease_read_args* args, kv_lease_read_result* result, svc_req* request) {
+  return serve(request, *args, result, xdr_kv_lease_read_result,
+               &kv_lease_read_result::kv_lease_read_result_u, read_leases);
+}
+
+bool_t compact_1_svc(kv_compact_args* args, kv_number_result* result, svc_req* request) {
+  return serve(request, *args, result, xdr_kv_number_result, &kv_number_result::kv_number_result_u,
+               compact);
 }
 
 // REPLICAS and STATUS are always served.

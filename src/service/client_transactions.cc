@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "kv/transaction.h"
 #include "rpc/datagram.h"
@@ -28,16 +29,8 @@ bool may_be_too_long(const kv::Transaction& transaction, net::Transport transpor
          kReplyOverhead + wire::steps_result_size_max(transaction) > rpc::kDatagramSizeMax;
 }
 
-void send_use_tcp(rpc::Reply<kv_transact_result>& reply, ReplicaId self) {
-  std::string reason = "the result of the transaction might be longer than the " +
-                       std::to_string(rpc::kDatagramSizeMax) + " bytes that go over UDP";
-  kv_transact_result result{};
-  result.status = KV_USE_TCP;
-  result.kv_transact_result_u.failure = wire::failure_to_wire(reason, self);
-  reply.send(result);
-}
-
-void send_steps(rpc::Reply<kv_transact_result>& reply, const kv::Applied& applied, ReplicaId self) {
+void send_steps(rpc::Reply<kv_transact_result>& reply, const kv::Applied& applied,
+                bool wants_leases, ReplicaId self) {
   // If a client uses the operation id of another write again, it gets the reply to that write. A
   // PUT or DEL has no steps in its reply.
   const Result<kv::StepsResult> steps =
@@ -52,30 +45,38 @@ void send_steps(rpc::Reply<kv_transact_result>& reply, const kv::Applied& applie
   result.status = KV_OK;
   result.kv_transact_result_u.ok.steps = outgoing.wire();
   result.kv_transact_result_u.ok.position = applied.position;
+  std::vector<kv_lease_id> leases;
+  if (wants_leases) leases = kv::leases_of(steps.value().results);
+  if (!leases.empty()) {
+    kv_transact_ok_extension& extension = result.kv_transact_result_u.ok.extension;
+    extension.revision = 1;
+    extension.kv_transact_ok_extension_u.leases = {static_cast<u_int>(leases.size()),
+                                                   leases.data()};
+  }
   reply.send(result);
 }
 
 // A result that finds no room in the output is read again when there is some, as that of a GET is.
 // The result of a write is sent even without room, because the write cannot be done again. The
 // server limits the memory for such answers, and answers SYSTEM_ERR beyond that.
-void run_transaction(api::Requests& requests, api::Transact request,
+void run_transaction(api::Requests& requests, api::Transact request, bool wants_leases,
                      rpc::Reply<kv_transact_result> reply) {
   const api::Caller caller = caller_of(reply);
   api::Transact again = kv::only_reads(*request.transaction) ? request : api::Transact();
   const Position seen = api::used_options(request.options).seen;
   requests.transact(
       caller, std::move(request),
-      [&requests, seen, again = std::move(again), reply = std::move(reply)](
+      [&requests, seen, wants_leases, again = std::move(again), reply = std::move(reply)](
           const Status& status, const kv::Applied& applied) mutable {
         const bool has_result = status.ok() && applied.result != nullptr;
         if (again.transaction != nullptr &&
             !reply.has_room(has_result ? applied.result->size() : 0)) {
-          std::move(reply).wait_for_room(
-              [&requests, again = std::move(again)](rpc::Reply<kv_transact_result> later) mutable {
-                run_transaction(requests, std::move(again), std::move(later));
-              });
+          std::move(reply).wait_for_room([&requests, wants_leases, again = std::move(again)](
+                                             rpc::Reply<kv_transact_result> later) mutable {
+            run_transaction(requests, std::move(again), wants_leases, std::move(later));
+          });
         } else if (status.ok()) {
-          send_steps(reply, applied, requests.cluster().self);
+          send_steps(reply, applied, wants_leases, requests.cluster().self);
         } else {
           send_failure(reply, kTransactArms, status, requests.cluster().self,
                        position_after_loss(status, seen, applied.position));
@@ -94,9 +95,12 @@ void transact(api::Requests& requests, const kv_transact_args& args,
                         wire::from_wire(args.operation), wire::from_wire(args.options)};
   if (may_be_too_long(*request.transaction, reply.transport()) &&
       requests.rules().check(request).ok()) {
-    return send_use_tcp(reply, self);
+    return send_use_tcp(reply, kTransactArms,
+                        "the result of the transaction might be longer than the " +
+                            std::to_string(rpc::kDatagramSizeMax) + " bytes that go over UDP",
+                        self);
   }
-  run_transaction(requests, std::move(request), std::move(reply));
+  run_transaction(requests, std::move(request), args.extension.revision == 1, std::move(reply));
 }
 
 }  // namespace rkv::service

@@ -22,5 +22,18 @@ void transact(api::Requests& requests, const kv_transact_args& args,
               rpc::Reply<kv_transact_result> reply);
 // client_ranges.cc
 void range(api::Requests& requests, const kv_range_args& args, rpc::Reply<kv_range_result> reply);
+// client_watches.cc
+void watch(api::Requests& requests, const kv_watch_args& args, rpc::Reply<kv_watch_result> reply);
+// client_leases.cc
+void grant_lease(api::Requests& requests, const kv_lease_grant_args& args,
+                 rpc::Reply<kv_number_result> reply);
+void renew_leases(api::Requests& requests, const kv_lease_renew_args& args,
+                  rpc::Reply<kv_lease_renew_result> reply);
+void revoke_lease(api::Requests& requests, const kv_lease_revoke_args& args,
+                  rpc::Reply<kv_number_result> reply);
+void read_leases(api::Requests& requests, const kv_lease_read_args& args,
+                 rpc::Reply<kv_lease_read_result> reply);
+void compact(api::Requests& requests, const kv_compact_args& args,
+             rpc::Reply<kv_number_result> reply);
 
 }  // namespace rkv::service

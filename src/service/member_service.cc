@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/features.h"
 #include "service/client_call.h"
 #include "wire/wire.h"
 
@@ -90,7 +91,7 @@ void MemberService::members(const kv_members_args& /*args*/, rpc::Reply<kv_membe
   ok.slot = editor_.slot();
   ok.finished = editor_.is_finished() ? TRUE : FALSE;
   ok.list = wire.list();
-  ok.leader = backend_.role().leader.value;
+  ok.leader = requests_.backend().role().leader.value;
   reply.send(result);
 }
 
@@ -117,11 +118,20 @@ void MemberService::change(const kv_change_members_args& args,
 }
 
 void MemberService::join(const kv_join_args& args, rpc::Reply<kv_join_result> reply) {
+  const bool names_features = args.extension.revision == 1;
+  const Features lacking =
+      requests_.level() & ~(names_features ? args.extension.kv_join_extension_u.features : 0);
+  if (lacking != 0) {
+    const Status too_old(StatusCode::kDenied, "the cluster uses what this version of rkvd lacks (" +
+                                                  names_of_features(lacking) +
+                                                  "): upgrade it first");
+    return send_failure(reply, &kv_join_result::kv_join_result_u, too_old, cluster_.self);
+  }
   DiskId disk;
   std::memcpy(disk.bytes.data(), args.disk, disk.bytes.size());
   editor_.join({args.id}, disk,
-               [this, reply = std::move(reply)](const Status& status, ReplicaId id,
-                                                const members::EndedTransactions&) mutable {
+               [this, names_features, reply = std::move(reply)](
+                   const Status& status, ReplicaId id, const members::EndedTransactions&) mutable {
                  if (!status.ok()) {
                    return send_failure(reply, &kv_join_result::kv_join_result_u, status,
                                        cluster_.self);
@@ -137,6 +147,7 @@ void MemberService::join(const kv_join_args& args, rpc::Reply<kv_join_result> re
                  ok.lease_ms = cluster_.lease_ms;
                  ok.slot = editor_.slot();
                  ok.list = wire.list();
+                 if (names_features) ok.extension = {1, {requests_.level()}};
                  reply.send(result);
                });
 }

@@ -13,7 +13,7 @@ class MemberService {
  public:
   // Both must outlive the service.
   MemberService(const api::Requests& requests, members::Editor& editor)
-      : cluster_(requests.cluster()), backend_(requests.backend()), editor_(editor) {}
+      : cluster_(requests.cluster()), requests_(requests), editor_(editor) {}
 
   void members(const kv_members_args& args, rpc::Reply<kv_members_result> reply);
   void change(const kv_change_members_args& args, rpc::Reply<kv_change_members_result> reply);
@@ -21,7 +21,7 @@ class MemberService {
 
  private:
   const Cluster& cluster_;
-  const api::Backend& backend_;
+  const api::Requests& requests_;
   members::Editor& editor_;
 };
 

@@ -1,15 +1,16 @@
 #include "storage/format.h"
 
-#include <algorithm>
 #include <memory>
 
 #include "base/bytes.h"
 #include "base/limits.h"
+#include "base/xdr.h"
 
 namespace rkv::storage {
 namespace {
 
 constexpr char kEntryFormat = 2;
+constexpr char kEntryFormatWithLease = 3;
 constexpr char kEntryFormatWithoutCreated = 1;
 constexpr std::size_t kEntryHeadSizeWithoutCreated = 17;
 constexpr std::size_t kNumberSize = 8;
@@ -37,21 +38,22 @@ std::optional<kv::Applied::Outcome> outcome_from(std::uint32_t number) {
 
 }  // namespace
 
-std::array<char, kEntryHeadSize> encode_entry_head(const kv::Entry& entry) {
-  std::string head(1, kEntryFormat);
+std::string encode_entry_head(const kv::Entry& entry) {
+  std::string head(1, entry.lease == 0 ? kEntryFormat : kEntryFormatWithLease);
   append_uint64(head, entry.version);
   append_uint64(head, entry.modified);
   append_uint64(head, entry.created);
-  std::array<char, kEntryHeadSize> result{};
-  std::copy(head.begin(), head.end(), result.begin());
-  return result;
+  if (entry.lease != 0) append_uint64(head, entry.lease);
+  return head;
 }
 
 Result<kv::EntryInRange> decode_entry(std::string_view key, std::string_view record) {
   if (record.empty()) return Status::internal("its record is empty");
   const bool has_created = record[0] != kEntryFormatWithoutCreated;
-  if (has_created && record[0] != kEntryFormat) return unknown_format(record);
-  const std::size_t head_size = has_created ? kEntryHeadSize : kEntryHeadSizeWithoutCreated;
+  const bool has_lease = record[0] == kEntryFormatWithLease;
+  if (has_created && !has_lease && record[0] != kEntryFormat) return unknown_format(record);
+  const std::size_t head_size =
+      (has_created ? kEntryHeadSize : kEntryHeadSizeWithoutCreated) + (has_lease ? kNumberSize : 0);
   if (record.size() < head_size) return Status::internal("its record is cut short");
   XdrReader reader(record.substr(1));
   kv::EntryInRange entry;
@@ -59,6 +61,7 @@ Result<kv::EntryInRange> decode_entry(std::string_view key, std::string_view rec
   entry.version = reader.read_uint64();
   entry.modified = reader.read_uint64();
   if (has_created) entry.created = reader.read_uint64();
+  if (has_lease) entry.lease = reader.read_uint64();
   entry.value = record.substr(head_size);
   if (entry.version == 0) return Status::internal("its record has version 0");
   if (entry.modified == 0) return Status::internal("its record has position 0");
@@ -120,6 +123,18 @@ Result<kv::Reply> decode_reply(std::string_view record) {
   const std::string_view result = record.substr(kReplyHeadSize);
   if (!result.empty()) reply.applied.result = std::make_shared<const std::string>(result);
   return reply;
+}
+
+std::string encode_lease_key(kv::LeaseId id) { return kLeasePrefix + encode_number(id); }
+
+Result<kv::LeaseChange> decode_lease(std::string_view key, std::string_view record) {
+  const kv::LeaseId id = decode_number(key).value_or(0);
+  if (id == 0) return Status::internal("its key is not an id: " + printable(key));
+  kv::Lease lease;
+  Status status = xdr::decode(record, lease);
+  if (status.ok()) status = kv::validate_ttl(lease.ttl_ms);
+  if (!status.ok()) return Status::internal(kv::lease_name(id) + ": " + status.reason());
+  return kv::LeaseChange{id, lease};
 }
 
 std::string encode_number(std::uint64_t number) {

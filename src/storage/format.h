@@ -1,6 +1,5 @@
 #pragma once
 
-#include <array>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,15 +13,21 @@ namespace rkv::storage {
 // The records of the database. FORMAT.txt describes their bytes.
 
 constexpr char kEntryPrefix = 'k';     // before a key
+constexpr char kLeasePrefix = 'l';     // before the id of a lease
 constexpr char kMetadataPrefix = 'm';  // before the name of a metadata record
 constexpr char kReplyPrefix = 's';     // before a client and a sequence
 constexpr std::string_view kPositionName = "position";
 constexpr std::string_view kEpochName = "epoch";
 constexpr std::string_view kMembersName = "members";
+constexpr std::string_view kMarksName = "marks";
 
-// The part of an entry's record that comes before the value.
+inline std::string metadata_key(std::string_view name) {
+  return std::string(1, kMetadataPrefix).append(name);
+}
+
+// The part of an entry's record that comes before the value. A lease adds 8 bytes to its size.
 constexpr std::size_t kEntryHeadSize = 25;
-std::array<char, kEntryHeadSize> encode_entry_head(const kv::Entry& entry);
+std::string encode_entry_head(const kv::Entry& entry);
 
 // Decodes the record of a key's entry. The result refers to both arguments. If the record is not
 // valid, the reason does not name the key.
@@ -36,6 +41,11 @@ std::optional<kv::ReplyId> decode_reply_key(std::string_view key);
 // name the id.
 std::string encode_reply(const kv::Reply& reply);
 Result<kv::Reply> decode_reply(std::string_view record);
+
+// The database's key of a lease, with its prefix. decode_lease() takes such a key without its
+// prefix, and the record.
+std::string encode_lease_key(kv::LeaseId id);
+Result<kv::LeaseChange> decode_lease(std::string_view key, std::string_view record);
 
 // The record of metadata that is a number: the position and the epoch.
 std::string encode_number(std::uint64_t number);

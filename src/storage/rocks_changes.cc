@@ -28,6 +28,7 @@ struct Head {
   std::uint64_t version = 0;
   Position position = 0;
   Position created = 0;
+  kv::LeaseId lease = 0;
 };
 static_assert(std::is_trivially_copyable_v<Head>);
 
@@ -143,6 +144,7 @@ class Coalescer {
     change.version = head.version;
     change.position = head.position;
     change.created = head.created;
+    change.lease = head.lease;
     change.value = {key + head.key_size, head.value_size};
     return change;
   }
@@ -183,6 +185,7 @@ void RocksChanges::add(Position position, const std::vector<kv::Change>& changes
       head.version = change.entry->version;
       head.position = change.entry->modified;
       head.created = change.entry->created;
+      head.lease = change.entry->lease;
     } else {
       head.kind = Head::Kind::kRemoval;
     }
@@ -203,11 +206,18 @@ void RocksChanges::add(const kv::ReplyChange& change, bool is_new) {
   if (reply.result_size > 0) buffer.append(*change.reply->applied.result);
 }
 
+void RocksChanges::add_coordination(const kv::OtherChanges& others) {
+  for (const kv::LeaseChange& change : others.leases) leases_[change.id] = change.lease;
+  if (others.marks) marks_ = others.marks;
+}
+
 void RocksChanges::append(RocksChanges&& later) {
   RKV_CHECK(later.position_ > position_, "changes are written in the order of their positions");
   position_ = later.position_;
   if (later.epoch_) epoch_ = later.epoch_;
   if (later.members_) members_ = std::move(later.members_);
+  for (const auto& [id, lease] : later.leases_) leases_[id] = lease;
+  if (later.marks_) marks_ = later.marks_;
   state_bytes_ = later.state_bytes_;
   size_ += later.size_;
   std::move(later.buffers_.begin(), later.buffers_.end(), std::back_inserter(buffers_));
@@ -220,6 +230,8 @@ RocksChanges::LastChanges RocksChanges::last_changes() const {
   LastChanges last = coalescer.finish();
   last.epoch = epoch_;
   last.members = members_;
+  for (const auto& [id, lease] : leases_) last.leases.push_back({id, lease});
+  last.marks = marks_;
   return last;
 }
 

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -25,6 +26,8 @@ class RocksChanges {
   void add_epoch(std::uint64_t epoch) { epoch_ = epoch; }
   // Adds the member list that is in force after the position added last.
   void add_members(const MembersAt& members) { members_ = members; }
+  // Adds the changes of leases and marks at the position added last.
+  void add_coordination(const kv::OtherChanges& others);
   // Adds all changes of another object, which must come after these.
   void append(RocksChanges&& later);
   // The most bytes that the entries of the state take on disk after these changes.
@@ -35,7 +38,7 @@ class RocksChanges {
   Position position() const { return position_; }
   bool empty() const { return position_ == 0; }
   // Bytes in memory. The result of last_changes() takes less on disk.
-  std::size_t size() const { return size_; }
+  std::size_t size() const { return size_ + leases_.size() * kLeaseSize; }
 
   // A key and its last change. The views refer to the RocksChanges that it comes from.
   struct LastChange {
@@ -44,6 +47,7 @@ class RocksChanges {
     std::uint64_t version = 0;  // this and the following are set unless removed
     Position position = 0;
     Position created = 0;
+    kv::LeaseId lease = 0;
     std::string_view value;
   };
   // The changes to write: only the last one of each key and each reply, in the order of the keys
@@ -53,10 +57,14 @@ class RocksChanges {
     std::vector<kv::ReplyChange> replies;
     std::optional<std::uint64_t> epoch;  // the last one that began
     std::optional<MembersAt> members;    // the last ones
+    std::vector<kv::LeaseChange> leases;
+    std::optional<kv::StateMarks> marks;
   };
   LastChanges last_changes() const;
 
  private:
+  static constexpr std::size_t kLeaseSize = 80;  // bytes of a node of leases_
+
   std::string& buffer_for(std::size_t size);
 
   // The changes in the order of adding. No change spans two buffers.
@@ -65,6 +73,8 @@ class RocksChanges {
   Position position_ = 0;
   std::optional<std::uint64_t> epoch_;
   std::optional<MembersAt> members_;
+  std::map<kv::LeaseId, std::optional<kv::Lease>> leases_;  // the last change of each
+  std::optional<kv::StateMarks> marks_;
   std::uint64_t state_bytes_ = 0;
 };
 

@@ -7,17 +7,18 @@
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
-#include <array>
 #include <mutex>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "base/function_ref.h"
 #include "base/limits.h"
 #include "kv/command.h"
 #include "kv/state_hash.h"
 #include "storage/format.h"
+#include "storage/rocks_batch.h"
 #include "storage/rocks_open.h"
 #include "storage/rocks_options.h"
 #include "storage/small_tables.h"
@@ -26,14 +27,8 @@ namespace rkv::storage {
 namespace {
 
 constexpr std::size_t kFailureLengthMax = 300;  // characters of a reason from RocksDB
-constexpr std::size_t kRecordOverhead = 64;     // of a record in a batch, at most
-constexpr std::size_t kBatchOverhead = 4096;    // of a batch, with the metadata
 
 rocksdb::Slice slice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
-
-std::string metadata_key(std::string_view name) {
-  return std::string(1, kMetadataPrefix).append(name);
-}
 
 std::string one_line(const rocksdb::Status& status) {
   return printable(status.ToString(), kFailureLengthMax);
@@ -76,69 +71,20 @@ Status open_failure(const std::string& directory, const rocksdb::Status& status)
   return Status::internal("cannot open data directory " + directory + ": " + one_line(status));
 }
 
-void add_entry(const RocksChanges::LastChange& change, rocksdb::WriteBatch& batch) {
-  const rocksdb::Slice prefix(&kEntryPrefix, 1);
-  const std::array<rocksdb::Slice, 2> key = {prefix, slice(change.key)};
-  const rocksdb::SliceParts key_parts(key.data(), static_cast<int>(key.size()));
-  rocksdb::Status status;
-  if (change.removed) {
-    status = batch.Delete(key_parts);
-  } else {
-    const std::array<char, kEntryHeadSize> head =
-        encode_entry_head({{}, change.version, change.created, change.position});
-    const std::array<rocksdb::Slice, 2> record = {rocksdb::Slice(head.data(), head.size()),
-                                                  slice(change.value)};
-    status =
-        batch.Put(key_parts, rocksdb::SliceParts(record.data(), static_cast<int>(record.size())));
-  }
-  RKV_CHECK(status.ok(), "a batch in memory takes every change");
-}
-
-void add_reply(const kv::ReplyChange& change, rocksdb::WriteBatch& batch) {
-  const std::string key = encode_reply_key(change.id);
-  const rocksdb::Status status =
-      change.reply ? batch.Put(key, encode_reply(*change.reply)) : batch.Delete(key);
-  RKV_CHECK(status.ok(), "a batch in memory takes every change");
-}
-
 // Whether write() itself writes this metadata.
 bool is_of_state(std::string_view name) {
-  return name == kPositionName || name == kEpochName || name == kMembersName;
+  return name == kPositionName || name == kEpochName || name == kMembersName || name == kMarksName;
 }
 
-void add_metadata(std::string_view name, const std::string& record, rocksdb::WriteBatch& batch) {
-  const rocksdb::Status status = batch.Put(metadata_key(name), record);
-  RKV_CHECK(status.ok(), "a batch in memory takes every change");
-}
-
-std::size_t batch_size(const std::vector<kv::ReplyChange>& replies) {
-  std::size_t size = 0;
-  for (const kv::ReplyChange& change : replies) {
-    const bool has_result = change.reply && change.reply->applied.result != nullptr;
-    size += (has_result ? change.reply->applied.result->size() : 0) + kRecordOverhead;
+Status visit_leases(rocksdb::Iterator& records, FunctionRef<void(const kv::LeaseChange&)> visit) {
+  const rocksdb::Slice prefix(&kLeasePrefix, 1);
+  for (records.Seek(prefix); records.Valid() && records.key().starts_with(prefix); records.Next()) {
+    const Result<kv::LeaseChange> lease =
+        decode_lease(records.key().ToStringView().substr(1), records.value().ToStringView());
+    if (!lease.ok()) return lease.status();
+    visit(lease.value());
   }
-  return size;
-}
-
-// An upper limit for the bytes of the batch. A batch that grows copies what it has so far.
-std::size_t batch_size(const RocksChanges::LastChanges& last) {
-  std::size_t size = kBatchOverhead + batch_size(last.replies);
-  for (const RocksChanges::LastChange& change : last.entries) {
-    size += change.key.size() + change.value.size() + kRecordOverhead;
-  }
-  return size;
-}
-
-// In the order of the database's keys.
-rocksdb::WriteBatch make_batch(const RocksChanges& changes) {
-  const RocksChanges::LastChanges last = changes.last_changes();
-  rocksdb::WriteBatch batch(batch_size(last));
-  for (const RocksChanges::LastChange& change : last.entries) add_entry(change, batch);
-  if (last.epoch) add_metadata(kEpochName, encode_number(*last.epoch), batch);
-  if (last.members) add_metadata(kMembersName, xdr::encode(*last.members), batch);
-  add_metadata(kPositionName, encode_number(changes.position()), batch);
-  for (const kv::ReplyChange& change : last.replies) add_reply(change, batch);
-  return batch;
+  return records.status().ok() ? Status() : Status::internal(one_line(records.status()));
 }
 
 }  // namespace
@@ -236,13 +182,7 @@ bool RocksDatabase::has_room_for(const RocksChanges& changes) const {
     return (durability_ == Durability::kFlush ? size : 2 * size + unflushed_bytes(*db_)) <= room;
   };
   if (fits(changes.size())) return true;
-  // Only the last change of each key takes room.
-  const RocksChanges::LastChanges last = changes.last_changes();
-  std::uint64_t size = kBatchOverhead + batch_size(last.replies);
-  for (const RocksChanges::LastChange& change : last.entries) {
-    size += change.key.size() + change.value.size() + kEntryHeadSize;
-  }
-  return fits(size);
+  return fits(size_on_disk(changes));
 }
 
 bool RocksDatabase::is_nearly_full() const { return space_.is_nearly_full(); }
@@ -288,6 +228,7 @@ Status RocksDatabase::load_record(std::string_view key, std::string_view record,
   switch (kind) {
     case kEntryPrefix:
       return load_entry(key.substr(1), record, content);
+    case kLeasePrefix:  // read before the entries
     case kMetadataPrefix:
       return {};
     case kReplyPrefix:
@@ -308,6 +249,9 @@ Status RocksDatabase::load_entry(std::string_view key, std::string_view record,
   if (!entry.ok()) return refuse(entry.status().reason());
   const Position modified = entry.value().modified;
   if (modified > content.position) return refuse(above(modified, content.position));
+  const kv::LeaseId lease = entry.value().lease;
+  if (lease != 0 && content.leases.find(lease) == nullptr) return refuse("its lease is missing");
+  content.leases.move_key(key, 0, lease);
   content.table.append(entry.value());
   return {};
 }
@@ -343,7 +287,13 @@ Result<RocksDatabase::Content> RocksDatabase::load(std::uint64_t table_seed) {
     const Status decoded = xdr::decode(*members.value(), content.members);
     if (!decoded.ok()) return failure("the member list", decoded.reason());
   }
+  const Result<std::optional<std::string>> marks = metadata(kMarksName);
+  if (!marks.ok()) return marks.status();
+  Status status = marks.value() ? xdr::decode(*marks.value(), content.marks) : Status();
+  if (!status.ok()) return failure("the marks", status.reason());
   const std::unique_ptr<rocksdb::Iterator> records(db_->NewIterator(scan_options()));
+  status = visit_leases(*records, [&content](const auto& lease) { content.leases.change(lease); });
+  if (!status.ok()) return failure("a lease", status.reason());
   for (records->SeekToFirst(); records->Valid(); records->Next()) {
     const Status loaded =
         load_record(records->key().ToStringView(), records->value().ToStringView(), content);
@@ -383,9 +333,12 @@ Result<std::optional<kv::StateHash>> RocksDatabase::hash(const std::atomic<bool>
     const std::string_view key = records->key().ToStringView().substr(1);
     const Result<kv::EntryInRange> entry = decode_entry(key, records->value().ToStringView());
     if (!entry.ok()) return failure("key " + printable(key), entry.status().reason());
-    hasher.add(key, entry.value().version, entry.value().value);
+    hasher.add(key, entry.value().version, entry.value().value, entry.value().lease);
   }
   if (!records->status().ok()) return failure("cannot read", one_line(records->status()));
+  const Status status =
+      visit_leases(*records, [&hasher](const auto& each) { hasher.add(each.id, *each.lease); });
+  if (!status.ok()) return failure("a lease", status.reason());
   return std::optional(hasher.finish(position.value()));
 }
 

@@ -87,6 +87,8 @@ class RocksDatabase {
     kv::MemoryStore::ReplyTable replies;
     std::uint64_t epoch = 0;
     MembersAt members;
+    kv::LeaseTable leases;
+    kv::StateMarks marks;
     Position position = 0;
   };
   // Reads the whole state. Fails on the first record that does not match FORMAT.txt.

@@ -44,6 +44,7 @@ RocksStore::RocksStore(const Options& options, std::unique_ptr<RocksDatabase> da
       replies_(std::move(content.replies)),
       epoch_(content.epoch),
       members_(std::move(content.members)),
+      coordination_(content.position, std::move(content.leases), content.marks),
       applied_(content.position),
       durable_(content.position),
       alive_(std::make_shared<bool>(true)),
@@ -112,7 +113,13 @@ void RocksStore::get(std::string_view key, GetDone done) {
 }
 
 void RocksStore::scan(const kv::Scan& scan, ScanDone done) {
+  if (scan.as_of != 0) return done(table_.scan(coordination_, scan));
   pinned_->scan(scan, applied_, std::move(done));
+}
+
+kv::EventPage RocksStore::events(const kv::EventQuery& query) const {
+  return coordination_.events(
+      query, [this](std::string_view key, kv::Entry& entry) { return table_.find(key, entry); });
 }
 
 Position RocksStore::pin() {
@@ -127,7 +134,10 @@ void RocksStore::apply(Position position, std::vector<kv::Change> changes,
   unfrozen_.last().add(position, changes);
   pinned_->save(position, changes);
   count_deletes(position, changes);
-  table_.change(changes);
+  coordination_.begin(position, others);
+  table_.change(changes, &coordination_);
+  coordination_.end();
+  unfrozen_.last().add_coordination(others);
   unfrozen_.last().set_state_bytes(bytes_on_disk(table_));
   for (const kv::ReplyChange& change : others.replies) apply(change);
   if (others.epoch) {

@@ -86,6 +86,9 @@ class RocksStore final : public kv::Store {
   void visit_replies(ReplyVisitor visitor) const override;
   std::uint64_t epoch() const override { return epoch_; }
   const MembersAt& members() const override { return members_; }
+  const kv::Coordination& coordination() const override { return coordination_; }
+  void keep_history(std::size_t bytes_max) override { coordination_.keep_history(bytes_max); }
+  kv::EventPage events(const kv::EventQuery& query) const override;
   void freeze() override;
   void write_frozen() override;
   void set_durable_listener(DurableListener listener) override;
@@ -113,6 +116,7 @@ class RocksStore final : public kv::Store {
   kv::MemoryStore::ReplyTable replies_;
   std::uint64_t epoch_;
   MembersAt members_;
+  kv::Coordination coordination_;
   Position applied_;
   ChangeParts unfrozen_;  // changes applied since the last freeze()
   ChangeParts frozen_;    // changes before it, since the last write_frozen()

@@ -24,17 +24,23 @@ char* write_number(std::uint64_t number, char* to) {
   return to;
 }
 
+std::uint64_t marked_size_of(const kv::EntryInRange& entry) {
+  return entry.value.size() * 2 + (entry.lease != 0 ? 1 : 0);
+}
+
 std::size_t bytes_of(const kv::EntryInRange& entry) {
-  return size_of_number(entry.key.size()) + entry.key.size() + size_of_number(entry.value.size()) +
-         size_of_number(entry.version) + size_of_number(entry.created) +
-         size_of_number(entry.modified) + entry.value.size();
+  return size_of_number(entry.key.size()) + entry.key.size() +
+         size_of_number(marked_size_of(entry)) + size_of_number(entry.version) +
+         size_of_number(entry.created) + size_of_number(entry.modified) +
+         (entry.lease != 0 ? size_of_number(entry.lease) : 0) + entry.value.size();
 }
 
 void write_entry(const kv::EntryInRange& entry, char* to) {
   for (const std::uint64_t number :
-       {std::uint64_t{entry.value.size()}, entry.version, entry.created, entry.modified}) {
+       {marked_size_of(entry), entry.version, entry.created, entry.modified}) {
     to = write_number(number, to);
   }
+  if (entry.lease != 0) to = write_number(entry.lease, to);
   std::copy(entry.value.begin(), entry.value.end(), to);
 }
 
@@ -67,14 +73,15 @@ kv::EntryInRange Row::view() const {
   entry.version = read_number(at);
   entry.created = read_number(at);
   entry.modified = read_number(at);
-  entry.value = {at, size};
+  if (size % 2 != 0) entry.lease = read_number(at);
+  entry.value = {at, size / 2};
   return entry;
 }
 
 std::size_t Row::size() const {
   const std::string_view own_key = key();
   const char* at = own_key.data() + own_key.size();
-  return own_key.size() + read_number(at);
+  return own_key.size() + read_number(at) / 2;
 }
 
 }  // namespace rkv::storage

@@ -11,7 +11,8 @@ namespace rkv::storage {
 
 // A key and its entry in one piece of memory. A state has millions of them, so each byte counts.
 //
-// The bytes of a row: size of the key, key; size of the value, version, created, modified, value.
+// The bytes of a row: size of the key, key; size of the value, version, created, modified, the
+// lease if there is one, value. The size of the value is doubled, and odd if there is a lease.
 // Each number takes as many bytes as it needs: 7 bits in each, the lowest first, and the highest
 // bit is set in all but the last one.
 class Row {

@@ -20,23 +20,30 @@ bool Table::find(std::string_view key, kv::Entry& entry) const {
   entry.version = view.version;
   entry.modified = view.modified;
   entry.created = view.created;
+  entry.lease = view.lease;
   return true;
 }
 
-void Table::change(const std::vector<kv::Change>& changes) {
+void Table::change(const std::vector<kv::Change>& changes, kv::Coordination* coordination) {
   for (const kv::Change& change : changes) {
+    const std::string_view key = change.key;
+    const std::size_t hash = hash_(key);
+    Shard& shard = shards_[shard_of(hash)];
+    const auto found = shard.find(key, hash);
+    const bool exists = found != shard.end();
+    if (coordination != nullptr) {
+      const kv::EntryInRange before = exists ? (*found)->view() : kv::EntryInRange();
+      coordination->note(change, exists ? &before : nullptr);
+    }
     if (change.entry) {
-      put(kv::view_of(change.key, *change.entry));
-    } else {
-      remove(change.key);
+      put(kv::view_of(key, *change.entry), shard, found);
+    } else if (exists) {
+      remove(shard, found);
     }
   }
 }
 
-void Table::put(const kv::EntryInRange& entry) {
-  const std::size_t hash = hash_(entry.key);
-  Shard& shard = shards_[shard_of(hash)];
-  const auto found = shard.find(entry.key, hash);
+void Table::put(const kv::EntryInRange& entry, Shard& shard, Shard::iterator found) {
   bytes_ += entry.key.size() + entry.value.size();
   if (found == shard.end()) {
     shard.insert(rows_.insert(Owner{Row::make(entry)}).first->row.get());
@@ -51,11 +58,8 @@ void Table::put(const kv::EntryInRange& entry) {
   shard.insert(owner.row.get());
 }
 
-void Table::remove(std::string_view key) {
-  const std::size_t hash = hash_(key);
-  Shard& shard = shards_[shard_of(hash)];
-  const auto found = shard.find(key, hash);
-  if (found == shard.end()) return;
+void Table::remove(Shard& shard, Shard::iterator found) {
+  const std::string_view key = (*found)->key();
   bytes_ -= (*found)->size();
   shard.erase(found);
   rows_.erase(rows_.find(key));
@@ -71,6 +75,11 @@ void Table::append(const kv::EntryInRange& entry) {
 kv::ScanPage Table::scan(const kv::History& history, const kv::Scan& scan, Position now) const {
   kv::RangeReader reader(rows_, scan, [](const Owner& owner) { return owner.row->view(); });
   return kv::scan_entries([&reader] { return reader.next(); }, history, scan, now);
+}
+
+kv::ScanPage Table::scan(const kv::Coordination& coordination, const kv::Scan& scan) const {
+  kv::RangeReader reader(rows_, scan, [](const Owner& owner) { return owner.row->view(); });
+  return coordination.scan(scan, [&reader] { return reader.next(); });
 }
 
 }  // namespace rkv::storage

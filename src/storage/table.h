@@ -30,8 +30,8 @@ class Table {
 
   // Copies the entry of a key. Returns false if there is no such key.
   bool find(std::string_view key, kv::Entry& entry) const;
-  // Applies the changes in their order.
-  void change(const std::vector<kv::Change>& changes);
+  // Applies the changes in their order. `coordination` is told of each, unless it is null.
+  void change(const std::vector<kv::Change>& changes, kv::Coordination* coordination = nullptr);
   // Adds an entry whose key must come after all others.
   void append(const kv::EntryInRange& entry);
 
@@ -40,6 +40,8 @@ class Table {
   std::uint64_t bytes() const { return bytes_; }
   // As kv::scan_entries().
   kv::ScanPage scan(const kv::History& history, const kv::Scan& scan, Position now) const;
+  // The same with Scan::as_of.
+  kv::ScanPage scan(const kv::Coordination& coordination, const kv::Scan& scan) const;
 
  private:
   static constexpr std::size_t kShards = 256;
@@ -79,8 +81,8 @@ class Table {
   // The highest bits, as a shard itself uses the lowest ones.
   static std::size_t shard_of(std::size_t hash) { return hash >> 56U; }
 
-  void put(const kv::EntryInRange& entry);
-  void remove(std::string_view key);
+  void put(const kv::EntryInRange& entry, Shard& shard, Shard::iterator found);
+  void remove(Shard& shard, Shard::iterator found);
 
   RowHash hash_;
   absl::btree_set<Owner, Less> rows_;

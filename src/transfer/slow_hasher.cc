@@ -35,6 +35,9 @@ void SlowHasher::begin(Done done) {
   scan_.entries_max = kKeysAtOnce;
   scan_.size_max = kBytesAtOnce;
   scan_.at = store_.pin();
+  leases_.clear();
+  for (const auto& [id, row] : store_.coordination().leases().rows())
+    leases_.emplace_back(id, row.lease);
   timer_ = loop_.add_timer(loop_.now(), [this] { read(); });
 }
 
@@ -55,7 +58,10 @@ void SlowHasher::read() {
     take(page);
     const Duration took = (processor_time() - before) * kCostOfHash;
     busy_ = busy_ + took;
-    if (!page.more) return finish(hasher_->finish(scan_.at));
+    if (!page.more) {
+      for (const auto& [id, lease] : std::exchange(leases_, {})) hasher_->add(id, lease);
+      return finish(hasher_->finish(scan_.at));
+    }
     scan_ = kv::rest_of(scan_, page);
     timer_ =
         loop_.add_timer(net::EventLoop::read_clock() + took * kPauseAfterPage, [this] { read(); });
@@ -64,7 +70,7 @@ void SlowHasher::read() {
 
 void SlowHasher::take(const kv::ScanPage& page) {
   for (const kv::ScannedEntry& entry : page.entries) {
-    hasher_->add(entry.key, entry.version, entry.value);
+    hasher_->add(entry.key, entry.version, entry.value, entry.lease);
   }
 }
 

@@ -3,6 +3,8 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <utility>
+#include <vector>
 
 #include "base/time.h"
 #include "kv/scan.h"
@@ -38,9 +40,10 @@ class SlowHasher {
 
   kv::Store& store_;
   net::EventLoop& loop_;
-  Done done_;                                // set while a hash is under way
-  std::unique_ptr<kv::StateHasher> hasher_;  // the same
-  kv::Scan scan_;                            // the next page
+  Done done_;                                              // set while a hash is under way
+  std::unique_ptr<kv::StateHasher> hasher_;                // the same
+  std::vector<std::pair<kv::LeaseId, kv::Lease>> leases_;  // of the pinned state
+  kv::Scan scan_;                                          // the next page
   Duration busy_;
   net::EventLoop::TimerId timer_ = 0;
   std::shared_ptr<bool> alive_;  // a page of a cancelled hash is dropped

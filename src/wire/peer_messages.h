@@ -124,12 +124,13 @@ inline constexpr auto kHashState = peer_procedure<HashWanted, HashedState>(HASH_
 inline constexpr auto kChangeList =
     peer_procedure<protocol::ListRequest, protocol::ListAnswer>(CHANGE_LIST);
 inline constexpr auto kFeatures = peer_procedure<FeatureList, FeatureList>(FEATURES);
+inline constexpr auto kRaiseLevel = peer_procedure<FeatureList, FeatureList>(RAISE_LEVEL);
 inline constexpr auto kStateChanges =
     peer_procedure<protocol::ChangesWanted, protocol::ChangesPart>(STATE_CHANGES);
 
 // The procedures that only some replicas serve. The others refuse them with KV_UNAVAILABLE, since
 // PROC_UNAVAIL would mean an older release.
-inline constexpr std::tuple kOptionalProcedures = {kStateFiles, kStatePart, kHashState, kChangeList,
-                                                   kStateChanges};
+inline constexpr std::tuple kOptionalProcedures = {kStateFiles, kStatePart,    kHashState,
+                                                   kChangeList, kStateChanges, kRaiseLevel};
 
 }  // namespace rkv::wire

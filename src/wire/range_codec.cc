@@ -23,13 +23,14 @@ static_assert(static_cast<int>(RangeWhat::kEntries) == KV_RANGE_ENTRIES);
 static_assert(static_cast<int>(RangeWhat::kKeys) == KV_RANGE_KEYS);
 static_assert(static_cast<int>(RangeWhat::kCount) == KV_RANGE_COUNT);
 
+constexpr u_int kRangeAtRevision = 2;  // a case of kv_range_extension
 constexpr std::uint32_t kTokenVersion = 2;
 // Two checksums, the version, the replica, two numbers, the listing, a key with its length and
 // padding.
 static_assert(2 * 4 + 4 + 4 + 2 * 8 + 4 + 4 + kKeySizeMax + 3 <= kTokenSizeMax);
-// The bytes of an entry on the wire besides key and value: two lengths, their padding, three
+// The bytes of an entry on the wire besides key and value: two lengths, their padding, four
 // numbers.
-constexpr std::size_t kEntryOverheadMax = 2 * (4 + 3) + 3 * 8;
+constexpr std::size_t kEntryOverheadMax = 2 * (4 + 3) + 4 * 8;
 // The bytes of a page besides its entries.
 constexpr std::size_t kPageOverheadMax = 64 + kTokenSizeMax;
 
@@ -131,8 +132,15 @@ Result<Listing> listing_from_wire(const kv_range_args& args, const Cluster& clus
   scan.size_max = limit_of(args.size_max, kPageSizeMax);
   const std::uint32_t arguments =
       checksum_of(scan.first, scan.end, scan.reverse, scan.what, cluster);
-  if (args.token.kv_token_len == 0)
-    return Listing{std::move(scan), arguments, args.one_page != FALSE};
+  if (args.extension.revision == kRangeAtRevision) {
+    scan.as_of = args.extension.kv_range_extension_u.at;
+    if (scan.as_of == 0) return Status::invalid("there is no revision 0");
+  }
+  const auto listing_of = [&](Scan of_page) {
+    return Listing{std::move(of_page), arguments, args.one_page != FALSE,
+                   args.extension.revision != 0};
+  };
+  if (args.token.kv_token_len == 0) return listing_of(std::move(scan));
 
   Result<Token> decoded = decode(view_of(args.token));
   if (!decoded.ok()) return decoded.status();
@@ -142,16 +150,16 @@ Result<Listing> listing_from_wire(const kv_range_args& args, const Cluster& clus
         "the token is of another listing: all its pages have the same first, end, reverse and "
         "what");
   }
-  const Status status = check_place(token, cluster, has_total_order);
+  const Status status = check_place(token, cluster, has_total_order && scan.as_of == 0);
   if (!status.ok()) return status;
   if (!in_order) {
     scan.behind = std::move(token.last);
-    return Listing{std::move(scan), arguments, args.one_page != FALSE};
+    return listing_of(std::move(scan));
   }
   kv::ScanPage behind;
   behind.last = std::move(token.last);
   behind.position = token.position;
-  Listing rest{kv::rest_of(scan, behind), arguments, args.one_page != FALSE};
+  Listing rest = listing_of(kv::rest_of(scan, behind));
   rest.scan.at = token.position;
   rest.scan.listing = token.listing;
   return rest;
@@ -163,7 +171,7 @@ std::string token_behind(const Listing& listing, const kv::ScanPage& page, const
   RKV_CHECK(!page.last.empty(), "a page with more after it ends at a key");
   Token token;
   token.arguments = listing.arguments;
-  if (has_total_order) {
+  if (has_total_order && listing.scan.as_of == 0) {
     token.replica = cluster.self;
     token.incarnation = cluster.incarnation;
     token.position = listing.one_page ? 0 : page.position;
@@ -173,11 +181,20 @@ std::string token_behind(const Listing& listing, const kv::ScanPage& page, const
   return encode(token);
 }
 
-OutgoingPage::OutgoingPage(const kv::ScanPage& page, std::string_view token) {
+OutgoingPage::OutgoingPage(const kv::ScanPage& page, std::string_view token, bool wants_leases) {
   entries_.reserve(page.entries.size());
   for (const kv::ScannedEntry& each : page.entries) {
     entries_.push_back({key_to_wire(each.key),
                         {value_to_wire(each.value), each.version, {each.created, each.modified}}});
+    if (!wants_leases || each.lease == 0) continue;
+    leases_.resize(page.entries.size());
+    leases_[entries_.size() - 1] = each.lease;
+  }
+  if (page.present != 0 || !leases_.empty()) {
+    wire_.extension.revision = 1;
+    wire_.extension.kv_range_ok_extension_u.more = {
+        std::max(page.present, page.position),
+        {static_cast<u_int>(leases_.size()), leases_.data()}};
   }
   wire_.entries.entries_len = static_cast<u_int>(entries_.size());
   wire_.entries.entries_val = entries_.data();

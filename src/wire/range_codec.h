@@ -26,8 +26,8 @@ namespace rkv::wire {
 // The token holds, in XDR and after a checksum:
 // - the version of this layout;
 // - under paxos the replica that made it, its incarnation, the position of the state that all pages
-//   show, and the number of the listing at that position; under the other protocols, where every
-//   replica accepts any token, zeros;
+//   show, and the number of the listing at that position; under the other protocols, and at a
+//   revision, every replica accepts any token: zeros;
 // - a checksum of the arguments that select the keys, to recognise a token of another listing;
 // - the last key of the page. This key and the arguments define the rest of the range.
 
@@ -36,6 +36,7 @@ struct Listing {
   kv::Scan scan;                // this page, or the rest of the range from it on
   std::uint32_t arguments = 0;  // checksum of the selected keys, for tokens
   bool one_page = false;        // no other page will be requested
+  bool wants_leases = false;
 };
 
 // Reads from a call which page it requests. Returns kInvalid, with a reason, for unknown values,
@@ -54,13 +55,14 @@ std::string token_behind(const Listing& listing, const kv::ScanPage& page, const
 // two must outlive the object.
 class OutgoingPage {
  public:
-  OutgoingPage(const kv::ScanPage& page, std::string_view token);
+  OutgoingPage(const kv::ScanPage& page, std::string_view token, bool wants_leases = false);
   OutgoingPage(const OutgoingPage&) = delete;
   OutgoingPage& operator=(const OutgoingPage&) = delete;
   const kv_range_ok& wire() const { return wire_; }
 
  private:
   std::vector<kv_range_entry> entries_;
+  std::vector<kv_lease_id> leases_;
   kv_range_ok wire_{};
 };
 

@@ -14,7 +14,6 @@ namespace rkv::wire {
 namespace {
 
 using kv::Compare;
-using kv::Entry;
 using kv::Step;
 using kv::StepResult;
 
@@ -24,6 +23,8 @@ static_assert(static_cast<int>(Compare::Target::kVersion) == KV_COMPARE_VERSION)
 static_assert(static_cast<int>(Compare::Target::kCreated) == KV_COMPARE_CREATED);
 static_assert(static_cast<int>(Compare::Target::kModified) == KV_COMPARE_MODIFIED);
 static_assert(static_cast<int>(Compare::Target::kValue) == KV_COMPARE_VALUE);
+static_assert(static_cast<int>(Compare::Target::kLease) == KV_COMPARE_LEASE);
+static_assert(Step::kPutLeased == KV_STEP_PUT_LEASED);
 static_assert(static_cast<int>(Compare::Relation::kEqual) == KV_EQUAL);
 static_assert(static_cast<int>(Compare::Relation::kNotEqual) == KV_NOT_EQUAL);
 static_assert(static_cast<int>(Compare::Relation::kLess) == KV_LESS);
@@ -47,7 +48,7 @@ constexpr std::size_t kEntryReplySizeMax = kValueSizeMax + 8;
 
 Result<Compare> compare_from_wire(const kv_compare& wire) {
   const int target = number_of(wire.operand.target);
-  if (target < KV_COMPARE_EXISTS || target > KV_COMPARE_VALUE) {
+  if (target < KV_COMPARE_EXISTS || target > KV_COMPARE_LEASE) {
     return Status::invalid("a compare has the unknown target " + std::to_string(target));
   }
   const int relation = number_of(wire.relation);
@@ -70,6 +71,14 @@ Result<Compare> compare_from_wire(const kv_compare& wire) {
 Result<Step> step_from_wire(const kv_step& wire) {
   const auto& arms = wire.kv_step_u;
   Step step;
+  if (number_of(wire.kind) == KV_STEP_PUT_LEASED) {
+    const auto& [put, lease] = arms.put_leased;
+    if (lease == 0) return Status::invalid("a put with a lease has the lease 0");
+    step = Step::put(std::string(view_of(put.key)), std::string(view_of(put.value)),
+                     put.wants_previous != FALSE);
+    step.lease = lease;
+    return step;
+  }
   step.kind = static_cast<Step::Kind>(number_of(wire.kind));
   switch (step.kind) {
     case Step::Kind::kGet:
@@ -113,16 +122,7 @@ Status take_steps(std::span<const kv_step> wire, std::vector<Step>& steps) {
 
 // ---- out ----------------------------------------------------------------------------------------
 
-kv_entry_if_there to_wire(const std::optional<Entry>& entry) {
-  kv_entry_if_there wire{};
-  if (!entry) return wire;
-  wire.present = TRUE;
-  wire.kv_entry_if_there_u.entry = {
-      value_to_wire(entry->value), entry->version, {entry->created, entry->modified}};
-  return wire;
-}
-
-kv_step_result to_wire(const StepResult& result) {
+kv_step_result result_to_wire(const StepResult& result) {
   kv_step_result wire{};
   wire.kind = static_cast<kv_step_kind>(result.kind);
   auto& arms = wire.kv_step_result_u;
@@ -182,7 +182,7 @@ std::size_t steps_result_size_max(const kv::Transaction& transaction) {
 
 OutgoingSteps::OutgoingSteps(const kv::StepsResult& steps) {
   results_.reserve(steps.results.size());
-  for (const StepResult& result : steps.results) results_.push_back(to_wire(result));
+  for (const StepResult& result : steps.results) results_.push_back(result_to_wire(result));
   wire_.succeeded = steps.succeeded ? TRUE : FALSE;
   wire_.results.results_len = static_cast<u_int>(results_.size());
   wire_.results.results_val = results_.data();

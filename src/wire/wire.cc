@@ -80,6 +80,15 @@ kv_value value_to_wire(std::string_view value) {
   return {static_cast<u_int>(value.size()), const_cast<char*>(value.data())};
 }
 
+kv_entry_if_there to_wire(const std::optional<kv::Entry>& entry) {
+  kv_entry_if_there wire{};
+  if (!entry) return wire;
+  wire.present = TRUE;
+  wire.kv_entry_if_there_u.entry = {
+      value_to_wire(entry->value), entry->version, {entry->created, entry->modified}};
+  return wire;
+}
+
 OperationId from_wire(const kv_operation_id& operation) {
   return {operation.client, operation.sequence, operation.first_outstanding};
 }

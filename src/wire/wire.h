@@ -2,11 +2,13 @@
 
 #include <kv.h>
 
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "base/ids.h"
 #include "base/status.h"
+#include "kv/entry.h"
 #include "kv/read_options.h"
 #include "rpc/xdr_stream.h"
 
@@ -39,6 +41,7 @@ inline std::string_view view_of(const kv_command& command) {
 
 kv_key key_to_wire(std::string_view key);
 kv_value value_to_wire(std::string_view value);
+kv_entry_if_there to_wire(const std::optional<kv::Entry>& entry);
 
 OperationId from_wire(const kv_operation_id& operation);
 // As they were sent: the consistency may be an unknown one.

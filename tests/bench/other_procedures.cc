@@ -52,4 +52,32 @@ bool_t join_1_svc(kv_join_args* /*args*/, kv_join_result* result, svc_req* reque
   return refuse(result, request);
 }
 
+bool_t watch_1_svc(kv_watch_args* /*args*/, kv_watch_result* result, svc_req* request) {
+  return refuse(result, request);
+}
+
+bool_t lease_grant_1_svc(kv_lease_grant_args* /*args*/, kv_number_result* result,
+                         svc_req* request) {
+  return refuse(result, request);
+}
+
+bool_t lease_renew_1_svc(kv_lease_renew_args* /*args*/, kv_lease_renew_result* result,
+                         svc_req* request) {
+  return refuse(result, request);
+}
+
+bool_t lease_revoke_1_svc(kv_lease_revoke_args* /*args*/, kv_number_result* result,
+                          svc_req* request) {
+  return refuse(result, request);
+}
+
+bool_t lease_read_1_svc(kv_lease_read_args* /*args*/, kv_lease_read_result* result,
+                        svc_req* request) {
+  return refuse(result, request);
+}
+
+bool_t compact_1_svc(kv_compact_args* /*args*/, kv_number_result* result, svc_req* request) {
+  return refuse(result, request);
+}
+
 }  // extern "C"

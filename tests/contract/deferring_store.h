@@ -31,6 +31,9 @@ class DeferringStore final : public kv::Store {
   void visit_replies(ReplyVisitor visitor) const override { memory_.visit_replies(visitor); }
   std::uint64_t epoch() const override { return memory_.epoch(); }
   const MembersAt& members() const override { return memory_.members(); }
+  const kv::Coordination& coordination() const override { return memory_.coordination(); }
+  void keep_history(std::size_t bytes_max) override { memory_.keep_history(bytes_max); }
+  kv::EventPage events(const kv::EventQuery& query) const override { return memory_.events(query); }
   void freeze() override { frozen_ = memory_.applied(); }
   void write_frozen() override;
   void set_durable_listener(DurableListener listener) override;

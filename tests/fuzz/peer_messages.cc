@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -233,6 +234,23 @@ void check_change(const Command& command, const kv_command_change& change) {
                     command.members->members.size() == arms.members.members.members_len,
                 "both read the same members");
       return;
+    case Command::Kind::kLevel:
+      RKV_CHECK(command.features == arms.level.features && command.position == arms.level.members,
+                "both read the same level");
+      return;
+    case Command::Kind::kCompact:
+      RKV_CHECK(command.position == arms.revision, "both read the same revision");
+      return;
+    case Command::Kind::kGrant:
+    case Command::Kind::kRenew:
+    case Command::Kind::kRevoke:
+    case Command::Kind::kExpire:
+      RKV_CHECK(std::ranges::equal(command.lease->ids,
+                                   std::span(arms.lease.ids.ids_val, arms.lease.ids.ids_len)) &&
+                    command.lease->ttl_ms == arms.lease.ttl_ms &&
+                    command.lease->renewed == arms.lease.renewed,
+                "both read the same leases");
+      return;
   }
 }
 
@@ -244,8 +262,9 @@ void check_command(std::string_view bytes) {
   RKV_CHECK(stock_ok || !status.ok(), "what is taken, rpcgen's routine takes too");
   RKV_CHECK(command.ok() == status.ok(), "what is valid can be decoded");
   if (!command.ok()) {
-    const bool is_transaction = stock_ok && body->change.kind == KV_COMMAND_TXN;
-    RKV_CHECK(!stock_ok || is_transaction, "rpcgen's routine takes the same puts and dels");
+    const bool has_rules =
+        stock_ok && (body->change.kind == KV_COMMAND_TXN || body->change.kind >= KV_COMMAND_GRANT);
+    RKV_CHECK(!stock_ok || has_rules, "rpcgen's routine takes the same puts and dels");
     RKV_CHECK(!status.reason().empty() && is_text(status.reason()), "a refusal has a reason");
     return;
   }

@@ -81,7 +81,7 @@ class Value {
 constexpr std::size_t kAnnouncedMax =
     KV_COMMAND_MAX + KV_BATCH_MAX * sizeof(kv_command) + KV_COUNTERS_MAX * sizeof(kv_counter) +
     KV_REPLICAS_MAX * (sizeof(kv_peer) + sizeof(kv_replica)) +
-    KV_STATE_FILES_MAX * sizeof(kv_state_file) + KV_ENTRIES_MAX * sizeof(kv_range_entry) +
+    KV_STATE_FILES_MAX * sizeof(kv_state_file) + KV_ENTRIES_MAX * sizeof(kv_event) +
     KV_COMPARES_MAX * sizeof(kv_compare) +
     2 * KV_STEPS_MAX * (sizeof(kv_step) + sizeof(kv_step_result)) + 4096;
 constexpr std::size_t kXdrMemoryFactor = 8;

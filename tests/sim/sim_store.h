@@ -79,6 +79,9 @@ class SimStore final : public kv::Store {
   void visit_replies(ReplyVisitor visitor) const override { state_.visit_replies(visitor); }
   std::uint64_t epoch() const override { return state_.epoch(); }
   const MembersAt& members() const override { return state_.members(); }
+  const kv::Coordination& coordination() const override { return state_.coordination(); }
+  void keep_history(std::size_t bytes_max) override { state_.keep_history(bytes_max); }
+  kv::EventPage events(const kv::EventQuery& query) const override { return state_.events(query); }
   void freeze() override { frozen_ = applied(); }
   void write_frozen() override;
   void set_durable_listener(DurableListener listener) override { listener_ = std::move(listener); }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <future>
@@ -16,6 +17,7 @@
 #include "base/json.h"
 #include "client/client.h"
 #include "rkv/bulk/dump_file.h"
+#include "rkv/bulk/dump_leases.h"
 #include "rkv/io/output.h"
 #include "rkv/io/progress.h"
 #include "rkv/syntax/selection.h"
@@ -31,7 +33,7 @@ constexpr std::chrono::seconds kKeepRevisionInterval{5};
 class Dump {
  public:
   Dump(client::Client& client, const Options& options, client::Range range)
-      : client_(client), options_(options) {
+      : client_(client), options_(options), call_(options.call()), leases_(client, call_) {
     query_.range = std::move(range);
   }
 
@@ -49,12 +51,15 @@ class Dump {
 
   Status begin();
   Status write_pages(const Write& write, const std::function<Status()>& note);
+  Result<std::string> lines_of(const client::PageOutcome& page);
   Status write_to_output(std::string_view lines);
   void keep_revision();
   Status go_on_with(DumpFile& file, const DumpCheckpoint& checkpoint);
 
   client::Client& client_;
   const Options& options_;
+  client::CallOptions call_;  // for pages
+  DumpedLeases leases_;
   Progress progress_;
   client::RangeQuery query_;                       // for the next page
   std::optional<client::PageOutcome> page_ahead_;  // the answer to it, if it was read early
@@ -79,26 +84,50 @@ Status Dump::begin() {
   header_["cluster"] = status.value().cluster.to_string();
   header_["replication"] = status.value().replication;
   add_range(header_, options_);
-  return Status();
+  call_.wants_leases = is_one_revision_;
+  const auto& counters = status.value().counters;
+  const auto has_leases = [](const auto& each) {
+    return each.first == "leases" && each.second > 0;
+  };
+  if (std::ranges::none_of(counters, has_leases)) return Status();
+  const Result<bool> are_in = leases_.are_in(query_.range);
+  if (are_in.ok() && are_in.value()) header_["rkv_dump"] = kDumpVersionWithLeases;
+  return are_in.status();
+}
+
+Result<std::string> Dump::lines_of(const client::PageOutcome& page) {
+  std::string lines;
+  const bool has_lease =
+      std::ranges::any_of(page.entries, [](const auto& each) { return each.entry.lease != 0; });
+  if (!has_begun_) {
+    if (has_lease) header_["rkv_dump"] = kDumpVersionWithLeases;
+    header_["revision"] = is_one_revision_ ? Json(page.position) : Json();
+    hash_.set_header(header_);
+    lines = dump_header(header_);
+    has_begun_ = true;
+  }
+  if (has_lease && !hash_.has_leases()) {
+    return Status::internal(
+        "a key got a lease just when the dump began: run it again, without --resume");
+  }
+  for (const auto& [key, entry] : page.entries) {
+    const Result<DumpLease> lease = leases_.find(entry.lease);
+    if (!lease.ok()) return lease.status();
+    hash_.add(key, entry.value, lease.value());
+    lines += dump_entry(key, entry.value, lease.value());
+  }
+  return lines;
 }
 
 Status Dump::write_pages(const Write& write, const std::function<Status()>& note) {
   while (true) {
     client::PageOutcome page =
-        page_ahead_ ? *std::exchange(page_ahead_, {}) : client_.range(query_, options_.call());
+        page_ahead_ ? *std::exchange(page_ahead_, {}) : client_.range(query_, call_);
     if (!page.status.ok()) return page.status;
     if (is_one_revision_) revision_ = page.position;
-    std::string lines;
-    if (!has_begun_) {
-      header_["revision"] = is_one_revision_ ? Json(page.position) : Json();
-      hash_.set_header(header_);
-      lines = dump_header(header_);
-      has_begun_ = true;
-    }
-    for (const client::RangeEntry& each : page.entries) {
-      hash_.add(each.key, each.entry.value);
-      lines += dump_entry(each.key, each.entry.value);
-    }
+    Result<std::string> made = lines_of(page);
+    if (!made.ok()) return made.status();
+    std::string& lines = made.value();
     const bool is_last = page.next.empty();
     if (is_last) lines += dump_end(hash_);
     has_last_page_ = is_last;
@@ -114,7 +143,7 @@ Status Dump::write_pages(const Write& write, const std::function<Status()>& note
 // drops the revision soon after the last page. A failure is left to the call that needs the page.
 void Dump::keep_revision() {
   if (!is_one_revision_ || has_last_page_) return;
-  client::PageOutcome page = client_.range(query_, options_.call());
+  client::PageOutcome page = client_.range(query_, call_);
   if (!page.status.ok()) return;
   has_last_page_ = page.next.empty();
   page_ahead_ = std::move(page);

@@ -128,7 +128,7 @@ Status read_part(const std::string& path, std::uint64_t size, DumpHash* hash) {
     if (!entry.ok()) {
       return Status::invalid(fmt::format("{}: {}", printable(path, 300), entry.status().reason()));
     }
-    if (entry.value()) hash->add(entry.value()->key, entry.value()->value);
+    if (entry.value()) hash->add(entry.value()->key, entry.value()->value, entry.value()->lease);
   }
   if (read == size && reader.has_header()) {
     hash->set_header(reader.header());

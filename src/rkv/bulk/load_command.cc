@@ -19,6 +19,7 @@
 #include "base/json.h"
 #include "client/client.h"
 #include "client/loader.h"
+#include "rkv/bulk/dump_leases.h"
 #include "rkv/bulk/load_checkpoint.h"
 #include "rkv/bulk/load_source.h"
 #include "rkv/bulk/replace_command.h"
@@ -172,6 +173,7 @@ class Load {
         rules_{options.comments, options.ignore_hash, options.load_format, options.header,
                options.skip_hidden},
         client_(client),
+        leases_(client, options.timeout),
         failures_(progress_),
         loader_(
             servers, loader_options(options, recorder),
@@ -258,7 +260,7 @@ class Load {
 
   LoadSink sink() {
     return {
-        [this](const std::string& key, std::string value) { put(key, std::move(value)); },
+        [this](const std::string& key, std::string value) { put(key, std::move(value), {}); },
         [this](const std::string& name, const Status& status) { failures_.add(name, status); },
         [this](const std::string& text) {
           progress_.erase();
@@ -269,14 +271,19 @@ class Load {
         [this](std::uint64_t done, std::uint64_t total) {
           progress_.show(done, total, loader_.totals().stored);
         },
+        [this](const std::string& key, std::string value, const DumpLease& lease) {
+          put(key, std::move(value), lease);
+        },
     };
   }
 
-  void put(const std::string& key, std::string value) {
+  void put(const std::string& key, std::string value, const DumpLease& dumped) {
     ++keys_;
     repeated_.add(key);
     if (checkpoint_ && keys_ <= checkpoint_->keys()) return;
-    loader_.put(key, std::move(value));
+    const Result<client::LeaseId> lease = leases_.id_for(dumped);
+    if (!lease.ok()) return failures_.add(key, lease.status());
+    loader_.put(key, std::move(value), lease.value());
     if (checkpoint_ && keys_ % kKeysBetweenNotes == 0) save_checkpoint();
   }
 
@@ -298,6 +305,7 @@ class Load {
   const Options& options_;
   const LoadRules rules_;
   client::Client& client_;
+  LoadedLeases leases_;
   Progress progress_;
   Failures failures_;
   client::Loader loader_;

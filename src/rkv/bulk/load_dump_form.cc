@@ -45,7 +45,9 @@ class DumpForm : public LoadForm {
     line_.clear();
     if (!entry.ok()) return refuse(entry.status());
     if (!entry.value()) return;
-    sink_.put(std::move(entry.value()->key), std::move(entry.value()->value));
+    auto& [key, value, lease] = *entry.value();
+    if (lease.id != 0 && sink_.put_leased) return sink_.put_leased(key, std::move(value), lease);
+    sink_.put(std::move(key), std::move(value));
   }
 
   const LoadSink& sink_;

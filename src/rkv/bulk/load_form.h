@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/dump_format.h"
 #include "base/status.h"
 #include "rkv/syntax/load_format.h"
 
@@ -29,6 +30,9 @@ struct LoadSink {
   // known.
   std::function<void(std::uint64_t done, std::uint64_t total)> reached = [](std::uint64_t,
                                                                             std::uint64_t) {};
+  // For a key of a dump that has a lease. If it is empty, put() gets such keys too.
+  std::function<void(const std::string& key, std::string value, const DumpLease& lease)>
+      put_leased = {};
 };
 
 // Options of the user.

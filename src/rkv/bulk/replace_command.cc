@@ -19,6 +19,7 @@
 #include "client/client.h"
 #include "client/listing.h"
 #include "client/loader.h"
+#include "rkv/bulk/dump_leases.h"
 #include "rkv/io/output.h"
 #include "rkv/io/progress.h"
 #include "rkv/io/text_input.h"
@@ -74,6 +75,7 @@ class Replacement {
               client::HistoryRecorder* recorder)
       : options_(options),
         client_(client),
+        leases_(client, options.timeout),
         loader_(cluster.servers, loader_options(options, recorder),
                 [this](const std::string&, const Status& status) {
                   if (failure_.ok()) failure_ = status;
@@ -97,6 +99,7 @@ class Replacement {
   Status change(InputFile& file, const client::Range& range) {
     client::ListingOptions listing_options;
     listing_options.call = options_.call();
+    listing_options.call.wants_leases = true;
     client::Listing listing(client_, range, listing_options);
     TextInput text(file);
     DumpEntries dump = entries_of_dump(text);
@@ -111,16 +114,23 @@ class Replacement {
                                           : listing.entry().key.compare(wanted.value()->key);
       if (order < 0) {
         if (Status status = remove(listing.entry().key); !status.ok()) return status;
-      } else if (order == 0 && listing.entry().entry.value == wanted.value()->value) {
+      } else if (order == 0 && is_same(listing.entry().entry, *wanted.value())) {
         ++unchanged_;
       } else {
-        loader_.put(wanted.value()->key, std::move(wanted.value()->value));
+        const Result<client::LeaseId> lease = leases_.id_for(wanted.value()->lease);
+        if (!lease.ok()) return lease.status();
+        loader_.put(wanted.value()->key, std::move(wanted.value()->value), lease.value());
       }
       if (order <= 0) is_there = listing.next();
       if (order >= 0) wanted = dump.next();
       progress_.show(size - file.size(), size, ++keys);
     }
     return wanted.ok() ? listing.status() : wanted.status();
+  }
+
+  // A key with a lease is always put: the lease of a dump is a new one.
+  static bool is_same(const client::Entry& present, const DumpReader::Entry& wanted) {
+    return present.value == wanted.value && present.lease == 0 && wanted.lease.id == 0;
   }
 
   Status remove(const std::string& key) {
@@ -138,6 +148,7 @@ class Replacement {
 
   const Options& options_;
   client::Client& client_;
+  LoadedLeases leases_;
   Progress progress_;
   Status failure_;  // the first one of a put
   client::Loader loader_;

@@ -35,6 +35,19 @@ Result<client::Client*> Session::client() {
   return client_.get();
 }
 
+Result<std::unique_ptr<client::Client>> Session::lasting_client() {
+  if (options_.transport == net::Transport::kUdp) {
+    return Status::invalid("goes over TCP only, without -t udp");
+  }
+  const Result<client::Client*> first = client();
+  if (!first.ok()) return first.status();
+  const Result<client::ReplicaList> list = first.value()->replicas();
+  if (!list.ok()) return list.status();
+  return std::make_unique<client::Client>(
+      client::with_replicas(first.value()->servers(), list.value().replicas),
+      client::ClientOptions{.timeout = options_.timeout});
+}
+
 Result<client::HistoryRecorder*> Session::recorder() {
   if (options_.history_file && recorder_ == nullptr) {
     Result<std::unique_ptr<client::HistoryRecorder>> opened =

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "kv/lease.h"
 #include "rkv/io/output.h"
 
 namespace rkv::cli {
@@ -19,6 +20,7 @@ void add_entry(Json& object, const client::Entry& entry, bool keys_only) {
   object["version"] = entry.version;
   object["created"] = entry.created;
   object["modified"] = entry.modified;
+  if (entry.lease != 0) object["lease"] = kv::lease_name(entry.lease);
 }
 
 }  // namespace

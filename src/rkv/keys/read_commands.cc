@@ -23,7 +23,8 @@ ExitStatus get_one(const Options& options, client::Client& client, bool in_shell
   const std::string& key = options.arguments[0];
   client::CallOptions call = options.call();
   call.wants_revisions = options.format == OutputFormat::kJson;
-  const client::ReadOutcome outcome = client.get(key, call);
+  const client::ReadOutcome outcome =
+      options.at != 0 ? client::get_at(client, key, options.at, call) : client.get(key, call);
   if (!outcome.status.ok()) return report("get", outcome.status);
   if (options.format != OutputFormat::kJson) {
     show_value(outcome.entry.value, in_shell);
@@ -63,7 +64,8 @@ ExitStatus get_several(const Options& options, client::Client& client) {
 }
 
 ExitStatus count_keys(const Options& options, const client::Range& range, client::Client& client) {
-  const client::CountOutcome outcome = client::count_range(client, range, options.call());
+  const client::CountOutcome outcome =
+      client::count_range(client, range, options.call(), options.at);
   if (!outcome.status.ok()) return report(options.command, outcome.status);
   if (options.format == OutputFormat::kJson) {
     write_output(to_text(Json{{"count", outcome.count}, {"revision", outcome.position}}));
@@ -88,6 +90,7 @@ ExitStatus get_range(const Options& options, const client::Range& range, client:
   listing_options.keys_only = options.keys_only;
   listing_options.reverse = options.reverse;
   listing_options.limit = options.limit.value_or(0);
+  listing_options.revision = options.at;
   listing_options.call = options.call();
   client::Listing listing(client, range, listing_options);
   EntryPrinter printer(options.format, options.keys_only);
@@ -129,6 +132,9 @@ Status check_get(const Options& options, bool has_range) {
   if (!has_range && has_range_options) {
     return Status::invalid(
         "--limit, --keys-only, --count-only and --reverse go with --prefix, --from or --to");
+  }
+  if (options.at != 0 && options.arguments.size() > 1) {
+    return Status::invalid("--at goes with one KEY, or with a range");
   }
   if (options.count_only && (options.limit || options.keys_only || options.reverse)) {
     return Status::invalid("--count-only goes with neither --limit, --keys-only nor --reverse");

@@ -25,8 +25,8 @@ using client::Step;
 using Words = std::vector<Word>;
 
 constexpr std::string_view kConditionUsage =
-    "a condition is: if exists KEY, if absent KEY, or if version|created|modified|value KEY "
-    "=|!=|<|> WHAT";
+    "a condition is: if exists KEY, if absent KEY, or if version|created|modified|lease|value "
+    "KEY =|!=|<|> WHAT";
 constexpr std::string_view kWordsOfATransaction =
     "use if, then, else, end, put, get, del, incr or append";
 
@@ -63,6 +63,7 @@ std::optional<Compare::Target> target_of(const std::string& keyword) {
   if (keyword == "version") return Compare::Target::kVersion;
   if (keyword == "created") return Compare::Target::kCreated;
   if (keyword == "modified") return Compare::Target::kModified;
+  if (keyword == "lease") return Compare::Target::kLease;
   if (keyword == "value") return Compare::Target::kValue;
   return std::nullopt;
 }
@@ -89,7 +90,7 @@ Result<StepWords> split_step(const std::string& name, Words words) {
     const bool is_range = given.id == OptionId::kPrefix || given.id == OptionId::kFrom ||
                           given.id == OptionId::kTo || given.id == OptionId::kAll;
     if ((given.id == OptionId::kPrev && (name == "put" || name == "del")) ||
-        (is_range && name == "del")) {
+        (given.id == OptionId::kLease && name == "put") || (is_range && name == "del")) {
       continue;
     }
     return Status::invalid(fmt::format("{} is not an option of {} here", given.shown, name));
@@ -101,10 +102,12 @@ Result<StepWords> split_step(const std::string& name, Words words) {
 }
 
 Result<Step> put_step(StepWords step) {
-  if (step.words.size() != 2) return usage("put KEY VALUE|@FILE [--prev]");
+  if (step.words.size() != 2) return usage("put KEY VALUE|@FILE [--prev] [--lease ID]");
   Result<std::string> value = value_of(std::move(step.words[1]));
   if (!value.ok()) return value.status();
-  return Step::put(std::move(step.words[0].text), std::move(value).value(), step.options.prev);
+  Step put = Step::put(std::move(step.words[0].text), std::move(value).value(), step.options.prev);
+  put.lease = step.options.lease;
+  return put;
 }
 
 Result<Step> get_step(StepWords step) {
@@ -222,7 +225,9 @@ Status TxnParser::take_condition(const Words& words) {
     if (!value.ok()) return value.status();
     compare.value = std::move(value).value();
   } else {
-    const Result<std::uint64_t> number = number_of<std::uint64_t>(words[4]);
+    const bool is_lease = *target == Compare::Target::kLease && words[4].text != "0";
+    const Result<std::uint64_t> number =
+        is_lease ? parse_lease("the lease", words[4].text) : number_of<std::uint64_t>(words[4]);
     if (!number.ok()) return number.status();
     compare.number = number.value();
   }

@@ -12,6 +12,7 @@
 #include "base/parse_number.h"
 #include "client/client.h"
 #include "client/request_check.h"
+#include "kv/lease.h"
 #include "rkv/io/output.h"
 #include "rkv/keys/entry_output.h"
 #include "rkv/syntax/selection.h"
@@ -21,7 +22,7 @@ namespace rkv::cli {
 namespace {
 
 client::WriteConditions conditions_of(const Options& options) {
-  return {options.if_absent, options.if_version, options.if_value, options.prev};
+  return {options.if_absent, options.if_version, options.if_value, options.prev, options.lease};
 }
 
 Json write_json(const std::string& key, const client::WriteOutcome& outcome) {
@@ -83,6 +84,7 @@ ExitStatus show_outcome(const Options& options, const client::WriteOutcome& outc
   if (!outcome.condition_held) return report_not_done(options, outcome);
   if (options.format == OutputFormat::kJson) {
     Json object = write_json(options.arguments[0], outcome);
+    if (options.lease != 0) object["lease"] = kv::lease_name(options.lease);
     if (options.prev) object["previous"] = previous_json(outcome.previous);
     write_done(json_text(std::move(object), outcome));
     return kExitOk;
@@ -158,16 +160,40 @@ Status check_del(const Options& options, bool has_range) {
   return Status();
 }
 
+// The key gets a lease of its own, which is revoked if a condition does not hold.
+ExitStatus put_with_ttl(Options options, const std::string& value, client::Client& client) {
+  Status status = client::check_key(options.arguments[0]);
+  if (status.ok()) status = client::check_value(value);
+  if (!status.ok()) return report_not_tried("put", status);
+  const client::NumberOutcome granted =
+      client.grant(options.ttl.value_or(Duration()), options.call());
+  if (certainty_of(granted.status.code()) == Certainty::kUnknown) {
+    return report_not_tried("put", Status::unavailable("no lease was granted in time"));
+  }
+  if (!granted.status.ok()) return report_write("put", granted.status);
+  options.lease = granted.number;
+  const client::WriteOutcome outcome =
+      client.put(options.arguments[0], value, conditions_of(options), options.call());
+  if (outcome.status.ok() && !outcome.condition_held) client.revoke(options.lease, options.call());
+  return show_outcome(
+      options, outcome,
+      fmt::format("ok version {}, lease {}\n", outcome.key_version, kv::lease_name(options.lease)));
+}
+
 }  // namespace
 
 ExitStatus run_put(const Options& options, Session& session) {
   if (options.if_absent && (options.if_version || options.if_value)) {
     return report_not_tried("put", Status::invalid("--if-absent goes with no other condition"));
   }
+  if (options.ttl && options.lease != 0) {
+    return report_not_tried("put", Status::invalid("--ttl makes a new lease: leave out --lease"));
+  }
   const Result<client::Client*> client = session.client();
   if (!client.ok()) return report_not_tried("put", client.status());
   const Result<std::string> value = value_of(options);
   if (!value.ok()) return report_not_tried("put", value.status());
+  if (options.ttl) return put_with_ttl(options, value.value(), *client.value());
   const client::WriteOutcome outcome = client.value()->put(options.arguments[0], value.value(),
                                                            conditions_of(options), options.call());
   return show_outcome(options, outcome, fmt::format("ok version {}\n", outcome.key_version));

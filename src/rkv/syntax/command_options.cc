@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 #include <cstdlib>
 #include <utility>
 
@@ -118,6 +119,35 @@ Status take_bench_option(const GivenOption& given, BenchOptions* options) {
   }
 }
 
+template <typename T, typename Field>
+Status take_parsed(const Result<T>& parsed, Field* field) {
+  if (parsed.ok()) *field = parsed.value();
+  return parsed.status();
+}
+
+Status take_coordination_option(const GivenOption& given, Options* options) {
+  switch (given.id) {
+    case OptionId::kTtl:
+      return take_parsed(parse_ttl(given.shown, given.value), &options->ttl);
+    case OptionId::kLease:
+      return take_parsed(parse_lease(given.shown, given.value), &options->lease);
+    case OptionId::kAt:
+      return take_number(given, 1, kNoMax, &options->at);
+    case OptionId::kFromRevision:
+      return take_number(given, 1, kNoMax, &options->from_revision);
+    case OptionId::kInitial:
+      options->initial = true;
+      return Status();
+    case OptionId::kCount:
+      return take_number(given, 1, kNoMax, &options->count);
+    case OptionId::kKeep:
+      options->keep = true;
+      return Status();
+    default:
+      RKV_CHECK(false, "an option that nobody takes");
+  }
+}
+
 Status take_option(const GivenOption& given, Options* options) {
   switch (given.id) {
     case OptionId::kServers:
@@ -159,6 +189,14 @@ Status take_option(const GivenOption& given, Options* options) {
     case OptionId::kPrev:
       options->prev = true;
       return Status();
+    case OptionId::kTtl:
+    case OptionId::kLease:
+    case OptionId::kAt:
+    case OptionId::kFromRevision:
+    case OptionId::kInitial:
+    case OptionId::kCount:
+    case OptionId::kKeep:
+      return take_coordination_option(given, options);
     case OptionId::kPrefix:
       options->prefix = given.value;
       return Status();
@@ -266,7 +304,22 @@ client::CallOptions Options::call() const {
   call.timeout = timeout;
   if (has_option(option_spec(OptionId::kConsistency), command)) call.consistency = consistency;
   if (call.consistency == client::Consistency::kEventual) call.max_staleness = max_staleness;
+  call.wants_leases = format == OutputFormat::kJson;
   return call;
+}
+
+Result<Duration> parse_ttl(std::string_view name, const std::string& text) {
+  constexpr double kMsPerSecond = 1000;
+  const std::optional<double> ttl_s =
+      parse_number(text, kv::kTtlMsMin / kMsPerSecond, kv::kTtlMsMax / kMsPerSecond);
+  if (ttl_s) return milliseconds(std::llround(*ttl_s * kMsPerSecond));
+  return must_be({{}, std::string(name), text}, "a number of seconds, from 1 to ten years");
+}
+
+Result<kv::LeaseId> parse_lease(std::string_view name, const std::string& text) {
+  const std::optional<kv::LeaseId> id = kv::parse_lease_name(text);
+  if (id) return *id;
+  return must_be({{}, std::string(name), text}, "the id that 'rkv lease grant' has printed");
 }
 
 Status apply_options(std::vector<GivenOption> given, Options* options) {
@@ -300,6 +353,7 @@ Result<Options> parse_options(int argc, const char* const* argv) {
     options.command = std::move(options.arguments.front());
     options.arguments.erase(options.arguments.begin());
   }
+  options.arguments_after_dashes = std::min(split.value().after_dashes, options.arguments.size());
   return options;
 }
 

@@ -1,8 +1,10 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/replicas_config.h"
@@ -10,6 +12,7 @@
 #include "base/time.h"
 #include "client/client_options.h"
 #include "client/server.h"
+#include "kv/lease.h"
 #include "net/endpoint.h"
 #include "rkv/syntax/bench_options.h"
 #include "rkv/syntax/load_format.h"
@@ -22,8 +25,9 @@ enum class OutputFormat { kSimple, kTable, kJson };
 
 // The options and arguments of the command line and the environment.
 struct Options {
-  std::string command;                 // empty: none was given
-  std::vector<std::string> arguments;  // of the command
+  std::string command;                     // empty: none was given
+  std::vector<std::string> arguments;      // of the command
+  std::size_t arguments_after_dashes = 0;  // this many of them follow "--"
   OutputFormat format = OutputFormat::kSimple;
   Duration timeout = seconds(10);
   net::Transport transport = net::Transport::kTcp;
@@ -44,6 +48,13 @@ struct Options {
   std::optional<std::uint64_t> if_version;
   std::optional<std::string> if_value;
   bool prev = false;
+  std::optional<Duration> ttl;
+  kv::LeaseId lease = 0;
+  Position at = 0;  // get: the revision; 0: the present
+  Position from_revision = 0;
+  bool initial = false;
+  std::optional<std::uint64_t> count;
+  bool keep = false;
   std::optional<std::string> prefix;
   std::optional<std::string> from;
   std::optional<std::string> to;
@@ -59,12 +70,12 @@ struct Options {
   bool replace = false;      // load: also remove what the dump does not have
   bool write = false;        // health: also try a write
   bool offline = false;      // replicas: read the file, and ask no server
-  bool no_wait = false;      // member: do not wait until the change is finished
+  bool no_wait = false;      // for a change of members, or for a lock
   bool lost = false;         // member: the replica to remove or to replace never comes back
   LoadFormat load_format = LoadFormat::kNotGiven;
   std::optional<bool> header;  // load: whether the first row of CSV is a header
   bool skip_hidden = false;    // load: leave out names that begin with a dot
-  bool timed = false;        // shell: print a log of the commands
+  bool timed = false;          // shell: print a log of the commands
 
   std::optional<std::string> init_file;  // shell: its commands run first
   BenchOptions bench;
@@ -85,6 +96,10 @@ struct Options {
 // kInvalid with a reason for the user if an option is wrong. Does not check whether the command
 // exists, has these options, and has the right arguments.
 Result<Options> parse_options(int argc, const char* const* argv);
+
+// These read an option or an argument, which the reason calls `name`.
+Result<Duration> parse_ttl(std::string_view name, const std::string& text);
+Result<kv::LeaseId> parse_lease(std::string_view name, const std::string& text);
 
 // Adds the given options to `options`. kInvalid with a reason for the user if a value is wrong.
 Status apply_options(std::vector<GivenOption> given, Options* options);

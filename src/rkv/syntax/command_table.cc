@@ -9,6 +9,7 @@ namespace rkv::cli {
 namespace {
 
 constexpr std::size_t kKeysMax = 1000;
+constexpr std::size_t kCommandWordsMax = 100'000;
 
 constexpr std::array kCommands = {
     CommandSpec{CommandId::kPut, Place::kEverywhere, "put", "set", "KEY VALUE|-|@FILE", 2, 2, true,
@@ -24,6 +25,7 @@ does not hold, nothing changes, and the exit status is 1.
 rkv put motd @/etc/motd
 date | rkv put now -
 printf %s @alice | rkv put owner -
+rkv put --ttl 60 session/7 alice
 rkv put -- -key -value
 )"},
     CommandSpec{CommandId::kGet, Place::kEverywhere, "get", "", "KEY... or a range", 0, kKeysMax,
@@ -36,6 +38,7 @@ For a missing key there is a line on standard error, and the exit status is 1.
                 R"(rkv get color
 rkv get photo >photo.jpg
 rkv get --prefix user/ --limit 10
+rkv get --at 1041 color
 )"},
     CommandSpec{CommandId::kList, Place::kEverywhere, "ls", "list keys", "[PREFIX]", 0, 1, false,
                 "list keys: all, or those that begin with PREFIX",
@@ -81,7 +84,7 @@ and the new size of its value in bytes. Not under replication forward.
 forward.
   if version KEY = 3          or !=, < and >; a missing key has version 0
   if exists KEY               or: if absent KEY
-  if value KEY = "some text"
+  if value KEY = "some text"  also: created, modified, lease
   then                        if all conditions hold; needed after conditions
     put KEY VALUE|@FILE       or append; also: get KEY, incr KEY [N]
     del KEY                   or one range, under paxos
@@ -94,6 +97,43 @@ the branch that ran and a line for each step. Exit status: 0 `then` ran, 1
 )",
                 R"(rkv txn transfer.txn
 printf 'if absent lock\nthen\nput lock me\n' | rkv txn -
+)"},
+    CommandSpec{CommandId::kWatch, Place::kCommandLine, "watch", "", "KEY or a range [-- COMMAND]",
+                0, kCommandWordsMax, false, "print changes as they happen",
+                R"(Prints a line for each change, once and in order: the revision, put or del, the
+key and the value, with tabs between them. It goes on at another replica if its
+own fails. If no replica has the history any more, the exit status is 3; with
+--initial it lists again and prints the differences. Needs replication paxos.
+
+A COMMAND runs once for each change, in place of the line. It gets RKV_EVENT,
+RKV_EVENT_KEY and RKV_EVENT_REVISION, and the value on standard input. If it
+fails, the watch goes on. docs/coordination.txt has recipes.
+)",
+                R"(rkv watch --prefix service/ --initial
+rkv watch motd --initial -- sh -c 'cat >motd.new && mv motd.new motd'
+)"},
+    CommandSpec{CommandId::kLease, Place::kEverywhere, "lease", "",
+                "grant|renew|revoke|show|list [SECONDS|ID]", 1, 2, false,
+                "let keys expire unless they are renewed",
+                R"(A lease ends when nobody has renewed it for its time to live, or when it is
+revoked. Then all keys that were put with --lease ID are removed at once. It
+never ends early, and may end late. grant prints the ID. The exit status is 1 if
+there is no such lease. Needs replication paxos.
+)",
+                R"(id=$(rkv lease grant 10)
+rkv put --lease "$id" service/web1 192.0.2.7
+rkv lease renew --keep "$id"
+)"},
+    CommandSpec{CommandId::kLock, Place::kCommandLine, "lock", "", "NAME -- COMMAND", 2,
+                kCommandWordsMax, false, "run a command while holding a lock",
+                R"(Waits for its turn, runs COMMAND, and ends with its exit status. COMMAND gets
+RKV_FENCE, which is higher for each holder, and RKV_LOCK_KEY. rkv passes signals
+on. If it cannot renew the lock in time, it ends the process group of COMMAND,
+and the exit status is 4. That group also ends with COMMAND, and with rkv.
+Needs replication paxos. docs/coordination.txt says what a lock cannot promise.
+)",
+                R"(rkv lock backup -- ./backup.sh
+rkv lock --no-wait --ttl 30 cron/report -- ./report.sh
 )"},
     CommandSpec{CommandId::kLoad, Place::kEverywhere, "load", "", "DIR|FILE|-", 1, 1, true,
                 "put many keys, fast",

@@ -64,7 +64,7 @@ Written read_option(const std::string& text) {
 const std::vector<OptionSpec>& option_table() {
   using enum OptionId;
   constexpr std::string_view kReads = "get ls txn dump shell";
-  constexpr std::string_view kRanges = "get del dump";
+  constexpr std::string_view kRanges = "get del dump watch";
   constexpr std::string_view kListings = "get ls";
   static const std::vector<OptionSpec> kTable = {
       {kServers, "servers", 's', "HOST[:PORT],...", "RKV_SERVERS", "", false,
@@ -95,7 +95,18 @@ const std::vector<OptionSpec>& option_table() {
       {kIfVersion, "if-version", '\0', "N", "", "put del", true,
        "only if the key has this version; 0: if there is no such key"},
       {kIfValue, "if-value", '\0', "VALUE", "", "put del", true, "only if the key has this value"},
-      {kPrev, "prev", '\0', "", "", "put del", true, "also print the previous version and value"},
+      {kPrev, "prev", '\0', "", "", "put del watch", true,
+       "also print the previous version and value"},
+      {kTtl, "ttl", '\0', "SECONDS", "", "put lock", true,
+       "of a new lease, from 1; the default of a lock is 10"},
+      {kLease, "lease", '\0', "ID", "", "put", true, "the key is removed when this lease ends"},
+      {kAt, "at", '\0', "REVISION", "", kListings, true,
+       "as it was then, if the history still has it"},
+      {kFromRevision, "from-revision", '\0', "R", "", "watch", false,
+       "begin with the changes of R, not with the next one"},
+      {kInitial, "initial", '\0', "", "", "watch", false, "begin with a put for each present key"},
+      {kCount, "count", '\0', "N", "", "watch", false, "end after N changes"},
+      {kKeep, "keep", '\0', "", "", "lease", false, "renew: go on until the lease or rkv is ended"},
       {kPrefix, "prefix", '\0', "P", "", kRanges, true, "every key that begins with P"},
       {kFrom, "from", '\0', "A", "", kRanges, true, "the keys from A on, in bytewise order"},
       {kTo, "to", '\0', "B", "", kRanges, true, "the keys before B"},
@@ -121,8 +132,8 @@ const std::vector<OptionSpec>& option_table() {
        "also remove keys that the dump FILE does not have"},
       {kOffline, "offline", '\0', "", "", "replicas", false,
        "print the replicas file of -f, without asking a server"},
-      {kNoWait, "no-wait", '\0', "", "", "member", true,
-       "do not wait until the change is finished; it goes on"},
+      {kNoWait, "no-wait", '\0', "", "", "member lock", true,
+       "do not wait for the change, or for the lock"},
       {kLost, "lost", '\0', "", "", "member", true,
        "remove, replace: the replica is off, and never comes back"},
       {kInit, "init", '\0', "FILE", "", "shell", false, "first run the commands of FILE"},
@@ -175,6 +186,7 @@ Result<SplitWords> split_options(std::vector<Word> words, std::string_view comma
     if (!words[i].literal && words[i].text == "--") {
       std::move(words.begin() + static_cast<std::ptrdiff_t>(i) + 1, words.end(),
                 std::back_inserter(split.rest));
+      split.after_dashes = words.size() - i - 1;
       break;
     }
     const std::string_view name =

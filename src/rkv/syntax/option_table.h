@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,6 +27,13 @@ enum class OptionId {
   kIfVersion,
   kIfValue,
   kPrev,
+  kTtl,
+  kLease,
+  kAt,
+  kFromRevision,
+  kInitial,
+  kCount,
+  kKeep,
   kPrefix,
   kFrom,
   kTo,
@@ -93,6 +101,7 @@ struct GivenOption {
 struct SplitWords {
   std::vector<GivenOption> options;  // each at most once
   std::vector<Word> rest;            // the command and its arguments
+  std::size_t after_dashes = 0;      // this many of them follow "--"
 };
 
 // Takes the options out of the words, up to "--". A value follows "=" or is the next word; the

@@ -11,10 +11,7 @@
 namespace rkv::storage {
 namespace {
 
-std::string record_of(const kv::Entry& entry) {
-  const std::array<char, kEntryHeadSize> head = encode_entry_head(entry);
-  return std::string(head.data(), head.size()) + entry.value;
-}
+std::string record_of(const kv::Entry& entry) { return encode_entry_head(entry) + entry.value; }
 
 class FormatTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(FormatTest);

@@ -1,0 +1,173 @@
+#include "client/lease_holder.h"
+
+#include <pthread.h>
+
+#include <algorithm>
+#include <csignal>
+#include <exception>
+#include <new>
+#include <utility>
+
+#include "base/clock_error.h"
+#include "client/watcher.h"
+#include "kv/lease.h"
+
+namespace rkv::client {
+namespace {
+
+constexpr std::int64_t kRenewalsPerTtl = 4;
+constexpr Duration kRenewalTimeoutMax = seconds(10);
+constexpr Duration kHolderPause = milliseconds(100);  // after a failure
+
+// The servers of a client, and the other replicas. A short-lived client has not learnt them yet.
+std::vector<Server> servers_for_holder(Client& client) {
+  const Result<ReplicaList> list = client.replicas();
+  return list.ok() ? with_replicas(client.servers(), list.value().replicas) : client.servers();
+}
+
+}  // namespace
+
+LeaseHolder::LeaseHolder(LeaseId id, Duration ttl, TimePoint sent)
+    : id_(id), ttl_(ttl), state_{sent + by_slow_clock(ttl), {}, {}} {}
+
+Result<std::unique_ptr<LeaseHolder>> LeaseHolder::grant(Client& client, Duration ttl,
+                                                        const CallOptions& options) {
+  const TimePoint sent = net::EventLoop::read_clock();
+  const NumberOutcome granted = client.grant(ttl, options);
+  if (!granted.status.ok()) return granted.status;
+  return start(client, granted.number, milliseconds(ttl.ms()), sent);
+}
+
+Result<std::unique_ptr<LeaseHolder>> LeaseHolder::take_over(Client& client, LeaseId id,
+                                                            const CallOptions& options) {
+  const TimePoint sent = net::EventLoop::read_clock();
+  const RenewOutcome renewed = client.renew(id, options);
+  if (!renewed.status.ok()) return renewed.status;
+  return start(client, id, renewed.ttls.front(), sent);
+}
+
+Result<std::unique_ptr<LeaseHolder>> LeaseHolder::start(Client& client, LeaseId id, Duration ttl,
+                                                        TimePoint sent) {
+  std::unique_ptr<LeaseHolder> holder(new LeaseHolder(id, ttl, sent));
+  Status status = holder->loop_.status();
+  if (!status.ok()) return status;
+  std::vector<Server> servers = servers_for_holder(client);
+  holder->renew_at(sent + ttl / kRenewalsPerTtl);
+  // The thread inherits this mask, so the program's signals go to its own threads.
+  sigset_t all;
+  sigset_t before;
+  sigfillset(&all);
+  pthread_sigmask(SIG_SETMASK, &all, &before);
+  try {
+    holder->thread_ = std::thread(&LeaseHolder::run, holder.get(), std::move(servers));
+  } catch (const std::exception&) {
+    // Reported below.
+  }
+  pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  if (holder->thread_.joinable()) return holder;
+  return Status::unavailable("this process cannot start the thread that renews a lease");
+}
+
+LeaseHolder::~LeaseHolder() {
+  if (!thread_.joinable()) return;
+  loop_.stop();
+  thread_.join();
+}
+
+void LeaseHolder::run(std::vector<Server> servers) {
+  try {
+    client_.emplace(loop_, std::move(servers));
+    loop_.run();
+  } catch (const std::bad_alloc&) {
+    end(Status::internal("out of memory"));
+    loop_.run_until([] { return true; }, kNever);  // gives the loop back to the destructor
+  }
+  is_stopping_ = true;
+  client_.reset();
+}
+
+LeaseHolder::State LeaseHolder::state() const {
+  const std::lock_guard lock(mutex_);
+  return state_;
+}
+
+Duration LeaseHolder::safe_for() const {
+  const std::lock_guard lock(mutex_);
+  return state_.ended.ok() ? std::max(state_.safe_until - net::EventLoop::read_clock(), Duration())
+                           : Duration();
+}
+
+bool LeaseHolder::has_ended() const {
+  const std::lock_guard lock(mutex_);
+  return !state_.ended.ok();
+}
+
+void LeaseHolder::end(Status why) {
+  is_stopping_ = true;
+  const std::lock_guard lock(mutex_);
+  if (state_.ended.ok()) state_.ended = std::move(why);
+}
+
+// A short timeout leaves a replica that hangs soon. It grows, in case that all are slow.
+void LeaseHolder::renew_at(TimePoint when) {
+  loop_.add_timer(when, [this] {
+    if (is_stopping_) return;
+    const Duration timeout =
+        ttl_ / kRenewalsPerTtl * std::min<std::int64_t>(failures_ + 1, kRenewalsPerTtl);
+    client_->renew({id_},
+                   [this, sent = net::EventLoop::read_clock()](const RenewOutcome& outcome) {
+                     if (!is_stopping_) renewed(sent, outcome);
+                   },
+                   {.timeout = std::min(timeout, kRenewalTimeoutMax)});
+  });
+}
+
+void LeaseHolder::renewed(TimePoint sent, const RenewOutcome& outcome) {
+  const bool has_worked = outcome.status.ok();
+  // With another TTL it is another lease, to which a client has given the same id.
+  if (has_worked && outcome.ttls.front() != ttl_) return end(kv::no_such_lease(id_));
+  failures_ = has_worked ? 0 : std::min<int>(failures_ + 1, kRenewalsPerTtl);
+  renew_at(has_worked ? sent + ttl_ / kRenewalsPerTtl : loop_.now() + kHolderPause);
+  const std::lock_guard lock(mutex_);
+  state_.failure = outcome.status;
+  if (has_worked) state_.safe_until = sent + by_slow_clock(ttl_);
+}
+
+void LeaseHolder::guard(std::string key, Position created, Position since) {
+  loop_.post([this, key = std::move(key), created, since] {
+    key_ = key;
+    created_ = created;
+    watch_key(since + 1);
+  });
+}
+
+void LeaseHolder::watch_key(Position from) {
+  if (is_stopping_) return;
+  client_->watch(
+      {Range::of_key(key_), from}, Watcher::kPollMax, [this](const EventsOutcome& outcome) {
+        if (is_stopping_) return;
+        if (outcome.status.ok() && outcome.events.empty()) return watch_key(outcome.next);
+        const bool is_removed =
+            std::ranges::any_of(outcome.events, [](const Event& each) { return !each.entry; });
+        if (is_removed) return end({StatusCode::kNotFound, "its key was removed"});
+        loop_.add_timer(loop_.now() + kHolderPause, [this] { read_key(); });
+      });
+}
+
+// After a put or a failure, the key itself tells.
+void LeaseHolder::read_key() {
+  if (is_stopping_) return;
+  client_->get(key_,
+               [this](const ReadOutcome& read) {
+                 if (is_stopping_) return;
+                 if (read.status.ok() && read.entry.lease == id_ && read.entry.created == created_)
+                   return watch_key(read.position + 1);
+                 if (read.status.ok() || read.status.code() == StatusCode::kNotFound) {
+                   return end({StatusCode::kNotFound, "its key was removed or replaced"});
+                 }
+                 loop_.add_timer(loop_.now() + kHolderPause, [this] { read_key(); });
+               },
+               {.wants_leases = true});
+}
+
+}  // namespace rkv::client

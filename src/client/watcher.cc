@@ -1,0 +1,94 @@
+#include "client/watcher.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/limits.h"
+#include "client/listing.h"
+#include "net/event_loop.h"
+
+namespace rkv::client {
+
+Watcher::Watcher(Range range, const WatchOptions& options)
+    : options_(options), must_list_(options.initial) {
+  query_.range = std::move(range);
+  query_.from = options.from;
+  query_.wants_previous = options.wants_previous;
+}
+
+ChangesOutcome Watcher::next(Client& client, Duration wait) {
+  const TimePoint end = net::EventLoop::read_clock() + wait;
+  // Ends with the time. A revision that comes in parts is read to its end, and has a bounded size.
+  while (true) {
+    const Duration left = end - net::EventLoop::read_clock();
+    ChangesOutcome outcome = must_list_ ? list(client) : poll(client, std::min(left, kPollMax));
+    const bool is_gone = outcome.status.code() == StatusCode::kRevisionGone;
+    if (is_gone && options_.initial && !std::exchange(must_list_, true)) continue;
+    if (!outcome.status.ok() || !outcome.events.empty() || outcome.is_listing) return outcome;
+    if (held_.empty() && net::EventLoop::read_clock() >= end) return outcome;
+  }
+}
+
+ChangesOutcome Watcher::poll(Client& client, Duration wait) {
+  EventsOutcome page = client.watch(query_, wait, {.timeout = options_.timeout});
+  ChangesOutcome outcome;
+  static_cast<Outcome&>(outcome) = page;
+  if (!page.status.ok()) return outcome;
+  std::move(page.events.begin(), page.events.end(), std::back_inserter(held_));
+  query_.from = page.next;
+  query_.skip = page.next_skip;
+  const auto rest = std::ranges::find(held_, page.next, &Event::position);
+  outcome.events.assign(std::make_move_iterator(held_.begin()), std::make_move_iterator(rest));
+  held_.erase(held_.begin(), rest);
+  if (!options_.initial) return outcome;
+  for (const Event& event : outcome.events) {
+    if (event.entry) {
+      known_[event.key] = event.position;
+    } else {
+      known_.erase(event.key);
+    }
+  }
+  return outcome;
+}
+
+ChangesOutcome Watcher::list(Client& client) {
+  ChangesOutcome outcome;
+  // A cluster without watches says so before anything is reported.
+  static_cast<Outcome&>(outcome) = client.watch({query_.range}, {}, {.timeout = options_.timeout});
+  if (!outcome.status.ok()) return outcome;
+  ListingOptions options;
+  options.call = {.timeout = options_.timeout, .wants_leases = true};
+  const bool is_longest_key = query_.range.end.size() > kKeySizeMax;
+  Listing listing(client, is_longest_key ? Range::of_prefix(query_.range.first) : query_.range,
+                  options);
+  std::map<std::string, Position> present;
+  while (listing.next()) {
+    const auto& [key, entry] = listing.entry();
+    present.emplace_hint(present.end(), key, entry.modified);
+    const auto known = known_.find(key);
+    if (known != known_.end() && known->second == entry.modified) continue;
+    outcome.events.push_back({entry.modified, key, entry, {}});
+  }
+  if (!listing.status().ok()) {
+    // Its replica has failed, or has dropped its state. The next call begins again.
+    const bool is_passing = listing.status().code() == StatusCode::kRevisionGone;
+    return {
+        {is_passing ? Status::unavailable(listing.status().reason()) : listing.status(), {}, {}},
+        {}};
+  }
+  for (const auto& [key, modified] : known_) {
+    if (!present.contains(key)) outcome.events.push_back({listing.revision(), key, {}, {}});
+  }
+  std::ranges::sort(outcome.events, {}, &Event::key);
+  outcome.is_listing = true;
+  outcome.position = listing.revision();
+  known_ = std::move(present);
+  held_.clear();
+  query_.from = listing.revision() + 1;
+  query_.skip = 0;
+  must_list_ = false;
+  return outcome;
+}
+
+}  // namespace rkv::client

@@ -1,0 +1,61 @@
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/features.h"
+#include "base/ids.h"
+#include "base/member_list.h"
+#include "kv/command.h"
+#include "kv/entry.h"
+#include "kv/lease.h"
+
+namespace rkv::kv {
+
+// A key with its new entry, or with nothing if the key is removed.
+struct Change {
+  std::string key;
+  std::optional<Entry> entry;
+};
+
+// Identifies a reply that is kept for retries: a client, and the write that the reply is for.
+struct ReplyId {
+  std::uint64_t client = 0;  // never 0
+  std::uint64_t sequence = 0;
+  auto operator<=>(const ReplyId&) const = default;
+};
+
+// The reply to a write, kept so that a retry gets it and is not applied again.
+struct Reply {
+  Applied applied;                      // never kExpired or kFull
+  std::uint64_t first_outstanding = 0;  // of the client, as known after this write
+  bool operator==(const Reply&) const = default;
+};
+
+// A reply to keep from now on, or (nothing) to drop.
+struct ReplyChange {
+  ReplyId id;
+  std::optional<Reply> reply;
+};
+
+// Two numbers of the state that only grow.
+struct StateMarks {
+  Features level = 0;      // the features whose commands may be in the log: RAISE_LEVEL in kv.x
+  Position compacted = 0;  // the history below this position must not be read
+  bool operator==(const StateMarks&) const = default;
+  static void fields(auto& io, auto& it) { io(it.level, it.compacted, xdr::Extension()); }
+};
+
+// The changes at one position that are not changes of entries.
+struct OtherChanges {
+  std::vector<ReplyChange> replies = {};
+  std::optional<std::uint64_t> epoch = {};  // of the session table: the one that begins
+  std::optional<MembersAt> members = {};    // the list that is in force from the next position on
+  std::vector<LeaseChange> leases = {};
+  std::optional<StateMarks> marks = {};
+};
+
+}  // namespace rkv::kv

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/limits.h"
+#include "base/time.h"
+#include "kv/entry.h"
+#include "kv/range.h"
+
+namespace rkv::kv {
+
+// The types of WATCH that client and service share.
+
+constexpr Duration kWatchWaitMax = seconds(20);
+
+// A change of a key.
+struct Event {
+  Position position = 0;
+  std::string key;
+  std::optional<Entry> entry;     // nothing: the key was removed
+  std::optional<Entry> previous;  // if it was wanted and the key existed
+
+  // The bytes of its key and values.
+  std::size_t size() const {
+    return key.size() + (entry ? entry->value.size() : 0) + (previous ? previous->value.size() : 0);
+  }
+  bool operator==(const Event&) const = default;
+};
+
+// Asks for the changes of a range; kv_watch_args in kv.x.
+struct EventQuery {
+  Range range;
+  Position from = 0;
+  std::uint32_t skip = 0;               // events of that position that are not wanted
+  std::size_t size_max = kPageSizeMax;  // bytes of keys and values; the first event may have more
+  bool wants_previous = false;
+  bool wants_puts = true;
+  bool wants_dels = true;
+};
+
+// All events of a query up to below `next`, and `next_skip` events of that position.
+struct EventPage {
+  std::vector<Event> events;
+  Position next = 0;
+  std::uint32_t next_skip = 0;
+  Position position = 0;  // the last one that was applied
+  Position oldest = 0;    // not 0: the history begins here, after `from`; the page has nothing else
+  std::size_t work = 0;   // the bytes of memory that were read to make the page, roughly
+};
+
+}  // namespace rkv::kv

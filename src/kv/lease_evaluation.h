@@ -1,0 +1,27 @@
+#pragma once
+
+#include <vector>
+
+#include "base/ids.h"
+#include "kv/changes.h"
+#include "kv/command.h"
+#include "kv/store.h"
+
+namespace rkv::kv {
+
+// The result and the changes of a command about leases or marks.
+struct LeaseEvaluation {
+  Applied applied;
+  std::vector<Change> changes = {};
+  OtherChanges others = {};
+};
+
+// An id that is not in the table, below 2^63. It follows from the position of the grant, but
+// differs so much from its neighbours that a mistyped id hits no other lease.
+LeaseId new_lease_id(const LeaseTable& leases, Position position);
+
+// Evaluates a command from Command::Kind::kLevel on. `store` has everything before its position.
+LeaseEvaluation evaluate_lease_command(const Command& command, const Store& store,
+                                       Position position);
+
+}  // namespace rkv::kv

@@ -1,0 +1,111 @@
+#include "members/level_raiser.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "kv/command.h"
+#include "wire/peer_messages.h"
+
+namespace rkv::members {
+
+LevelRaiser::LevelRaiser(const Environment& environment) : environment_(environment) {
+  environment.service.add(
+      wire::kRaiseLevel, [this](ReplicaId, const wire::FeatureList& wanted, auto done) {
+        if ((wanted.features & ~kOwnFeatures) != 0)
+          return done(Status::invalid("it lacks these features"));
+        const auto waiting = std::make_shared<decltype(done)>(std::move(done));
+        mark_directory(wanted.features, [waiting, wanted] { (*waiting)(wanted); });
+      });
+}
+
+Features LevelRaiser::level_of_state() const {
+  return environment_.manager.store().coordination().marks().level;
+}
+
+Features LevelRaiser::level() const {
+  return environment_.data.files.identity().level | level_of_state();
+}
+
+void LevelRaiser::after_turn() {
+  if (level() != environment_.data.files.identity().level) mark_directory(level(), [] {});
+}
+
+void LevelRaiser::mark_directory(Features features, std::function<void()> done) {
+  datadir::Identity identity = environment_.data.files.identity();
+  if ((features & ~identity.level) != 0) {
+    environment_.logger.info(
+        "the cluster begins to use {}: release 0.1.0 cannot open this data "
+        "directory any more",
+        names_of_features(features));
+  }
+  identity.level |= features;
+  environment_.data.files.set_identity(identity);
+  environment_.data.metadata.put(datadir::kIdentityKey, identity.encode(), std::move(done));
+}
+
+// This replica may only lag behind the command that has raised the level.
+void LevelRaiser::pass(bool may_raise, Passed done) {
+  if (is_raised()) return done(Status());
+  environment_.manager.when_readable(
+      {}, [this, may_raise, done = std::move(done)](const Status& status) mutable {
+        if (!status.ok() || is_raised()) return done(status);
+        if (!may_raise) return done({StatusCode::kNotFound, "the cluster has never had a lease"});
+        waiting_.push_back(std::move(done));
+        if (waiting_.size() == 1) raise();
+      });
+}
+
+// The connections follow a new list only at the end of the turn.
+std::set<ReplicaId> LevelRaiser::other_members() const {
+  std::set<ReplicaId> ids;
+  for (const ReplicaAddress& each : environment_.cluster.replicas) ids.insert(each.id);
+  for (const ReplicaAddress& each : environment_.manager.store().members().list.addresses()) {
+    ids.insert(each.id);
+  }
+  ids.erase(environment_.cluster.self);
+  return ids;
+}
+
+void LevelRaiser::raise() {
+  const std::set<ReplicaId> others = other_members();
+  for (const ReplicaId id : others) {
+    const Status status = environment_.peers.check_features(id, kFeatureLeases);
+    if (!status.ok()) return finish(status);
+  }
+  members_slot_ = environment_.manager.store().members().slot;
+  failure_ = Status();
+  unmarked_ = others.size() + 1;
+  for (const ReplicaId id : others) {
+    environment_.peers.call(wire::kRaiseLevel, id, {kFeatureLeases},
+                            [this](const auto& called) { marked(called.status); });
+  }
+  mark_directory(kFeatureLeases, [this] { marked(Status()); });
+}
+
+void LevelRaiser::marked(const Status& status) {
+  if (failure_.ok()) failure_ = status;
+  if (--unmarked_ > 0) return;
+  if (!failure_.ok()) return finish(failure_);
+  kv::Command command;
+  command.kind = kv::Command::Kind::kLevel;
+  command.features = kFeatureLeases;
+  command.position = members_slot_;
+  environment_.manager.write(command, [this](const replica::WriteResult& write) {
+    finish(is_raised()         ? Status()
+           : write.status.ok() ? Status::unavailable("the members have just changed: try again")
+                               : write.status);
+  });
+}
+
+// Whatever became of the attempt, the calls that waited for it were not run.
+void LevelRaiser::finish(const Status& status) {
+  const Status result = status.ok() ? status
+                                    : Status::unavailable(
+                                          "the first use of leases needs all members, with version "
+                                          "0.2.0 or later; " +
+                                          status.reason());
+  for (Passed& done : std::exchange(waiting_, {})) done(result);
+}
+
+}  // namespace rkv::members

@@ -1,0 +1,152 @@
+#include "replica/watches.h"
+
+#include <algorithm>
+#include <string>
+
+namespace rkv::replica {
+namespace {
+
+// Deadlines are rounded up to this, so that many calls share one question to the leader.
+constexpr Duration kWatchDeadlineStep = milliseconds(50);
+
+TimePoint watch_deadline(TimePoint now, Duration wait) {
+  if (wait == Duration()) return now;
+  const TimePoint exact = now + wait;
+  return {exact.ns - exact.ns % kWatchDeadlineStep.ns + kWatchDeadlineStep.ns};
+}
+
+}  // namespace
+
+Status history_is_gone(Position wanted, const kv::Coordination& state) {
+  const std::string why = !state.keeps_history() ? "this replica keeps none (rkvd --history-mb 0)"
+                          : wanted < state.marks().compacted
+                              ? "it was compacted, or the cluster restored, at " +
+                                    std::to_string(state.marks().compacted)
+                              : "that of this replica begins at " + std::to_string(state.oldest());
+  return {StatusCode::kRevisionGone,
+          "the history of revision " + std::to_string(wanted) + " is gone: " + why};
+}
+
+Watches::Id Watches::begin(kv::EventQuery query, Duration wait, Done done) {
+  const Position from = query.from;
+  calls_.emplace_hint(calls_.end(), ++last_id_,
+                      Call{std::move(query), from, wait, std::move(done)});
+  ready_.push_back(last_id_);
+  queue_.want_turn();
+  return last_id_;
+}
+
+// With its progress, a watcher can go on at this replica after a restart, which loses the history.
+void Watches::end_now(Id id) {
+  const auto call = calls_.find(id);
+  if (call == calls_.end()) return;
+  kv::EventPage page = without_events(call->second);
+  const bool has_moved = call->second.is_parked && page.next > call->second.asked_from;
+  end(call, has_moved ? Status() : Status::unavailable("this replica has ended the call early"),
+      std::move(page));
+}
+
+void Watches::changed(Position position, const std::vector<kv::Change>& changes) {
+  for (const kv::Change& change : changes) {
+    if (parked_.empty()) return;
+    for (const Id id : parked_.find(change.key)) {
+      Call& call = calls_.at(id);
+      if (position < call.query.from) continue;
+      if (position > call.query.from) call.query.skip = 0;
+      call.query.from = position;
+      unpark(id, call);
+      ready_.push_back(id);
+      queue_.want_turn();
+    }
+  }
+}
+
+void Watches::unpark(Id id, Call& call) {
+  if (std::exchange(call.is_parked, false)) parked_.remove(call.query.range, id);
+}
+
+void Watches::end_turn(TimePoint now, bool has_leader) {
+  for (std::size_t work = 0; !ready_.empty() && work < kWorkPerTurnMax;) {
+    const auto call = calls_.find(ready_.front());
+    ready_.pop_front();
+    if (call != calls_.end()) work += serve(call, now);
+  }
+  confirm_due(now);
+  leaderless_since_ = has_leader ? kNever : std::min(leaderless_since_, now);
+  if (has_leader || now - leaderless_since_ < kLeaderlessMax) return;
+  const Status status = Status::unavailable("this replica has no leader, and may miss changes");
+  while (!calls_.empty()) end(calls_.begin(), status, {});
+}
+
+TimePoint Watches::next_turn() const {
+  const TimePoint due = deadlines_.empty() ? kNever : deadlines_.begin()->first;
+  if (calls_.empty() || leaderless_since_ == kNever) return due;
+  return std::min(due, leaderless_since_ + kLeaderlessMax);
+}
+
+std::size_t Watches::serve(Calls::iterator found, TimePoint now) {
+  constexpr std::size_t kWorkOfCall = 1024;
+  auto& [id, call] = *found;
+  if (call.query.from == 0) {
+    deadlines_.emplace(call.deadline = now, id);
+    return kWorkOfCall;
+  }
+  kv::EventPage page = store_.events(call.query);
+  const std::size_t work = page.work + kWorkOfCall;
+  if (page.oldest != 0) {
+    end(found, history_is_gone(call.query.from, store_.coordination()), std::move(page));
+  } else if (!page.events.empty() || page.next <= page.position || call.is_confirmed) {
+    end(found, Status(), std::move(page));
+  } else {
+    call.query.from = page.next;
+    call.query.skip = page.next_skip;
+    call.is_parked = true;
+    parked_.add(call.query.range, id);
+    if (call.deadline == kNever)
+      deadlines_.emplace(call.deadline = watch_deadline(now, call.wait), id);
+  }
+  return work;
+}
+
+// A replica that applies nothing must not hold a watcher with empty answers.
+void Watches::confirm_due(TimePoint now) {
+  std::vector<Id> due;
+  for (; !deadlines_.empty() && deadlines_.begin()->first <= now;
+       deadlines_.erase(deadlines_.begin())) {
+    due.push_back(deadlines_.begin()->second);
+  }
+  if (due.empty()) return;
+  reads_.wait({}, [this, due = std::move(due)](const Status& status) mutable {
+    state_machine_.after_applies([this, due = std::move(due), status] { confirmed(due, status); });
+  });
+}
+
+void Watches::confirmed(const std::vector<Id>& ids, const Status& status) {
+  for (const Id id : ids) {
+    const auto found = calls_.find(id);
+    if (found == calls_.end()) continue;
+    Call& call = found->second;
+    call.is_confirmed = true;
+    // Otherwise a change has touched it meanwhile, and it is about to be served.
+    if (!status.ok() || call.is_parked || call.query.from == 0)
+      end(found, status, without_events(call));
+  }
+}
+
+kv::EventPage Watches::without_events(const Call& call) const {
+  kv::EventPage page;
+  page.position = store_.applied();
+  page.next = std::max(call.query.from, page.position + 1);
+  page.next_skip = page.next == call.query.from ? call.query.skip : 0;
+  return page;
+}
+
+void Watches::end(Calls::iterator call, const Status& status, kv::EventPage&& page) {
+  unpark(call->first, call->second);
+  deadlines_.erase({call->second.deadline, call->first});
+  Done done = std::move(call->second.done);
+  calls_.erase(call);
+  done(status, std::move(page));
+}
+
+}  // namespace rkv::replica

@@ -1,0 +1,92 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/status.h"
+#include "base/time.h"
+#include "base/unique_function.h"
+#include "kv/event.h"
+#include "kv/state_machine.h"
+#include "kv/store.h"
+#include "replica/range_index.h"
+#include "replica/read_queue.h"
+#include "replica/turn_queue.h"
+
+namespace rkv::replica {
+
+// The calls of WATCH at this replica; kv.x has their rules. A call reads its events from the
+// history of the store. If there are none, it is parked until a change touches its range. A parked
+// call is up to date, and costs a write only a look-up. For one thread.
+class Watches {
+ public:
+  using Id = RangeIndex::Id;
+  // kRevisionGone comes with EventPage::oldest.
+  using Done = UniqueFunction<void(const Status& status, kv::EventPage&& page)>;
+
+  // Calls end when the replica has known no leader for this long: it may be cut off from the
+  // others.
+  static constexpr Duration kLeaderlessMax = milliseconds(1500);
+  // One write may wake thousands. After this much EventPage::work, the rest wait for the next turn.
+  static constexpr std::size_t kWorkPerTurnMax = std::size_t{4} << 20;
+
+  // All arguments must outlive the object.
+  Watches(kv::StateMachine& state_machine, const kv::Store& store, ReadQueue& reads,
+          TurnQueue& queue)
+      : state_machine_(state_machine), store_(store), reads_(reads), queue_(queue) {}
+
+  // `done` runs once, and not within this call. The caller limits the number of calls.
+  Id begin(kv::EventQuery query, Duration wait, Done done);
+  // Ends a call now: with how far it has come, or as kUnavailable. Does nothing if it has ended.
+  void end_now(Id id);
+
+  // To be called with the changes of each position, before the store has them.
+  void changed(Position position, const std::vector<kv::Change>& changes);
+
+  std::size_t size() const { return calls_.size(); }
+  bool has_work() const { return !ready_.empty(); }
+  void end_turn(TimePoint now, bool has_leader);
+  TimePoint next_turn() const;
+
+ private:
+  struct Call {
+    kv::EventQuery query;  // `from` moves on while there are no events
+    Position asked_from = 0;
+    Duration wait;
+    Done done;
+    TimePoint deadline = kNever;  // from when it was first parked
+    bool is_parked = false;
+    bool is_confirmed = false;  // its time is over, and the replica has proved to be up to date
+  };
+  using Calls = std::map<Id, Call>;
+
+  // Returns the work that it took.
+  std::size_t serve(Calls::iterator call, TimePoint now);
+  void unpark(Id id, Call& call);
+  void confirm_due(TimePoint now);
+  void confirmed(const std::vector<Id>& ids, const Status& status);
+  kv::EventPage without_events(const Call& call) const;
+  void end(Calls::iterator call, const Status& status, kv::EventPage&& page);
+
+  kv::StateMachine& state_machine_;
+  const kv::Store& store_;
+  ReadQueue& reads_;
+  TurnQueue& queue_;
+  Calls calls_;
+  Id last_id_ = 0;
+  std::deque<Id> ready_;  // are to read the history; some may have ended
+  RangeIndex parked_;
+  std::set<std::pair<TimePoint, Id>> deadlines_;
+  TimePoint leaderless_since_ = kNever;
+};
+
+// kRevisionGone, with a reason that says where the history of this replica begins.
+Status history_is_gone(Position wanted, const kv::Coordination& state);
+
+}  // namespace rkv::replica

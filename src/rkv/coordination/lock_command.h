@@ -1,0 +1,12 @@
+#pragma once
+
+#include "rkv/io/exit_status.h"
+#include "rkv/io/session.h"
+#include "rkv/syntax/command_options.h"
+
+namespace rkv::cli {
+
+// rkv lock NAME -- COMMAND
+ExitStatus run_lock(const Options& options, Session& session);
+
+}  // namespace rkv::cli

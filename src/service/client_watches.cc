@@ -1,0 +1,116 @@
+// WATCH.
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/limits.h"
+#include "kv/event.h"
+#include "service/client_call.h"
+#include "service/data_procedures.h"
+
+namespace rkv::service {
+namespace {
+
+static_assert(kv::kWatchWaitMax.ms() == KV_WAIT_MS_MAX);
+
+constexpr auto kWatchArms = &kv_watch_result::kv_watch_result_u;
+constexpr std::size_t kEventOverhead = 128;  // bytes on the wire besides key and values, at most
+
+// What a call shares with the connection that has parked it.
+struct ParkedWatch {
+  replica::Watches::Id id = 0;
+  bool must_end = false;
+};
+
+api::Watch watch_from_wire(const kv_watch_args& args) {
+  api::Watch watch;
+  kv::EventQuery& query = watch.query;
+  query.range = args.one_key != FALSE ? kv::Range::of_key(wire::view_of(args.first))
+                                      : kv::Range{std::string(wire::view_of(args.first)),
+                                                  std::string(wire::view_of(args.end))};
+  query.from = args.from;
+  query.skip = args.from == 0 ? 0 : args.skip;
+  if (args.size_max != 0) query.size_max = std::min<std::size_t>(args.size_max, kPageSizeMax);
+  query.wants_previous = args.wants_previous != FALSE;
+  query.wants_puts = args.no_puts == FALSE;
+  query.wants_dels = args.no_dels == FALSE;
+  watch.wait = milliseconds(args.wait_ms);
+  return watch;
+}
+
+std::size_t size_of_events(const kv::EventPage& page) {
+  std::size_t size = 0;
+  for (const kv::Event& event : page.events) size += event.size() + kEventOverhead;
+  return size;
+}
+
+void send_events(const kv::EventPage& page, rpc::Reply<kv_watch_result>& reply) {
+  std::vector<kv_event> events;
+  events.reserve(page.events.size());
+  for (const auto& [position, key, entry, previous] : page.events) {
+    events.push_back({position, wire::key_to_wire(key), wire::to_wire(entry),
+                      entry ? entry->lease : 0, wire::to_wire(previous),
+                      previous ? previous->lease : 0});
+  }
+  kv_watch_result result{};
+  result.status = KV_OK;
+  result.kv_watch_result_u.ok = {{static_cast<u_int>(events.size()), events.data()},
+                                 page.next,
+                                 page.next_skip,
+                                 page.position,
+                                 {}};
+  reply.send(result);
+}
+
+// Events that find no room in the output are dropped, and read again when there is some.
+void run_watch(api::Requests& requests, api::Watch request,
+               const std::shared_ptr<ParkedWatch>& parked, rpc::Reply<kv_watch_result> reply) {
+  const ReplicaId self = requests.cluster().self;
+  if (parked->must_end || !reply.is_wanted()) {
+    return send_failure(reply, kWatchArms, Status::unavailable("the call was ended early"), self);
+  }
+  const api::Caller caller = caller_of(reply);
+  api::Watch copy = request;
+  parked->id = requests.watch(
+      caller, std::move(copy),
+      [&requests, self, parked, request = std::move(request), reply = std::move(reply)](
+          const Status& status, kv::EventPage&& page) mutable {
+        if (!status.ok()) return send_history_failure(reply, kWatchArms, status, self, page.oldest);
+        if (page.events.empty() || reply.has_room(size_of_events(page)))
+          return send_events(page, reply);
+        request.query.skip =
+            page.events.front().position == request.query.from ? request.query.skip : 0;
+        request.query.from = page.events.front().position;
+        std::move(reply).wait_for_room([&requests, parked, again = std::move(request)](
+                                           rpc::Reply<kv_watch_result> later) mutable {
+          run_watch(requests, std::move(again), parked, std::move(later));
+        });
+      });
+}
+
+}  // namespace
+
+void watch(api::Requests& requests, const kv_watch_args& args, rpc::Reply<kv_watch_result> reply) {
+  const ReplicaId self = requests.cluster().self;
+  if (reply.transport() != net::Transport::kTcp) {
+    return send_use_tcp(reply, kWatchArms, "a watch needs a connection", self);
+  }
+  if (args.one_key != FALSE && args.end.kv_bound_len != 0) {
+    return send_failure(reply, kWatchArms, Status::invalid("a watch of one key has no end"), self);
+  }
+  const auto parked = std::make_shared<ParkedWatch>();
+  const bool has_room = reply.park([&requests, parked] {
+    parked->must_end = true;
+    if (parked->id != 0) requests.end_watch(parked->id);
+  });
+  if (has_room) return run_watch(requests, watch_from_wire(args), parked, std::move(reply));
+  send_failure(reply, kWatchArms,
+               {StatusCode::kBusy,
+                "too many watches wait at this replica, or from this host (rkvd --watches-max)"},
+               self);
+}
+
+}  // namespace rkv::service

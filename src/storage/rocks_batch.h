@@ -1,0 +1,17 @@
+#pragma once
+
+#include <rocksdb/write_batch.h>
+
+#include <cstdint>
+
+#include "storage/rocks_changes.h"
+
+namespace rkv::storage {
+
+// The last change of each record, and the position, in the order of the database's keys.
+rocksdb::WriteBatch make_batch(const RocksChanges& changes);
+
+// About the bytes that this batch takes on disk. Slower than RocksChanges::size(), and lower.
+std::uint64_t size_on_disk(const RocksChanges& changes);
+
+}  // namespace rkv::storage
