@@ -66,6 +66,19 @@ struct Counters {
   std::uint64_t full_answers = 0;     // answers that there is no room to remember a write
   std::uint64_t pages = 0;            // pages of listings
 
+  // History and leases.
+  std::uint64_t watch_events = 0;     // that were compared with the model
+  std::uint64_t split_revisions = 0;  // answers that end within a revision
+  std::uint64_t watches_gone = 0;
+  std::uint64_t past_pages = 0;  // pages at a revision
+  std::uint64_t past_pages_gone = 0;
+  std::uint64_t grants = 0;
+  std::uint64_t renewals = 0;
+  std::uint64_t expiries = 0;
+  std::uint64_t void_expiries = 0;             // a renewal came first
+  std::uint64_t expired_despite_moves = 0;     // runs in which leases ended while the lead moved
+  std::uint64_t expired_despite_restarts = 0;  // the same while all replicas restarted
+
   // Number of faults that a schedule caused.
   std::uint64_t faults() const {
     std::uint64_t sum = crashes + pauses + link_clogs + network_changes + wrong_hints +

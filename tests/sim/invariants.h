@@ -90,6 +90,8 @@ class Invariants : public MessageWatcher {
 
   virtual void changes(ReplicaId /*replica*/, Position /*position*/,
                        const std::vector<kv::Change>& /*changes*/) {}
+  virtual void lease_changes(ReplicaId /*replica*/, Position /*position*/,
+                             const std::vector<kv::LeaseChange>& /*changes*/) {}
   // The replica answers a client's write, or a read at a position. The answer may be lost.
   virtual void write_answered(ReplicaId /*replica*/, const kv::Command& /*command*/,
                               const replica::WriteResult& /*result*/) {}

@@ -25,6 +25,8 @@ std::string PaxosInvariants::lacks(ReplicaId /*replica*/, Position applied) cons
 void PaxosInvariants::count(Counters& counters) const {
   counters.elections += messages.elections();
   counters.slots_chosen += votes.chosen_count();
+  counters.expiries += states.leases().expiries();
+  counters.void_expiries += states.leases().void_expiries();
 }
 
 }  // namespace rkv::sim

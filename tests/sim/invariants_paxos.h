@@ -68,6 +68,10 @@ class PaxosInvariants final : public Invariants {
                const std::vector<kv::Change>& changes) override {
     states.changes(replica, position, changes);
   }
+  void lease_changes(ReplicaId replica, Position position,
+                     const std::vector<kv::LeaseChange>& changes) override {
+    states.lease_changes(replica, position, changes);
+  }
   void write_answered(ReplicaId replica, const kv::Command& command,
                       const replica::WriteResult& result) override {
     if (result.status.ok()) states.answers(replica, command, result.applied);

@@ -29,7 +29,6 @@ KeyState States::state_at(std::string_view key, Position position) const {
   return behind == found->second.begin() ? KeyState() : std::prev(behind)->state;
 }
 
-// The states of the keys of a range; an empty end means up to the last key.
 KeyStates States::states_at(Position position, std::string_view first, std::string_view end) const {
   KeyStates states;
   for (auto it = keys_.lower_bound(first); it != keys_.end(); ++it) {
@@ -40,7 +39,9 @@ KeyStates States::states_at(Position position, std::string_view first, std::stri
 }
 
 void States::run(const kv::Command& command, Position position, Expected& expected) {
-  expected.effect = effect_of(command, now_, position);
+  expected.effect = command.kind >= kv::Command::Kind::kMembers
+                        ? leases_.apply(command, now_, position)
+                        : effect_of(command, now_, position, leases_.present());
   for (const auto& [key, state] : expected.effect.changes) {
     keys_[key].push_back({position, state});
     now_[key] = state;
@@ -60,7 +61,10 @@ void States::apply_to_model(Position position, const SharedBytes& bytes) {
     sessions_.begin_epoch(command.epoch);
     return;
   }
-  if (command.kind == kv::Command::Kind::kMembers) return;
+  const bool has_no_session = command.kind == kv::Command::Kind::kMembers ||
+                              command.kind == kv::Command::Kind::kRenew ||
+                              command.kind == kv::Command::Kind::kExpire;
+  if (has_no_session) return run(command, position, expected);
   const OperationKey key{command.operation.client, command.operation.sequence};
   using Outcome = kv::Applied::Outcome;
   switch (sessions_.judge(command.operation)) {
@@ -75,7 +79,7 @@ void States::apply_to_model(Position position, const SharedBytes& bytes) {
                         "a command has a sequence of an epoch that is far");
       return;
     case SessionModel::Verdict::kFull:
-      expected.effect.outcome = Outcome::kFull;
+      expected.effect = refusal(Outcome::kFull);
       return;
     case SessionModel::Verdict::kDo:
       break;
@@ -130,6 +134,12 @@ void States::changes(ReplicaId replica, Position position, const std::vector<kv:
   } else if (!is_so(changes, expected, position)) {
     fail("applied prefixes are equal", replica, position, "changes its state otherwise");
   }
+}
+
+void States::lease_changes(ReplicaId replica, Position position,
+                           const std::vector<kv::LeaseChange>& changes) {
+  if (position > expected_.size() || is_so(changes, expected_[position - 1].effect)) return;
+  fail("leases change as their commands say", replica, position, "changes its leases otherwise");
 }
 
 // The result has the position where the operation was executed, or where it was refused.

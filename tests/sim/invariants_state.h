@@ -17,6 +17,7 @@
 #include "kv/session_table.h"
 #include "kv/store.h"
 #include "sim/invariants_votes.h"
+#include "sim/lease_model.h"
 #include "sim/model.h"
 #include "sim/read_promise.h"
 #include "sim/session_model.h"
@@ -46,6 +47,8 @@ class States {
   void applies(ReplicaId replica, Position position, const SharedBytes& command);
   // The store of the replica gets these changes.
   void changes(ReplicaId replica, Position position, const std::vector<kv::Change>& changes);
+  void lease_changes(ReplicaId replica, Position position,
+                     const std::vector<kv::LeaseChange>& changes);
   // The replica answers a write, or a read at this position.
   void answers(ReplicaId replica, const kv::Command& command, const kv::Applied& applied);
   void answers_read(std::string_view key, const kv::Entry* entry, Position position);
@@ -64,6 +67,21 @@ class States {
   void seen_at(Position position) { seen_ = std::max(seen_, position); }
   // A client learns that its write has not been applied and never will be.
   void refused(const OperationId& operation);
+
+  // ---- The model ----
+
+  // The last position that any replica has applied, and every key that has existed until then.
+  Position position() const { return expected_.size(); }
+  const KeyStates& present() const { return now_; }
+  // The position must be from 1 to position().
+  const KeyStates& changes_at(Position position) const {
+    return expected_[position - 1].effect.changes;
+  }
+  KeyState state_at(std::string_view key, Position position) const;
+  // The states of the keys of a range; an empty end means up to the last key.
+  KeyStates states_at(Position position, std::string_view first, std::string_view end) const;
+  LeaseModel& leases() { return leases_; }
+  const LeaseModel& leases() const { return leases_; }
 
  private:
   struct KeyAt {
@@ -85,8 +103,6 @@ class States {
 
   void apply_to_model(Position position, const SharedBytes& command);
   void run(const kv::Command& command, Position position, Expected& expected);
-  KeyStates states_at(Position position, std::string_view first, std::string_view end) const;
-  KeyState state_at(std::string_view key, Position position) const;
   void fail(std::string_view invariant, ReplicaId replica, Position position, std::string what);
 
   const Votes& votes_;
@@ -96,6 +112,7 @@ class States {
   KeyStates now_;                   // after all of them
   std::map<std::string, std::vector<KeyAt>, std::less<>> keys_;  // with all their earlier states
   SessionModel sessions_;
+  LeaseModel leases_;
   std::map<OperationKey, Position> done_;  // the position where each operation took effect
   std::set<OperationKey> refused_;
   std::vector<Acknowledged> acknowledged_;  // in order of time

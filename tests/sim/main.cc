@@ -199,6 +199,16 @@ void print_counters(const Counters& it) {
              it.succeeded, it.failed, it.unknown, it.attempts);
   fmt::print("sessions {}: epochs {}, expired {}, full {}; pages {}\n", it.sessions, it.epochs,
              it.expired_answers, it.full_answers, it.pages);
+  if (it.watch_events + it.past_pages + it.grants == 0) return;
+  fmt::print(
+      "history: events checked {}, revisions split {}, watches gone {}, pages checked {}, pages "
+      "gone {}\n",
+      it.watch_events, it.split_revisions, it.watches_gone, it.past_pages, it.past_pages_gone);
+  fmt::print(
+      "leases: grants {}, renewals {}, expiries {}, void expiries {}, ended while the lead moved "
+      "{}, while replicas restarted {}\n",
+      it.grants, it.renewals, it.expiries, it.void_expiries, it.expired_despite_moves,
+      it.expired_despite_restarts);
 }
 
 // CPU time of this process and of the children that it has waited for.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/xdr.h"
 #include "kv/transaction.h"
 
 namespace rkv::sim {
@@ -26,10 +27,14 @@ class Draft {
     return found == before_.end() ? KeyState() : found->second;
   }
 
-  void put(const std::string& key, std::string value) {
+  void put(const std::string& key, std::string value, kv::LeaseId lease) {
     const KeyState old = at(key);
-    changes_[key] = {true, old.present ? old.version + 1 : 1, std::move(value),
-                     old.present ? old.created : position_, position_};
+    changes_[key] = {true,
+                     old.present ? old.version + 1 : 1,
+                     std::move(value),
+                     old.present ? old.created : position_,
+                     position_,
+                     lease};
   }
 
   void del(const std::string& key) { changes_[key] = {}; }
@@ -67,6 +72,7 @@ std::uint64_t number_of(const KeyState& state, Compare::Target target) {
   if (target == Compare::Target::kVersion) return state.version;
   if (target == Compare::Target::kCreated) return state.created;
   if (target == Compare::Target::kModified) return state.modified;
+  if (target == Compare::Target::kLease) return state.lease;
   return 1;
 }
 
@@ -102,7 +108,7 @@ ApplyOutcome incr(const kv::Step& step, Draft& draft, kv::StepResult& result) {
   const __int128 sum = static_cast<__int128>(*number) + step.amount;
   if (sum > INT64_MAX || sum < INT64_MIN) return ApplyOutcome::kInvalid;
   result.number = static_cast<std::int64_t>(sum);
-  draft.put(step.key, std::to_string(result.number));
+  draft.put(step.key, std::to_string(result.number), state.lease);
   return ApplyOutcome::kApplied;
 }
 
@@ -114,13 +120,13 @@ ApplyOutcome run(const kv::Step& step, Draft& draft, kv::StepResult& result) {
       is_get || step.kind == kv::Step::Kind::kPut || step.kind == kv::Step::Kind::kDel;
   if (before.present && may_tell && (is_get || step.wants_entry)) {
     result.entry = kv::Entry{step.wants_entry ? before.value : std::string(), before.version,
-                             before.created, before.modified};
+                             before.created, before.modified, before.lease};
   }
   switch (step.kind) {
     case kv::Step::Kind::kGet:
       return ApplyOutcome::kApplied;
     case kv::Step::Kind::kPut:
-      draft.put(step.key, step.value);
+      draft.put(step.key, step.value, step.lease);
       break;
     case kv::Step::Kind::kDel:
       result.version = before.version;
@@ -133,7 +139,7 @@ ApplyOutcome run(const kv::Step& step, Draft& draft, kv::StepResult& result) {
       }
       break;
     case kv::Step::Kind::kAppend:
-      draft.put(step.key, before.value + step.value);
+      draft.put(step.key, before.value + step.value, before.lease);
       result.size = before.value.size() + step.value.size();
       break;
     case kv::Step::Kind::kDelRange:
@@ -160,7 +166,15 @@ bool is_same(const kv::StepsResult& one, kv::StepsResult other) {
 
 }  // namespace
 
-Effect effect_of(const kv::Transaction& transaction, const KeyStates& before, Position position) {
+Effect refusal(ApplyOutcome outcome) {
+  Effect effect;
+  effect.outcome = outcome;
+  effect.has_reason = true;
+  return effect;
+}
+
+Effect effect_of(const kv::Transaction& transaction, const KeyStates& before, Position position,
+                 const LeaseStates& leases) {
   Draft draft(before, position);
   kv::StepsResult told;
   told.succeeded = std::all_of(
@@ -168,14 +182,16 @@ Effect effect_of(const kv::Transaction& transaction, const KeyStates& before, Po
       [&draft](const Compare& compare) { return holds(compare, draft.at(compare.key)); });
   for (const kv::Step& step : told.succeeded ? transaction.then : transaction.otherwise) {
     const ApplyOutcome outcome = run(step, draft, told.results.emplace_back());
-    if (outcome != ApplyOutcome::kApplied) return {{}, outcome, 0, std::nullopt};
+    if (outcome != ApplyOutcome::kApplied) return refusal(outcome);
+    if (step.lease != 0 && !leases.contains(step.lease)) return refusal(ApplyOutcome::kNotFound);
   }
   return {draft.take_changes(), ApplyOutcome::kApplied, 0, std::move(told)};
 }
 
-Effect effect_of(const kv::Command& command, const KeyStates& before, Position position) {
+Effect effect_of(const kv::Command& command, const KeyStates& before, Position position,
+                 const LeaseStates& leases) {
   if (command.kind == kv::Command::Kind::kTransaction) {
-    return effect_of(*command.transaction, before, position);
+    return effect_of(*command.transaction, before, position, leases);
   }
   if (command.kind == kv::Command::Kind::kEpoch || command.kind == kv::Command::Kind::kMembers) {
     return {};
@@ -183,7 +199,7 @@ Effect effect_of(const kv::Command& command, const KeyStates& before, Position p
   Draft draft(before, position);
   Effect effect;
   if (command.kind == kv::Command::Kind::kPut) {
-    draft.put(command.key, command.value);
+    draft.put(command.key, command.value, 0);
     effect.version = draft.at(command.key).version;
   } else {
     effect.version = draft.at(command.key).version;
@@ -197,9 +213,11 @@ Effect effect_of(const kv::Command& command, const KeyStates& before, Position p
 // A refusal must have a text, but its wording is not checked.
 bool tells(const kv::Applied& applied, const Effect& effect) {
   if (applied.outcome != effect.outcome || applied.version != effect.version) return false;
-  if (effect.outcome == ApplyOutcome::kInvalid || effect.outcome == ApplyOutcome::kOverLimit ||
-      effect.outcome == ApplyOutcome::kFull) {
+  if (effect.has_reason) {
     return applied.result != nullptr && !applied.result->empty();
+  }
+  if (effect.renewed) {
+    return applied.result != nullptr && *applied.result == xdr::encode(*effect.renewed);
   }
   if (!effect.told) return applied.result == nullptr;
   if (applied.result == nullptr) return false;
@@ -212,7 +230,7 @@ bool is_so(const kv::Entry* entry, const KeyState& state) {
   const bool same_positions =
       state.modified == 0 || (entry->modified == state.modified && entry->created == state.created);
   return state.present && entry->version == state.version && entry->value == state.value &&
-         same_positions;
+         entry->lease == state.lease && same_positions;
 }
 
 bool is_so(const std::vector<kv::Change>& changes, const Effect& expected, Position position) {
@@ -223,6 +241,12 @@ bool is_so(const std::vector<kv::Change>& changes, const Effect& expected, Posit
     const kv::Entry* const entry = change.entry ? &*change.entry : nullptr;
     return is_so(entry, found->second) && (entry == nullptr || entry->modified == position);
   });
+}
+
+bool is_so(const std::vector<kv::LeaseChange>& changes, const Effect& expected) {
+  std::map<kv::LeaseId, std::optional<kv::Lease>> leases;
+  for (const kv::LeaseChange& change : changes) leases[change.id] = change.lease;
+  return leases == expected.leases;
 }
 
 std::string flaw_of(const kv::ScanPage& page, const kv::Scan& scan, const KeyStates& states) {
@@ -247,7 +271,7 @@ std::string flaw_of(const kv::ScanPage& page, const kv::Scan& scan, const KeySta
     const bool same_value =
         entry.value == (scan.what == kv::RangeWhat::kKeys ? std::string() : state.value);
     if (entry.key != range[i].first || entry.version != state.version || !same_value ||
-        !same_positions) {
+        entry.lease != state.lease || !same_positions) {
       return "has something else under " + range[i].first + " than was there";
     }
   }

@@ -83,8 +83,11 @@ void Replica::make_manager(std::unique_ptr<protocol::Protocol> protocol) {
   protocol = std::make_unique<WatchedProtocol>(std::move(protocol), id(), invariants);
   store_ = std::make_unique<SimStore>(
       image_,
-      [this, &invariants](Position position, const std::vector<kv::Change>& changes) {
-        if (is_state_known_) invariants.changes(id(), position, changes);
+      [this, &invariants](Position position, const std::vector<kv::Change>& changes,
+                          const kv::OtherChanges& others) {
+        if (!is_state_known_) return;
+        invariants.lease_changes(id(), position, others.leases);
+        invariants.changes(id(), position, changes);
       },
       [this, &invariants](Position position) { invariants.saved(id(), position); });
   // Drawn again at each start, so that the state on disk lags behind the log sometimes by much and
@@ -97,8 +100,19 @@ void Replica::make_manager(std::unique_ptr<protocol::Protocol> protocol) {
   manager_ = std::make_unique<replica::Manager>(
       std::move(protocol),
       replica::Manager::Environment{*store_, *transport_, log_.get(), id(), starts_,
-                                    random_.next() >> 3 | 1, received_, has_lost_state()},
+                                    random_.next() >> 3 | 1, received_, has_lost_state(),
+                                    lease_memory()},
       limits, local_now(), [this] { want_turn(); });
+}
+
+// A save takes time, and a crash meanwhile loses it.
+replica::LeaseTimer::Memory Replica::lease_memory() {
+  return {lease_times_, [this](std::string bytes) {
+            tasks_.after(draw_exponential(random_, milliseconds(10)),
+                         [this, bytes = std::move(bytes), process = incarnation_] {
+                           if (running() && process == incarnation_) lease_times_ = bytes;
+                         });
+          }};
 }
 
 void Replica::make_lists(std::vector<Member> in_force) {
@@ -192,6 +206,7 @@ void Replica::lose_state(Duration restart_after) {
   crash(restart_after);
   lost_at_ = image_.position();
   image_.replace(nullptr);
+  lease_times_.clear();
   ++world_.counters.states_lost;
   world_.scheduler.trace("replica {} has lost its state", id().value);
 }
@@ -223,6 +238,7 @@ void Replica::replace_disk(Copy copy, Duration restart_after) {
   broken_ = false;
   log_medium_->replace(copy.log);
   image_.replace(copy.state);
+  lease_times_.clear();
   record_ = std::move(copy.record);
   starts_ = copy.starts;
   received_ = copy.received;
@@ -413,6 +429,7 @@ void Replica::take_state() {
 void Replica::install(const SharedState& state) {
   ++world_.counters.states_received;
   image_.replace(state);
+  lease_times_.clear();
   received_ = image_.position();
 }
 

@@ -174,6 +174,7 @@ class Replica final : public Host, public Endpoint, public EventHandler {
   void make_gate(bool has_log, std::vector<ReplicaId> replicas);
   void make_lists(std::vector<Member> in_force);
   void make_manager(std::unique_ptr<protocol::Protocol> protocol);
+  replica::LeaseTimer::Memory lease_memory();
   std::uint64_t batches(bool has_log) const;
   void replace_disk(Copy copy, Duration restart_after);
   void turn();
@@ -196,6 +197,7 @@ class Replica final : public Host, public Endpoint, public EventHandler {
   Clock clock_;
   std::unique_ptr<LogMedium> log_medium_;
   StateImage image_;
+  std::string lease_times_;  // on disk, beside the state
   Tasks tasks_;
   admission::Record record_;
   Incarnation starts_ = 0;  // starts from the present disk

@@ -26,7 +26,7 @@ SimStore::SimStore(StateImage& image, Watcher watcher, SavedWatcher saved_watche
 SimStore::~SimStore() { image_.store_ = nullptr; }
 
 void SimStore::apply(Position position, std::vector<kv::Change> changes, kv::OtherChanges others) {
-  if (watcher_) watcher_(position, changes);
+  if (watcher_) watcher_(position, changes, others);
   unwritten_.push_back({position, changes, others});
   state_.apply(position, std::move(changes), std::move(others));
 }

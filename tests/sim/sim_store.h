@@ -57,7 +57,8 @@ class StateImage final : public EventHandler {
 class SimStore final : public kv::Store {
  public:
   // Sees every change of the state when it is made.
-  using Watcher = std::function<void(Position position, const std::vector<kv::Change>& changes)>;
+  using Watcher = std::function<void(Position position, const std::vector<kv::Change>& changes,
+                                     const kv::OtherChanges& others)>;
   // Sees the position of the image, before durable() returns it.
   using SavedWatcher = std::function<void(Position position)>;
 

@@ -10,6 +10,7 @@
 #include "sim/draw.h"
 #include "sim/history/checker.h"
 #include "sim/history/sequential.h"
+#include "sim/invariants_paxos.h"
 
 namespace rkv::sim {
 namespace {
@@ -45,6 +46,14 @@ replica::Manager::Limits draw_limits(Random& random) {
       limits.sessions.replies_per_client_max + draw_between(random, 1, 40);
   if (draw_chance(random, 0.3)) limits.sessions.result_bytes_max = draw_between(random, 200, 4000);
   return limits;
+}
+
+// Often so little that watchers fall behind it, and sometimes none.
+std::size_t draw_history_bytes(Random& random) {
+  const double which = draw_unit(random);
+  if (which < 0.03) return 0;
+  if (which < 0.15) return draw_between(random, 1, 1000);
+  return which < 0.6 ? draw_between(random, 1000, 30'000) : replica::Limits().history_bytes_max;
 }
 
 }  // namespace
@@ -88,6 +97,27 @@ Simulation::Simulation(const Options& options, Schedule schedule)
   add_replicas();
   add_clients();
   if (!is(Replication::kPaxos) && have_members_changed()) add_operator();
+  if (is(Replication::kPaxos) && options_.schedule.faults && options_.schedule.has_transactions) {
+    add_readers_and_holders();
+  }
+}
+
+States& Simulation::states() { return static_cast<PaxosInvariants&>(*invariants_).states; }
+
+// The model of the sessions does not count the bytes of refusals, which holders often get.
+void Simulation::add_readers_and_holders() {
+  std::vector<Replica*> replicas;
+  for (const auto& replica : replicas_) replicas.push_back(replica.get());
+  caller_ = std::make_unique<ReplicaCaller>(scheduler_, std::move(replicas), random_.next());
+  readers_ =
+      std::make_unique<HistoryReaders>(*caller_, random_.next(), states(), counters_, violation_);
+  readers_->start();
+  const bool has_refusals =
+      limits_.sessions.result_bytes_max == kv::SessionLimits().result_bytes_max;
+  if (!has_refusals || draw_chance(random_, 0.25)) return;
+  holders_ = std::make_unique<LeaseHolders>(scheduler_, *caller_, random_.next(), states(),
+                                            counters_, violation_);
+  holders_->start();
 }
 
 void Simulation::add_clients() {
@@ -177,6 +207,7 @@ void Simulation::add_replicas() {
     // Small, so that a restart finds a state that lags, and a truncated log.
     options.limits.applied_unsaved_max = draw_between(random_, 1, 200);
     options.limits.unsaved_age_max = draw_between(random_, milliseconds(10), seconds(5));
+    if (is(Replication::kPaxos)) options.limits.history_bytes_max = draw_history_bytes(random_);
     replicas_.push_back(std::make_unique<Replica>(
         options,
         Replica::World{scheduler_, *network_, counters_, *invariants_,

@@ -12,11 +12,15 @@
 #include "base/time.h"
 #include "sim/clients.h"
 #include "sim/counters.h"
+#include "sim/history_readers.h"
 #include "sim/invariants.h"
+#include "sim/invariants_state.h"
+#include "sim/lease_holders.h"
 #include "sim/member_operator.h"
 #include "sim/network.h"
 #include "sim/protocol_under_test.h"
 #include "sim/replica.h"
+#include "sim/replica_caller.h"
 #include "sim/schedule.h"
 #include "sim/scheduler.h"
 #include "sim/violation.h"
@@ -52,7 +56,8 @@ struct Outcome {
 // executed, with all its faults, and the changes of members that it has begun must end. Then as
 // many replicas are healed as the protocol needs, while the others are dead or cut off, and every
 // operation must end. Finally all are healed, and every replica must reach the same state. If too
-// many disks are lost for that, only the first phase is checked.
+// many disks are lost for that, only the first phase is checked. Some runs go on to see that
+// leases end although the lead moves or all replicas restart, again and again.
 class Simulation final : public EventHandler {
  public:
   Simulation(const Options& options, Schedule schedule);
@@ -72,6 +77,8 @@ class Simulation final : public EventHandler {
     kLiveness,
     kConvergence,
     kHealth,
+    kLastGrant,
+    kLastExpiry,
     kFullLeader,
     kNeed,
     kRefusals,
@@ -86,7 +93,9 @@ class Simulation final : public EventHandler {
   std::vector<admission::Record> make_records();
   void add_replicas();
   void add_clients();
+  void add_readers_and_holders();
   void add_operator();
+  States& states();
   void apply(const Step& step);
   void apply_to_network(const Step& step);
   void apply_to_replica(Replica& replica, const Step& step);
@@ -101,6 +110,10 @@ class Simulation final : public EventHandler {
   void begin_liveness();
   void begin_convergence();
   bool have_members_changed() const;
+  bool begin_last_lease();
+  void check_last_lease();
+  void disturb_lease_times();
+  void begin_last_faults();
   bool begin_full_leader();
   void end_full_leader();
   bool begin_need();
@@ -142,6 +155,12 @@ class Simulation final : public EventHandler {
   std::vector<std::unique_ptr<Replica>> replicas_;
   std::unique_ptr<Clients> clients_;
   std::unique_ptr<MemberOperator> operator_;  // under 2pc and forward, if the members change
+  // Under paxos, in runs with faults and transactions. Only some of those have holders.
+  std::unique_ptr<ReplicaCaller> caller_;
+  std::unique_ptr<HistoryReaders> readers_;
+  std::unique_ptr<LeaseHolders> holders_;
+  bool restarts_all_ = false;  // in Phase::kLastExpiry; otherwise the lead moves
+  TimePoint next_disturbance_;
   Network::Weather weather_;
   std::size_t next_step_ = 0;
   std::optional<std::size_t> wrong_file_;  // the replica that has a wrong replicas file

@@ -27,6 +27,11 @@ constexpr Duration kMembersMax = seconds(300);
 // Paxos: a leader without room steps down again only after this time.
 constexpr Duration kMakesWayAgainAfter = seconds(60);
 constexpr Duration kProgressInterval = milliseconds(100);  // between checks of the progress
+// The last lease outlasts the time between two disturbances. So it never ends if each of them gives
+// it its whole time again. A restart loses up to half of the time that was counted.
+constexpr Duration kDisturbanceInterval = seconds(5);
+constexpr Duration kLastTtl = seconds(8);
+constexpr Duration kLastExpiryMax = seconds(35);
 
 }  // namespace
 
@@ -54,6 +59,8 @@ void Simulation::next_phase() {
 }
 
 void Simulation::end_faults() {
+  if (readers_ != nullptr) readers_->stop();
+  if (holders_ != nullptr) holders_->stop();
   if (can_go_on()) {
     phase_ = Phase::kLiveness;
     phase_end_ = scheduler_.now() + kLivenessMax;
@@ -171,6 +178,60 @@ void Simulation::begin_convergence() {
   }
 }
 
+// In some runs a lease is granted that nobody renews.
+bool Simulation::begin_last_lease() {
+  const bool are_all_whole = std::all_of(
+      replicas_.begin(), replicas_.end(),
+      [this](const auto& replica) { return takes_part(*replica) && !replica->is_damaged(); });
+  if (holders_ == nullptr || !are_all_whole || !draw_chance(random_, 0.4)) return false;
+  restarts_all_ = draw_chance(random_, 0.5);
+  phase_ = Phase::kLastGrant;
+  phase_end_ = scheduler_.now() + kLivenessMax;
+  holders_->abandon_one(kLastTtl, [this] {
+    phase_ = Phase::kLastExpiry;
+    phase_end_ = scheduler_.now() + kLastExpiryMax;
+    next_disturbance_ = scheduler_.now() + draw_between(random_, Duration(), kDisturbanceInterval);
+  });
+  return true;
+}
+
+void Simulation::check_last_lease() {
+  const LeaseStates& leases = states().leases().present();
+  if (phase_ == Phase::kLastGrant) {
+    if (scheduler_.now() < phase_end_) return;
+    violation_.report("healed replicas are well", "they grant no lease");
+  } else if (leases.empty()) {
+    ++(restarts_all_ ? counters_.expired_despite_restarts : counters_.expired_despite_moves);
+    begin_last_faults();
+  } else if (scheduler_.now() >= phase_end_) {
+    violation_.report("a lease that is not renewed ends",
+                      fmt::format("lease {} has not within {} s, while {} every {} s",
+                                  kv::lease_name(leases.begin()->first), kLastExpiryMax.ms() / 1000,
+                                  restarts_all_ ? "all replicas restart" : "the lead moves",
+                                  kDisturbanceInterval.ms() / 1000));
+  } else if (scheduler_.now() >= next_disturbance_) {
+    next_disturbance_ = next_disturbance_ + kDisturbanceInterval;
+    disturb_lease_times();
+  }
+}
+
+// A leader that pauses for longer than an election takes loses the lead.
+void Simulation::disturb_lease_times() {
+  for (const auto& replica : replicas_) {
+    if (restarts_all_) {
+      replica->crash(draw_between(random_, milliseconds(1), milliseconds(100)));
+    } else if (replica->running() && replica->view().leading) {
+      replica->pause(milliseconds(500));
+    }
+  }
+}
+
+void Simulation::begin_last_faults() {
+  phase_ = begin_full_leader() ? Phase::kFullLeader : begin_need() ? Phase::kNeed : Phase::kEnd;
+  phase_end_ = scheduler_.now() + kLivenessMax;
+  if (phase_ == Phase::kFullLeader) phase_end_ = phase_end_ + kMakesWayAgainAfter;
+}
+
 // In some runs the leader's disk gets full while a majority has room.
 bool Simulation::begin_full_leader() {
   const auto well = std::count_if(replicas_.begin(), replicas_.end(),
@@ -227,6 +288,9 @@ void Simulation::check_progress() {
       return check_convergence();
     case Phase::kHealth:
       return check_health();
+    case Phase::kLastGrant:
+    case Phase::kLastExpiry:
+      return check_last_lease();
     case Phase::kFullLeader:
       check_operations("a leader without room makes way", Phase::kNeed);
       if (phase_ == Phase::kNeed) end_full_leader();
@@ -276,9 +340,7 @@ void Simulation::check_health() {
   }
   problem += describe_unrefused();
   if (clients_->open() == 0 && problem.empty()) {
-    phase_ = begin_full_leader() ? Phase::kFullLeader : begin_need() ? Phase::kNeed : Phase::kEnd;
-    phase_end_ = scheduler_.now() + kLivenessMax;
-    if (phase_ == Phase::kFullLeader) phase_end_ = phase_end_ + kMakesWayAgainAfter;
+    if (!begin_last_lease()) begin_last_faults();
   } else if (scheduler_.now() >= phase_end_) {
     violation_.report("healed replicas are well",
                       fmt::format("they are not within {} s: {} operations are open;{}",

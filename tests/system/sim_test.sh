@@ -1,7 +1,8 @@
 #!/bin/bash
 # Simulates 500 clusters of paxos and 500 of two-phase commit, with three and five replicas, some of
-# both with the real log on a simulated disk, and some of each other protocol. Also checks that a
-# seed repeats exactly, and that the bugs of tests/sim/mutants can still be planted.
+# both with the real log on a simulated disk, and some of each other protocol. Also checks that the
+# checks of watches and leases have had work, that a seed repeats exactly, and that the bugs of
+# tests/sim/mutants can still be planted.
 # needs: patch
 # timeout: 1200
 # only computes
@@ -19,10 +20,20 @@ fi
 workers=$(($(nproc) > 16 ? 64 : 4 * $(nproc)))
 run() {   # protocol, replicas, seeds, further options
   "$BUILD/tests" sim --from 1 --count "$3" --replication "$1" --replicas "$2" --workers $workers \
-    "${@:4}" || exit 1
+    "${@:4}" | tee summary || exit 1
+}
+expect_work() {   # the counters of the last run that must not be 0
+  local counter
+  for counter; do
+    grep -qE "[:,] $counter [1-9]" summary && continue
+    echo "the counter \"$counter\" is 0 or missing, so its check has had no work"
+    exit 1
+  done
 }
 for replicas in 3 5; do
   run paxos $replicas 250
+  expect_work 'events checked' 'revisions split' 'watches gone' 'pages checked' 'pages gone' \
+    renewals expiries 'void expiries' 'ended while the lead moved' 'while replicas restarted'
   run 2pc $replicas 250
   run 2pc-coordinator $replicas 25
   run forward $replicas 50
