@@ -66,6 +66,8 @@ class ClosedLoop final : private OperationSink {
   // Creates every key from this one on.
   void populate(std::size_t first_key = 0);
   LoadResult run();
+  // For other connections that are to be served during a run.
+  Flusher& flusher() { return flusher_; }
 
  private:
   void start(std::size_t slot);

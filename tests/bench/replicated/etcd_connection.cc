@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "../fail.h"
 #include "../workload.h"
@@ -42,11 +43,12 @@ constexpr std::array kKnownHeaders = {
     Header{kPathName, "", "/etcdserverpb.KV/Put"},
     Header{kPathName, "", "/etcdserverpb.KV/Range"},
     Header{kPathName, "", "/etcdserverpb.Maintenance/Status"},
+    Header{kPathName, "", "/etcdserverpb.Watch/Watch"},
     Header{kAuthorityName, "", "127.0.0.1"},
     Header{kContentTypeName, "", "application/grpc"},
     Header{kLiteralName, "te", "trailers"},
 };
-constexpr std::size_t kFirstCommonHeader = 3;
+constexpr std::size_t kFirstCommonHeader = 4;
 
 // A message of gRPC: whether it is compressed (never), its size, its bytes.
 constexpr std::size_t kMessageHeadSize = 5;
@@ -73,10 +75,17 @@ void append_setting(std::string& out, std::uint16_t setting, std::uint32_t value
   append_word(out, value);
 }
 
-void append_window_update(std::string& out, std::uint32_t size) {
+void append_message(std::string& out, std::string_view message) {
+  out.push_back('\0');
+  append_word(out, static_cast<std::uint32_t>(message.size()));
+  out += message;
+}
+
+// Stream 0 is the connection.
+void append_window_update(std::string& out, std::uint32_t stream, std::size_t size) {
   std::string payload;
-  append_word(payload, size);
-  append_frame(out, kWindowUpdate, 0, 0, payload);
+  append_word(payload, static_cast<std::uint32_t>(size));
+  append_frame(out, kWindowUpdate, 0, stream, payload);
 }
 
 }  // namespace
@@ -95,20 +104,33 @@ EtcdConnection::EtcdConnection(Flusher& flusher, int descriptor, Sink& sink)
   append_setting(settings, kSettingStreamWindow, kStreamWindow);
   output() += kPreface;
   append_frame(output(), kSettings, 0, 0, settings);
-  append_window_update(output(), kConnectionWindow);
+  append_window_update(output(), 0, kConnectionWindow);
 }
 
 // ---- calls --------------------------------------------------------------------------------------
 
 void EtcdConnection::call(std::size_t slot, Method method, std::string_view message) {
-  if (message.size() > kMessageSizeMax) fail("a message for etcd is too long");
-  waiting_.push_back({slot, method, std::string(message)});
+  Call call{slot, method, false, {}};
+  append_message(call.body, message);
+  begin(std::move(call));
+}
+
+void EtcdConnection::open_stream(std::size_t slot, Method method,
+                                 const std::vector<std::string>& messages) {
+  Call call{slot, method, true, {}};
+  for (const std::string& message : messages) append_message(call.body, message);
+  begin(std::move(call));
+}
+
+void EtcdConnection::begin(Call call) {
+  if (call.body.size() > kMessageSizeMax) fail("a message for etcd is too long");
+  waiting_.push_back(std::move(call));
   send_waiting();
 }
 
 void EtcdConnection::send_waiting() {
   while (!waiting_.empty()) {
-    const auto size = static_cast<std::int64_t>(kMessageHeadSize + waiting_.front().message.size());
+    const auto size = static_cast<std::int64_t>(waiting_.front().body.size());
     if (send_window_ < size) return;
     send_window_ -= size;
     send(waiting_.front());
@@ -120,18 +142,15 @@ void EtcdConnection::send(const Call& call) {
   if (next_stream_ > kStreamMax) fail("a connection to etcd has no streams left");
   const std::uint32_t stream = next_stream_;
   next_stream_ += 2;
-  streams_[stream].slot = call.slot;
+  streams_[stream] = {call.slot, call.stays_open, 0, {}};
   std::string payload = {kPost, kHttp};
   append_header(payload, static_cast<std::size_t>(call.method));
   for (std::size_t i = kFirstCommonHeader; i < kKnownHeaders.size(); ++i) append_header(payload, i);
   append_frame(output(), kHeaders, kEndHeaders, stream, payload);
-  payload.assign(1, '\0');
-  append_word(payload, static_cast<std::uint32_t>(call.message.size()));
-  payload += call.message;
-  for (std::string_view rest = payload; !rest.empty();) {
+  for (std::string_view rest = call.body; !rest.empty();) {
     const std::string_view part = rest.substr(0, kFrameSizeMax);
     rest.remove_prefix(part.size());
-    append_frame(output(), kData, rest.empty() ? kEndStream : 0, stream, part);
+    append_frame(output(), kData, rest.empty() && !call.stays_open ? kEndStream : 0, stream, part);
   }
 }
 
@@ -169,7 +188,7 @@ std::size_t EtcdConnection::take(std::string_view input) {
     taken += kFrameHeadSize + size;
   }
   if (received_ >= kWindowGivenBackAt) {
-    append_window_update(output(), static_cast<std::uint32_t>(received_));
+    append_window_update(output(), 0, received_);
     received_ = 0;
   }
   return taken;
@@ -211,14 +230,34 @@ void EtcdConnection::take_data(const Frame& frame) {
   received_ += frame.payload.size();
   const auto found = streams_.find(frame.stream);
   if (found == streams_.end()) fail("a response of etcd to no call");
-  found->second.response += frame.payload;
+  Stream& stream = found->second;
+  stream.response += frame.payload;
+  if (stream.stays_open) {
+    stream.received += frame.payload.size();
+    if (stream.received >= kWindowGivenBackAt) {
+      append_window_update(output(), frame.stream, std::exchange(stream.received, 0));
+    }
+    take_responses(stream);
+  }
   if ((frame.flags & kEndStream) != 0) end_stream(frame.stream, false);
+}
+
+void EtcdConnection::take_responses(Stream& stream) {
+  std::string_view rest = stream.response;
+  while (rest.size() >= kMessageHeadSize) {
+    const std::size_t size = read_word(rest.data() + 1);
+    if (rest.size() - kMessageHeadSize < size) break;
+    sink_.response_came(rest.substr(kMessageHeadSize, size));
+    rest.remove_prefix(kMessageHeadSize + size);
+  }
+  stream.response.erase(0, stream.response.size() - rest.size());
 }
 
 void EtcdConnection::end_stream(std::uint32_t stream, bool is_reset) {
   const auto ended = streams_.extract(stream);
   if (ended.empty()) fail("a response of etcd to no call");
-  const auto& [slot, response] = ended.mapped();
+  const std::size_t slot = ended.mapped().slot;
+  const std::string& response = ended.mapped().response;
   if (is_reset || response.size() < kMessageHeadSize) {
     sink_.call_ended(slot, std::nullopt);
   } else {

@@ -13,7 +13,7 @@
 
 namespace rkv::bench {
 
-// Calls of etcd's API over one connection: the unary calls of gRPC in HTTP/2 frames that are made
+// Calls of etcd's API over one connection: the calls of gRPC in HTTP/2 frames that are made
 // here, since gRPC's own library would take more of the processors than the servers that are
 // measured. It sends what such a library sends: headers by their index once they are known, flow
 // control, answers to pings. Of responses it reads the messages and whether there was one, for a
@@ -22,12 +22,14 @@ class EtcdConnection final : private SocketConnection {
  public:
   static constexpr std::size_t kMessageSizeMax = 60'000;
 
-  enum class Method : std::uint8_t { kPut, kRange, kStatus };
+  enum class Method : std::uint8_t { kPut, kRange, kStatus, kWatch };
 
   class Sink {
    public:
     // `response` is a message of protobuf; nothing if the call failed.
     virtual void call_ended(std::size_t slot, std::optional<std::string_view> response) = 0;
+    // Each response of a call that open_stream() began.
+    virtual void response_came(std::string_view /*response*/) {}
 
    protected:
     ~Sink() = default;
@@ -40,19 +42,25 @@ class EtcdConnection final : private SocketConnection {
   bool connected() const { return is_greeted_; }
   // The call leaves at the end of the turn.
   void call(std::size_t slot, Method method, std::string_view message);
+  // Begins a call that stays open, with these messages. kMessageSizeMax limits them together.
+  void open_stream(std::size_t slot, Method method, const std::vector<std::string>& messages);
 
  private:
   struct Call {
     std::size_t slot = 0;
     Method method = Method::kPut;
-    std::string message;
+    bool stays_open = false;
+    std::string body;  // the messages, each with its head
   };
   struct Stream {
     std::size_t slot = 0;
+    bool stays_open = false;
+    std::size_t received = 0;  // as received_, if it stays open
     std::string response;
   };
   struct Frame;
 
+  void begin(Call call);
   void send(const Call& call);
   void send_waiting();
   void append_header(std::string& block, std::size_t header);
@@ -60,6 +68,7 @@ class EtcdConnection final : private SocketConnection {
   std::size_t take(std::string_view input) override;
   void take_frame(const Frame& frame);
   void take_data(const Frame& frame);
+  void take_responses(Stream& stream);
   void end_stream(std::uint32_t stream, bool is_reset);
 
   Sink& sink_;

@@ -21,6 +21,8 @@ constexpr const char* kBackendBytes = "8589934592";
 constexpr unsigned kPutRequestKey = 1, kPutRequestValue = 2;
 constexpr unsigned kRangeRequestKey = 1, kRangeResponseKvs = 2, kKeyValueValue = 5;
 constexpr unsigned kStatusResponseHeader = 1, kHeaderMemberId = 2, kStatusResponseLeader = 4;
+constexpr unsigned kWatchRequestCreateRequest = 1, kWatchCreateRequestKey = 1;
+constexpr unsigned kWatchResponseCreated = 3, kWatchResponseCanceled = 4, kWatchResponseEvents = 11;
 
 class EtcdStoreConnection final : public StoreConnection, private EtcdConnection::Sink {
  public:
@@ -62,6 +64,39 @@ class EtcdStoreConnection final : public StoreConnection, private EtcdConnection
   OperationSink& sink_;
   std::string message_;
   std::vector<bool> is_get_;  // by slot: what is under way
+  EtcdConnection connection_;
+};
+
+// All watchers share one stream, as in etcd's own client library.
+class EtcdWatchConnection final : public WatchConnection, private EtcdConnection::Sink {
+ public:
+  EtcdWatchConnection(Flusher& flusher, std::uint16_t port, const std::vector<std::string>& keys,
+                      EventSink& sink)
+      : sink_(sink), to_create_(keys.size()), connection_(flusher, connect_to(port), *this) {
+    std::vector<std::string> requests;
+    for (const std::string& key : keys) {
+      std::string create;
+      append_protobuf(create, kWatchCreateRequestKey, key);
+      append_protobuf(requests.emplace_back(), kWatchRequestCreateRequest, create);
+    }
+    connection_.open_stream(0, EtcdConnection::Method::kWatch, requests);
+  }
+
+  bool is_watching() const override { return to_create_ == 0; }
+
+ private:
+  void response_came(std::string_view response) override {
+    if (protobuf_number(response, kWatchResponseCanceled) != 0) fail("etcd cancels a watcher");
+    if (protobuf_number(response, kWatchResponseCreated) != 0) --to_create_;
+    if (protobuf_bytes(response, kWatchResponseEvents)) sink_.events_came();
+  }
+
+  void call_ended(std::size_t, std::optional<std::string_view>) override {
+    fail("etcd ends a stream of watchers");
+  }
+
+  EventSink& sink_;
+  std::size_t to_create_;
   EtcdConnection connection_;
 };
 
@@ -135,6 +170,12 @@ EtcdStore::EtcdStore(const std::string& folder, std::size_t replicas) {
 std::unique_ptr<StoreConnection> EtcdStore::connect(Flusher& flusher, std::size_t replica,
                                                     OperationSink& sink) {
   return std::make_unique<EtcdStoreConnection>(flusher, ports_[replica], sink);
+}
+
+std::unique_ptr<WatchConnection> EtcdStore::watch(Flusher& flusher, std::size_t replica,
+                                                  const std::vector<std::string>& keys,
+                                                  EventSink& sink) {
+  return std::make_unique<EtcdWatchConnection>(flusher, ports_[replica], keys, sink);
 }
 
 std::size_t EtcdStore::find_leader() {

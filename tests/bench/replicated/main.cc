@@ -24,6 +24,7 @@
 #include "rkv_store.h"
 #include "systems.h"
 #include "table.h"
+#include "watch_table.h"
 #include "workspace.h"
 
 namespace rkv::bench {
@@ -97,18 +98,28 @@ class Comparison {
   RkvStore* rkv_ = nullptr;  // the first of them, for the floor
 };
 
-void make_table(const Options& options, const std::string& folder) {
-  for (const std::string& system : options.systems) {
+void check_installed(const std::vector<std::string>& systems) {
+  for (const std::string& system : systems) {
     if (!is_installed(system)) {
       fail(fmt::format("{} is not installed: sh scripts/deps.sh bench", system).c_str());
     }
   }
-  // A page without a place for the table is refused now, not after all runs.
-  text_above_table(options.table);
-  const std::vector<TableLine> lines = measure_table(options, folder);
-  write_table(options.table,
-              fmt::format("Medians of {} runs of {:g} s in turns", options.runs, options.seconds),
-              options.systems, lines);
+}
+
+void make_tables(const Options& options, const std::string& folder) {
+  Options of_watches = options;
+  std::erase_if(of_watches.systems,
+                [](const auto& name) { return name != "rkv" && name != "etcd"; });
+  // What is missing is refused now, not after all runs.
+  check_installed(options.rates ? options.systems : of_watches.systems);
+  if (options.watches) check_has_section(options.table, kWatchesSection);
+  if (options.rates) {
+    check_has_section(options.table, kRatesSection);
+    write_section(options.table, kRatesSection, options, measure_table(options, folder));
+  }
+  if (options.watches) {
+    write_section(options.table, kWatchesSection, of_watches, measure_watches(of_watches, folder));
+  }
 }
 
 }  // namespace
@@ -120,7 +131,7 @@ int main(int argc, char** argv) {
   rkv::bench::enter_own_network();
   rkv::posix::raise_descriptor_limit();  // for 1,000 connections; the servers inherit it
   return rkv::bench::run_in_workspace(options.folder, [&options](const std::string& folder) {
-    if (!options.table.empty()) return rkv::bench::make_table(options, folder);
+    if (!options.table.empty()) return rkv::bench::make_tables(options, folder);
     if (options.etcd && !rkv::bench::EtcdStore::installed()) {
       fmt::print("etcd is not installed (sh scripts/deps.sh bench): it is left out\n\n");
     }

@@ -27,9 +27,10 @@ constexpr const char* kUsage = R"(usage: bench_replicated [OPTION...]
                        of this program)
   --rkvd FILE          the program (rkvd in the folder above that of this program)
   --json FILE          write each run there too, as a line of JSON
-  --table PAGE         measure the table of docs/performance.txt and write it into that page. Only
-                       --seconds, --runs, --systems, --replication, --many-keys, --folder and --rkvd
-                       have an effect on it
+  --table PAGE         measure the tables of docs/performance.txt and write them into that page.
+                       Only --seconds, --runs, --systems, --replication, --sections, --many-keys,
+                       --folder and --rkvd have an effect on them
+  --sections NAME,...  rates,watches: without one of the two tables. The page keeps the other one
   --many-keys N        for its lines about restart and memory, more than 10000 (1000000)
 )";
 
@@ -92,6 +93,14 @@ void set_systems(const std::string& text, Systems* systems) {
   }
 }
 
+void set_sections(const std::string& text, Options* options) {
+  options->rates = options->watches = false;
+  for (const std::string& name : split(text)) {
+    if (name != "rates" && name != "watches") refuse("no such section: " + name);
+    (name == "rates" ? options->rates : options->watches) = true;
+  }
+}
+
 void add_replication(const std::string& text, Systems* systems) {
   for (const std::string& name : split(text)) {
     if (name != "paxos" && name != "2pc" && name != "forward") {
@@ -139,6 +148,9 @@ void set_option(int letter, const std::string& text, Options* options, Systems* 
     case 't':
       options->table = text;
       break;
+    case 'e':
+      set_sections(text, options);
+      break;
     case 'k':
       options->many_keys = positive_list(text).front();
       if (options->many_keys <= kFewKeys) refuse("--many-keys is too small");
@@ -163,6 +175,7 @@ Options parse_options(int argc, char** argv) {
                                  {"rkvd", required_argument, nullptr, 'd'},
                                  {"json", required_argument, nullptr, 'j'},
                                  {"table", required_argument, nullptr, 't'},
+                                 {"sections", required_argument, nullptr, 'e'},
                                  {"many-keys", required_argument, nullptr, 'k'},
                                  {nullptr, 0, nullptr, 0}};
   Options options;
@@ -179,6 +192,13 @@ Options parse_options(int argc, char** argv) {
   if (!systems.names.empty()) options.systems = systems.names;
   if (!systems.replications.empty()) options.replications = systems.replications;
   if (!systems.has("rkv") && options.table.empty()) options.replications.clear();
+  if (options.table.empty() && !(options.rates && options.watches)) {
+    refuse("--sections needs --table");
+  }
+  if (!options.table.empty() && options.watches &&
+      (!systems.has("rkv") || options.replications.front() != "paxos")) {
+    refuse("the section of watches needs rkv with paxos; --sections rates leaves it out");
+  }
   if (optind != argc) refuse("what is " + std::string(argv[optind]) + "?");
   return options;
 }

@@ -31,7 +31,9 @@ struct Options {
   std::string json;    // file; empty: none
   std::string table;   // the page whose table is to be written; empty: none
   std::vector<std::string> systems = {"rkv", "etcd", "zookeeper", "redis"};  // of the table
-  std::size_t many_keys = 1'000'000;                                         // in the table
+  bool rates = true;  // the sections of that page
+  bool watches = true;
+  std::size_t many_keys = 1'000'000;  // in the table
 };
 
 // Ends the bench with its usage if that makes no sense.

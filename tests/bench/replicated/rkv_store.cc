@@ -11,6 +11,7 @@
 #include "../fail.h"
 #include "../loopback.h"
 #include "../workload.h"
+#include "client/client_wire.h"
 #include "client/status_query.h"
 
 namespace rkv::bench {
@@ -19,6 +20,7 @@ namespace {
 constexpr const char* kHost = "127.0.0.1";
 constexpr const char* kClusterId = "0123456789abcdef0123456789abcdef";
 constexpr Duration kStatusTimeout = seconds(1);
+constexpr u_int kPollMs = 5000;  // as in the client library
 
 std::uint64_t draw_client_id() {
   std::random_device device;
@@ -32,10 +34,63 @@ constexpr std::size_t kWordSize = 4;
 constexpr std::size_t kReplyHeadSize = 6 * kWordSize;  // accepted, without a verifier
 constexpr std::uint32_t kSessionXid = 0;
 
-class RkvConnection final : public StoreConnection, private SocketConnection {
+// Calls of KV_PROG over one connection.
+class RpcConnection : private SocketConnection {
+ protected:
+  RpcConnection(Flusher& flusher, std::uint16_t port)
+      : SocketConnection(flusher, connect_to(port)) {}
+
+  template <typename Args>
+  void send_call(std::uint32_t xid, std::uint32_t procedure, bool_t (*encode)(XDR*, Args*),
+                 Args* args) {
+    const std::array<std::uint32_t, 10> head = {
+        xid, CALL, RPC_MSG_VERSION, KV_PROG, KV_V1, procedure, 0, 0, 0, 0};
+    const std::size_t args_size = xdr_sizeof(reinterpret_cast<xdrproc_t>(encode), args);
+    const std::size_t size = head.size() * kWordSize + args_size;
+    std::string& out = output();
+    const std::size_t begin = out.size();
+    out.resize(begin + kMarkSize + size);
+    char* at = out.data() + begin;
+    write_word(at, kLastFragment | static_cast<std::uint32_t>(size));
+    at += kMarkSize;
+    for (const std::uint32_t word : head) {
+      write_word(at, word);
+      at += kWordSize;
+    }
+    XDR xdr;
+    xdrmem_create(&xdr, at, static_cast<u_int>(args_size), XDR_ENCODE);
+    if (encode(&xdr, args) == FALSE) fail("a call of rkv cannot be encoded");
+  }
+
+ private:
+  // `result` has at least its first word, the status.
+  virtual void take_result(std::uint32_t xid, std::string_view result) = 0;
+
+  std::size_t take(std::string_view input) override {
+    std::size_t taken = 0;
+    while (input.size() - taken >= kMarkSize) {
+      const std::size_t size = read_word(input.data() + taken) & ~kLastFragment;
+      if (input.size() - taken - kMarkSize < size) break;
+      take_reply(input.substr(taken + kMarkSize, size));
+      taken += kMarkSize + size;
+    }
+    return taken;
+  }
+
+  void take_reply(std::string_view reply) {
+    constexpr std::size_t kAcceptStatusAt = 5 * kWordSize;
+    if (reply.size() < kReplyHeadSize + kWordSize ||
+        read_word(reply.data() + kAcceptStatusAt) != SUCCESS) {
+      fail("rkvd refuses a call");
+    }
+    take_result(read_word(reply.data()), reply.substr(kReplyHeadSize));
+  }
+};
+
+class RkvConnection final : public StoreConnection, private RpcConnection {
  public:
   RkvConnection(Flusher& flusher, std::uint16_t port, OperationSink& sink)
-      : SocketConnection(flusher, connect_to(port)), sink_(sink) {
+      : RpcConnection(flusher, port), sink_(sink) {
     ask_session();
   }
 
@@ -71,47 +126,7 @@ class RkvConnection final : public StoreConnection, private SocketConnection {
     send_call(static_cast<std::uint32_t>(slot) + 1, procedure, encode, args);
   }
 
-  template <typename Args>
-  void send_call(std::uint32_t xid, std::uint32_t procedure, bool_t (*encode)(XDR*, Args*),
-                 Args* args) {
-    const std::array<std::uint32_t, 10> head = {
-        xid, CALL, RPC_MSG_VERSION, KV_PROG, KV_V1, procedure, 0, 0, 0, 0};
-    const std::size_t args_size = xdr_sizeof(reinterpret_cast<xdrproc_t>(encode), args);
-    const std::size_t size = head.size() * kWordSize + args_size;
-    std::string& out = output();
-    const std::size_t begin = out.size();
-    out.resize(begin + kMarkSize + size);
-    char* at = out.data() + begin;
-    write_word(at, kLastFragment | static_cast<std::uint32_t>(size));
-    at += kMarkSize;
-    for (const std::uint32_t word : head) {
-      write_word(at, word);
-      at += kWordSize;
-    }
-    XDR xdr;
-    xdrmem_create(&xdr, at, static_cast<u_int>(args_size), XDR_ENCODE);
-    if (encode(&xdr, args) == FALSE) fail("a call of rkv cannot be encoded");
-  }
-
-  std::size_t take(std::string_view input) override {
-    std::size_t taken = 0;
-    while (input.size() - taken >= kMarkSize) {
-      const std::size_t size = read_word(input.data() + taken) & ~kLastFragment;
-      if (input.size() - taken - kMarkSize < size) break;
-      take_reply(input.substr(taken + kMarkSize, size));
-      taken += kMarkSize + size;
-    }
-    return taken;
-  }
-
-  void take_reply(std::string_view reply) {
-    constexpr std::size_t kAcceptStatusAt = 5 * kWordSize;
-    if (reply.size() < kReplyHeadSize + kWordSize ||
-        read_word(reply.data() + kAcceptStatusAt) != SUCCESS) {
-      fail("rkvd refuses a call");
-    }
-    const std::uint32_t xid = read_word(reply.data());
-    const std::string_view result = reply.substr(kReplyHeadSize);
+  void take_result(std::uint32_t xid, std::string_view result) override {
     const std::uint32_t status = read_word(result.data());
     if (xid == kSessionXid) return take_session(status, result);
     const std::size_t slot = xid - 1;
@@ -135,6 +150,81 @@ class RkvConnection final : public StoreConnection, private SocketConnection {
   std::uint64_t next_sequence_ = 0;
   bool has_session_ = false;
   std::vector<bool> is_get_;  // by slot: the procedure of the call under way
+};
+
+// Each watcher is a long poll, which is made again when it is answered. Its xid is its index.
+class RkvWatchConnection final : public WatchConnection, private RpcConnection {
+ public:
+  RkvWatchConnection(Flusher& flusher, std::uint16_t port, const std::vector<std::string>& keys,
+                     EventSink& sink)
+      : RpcConnection(flusher, port), sink_(sink) {
+    for (const std::string& key : keys) watchers_.push_back({key, 0});
+    ask_for_present(kFirstRevisionXid);
+  }
+
+  bool is_watching() const override { return is_watching_; }
+
+ private:
+  static constexpr std::uint32_t kFirstRevisionXid = 0xffffffff;
+  // This call follows the first polls. So the replica has them all when it answers.
+  static constexpr std::uint32_t kAfterPollsXid = 0xfffffffe;
+
+  struct Watcher {
+    std::string key;
+    std::uint64_t from = 0;
+  };
+
+  void ask_for_present(std::uint32_t xid) {
+    kv_watch_args args{};
+    send_call(xid, WATCH, xdr_kv_watch_args, &args);
+  }
+
+  void poll(std::uint32_t xid) {
+    Watcher& watcher = watchers_.at(xid);
+    kv_watch_args args{};
+    args.first = {static_cast<u_int>(watcher.key.size()), watcher.key.data()};
+    args.one_key = TRUE;
+    args.from = watcher.from;
+    args.wait_ms = kPollMs;
+    send_call(xid, WATCH, xdr_kv_watch_args, &args);
+  }
+
+  void take_result(std::uint32_t xid, std::string_view bytes) override {
+    const client::EventsOutcome outcome = decode(bytes);
+    if (outcome.status.code() == StatusCode::kUnavailable) {
+      return xid < kAfterPollsXid ? poll(xid) : ask_for_present(xid);
+    }
+    if (!outcome.status.ok()) fail(("a watch fails: " + outcome.status.reason()).c_str());
+    if (xid == kFirstRevisionXid) {
+      for (std::uint32_t i = 0; i < watchers_.size(); ++i) {
+        watchers_[i].from = outcome.next;
+        poll(i);
+      }
+      ask_for_present(kAfterPollsXid);
+    } else if (xid == kAfterPollsXid) {
+      is_watching_ = true;
+    } else {
+      if (!outcome.events.empty()) sink_.events_came();
+      watchers_.at(xid).from = outcome.next;
+      poll(xid);
+    }
+  }
+
+  static client::EventsOutcome decode(std::string_view bytes) {
+    XDR xdr;
+    xdrmem_create(&xdr, const_cast<char*>(bytes.data()), static_cast<u_int>(bytes.size()),
+                  XDR_DECODE);
+    kv_watch_result result{};
+    if (xdr_kv_watch_result(&xdr, &result) == FALSE) fail("an answer of rkvd cannot be decoded");
+    client::EventsOutcome outcome = client::outcome_of(result, kHost);
+    xdr.x_op = XDR_FREE;
+    xdr_kv_watch_result(&xdr, &result);
+    return outcome;
+  }
+
+  EventSink& sink_;
+  std::vector<Watcher> watchers_;
+  bool is_watching_ = false;
 };
 
 }  // namespace
@@ -162,6 +252,12 @@ RkvStore::RkvStore(const std::string& rkvd, const std::string& replication,
 std::unique_ptr<StoreConnection> RkvStore::connect(Flusher& flusher, std::size_t replica,
                                                    OperationSink& sink) {
   return std::make_unique<RkvConnection>(flusher, ports_[replica], sink);
+}
+
+std::unique_ptr<WatchConnection> RkvStore::watch(Flusher& flusher, std::size_t replica,
+                                                 const std::vector<std::string>& keys,
+                                                 EventSink& sink) {
+  return std::make_unique<RkvWatchConnection>(flusher, ports_[replica], keys, sink);
 }
 
 // All replicas are up and follow the same one. Where all are alike (2pc, forward) the first one

@@ -21,6 +21,9 @@ class RkvStore final : public Store {
   const char* name() const override { return replication_.c_str(); }
   std::unique_ptr<StoreConnection> connect(Flusher& flusher, std::size_t replica,
                                            OperationSink& sink) override;
+  std::unique_ptr<WatchConnection> watch(Flusher& flusher, std::size_t replica,
+                                         const std::vector<std::string>& keys,
+                                         EventSink& sink) override;
 
   std::uint16_t port(std::size_t replica) const override { return ports_[replica]; }
 

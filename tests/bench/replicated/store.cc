@@ -28,6 +28,11 @@ std::size_t Store::leader() {
   fail("a cluster has no leader");
 }
 
+std::unique_ptr<WatchConnection> Store::watch(Flusher&, std::size_t,
+                                              const std::vector<std::string>&, EventSink&) {
+  fail("the bench has no watchers for this system");
+}
+
 double Store::cpu_seconds() const {
   double sum = 0;
   for (const auto& server : servers_) sum += server->cpu_seconds();

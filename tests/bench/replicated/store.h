@@ -37,6 +37,24 @@ class StoreConnection {
   virtual void get(std::size_t slot, std::string_view key) = 0;
 };
 
+// Told of the changes of watched keys.
+class EventSink {
+ public:
+  // One or more events of one watcher have arrived.
+  virtual void events_came() = 0;
+
+ protected:
+  ~EventSink() = default;
+};
+
+// A connection to one replica with some watchers, of one key each. For the loop's thread.
+class WatchConnection {
+ public:
+  virtual ~WatchConnection() = default;
+  // The replica has all watchers: each later change of their keys is an event.
+  virtual bool is_watching() const = 0;
+};
+
 // A cluster of one of the systems that are compared, on this machine: it runs when it has been
 // made, and has a leader soon after. Ended with this object.
 class Store {
@@ -53,6 +71,10 @@ class Store {
   // `flusher` and `sink` must outlive the connection. The replica must take connections.
   virtual std::unique_ptr<StoreConnection> connect(Flusher& flusher, std::size_t replica,
                                                    OperationSink& sink) = 0;
+  // The same, with a watcher for each key. Ends the bench unless the system is rkv or etcd.
+  virtual std::unique_ptr<WatchConnection> watch(Flusher& flusher, std::size_t replica,
+                                                 const std::vector<std::string>& keys,
+                                                 EventSink& sink);
   // Whether a connection can have only one write under way.
   virtual bool waits_for_writes() const { return false; }
   // The port at which a replica takes clients.

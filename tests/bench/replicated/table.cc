@@ -2,7 +2,6 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <array>
 #include <map>
 #include <memory>
@@ -14,6 +13,23 @@
 
 namespace rkv::bench {
 namespace {
+
+constexpr const char* kPreface =
+    R"(`make bench` writes this section. Each system has three replicas; they and the load share one
+machine. The figures are operations per second, unless a line names another unit. The last columns
+say how many times as good rkv is as each other system. There are 10,000 keys of 16 bytes, values of
+128 bytes, and 30 connections, spread over all replicas, unless a line says otherwise.
+
+    etcd         its defaults: synced before a write is acknowledged
+    zookeeper    its defaults, synced too; a read is a sync and a get
+    redis        appendfsync always; each write waits for one replica (WAIT), on a connection of its
+                 own; reads ask the primary. Nothing elects a new primary
+    restart      from the start of a process that was killed to its first linearizable read, while
+                 the two others run; of Redis the primary. Many writes came before
+    / 30         the part of the rate on 30 connections that is left on 1,000, with 1,000 operations
+                 in flight on both
+
+)";
 
 constexpr std::size_t kReplicas = 3;
 constexpr std::size_t kConnections = 30;
@@ -49,11 +65,6 @@ constexpr std::array kRows = {
     Row{"writes of 1 KiB, 64 in flight", Figure::kRate, kWrites, 64, 1024},
     Row{"writes of 16 KiB, 64 in flight", Figure::kRate, kWrites, 64, 16 * 1024},
 };
-
-double median(std::vector<double> values) {
-  std::sort(values.begin(), values.end());
-  return values[values.size() / 2];
-}
 
 // The clusters of all systems. They run at the same time and take turns, run by run.
 class Clusters {
@@ -164,6 +175,8 @@ class Growth {
 };
 
 }  // namespace
+
+const Section kRatesSection = {"Beside etcd, ZooKeeper and Redis", kPreface};
 
 std::vector<TableLine> measure_table(const Options& options, const std::string& folder) {
   std::vector<TableLine> lines;

@@ -2,34 +2,18 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <cmath>
 #include <fstream>
+#include <sstream>
 #include <thread>
+#include <utility>
 
 #include "../fail.h"
 #include "base/version.h"
 
 namespace rkv::bench {
 namespace {
-
-constexpr const char* kHeading = "Beside etcd, ZooKeeper and Redis";
-constexpr const char* kPreface = R"(--------------------------------
-
-`make bench` writes this section. Each system has three replicas; they and the load share one
-machine. The figures are operations per second, unless a line names another unit. The last columns
-say how many times as good rkv is as each other system. There are 10,000 keys of 16 bytes, values of
-128 bytes, and 30 connections, spread over all replicas, unless a line says otherwise.
-
-    etcd         its defaults: synced before a write is acknowledged
-    zookeeper    its defaults, synced too; a read is a sync and a get
-    redis        appendfsync always; each write waits for one replica (WAIT), on a connection of its
-                 own; reads ask the primary. Nothing elects a new primary
-    restart      from the start of a process that was killed to its first linearizable read, while
-                 the two others run; of Redis the primary. Many writes came before
-    / 30         the part of the rate on 30 connections that is left on 1,000, with 1,000 operations
-                 in flight on both
-
-)";
 
 std::string number(double value) {
   return value >= 100 ? grouped(static_cast<std::size_t>(std::llround(value)))
@@ -44,7 +28,31 @@ std::string processor_name() {
   return "an unknown processor";
 }
 
+std::string underlined(const std::string& heading) {
+  return heading + '\n' + std::string(heading.size(), '-') + '\n';
+}
+
+// The text of a page above a section, and from the empty line before the next heading on.
+std::pair<std::string, std::string> text_around(const std::string& page, const Section& section) {
+  std::ostringstream content;
+  content << std::ifstream(page).rdbuf();
+  const std::string text = content.str();
+  const std::string heading = underlined(section.heading);
+  const std::size_t begin = text.find(heading);
+  if (begin == std::string::npos) {
+    fail(fmt::format("{} has no heading \"{}\" for a table", page, section.heading).c_str());
+  }
+  const std::size_t next = text.find("\n---", begin + heading.size());
+  return {text.substr(0, begin),
+          next == std::string::npos ? "" : text.substr(text.rfind("\n\n", next) + 1)};
+}
+
 }  // namespace
+
+double median(std::vector<double> values) {
+  std::sort(values.begin(), values.end());
+  return values[values.size() / 2];
+}
 
 std::string grouped(std::size_t number) {
   std::string digits = std::to_string(number);
@@ -84,24 +92,21 @@ std::string table_row(const TableLine& line, const std::vector<std::string>& sys
   return row + "\n";
 }
 
-std::string text_above_table(const std::string& page) {
-  std::ifstream file(page);
-  std::string above;
-  for (std::string line; std::getline(file, line);) {
-    if (line == kHeading) return above;
-    above += line + '\n';
-  }
-  fail(fmt::format("{} has no line \"{}\", where the table begins", page, kHeading).c_str());
+void check_has_section(const std::string& page, const Section& section) {
+  text_around(page, section);
 }
 
-void write_table(const std::string& page, const std::string& how,
-                 const std::vector<std::string>& systems, const std::vector<TableLine>& lines) {
-  std::string text = text_above_table(page) + kHeading + '\n' + kPreface + table_head(systems);
-  for (const TableLine& line : lines) text += table_row(line, systems);
-  text += fmt::format("\n{}; rkv {}, {} cores of {}.\n", how, kSoftwareVersion,
+void write_section(const std::string& page, const Section& section, const Options& options,
+                   const std::vector<TableLine>& lines) {
+  const auto [above, below] = text_around(page, section);
+  std::string text = above + underlined(section.heading) + '\n' + section.preface;
+  text += table_head(options.systems);
+  for (const TableLine& line : lines) text += table_row(line, options.systems);
+  text += fmt::format("\nMedians of {} runs of {:g} s in turns; rkv {}, {} cores of {}.\n",
+                      options.runs, options.seconds, kSoftwareVersion,
                       std::thread::hardware_concurrency(), processor_name());
   std::ofstream file(page);
-  file << text;
+  file << text << below;
   if (!file.flush()) fail_errno("cannot write the page");
 }
 

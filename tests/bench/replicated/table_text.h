@@ -5,14 +5,25 @@
 #include <string>
 #include <vector>
 
+#include "options.h"
+
 namespace rkv::bench {
 
-// A line of the table in docs/performance.txt.
+// A section of docs/performance.txt that the bench writes.
+struct Section {
+  const char* heading;
+  const char* preface;  // the text above its table
+};
+
+// A line of a table in docs/performance.txt.
 struct TableLine {
   std::string name;
   bool is_more_better = true;
   std::map<std::string, double> figures;  // by system; one that has none is missing
 };
+
+// There is at least one value.
+double median(std::vector<double> values);
 
 // "1,000,000".
 std::string grouped(std::size_t number);
@@ -21,11 +32,11 @@ std::string grouped(std::size_t number);
 std::string table_head(const std::vector<std::string>& systems);
 std::string table_row(const TableLine& line, const std::vector<std::string>& systems);
 
-// The text of a page up to the heading of the table. Ends the bench if there is no such heading.
-std::string text_above_table(const std::string& page);
+// Ends the bench if the page lacks the heading of the section.
+void check_has_section(const std::string& page, const Section& section);
 
-// Replaces everything from that heading on. `how`: how often and how long each figure was measured.
-void write_table(const std::string& page, const std::string& how,
-                 const std::vector<std::string>& systems, const std::vector<TableLine>& lines);
+// Replaces the text from that heading to the next one. `options` say how the lines were measured.
+void write_section(const std::string& page, const Section& section, const Options& options,
+                   const std::vector<TableLine>& lines);
 
 }  // namespace rkv::bench
