@@ -66,7 +66,8 @@ $(OTHER_TEST_OBJECTS): | $(BUILD)/tests.h.gch $(TEST_HEADERS)
 	$(COMPILE)
 $(OTHER_TEST_OBJECTS): $(BUILD)/tests.h tests/unit/compact_cppunit.h
 # With -O1 the simulator compiles in two thirds of the time, and runs 1.5 % more instructions.
-$(SIM_OBJECTS): FLAGS := $(if $(filter -O2,$(CXXFLAGS)),-O1)
+# GCC 14 then does without the precompiled header.
+$(SIM_OBJECTS): FLAGS := $(if $(filter -O2,$(CXXFLAGS)),-O1 -Wno-invalid-pch)
 $(SIM_OBJECTS): | $(BUILD)/src.h.gch $(TEST_HEADERS)
 	$(COMPILE)
 $(SIM_OBJECTS): $(BUILD)/src.h

@@ -36,7 +36,7 @@ client=$repository/tests/system/library_client.cc
 compile g++ -std=c++17 "${strict[@]}" -o library_client "$client" "${flags[@]}"
 read -ra static < <(pkg-config --cflags --libs --static librkv)
 compile g++ -std=c++20 -o static_client "$client" "${static[@]/#-lrkv/$prefix/lib/librkv.a}"
-for name in features process; do
+for name in features process coordination; do
   compile g++ -std=c++17 "${strict[@]}" -o "$name" "${client/_client/_$name}" "${flags[@]}"
 done
 cp "$examples/hello.c" "$prefix/include/rpcsvc/kv.x" .
@@ -54,6 +54,9 @@ servers=$(IFS=,; echo "${address_of_replica[*]:1}")
 expect_status 0 ./library_client "$servers"
 "$RKV" -s "$servers" del --all >/dev/null || fail 'the keys cannot be removed'
 expect_status 0 ./features "$servers" replicas.conf
+
+step 'watchers, leases and locks'
+expect_status 0 ./coordination "$servers"
 
 step 'a program forks, and runs out of descriptors and of memory'
 sanitized || expect_status 0 ./process "$servers"   # a sanitizer has an allocator of its own

@@ -1,7 +1,7 @@
 #!/bin/bash
 # A released cluster is upgraded replica by replica under load: paxos loses no operation, and 2pc
 # refuses writes meanwhile but applies none partly. Clients of both versions use it all the time.
-# One replica goes back to the release first.
+# One replica goes back to the release first. Leases are refused until the last one is upgraded.
 # The released programs are built from the history of the repository (make check does it).
 # timeout: 400
 # shellcheck disable=SC2154 # variables of lib.sh
@@ -40,6 +40,28 @@ cluster_has_own_features() {   # id
   read_features "$1" && [[ $features =~ ^[1-9][0-9]*$ && $cluster_features == "$features" ]]
 }
 
+# Replica 1 is upgraded, and replica 3 is not.
+expect_no_leases_yet() {
+  expect_status 3 rkv_at 1 --timeout "$deadline" lease grant 600
+  expect_match 'the reason' "$error" 'needs all members, with version 0.2.0 or later; .*replica [23]'
+  expect_status 3 rkv_at 3 put --ttl 600 leased x
+  expect_match 'the reason' "$error" 'runs an older version'
+  expect_status 0 rkv_at 3 -w json get probe
+  expect_status 0 rkv_at 1 --timeout "$deadline" watch probe --initial --count 1
+}
+
+# The released rkv reads a key with a lease, but the released rkvd can be no member any more.
+expect_leases() {
+  expect_status 0 rkv_at 2 --timeout "$deadline" put --ttl 600 leased x
+  expect_equal 'get of the released rkv' "$("$old_rkv" -s "$servers" get leased)" x
+  kill_replicas 3
+  ! timeout "$deadline" "$old_rkvd" --data-dir replicas/3/data --replicas replicas.conf --id 3 \
+    >refusal.log 2>&1 || fail 'the released rkvd has served'
+  expect_match 'its refusal' "$(<refusal.log)" 'identity cannot be read by this version'
+  launch 3
+  wait_for_cluster
+}
+
 # Replaces the released rkvd by the present one, at one replica after another. The cluster has no
 # features until the last one has them.
 upgrade_all() {
@@ -52,6 +74,7 @@ upgrade_all() {
         fail "replica $upgraded names no features: $(statuses --all)"
       expect_equal "cluster_features at replica $upgraded of a mixed cluster" "$cluster_features" 0
     done
+    [[ $replication != paxos ]] || expect_no_leases_yet
   done
   for id in $(all_ids); do
     wait_until "$deadline" cluster_has_own_features "$id" ||
@@ -72,6 +95,7 @@ for replication in paxos 2pc; do
   restart_with 1 "$present_rkvd"
   restart_with 1 "$old_rkvd"
   upgrade_all
+  [[ $replication != paxos ]] || expect_leases
   kill -TERM "$counters" || fail "the counters have ended by themselves: $(<counters.log)"
   wait_for_end "$counters"
   ((ended_with == 0)) || fail "the counters ended with status $ended_with: $(<counters.log)"

@@ -188,7 +188,11 @@ Result<std::optional<LoadChoice>> choose_load_form(std::string_view name,
     if (Status status = check_other_formats(beginning); !status.ok()) return status;
   }
   if (is_all && beginning.find_first_not_of(" \t\r\n") == beginning.npos) {
-    return chosen(rules.header ? ChosenForm::kCsv : ChosenForm::kLines);
+    // Blanks can be a key only in lines with tabs. The form of .env files skips them.
+    const bool has_lines =
+        rules.format == LoadFormat::kNotGiven || rules.format == LoadFormat::kTsv;
+    if (rules.header) return chosen(ChosenForm::kCsv);
+    return chosen(has_lines ? ChosenForm::kLines : ChosenForm::kEnv);
   }
   if (rules.format != LoadFormat::kNotGiven) return chosen(form_of(rules.format, line, rules));
 

@@ -23,8 +23,8 @@ constexpr double kDurationMax = 604800;  // seconds
 constexpr std::size_t kReplicasFileSizeMax = 64 * 1024;
 
 Status must_be(const GivenOption& given, std::string_view what) {
-  return Status::invalid(
-      fmt::format("{} is {}, but must be {}", given.shown, printable(given.value), what));
+  return Status::invalid(fmt::format("{} is {}, but must be {}", given.shown,
+                                     given.value.empty() ? "empty" : printable(given.value), what));
 }
 
 Status take_seconds(const GivenOption& given, double max, Duration* duration) {

@@ -28,13 +28,20 @@ class ScriptedManagerFixture : public CppUnit::TestFixture {
   void start(const Manager::Limits& limits, bool has_total_order = true) {
     manager_.reset();
     store_ = std::make_unique<kv::MemoryStore>();
-    auto protocol = std::make_unique<ScriptedProtocol>(has_total_order);
-    protocol_ = protocol.get();
     limits_ = limits;
     position_ = 0;
-    manager_ = std::make_unique<Manager>(std::move(protocol),
-                                         Manager::Environment{*store_, transport_, &log_, kSelf, 1},
-                                         limits, now_, [this] { ++turns_wanted_; });
+    restart(has_total_order);
+  }
+  // A new manager on the same store.
+  void restart(bool has_total_order = true) {
+    manager_.reset();
+    auto protocol = std::make_unique<ScriptedProtocol>(has_total_order);
+    protocol_ = protocol.get();
+    Manager::Environment environment{*store_, transport_, &log_, kSelf, 1};
+    environment.lease_times = {lease_times_,
+                               [this](std::string bytes) { lease_times_ = std::move(bytes); }};
+    manager_ = std::make_unique<Manager>(std::move(protocol), environment, limits_, now_,
+                                         [this] { ++turns_wanted_; });
     turn();
   }
   void turn() { manager_->turn(now_); }
@@ -44,9 +51,11 @@ class ScriptedManagerFixture : public CppUnit::TestFixture {
     turn();
   }
   void apply(const std::string& key, const std::string& value) {
-    const kv::Command put{kv::Command::Kind::kPut, {}, key, value};
+    apply({kv::Command::Kind::kPut, {}, key, value});
+  }
+  void apply(const kv::Command& command) {
     protocol_->next.emplace_back(protocol::Apply{
-        ++position_, std::make_shared<const std::string>(kv::encode_command(put)), 0});
+        ++position_, std::make_shared<const std::string>(kv::encode_command(command)), 0});
     wake();
   }
   // Allows the last read that the protocol was asked about; all before it must be done with.
@@ -63,6 +72,7 @@ class ScriptedManagerFixture : public CppUnit::TestFixture {
   std::unique_ptr<Manager> manager_;
   ScriptedProtocol* protocol_ = nullptr;
   Position position_ = 0;
+  std::string lease_times_;
   int turns_wanted_ = 0;  // how often the manager said so
 };
 
