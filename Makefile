@@ -1,4 +1,5 @@
 # rkv: `make` builds build/rkvd and build/rkv.
+#   make etcd             build/rkv-etcd, after sh scripts/deps.sh build etcd
 #   make check            the include rules and all tests; warnings are errors
 #   make lint             the format, scripts, and all warnings and clang-tidy for the sources that
 #                         have changed (tests/lint.py). ONLY="src/rkv src/net" checks these paths;
@@ -104,7 +105,10 @@ COMPILE_UNIT = $(COMPILE_CXX) $(FLAGS) -include $(HEADER) -MD -MP
 
 # All sources but those with a main() are in build/src.a, of which the programs take what they need.
 LIBRARY_SOURCES := $(sort $(wildcard src/*/*.cc src/*/*/*.cc))
-LIBRARY_SOURCES := $(filter-out src/rkvd/main.cc src/rkv/main.cc,$(LIBRARY_SOURCES))
+LIBRARY_SOURCES := $(filter-out src/%/main.cc,$(LIBRARY_SOURCES))
+# Only rkv-etcd needs protobuf and nghttp2, so its sources stay out of that archive.
+ETCD_SOURCES := $(filter src/etcd/% src/http/%,$(LIBRARY_SOURCES))
+LIBRARY_SOURCES := $(filter-out $(ETCD_SOURCES),$(LIBRARY_SOURCES))
 STUBS := $(GEN)/kv_xdr.c $(GEN)/kv_svc.c $(GEN)/kv_clnt.c
 SOURCE_OBJECTS := $(call objects,$(LIBRARY_SOURCES))
 LIBRARY_OBJECTS := $(SOURCE_OBJECTS) $(STUBS:%.c=%.o)
@@ -119,7 +123,7 @@ SAY = :
 endif
 
 .DEFAULT_GOAL := all
-.PHONY: all check headers lint format install clean help include-rules FORCE
+.PHONY: all etcd check headers lint format install clean help include-rules FORCE
 .DELETE_ON_ERROR:
 # Rules of one kind for several files name the files: what is met in pattern rules only is
 # "intermediate" to make, which removes it and does not miss it.
@@ -140,17 +144,38 @@ $(BUILD)/rkv: $(filter %/rkv/main.o,$(MAINS)) $(BUILD)/src.a
 	$(call SAY,link)
 	$(LINK) -o $@ $^ $(LIBS) -ledit
 
+ETCD_OWN_OBJECTS := $(call objects,$(ETCD_SOURCES))
+ETCD_MAIN := $(call objects,src/etcd/main.cc)
+ETCD_OBJECTS := $(ETCD_OWN_OBJECTS) $(GEN)/etcd.pb.o
+ETCD_LIBS := -lprotobuf -lnghttp2
+etcd: $(BUILD)/rkv-etcd $(BUILD)/rkv-etcd.8
+$(BUILD)/rkv-etcd: $(ETCD_MAIN) $(ETCD_OBJECTS) $(BUILD)/src.a
+	$(call SAY,link)
+	$(LINK) -Wl,--as-needed -o $@ $^ $(LIBS) $(ETCD_LIBS) $(ALLOCATOR)
+$(ETCD_OWN_OBJECTS) $(ETCD_MAIN): | $(BUILD)/src.h.gch $(GEN)/etcd.pb.h
+	$(COMPILE)
+$(ETCD_OWN_OBJECTS) $(ETCD_MAIN): $(BUILD)/src.h
+$(GEN)/etcd.pb.h $(GEN)/etcd.pb.cc &: src/etcd/etcd.proto | $(BUILD)/packages
+	@mkdir -p $(GEN)
+	@command -v protoc >/dev/null || { echo 'make: protoc is missing;' \
+	  'on Debian, this installs what rkv-etcd needs: sh scripts/deps.sh etcd' >&2; exit 1; }
+	protoc -Isrc/etcd --cpp_out=$(GEN) $<
+# What protoc makes is compiled as it comes.
+$(GEN)/etcd.pb.o: $(GEN)/etcd.pb.cc $(BUILD)/src.h
+	$(call SAY,C++)
+	$(COMPILE_CXX) -w -c -o $@ $<
+
 # Its commands and options are those of the program.
 $(BUILD)/rkv.1: docs/rkv.1.in $(BUILD)/rkv
 	$(call SAY,man)
 	$(BUILD)/rkv help man >$@.tables
 	sed -e '/^@COMMANDS AND OPTIONS@$$/{r $@.tables' -e 'd}' $< >$@
 
-# Its options are those of rkvd --help.
-$(BUILD)/rkvd.8: docs/rkvd.8 scripts/help_to_man.awk $(BUILD)/rkvd
+# Their options are those of --help.
+$(BUILD)/rkvd.8 $(BUILD)/rkv-etcd.8: $(BUILD)/%.8: docs/%.8 scripts/help_to_man.awk $(BUILD)/%
 	$(call SAY,man)
-	$(BUILD)/rkvd --help | awk -f scripts/help_to_man.awk >$@.options
-	sed '/^\.\\" the options of rkvd --help$$/r $@.options' docs/rkvd.8 >$@
+	$(BUILD)/$* --help | awk -f scripts/help_to_man.awk >$@.options
+	sed '/^\.\\" the options of $* --help$$/r $@.options' $< >$@
 	rm $@.options
 
 # The man pages of scripts are what --help prints.
@@ -182,7 +207,7 @@ $(BUILD)/failpoints/rkvd: $(FAILPOINT_MAIN) $(BUILD)/src.a
 # files themselves do not tell that.
 $(BUILD)/sources: FORCE
 	@mkdir -p $(@D)
-	@printf '%s\n' 'UNITY=$(UNITY)' $(LIBRARY_SOURCES) $(TEST_SOURCES) >$@.now
+	@printf '%s\n' 'UNITY=$(UNITY)' $(LIBRARY_SOURCES) $(ETCD_SOURCES) $(TEST_SOURCES) >$@.now
 	@if cmp -s $@.now $@; then rm $@.now; else mv $@.now $@; fi
 
 # -MD, not -MMD: what rpcgen makes is among the system's headers, and changes.
@@ -260,13 +285,13 @@ include tests/tests.mk
 TIMEOUT_FACTOR ?= $(if $(SAN),4,1)
 # After `make headers`, make starts the long jobs in this order. So no core is idle at the end.
 UNITS_BY_SIZE := src/daemon tests/programs tests/core tests/simulator src/common src/protocols \
-                 src/rkv src/kv src/posix
+                 src/etcd src/rkv src/kv src/posix
 headers: $(BUILD)/src.h.gch $(BUILD)/tests.h.gch $(TEST_HEADERS)
 check: $(RELEASED_PROGRAMS) $(if $(UNITY),$(UNITS_BY_SIZE:%=$(BUILD)/unity/%.o)) \
-       all $(CHECK_PROGRAMS)
+       all etcd $(CHECK_PROGRAMS)
 	BUILD=$(BUILD) TIMEOUT_FACTOR=$(TIMEOUT_FACTOR) RELEASED=$(RELEASED) python3 tests/run.py
 
-lint: $(TEST_HEADERS)
+lint: $(TEST_HEADERS) $(GEN)/etcd.pb.h
 	CXX='$(CXX)' CLANG_FORMAT='$(CLANG_FORMAT)' CLANG_TIDY='$(CLANG_TIDY)' \
 	  python3 -B tests/lint.py $(RECORD) --only='$(ONLY)' --generated=$(GEN) \
 	  --includes='$(INCLUDE) -isystem src/librkv' --warnings='$(WARNINGS) -pthread' \

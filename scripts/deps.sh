@@ -1,6 +1,7 @@
 #!/bin/sh
 # Installs the Debian packages that are missing for what is asked:
 #   build   to compile rkvd and rkv          check   to run the tests
+#   etcd    also to compile rkv-etcd
 #   lint    to run make lint                 fuzz    to run make fuzz
 #   bench   what make bench compares with    deb     to run make deb
 #   check-packages, check-containers         to run the targets of make with these names
@@ -12,13 +13,14 @@ set -eu
 build_packages='g++ gcc cpp make libc6-dev libtirpc-dev rpcsvc-proto libboost-program-options-dev
   librocksdb-dev libspdlog-dev libfmt-dev nlohmann-json3-dev libxxhash-dev libedit-dev
   libjemalloc-dev robin-map-dev zlib1g-dev libzstd-dev libhiredis-dev libabsl-dev libcsv-dev'
+etcd_packages='libnghttp2-dev libprotobuf-dev protobuf-compiler'
 # Tests run an rpcbind and an sshd of their own, where nothing else sees them.
 check_packages='libcppunit-dev pkg-config rpcbind strace python3 tshark openssh-client
-  openssh-server iproute2 patch e2fsprogs mount zsh fish redis-server'
+  openssh-server iproute2 patch e2fsprogs mount zsh fish redis-server etcd-server etcd-client'
 lint_packages='clang-format clang-tidy git liburing-dev python3 shellcheck flake8 mypy'
 fuzz_packages='clang libclang-rt-dev'
 bench_packages='etcd-server libzookeeper-java default-jre-headless redis-server liburing-dev'
-deb_packages='debhelper build-essential'
+deb_packages="debhelper build-essential $etcd_packages"
 bare_hosts_packages="$deb_packages mmdebstrap iproute2 procps"
 check_packages_packages="$bare_hosts_packages lintian systemd-container"
 check_containers_packages="$bare_hosts_packages docker.io docker-compose"
@@ -38,14 +40,17 @@ wanted=
 for set_name; do
   case $set_name in
     build) wanted="$wanted $build_packages" ;;
-    check) wanted="$wanted $check_packages" ;;
-    lint) wanted="$wanted $lint_packages" ;;
-    fuzz) wanted="$wanted $fuzz_packages" ;;
-    bench) wanted="$wanted $bench_packages" ;;
+    etcd) wanted="$wanted $etcd_packages" ;;
+    check) wanted="$wanted $etcd_packages $check_packages" ;;
+    lint) wanted="$wanted $etcd_packages $lint_packages" ;;
+    fuzz) wanted="$wanted $etcd_packages $fuzz_packages" ;;
+    bench) wanted="$wanted $etcd_packages $bench_packages" ;;
     deb) wanted="$wanted $deb_packages" ;;
     check-packages) wanted="$wanted $check_packages_packages" ;;
     check-containers) wanted="$wanted $check_containers_packages" ;;
-    all) wanted="$wanted $build_packages $check_packages $lint_packages $fuzz_packages" ;;
+    all)
+      wanted="$wanted $build_packages $etcd_packages $check_packages $lint_packages $fuzz_packages"
+      ;;
     -h | --help) sed -n '2,/^set/s/^# \{0,1\}//p' "$0"; exit 0 ;;
     *) fail "no such set of packages: $set_name; sh scripts/deps.sh --help lists them" 2 ;;
   esac

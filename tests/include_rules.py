@@ -38,6 +38,8 @@ HOUSE = {
     'posix': 'env',
     'rkvd': 'service redis',
     'rkv': 'client posix',
+    'http': 'base',
+    'etcd': 'client posix http',
 }
 
 # These know no operating system, no time, no chance and no threads.

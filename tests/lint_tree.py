@@ -8,7 +8,8 @@ import subprocess
 
 INCLUDE = re.compile(rb'^[ \t]*#[ \t]*include[ \t]*[<"]([^>"]+)[>"]', re.MULTILINE)
 # Headers that are made, and of what.
-GENERATED = {'kv.h': 'kv.x', 'kv_types.inc': 'kv.x', 'ledger.h': 'tests/unit/rpc/ledger.x'}
+GENERATED = {'kv.h': 'kv.x', 'kv_types.inc': 'kv.x', 'ledger.h': 'tests/unit/rpc/ledger.x',
+             'etcd.pb.h': 'src/etcd/etcd.proto'}
 # The sources of these folders are compiled with a header that they do not name.
 SUITES = ('tests/unit/', 'tests/contract/')
 SUITE_HEADER = 'tests/unit/compact_cppunit.h'
@@ -83,7 +84,7 @@ class Commit(Tree):
         super().__init__()
         names = git('ls-tree', '-r', '-z', '--name-only', commit).decode().split('\0')
         wanted = [name for name in names
-                  if name.endswith(('.h', '.cc', '.x', '.inc', '.clang-tidy'))]
+                  if name.endswith(('.h', '.cc', '.x', '.proto', '.inc', '.clang-tidy'))]
         asked = ''.join(f'{commit}:{name}\n' for name in wanted).encode()
         answer, at = git('cat-file', '--batch', input=asked), 0
         self.contents = {}

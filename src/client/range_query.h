@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 
+#include "base/ids.h"
 #include "kv/range.h"
 
 namespace rkv::client {

@@ -212,8 +212,8 @@ ScanPage UndoLog::scan(const Scan& scan, NextEntry next) const {
   auto old = replaced.begin();
   for (bool goes_on = true; goes_on && (present != nullptr || old != replaced.end());) {
     const bool is_old_first =
-        old != replaced.end() &&
-        (present == nullptr ||
+        present == nullptr ||
+        (old != replaced.end() &&
          (scan.reverse ? (*old)->key() >= present->key : (*old)->key() <= present->key));
     if (is_old_first) {
       goes_on = page.add((*old++)->before());

@@ -52,6 +52,7 @@ void check_compares(librkv::Client& client) {
 
 void check_batches(librkv::Client& client) {
   std::vector<Step> writes;
+  writes.reserve(12'000);
   for (int i = 0; i < 12'000; ++i) writes.push_back(Step::put("b/" + std::to_string(i), "v"));
   for (const char* letter : {"a", "b", "c", "d"}) writes.push_back(Step::append("order", letter));
   writes.push_back(Step::del("missing"));

@@ -1,0 +1,66 @@
+#pragma once
+
+#include <cstddef>
+#include <memory>
+
+#include "base/time.h"
+#include "etcd/errors.h"
+#include "etcd/methods.h"
+
+namespace rkv::etcd {
+
+// What the transports and the service know of each other. For the loop's thread.
+
+constexpr std::size_t kMessageSizeMax = std::size_t{2} << 20;  // bytes of a request
+
+// One call of a client, over gRPC or JSON. It may be kept after its end, and then does nothing. No
+// function of it calls back into the service.
+class Call {
+ public:
+  // A stream has room while fewer bytes of it wait for the client.
+  static constexpr std::size_t kUnreadMax = 256 * 1024;
+
+  virtual ~Call() = default;
+
+  // False after end(), and when the client has gone.
+  virtual bool is_open() const = 0;
+  // If not, Stream::on_room() follows when it has.
+  virtual bool has_room() const = 0;
+  virtual void send(const Message& message) = 0;
+  virtual void end(const Error& error) = 0;
+
+  void answer(const Message& message) {
+    send(message);
+    end({});
+  }
+
+  TimePoint deadline = kNever;  // of the client
+  bool needs_leader = false;    // a stream is to end while the cluster has no leader
+  bool is_json = false;
+};
+using CallPointer = std::shared_ptr<Call>;
+
+// The service's side of a call with many messages. The call owns it.
+class Stream {
+ public:
+  virtual ~Stream() = default;
+
+  // `request` has the type of the method, and may be moved from.
+  virtual void take(Message& request) = 0;
+  // The client sends no more.
+  virtual void on_input_end() = 0;
+  virtual void on_room() = 0;
+};
+
+// Runs calls. It may end one before it returns.
+class Service {
+ public:
+  virtual ~Service() = default;
+
+  // For a method that is no stream. `request` has its type, and may be moved from.
+  virtual void run(const Method& method, Message& request, CallPointer call) = 0;
+  // For a stream; null if the call has ended.
+  virtual std::shared_ptr<Stream> open(const Method& method, Call& call) = 0;
+};
+
+}  // namespace rkv::etcd

@@ -1,0 +1,94 @@
+#include "etcd/cluster_calls.h"
+
+#include <algorithm>
+
+#include "base/bytes.h"
+#include "net/address.h"
+
+namespace rkv::etcd {
+namespace {
+
+// Clients choose their calls by the version. Kubernetes asks for progress only from 3.5.13 on.
+constexpr const char* kEtcdVersion = "3.5.16";
+constexpr const char* kEtcdClusterVersion = "3.5.0";
+constexpr Duration kHealthTimeout = seconds(3);
+
+pb::MembersReply members_of(std::vector<ReplicaAddress> replicas, const Advertised& advertised) {
+  std::ranges::sort(replicas, {}, &ReplicaAddress::id);
+  pb::MembersReply reply;
+  for (const ReplicaAddress& each : replicas) {
+    pb::Node& node = *reply.add_members();
+    const std::string host = printable(each.host, kHostSizeMax);
+    node.set_id(each.id.value);
+    node.set_name("rkv" + std::to_string(each.id.value));
+    node.add_peerurls("http://" + net::join_host_port(host, each.peer_port));
+    if (!advertised.urls.empty()) continue;
+    node.add_clienturls("http://" + net::join_host_port(host, advertised.port));
+  }
+  // Each member gets a URL, and each URL a member.
+  const std::size_t count = std::max(replicas.size(), advertised.urls.size());
+  for (std::size_t i = 0; i < count && !replicas.empty() && !advertised.urls.empty(); ++i) {
+    reply.mutable_members(static_cast<int>(i % replicas.size()))
+        ->add_clienturls(advertised.urls[i % advertised.urls.size()]);
+  }
+  return reply;
+}
+
+}  // namespace
+
+void serve_members(const WorkPointer& work, const Advertised& advertised) {
+  const auto answer = [work, advertised](const Result<client::ReplicaList>& list) {
+    if (!list.ok()) return work->fail(list.status());
+    pb::MembersReply reply = members_of(list.value().replicas, advertised);
+    work->answer(reply, work->backend.seen());
+  };
+  work->backend.calls().replicas(answer, work->options());
+}
+
+void serve_status(const WorkPointer& work) {
+  const auto answer = [work](const Result<client::ReplicaStatus>& result) {
+    if (!result.ok()) return work->fail(result.status());
+    const client::ReplicaStatus& status = result.value();
+    const client::PaxosStatus paxos = status.paxos.value_or(client::PaxosStatus());
+    pb::StatusReply reply;
+    reply.set_version(kEtcdVersion);
+    reply.set_leader(status.leader.value);
+    reply.set_raftindex(std::max(paxos.chosen, status.applied));
+    reply.set_raftterm(paxos.ballot.round);
+    reply.set_raftappliedindex(status.applied);
+    if (status.leader == ReplicaId()) reply.add_errors(std::string(kNoLeader.text));
+    if (!status.problem.empty()) reply.add_errors(printable(status.problem, kReasonSizeMax));
+    work->backend.fill(*reply.mutable_header(), std::max(status.applied, work->backend.seen()));
+    reply.mutable_header()->set_member_id(status.replica.value);
+    work->answer(reply);
+  };
+  work->backend.calls().status(false, answer, work->options());
+}
+
+// rkv has no alarm that somebody must clear, so the list is always empty.
+void serve_alarm(const WorkPointer& work, const pb::AlarmCall& call) {
+  if (call.action() != pb::AlarmCall::GET) return work->fail(kNoSuchMethod);
+  pb::HeadOnly reply;
+  work->answer(reply, work->backend.seen());
+}
+
+void serve_version(Call& call) {
+  pb::VersionReply reply;
+  reply.set_etcdserver(kEtcdVersion);
+  reply.set_etcdcluster(kEtcdClusterVersion);
+  call.answer(reply);
+}
+
+void serve_health(const WorkPointer& work) {
+  const auto answer = [work](const client::ReadOutcome& read) {
+    if (!read.status.ok() && read.status.code() != StatusCode::kNotFound) {
+      return work->fail(kNoLeader);
+    }
+    pb::HealthReply reply;
+    reply.set_health("true");
+    work->answer(reply);
+  };
+  work->backend.calls().get(Backend::kAnyKey, answer, {kHealthTimeout});
+}
+
+}  // namespace rkv::etcd

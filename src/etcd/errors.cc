@@ -1,0 +1,62 @@
+#include "etcd/errors.h"
+
+#include <string>
+
+namespace rkv::etcd {
+namespace {
+
+// kv.x has no status of its own for this.
+bool tells_of_full_disk(const std::string& reason) {
+  return reason.find("is nearly full") != std::string::npos ||
+         reason.find("has room for writes") != std::string::npos;
+}
+
+}  // namespace
+
+Error error_of(const Status& status) {
+  switch (status.code()) {
+    case StatusCode::kOk:
+      return {};
+    case StatusCode::kNotFound:
+      return kNoSuchLease;
+    case StatusCode::kRevisionGone:
+      return kCompacted;
+    case StatusCode::kOverLimit:
+      return kTooLarge;
+    case StatusCode::kUnavailable:
+    case StatusCode::kBusy:
+      if (tells_of_full_disk(status.reason())) return kNoSpace;
+      return status.code() == StatusCode::kBusy ? kTooManyRequests : kNoLeader;
+    case StatusCode::kInvalid:
+    case StatusCode::kDenied:
+      return {Code::kInternal, "rkv has refused the call; the log of rkv-etcd says why"};
+    default:
+      return kTimedOut;
+  }
+}
+
+int http_status_of(Code code) {
+  switch (code) {
+    case Code::kOk:
+      return 200;
+    case Code::kInvalidArgument:
+    case Code::kFailedPrecondition:
+    case Code::kOutOfRange:
+      return 400;
+    case Code::kNotFound:
+      return 404;
+    case Code::kResourceExhausted:
+      return 429;
+    case Code::kInternal:
+      return 500;
+    case Code::kUnimplemented:
+      return 501;
+    case Code::kUnavailable:
+      return 503;
+    case Code::kDeadlineExceeded:
+      return 504;
+  }
+  RKV_CHECK(false, "code out of range");
+}
+
+}  // namespace rkv::etcd

@@ -1,0 +1,76 @@
+#pragma once
+
+#include <string_view>
+
+#include "base/status.h"
+
+namespace rkv::etcd {
+
+// The status codes of gRPC that are used here.
+enum class Code {
+  kOk = 0,
+  kInvalidArgument = 3,
+  kDeadlineExceeded = 4,
+  kNotFound = 5,
+  kResourceExhausted = 8,
+  kFailedPrecondition = 9,
+  kOutOfRange = 11,
+  kUnimplemented = 12,
+  kInternal = 13,
+  kUnavailable = 14,
+};
+
+// How a call ends. The text is a constant of printable ASCII without %, \ and quotes, so that
+// neither gRPC nor JSON has to escape it.
+struct [[nodiscard]] Error {
+  Code code = Code::kOk;
+  std::string_view text;
+
+  bool ok() const { return code == Code::kOk; }
+  bool operator==(const Error&) const = default;
+};
+
+// Clients compare the whole texts of these.
+constexpr Error kCompacted{Code::kOutOfRange,
+                           "etcdserver: mvcc: required revision has been compacted"};
+constexpr Error kFutureRevision{Code::kOutOfRange,
+                                "etcdserver: mvcc: required revision is a future revision"};
+constexpr Error kTtlTooLarge{Code::kOutOfRange, "etcdserver: too large lease TTL"};
+constexpr Error kNoSuchLease{Code::kNotFound, "etcdserver: requested lease not found"};
+constexpr Error kLeaseExists{Code::kFailedPrecondition, "etcdserver: lease already exists"};
+constexpr Error kNoKey{Code::kInvalidArgument, "etcdserver: key is not provided"};
+constexpr Error kNoSuchKey{Code::kInvalidArgument, "etcdserver: key not found"};
+constexpr Error kValueGiven{Code::kInvalidArgument, "etcdserver: value is provided"};
+constexpr Error kLeaseGiven{Code::kInvalidArgument, "etcdserver: lease is provided"};
+constexpr Error kBadSort{Code::kInvalidArgument, "etcdserver: invalid sort option"};
+constexpr Error kDuplicateKey{Code::kInvalidArgument,
+                              "etcdserver: duplicate key given in txn request"};
+constexpr Error kTooManySteps{Code::kInvalidArgument,
+                              "etcdserver: too many operations in txn request"};
+constexpr Error kTooLarge{Code::kInvalidArgument, "etcdserver: request is too large"};
+constexpr Error kNoAuthentication{Code::kFailedPrecondition,
+                                  "etcdserver: authentication is not enabled"};
+constexpr Error kNoLeader{Code::kUnavailable, "etcdserver: no leader"};
+constexpr Error kTimedOut{Code::kUnavailable, "etcdserver: request timed out"};  // outcome unknown
+constexpr Error kStopping{Code::kUnavailable, "etcdserver: server stopped"};
+constexpr Error kTooManyRequests{Code::kResourceExhausted, "etcdserver: too many requests"};
+constexpr Error kNoSpace{Code::kResourceExhausted, "etcdserver: mvcc: database space exceeded"};
+
+// These are our own.
+constexpr Error kNoSuchMethod{Code::kUnimplemented, "rkv-etcd does not have this method"};
+constexpr Error kNestedTxn{Code::kUnimplemented, "rkv-etcd has no nested transactions"};
+constexpr Error kRangeCompare{Code::kUnimplemented, "rkv-etcd compares single keys only"};
+constexpr Error kCompressed{Code::kUnimplemented, "rkv-etcd takes no compressed messages"};
+constexpr Error kBadCompare{Code::kInvalidArgument, "a compare has an unknown result or target"};
+constexpr Error kBadMessage{Code::kInvalidArgument, "the request is no message of this method"};
+constexpr Error kBadHttp{Code::kInvalidArgument,
+                         "the request is not HTTP/1.1, or TLS was expected"};
+constexpr Error kTooLate{Code::kDeadlineExceeded, "the deadline of the call has passed"};
+constexpr Error kReplyTooLarge{Code::kResourceExhausted,
+                               "the reply needs over half of rkv-etcd --memory-mb: give a limit"};
+
+// For a failure of rkv's client. Only kTimedOut leaves open whether a write has happened.
+Error error_of(const Status& status);
+int http_status_of(Code code);
+
+}  // namespace rkv::etcd

@@ -1,0 +1,189 @@
+#include "etcd/gateway_options.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <boost/program_options.hpp>
+#include <cstdint>
+#include <cstdlib>
+#include <map>
+#include <optional>
+#include <sstream>
+#include <string_view>
+
+#include "base/bytes.h"
+#include "base/parse_number.h"
+#include "base/replicas_config.h"
+#include "base/version.h"
+#include "posix/system.h"
+
+namespace rkv::etcd {
+namespace {
+
+namespace po = boost::program_options;
+
+constexpr std::uint16_t kEtcdPort = 2379;
+constexpr std::size_t kReplicasFileSizeMax = 1 << 20;
+
+struct OptionText {
+  const char* names;
+  const char* value_name;
+  const char* help;
+};
+constexpr std::array<OptionText, 7> kGatewayOptions = {{
+    {"servers,s", "HOST[:PORT],...",
+     "replicas of rkv; it prefers the first one, and learns of the others (default "
+     "127.0.0.1:7411)"},
+    {"replicas,f", "FILE", "the replicas of this file, in place of --servers"},
+    {"listen", "HOST:PORT",
+     "where etcd's clients connect; *:PORT is every address (default 127.0.0.1:2379). There is no "
+     "TLS and no login"},
+    {"advertise", "URL,...",
+     "the gateways that the member list names, in the order of the replicas (default: the host of "
+     "each replica with this port; at loopback, this gateway)"},
+    {"memory-mb", "N",
+     "MiB for replies that are being read from rkv, and as much for those that wait for their "
+     "clients; one reply may have half of it (default 512)"},
+    {"connections-max", "N", "further connections are closed (default 16384)"},
+    {"log-level", "LEVEL", "error, warning or info (default)"},
+}};
+
+using Given = std::map<std::string, std::string>;  // by the long name; no value is empty
+
+po::options_description describe_gateway_options() {
+  constexpr unsigned kWidth = 80;
+  po::options_description all("Options", kWidth);
+  for (const OptionText& each : kGatewayOptions) {
+    all.add_options()(each.names, po::value<std::string>()->value_name(each.value_name), each.help);
+  }
+  all.add_options()("help,h", "print this text")("version", "print the version");
+  return all;
+}
+
+std::string gateway_help() {
+  std::ostringstream text;
+  text << "Usage: rkv-etcd [-s HOST[:PORT],... | -f FILE] [--listen HOST:PORT]\n\n"
+          "Serves etcd's v3 API, as gRPC and as JSON, from a cluster of rkv with\n"
+          "replication paxos. It keeps no data, so any number of them may run. Each\n"
+          "option is also a variable, such as RKV_ETCD_LISTEN. See docs/etcd.txt.\n\n"
+       << describe_gateway_options();
+  return text.str();
+}
+
+// Servers on the command line replace those of both variables.
+Result<Given> given_options(const po::variables_map& line) {
+  const bool has_servers = line.count("servers") + line.count("replicas") > 0;
+  Given given;
+  for (const OptionText& each : kGatewayOptions) {
+    const std::string_view names = each.names;
+    const std::string name(names.substr(0, names.find(',')));
+    std::string variable = "RKV_ETCD_" + name;
+    for (char& c : variable) c = c == '-' ? '_' : c >= 'a' ? static_cast<char>(c - 'a' + 'A') : c;
+    const char* const value = std::getenv(variable.c_str());
+    if (line.count(name) != 0) {
+      given[name] = line[name].as<std::string>();
+      if (given[name].empty()) return Status::invalid("--" + name + " is empty");
+    } else if (value != nullptr && *value != '\0' &&
+               !(has_servers && (name == "servers" || name == "replicas"))) {
+      given[name] = value;
+    }
+  }
+  return given;
+}
+
+Status wrong_option(const std::string& name, const std::string& reason) {
+  return Status::invalid(fmt::format("--{}: {}", name, reason));
+}
+
+Status read_servers(Given& given, GatewayOptions& options) {
+  const std::string& file = given["replicas"];
+  const std::string& servers = given["servers"];
+  if (file.empty()) {
+    auto parsed = client::parse_servers(servers.empty() ? "127.0.0.1" : servers);
+    if (!parsed.ok()) return wrong_option("servers", parsed.status().reason());
+    options.servers = std::move(parsed).value();
+    return {};
+  }
+  if (!servers.empty()) return Status::invalid("give --servers or --replicas, not both");
+  const Result<std::string> bytes = posix::read_file(file, kReplicasFileSizeMax);
+  if (!bytes.ok()) return bytes.status();
+  const Result<std::vector<ReplicaAddress>> replicas = parse_replicas(bytes.value(), file);
+  if (replicas.ok()) options.servers = client::servers_of(replicas.value());
+  return replicas.status();
+}
+
+Status read_addresses(Given& given, GatewayOptions& options) {
+  const std::string& listen = given["listen"];
+  if (listen.starts_with("http://")) return wrong_option("listen", "leave out http://");
+  auto addresses = net::listen_addresses(listen, "127.0.0.1", kEtcdPort);
+  if (!addresses.ok()) return wrong_option("listen", addresses.status().reason());
+  options.listen = std::move(addresses).value();
+  const net::Address& own = options.listen.front().address;
+  options.advertised.port = own.port();
+  std::istringstream urls(given["advertise"]);
+  for (std::string url; std::getline(urls >> std::ws, url, ',');) {
+    url.erase(url.find_last_not_of(' ') + 1);
+    const bool is_url = (url.starts_with("http://") || url.starts_with("https://")) &&
+                        std::ranges::all_of(url, [](char c) { return c > ' ' && c <= '~'; });
+    if (!is_url) return wrong_option("advertise", printable(url) + " is not http://HOST:PORT");
+    options.advertised.urls.push_back(url);
+  }
+  if (options.advertised.urls.empty() && net::is_loopback(own)) {
+    options.advertised.urls.push_back("http://" + own.to_string());
+  }
+  return {};
+}
+
+// Keeps `number` if the option is not given.
+Status read_count(Given& given, const std::string& name, std::size_t unit, std::size_t& number) {
+  constexpr std::size_t kCountMax = 1'000'000;
+  if (given[name].empty()) return {};
+  const std::size_t count = parse_number<std::size_t>(given[name]).value_or(0);
+  number = count * unit;
+  if (count >= 1 && count <= kCountMax) return {};
+  return wrong_option(name, printable(given[name]) + " is no number from 1 to 1000000");
+}
+
+Status read_log_level(const std::string& text, LogLevel& level) {
+  if (text == "error") level = LogLevel::kError;
+  if (text == "warning") level = LogLevel::kWarning;
+  if (text.empty() || text == "info" || level != LogLevel::kInfo) return {};
+  return wrong_option("log-level", printable(text) + " is none of error, warning and info");
+}
+
+}  // namespace
+
+Result<GatewayOptions> read_gateway_options(int argument_count, const char* const* arguments) {
+  const po::options_description description = describe_gateway_options();
+  const po::positional_options_description none;
+  po::variables_map line;
+  try {
+    po::store(
+        po::command_line_parser(argument_count, arguments)
+            .options(description)
+            .positional(none)
+            .style(po::command_line_style::unix_style ^ po::command_line_style::allow_guessing)
+            .run(),
+        line);
+  } catch (const po::error& error) {
+    return Status::invalid(printable(error.what(), 300) + "; see rkv-etcd --help");
+  }
+  GatewayOptions options;
+  if (line.count("version") != 0) options.text = fmt::format("rkv-etcd {}\n", kSoftwareVersion);
+  if (line.count("help") != 0) options.text = gateway_help();
+  if (!options.text.empty()) return options;
+  Result<Given> read = given_options(line);
+  if (!read.ok()) return read.status();
+  Given& given = read.value();
+  for (const Status& status :
+       {read_servers(given, options), read_addresses(given, options),
+        read_count(given, "memory-mb", std::size_t{1} << 20, options.limits.bytes_max),
+        read_count(given, "connections-max", 1, options.limits.connections_max),
+        read_log_level(given["log-level"], options.log_level)}) {
+    if (!status.ok()) return status;
+  }
+  return options;
+}
+
+}  // namespace rkv::etcd

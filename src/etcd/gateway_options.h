@@ -1,0 +1,29 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/log.h"
+#include "base/status.h"
+#include "client/server.h"
+#include "etcd/cluster_calls.h"
+#include "etcd/server.h"
+#include "net/listen_address.h"
+
+namespace rkv::etcd {
+
+// The options of rkv-etcd.
+struct GatewayOptions {
+  std::string text;  // not empty: --help or --version; it is to be printed, and nothing else is set
+  std::vector<client::Server> servers;
+  std::vector<net::ListenAddress> listen;
+  Advertised advertised;
+  Server::Limits limits;
+  LogLevel log_level = LogLevel::kInfo;
+};
+
+// Reads the command line, then the variables RKV_ETCD_NAME, and the replicas file. Looks up the
+// host to listen at. A failure has a reason that names the option.
+Result<GatewayOptions> read_gateway_options(int argument_count, const char* const* arguments);
+
+}  // namespace rkv::etcd

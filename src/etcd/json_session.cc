@@ -1,0 +1,222 @@
+// etcd's API as JSON over HTTP/1.1: one call at a time. The body of a stream has all its requests,
+// one object after another, and the response has a line for each reply.
+
+#include <fmt/format.h>
+#include <google/protobuf/message.h>
+#include <google/protobuf/util/json_util.h>
+
+#include <optional>
+#include <utility>
+
+#include "etcd/session.h"
+#include "http/http1.h"
+
+namespace rkv::etcd {
+namespace {
+
+constexpr std::string_view kJsonType = "application/json";
+constexpr std::size_t kBodySizeMax = 2 * kMessageSizeMax;  // bytes are in base64
+constexpr std::string_view kJsonBlanks = " \t\r\n";
+// protobuf's parser is slow, so one request may have only this many objects, lists and commas.
+constexpr std::size_t kJsonItemsMax = 50'000;
+
+// Takes the text up to the end of the first object, or all of it. Counts its items.
+std::string_view take_object(std::string_view& text, std::size_t& items) {
+  std::size_t end = 0;
+  bool is_in_string = false;
+  for (std::ptrdiff_t depth = 0; end < text.size();) {
+    const char c = text[end++];
+    if (is_in_string && c == '\\' && end < text.size()) ++end;
+    if (c == '"') is_in_string = !is_in_string;
+    if (is_in_string) continue;
+    items += c == '{' || c == '[' || c == ',' ? 1 : 0;
+    depth += c == '{' ? 1 : 0;
+    if (c == '}' && --depth == 0) break;
+  }
+  const std::string_view object = text.substr(0, end);
+  text.remove_prefix(end);
+  return object;
+}
+
+bool is_blank(std::string_view text) { return text.find_first_not_of(kJsonBlanks) == text.npos; }
+
+std::string json_of(const Message& message) {
+  google::protobuf::util::JsonPrintOptions options;
+  options.preserve_proto_field_names = true;
+  std::string json;
+  const bool is_printed = google::protobuf::util::MessageToJsonString(message, &json, options).ok();
+  RKV_CHECK(is_printed, "each reply has a form in JSON");
+  return json;
+}
+
+// The exchange of one request and its response.
+class JsonCall final : public Call {
+ public:
+  JsonCall(Session::Environment& environment, bool keeps_alive)
+      : environment_(&environment), keeps_alive_(keeps_alive) {
+    is_json = true;
+  }
+
+  bool is_open() const override { return environment_ != nullptr && !has_ended_; }
+  bool has_room() const override { return output.size() < kUnreadMax; }
+
+  void send(const Message& message) override {
+    if (!is_open()) return;
+    if (!is_stream) return respond(Code::kOk, json_of(message));
+    if (!std::exchange(has_responded_, true)) {
+      output += http::response_head(http_status_of(Code::kOk), kJsonType, {}, keeps_alive_);
+    }
+    add_chunk(fmt::format("{{\"result\":{}}}\n", json_of(message)));
+  }
+
+  void end(const Error& error) override {
+    if (!is_open()) return;
+    has_ended_ = true;
+    const int code = static_cast<int>(error.code);
+    if (!has_responded_) {
+      const std::string body =
+          fmt::format(R"({{"error":"{0}","message":"{0}","code":{1}}})", error.text, code);
+      return respond(error.code, error.ok() ? "" : is_health ? R"({"health":"false"})" : body);
+    }
+    if (!error.ok() && is_stream) {
+      const int status = http_status_of(error.code);
+      add_chunk(fmt::format(
+          R"({{"error":{{"grpc_code":{},"http_code":{},"message":"{}","http_status":"{}"}}}}{})",
+          code, status, error.text, http::name_of_status(status), '\n'));
+    }
+    if (is_stream) add_chunk("");
+  }
+
+  void detach() {
+    environment_ = nullptr;
+    stream.reset();
+    std::string().swap(output);
+  }
+  bool keeps_alive() const { return keeps_alive_; }
+
+  bool is_stream = false;
+  bool is_health = false;
+  std::shared_ptr<Stream> stream;
+  std::string output;
+
+ private:
+  void respond(Code code, std::string_view body) {
+    has_responded_ = true;
+    output += http::response_head(http_status_of(code), kJsonType, body.size(), keeps_alive_);
+    output += body;
+    environment_->wake();
+  }
+  void add_chunk(std::string_view bytes) {
+    output += keeps_alive_ ? http::chunk_of(bytes) : std::string(bytes);
+    environment_->wake();
+  }
+
+  Session::Environment* environment_;  // null after detach()
+  const bool keeps_alive_;
+  bool has_responded_ = false;
+  bool has_ended_ = false;
+};
+
+class JsonSession final : public Session {
+ public:
+  explicit JsonSession(Environment environment) : environment_(std::move(environment)) {}
+  ~JsonSession() override {
+    if (call_ != nullptr) call_->detach();
+  }
+  JsonSession(const JsonSession&) = delete;
+  JsonSession& operator=(const JsonSession&) = delete;
+
+  void take(std::string_view bytes, TimePoint /*now*/) override {
+    if (!is_closing_) reader_.take(bytes);
+    // So much cannot be one request behind the present one.
+    if (reader_.bytes() > 2 * kBodySizeMax) is_closing_ = true;
+    begin_next();
+  }
+
+  void produce(std::string& output, std::size_t size_max) override {
+    if (reader_.wants_continue()) output += http::kContinue;
+    if (call_ == nullptr || output.size() >= size_max) return;
+    const bool had_room = call_->has_room();
+    output += std::exchange(call_->output, {});
+    if (call_->is_open()) {
+      if (!had_room && call_->stream != nullptr) call_->stream->on_room();
+      return;
+    }
+    is_closing_ |= !call_->keeps_alive();
+    std::exchange(call_, nullptr)->detach();
+    begin_next();
+  }
+
+  bool is_over() const override { return is_closing_ && call_ == nullptr; }
+  std::size_t bytes() const override {
+    return reader_.bytes() + (call_ == nullptr ? 0 : call_->output.size());
+  }
+
+  // JSON has no deadlines.
+  void end_late_calls(TimePoint /*now*/) override {}
+  void stop() override {
+    is_closing_ = true;
+    if (call_ != nullptr && call_->is_stream) call_->end(kStopping);
+  }
+
+ private:
+  void begin_next() {
+    if (call_ != nullptr || is_closing_) return;
+    const Result<std::optional<http::Request>> next = reader_.next();
+    if (!next.ok()) {
+      call_ = std::make_shared<JsonCall>(environment_, false);
+      return call_->end(next.status().code() == StatusCode::kOverLimit ? kTooLarge : kBadHttp);
+    }
+    if (const std::optional<http::Request>& request = next.value()) {
+      begin(*request);
+    } else if (reader_.bytes() != 0) {
+      environment_.wake();  // its client may wait for kContinue
+    }
+  }
+
+  void begin(const http::Request& request) {
+    call_ =
+        std::make_shared<JsonCall>(environment_, request.keeps_alive && request.method != "HEAD");
+    const Method* const method = find_http_method(request.path);
+    if (method == nullptr || request.method != (method->grpc_name.empty() ? "GET" : "POST")) {
+      return call_->end(kNoSuchMethod);
+    }
+    for (const auto& [name, value] : request.headers) {
+      call_->needs_leader |= name == "grpc-metadata-hasleader" && value == "true";
+    }
+    call_->is_health = method->id == Method::Id::kHealth;
+    call_->is_stream = method->is_stream();
+    if (call_->is_stream) call_->stream = environment_.service.open(*method, *call_);
+    take_body(*method, is_blank(request.body) ? std::string_view("{}") : request.body);
+  }
+
+  void take_body(const Method& method, std::string_view body) {
+    google::protobuf::util::JsonParseOptions options;
+    options.ignore_unknown_fields = true;
+    for (std::size_t items = 0; call_->is_open() && !is_blank(body);) {
+      const std::string_view object = take_object(body, items);
+      if (items > kJsonItemsMax) return call_->end(kTooLarge);
+      const std::unique_ptr<Message> request(method.request.New());
+      const bool is_parsed = google::protobuf::util::JsonStringToMessage(
+                                 {object.data(), object.size()}, request.get(), options)
+                                 .ok();
+      if (!is_parsed || (!call_->is_stream && !is_blank(body))) return call_->end(kBadMessage);
+      if (!call_->is_stream) return environment_.service.run(method, *request, call_);
+      call_->stream->take(*request);
+    }
+    if (call_->is_open()) call_->stream->on_input_end();
+  }
+
+  Environment environment_;
+  http::RequestReader reader_{kBodySizeMax};
+  std::shared_ptr<JsonCall> call_;  // null between two calls
+  bool is_closing_ = false;         // no further call begins
+};
+
+}  // namespace
+
+std::unique_ptr<Session> make_json_session(Session::Environment environment) {
+  return std::make_unique<JsonSession>(std::move(environment));
+}
+
+}  // namespace rkv::etcd

@@ -1,0 +1,149 @@
+#include "etcd/lease_calls.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "kv/lease.h"
+
+namespace rkv::etcd {
+namespace {
+
+// etcd's limits of a time to live, in seconds.
+constexpr std::int64_t kEtcdTtlMin = 2;
+constexpr std::int64_t kEtcdTtlMax = 9'000'000'000;
+constexpr std::int64_t kRkvTtlMax = kv::kTtlMsMax / 1000;
+
+std::int64_t whole_seconds(Duration duration) { return duration.ms() / 1000; }
+
+void read_time_left(const WorkPointer& work, const client::LeaseQuery& query,
+                    pb::TimeLeftReply reply) {
+  auto take = [work, query, reply = std::move(reply)](client::LeasesOutcome read) mutable {
+    if (read.status.code() == StatusCode::kNotFound) {
+      pb::TimeLeftReply none;
+      none.set_id(reply.id());
+      none.set_ttl(-1);
+      return work->answer(none, work->backend.seen());
+    }
+    if (!read.status.ok()) return work->fail(read.status);
+    reply.set_ttl(whole_seconds(read.page.leases.front().left));
+    reply.set_grantedttl(whole_seconds(read.page.leases.front().ttl));
+    for (std::string& key : read.page.keys) reply.add_keys(std::move(key));
+    if (!read.page.more || !work->is_wanted()) return work->answer(reply, read.position);
+    if (const Error error = work->hold(kPageSizeMax); !error.ok()) return work->fail(error);
+    const client::LeaseQuery rest{query.id, false, true, *reply.keys().rbegin()};
+    read_time_left(work, rest, std::move(reply));
+  };
+  work->backend.calls().read_leases(query, std::move(take), work->options());
+}
+
+void read_leases_above(const WorkPointer& work, client::LeaseId id, pb::LeasesReply reply) {
+  auto take = [work, reply = std::move(reply)](const client::LeasesOutcome& read) mutable {
+    if (!read.status.ok()) return work->fail(read.status);
+    for (const kv::LeaseState& each : read.page.leases) {
+      reply.add_leases()->set_id(static_cast<std::int64_t>(each.id));
+    }
+    if (!read.page.more || !work->is_wanted()) return work->answer(reply, read.position);
+    if (const Error error = work->hold(kPageSizeMax); !error.ok()) return work->fail(error);
+    read_leases_above(work, read.page.leases.back().id, std::move(reply));
+  };
+  work->backend.calls().read_leases({id, true}, std::move(take), work->options());
+}
+
+// The requests that arrive during one renewal share the next one.
+class KeepAliveStream final : public Stream, public std::enable_shared_from_this<KeepAliveStream> {
+ public:
+  KeepAliveStream(Backend& backend, Call& call) : backend_(backend), call_(call) {}
+
+  void take(Message& request) override {
+    if (waiting_.size() == kWaitingMax) return call_.end(kTooManyRequests);
+    waiting_.push_back(static_cast<client::LeaseId>(static_cast<pb::LeaseName&>(request).id()));
+    go_on();
+  }
+  void on_input_end() override {
+    has_input_ended_ = true;
+    go_on();
+  }
+  void on_room() override { go_on(); }
+
+ private:
+  static constexpr std::size_t kWaitingMax = 100'000;
+
+  void go_on() {
+    if (is_renewing_ || !call_.is_open() || !call_.has_room()) return;
+    if (waiting_.empty()) return has_input_ended_ ? call_.end({}) : void();
+    is_renewing_ = true;
+    const auto count = static_cast<std::ptrdiff_t>(std::min(waiting_.size(), kv::kRenewMax));
+    std::vector<client::LeaseId> ids(waiting_.begin(), waiting_.begin() + count);
+    backend_.renewals().renew(
+        std::move(ids), [weak = weak_from_this(), count](const client::RenewOutcome& outcome) {
+          if (const auto self = weak.lock()) self->answer(outcome, static_cast<std::size_t>(count));
+        });
+  }
+
+  // A TTL of 0 tells the client that its lease is gone, so a failure must end the stream.
+  void answer(const client::RenewOutcome& outcome, std::size_t count) {
+    is_renewing_ = false;
+    const bool has_none = outcome.status.code() == StatusCode::kNotFound;
+    if (!outcome.status.ok() && !has_none) return call_.end(backend_.error_for(outcome.status));
+    pb::LeaseReply reply;
+    backend_.fill(*reply.mutable_header(), backend_.seen());
+    for (std::size_t i = 0; i < count; ++i, waiting_.pop_front()) {
+      reply.set_id(static_cast<std::int64_t>(waiting_.front()));
+      reply.set_ttl(has_none ? 0 : whole_seconds(outcome.ttls[i]));
+      call_.send(reply);
+    }
+    go_on();
+  }
+
+  Backend& backend_;
+  Call& call_;
+  std::deque<client::LeaseId> waiting_;
+  bool is_renewing_ = false;  // the first ones of them
+  bool has_input_ended_ = false;
+};
+
+}  // namespace
+
+void serve_grant(const WorkPointer& work, const pb::GrantCall& call) {
+  if (call.ttl() > kEtcdTtlMax) return work->fail(kTtlTooLarge);
+  const std::int64_t ttl_s = std::clamp(call.ttl(), kEtcdTtlMin, kRkvTtlMax);
+  const auto answer = [work, ttl_s](const client::NumberOutcome& granted) {
+    if (granted.status.code() == StatusCode::kInvalid) return work->fail(kLeaseExists);
+    if (granted.status.code() == StatusCode::kOverLimit) return work->fail(kTooManyRequests);
+    if (!granted.status.ok()) return work->fail(granted.status);
+    pb::LeaseReply reply;
+    reply.set_id(static_cast<std::int64_t>(granted.number));
+    reply.set_ttl(ttl_s);
+    work->answer(reply, granted.position);
+  };
+  work->backend.calls().grant(seconds(ttl_s), static_cast<client::LeaseId>(call.id()), answer,
+                              work->options());
+}
+
+void serve_revoke(const WorkPointer& work, const pb::LeaseName& call) {
+  if (call.id() == 0) return work->fail(kNoSuchLease);
+  const auto answer = [work](const client::NumberOutcome& revoked) {
+    pb::HeadOnly reply;
+    revoked.status.ok() ? work->answer(reply, revoked.position) : work->fail(revoked.status);
+  };
+  work->backend.calls().revoke(static_cast<client::LeaseId>(call.id()), answer, work->options());
+}
+
+void serve_time_left(const WorkPointer& work, const pb::TimeLeftCall& call) {
+  pb::TimeLeftReply reply;
+  reply.set_id(call.id());
+  read_time_left(work, {static_cast<client::LeaseId>(call.id()), false, call.keys()},
+                 std::move(reply));
+}
+
+void serve_leases(const WorkPointer& work) { read_leases_above(work, 0, {}); }
+
+std::shared_ptr<Stream> open_keep_alive(Backend& backend, Call& call) {
+  return std::make_shared<KeepAliveStream>(backend, call);
+}
+
+}  // namespace rkv::etcd

@@ -1,0 +1,125 @@
+// rkv-etcd: etcd's v3 API on a cluster of rkv. See docs/etcd.txt, or rkv-etcd --help.
+
+#include <fmt/format.h>
+#include <sys/epoll.h>
+
+#include <csignal>
+#include <cstdint>
+#include <cstdio>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "etcd/backend.h"
+#include "etcd/gateway.h"
+#include "etcd/gateway_options.h"
+#include "etcd/server.h"
+#include "posix/log_sink.h"
+#include "posix/service_manager.h"
+#include "posix/system.h"
+
+namespace rkv::etcd {
+namespace {
+
+constexpr int kExitFailure = 1;
+constexpr int kExitUsage = 2;
+constexpr Duration kStopTimeout = seconds(5);
+
+int refuse(const Status& status, int exit_status) {
+  fmt::print(stderr, "rkv-etcd: {}\n", status.reason());
+  return exit_status;
+}
+
+// The parts of the running program.
+class Program final : public net::EventLoop::Handler {
+ public:
+  Program(const GatewayOptions& options, net::EventLoop& loop)
+      : options_(options),
+        loop_(loop),
+        logger_(posix::make_stderr_logger(options.log_level)),
+        memory_{options.limits.bytes_max},
+        backend_(loop, *logger_, options.servers, [this](const Status& it) { take_attempt(it); }),
+        gateway_(backend_, memory_, options.advertised),
+        server_(loop, *logger_, gateway_, options.limits) {
+    loop_.watch(signals_, EPOLLIN, this);
+  }
+  ~Program() override { loop_.unwatch(signals_); }
+  Program(const Program&) = delete;
+  Program& operator=(const Program&) = delete;
+
+  // It listens after the first attempt to reach the cluster, so that its first clients are served.
+  int run(posix::ServiceManager& manager) {
+    loop_.run_until([this] { return attempt_ || is_told_to_stop_; }, kNever);
+    if (!has_ended()) {
+      if (const Status status = server_.listen(options_.listen); !status.ok()) {
+        return refuse(status, kExitFailure);
+      }
+      const std::string line =
+          "serves etcd's API at " + options_.listen.front().address.to_string();
+      logger_->info("{}", line);
+      log_failure(manager.ready(line));
+      loop_.run_until([this] { return has_ended(); }, kNever);
+    }
+    if (!refusal_.ok()) return refuse(refusal_, kExitUsage);
+    logger_->info("told to stop");
+    log_failure(manager.stopping("told to stop"));
+    server_.stop();
+    loop_.run_until([this] { return !server_.has_connections(); }, loop_.now() + kStopTimeout);
+    return 0;
+  }
+
+  void on_ready(std::uint32_t /*events*/) override {
+    const int signal = posix::read_signal(signals_);
+    is_told_to_stop_ |= signal == SIGTERM || signal == SIGINT;
+  }
+
+ private:
+  bool has_ended() const { return is_told_to_stop_ || !refusal_.ok(); }
+
+  void log_failure(const Status& status) {
+    if (!status.ok()) logger_->error("{}", status.reason());
+  }
+
+  void take_attempt(const Status& status) {
+    if (status.code() == StatusCode::kInvalid) refusal_ = status;
+    const bool worked = std::exchange(attempt_, status.ok()).value_or(true);
+    if (!refusal_.ok() || worked == status.ok()) return;
+    status.ok() ? logger_->info("the cluster answers")
+                : logger_->warning("the cluster does not answer: {}", status.reason());
+  }
+
+  const GatewayOptions& options_;
+  net::EventLoop& loop_;
+  const int signals_ = posix::take_over_signals();  // before a client starts a thread
+  const std::unique_ptr<Logger> logger_;
+  std::optional<bool> attempt_;  // whether the last one to reach the cluster has worked
+  Status refusal_;               // the cluster is of the wrong kind
+  bool is_told_to_stop_ = false;
+  ReplyMemory memory_;
+  Backend backend_;
+  Gateway gateway_;
+  Server server_;
+};
+
+int run_gateway(int argument_count, const char* const* arguments) {
+  const Result<GatewayOptions> options = read_gateway_options(argument_count, arguments);
+  if (!options.ok()) return refuse(options.status(), kExitUsage);
+  if (!options.value().text.empty()) {
+    return std::fputs(options.value().text.c_str(), stdout) < 0 ? kExitFailure : 0;
+  }
+  Result<posix::ServiceManager> manager = posix::ServiceManager::take_environment();
+  if (!manager.ok()) return refuse(manager.status(), kExitFailure);
+  posix::raise_descriptor_limit();
+  // Otherwise protobuf logs each bad request.
+  google::protobuf::SetLogHandler(nullptr);
+  net::EventLoop loop;
+  if (const Status status = loop.status(); !status.ok()) return refuse(status, kExitFailure);
+  return Program(options.value(), loop).run(manager.value());
+}
+
+}  // namespace
+}  // namespace rkv::etcd
+
+int main(int argument_count, char** arguments) {
+  return rkv::etcd::run_gateway(argument_count, arguments);
+}

@@ -1,0 +1,163 @@
+#include "etcd/range_read.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <utility>
+
+#include "base/limits.h"
+#include "etcd/ranges.h"
+
+namespace rkv::etcd {
+namespace {
+
+constexpr std::size_t kPairCost = 160;  // bytes of a pair beside its key and value, roughly
+constexpr int kRangeAttemptsMax = 3;    // a read of the present begins again if its history is gone
+
+client::CallOptions read_options_of(Work& work, const pb::RangeCall& call) {
+  client::CallOptions options = work.options();
+  if (!call.serializable()) return options;
+  work.backend.calls().saw(work.backend.seen());
+  options.consistency = client::Consistency::kSequential;
+  return options;
+}
+
+void read_key(WorkPointer work, pb::RangeCall call, RangeDone done) {
+  client::AsyncClient& client = work->backend.calls();
+  const client::CallOptions options = read_options_of(*work, call);
+  std::string key = call.key();
+  auto take = [work = std::move(work), call = std::move(call),
+               done = std::move(done)](client::ReadOutcome read) mutable {
+    pb::RangeReply reply;
+    if (read.status.ok()) {
+      fill_pair(*reply.add_kvs(), std::move(*call.mutable_key()), std::move(read.entry));
+      reply.set_count(1);
+      finish_range(call, reply);
+    } else if (read.status.code() != StatusCode::kNotFound) {
+      return done(work->backend.error_for(read.status), reply);
+    }
+    work->backend.fill(*reply.mutable_header(), read.position);
+    done({}, reply);
+  };
+  client.get(std::move(key), std::move(take), options);
+}
+
+// It collects entries until it has all that the reply needs, and then counts the rest.
+class RangeRead : public std::enable_shared_from_this<RangeRead> {
+ public:
+  RangeRead(WorkPointer work, pb::RangeCall call, RangeDone done)
+      : work_(std::move(work)), call_(std::move(call)), done_(std::move(done)) {}
+
+  void begin() {
+    ++attempts_;
+    reply_.Clear();
+    query_ = {};
+    query_.range = span_of(call_.key(), call_.range_end());
+    query_.revision = static_cast<Position>(std::max<std::int64_t>(call_.revision(), 0));
+    query_.one_page = query_.revision == 0;
+    query_.reverse = call_.sort_order() == pb::RangeCall::DESCEND && is_in_key_order(call_);
+    query_.what = call_.count_only()    ? client::RangeWhat::kCount
+                  : needs_values(call_) ? client::RangeWhat::kEntries
+                                        : client::RangeWhat::kKeys;
+    ask();
+  }
+
+ private:
+  bool is_counting() const { return query_.what == client::RangeWhat::kCount; }
+  // The entries that are still needed, if the first ones are the answer.
+  std::int64_t missing() const {
+    if (call_.limit() <= 0 || !is_in_key_order(call_)) return INT64_MAX;
+    return call_.limit() - reply_.kvs_size();
+  }
+
+  void ask() {
+    const bool is_limited = !is_counting() && missing() < std::int64_t{kEntriesMax};
+    query_.limit = is_limited ? static_cast<std::uint32_t>(missing()) : 0;
+    work_->backend.calls().range(
+        query_,
+        [self = shared_from_this()](client::PageOutcome page) { self->take(std::move(page)); },
+        read_options_of(*work_, call_));
+  }
+
+  void take(client::PageOutcome page) {
+    if (!page.status.ok()) return fail(page.status);
+    if (!reply_.has_header()) {
+      const Position present =
+          query_.revision == 0 ? page.position : std::max(page.present, work_->backend.seen());
+      work_->backend.fill(*reply_.mutable_header(), present);
+    }
+    const std::string last = page.entries.empty() ? "" : page.entries.back().key;
+    if (const Error error = add(page); !error.ok()) return done_(error, reply_);
+    if (page.next.empty()) return finish();
+    if (!work_->is_wanted()) return done_(kTooLate, reply_);
+    if (!last.empty()) {
+      query_.range = span_behind(query_.range, last, query_.reverse);
+      query_.token.clear();
+    } else if (query_.one_page) {
+      reply_.set_count(0);  // a count has no key to go on from
+    } else {
+      query_.token = std::move(page.next);
+    }
+    if (missing() <= 0) query_.what = client::RangeWhat::kCount;
+    query_.revision = page.position;
+    query_.one_page = false;
+    ask();
+  }
+
+  Error add(client::PageOutcome& page) {
+    reply_.set_count(reply_.count() + static_cast<std::int64_t>(page.count));
+    for (client::RangeEntry& each : page.entries) {
+      size_ += kPairCost + each.key.size() + each.entry.value.size();
+      fill_pair(*reply_.add_kvs(), std::move(each.key), std::move(each.entry));
+    }
+    // What cannot be in the reply is dropped as soon as that pays.
+    if (!is_in_key_order(call_) && call_.limit() > 0 && reply_.kvs_size() / 2 > call_.limit()) {
+      choose_pairs(call_, reply_);
+      size_ = 0;
+      for (const pb::Pair& each : reply_.kvs()) {
+        size_ += kPairCost + each.key().size() + each.value().size();
+      }
+    }
+    if (size_ <= held_) return {};
+    const std::size_t growth = size_ - held_;
+    held_ = size_;
+    return work_->hold(growth);
+  }
+
+  void finish() {
+    finish_range(call_, reply_);
+    if (is_in_key_order(call_) && !call_.count_only()) {
+      reply_.set_more(reply_.count() > reply_.kvs_size());
+    }
+    done_({}, reply_);
+  }
+
+  void fail(const Status& status) {
+    if (status.code() == StatusCode::kRevisionGone && call_.revision() <= 0) {
+      size_ = 0;
+      return attempts_ < kRangeAttemptsMax ? begin() : done_(kTooManyRequests, reply_);
+    }
+    const bool is_future = status.code() == StatusCode::kInvalid && call_.revision() > 0;
+    done_(is_future ? kFutureRevision : work_->backend.error_for(status), reply_);
+  }
+
+  const WorkPointer work_;
+  const pb::RangeCall call_;
+  RangeDone done_;
+  client::RangeQuery query_;
+  pb::RangeReply reply_;
+  std::size_t size_ = 0;  // of the reply
+  std::size_t held_ = 0;  // the highest size so far
+  int attempts_ = 0;
+};
+
+}  // namespace
+
+void read_range(WorkPointer work, pb::RangeCall call, RangeDone done) {
+  if (call.range_end().empty() && call.revision() <= 0 && call.key().size() <= kKeySizeMax) {
+    return read_key(std::move(work), std::move(call), std::move(done));
+  }
+  std::make_shared<RangeRead>(std::move(work), std::move(call), std::move(done))->begin();
+}
+
+}  // namespace rkv::etcd

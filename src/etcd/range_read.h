@@ -1,0 +1,17 @@
+#pragma once
+
+#include <etcd.pb.h>
+
+#include "base/unique_function.h"
+#include "etcd/work.h"
+
+namespace rkv::etcd {
+
+// The reply has its header. It is valid only without an error.
+using RangeDone = UniqueFunction<void(const Error& error, pb::RangeReply& reply)>;
+
+// Reads a range of any size at one revision: the first page as it is now, and the others from the
+// history. The call must have passed check_range(). `done` runs once, after this has returned.
+void read_range(WorkPointer work, pb::RangeCall call, RangeDone done);
+
+}  // namespace rkv::etcd

@@ -1,0 +1,221 @@
+#include "etcd/server.h"
+
+#include <fmt/format.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "etcd/session.h"
+#include "net/byte_stream.h"
+
+namespace rkv::etcd {
+namespace {
+
+constexpr std::size_t kReadSize = 64 * 1024;  // from one connection in a turn
+// With this much output waiting, a session produces no more, and its connection is not read.
+constexpr std::size_t kOutputSizeMax = 256 * 1024;
+constexpr Duration kServerTick = milliseconds(500);
+
+}  // namespace
+
+class Server::Connection final : public net::EventLoop::Handler {
+ public:
+  Connection(Server& server, Number number, int descriptor, std::string host)
+      : server_(server),
+        number_(number),
+        stream_(net::make_tcp_stream(descriptor)),
+        host_(std::move(host)),
+        waits_since_(server.loop_.now()) {
+    server_.loop_.watch(descriptor, events_, this);
+  }
+  ~Connection() override {
+    server_.loop_.unwatch(stream_->descriptor());
+    server_.bytes_ -= bytes_;
+  }
+  Connection(const Connection&) = delete;
+  Connection& operator=(const Connection&) = delete;
+
+  void on_ready(std::uint32_t events) override {
+    wake();
+    if (events == EPOLLOUT) return;
+    const net::IoResult read = stream_->read(server_.buffer_.data(), server_.buffer_.size());
+    if (read.kind == net::IoResult::Kind::kBytes) return take({server_.buffer_.data(), read.bytes});
+    is_lost_ = read.kind != net::IoResult::Kind::kWouldBlock;
+  }
+
+  // False: it is to be closed.
+  bool flush() {
+    is_woken_ = false;
+    if (is_lost_ || session_ == nullptr) return !is_lost_;
+    if (is_finished_) return true;
+    output_.erase(0, written_ >= output_.size() / 2 ? std::exchange(written_, 0) : 0);
+    session_->produce(output_, written_ + kOutputSizeMax);
+    const bool may_have_more = unwritten() >= kOutputSizeMax;
+    write();
+    if (may_have_more && unwritten() < kOutputSizeMax) wake();
+    if (output_.empty() && !may_have_more && session_->is_over()) finish();
+    const std::uint32_t events =
+        (unwritten() < kOutputSizeMax ? EPOLLIN : 0U) | (output_.empty() ? 0U : EPOLLOUT);
+    if (std::exchange(events_, events) != events) {
+      server_.loop_.watch(stream_->descriptor(), events, this);
+    }
+    server_.bytes_ -= bytes_;
+    bytes_ = output_.size() + session_->bytes();
+    server_.bytes_ += bytes_;
+    return !is_lost_ && !(is_finished_ && is_stopping_);
+  }
+
+  // False: the client has been silent for too long.
+  bool tick(TimePoint now) {
+    if (session_ != nullptr) session_->end_late_calls(now);
+    return waits_since_ == kNever || now - waits_since_ < kSilenceMax;
+  }
+
+  void stop() {
+    is_stopping_ = true;
+    is_lost_ = is_lost_ || session_ == nullptr || is_finished_;
+    if (!is_lost_) session_->stop();
+    wake();
+  }
+
+  std::size_t bytes() const { return bytes_; }
+  const std::string& host() const { return host_; }
+  bool has_output() const { return !output_.empty(); }
+
+ private:
+  std::size_t unwritten() const { return output_.size() - written_; }
+
+  void wake() {
+    if (std::exchange(is_woken_, true)) return;
+    server_.woken_.push_back(number_);
+    server_.loop_.request_turn();
+  }
+
+  void take(std::string_view bytes) {
+    if (is_finished_) return;
+    if (session_ != nullptr) return session_->take(bytes, server_.loop_.now());
+    beginning_ += bytes;
+    if (beginning_.size() < kGrpcBeginning.size()) return;
+    const auto make =
+        beginning_.starts_with(kGrpcBeginning) ? make_grpc_session : make_json_session;
+    session_ = make({server_.service_, [this] { wake(); }});
+    waits_since_ = kNever;
+    session_->take(std::exchange(beginning_, {}), server_.loop_.now());
+  }
+
+  void write() {
+    if (output_.empty()) return;
+    const net::IoResult result = stream_->write(&output_[written_], unwritten());
+    is_lost_ = result.kind == net::IoResult::Kind::kError;
+    written_ += result.bytes;
+    if (result.bytes > 0 || waits_since_ == kNever) waits_since_ = server_.loop_.now();
+    if (unwritten() > 0) return;
+    waits_since_ = kNever;
+    written_ = 0;
+    output_.clear();
+    if (output_.capacity() > kReadSize) output_.shrink_to_fit();
+  }
+
+  // A close with unread input would reset the connection, and the client might lose the last reply.
+  void finish() {
+    is_finished_ = true;
+    waits_since_ = server_.loop_.now();
+    stream_->finish_output();
+  }
+
+  Server& server_;
+  const Number number_;
+  const std::unique_ptr<net::ByteStream> stream_;
+  const std::string host_;
+  std::string beginning_;  // of the input, until there is a session
+  std::unique_ptr<Session> session_;
+  std::string output_;
+  std::size_t written_ = 0;  // bytes of output_
+  std::size_t bytes_ = 0;    // its part of Server::bytes_
+  TimePoint waits_since_;    // for the client
+  std::uint32_t events_ = EPOLLIN;
+  bool is_woken_ = false;
+  bool is_finished_ = false;  // all is sent; it waits for the client to close
+  bool is_stopping_ = false;
+  bool is_lost_ = false;
+};
+
+Server::Server(net::EventLoop& loop, Logger& logger, Service& service, const Limits& limits)
+    : loop_(loop),
+      logger_(logger),
+      service_(service),
+      limits_(limits),
+      buffer_(kReadSize, '\0'),
+      hook_(loop.add_turn_hook(net::EventLoop::TurnPhase::kFlush, [this] { flush(); })) {
+  tick();
+}
+
+Server::~Server() {
+  loop_.cancel_timer(timer_);
+  loop_.remove_turn_hook(hook_);
+  connections_.clear();
+}
+
+Status Server::listen(const std::vector<net::ListenAddress>& addresses) {
+  for (const net::ListenAddress& each : addresses) {
+    Result<std::unique_ptr<net::Listener>> listener = net::Listener::open(
+        loop_, logger_, "clients of etcd", each.address,
+        [this](int descriptor, const net::Address& from) { accept(descriptor, from); });
+    if (listener.ok()) {
+      listeners_.push_back(std::move(listener).value());
+    } else if (!each.optional) {
+      return listener.status();
+    }
+  }
+  return {};
+}
+
+void Server::stop() {
+  listeners_.clear();
+  for (const auto& [number, connection] : connections_) connection->stop();
+}
+
+// A watch may be silent for ever, so TCP has to notice a host that is gone.
+void Server::accept(int descriptor, const net::Address& from) {
+  const int on = 1;
+  setsockopt(descriptor, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+  const Number number = ++last_number_;
+  connections_.emplace(number,
+                       std::make_unique<Connection>(*this, number, descriptor, from.host()));
+  if (connections_.size() > limits_.connections_max) close(number, "--connections-max is reached");
+}
+
+void Server::flush() {
+  for (const Number number : std::exchange(woken_, {})) {
+    const auto found = connections_.find(number);
+    if (found != connections_.end() && !found->second->flush()) close(number, {});
+  }
+  while (bytes_ > limits_.bytes_max) {
+    const auto largest = std::ranges::max_element(
+        connections_, {}, [](const auto& each) { return each.second->bytes(); });
+    close(largest->first, "--memory-mb is used up, and it holds the most");
+  }
+}
+
+void Server::tick() {
+  timer_ = loop_.add_timer(loop_.now() + kServerTick, [this] { tick(); });
+  for (auto each = connections_.begin(); each != connections_.end();) {
+    const auto& [number, connection] = *each++;
+    if (connection->tick(loop_.now())) continue;
+    close(number, connection->has_output() ? "it does not read its replies" : "");
+  }
+}
+
+void Server::close(Number number, std::string_view why) {
+  const auto closed = connections_.extract(number);
+  if (!why.empty())
+    warn(fmt::format("a connection of {} is closed: {}", closed.mapped()->host(), why));
+}
+
+void Server::warn(const std::string& line) {
+  if (const auto taken = warnings_.take(line, loop_.now())) logger_.warning("{}", *taken);
+}
+
+}  // namespace rkv::etcd

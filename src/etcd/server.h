@@ -1,0 +1,71 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/log.h"
+#include "base/repeated_lines.h"
+#include "base/status.h"
+#include "base/time.h"
+#include "etcd/call.h"
+#include "net/event_loop.h"
+#include "net/listen_address.h"
+#include "net/listener.h"
+
+namespace rkv::etcd {
+
+// The connections of etcd's clients. The first bytes of each say whether it has gRPC or JSON. All
+// output of a turn leaves in one write for each connection. For the loop's thread.
+class Server {
+ public:
+  struct Limits {
+    std::size_t connections_max = 16'384;  // a further one is closed
+    // Of unread replies and unfinished requests. Beyond it, the connection with the most is closed.
+    std::size_t bytes_max = std::size_t{512} << 20;
+  };
+  // A connection is closed if it has sent nothing at all for so long, or has read none of its
+  // output.
+  static constexpr Duration kSilenceMax = seconds(30);
+
+  // All references must outlive the object.
+  Server(net::EventLoop& loop, Logger& logger, Service& service, const Limits& limits);
+  ~Server();
+  Server(const Server&) = delete;
+  Server& operator=(const Server&) = delete;
+
+  Status listen(const std::vector<net::ListenAddress>& addresses);
+  // Takes no new connection or call, and ends the streams. Other calls are still answered.
+  void stop();
+  bool has_connections() const { return !connections_.empty(); }
+
+ private:
+  class Connection;
+  using Number = std::uint64_t;
+
+  void accept(int descriptor, const net::Address& from);
+  void flush();
+  void tick();
+  // `why`: for the log; empty if it is no trouble.
+  void close(Number number, std::string_view why);
+  void warn(const std::string& line);
+
+  net::EventLoop& loop_;
+  Logger& logger_;
+  Service& service_;
+  const Limits limits_;
+  std::vector<std::unique_ptr<net::Listener>> listeners_;
+  std::map<Number, std::unique_ptr<Connection>> connections_;
+  Number last_number_ = 0;
+  std::vector<Number> woken_;  // have work at the end of the turn
+  std::size_t bytes_ = 0;      // of all connections
+  std::string buffer_;         // for reads
+  RepeatedLines warnings_;
+  net::EventLoop::HookId hook_;
+  net::EventLoop::TimerId timer_ = 0;
+};
+
+}  // namespace rkv::etcd

@@ -1,0 +1,315 @@
+#include "etcd/txn_plan.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/limits.h"
+#include "etcd/ranges.h"
+
+namespace rkv::etcd {
+namespace {
+
+using kv::Compare;
+
+// Any key will do where only a step or a compare has to be there.
+constexpr const char* kFillerKey = "rkv-etcd";
+
+// The keys that a step changes; nothing for a read.
+std::optional<kv::Range> written_by(const pb::Step& step) {
+  if (step.has_request_put()) return kv::Range::of_key(step.request_put().key());
+  if (!step.has_request_delete_range()) return std::nullopt;
+  return span_of(step.request_delete_range().key(), step.request_delete_range().range_end());
+}
+
+bool writes_into(const pb::Step& step, const kv::Range& range) {
+  const std::optional<kv::Range> written = written_by(step);
+  if (!written) return false;
+  const std::string& first = std::max(written->first, range.first);
+  return written->contains(first) && range.contains(first);
+}
+
+Error check_step(const pb::Step& step) {
+  if (step.has_request_range()) return check_range(step.request_range());
+  if (step.has_request_txn()) return kNestedTxn;
+  if (step.has_request_delete_range()) {
+    return step.request_delete_range().key().empty() ? kNoKey : Error();
+  }
+  if (!step.has_request_put()) return kNoSuchKey;
+  const pb::PutCall& put = step.request_put();
+  if (put.key().empty()) return kNoKey;
+  if (put.ignore_value() && !put.value().empty()) return kValueGiven;
+  return put.ignore_lease() && put.lease() != 0 ? kLeaseGiven : Error();
+}
+
+// A key that is put may have no other write.
+bool has_duplicate(const Steps& steps) {
+  for (const pb::Step& step : steps) {
+    if (!step.has_request_put()) continue;
+    for (const pb::Step& other : steps) {
+      if (&other == &step) continue;
+      const std::optional<kv::Range> written = written_by(other);
+      if (written && written->contains(step.request_put().key())) return true;
+    }
+  }
+  return false;
+}
+
+Error check_condition(const pb::Condition& condition) {
+  if (condition.key().empty()) return kNoKey;
+  if (!condition.range_end().empty()) return kRangeCompare;
+  const bool is_known = pb::Condition::Relation_IsValid(condition.result()) &&
+                        pb::Condition::Of_IsValid(condition.target());
+  return is_known ? Error() : kBadCompare;
+}
+
+Compare::Relation relation_of(pb::Condition::Relation relation) {
+  switch (relation) {
+    case pb::Condition::GREATER:
+      return Compare::Relation::kGreater;
+    case pb::Condition::LESS:
+      return Compare::Relation::kLess;
+    case pb::Condition::NOT_EQUAL:
+      return Compare::Relation::kNotEqual;
+    default:
+      return Compare::Relation::kEqual;
+  }
+}
+
+// A key of the first release has no revision of its creation, so 0 is compared by existence.
+std::pair<Compare::Target, std::int64_t> number_target_of(const pb::Condition& condition) {
+  switch (condition.target()) {
+    case pb::Condition::CREATE:
+      if (condition.create_revision() == 0) return {Compare::Target::kExists, 0};
+      return {Compare::Target::kCreated, condition.create_revision()};
+    case pb::Condition::MOD:
+      return {Compare::Target::kModified, condition.mod_revision()};
+    case pb::Condition::LEASE:
+      return {Compare::Target::kLease, condition.lease()};
+    default:
+      return {Compare::Target::kVersion, condition.version()};
+  }
+}
+
+void add_compares(const pb::Condition& condition, std::vector<Compare>& compares) {
+  const std::string& key = condition.key();
+  const Compare::Relation relation = relation_of(condition.result());
+  if (condition.target() == pb::Condition::VALUE) {
+    // In etcd no compare of a value holds for a missing key.
+    if (relation == Compare::Relation::kNotEqual) compares.push_back(Compare::exists(key));
+    compares.push_back({key, Compare::Target::kValue, relation, 0, condition.value()});
+    return;
+  }
+  const auto [target, operand] = number_target_of(condition);
+  const bool is_ordered = relation == Compare::Relation::kLess ||  //
+                          relation == Compare::Relation::kGreater;
+  // rkv's numbers have no sign. As one of them, a negative operand equals no version or revision.
+  if (operand >= 0 || !is_ordered) {
+    compares.push_back({key, target, relation, static_cast<std::uint64_t>(operand), {}});
+  } else if (relation == Compare::Relation::kLess) {
+    compares.push_back({key, target, relation, 0, {}});
+  }
+}
+
+kv::Step native_step_of(const pb::Step& step) {
+  if (step.has_request_range()) {
+    const pb::RangeCall& range = step.request_range();
+    return {kv::Step::Kind::kGet, range.key(), {}, 0, needs_values(range)};
+  }
+  if (step.has_request_put()) {
+    const pb::PutCall& put = step.request_put();
+    return {kv::Step::Kind::kPut, put.key(),
+            put.value(),          0,
+            put.prev_kv(),        static_cast<kv::LeaseId>(put.lease())};
+  }
+  const pb::DeleteCall& del = step.request_delete_range();
+  if (!is_range_delete(step)) return kv::Step::del(del.key(), del.prev_kv());
+  kv::Range range = span_of(del.key(), del.range_end());
+  return kv::Step::del_range(std::move(range.first), std::move(range.end));
+}
+
+std::vector<kv::Step> native_steps_of(const Steps& steps) {
+  std::vector<kv::Step> native;
+  for (const pb::Step& step : steps) {
+    if (has_native_step(step)) native.push_back(native_step_of(step));
+  }
+  return native;
+}
+
+bool keeps_anything(const pb::Step& step) {
+  return step.request_put().ignore_value() || step.request_put().ignore_lease();
+}
+
+// Each key that decides what a branch does; true if its value is needed.
+std::map<std::string, bool> probed_keys(const pb::TxnCall& call, const Steps& steps) {
+  std::map<std::string, bool> keys;
+  for (const pb::Condition& condition : call.compare()) keys[condition.key()] = false;
+  for (const pb::Step& step : steps) {
+    if (keeps_anything(step)) keys[step.request_put().key()] = step.request_put().ignore_value();
+  }
+  return keys;
+}
+
+}  // namespace
+
+Error check_txn(const pb::TxnCall& call) {
+  const int count = std::max({call.compare_size(), call.success_size(), call.failure_size()});
+  if (count > int{kStepsMax}) return kTooManySteps;
+  for (const pb::Condition& condition : call.compare()) {
+    if (const Error error = check_condition(condition); !error.ok()) return error;
+  }
+  for (const Steps* steps : {&call.success(), &call.failure()}) {
+    for (const pb::Step& step : *steps) {
+      if (const Error error = check_step(step); !error.ok()) return error;
+    }
+  }
+  if (has_duplicate(call.success()) || has_duplicate(call.failure())) return kDuplicateKey;
+  const bool has_two_ranges = std::ranges::count_if(call.success(), is_range_delete) > 1 ||
+                              std::ranges::count_if(call.failure(), is_range_delete) > 1;
+  return has_two_ranges ? kTooManySteps : Error();
+}
+
+bool has_native_step(const pb::Step& step) {
+  const pb::RangeCall& range = step.request_range();
+  return range.range_end().empty() && range.revision() <= 0 && range.key().size() <= kKeySizeMax;
+}
+
+// A key that is too long for rkv is an empty range.
+bool is_range_delete(const pb::Step& step) {
+  const pb::DeleteCall& del = step.request_delete_range();
+  return !del.range_end().empty() || del.key().size() > kKeySizeMax;
+}
+
+bool has_writes(const Steps& steps) {
+  return !std::ranges::all_of(steps, [](const pb::Step& step) { return step.has_request_range(); });
+}
+
+kv::Transaction native_of(const pb::TxnCall& call) {
+  kv::Transaction native{{}, native_steps_of(call.success()), native_steps_of(call.failure())};
+  for (const pb::Condition& condition : call.compare()) add_compares(condition, native.compares);
+  if (native.then.empty() && native.otherwise.empty()) {
+    native.then.push_back({kv::Step::Kind::kGet, kFillerKey, {}});
+  }
+  return native;
+}
+
+void fill_step(const pb::Step& step, kv::StepResult result, pb::StepReply& reply) {
+  if (step.has_request_range()) {
+    pb::RangeReply& range = *reply.mutable_response_range();
+    if (!result.entry) return;
+    fill_pair(*range.add_kvs(), step.request_range().key(), std::move(*result.entry));
+    range.set_count(1);
+    finish_range(step.request_range(), range);
+  } else if (step.has_request_put()) {
+    pb::PutReply& put = *reply.mutable_response_put();
+    if (!result.entry) return;
+    fill_pair(*put.mutable_prev_kv(), step.request_put().key(), std::move(*result.entry));
+  } else {
+    pb::DeleteReply& del = *reply.mutable_response_delete_range();
+    del.set_deleted(result.version != 0 ? 1 : static_cast<std::int64_t>(result.removed));
+    if (!result.entry) return;
+    fill_pair(*del.add_prev_kvs(), step.request_delete_range().key(), std::move(*result.entry));
+  }
+}
+
+std::optional<LateRead> late_read_of(const Steps& steps, int index, std::int64_t revision) {
+  const pb::Step& step = steps[index];
+  const pb::DeleteCall& del = step.request_delete_range();
+  if (has_native_step(step) && !(is_range_delete(step) && del.prev_kv())) return std::nullopt;
+  LateRead read{step.request_range()};
+  if (read.call.revision() > 0) return read;
+  if (!step.has_request_range()) {
+    read.call.set_key(del.key());
+    read.call.set_range_end(del.range_end());
+  }
+  const kv::Range range = span_of(read.call.key(), read.call.range_end());
+  const auto changes_it = [&range](const pb::Step& each) { return writes_into(each, range); };
+  const bool changes_later = std::any_of(steps.begin() + index, steps.end(), changes_it);
+  read.lacks_earlier_steps =
+      changes_later && std::any_of(steps.begin(), steps.begin() + index, changes_it);
+  if (read.lacks_earlier_steps) {
+    pb::RangeCall whole;
+    whole.set_key(read.call.key());
+    whole.set_range_end(read.call.range_end());
+    read.call = std::move(whole);
+  }
+  read.call.set_revision(changes_later ? revision - 1 : revision);
+  return read;
+}
+
+void redo_steps(const Steps& steps, int index, std::int64_t revision, const pb::RangeCall& range,
+                pb::RangeReply& reply) {
+  std::map<std::string, pb::Pair> pairs;
+  for (pb::Pair& pair : *reply.mutable_kvs()) pairs[pair.key()].Swap(&pair);
+  const kv::Range span = span_of(range.key(), range.range_end());
+  for (int i = 0; i < index; ++i) {
+    const std::optional<kv::Range> written = written_by(steps[i]);
+    if (!written || !writes_into(steps[i], span)) continue;
+    if (!steps[i].has_request_put()) {
+      pairs.erase(pairs.lower_bound(written->first),
+                  written->end.empty() ? pairs.end() : pairs.lower_bound(written->end));
+      continue;
+    }
+    const pb::PutCall& put = steps[i].request_put();
+    pb::Pair& pair = pairs[put.key()];
+    if (pair.version() == 0) pair.set_create_revision(revision);
+    pair.set_key(put.key());
+    pair.set_value(put.value());
+    pair.set_lease(put.lease());
+    pair.set_version(pair.version() + 1);
+    pair.set_mod_revision(revision);
+  }
+  reply.clear_kvs();
+  for (auto& [key, pair] : pairs) reply.add_kvs()->Swap(&pair);
+  reply.set_count(reply.kvs_size());
+}
+
+bool keeps_values_or_leases(const pb::TxnCall& call) {
+  return std::ranges::any_of(call.success(), keeps_anything) ||
+         std::ranges::any_of(call.failure(), keeps_anything);
+}
+
+pb::TxnCall probe_of(const pb::TxnCall& call) {
+  pb::TxnCall probe;
+  *probe.mutable_compare() = call.compare();
+  for (const bool succeeds : {true, false}) {
+    for (const auto& [key, needs_value] :
+         probed_keys(call, succeeds ? call.success() : call.failure())) {
+      pb::Step& step = succeeds ? *probe.add_success() : *probe.add_failure();
+      step.mutable_request_range()->set_key(key);
+      step.mutable_request_range()->set_keys_only(!needs_value);
+    }
+  }
+  return probe;
+}
+
+Error resolve_probe(const pb::TxnCall& call, const pb::TxnReply& probed, pb::TxnCall& plain) {
+  *plain.mutable_success() = probed.succeeded() ? call.success() : call.failure();
+  std::map<std::string, const pb::Pair*> found;
+  int index = 0;
+  for (const auto& [key, needs_value] : probed_keys(call, plain.success())) {
+    const pb::RangeReply& read = probed.responses(index++).response_range();
+    pb::Condition& unchanged = *plain.add_compare();
+    unchanged.set_key(key);
+    unchanged.set_target(pb::Condition::MOD);
+    if (read.kvs().empty()) continue;
+    unchanged.set_mod_revision(read.kvs(0).mod_revision());
+    found[key] = &read.kvs(0);
+  }
+  for (pb::Step& step : *plain.mutable_success()) {
+    if (!keeps_anything(step)) continue;
+    pb::PutCall& put = *step.mutable_request_put();
+    const pb::Pair* const present = found[put.key()];
+    if (present == nullptr) return kNoSuchKey;
+    if (put.ignore_value()) put.set_value(present->value());
+    if (put.ignore_lease()) put.set_lease(present->lease());
+    put.clear_ignore_value();
+    put.clear_ignore_lease();
+  }
+  return {};
+}
+
+}  // namespace rkv::etcd

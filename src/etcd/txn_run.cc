@@ -1,0 +1,200 @@
+#include "etcd/txn_run.h"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "base/limits.h"
+#include "etcd/range_read.h"
+#include "etcd/ranges.h"
+#include "etcd/txn_plan.h"
+
+namespace rkv::etcd {
+namespace {
+
+constexpr int kProbesMax = 100;  // of one call, while others change its keys
+
+// One call without a put that keeps anything: it counts the keys of its range deletes, runs the
+// transaction, and reads the ranges.
+class TxnRun : public std::enable_shared_from_this<TxnRun> {
+ public:
+  TxnRun(WorkPointer work, pb::TxnCall call, LongDelete long_delete, TxnDone done)
+      : work_(std::move(work)),
+        call_(std::move(call)),
+        long_delete_(long_delete),
+        done_(std::move(done)) {}
+
+  // Goes on with the step of this index, in both branches together.
+  void count_from(int index) {
+    const int successes = call_.success_size();
+    for (; long_delete_ == LongDelete::kRefuse && index < successes + call_.failure_size();
+         ++index) {
+      const pb::Step& step =
+          index < successes ? call_.success(index) : call_.failure(index - successes);
+      if (!is_range_delete(step)) continue;
+      pb::RangeCall range;
+      range.set_key(step.request_delete_range().key());
+      range.set_range_end(step.request_delete_range().range_end());
+      range.set_count_only(true);
+      return read_range(work_, std::move(range),
+                        [self = shared_from_this(), index](const Error& error, auto& counted) {
+                          if (!error.ok()) return self->fail(error);
+                          if (counted.count() > std::int64_t{kDelRangeMax})
+                            return self->fail(kTooLarge);
+                          self->count_from(index + 1);
+                        });
+    }
+    transact();
+  }
+
+ private:
+  const Steps& branch() const { return reply_.succeeded() ? call_.success() : call_.failure(); }
+  void fail(const Error& error) { done_(has_written_ ? kTimedOut : error, reply_); }
+
+  void transact() {
+    if (!work_->is_wanted()) return fail(kTooLate);
+    kv::Transaction native = native_of(call_);
+    if (native.compares.size() > kComparesMax) return fail(kTooManySteps);
+    work_->backend.calls().transact(
+        std::move(native),
+        [self = shared_from_this()](client::TransactOutcome done) { self->take(std::move(done)); },
+        work_->options());
+  }
+
+  void take(client::TransactOutcome outcome) {
+    if (!outcome.status.ok()) return fail(work_->backend.error_for(outcome.status));
+    work_->backend.fill(*reply_.mutable_header(), outcome.position);
+    reply_.set_succeeded(outcome.succeeded);
+    has_written_ = has_writes(branch());
+    auto result = outcome.results.begin();
+    has_more_ = false;
+    for (const pb::Step& step : branch()) {
+      pb::StepReply& step_reply = *reply_.add_responses();
+      if (!has_native_step(step)) continue;
+      if (result == outcome.results.end()) return fail(kTimedOut);
+      has_more_ |= result->more;
+      fill_step(step, std::move(*result++), step_reply);
+    }
+    // The range has grown since it was counted, and only a part of it is removed.
+    if (has_more_ && long_delete_ == LongDelete::kRefuse) return fail(kTimedOut);
+    read_from(0);
+  }
+
+  void read_from(int index) {
+    for (; index < branch().size(); ++index) {
+      std::optional<LateRead> read = late_read_of(branch(), index, reply_.header().revision());
+      if (!read) continue;
+      if (has_more_) read->call.set_limit(kDelRangeMax);
+      pb::RangeCall range = read->call;
+      return read_range(work_, std::move(range),
+                        [self = shared_from_this(), index, asked = std::move(*read)](
+                            const Error& error, pb::RangeReply& reply) {
+                          if (!error.ok()) return self->fail(error);
+                          self->take_range(index, asked, reply);
+                          self->read_from(index + 1);
+                        });
+    }
+    finish();
+  }
+
+  void take_range(int index, const LateRead& read, pb::RangeReply& range) {
+    const pb::Step& step = branch()[index];
+    pb::StepReply& reply = *reply_.mutable_responses(index);
+    if (read.lacks_earlier_steps) {
+      redo_steps(branch(), index, reply_.header().revision(), read.call, range);
+      finish_range(step.request_range(), range);
+    }
+    if (step.has_request_range()) {
+      reply.mutable_response_range()->Swap(&range);
+    } else {
+      reply.mutable_response_delete_range()->mutable_prev_kvs()->Swap(range.mutable_kvs());
+    }
+  }
+
+  void finish() {
+    if (has_more_ || removed_.deleted() != 0) {
+      pb::DeleteReply& last = *reply_.mutable_responses(0)->mutable_response_delete_range();
+      removed_.set_deleted(removed_.deleted() + last.deleted());
+      for (pb::Pair& pair : *last.mutable_prev_kvs()) removed_.add_prev_kvs()->Swap(&pair);
+      if (has_more_) {
+        reply_.Clear();
+        return transact();
+      }
+      last.Swap(&removed_);
+    }
+    for (pb::StepReply& each : *reply_.mutable_responses()) {
+      *(each.has_response_range() ? each.mutable_response_range()->mutable_header()
+        : each.has_response_put() ? each.mutable_response_put()->mutable_header()
+                                  : each.mutable_response_delete_range()->mutable_header()) =
+          reply_.header();
+    }
+    done_({}, reply_);
+  }
+
+  const WorkPointer work_;
+  const pb::TxnCall call_;
+  const LongDelete long_delete_;
+  TxnDone done_;
+  pb::TxnReply reply_;
+  pb::DeleteReply removed_;  // by the earlier parts of a long delete
+  bool has_more_ = false;    // the range delete has left keys
+  bool has_written_ = false;
+};
+
+void run_plain(const WorkPointer& work, pb::TxnCall call, LongDelete long_delete, TxnDone done) {
+  std::make_shared<TxnRun>(work, std::move(call), long_delete, std::move(done))->count_from(0);
+}
+
+// One call with a put that keeps a value or a lease.
+class ProbedRun : public std::enable_shared_from_this<ProbedRun> {
+ public:
+  ProbedRun(WorkPointer work, pb::TxnCall call, TxnDone done)
+      : work_(std::move(work)), call_(std::move(call)), done_(std::move(done)) {}
+
+  void probe() {
+    run_plain(work_, probe_of(call_), LongDelete::kRefuse,
+              [self = shared_from_this()](const Error& error, pb::TxnReply& probed) {
+                self->write(error, probed);
+              });
+  }
+
+ private:
+  void write(Error error, pb::TxnReply& probed) {
+    pb::TxnCall plain;
+    if (error.ok()) error = resolve_probe(call_, probed, plain);
+    if (!error.ok()) return done_(error, probed);
+    run_plain(
+        work_, std::move(plain), LongDelete::kRefuse,
+        [self = shared_from_this(), branch = probed.succeeded()](
+            const Error& failure, pb::TxnReply& reply) { self->take(failure, reply, branch); });
+  }
+
+  void take(const Error& error, pb::TxnReply& reply, bool has_succeeded) {
+    if (error.ok() && !reply.succeeded()) {
+      return ++probes_ < kProbesMax ? probe() : done_(kTooManyRequests, reply);
+    }
+    reply.set_succeeded(has_succeeded);
+    done_(error, reply);
+  }
+
+  const WorkPointer work_;
+  const pb::TxnCall call_;
+  TxnDone done_;
+  int probes_ = 0;
+};
+
+}  // namespace
+
+void run_txn(const WorkPointer& work, pb::TxnCall call, LongDelete long_delete, TxnDone done) {
+  if (const Error error = check_txn(call); !error.ok()) {
+    pb::TxnReply none;
+    return done(error, none);
+  }
+  if (!keeps_values_or_leases(call)) {
+    return run_plain(work, std::move(call), long_delete, std::move(done));
+  }
+  std::make_shared<ProbedRun>(work, std::move(call), std::move(done))->probe();
+}
+
+}  // namespace rkv::etcd

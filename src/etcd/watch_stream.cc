@@ -1,0 +1,284 @@
+#include "etcd/watch_stream.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "etcd/ranges.h"
+
+namespace rkv::etcd {
+namespace {
+
+// Also the interval of progress_notify.
+constexpr Duration kPollWait = seconds(5);
+constexpr Duration kPollTimeout = seconds(5);
+constexpr Duration kPollPause = milliseconds(200);  // after a failure
+constexpr std::int64_t kAllWatches = -1;
+
+// A message without events promises that all changes up to its revision have been sent.
+class WatchStream final : public Stream, public std::enable_shared_from_this<WatchStream> {
+ public:
+  WatchStream(Backend& backend, Call& call) : backend_(backend), call_(call) {}
+  ~WatchStream() override {
+    backend_.watch_count -= watches_.size();
+    backend_.loop().cancel_timer(pause_);
+  }
+  WatchStream(const WatchStream&) = delete;
+  WatchStream& operator=(const WatchStream&) = delete;
+
+  void take(Message& request) override {
+    requests_.push_back(std::move(static_cast<pb::WatchCall&>(request)));
+    requests_.back().DiscardUnknownFields();
+    waiting_bytes_ += size_of(requests_.back());
+    if (waiting_bytes_ > kMessageSizeMax) return call_.end(kTooManyRequests);
+    serve_requests();
+  }
+  void on_input_end() override {}
+  void on_room() override {
+    serve_requests();
+    poll_all();
+  }
+
+ private:
+  struct Watch {
+    client::EventQuery query;  // from where it goes on
+    bool notifies = false;
+    pb::WatchReply held;       // the events of a revision that has more
+    Position progress = 0;     // all changes up to here have been sent
+    std::uint64_t serial = 0;  // is new after each answer with events, which voids older polls
+    bool is_waiting = false;   // a long poll is under way
+    bool is_probing = false;   // a poll without a wait is under way
+    bool owes_progress = false;
+  };
+  // What a poll has asked for.
+  struct Poll {
+    std::int64_t id = 0;
+    std::uint64_t serial = 0;
+    Position from = 0;
+    bool is_probe = false;
+  };
+
+  static std::size_t size_of(const pb::WatchCall& request) {
+    return 2 * sizeof(pb::WatchBegin) + request.ByteSizeLong();
+  }
+  pb::WatchReply reply_for(std::int64_t id, Position revision) const {
+    pb::WatchReply reply;
+    backend_.fill(*reply.mutable_header(), revision);
+    reply.set_watch_id(id);
+    return reply;
+  }
+
+  // Clients rely on the order of the answers, so a request waits for the one before it. A watch
+  // from the present first asks for the present revision.
+  void serve_requests() {
+    while (!requests_.empty() && !is_asking_ && call_.is_open() && call_.has_room()) {
+      const pb::WatchCall& next = requests_.front();
+      if (next.has_create_request() && next.create_request().start_revision() <= 0) {
+        return ask_for_present();
+      }
+      serve_first(backend_.seen());
+    }
+  }
+
+  void ask_for_present() {
+    is_asking_ = true;
+    const auto take_present = [weak = weak_from_this()](const client::EventsOutcome& present) {
+      const auto self = weak.lock();
+      if (self == nullptr) return;
+      if (!present.status.ok()) return self->call_.end(self->backend_.error_for(present.status));
+      self->is_asking_ = false;
+      self->serve_first(present.next - 1);
+      self->serve_requests();
+    };
+    backend_.watches().watch({kv::Range::of_key(Backend::kAnyKey)}, {}, take_present);
+  }
+
+  void serve_first(Position present) {
+    const pb::WatchCall request = std::move(requests_.front());
+    requests_.pop_front();
+    waiting_bytes_ -= size_of(request);
+    if (request.has_create_request()) create(request.create_request(), present);
+    if (request.has_progress_request()) ask_for_progress();
+    if (request.has_cancel_request() && watches_.contains(request.cancel_request().watch_id())) {
+      cancel(reply_for(request.cancel_request().watch_id(), present));
+    }
+  }
+
+  // Empty if it may begin.
+  std::string_view refusal_of(const pb::WatchBegin& begin) const {
+    const std::string& end = begin.range_end();
+    if (!end.empty() && end != std::string(1, '\0') && end <= begin.key()) {
+      return "mvcc: watcher range is empty";
+    }
+    if (begin.watch_id() != 0 && watches_.contains(begin.watch_id())) {
+      return "mvcc: duplicate watch ID provided on the WatchStream";
+    }
+    return backend_.watch_count >= Backend::kWatchesMax ? kTooManyRequests.text : "";
+  }
+
+  void create(const pb::WatchBegin& begin, Position present) {
+    pb::WatchReply reply = reply_for(kAllWatches, present);
+    reply.set_created(true);
+    reply.set_cancel_reason(std::string(refusal_of(begin)));
+    reply.set_canceled(!reply.cancel_reason().empty());
+    if (reply.canceled()) return call_.send(reply);
+    while (begin.watch_id() == 0 && watches_.contains(next_id_)) ++next_id_;
+    reply.set_watch_id(begin.watch_id() != 0 ? begin.watch_id() : next_id_++);
+    call_.send(reply);
+
+    ++backend_.watch_count;
+    Watch& watch = watches_[reply.watch_id()];
+    watch.serial = ++last_serial_;
+    watch.notifies = begin.progress_notify();
+    watch.query.range =
+        span_of(begin.key().empty() ? std::string(1, '\0') : begin.key(), begin.range_end());
+    watch.query.from =
+        begin.start_revision() > 0 ? static_cast<Position>(begin.start_revision()) : present + 1;
+    watch.query.wants_previous = begin.prev_kv();
+    watch.query.wants_puts = std::ranges::count(begin.filters(), pb::WatchBegin::NOPUT) == 0;
+    watch.query.wants_dels = std::ranges::count(begin.filters(), pb::WatchBegin::NODELETE) == 0;
+    watch.owes_progress = owing_ > 0;
+    if (watch.owes_progress) ++owing_;
+    poll(reply.watch_id(), watch);
+  }
+
+  void cancel(pb::WatchReply reply) {
+    const bool owed = watches_.extract(reply.watch_id()).mapped().owes_progress;
+    --backend_.watch_count;
+    reply.set_canceled(true);
+    call_.send(reply);
+    if (owed && --owing_ == 0) send_progress();
+  }
+
+  void ask_for_progress() {
+    if (owing_ > 0) return;
+    wanted_progress_ = backend_.seen();
+    owing_ = watches_.size();
+    for (auto& [id, watch] : watches_) watch.owes_progress = true;
+    watches_.empty() ? send_progress() : poll_all();
+  }
+
+  // A client goes on from this revision after a failure. So if one watch has had later events, each
+  // gets a message of its own.
+  void send_progress() {
+    Position lowest = watches_.empty() ? backend_.seen() : UINT64_MAX;
+    for (const auto& [id, watch] : watches_) lowest = std::min(lowest, watch.progress);
+    if (lowest >= last_event_) return call_.send(reply_for(kAllWatches, lowest));
+    for (const auto& [id, watch] : watches_) call_.send(reply_for(id, watch.progress));
+  }
+
+  void poll_all() {
+    for (auto& [id, watch] : watches_) poll(id, watch);
+  }
+
+  void poll(std::int64_t id, Watch& watch) {
+    if (!call_.is_open() || !call_.has_room()) return;
+    const bool is_probe = watch.owes_progress;
+    if (std::exchange(is_probe ? watch.is_probing : watch.is_waiting, true)) return;
+    const Poll asked{id, watch.serial, watch.query.from, is_probe};
+    const auto done = [weak = weak_from_this(), asked](client::EventsOutcome outcome) {
+      if (const auto self = weak.lock()) self->take_answer(asked, std::move(outcome));
+    };
+    backend_.watches().watch(watch.query, is_probe ? Duration() : kPollWait, done, {kPollTimeout});
+  }
+
+  void take_answer(const Poll& asked, client::EventsOutcome outcome) {
+    const auto found = watches_.find(asked.id);
+    if (found == watches_.end() || found->second.serial != asked.serial) return;
+    Watch& watch = found->second;
+    (asked.is_probe ? watch.is_probing : watch.is_waiting) = false;
+    if (!outcome.status.ok()) return take_failure(asked, watch, outcome);
+    if (outcome.next >= watch.query.from) {
+      watch.query.from = outcome.next;
+      watch.query.skip = outcome.next_skip;
+    }
+    watch.progress = std::max(watch.progress, std::min(outcome.next - 1, outcome.position));
+    if (!outcome.events.empty()) {
+      if (!take_events(asked.id, watch, outcome)) return;
+    } else if (watch.notifies && !asked.is_probe && outcome.next > outcome.position) {
+      call_.send(reply_for(asked.id, watch.progress));
+    }
+    if (asked.is_probe && watch.progress >= wanted_progress_) {
+      watch.owes_progress = false;
+      if (--owing_ == 0) send_progress();
+    }
+    poll(asked.id, watch);
+  }
+
+  // False: the watch has ended.
+  bool take_events(std::int64_t id, Watch& watch, client::EventsOutcome& outcome) {
+    watch.serial = ++last_serial_;
+    watch.is_waiting = watch.is_probing = false;
+    for (client::Event& event : outcome.events) add_change(*watch.held.add_events(), event);
+    if (outcome.next_skip != 0) {
+      if (watch.held.ByteSizeLong() <= kRevisionSizeMax) return true;
+      end_as_compacted(id, outcome.next + 1);
+      return false;
+    }
+    pb::WatchReply reply = reply_for(id, watch.progress);
+    reply.mutable_events()->Swap(watch.held.mutable_events());
+    last_event_ = std::max(last_event_, watch.progress);
+    call_.send(reply);
+    return true;
+  }
+
+  static void add_change(pb::Change& change, client::Event& event) {
+    if (event.previous) fill_pair(*change.mutable_prev_kv(), event.key, std::move(*event.previous));
+    if (!event.entry) change.set_type(pb::Change::DELETE);
+    fill_pair(*change.mutable_kv(), std::move(event.key),
+              event.entry ? std::move(*event.entry) : kv::Entry{{}, 0, 0, event.position});
+  }
+
+  void take_failure(const Poll& asked, Watch& watch, const client::EventsOutcome& outcome) {
+    if (outcome.status.code() == StatusCode::kRevisionGone) {
+      if (asked.from < watch.query.from) return poll(asked.id, watch);
+      return end_as_compacted(asked.id, std::max(outcome.oldest, asked.from + 1));
+    }
+    const Error error = backend_.error_for(outcome.status);
+    if (error.code == Code::kInternal || (error == kNoLeader && call_.needs_leader)) {
+      return call_.end(error);
+    }
+    if (pause_ != 0) return;
+    pause_ = backend_.loop().add_timer(backend_.loop().now() + kPollPause, [this] {
+      pause_ = 0;
+      poll_all();
+    });
+  }
+
+  // Clients then watch from the present revision itself, so the history must have it. Patroni
+  // notices only the end of the response.
+  void end_as_compacted(std::int64_t id, Position oldest) {
+    if (oldest > backend_.seen()) backend_.take_revision();
+    pb::WatchReply reply = reply_for(id, backend_.seen());
+    reply.set_compact_revision(static_cast<std::int64_t>(oldest));
+    cancel(std::move(reply));
+    if (call_.is_json) call_.end({});
+  }
+
+  // A watch is told that a revision with more bytes of events is compacted, and so lists again.
+  static constexpr std::size_t kRevisionSizeMax = std::size_t{64} << 20;
+
+  Backend& backend_;
+  Call& call_;
+  std::deque<pb::WatchCall> requests_;
+  std::size_t waiting_bytes_ = 0;  // of those
+  bool is_asking_ = false;         // for the present revision, for the first of them
+  std::map<std::int64_t, Watch> watches_;
+  std::int64_t next_id_ = 0;
+  std::uint64_t last_serial_ = 0;
+  std::size_t owing_ = 0;  // watches that a progress request waits for
+  Position wanted_progress_ = 0;
+  Position last_event_ = 0;  // the highest revision of a message with events
+  net::EventLoop::TimerId pause_ = 0;
+};
+
+}  // namespace
+
+std::shared_ptr<Stream> open_watch_stream(Backend& backend, Call& call) {
+  return std::make_shared<WatchStream>(backend, call);
+}
+
+}  // namespace rkv::etcd

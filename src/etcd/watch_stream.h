@@ -1,0 +1,15 @@
+#pragma once
+
+#include <memory>
+
+#include "etcd/backend.h"
+#include "etcd/call.h"
+
+namespace rkv::etcd {
+
+// A stream of etcd's service Watch. Each of its watches is a series of long polls, and the next one
+// begins only while the client reads. So nothing piles up, and a slow client falls behind the
+// history. Both arguments must outlive the stream.
+std::shared_ptr<Stream> open_watch_stream(Backend& backend, Call& call);
+
+}  // namespace rkv::etcd

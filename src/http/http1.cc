@@ -1,0 +1,117 @@
+#include "http/http1.h"
+
+#include <fmt/format.h>
+
+#include <boost/beast/http/basic_parser.hpp>
+#include <boost/beast/http/status.hpp>
+#include <cstdint>
+
+namespace rkv::http {
+namespace {
+
+namespace beast = boost::beast;
+
+constexpr int kHttp11 = 11;
+
+std::string text_of(beast::string_view view) { return {view.data(), view.size()}; }
+
+std::string lower_case_of(beast::string_view view) {
+  std::string text = text_of(view);
+  for (char& c : text) {
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  }
+  return text;
+}
+
+}  // namespace
+
+struct RequestReader::Parser final : beast::http::basic_parser<true> {
+  using Error = beast::error_code;
+  using View = beast::string_view;
+
+  void on_request_impl(beast::http::verb, View method, View target, int version, Error&) override {
+    request.method = text_of(method);
+    request.path = text_of(target.substr(0, target.find('?')));
+    is_http11 = version == kHttp11;
+  }
+  void on_field_impl(beast::http::field field, View name, View value, Error&) override {
+    // The fields of a trailer have no limit of their own.
+    if (is_header_done()) return;
+    awaits_continue |= is_http11 && field == beast::http::field::expect;
+    request.headers.emplace_back(lower_case_of(name), text_of(value));
+  }
+  std::size_t on_body_impl(View bytes, Error&) override {
+    request.body.append(bytes.data(), bytes.size());
+    return bytes.size();
+  }
+  std::size_t on_chunk_body_impl(std::uint64_t, View bytes, Error& error) override {
+    return on_body_impl(bytes, error);
+  }
+  void on_response_impl(int, View, int, Error&) override {}
+  void on_header_impl(Error&) override {}
+  void on_body_init_impl(const boost::optional<std::uint64_t>&, Error&) override {}
+  void on_chunk_header_impl(std::uint64_t, View, Error&) override {}
+  void on_finish_impl(Error&) override {}
+
+  Request request;
+  bool is_http11 = false;
+  bool awaits_continue = false;
+};
+
+RequestReader::RequestReader(std::size_t body_size_max) : body_size_max_(body_size_max) {}
+RequestReader::~RequestReader() = default;
+
+Result<std::optional<Request>> RequestReader::next() {
+  if (input_.empty()) return std::optional<Request>();
+  if (parser_ == nullptr) {
+    parser_ = std::make_unique<Parser>();
+    parser_->header_limit(kHeadSizeMax);
+    parser_->body_limit(body_size_max_);
+  }
+  beast::error_code error;
+  std::size_t used = 0;
+  while (!error && !parser_->is_done() && used < input_.size()) {
+    used += parser_->put(boost::asio::const_buffer(&input_[used], input_.size() - used), error);
+  }
+  input_.erase(0, used);
+  if (input_.empty()) input_.shrink_to_fit();
+  const bool needs_more = error == beast::http::error::need_more;
+  const bool is_too_long = error == beast::http::error::body_limit ||
+                           error == beast::http::error::header_limit ||
+                           (needs_more && input_.size() > kHeadSizeMax);
+  if (is_too_long) return Status(StatusCode::kOverLimit, "the request is too long");
+  if (error && !needs_more) return Status::invalid("this is not HTTP: " + error.message());
+  if (!parser_->is_done()) return std::optional<Request>();
+  const std::unique_ptr<Parser> done = std::move(parser_);
+  done->request.keeps_alive = done->is_http11 && done->keep_alive();
+  return std::optional(std::move(done->request));
+}
+
+bool RequestReader::wants_continue() {
+  return parser_ != nullptr && parser_->is_header_done() &&
+         std::exchange(parser_->awaits_continue, false);
+}
+
+std::size_t RequestReader::bytes() const {
+  return input_.size() + (parser_ == nullptr ? 0 : parser_->request.body.size());
+}
+
+std::string response_head(int status, std::string_view content_type,
+                          std::optional<std::size_t> size, bool keeps_alive) {
+  std::string head = fmt::format("HTTP/1.1 {} {}\r\nContent-Type: {}\r\n", status,
+                                 name_of_status(status), content_type);
+  if (size) head += fmt::format("Content-Length: {}\r\n", *size);
+  if (!size && keeps_alive) head += "Transfer-Encoding: chunked\r\n";
+  if (!keeps_alive) head += "Connection: close\r\n";
+  return head + "\r\n";
+}
+
+std::string chunk_of(std::string_view bytes) {
+  return fmt::format("{:x}\r\n{}\r\n", bytes.size(), bytes);
+}
+
+std::string name_of_status(int status) {
+  return text_of(beast::http::obsolete_reason(static_cast<beast::http::status>(status)));
+}
+
+}  // namespace rkv::http
