@@ -1,25 +1,34 @@
-# Turns the options that rkvd --help prints into a part of its manual page.
+# Turns the options that rkvd --help or rkv-etcd --help prints into a part of its manual page.
 function print_text(text) {
   gsub(/^ +| +$/, "", text)
   gsub(/-/, "\\-", text)
   if (text != "") print text
 }
 
-/^[A-Z].*:$/ {
-  in_options = 1
-  sub(/:$/, "")
-  print ".SS " $0
-  next
-}
-in_options && /^  --/ {   # its text begins in column 41, or on the next line
-  end = substr($0, 40, 1) == " " ? 40 : length($0)
-  option = substr($0, 1, end)
+# The text of an option begins after the indent, or on the next line.
+function print_option(line,    end, option) {
+  end = substr(line, indent, 1) == " " ? indent : length(line)
+  option = substr(line, 1, end)
+  if (sub(/ \[ --/, ", --", option)) sub(/ \]/, "", option)   # -s [ --servers ]
   sub(/\(=[^)]*\)\]/, "]", option)
   sub(/\(=/, "(default ", option)
   gsub(/^ +| +$/, "", option)
   print ".TP"
   print_text(".B " option)
-  print_text(substr($0, end + 1))
-  next
+  print_text(substr(line, end + 1))
 }
-in_options { print_text($0) }
+
+/^[A-Z].*:$/ || count { lines[++count] = $0 }
+count && !indent && match($0, /^   +/) { indent = RLENGTH }
+
+END {
+  for (i = 1; i <= count; ++i) {
+    if (lines[i] ~ /^[A-Z].*:$/) {
+      if (lines[i] != "Options:") print ".SS " substr(lines[i], 1, length(lines[i]) - 1)
+    } else if (lines[i] ~ /^  -/) {
+      print_option(lines[i])
+    } else {
+      print_text(lines[i])
+    }
+  }
+}

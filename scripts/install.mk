@@ -1,9 +1,10 @@
 # Installing and shipping:
 #   make install DESTDIR= PREFIX=/usr/local
-#                         also LIBDIR=$PREFIX/lib UNITS=$PREFIX/lib/systemd/system
+#                         also LIBDIR=$PREFIX/lib UNITS=$PREFIX/lib/systemd/system.
+#                         With rkv-etcd, if make etcd has built it
 #   make uninstall        removes what make install has put there, with the same variables
 #   make dist             the sources: build/rkv-VERSION.tar.gz
-#   make deb              Debian packages: build/deb/*.deb, after sh scripts/deps.sh build deb
+#   make deb              Debian packages: build/deb/*.deb, after sh scripts/deps.sh build etcd deb
 
 PREFIX ?= /usr/local
 DESTDIR ?=
@@ -47,6 +48,7 @@ stage: all
 	  $(BUILD)/rkv completion $$shell >$(STAGE)/rkv.$$shell || exit; \
 	done
 	sed 's|/usr/local/|$(PREFIX)/|' scripts/rkvd@.service >$(STAGE)/rkvd@.service
+	sed 's|/usr/local/|$(PREFIX)/|' scripts/rkv-etcd.service >$(STAGE)/rkv-etcd.service
 	sed -f scripts/single_unit.sed $(STAGE)/rkvd@.service >$(STAGE)/rkvd.service
 	sed 's|@PREFIX@|$(PREFIX)|; s|@LIBDIR@|$(LIBDIR)|; s|@VERSION@|$(VERSION)|' \
 	  src/librkv/librkv.pc.in >$(STAGE)/librkv.pc
@@ -61,6 +63,7 @@ INSTALLED = \
     755:scripts/kv_r.sh:$(PREFIX)/bin/kv_r.sh \
     644:scripts/kv_r_host.sh:$(PREFIX)/share/rkv/kv_r_host.sh \
     644:scripts/kv_r_ssh.sh:$(PREFIX)/share/rkv/kv_r_ssh.sh \
+    644:scripts/kv_r_etcd.sh:$(PREFIX)/share/rkv/kv_r_etcd.sh \
     644:scripts/kv_r_redis.sh:$(PREFIX)/share/rkv/kv_r_redis.sh \
     644:scripts/kv_r_redis_primary.sh:$(PREFIX)/share/rkv/kv_r_redis_primary.sh \
     644:$(STAGE)/rkv.bash:$(PREFIX)/share/bash-completion/completions/rkv \
@@ -81,13 +84,21 @@ INSTALLED = \
     644:$(SHARED_LIBRARY):$(LIBDIR)/librkv.so.$(VERSION) \
     $(foreach file,readme.txt LICENSE replicas.conf docs/rpc.sample $(RULES) \
         $(wildcard docs/*.txt docs/examples/*.*),644:$(file):$(DOC)/$(file))
+INSTALLED_ETCD = \
+    755:$(BUILD)/rkv-etcd:$(PREFIX)/sbin/rkv-etcd \
+    644:$(STAGE)/rkv-etcd.service:$(UNITS)/rkv-etcd.service \
+    644:$(BUILD)/rkv-etcd.8:$(PREFIX)/share/man/man8/rkv-etcd.8
+# The gateway is installed if make etcd has built it, or is about to. It is then kept up to date.
+WITH_ETCD := $(or $(filter etcd,$(MAKECMDGOALS)),\
+                  $(and $(wildcard $(BUILD)/rkv-etcd),$(wildcard $(BUILD)/rkv-etcd.8)))
+all: $(if $(and $(WITH_ETCD),$(filter install,$(MAKECMDGOALS))),etcd)
 LIBRARY_LINKS = $(LIBDIR)/$(SONAME) $(LIBDIR)/librkv.so
 
 # The linker remembers the libraries of its own folders.
 REFRESH_LINKER = $(if $(DESTDIR)$(filter-out /usr /usr/local,$(PREFIX)),,ldconfig || true)
 
 install: stage
-	for each in $(INSTALLED); do \
+	for each in $(INSTALLED) $(if $(WITH_ETCD),$(INSTALLED_ETCD)); do \
 	  IFS=:; set -- $$each; install -D -m $$1 $$2 "$(DESTDIR)$$3" || exit; \
 	done
 	for link in $(LIBRARY_LINKS); do ln -sf librkv.so.$(VERSION) "$(DESTDIR)$$link" || exit; done
@@ -95,7 +106,9 @@ install: stage
 
 # Folders that other programs use as well stay.
 uninstall:
-	for each in $(INSTALLED) $(LIBRARY_LINKS); do rm -f "$(DESTDIR)$${each##*:}" || exit; done
+	for each in $(INSTALLED) $(INSTALLED_ETCD) $(LIBRARY_LINKS); do \
+	  rm -f "$(DESTDIR)$${each##*:}" || exit; \
+	done
 	for folder in $(PREFIX)/share/rkv $(DOC)/docs/examples $(DOC)/docs \
 	    $(addprefix $(DOC)/,$(sort $(dir $(RULES)))) $(DOC)/src $(DOC); do \
 	  [ ! -d "$(DESTDIR)$$folder" ] || rmdir --ignore-fail-on-non-empty "$(DESTDIR)$$folder"; \

@@ -1,6 +1,7 @@
 #!/bin/bash
 # kv_r.sh: starts and drives the replicas of an rkv cluster, those on this host or, over ssh, all.
-# See --help. It sources kv_r_host.sh for one host, kv_r_ssh.sh for the others, and kv_r_redis*.sh.
+# See --help. It sources kv_r_host.sh for one host, kv_r_ssh.sh for the others, kv_r_etcd.sh for the
+# gateways, and kv_r_redis*.sh.
 
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"   # for: sh kv_r.sh
 set +o posix
@@ -17,7 +18,8 @@ usage: kv_r.sh [-f REPLICAS.CONF] [-d DIR] [--ssh] COMMAND
                      all answer and, if they are a majority, serve; under 2pc, until all see one
                      another. Creates the cluster when none has data yet. Those that run already
                      are left as they are. With --restore FILE, the new cluster has the keys of
-                     this dump. A start that has failed can be repeated.
+                     this dump. With --etcd, clients of etcd are served too: see below. A start
+                     that has failed can be repeated.
   stop               stop them, and all other replicas in DIR (SIGTERM, then SIGKILL for one that
                      does not end in time)
   status             list id, pid, address and state: running, paused, stopped, dead (ended
@@ -47,6 +49,16 @@ usage: kv_r.sh [-f REPLICAS.CONF] [-d DIR] [--ssh] COMMAND
   --ssh     the command is for the replicas on all hosts of the file, see below; without it,
             $KV_R_SSH=1
 
+With --etcd, start also runs a gateway for the clients of etcd, rkv-etcd, beside each replica, and
+prints the endpoints. The first gateway of a host has port 2379, and further ones the next ports.
+Later starts in DIR, and add, run gateways too.
+
+  --etcd-port PORT   as --etcd, with another first port
+  --no-etcd          stops the gateways, also for later starts
+
+The gateway of replica 1 has the id E1: status lists it, and kill, restart, pause, resume and logs
+take that id. While its replica is down, a gateway uses the others. stop and clean end the gateways.
+
 With --replication redis, start also runs a Redis server for each replica of the file, at the port
 for other replicas, and a Sentinel 10000 ports above. So every host has a copy of the data, and the
 Sentinels replace a dead primary. status lists the Redis servers too, and the other commands are for
@@ -59,10 +71,10 @@ A new cluster of Redis that is not wholly on loopback gets a password, in DIR/re
 With --ssh, all hosts get it. Without, run start on the host of the first replica, copy that file
 into DIR on each other host, and run start there. --cluster-id is not needed.
 
-  $KV_R_TIMEOUT is how many seconds start, stop, restart and add wait for a replica (20). $RKVD
-  and $RKV name the programs; without them they are looked for in build/, then beside kv_r.sh, then
-  in $PATH. Without --ssh, a cluster on several hosts is created by running start on each of them
-  with the same --cluster-id.
+  $KV_R_TIMEOUT is how many seconds start, stop, restart and add wait for a replica (20). $RKVD,
+  $RKV and $RKV_ETCD name the programs; without them they are looked for in build/, then beside
+  kv_r.sh, then in $PATH. Without --ssh, a cluster on several hosts is created by running start on
+  each of them with the same --cluster-id.
 
 With --ssh, kv_r.sh runs itself on every other host of the file, by ssh to the name or address that
 the file has, on all at once. rkv is installed there already. What a host says has "HOST: " before
@@ -79,7 +91,8 @@ cluster's id is drawn once for all.
                      at DIR/sent-replicas.conf there. While replicas run there with another
                      one, or for another command than start, a difference is refused
 
-  $KV_R_TIMEOUT, $RKVD, $RKV and the options in $RKVD_... hold on the other hosts too.
+  $KV_R_TIMEOUT, $RKVD, $RKV, $RKV_ETCD and the options in $RKVD_... and $RKV_ETCD_... hold on the
+  other hosts too.
 
 Exit status: 0 done, 1 failed, 2 wrong usage, 3 see status; with --ssh, 1 when a host could not be
 reached or failed, else 2 or 3 when one of them says so.
@@ -100,7 +113,7 @@ script=$(readlink -f "$0")
 here=${script%/*}
 parts=$here
 [[ -f $parts/kv_r_host.sh ]] || parts=$here/../share/rkv
-for part in host ssh redis redis_primary; do
+for part in host ssh etcd redis redis_primary; do
   [[ -r $parts/kv_r_$part.sh ]] ||
     fail "kv_r_$part.sh and others are neither in $here nor in $parts: install rkv again"
 done
@@ -108,6 +121,8 @@ done
 . "$parts/kv_r_host.sh"
 # shellcheck source=scripts/kv_r_ssh.sh
 . "$parts/kv_r_ssh.sh"
+# shellcheck source=scripts/kv_r_etcd.sh
+. "$parts/kv_r_etcd.sh"
 # shellcheck source=scripts/kv_r_redis.sh
 . "$parts/kv_r_redis.sh"
 # shellcheck source=scripts/kv_r_redis_primary.sh
@@ -147,16 +162,21 @@ run start on each host with the same --cluster-id, 32 hexadecimal digits"
   note_creation "${given:-$(draw_cluster_id)}" "$revision"
 }
 
-# Sets $cluster_id and $rkvd_options from the arguments of start.
+# Sets $cluster_id, $etcd_options and $rkvd_options from the arguments of start.
 parse_start_options() {   # how many replicas get them, argument...
   local count=$1
   shift
-  cluster_id='' rkvd_options=()
+  cluster_id='' etcd_options=() rkvd_options=()
   while (($# > 0)); do
     case $1 in
       --cluster-id) cluster_id=${2:-} && shift ;;
       --cluster-id=*) cluster_id=${1#*=} ;;
       --create) ;;
+      --etcd | --no-etcd) etcd_options+=("$1")
+        [[ ! ${2:-} =~ ^[0-9] ]] || usage_error "$1 takes no value: a port goes with --etcd-port" ;;
+      --etcd-port) check_etcd_port "${2:-}" && etcd_options+=("$1=$2") && shift ;;
+      --etcd-port=*) check_etcd_port "${1#*=}" && etcd_options+=("$1") ;;
+      --etcd*) usage_error "there is no option $1, but --etcd and --etcd-port PORT" ;;
       --id | --id=* | --replicas | --replicas=* | --data-dir | --data-dir=*)
         usage_error "${1%%=*} is for kv_r.sh to give to each replica" ;;
       --listen | --listen=* | --peer-listen | --peer-listen=*)
@@ -198,6 +218,10 @@ command_start() {
   parse_start_options "${#local_ids[@]}" "$@"
   ((${#local_ids[@]} > 0)) || fail "none of the replicas in $replicas_file lives on this host"
   look_for_redis "${rkvd_options[@]}"
+  if plan_gateways; then
+    need_paxos "${replication:-${RKVD_REPLICATION:-}}"
+    check_gateways "${local_ids[@]}"
+  fi
   if [[ $replication == redis ]]; then
     prepare_redis
   else
@@ -223,10 +247,12 @@ command_start() {
   else
     echo 'all replicas run already'
   fi
+  settle_gateways
 }
 
 command_stop() {
   (($# == 0)) || usage_error 'stop takes no arguments'
+  stop_gateways
   stop_replicas "${local_ids[@]}" "${unlisted_ids[@]}"
   stop_redis "${local_ids[@]}"
 }
@@ -246,6 +272,7 @@ command_status() {
     printf '%-4s %-8s %-24s %s\n' "$id" "$pid" "$(address_of "$id")" "$state"
   done
   ! has_redis_servers || list_redis
+  list_gateways || status=3
   for id in "${unlisted_ids[@]}"; do
     is_gone "$id" || echo "kv_r.sh: replica $id runs too, and is not in $replicas_file" >&2
   done
@@ -268,17 +295,23 @@ command_add() {
   note_earlier_list
   use_replicas_file "$new_file"
   echo "added: $id. The replicas are now those of $new_file"
+  settle_gateways
 }
 
 command_kill() {
   need_local_id "$@"
   ! has_redis_servers || signal_redis KILL "$1"
   signal KILL "$1"
-  wait_until "$timeout" is_gone "$1" || fail "replica $1 is still there $timeout s after SIGKILL"
+  wait_until "$timeout" is_gone "$1" ||
+    fail "$(named "$1") is still there $timeout s after SIGKILL"
 }
 
 command_restart() {
   need_local_id "$@"
+  if is_gateway "$1"; then
+    restart_gateway "$1"
+    return
+  fi
   [[ -e $dir/to-create-$1 ]] || uses_redis || has_data "$1" ||
     fail "replica $1 has lost its data, $dir/$1/data. $after_a_loss"
   if has_redis_servers; then
@@ -297,14 +330,15 @@ command_pause() {
   need_local_id "$@"
   ! has_redis_servers || signal_redis STOP "$1"
   signal STOP "$1"
-  wait_until "$timeout" is_paused "$1" || fail "replica $1 is not paused after $timeout s"
+  wait_until "$timeout" is_paused "$1" || fail "$(named "$1") is not paused after $timeout s"
 }
 
 command_resume() {
   need_local_id "$@"
   ! has_redis_servers || signal_redis CONT "$1"
   signal CONT "$1"
-  wait_until "$timeout" is_not_paused "$1" || fail "replica $1 is still paused after $timeout s"
+  wait_until "$timeout" is_not_paused "$1" ||
+    fail "$(named "$1") is still paused after $timeout s"
 }
 
 command_promote() {
@@ -323,9 +357,9 @@ command_logs() {
     cat "$dir/$1/log"
     return
   fi
-  for id in "${local_ids[@]}"; do
+  for id in "${local_ids[@]}" "${local_ids[@]/#/E}"; do
     if [[ -f $dir/$id/log ]]; then
-      echo "== replica $id: the end of $dir/$id/log"
+      echo "== $(named "$id"): the end of $dir/$id/log"
       tail -n 20 "$dir/$id/log"
     fi
   done
@@ -357,10 +391,11 @@ command_clean() {
     ! has_data "$id" || with+=("$id")
   done
   ((${#with[@]} == 0)) || confirm_clean "replicas ${with[*]} in $dir" "$@"
-  for id in "${all[@]}"; do
+  stop_gateways
+  for id in "${all[@]}" $(known_gateways); do
     rm -rf -- "${dir:?}/$id" "$dir/to-create-$id" "$dir/to-join-$id" || exit 1
   done
-  files=(cluster-id restore-revision redis redis-new redis-password redis-password.new
+  files=(cluster-id restore-revision etcd-port redis redis-new redis-password redis-password.new
     replicas-file replicas.conf earlier-lists sent-replicas.conf lock)
   rm -f "${files[@]/#/"$dir/"}"
   rmdir --ignore-fail-on-non-empty "$dir"
@@ -375,7 +410,7 @@ command_demo() {
 
 # ---- main --------------------------------------------------------------------------------------
 
-rkvd='' rkv='' replicas_file='' sent_replicas='' gone=''
+rkvd='' rkv='' rkv_etcd='' replicas_file='' sent_replicas='' gone=''
 dir=${KV_R_DIR:-}
 over_ssh=${KV_R_SSH:-0}
 timeout=${KV_R_TIMEOUT:-20}

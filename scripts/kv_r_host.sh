@@ -19,16 +19,17 @@ wait_until() {
   done
 }
 
-# Sets $rkvd and $rkv, or the one that is named.
+# Sets $rkvd, $rkv or $rkv_etcd.
 find_programs() {   # name...
-  local name path
+  local name variable path remedy
   for name; do
-    path=${name^^}
-    path=${!path:-}
+    variable=${name//-/_} && variable=${variable^^}
+    path=${!variable:-} remedy='run make'
+    [[ $name != rkv-etcd ]] || remedy='run make etcd, install the package rkv-etcd'
     [[ -n $path ]] || path=$(PATH="$here/../build:$here:$here/../sbin:$PATH" type -P "$name") ||
-      fail "there is no $name: run make, or set ${name^^}"
-    [[ -x $path ]] || fail "${name^^}=$path is not a program"
-    printf -v "$name" %s "$(readlink -f "$path")"
+      fail "there is no $name: $remedy, or set $variable"
+    [[ -x $path ]] || fail "$variable=$path is not a program"
+    printf -v "${variable,,}" %s "$(readlink -f "$path")"
   done
 }
 
@@ -159,10 +160,21 @@ need_replica() {
   [[ -n ${host_of[$1]:-} ]] || fail "there is no replica $1 in $replicas_file" 2
 }
 
-need_local_id() {
+# Fails unless the argument is the id of a replica, or that of its gateway.
+need_process() {
+  [[ $# != 1 || ! $1 =~ ^E[0-9]+$ ]] || set -- "${1#E}"
   need_replica "$@"
-  [[ " ${local_ids[*]} " == *" $1 "* ]] || fail "replica $1 lives on ${host_of[$1]}, not here" 2
-  [[ -d $dir/$1 ]] || fail "replica $1 was never started in $dir; see start"
+}
+
+named() {   # id
+  if is_gateway "$1"; then echo "gateway $1"; else echo "replica $1"; fi
+}
+
+need_local_id() {
+  need_process "$@"
+  [[ " ${local_ids[*]} " == *" ${1#E} "* ]] ||
+    fail "$(named "$1") lives on ${host_of[${1#E}]}, not here" 2
+  [[ -d $dir/$1 ]] || fail "$(named "$1") was never started in $dir; see start"
 }
 
 # ---- processes ---------------------------------------------------------------------------------
@@ -181,6 +193,10 @@ pid_of() {
   [[ -f $dir/$1/pid ]] || return 1
   pid=$(<"$dir/$1/pid")
   [[ $pid =~ ^[0-9]+$ && -d /proc/$pid ]] || return 1
+  if is_gateway "$1"; then
+    is_process_of_gateway "$1" "$pid" && echo "$pid"
+    return
+  fi
   if [[ ! /proc/$pid/exe -ef $rkvd ]]; then   # it may be another version
     program=$(readlink "/proc/$pid/exe") || return 1
     program=${program% (deleted)}
@@ -215,8 +231,8 @@ is_not_paused() { ! is_paused "$1"; }
 
 signal() {
   local pid
-  pid=$(pid_of "$2") || fail "replica $2 does not run"
-  kill "-$1" "$pid" || fail "replica $2 (pid $pid) cannot be sent SIG$1"
+  pid=$(pid_of "$2") || fail "$(named "$2") does not run"
+  kill "-$1" "$pid" || fail "$(named "$2") (pid $pid) cannot be sent SIG$1"
 }
 
 state_of() {
@@ -332,7 +348,7 @@ all_serve_or_one_ended() {
 }
 
 say_ended() {
-  echo "kv_r.sh: replica $1 ended: $(last_log_line "$1")" >&2
+  echo "kv_r.sh: $(named "$1") ended: $(last_log_line "$1")" >&2
 }
 
 last_log_line() {
@@ -467,9 +483,9 @@ stop_replicas() {
   done
   for id in "${running[@]}"; do
     if ! wait_until "$timeout" is_gone "$id"; then
-      echo "kv_r.sh: replica $id did not end within $timeout s of SIGTERM and is killed" >&2
+      echo "kv_r.sh: $(named "$id") did not end within $timeout s of SIGTERM and is killed" >&2
       signal KILL "$id"
-      wait_until "$timeout" is_gone "$id" || fail "replica $id cannot be killed"
+      wait_until "$timeout" is_gone "$id" || fail "$(named "$id") cannot be killed"
     fi
     rm -f "$dir/$id/pid"
   done
@@ -478,14 +494,18 @@ stop_replicas() {
 
 # ---- the creation of a cluster -----------------------------------------------------------------
 
+takes_calls() {   # host, port
+  # shellcheck disable=SC2016 # arguments of that shell
+  timeout 1 bash -c ': <"/dev/tcp/$0/$1"' "$1" "$2" 2>/dev/null
+}
+
 # Fails if another program takes calls where a replica of a new cluster is to take them.
 check_ports_are_free() {
   local id
   [[ " ${rkvd_options[*]}" != *' --listen'* && -z ${RKVD_LISTEN:-} ]] || return 0
   for id in "${local_ids[@]}"; do
-    # shellcheck disable=SC2016 # arguments of that shell
-    ! timeout 1 bash -c ': <"/dev/tcp/$0/$1"' "${host_of[$id]}" "${client_port_of[$id]}" \
-      2>/dev/null || fail "replica $id cannot have $(address_of "$id"): another program listens \
+    ! takes_calls "${host_of[$id]}" "${client_port_of[$id]}" ||
+      fail "replica $id cannot have $(address_of "$id"): another program listens \
 there. Stop it (the package's replica: systemctl stop rkvd), or name other ports in a file for -f"
   done
 }

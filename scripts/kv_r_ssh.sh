@@ -12,7 +12,8 @@
 #
 # add names the new host to the cluster, and has two steps:
 #   join     the new host starts the replica, and waits until it votes
-#   adopt    every host takes the new replicas file
+#   adopt    every host takes the new replicas file. If they have gateways, the new host adopts once
+#            more, with their first port
 
 # ---- here, for all hosts -----------------------------------------------------------------------
 
@@ -75,7 +76,7 @@ become_kv_r_at() {   # host, argument...
     ((${#secrets[@]} == 0)) || export "${secrets[@]}"
     exec env "${settings[@]}" bash "$script" -f "$replicas_file" -d "$dir" "$@" </dev/null
   fi
-  for name in RKVD RKV "${!RKVD_@}"; do
+  for name in RKVD RKV RKV_ETCD "${!RKVD_@}" "${!RKV_ETCD_@}"; do
     if [[ $name == *PASSWORD ]]; then
       secrets+=("$name=${!name:-}")
     elif [[ -n ${!name:-} ]]; then
@@ -247,7 +248,7 @@ $host_without_redis; on Debian: apt-get install redis-server"
 
 start_at() {   # host...
   (($# > 0)) || return 0
-  run_at "$*" start "${rkvd_options[@]}"
+  run_at "$*" start "${etcd_options[@]}" "${rkvd_options[@]}"
   report_output "$*"
 }
 
@@ -277,6 +278,7 @@ start_at_hosts() {
   done
   read_redis_options "${rkvd_options[@]}"
   ((${#redis_at_host[@]} == 0)) || keep_to_redis 'on the hosts'
+  [[ " ${etcd_options[*]}" != *' --etcd'* ]] || need_paxos "${replication:-${RKVD_REPLICATION:-}}"
   if [[ $replication != redis ]]; then
     prepare_cluster "$cluster_id"
     start_at "${answered[@]}"
@@ -314,7 +316,7 @@ members_file() {
 }
 
 add_at_host() {   # HOST[:PORT[:PEER_PORT]], options of rkvd...
-  local id join host earlier_list=$replicas_list
+  local id join host first_port earlier_list=$replicas_list
   (($# > 0)) || usage_error 'add takes the address of the new replica'
   parse_start_options 1 "${@:2}"
   name_member "$1"
@@ -332,6 +334,12 @@ add_at_host() {   # HOST[:PORT[:PEER_PORT]], options of rkvd...
   echo "$replicas_file" >"$dir/replicas-file"
   run_at "${hosts[*]}" adopt
   echo "added: $id. The replicas are now those of $replicas_file"
+  first_port=$(sed -n 's/^etcd-port //p' "$work"/*.out | head -n 1)
+  [[ -z $first_port ]] || etcd_options=("--etcd-port=$first_port" "${etcd_options[@]}")
+  ((${#etcd_options[@]} > 0)) || return 0
+  run_at "$host" adopt "${etcd_options[@]}"
+  sed -i '/^etcd-port /d' "$work/$host.out"
+  report_output "$host"
 }
 
 # One table, each replica as its own host sees it.
@@ -350,7 +358,7 @@ show_status() {
     printf '%s\n' "$row"
   done
   for id in "${ids[@]}"; do
-    awk -v id="R$id" '$1 == id' "$work/$(host_at "$id").out"
+    awk -v id="$id" '$1 == "R" id || $1 == "E" id' "$work/$(host_at "$id").out"
   done
 }
 
@@ -404,9 +412,9 @@ drive_hosts() {   # command, argument...
         run_at "${hosts[*]}" logs
         report_output "${hosts[*]}"
       else
-        need_replica "$@"
-        run_at "$(host_at "$1")" "$command" "$1"
-        report_output "$(host_at "$1")"
+        need_process "$@"
+        run_at "$(host_at "${1#E}")" "$command" "$1"
+        report_output "$(host_at "${1#E}")"
       fi ;;
     promote) promote_at_hosts "$@" ;;
     clean) clean_hosts "$@" ;;
@@ -536,6 +544,9 @@ command_join() {   # id, address of a member, options of rkvd...
   rm -f "$dir/to-join-$1"
 }
 
-command_adopt() {
+command_adopt() {   # options for the gateways...
   use_replicas_file "$replicas_file"
+  [[ ! -f $dir/etcd-port ]] || echo "etcd-port $(<"$dir/etcd-port")"
+  parse_start_options 1 "$@"
+  settle_gateways
 }

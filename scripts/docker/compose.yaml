@@ -5,6 +5,8 @@
 #   docker compose -p rkv -f scripts/docker/compose.yaml up -d
 #   docker compose -p rkv -f scripts/docker/compose.yaml exec rkv1 rkv put greeting hello
 #
+# With --profile etcd before the command, a gateway serves the clients of etcd at 127.0.0.1:2379.
+#
 # The older program docker-compose works too. The file names no project: the names of the volumes
 # begin with the project's, so a cluster that was started without -p would not find its data.
 version: "3.7"
@@ -40,6 +42,24 @@ services:
     <<: *replica
     command: --id 5
     volumes: ["./replicas.conf:/etc/rkv/replicas.conf:ro", "rkv5:/var/lib/rkvd"]
+  etcd:
+    profiles: [etcd]   # the host may have an etcd at this port
+    image: rkv
+    restart: unless-stopped
+    entrypoint: rkv-etcd
+    command: --servers rkv1,rkv2,rkv3,rkv4,rkv5
+    environment:
+      # Where its clients reach it. For clients in containers of this network: http://etcd:2379
+      RKV_ETCD_ADVERTISE: ${RKV_ETCD_ADVERTISE:-http://127.0.0.1:2379}
+    ports: ["127.0.0.1:2379:2379"]
+    healthcheck:
+      test:
+        - CMD
+        - bash
+        - -c
+        - exec 3<>/dev/tcp/127.0.0.1/2379 &&
+          printf 'GET /health HTTP/1.1\r\nHost:etcd\r\n\r\n' >&3 &&
+          head -n 1 <&3 | grep ' 200 '
 
 volumes:
   rkv1:

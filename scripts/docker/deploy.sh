@@ -72,7 +72,8 @@ build_image() {
   local context
   if [[ -z $packages ]]; then
     packages=$top/build/deb
-    compgen -G "$packages/rkvd_*.deb" >/dev/null || make -C "$top" deb >&2 || fail 'make deb failed'
+    compgen -G "$packages/rkv-etcd_*.deb" >/dev/null ||
+      make -C "$top" deb >&2 || fail 'make deb failed'
   fi
   compgen -G "$packages/rkvd_*.deb" >/dev/null || fail "there is no package of rkvd in $packages"
   base=${base:-$(image_of_host)}

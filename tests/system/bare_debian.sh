@@ -10,7 +10,7 @@ base_image=debian:$(. /etc/os-release && echo "${VERSION_ID:-$suite}")-slim
 # What the packages of rkv depend on, without versions, alternatives and one another.
 dependencies() {
   local package
-  for package in rkv rkvd librkv0; do
+  for package in rkv rkvd rkv-etcd librkv0; do
     dpkg-deb -f "$packages/$package"_*.deb Depends Pre-Depends
   done | sed 's/^[A-Za-z-]*: //' | tr ',' '\n' | sed -E 's/[(|].*//; s/ //g; s/:any$//' |
     grep -vE '^(rkv|rkvd|librkv0)?$' | sort -u
@@ -19,7 +19,7 @@ dependencies() {
 # Makes base.tar, the smallest installation; host.tar, which has systemd; and needed/, the packages
 # that rkv needs there.
 make_bare_debian() {
-  [[ -e $debian/complete ]] && return 0
+  cmp -s "$debian/complete" <(dependencies) && return 0
   rm -rf "$debian" && mkdir -p "$debian/needed" || return 1
   # shellcheck disable=SC2016 # mmdebstrap's variables
   NEEDED="$(dependencies | tr '\n' ' ')" TO="$debian/needed" \
@@ -31,5 +31,5 @@ make_bare_debian() {
     "$suite" "$debian/base.tar" || return 1
   mmdebstrap --quiet --variant=minbase --include=systemd-sysv,dbus,iproute2,procps \
     "$suite" "$debian/host.tar" || return 1
-  touch "$debian/complete"
+  dependencies >"$debian/complete"
 }

@@ -100,6 +100,13 @@ for transport in TCP UDP; do
   expect_equal 'the number of operations' "$(wc -l <client.out)" 18
 done
 
+step 'a gateway for the clients of etcd'
+recipe=$(sed -n '/^    docker run -d --name rkv-etcd/,/^$/p' "$top/docs/containers.txt")
+expect_status 0 bash -ec "$recipe"
+etcd_reads() { [[ $(there etcdctl get "$1" --print-value-only 2>&1) == "$2" ]]; }   # key, value
+wait_until "$deadline" etcd_reads by UDP || fail "the gateway: $(docker logs rkv-etcd 2>&1)"
+docker rm --force --volumes rkv-etcd >/dev/null
+
 step 'a container is killed: the others go on, and it catches up'
 docker kill rkv1 >/dev/null || fail 'docker kill'
 wait_until "$deadline" rkv_in rkv2 put killed 1 >/dev/null 2>&1 || fail 'no write without rkv1'
@@ -209,5 +216,12 @@ expect_status 0 deploy status
 expect_match 'status' "$output" 'rkv5:7411 +(leader|follower)'
 expect_status 1 deploy stop
 expect_match 'stderr' "$error" 'those of compose.yaml'
-compose down --volumes >compose.log 2>&1 || fail "docker-compose: $(<compose.log)"
+
+step 'the gateway of the compose file'
+expect_status 0 compose --profile etcd up -d
+wait_until "$deadline" etcd_reads greeting hello || fail "the gateway: $(compose logs etcd)"
+expect_match 'the members' "$(there etcdctl member list)" 'http://127.0.0.1:2379'
+gateway_is_healthy() { [[ -n $(docker ps --quiet -f name=etcd -f health=healthy) ]]; }
+wait_until "$deadline" gateway_is_healthy || fail 'the health check of the gateway fails'
+compose --profile etcd down --volumes >compose.log 2>&1 || fail "docker-compose: $(<compose.log)"
 echo 'ok'

@@ -1,7 +1,7 @@
 #!/bin/bash
 # kv_r.sh --ssh: controls three hosts from a fourth one. Each host is a network namespace with its
 # own sshd and disk. All of them are in a process namespace, so that no process outlives the test.
-# needs: root unshare nsenter ip sshd ssh ssh-keygen
+# needs: root unshare nsenter ip sshd ssh ssh-keygen etcdctl
 # timeout: 300
 if [[ -z ${KV_R_SSH_TEST_INSIDE:-} ]]; then
   export KV_R_SSH_TEST_INSIDE=1
@@ -252,7 +252,7 @@ expect_status 0 kv_r_all start
 step 'by an installed kv_r.sh with the parts where make install puts them'
 mkdir -p installed/bin installed/share/rkv
 cp "$repository/scripts/kv_r.sh" installed/bin
-cp "$repository"/scripts/kv_r_{host,ssh,redis,redis_primary}.sh installed/share/rkv
+cp "$repository"/scripts/kv_r_{host,ssh,etcd,redis,redis_primary}.sh installed/share/rkv
 export KV_R_REMOTE=$test_directory/installed/bin/kv_r.sh
 expect_states 0 running running running
 export KV_R_REMOTE=$test_directory/nowhere/kv_r.sh
@@ -340,6 +340,26 @@ expect_equal 'the states' "$(awk 'NR > 1 { printf "%s ", $4 }' <<<"$output")" \
 expect_status 0 kv_r_new start
 expect_equal 'the value' "$("$RKV" -s "$network.4" --timeout "$deadline" get key)" value
 expect_status 0 kv_r_new stop
+expect_status 0 kv_r_new clean
+
+step 'a gateway for etcd on each host, also on one that is added'
+export RKV_ETCD=$BUILD/rkv-etcd
+gateways() { kv_r_new status | awk '/^E/ { printf "%s:%s ", $1, $4 }'; }
+expect_status 2 kv_r_all start --etcd --replication 2pc
+expect_one_line 'stderr' "$error"
+expect_status 0 kv_r_all start --etcd-port 12379
+expect_match 'start' "$output" "$network.2: etcd endpoints: http://$network.2:12379"
+before=$(pid_of E1)
+expect_status 0 kv_r_all add "$network.4"
+expect_match 'add' "$output" "$network.4: etcd endpoints: http://$network.4:12379\$"
+expect_equal 'the process of E1' "$(pid_of E1)" "$before"
+expect_status 0 etcdctl --command-timeout "${deadline}s" --endpoints "$network.4:12379" member list
+expect_match 'the members' "$output" "http://$network.2:12379"
+expect_status 0 kv_r_new kill E2
+expect_equal 'the gateways' "$(gateways)" 'E1:running E2:dead E3:running E4:running '
+expect_status 0 kv_r_new restart E2
+expect_status 0 kv_r_new stop
+expect_equal 'the gateways' "$(gateways)" 'E1:stopped E2:stopped E3:stopped E4:stopped '
 expect_status 0 kv_r_new clean
 
 step 'wrong usage'

@@ -1,8 +1,8 @@
 #!/bin/bash
 # package_check.sh: the Debian packages on three bare hosts, each with a systemd of its own. A
 # replica serves after the installation; the hosts become a cluster; one is killed, and all are
-# started again; a replica that hangs is started again; then upgrade, removal and purge. For make
-# check-packages, as root.
+# started again; a replica that hangs is started again; the gateway for etcd; then upgrade, removal
+# and purge. For make check-packages, as root.
 # shellcheck disable=SC2154 # variables of the sourced files
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 if [[ -z ${PACKAGE_CHECK_INSIDE:-} ]]; then
@@ -154,6 +154,27 @@ step 'kv_r.sh starts nothing beside the replica of the package'
 expect_status 1 at_host 1 kv_r.sh -d /root/five start
 expect_match 'stderr' "$error" 'systemctl stop rkvd'
 expect_equal 'what runs' "$(at_host 1 pgrep -x rkvd)" "$(main_process 1)"
+
+step 'rkv-etcd alone needs its libraries, and starts only when it is enabled'
+expect_equal 'the packages that need them' "$(for package in "$packages"/*.deb; do
+  dpkg-deb -f "$package" Depends | grep -qE 'protobuf|nghttp2' && dpkg-deb -f "$package" Package
+done)" rkv-etcd
+gateway() { at_host 1 systemctl show --property="$1" --value rkv-etcd; }
+install_gateway() { at_host 1 sh -c 'apt-get install -q -y --reinstall /rkv-etcd_*.deb'; }
+cp "$packages"/rkv-etcd_*.deb host-1
+expect_status 0 install_gateway
+expect_equal 'the unit' "$(gateway UnitFileState) $(gateway ActiveState)" 'disabled inactive'
+expect_status 0 at_host 1 systemd-analyze verify --man=no rkv-etcd.service
+echo 'RKV_ETCD_LISTEN=127.0.0.1:12379' >>host-1/etc/default/rkv-etcd
+expect_status 0 at_host 1 systemctl enable --now rkv-etcd
+expect_status 0 ip netns exec kv1 etcdctl --endpoints 127.0.0.1:12379 get greeting
+expect_equal 'the key and its value' "$output" $'greeting\nhello'
+before=$(gateway MainPID)
+expect_status 0 install_gateway
+(($(gateway MainPID) != before && $(gateway MainPID) != 0)) || fail 'an upgrade does not restart it'
+expect_status 0 at_host 1 apt-get purge -q -y rkv-etcd
+expect_equal 'what still runs' "$(at_host 1 pgrep -x rkv-etcd)" ''
+[[ ! -e host-1/etc/default/rkv-etcd ]] || fail 'purge leaves the settings'
 
 step 'systemd starts a replica again and again, until its address is there'
 echo "RKVD_LISTEN=$network.99:7411" >>host-3/etc/rkv/rkvd.env
