@@ -71,15 +71,15 @@ LIBS := -lrocksdb -ltirpc -lhiredis -labsl_throw_delegate -lspdlog -lfmt -lboost
 LIBS += $(if $(SAN),-labsl_raw_logging_internal)
 
 # $(call objects,SOURCES): the objects of C++ sources. With UNITY=1 a folder makes one object, or
-# shares one with others. The entry points of src are compiled alone.
-SEPARATE := src/%/main.cc src/librkv/%
+# shares one with others. The entry points of src, and the log, are compiled alone.
+SEPARATE := src/%/main.cc src/librkv/% src/posix/log_sink.cc
 united = $(if $(UNITY),$(filter-out $(SEPARATE),$(1)))
 # $(call share_unit,NAME,PATHS): these folders and sources make one object together. The linker
 # takes an object whole, so a unit must not bring needless libraries into rkv or librkv.
 share_unit = $(foreach path,$(2),$(eval UNIT_$(path)/ := $(1)))
 $(call share_unit,src/protocols,$(addprefix src/,admission forward paxos replica twopc))
 $(call share_unit,src/daemon,$(addprefix src/,api datadir members peers redis rkvd service \
-  storage transfer wire posix/log_sink.cc))
+  storage transfer wire))
 $(call share_unit,src/rkv,$(patsubst %/,%,$(wildcard src/rkv/*/)))
 $(call share_unit,src/common,\
   $(addprefix src/,base client net rpc rpc/rpcbind kv/command.cc kv/lease.cc \
@@ -97,10 +97,13 @@ define COMPILE
 @mkdir -p $(@D)
 $(call SAY,C++)
 $(if $(findstring /unity/,$@),\
-  bash scripts/compile_as_one.sh $@ $(wildcard $(filter src/%.cc tests/%.cc,$^)) -- \
+  bash scripts/compile_as_one.sh $@ $(UNIT_SOURCES) -- \
     $(COMPILE_UNIT),\
   $(COMPILE_UNIT) -c -o $@ $<) $(KEEP_WARNINGS)
 endef
+# The .d file of an older build may name sources that are gone, or are now in another unit.
+UNIT_SOURCES = $(foreach source,$(wildcard $(filter src/%.cc tests/%.cc,$^)),\
+                 $(if $(filter $@,$(call object,$(source))),$(source)))
 COMPILE_UNIT = $(COMPILE_CXX) $(FLAGS) -include $(HEADER) -MD -MP
 
 # All sources but those with a main() are in build/src.a, of which the programs take what they need.
@@ -291,7 +294,7 @@ check: $(RELEASED_PROGRAMS) $(if $(UNITY),$(UNITS_BY_SIZE:%=$(BUILD)/unity/%.o))
        all etcd $(CHECK_PROGRAMS)
 	BUILD=$(BUILD) TIMEOUT_FACTOR=$(TIMEOUT_FACTOR) RELEASED=$(RELEASED) python3 tests/run.py
 
-lint: $(TEST_HEADERS) $(GEN)/etcd.pb.h
+lint: $(TEST_HEADERS)
 	CXX='$(CXX)' CLANG_FORMAT='$(CLANG_FORMAT)' CLANG_TIDY='$(CLANG_TIDY)' \
 	  python3 -B tests/lint.py $(RECORD) --only='$(ONLY)' --generated=$(GEN) \
 	  --includes='$(INCLUDE) -isystem src/librkv' --warnings='$(WARNINGS) -pthread' \

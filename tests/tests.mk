@@ -9,6 +9,8 @@
 #                         CHAOS_TESTS="crash pause ..." for some of them
 #   make redis-nemesis    gateways to real Redis servers under resharding, failovers, kills and
 #                         pauses: MINUTES=5 REDIS=redis-server SEED=n
+#   make check-clients    Kubernetes, Patroni, CoreDNS and Traefik on rkv-etcd, as root;
+#                         CLIENTS="..." for some of them
 #   make check-packages   make deb, and the packages on bare hosts with systemd, as root
 #   make check-containers make deb, and scripts/docker with a real engine, as root
 #   make failover         how long nobody can write after the leader is gone: KILLS=100
@@ -40,6 +42,7 @@ $(call share_unit,tests/core,tests/contract tests/system/exactly_once/main.cc \
 $(call share_unit,tests/programs,tests tests/fuzz tests/sim/scenario $(wildcard tests/system/*) \
   tests/unit $(addprefix tests/unit/,api base client datadir members net peers redis rkv rkvd \
     rpc service transfer wire sim/invariants_txn_test.cc))
+$(call share_unit,tests/unit/etcd,tests/fuzz/etcd_session.cc)
 $(call share_unit,tests/simulator,tests/sim tests/sim/history)
 SIM_SOURCES := $(filter-out tests/sim/scenario/%,$(filter tests/sim/%.cc,$(TEST_SOURCES)))
 SIM_OBJECTS := $(call objects,$(SIM_SOURCES))
@@ -48,11 +51,11 @@ TEST_OBJECTS := $(SIM_OBJECTS) $(OTHER_TEST_OBJECTS) $(TEST_STUBS:%.c=%.o) \
                 $(patsubst %.c,$(BUILD)/obj/%.c.o,$(filter %.c,$(TEST_SOURCES)))
 
 # The linker keeps the first copy of an inline function, so the optimized objects come first.
-$(BUILD)/tests: $(LIBRARY_OBJECTS) $(TEST_OBJECTS) $(BUILD)/sources
+$(BUILD)/tests: $(LIBRARY_OBJECTS) $(ETCD_OBJECTS) $(TEST_OBJECTS) $(BUILD)/sources
 	$(call SAY,link)
-	$(LINK) -o $@ $(LIBRARY_OBJECTS) $(TEST_OBJECTS) $(LIBS) $(ALLOCATOR) -ledit -lcppunit
+	$(LINK) -o $@ $(filter %.o,$^) $(LIBS) $(ETCD_LIBS) $(ALLOCATOR) -ledit -lcppunit
 
-TEST_HEADERS := $(GEN)/kv.h $(GEN)/ledger.h $(GEN)/kv_types.inc
+TEST_HEADERS := $(GEN)/kv.h $(GEN)/ledger.h $(GEN)/kv_types.inc $(GEN)/etcd.pb.h
 # Most run for a few seconds, so what counts is the time to compile them.
 # GCC 12 takes std::string's + for an overflow when its header is precompiled.
 TEST_CXXFLAGS := $(if $(SAN),,-Og) $(call gcc_only,-Wno-array-bounds -Wno-stringop-overflow)
@@ -72,7 +75,7 @@ $(SIM_OBJECTS): | $(BUILD)/src.h.gch $(TEST_HEADERS)
 	$(COMPILE)
 $(SIM_OBJECTS): $(BUILD)/src.h
 # The benches are optimized as the programs are.
-$(BUILD)/obj/tests/%.o: tests/%.cc $(BUILD)/src.h | $(BUILD)/src.h.gch $(TEST_HEADERS)
+$(BUILD)/obj/tests/%.o: tests/%.cc $(BUILD)/src.h | $(BUILD)/src.h.gch $(GEN)/kv.h
 	$(COMPILE)
 
 $(TEST_STUBS:%.c=%.o): %.o: %.c
@@ -179,9 +182,11 @@ redis-nemesis: all $(BUILD)/tests
 attacks: all $(CHECK_PROGRAMS)
 	-$(BUILD)/tests attacks --target rkvd --target stock --table docs/security.txt
 
-# ---- packages and containers, after sh scripts/deps.sh build deb ---------------------------------
+# ---- etcd's clients; packages and containers, after sh scripts/deps.sh build deb -----------------
 
-.PHONY: check-packages check-containers
+.PHONY: check-clients check-packages check-containers
+check-clients: all etcd
+	BUILD=$(BUILD) bash tests/system/etcd_clients/run.sh $(CLIENTS)
 check-packages: deb
 	bash tests/system/package_check.sh
 check-containers: deb
@@ -191,7 +196,7 @@ check-containers: deb
 
 # A program for each target, by clang, with everything that it tests.
 FUZZ_TARGETS := record_stream call_header reply_header connection xdr_types client_results \
-                peer_messages dump_reader command_files text_input
+                peer_messages dump_reader command_files text_input etcd_session
 FUZZ_TARGETS += $(addprefix load_,lines csv env properties json get any packed)
 FUZZ_CXX ?= clang++
 FUZZ_CC ?= clang
@@ -214,7 +219,9 @@ FUZZ_LIBRARY := $(wildcard src/base/*.cc src/net/*.cc src/rpc/*.cc) \
                   command_table.cc files.cc) \
                 $(addprefix src/rkv/bulk/,load_source.cc load_choice.cc json_events.cc) \
                 $(wildcard src/rkv/bulk/load_*_form.cc) \
-                $(addprefix src/rkv/io/,text_input.cc unpacked_input.cc)
+                $(addprefix src/rkv/io/,text_input.cc unpacked_input.cc) src/http/http1.cc \
+                $(addprefix src/etcd/,errors.cc methods.cc grpc_session.cc json_session.cc \
+                  ranges.cc txn_plan.cc) $(GEN)/etcd.pb.cc
 FUZZ_OBJECTS := $(FUZZ_LIBRARY:%.cc=$(FUZZ)/obj/%.o) \
                 $(addprefix $(FUZZ)/obj/,kv_xdr.o ledger_xdr.o ledger_svc.o)
 
@@ -222,11 +229,11 @@ $(FUZZ_TARGETS:%=$(FUZZ)/%): $(FUZZ)/%: $(FUZZ)/obj/tests/fuzz/%.o \
                               $(FUZZ)/obj/tests/fuzz/reference_records.o $(FUZZ)/src.a
 	$(call SAY,C++)
 	$(FUZZ_CXX) $(FUZZ_SANITIZE) -fsanitize=fuzzer -pthread -o $@ $^ \
-	  -ltirpc -lfmt -lxxhash -lz -lzstd -lcsv
+	  -ltirpc -lfmt -lxxhash -lz -lzstd -lcsv $(ETCD_LIBS)
 $(FUZZ)/src.a: $(FUZZ_OBJECTS)
 	rm -f $@
 	ar rcs $@ $^
-$(FUZZ)/obj/%.o: %.cc | $(GEN)/kv.h $(GEN)/ledger.h $(GEN)/kv_types.inc
+$(FUZZ)/obj/%.o: %.cc | $(TEST_HEADERS)
 	@mkdir -p $(@D)
 	$(call SAY,C++)
 	$(FUZZ_CXX) -std=c++20 $(FUZZ_FLAGS) -DRKV_LIBFUZZER -MD -MP -c -o $@ $<
@@ -271,9 +278,10 @@ $(BENCH)/bench_replicated: $(BENCH_REPLICATED_SOURCES:%.cc=$(BUILD)/obj/%.o) \
 	$(call SAY,link)
 	$(LINK) -o $@ $^ $(LIBS)
 
-bench: $(BENCH)/bench_replicated $(BUILD)/rkvd
+bench:
 	sh scripts/deps.sh bench
-	$< --table docs/performance.txt $(BENCH_OPTIONS)
+	$(MAKE) $(BENCH)/bench_replicated $(BUILD)/rkvd $(BUILD)/rkv-etcd
+	$(BENCH)/bench_replicated --table docs/performance.txt $(BENCH_OPTIONS)
 bench-rpc: $(addprefix $(BENCH)/,bench runtime_server stock_server echo_server io_uring_server)
 	$<
 bench-replicated: $(BENCH)/bench_replicated $(BUILD)/rkvd

@@ -6,7 +6,6 @@
 #include <optional>
 #include <utility>
 
-#include "base/xdr.h"
 #include "client/client_wire.h"
 #include "client/history_recorder.h"
 #include "client/outcome_operation.h"
@@ -97,11 +96,20 @@ class GetOperation final : public OutcomeOperation<ReadOutcome> {
   const std::string key_;
 };
 
+// Of its keys and values. It may be over every limit, and then has no encoding.
+std::size_t bytes_of(const Transaction& transaction) {
+  std::size_t bytes = 0;
+  for (const Compare& each : transaction.compares) bytes += each.key.size() + each.value.size();
+  for (const Step& each : transaction.then) bytes += each.key.size() + each.value.size();
+  for (const Step& each : transaction.otherwise) bytes += each.key.size() + each.value.size();
+  return bytes;
+}
+
 class TransactOperation final : public OutcomeOperation<TransactOutcome> {
  public:
   TransactOperation(Transaction transaction, const CallOptions& how, Done done)
       : OutcomeOperation(kv::only_reads(transaction) ? Effect::kReads : Effect::kWrites,
-                         xdr::size_of(transaction), how, std::move(done)),
+                         bytes_of(transaction), how, std::move(done)),
         transaction_(std::move(transaction)) {
     needs_features = kv::uses_leases(transaction_);
   }

@@ -30,6 +30,7 @@ Backend::Backend(net::EventLoop& loop, Logger& logger, const std::vector<client:
       logger_(logger),
       on_tried_(std::move(on_tried)),
       calls_(loop, servers),
+      ranges_(loop, servers),
       watches_(loop, servers, {.operations_max = 3 * kWatchesMax}),
       renewals_(loop, servers) {
   ask();
@@ -41,7 +42,7 @@ Backend::~Backend() {
 }
 
 Position Backend::seen() const {
-  return std::max({calls_.seen(), watches_.seen(), renewals_.seen()});
+  return std::max({calls_.seen(), ranges_.seen(), watches_.seen(), renewals_.seen()});
 }
 
 void Backend::fill(pb::Head& head, Position revision) const {

@@ -41,8 +41,10 @@ class Backend {
   // Has the cluster go on to a new revision, without a change.
   void take_revision();
 
-  // Each has connections and limits of its own, so that neither load nor watches end a lease.
+  // Each has connections and limits of its own. So long answers hold up no write, and no load ends
+  // a lease.
   client::AsyncClient& calls() { return calls_; }
+  client::AsyncClient& ranges() { return ranges_; }
   client::AsyncClient& watches() { return watches_; }
   client::AsyncClient& renewals() { return renewals_; }
   net::EventLoop& loop() { return loop_; }
@@ -65,6 +67,7 @@ class Backend {
   bool is_closing_ = false;
   // Last, because their destructors run callbacks.
   client::AsyncClient calls_;
+  client::AsyncClient ranges_;
   client::AsyncClient watches_;
   client::AsyncClient renewals_;
 };

@@ -53,7 +53,7 @@ std::shared_ptr<Stream> Gateway::open(const Method& method, Call& call) {
     call.end(kNoLeader);
     return nullptr;
   }
-  return method.id == Method::Id::kWatch ? open_watch_stream(backend_, call)
+  return method.id == Method::Id::kWatch ? open_watch_stream(backend_, memory_, call)
                                          : open_keep_alive(backend_, call);
 }
 

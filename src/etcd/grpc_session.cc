@@ -7,12 +7,14 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/parse_number.h"
+#include "etcd/call_window.h"
 #include "etcd/session.h"
 
 namespace rkv::etcd {
@@ -55,6 +57,8 @@ std::optional<Duration> parse_grpc_timeout(std::string_view text) {
 struct GrpcLink {
   Session::Environment environment;
   nghttp2_session* http2 = nullptr;
+  std::shared_ptr<CallWindow> window = std::make_shared<CallWindow>(environment.wake);
+  std::set<std::int32_t> waiting{};   // calls that wait for room in it
   std::size_t bytes = 0;              // of all calls
   std::vector<std::int32_t> roomy{};  // streams that have got room again
 };
@@ -73,6 +77,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
     const std::size_t at = output_.size();
     output_.resize(at + static_cast<std::size_t>(message.GetCachedSize()));
     message.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(&output_[at]));
+    has_short_reply_ = output_.size() <= CallWindow::kShortReplySize;
     account();
     go_on();
   }
@@ -97,22 +102,32 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
     if (method_->is_stream()) stream_ = link_->environment.service.open(*method_, *this);
   }
 
+  // Both only collect. So a call that is reset within the same read never begins.
   void take_data(std::string_view bytes) {
     if (!wants_input()) return;
-    if (input_.empty()) {
-      input_ = bytes.substr(take_messages(bytes));
-    } else {
-      input_ += bytes;
-      input_.erase(0, take_messages(input_));
-    }
-    if (input_.empty() || !wants_input()) std::string().swap(input_);
+    input_ += bytes;
     account();
   }
+  void end_input() { has_input_ended_ = true; }
 
-  void end_input() {
-    if (!wants_input()) return;
-    if (stream_ == nullptr || !input_.empty()) return end(kBadMessage);
-    stream_->on_input_end();
+  // Passes on the messages that are complete.
+  void use_input() {
+    std::size_t used = 0;
+    while (wants_input() && input_.size() - used >= kFrameHeadSize) {
+      const std::string_view rest = std::string_view(input_).substr(used);
+      const std::size_t size = XdrReader(rest.substr(1)).read_uint32();
+      if (rest.front() != 0) end(kCompressed);
+      if (size > kMessageSizeMax) end(kTooLarge);
+      if (!is_open() || rest.size() - kFrameHeadSize < size) break;
+      if (stream_ == nullptr && !link_->window->has_room()) return void(link_->waiting.insert(id_));
+      take_message(rest.substr(kFrameHeadSize, size));
+      used += kFrameHeadSize + size;
+    }
+    input_.erase(0, used);
+    if (input_.empty() || !wants_input()) std::string().swap(input_);
+    account();
+    if (!has_input_ended_ || !wants_input()) return;
+    stream_ == nullptr || !input_.empty() ? end(kBadMessage) : stream_->on_input_end();
   }
 
   void tell_room() {
@@ -123,6 +138,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
   // The stream or the session is closed.
   void detach() {
     link_->bytes -= accounted_;
+    link_->waiting.erase(id_);
     link_ = nullptr;
     stream_.reset();
     std::string().swap(output_);
@@ -131,20 +147,6 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
  private:
   bool wants_input() const { return is_open() && method_ != nullptr && !has_run_; }
 
-  // Returns the bytes that it has used.
-  std::size_t take_messages(std::string_view bytes) {
-    std::size_t used = 0;
-    while (wants_input() && bytes.size() - used >= kFrameHeadSize) {
-      const std::size_t size = XdrReader(bytes.substr(used + 1)).read_uint32();
-      if (bytes[used] != 0) end(kCompressed);
-      if (size > kMessageSizeMax) end(kTooLarge);
-      if (!is_open() || bytes.size() - used - kFrameHeadSize < size) break;
-      take_message(bytes.substr(used + kFrameHeadSize, size));
-      used += kFrameHeadSize + size;
-    }
-    return used;
-  }
-
   void take_message(std::string_view bytes) {
     const std::unique_ptr<Message> request(method_->request.New());
     if (!request->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
@@ -152,7 +154,12 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
     }
     if (stream_ != nullptr) return stream_->take(*request);
     has_run_ = true;
-    link_->environment.service.run(*method_, *request, shared_from_this());
+    link_->window->begin();
+    // It counts in the window for as long as the service holds it, also after a reset.
+    const auto release = [self = shared_from_this(), window = link_->window](Call* /*call*/) {
+      window->end(self->has_short_reply_);
+    };
+    link_->environment.service.run(*method_, *request, CallPointer(this, release));
   }
 
   void account() {
@@ -214,11 +221,13 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
   const std::int32_t id_;
   const Method* method_ = nullptr;
   std::shared_ptr<Stream> stream_;
-  std::string input_;  // the beginning of a message
+  std::string input_;  // that is not used yet
   std::string output_;
   std::size_t sent_ = 0;       // bytes of output_
   std::size_t accounted_ = 0;  // in GrpcLink::bytes
   Error error_;
+  bool has_input_ended_ = false;
+  bool has_short_reply_ = false;
   bool has_run_ = false;  // it is no stream, and has had its message
   bool has_responded_ = false;
   bool is_deferred_ = false;  // nghttp2 waits for more of the body
@@ -248,6 +257,7 @@ class GrpcSession final : public Session {
     nghttp2_session_set_local_window_size(link_.http2, NGHTTP2_FLAG_NONE, 0, kConnectionWindow);
   }
   ~GrpcSession() override {
+    link_.window->detach();
     for (const auto& [id, call] : calls_) call->detach();
     nghttp2_session_del(link_.http2);
   }
@@ -258,9 +268,14 @@ class GrpcSession final : public Session {
     now_ = now;
     const auto* const data = reinterpret_cast<const std::uint8_t*>(bytes.data());
     is_broken_ = is_broken_ || nghttp2_session_mem_recv(link_.http2, data, bytes.size()) < 0;
+    use_waiting_input();
+    for (const std::int32_t id : std::exchange(fed_, {})) {
+      if (GrpcCall* const call = find(this, id)) call->use_input();
+    }
   }
 
   void produce(std::string& output, std::size_t size_max) override {
+    use_waiting_input();
     while (!is_broken_ && output.size() < size_max) {
       const std::uint8_t* data = nullptr;
       const ssize_t size = nghttp2_session_mem_send(link_.http2, &data);
@@ -295,6 +310,12 @@ class GrpcSession final : public Session {
   }
 
  private:
+  void use_waiting_input() {
+    while (!link_.waiting.empty() && link_.window->has_room()) {
+      calls_.at(link_.waiting.extract(link_.waiting.begin()).value())->use_input();
+    }
+  }
+
   static GrpcSession& of(void* self) { return *static_cast<GrpcSession*>(self); }
   static GrpcCall* find(void* self, std::int32_t id) {
     const auto found = of(self).calls_.find(id);
@@ -338,8 +359,12 @@ class GrpcSession final : public Session {
   }
   static int on_received(nghttp2_session*, const nghttp2_frame* frame, void* self) {
     GrpcCall* const call = find(self, frame->hd.stream_id);
-    if (call != nullptr && begins_call(*frame)) call->begin();
-    if (call != nullptr && ends_side(*frame)) call->end_input();
+    if (call == nullptr) return 0;
+    if (begins_call(*frame)) call->begin();
+    if (ends_side(*frame)) call->end_input();
+    if (ends_side(*frame) || frame->hd.type == NGHTTP2_DATA) {
+      of(self).fed_.push_back(frame->hd.stream_id);
+    }
     return 0;
   }
   // A client that still sends is told that the call is over (RFC 9113, section 8.1).
@@ -357,6 +382,7 @@ class GrpcSession final : public Session {
 
   GrpcLink link_;
   std::unordered_map<std::int32_t, std::shared_ptr<GrpcCall>> calls_;
+  std::vector<std::int32_t> fed_;  // calls that have got input in this read
   TimePoint now_;
   bool is_broken_ = false;
 };

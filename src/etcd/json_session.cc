@@ -40,6 +40,19 @@ std::string_view take_object(std::string_view& text, std::size_t& items) {
 
 bool is_blank(std::string_view text) { return text.find_first_not_of(kJsonBlanks) == text.npos; }
 
+// Clients send fields that are unknown here. But protobuf's option for that also takes a mistyped
+// name of an enum value as 0, so it is used only where it is needed.
+bool parse_json(std::string_view text, Message& message) {
+  namespace util = google::protobuf::util;
+  const util::Status strict = util::JsonStringToMessage({text.data(), text.size()}, &message);
+  if (strict.ok() || strict.ToString().find("Cannot find field") == std::string::npos) {
+    return strict.ok();
+  }
+  util::JsonParseOptions options;
+  options.ignore_unknown_fields = true;
+  return util::JsonStringToMessage({text.data(), text.size()}, &message, options).ok();
+}
+
 std::string json_of(const Message& message) {
   google::protobuf::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
@@ -191,15 +204,11 @@ class JsonSession final : public Session {
   }
 
   void take_body(const Method& method, std::string_view body) {
-    google::protobuf::util::JsonParseOptions options;
-    options.ignore_unknown_fields = true;
     for (std::size_t items = 0; call_->is_open() && !is_blank(body);) {
       const std::string_view object = take_object(body, items);
       if (items > kJsonItemsMax) return call_->end(kTooLarge);
       const std::unique_ptr<Message> request(method.request.New());
-      const bool is_parsed = google::protobuf::util::JsonStringToMessage(
-                                 {object.data(), object.size()}, request.get(), options)
-                                 .ok();
+      const bool is_parsed = parse_json(object, *request);
       if (!is_parsed || (!call_->is_stream && !is_blank(body))) return call_->end(kBadMessage);
       if (!call_->is_stream) return environment_.service.run(method, *request, call_);
       call_->stream->take(*request);

@@ -17,13 +17,13 @@ constexpr int kRangeAttemptsMax = 3;    // a read of the present begins again if
 client::CallOptions read_options_of(Work& work, const pb::RangeCall& call) {
   client::CallOptions options = work.options();
   if (!call.serializable()) return options;
-  work.backend.calls().saw(work.backend.seen());
+  work.backend.ranges().saw(work.backend.seen());
   options.consistency = client::Consistency::kSequential;
   return options;
 }
 
 void read_key(WorkPointer work, pb::RangeCall call, RangeDone done) {
-  client::AsyncClient& client = work->backend.calls();
+  client::AsyncClient& client = work->backend.ranges();
   const client::CallOptions options = read_options_of(*work, call);
   std::string key = call.key();
   auto take = [work = std::move(work), call = std::move(call),
@@ -73,7 +73,7 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
   void ask() {
     const bool is_limited = !is_counting() && missing() < std::int64_t{kEntriesMax};
     query_.limit = is_limited ? static_cast<std::uint32_t>(missing()) : 0;
-    work_->backend.calls().range(
+    work_->backend.ranges().range(
         query_,
         [self = shared_from_this()](client::PageOutcome page) { self->take(std::move(page)); },
         read_options_of(*work_, call_));

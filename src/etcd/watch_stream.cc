@@ -17,13 +17,16 @@ constexpr Duration kPollWait = seconds(5);
 constexpr Duration kPollTimeout = seconds(5);
 constexpr Duration kPollPause = milliseconds(200);  // after a failure
 constexpr std::int64_t kAllWatches = -1;
+constexpr std::size_t kChangeCost = 400;  // bytes of an event beside its keys and values, roughly
 
 // A message without events promises that all changes up to its revision have been sent.
 class WatchStream final : public Stream, public std::enable_shared_from_this<WatchStream> {
  public:
-  WatchStream(Backend& backend, Call& call) : backend_(backend), call_(call) {}
+  WatchStream(Backend& backend, ReplyMemory& memory, Call& call)
+      : backend_(backend), memory_(memory), call_(call) {}
   ~WatchStream() override {
     backend_.watch_count -= watches_.size();
+    for (const auto& [id, watch] : watches_) memory_.bytes -= watch.held_bytes;
     backend_.loop().cancel_timer(pause_);
   }
   WatchStream(const WatchStream&) = delete;
@@ -46,7 +49,8 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
   struct Watch {
     client::EventQuery query;  // from where it goes on
     bool notifies = false;
-    pb::WatchReply held;       // the events of a revision that has more
+    pb::WatchReply held;  // the events of a revision that has more
+    std::size_t held_bytes = 0;
     Position progress = 0;     // all changes up to here have been sent
     std::uint64_t serial = 0;  // is new after each answer with events, which voids older polls
     bool is_waiting = false;   // a long poll is under way
@@ -140,17 +144,23 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
     watch.query.wants_previous = begin.prev_kv();
     watch.query.wants_puts = std::ranges::count(begin.filters(), pb::WatchBegin::NOPUT) == 0;
     watch.query.wants_dels = std::ranges::count(begin.filters(), pb::WatchBegin::NODELETE) == 0;
+    // rkv can have no key of such a range, and takes no watch of it.
+    if (is_empty(watch.query.range)) {
+      watch.query.range = kv::Range::of_key(Backend::kAnyKey);
+      watch.query.wants_puts = watch.query.wants_dels = false;
+    }
     watch.owes_progress = owing_ > 0;
     if (watch.owes_progress) ++owing_;
     poll(reply.watch_id(), watch);
   }
 
   void cancel(pb::WatchReply reply) {
-    const bool owed = watches_.extract(reply.watch_id()).mapped().owes_progress;
+    const auto ended = watches_.extract(reply.watch_id());
+    memory_.bytes -= ended.mapped().held_bytes;
     --backend_.watch_count;
     reply.set_canceled(true);
     call_.send(reply);
-    if (owed && --owing_ == 0) send_progress();
+    if (ended.mapped().owes_progress && --owing_ == 0) send_progress();
   }
 
   void ask_for_progress() {
@@ -187,7 +197,7 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
 
   void take_answer(const Poll& asked, client::EventsOutcome outcome) {
     const auto found = watches_.find(asked.id);
-    if (found == watches_.end() || found->second.serial != asked.serial) return;
+    if (!call_.is_open() || found == watches_.end() || found->second.serial != asked.serial) return;
     Watch& watch = found->second;
     (asked.is_probe ? watch.is_probing : watch.is_waiting) = false;
     if (!outcome.status.ok()) return take_failure(asked, watch, outcome);
@@ -212,17 +222,31 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
   bool take_events(std::int64_t id, Watch& watch, client::EventsOutcome& outcome) {
     watch.serial = ++last_serial_;
     watch.is_waiting = watch.is_probing = false;
-    for (client::Event& event : outcome.events) add_change(*watch.held.add_events(), event);
-    if (outcome.next_skip != 0) {
-      if (watch.held.ByteSizeLong() <= kRevisionSizeMax) return true;
-      end_as_compacted(id, outcome.next + 1);
-      return false;
+    std::size_t bytes = 0;
+    for (client::Event& event : outcome.events) {
+      bytes += kChangeCost + event.size();
+      add_change(*watch.held.add_events(), event);
     }
+    if (outcome.next_skip != 0) return hold(id, watch, bytes);
+    memory_.bytes -= std::exchange(watch.held_bytes, 0);
     pb::WatchReply reply = reply_for(id, watch.progress);
     reply.mutable_events()->Swap(watch.held.mutable_events());
     last_event_ = std::max(last_event_, watch.progress);
     call_.send(reply);
     return true;
+  }
+
+  // A revision that can never fit is reported as compacted, so that the client lists again. While
+  // others have the memory, the stream ends, and the client goes on with a new one.
+  bool hold(std::int64_t id, Watch& watch, std::size_t bytes) {
+    watch.held_bytes += bytes;
+    memory_.bytes += bytes;
+    if (watch.held_bytes > memory_.bytes_max / 2) {
+      end_as_compacted(id, watch.query.from + 1);
+      return false;
+    }
+    if (memory_.bytes > memory_.bytes_max) call_.end(kTimedOut);
+    return call_.is_open();
   }
 
   static void add_change(pb::Change& change, client::Event& event) {
@@ -258,10 +282,8 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
     if (call_.is_json) call_.end({});
   }
 
-  // A watch is told that a revision with more bytes of events is compacted, and so lists again.
-  static constexpr std::size_t kRevisionSizeMax = std::size_t{64} << 20;
-
   Backend& backend_;
+  ReplyMemory& memory_;
   Call& call_;
   std::deque<pb::WatchCall> requests_;
   std::size_t waiting_bytes_ = 0;  // of those
@@ -277,8 +299,8 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
 
 }  // namespace
 
-std::shared_ptr<Stream> open_watch_stream(Backend& backend, Call& call) {
-  return std::make_shared<WatchStream>(backend, call);
+std::shared_ptr<Stream> open_watch_stream(Backend& backend, ReplyMemory& memory, Call& call) {
+  return std::make_shared<WatchStream>(backend, memory, call);
 }
 
 }  // namespace rkv::etcd

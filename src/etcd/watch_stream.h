@@ -4,12 +4,13 @@
 
 #include "etcd/backend.h"
 #include "etcd/call.h"
+#include "etcd/work.h"
 
 namespace rkv::etcd {
 
 // A stream of etcd's service Watch. Each of its watches is a series of long polls, and the next one
 // begins only while the client reads. So nothing piles up, and a slow client falls behind the
-// history. Both arguments must outlive the stream.
-std::shared_ptr<Stream> open_watch_stream(Backend& backend, Call& call);
+// history. All arguments must outlive the stream.
+std::shared_ptr<Stream> open_watch_stream(Backend& backend, ReplyMemory& memory, Call& call);
 
 }  // namespace rkv::etcd

@@ -96,10 +96,13 @@ class Branch {
   // Every key whose entry changed. A key that was created and removed again has not changed.
   std::vector<Change> take_changes() {
     std::vector<Change> changes;
-    for (auto& [key, entry] : changed_) {
-      const auto found = read_set_.entries.find(key);
-      const bool was_there = found == read_set_.entries.end() || found->second.has_value();
-      if (entry || was_there) changes.push_back({key, std::move(entry)});
+    while (!changed_.empty()) {
+      auto change = changed_.extract(changed_.begin());
+      if (!change.mapped()) {
+        const auto found = read_set_.entries.find(change.key());
+        if (found != read_set_.entries.end() && !found->second) continue;
+      }
+      changes.push_back({std::move(change.key()), std::move(change.mapped())});
     }
     return changes;
   }

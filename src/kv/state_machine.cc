@@ -1,5 +1,6 @@
 #include "kv/state_machine.h"
 
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <set>
@@ -14,6 +15,25 @@
 #include "kv/lease_evaluation.h"
 
 namespace rkv::kv {
+namespace {
+
+// The only key that a transaction names; null if it has several, or removes a range.
+const std::string* only_key_of(const Transaction& transaction) {
+  const std::string* key = nullptr;
+  const auto is_the_key = [&key](const std::string& each) {
+    if (key == nullptr) key = &each;
+    return *key == each;
+  };
+  const auto fits = [&](const Step& step) {
+    return step.kind != Step::Kind::kDelRange && is_the_key(step.key);
+  };
+  const bool has_one = std::ranges::all_of(transaction.compares, is_the_key, &Compare::key) &&
+                       std::ranges::all_of(transaction.then, fits) &&
+                       std::ranges::all_of(transaction.otherwise, fits);
+  return has_one ? key : nullptr;
+}
+
+}  // namespace
 
 // Reads the keys and ranges that a transaction needs, and passes them on when all have arrived. All
 // reads begin at once. The store answers each one from the state at the time of its call, so all of
@@ -190,6 +210,19 @@ void StateMachine::read_now(std::string_view key, Store::GetDone done) {
 
 void StateMachine::gather(const std::shared_ptr<const Transaction>& transaction,
                           UniqueFunction<void(const ReadSet&)> done) {
+  // A compare-and-swap is the usual transaction, and needs no loader.
+  if (const std::string* const key = only_key_of(*transaction)) {
+    return store_.get(
+        *key, [this, alive = std::weak_ptr<bool>(alive_), transaction, key,
+               shared = std::make_shared<decltype(done)>(std::move(done))](const Entry* entry) {
+          if (alive.expired()) return;
+          ReadSet read_set;
+          read_set.leases = &store_.coordination().leases();
+          std::optional<Entry>& found = read_set.entries[*key];
+          if (entry != nullptr) found = *entry;
+          (*shared)(read_set);
+        });
+  }
   std::make_shared<ReadSetLoader>(store_, std::weak_ptr<bool>(alive_), transaction, std::move(done))
       ->run();
 }

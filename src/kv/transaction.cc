@@ -143,10 +143,10 @@ Result<StepsResult> decode_result(std::string_view bytes) {
   std::vector<LeaseId> leases;
   xdr::Reader reader(bytes);
   reader(result);
-  if (reader.position() < bytes.size()) reader(xdr::list(leases, kStepsMax));
+  const bool has_leases = reader.position() < bytes.size();
+  if (has_leases) reader(xdr::list(leases, kStepsMax));
   set_leases(leases, result.results);
-  if (leases != leases_of(result.results) ||
-      (leases.empty() && xdr::size_of(result) < bytes.size())) {
+  if (leases != leases_of(result.results) || (leases.empty() && has_leases)) {
     reader.fail("it has bytes after its end");
   }
   const Status status = reader.finish();

@@ -1,6 +1,6 @@
 #!/bin/bash
-# While leaders are killed and paused, 20 processes take one lock in turn, and a watcher sees exactly
-# the changes that were made. Each round has 100 turns and 10,000 changes.
+# While leaders are killed and paused, 20 processes take one lock in turn, and a watcher sees
+# exactly the changes that were made. Each round has 100 turns and 10,000 changes.
 # timeout: 300
 # shellcheck disable=SC2154,SC2016 # variables of lib.sh, and of the commands that rkv runs
 . "$(dirname "$0")/lib.sh"

@@ -51,6 +51,9 @@ void check_compares(librkv::Client& client) {
 }
 
 void check_batches(librkv::Client& client) {
+  librkv::Transaction too_long;
+  too_long.then = {Step::put(std::string(1025, 'k'), "v")};
+  expect(client.transact(too_long), Code::kOverLimit, "a transaction with a key that is too long");
   std::vector<Step> writes;
   writes.reserve(12'000);
   for (int i = 0; i < 12'000; ++i) writes.push_back(Step::put("b/" + std::to_string(i), "v"));

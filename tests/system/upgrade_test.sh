@@ -43,7 +43,7 @@ cluster_has_own_features() {   # id
 # Replica 1 is upgraded, and replica 3 is not.
 expect_no_leases_yet() {
   expect_status 3 rkv_at 1 --timeout "$deadline" lease grant 600
-  expect_match 'the reason' "$error" 'needs all members, with version 0.2.0 or later; .*replica [23]'
+  expect_match 'the reason' "$error" 'needs all members, with version 0.2.0 .*replica [23]'
   expect_status 3 rkv_at 3 put --ttl 600 leased x
   expect_match 'the reason' "$error" 'runs an older version'
   expect_status 0 rkv_at 3 -w json get probe

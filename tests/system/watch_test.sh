@@ -39,7 +39,8 @@ expect_status 0 rkv txn - <<<$'put a/3 x\nput a/2 y\nput a/3 z\ndel a/1\ndel a/a
 expect_end "$pid" 0 seen
 expect_equal 'the changes' "$(without_revisions seen)" \
   'put a/1 one,put a/1 two\x0alines 1 one,del a/1  2 two\x0alines,put a/2 y,put a/3 z'
-expect_equal 'the revisions' "$(awk '{ print $1 }' seen | uniq -c | awk '{ print $1 }' | xargs)" '1 1 3'
+expect_equal 'the revisions' \
+  "$(awk '{ print $1 }' seen | uniq -c | awk '{ print $1 }' | xargs)" '1 1 3'
 eventually sum_is watches 0
 
 step 'the past'
@@ -67,7 +68,8 @@ start_rkv seen watch --prefix many/ --count 10000
 eventually sum_is watches 1
 expect_status 0 rkv del --prefix many/
 expect_end "$pid" 0 seen
-expect_equal 'the keys' "$(awk '{ print $3 }' seen)" "$(awk '{ print $1 }' many.tsv | LC_ALL=C sort)"
+expect_equal 'the keys' "$(awk '{ print $3 }' seen)" \
+  "$(awk '{ print $1 }' many.tsv | LC_ALL=C sort)"
 
 step 'the replica of a watcher is killed, hangs, and stops'
 start_rkv seen watch key --count 3
@@ -114,7 +116,8 @@ expect_end "$listed" 0 listed
 expect_equal 'the changes' "$(without_revisions listed)" \
   'put a/2 y,put a/3 z,put a/4 first,del a/2,put a/4 last,put a/5 new'
 expect_status 3 rkv get --at "$first" a/1
-(($(counters_named history_bytes | sort -n | tail -n 1) <= 1 << 20)) || fail 'the history is too large'
+(($(counters_named history_bytes | sort -n | tail -n 1) <= 1 << 20)) ||
+  fail 'the history is too large'
 
 step 'a watcher of other keys outlives the history'
 start_rkv seen watch --prefix quiet/ --count 1
@@ -126,7 +129,8 @@ expect_end "$pid" 0 seen
 step 'waiting calls have a limit of their own'
 watchers=()
 for number in $(seq 10); do
-  start_rkv "seen.$number" watch crowded --count 1 --from-revision "$(field_of position put probe x)"
+  start_rkv "seen.$number" watch crowded --count 1 \
+    --from-revision "$(field_of position put probe x)"
   watchers+=("$pid")
 done
 eventually sum_is watches 9
