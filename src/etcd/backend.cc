@@ -81,7 +81,13 @@ void Backend::take_status(const Result<client::ReplicaStatus>& answer) {
                                        printable(status.replication) + ", but paxos is needed"));
   }
   const auto* const id = reinterpret_cast<const char*>(status.cluster.bytes.data());
-  head_.set_cluster_id(XdrReader({id, status.cluster.bytes.size()}).read_uint64() | 1U);
+  const std::uint64_t cluster = XdrReader({id, status.cluster.bytes.size()}).read_uint64() | 1U;
+  // A restored cluster has higher revisions. With lower ones, clients would miss changes.
+  if (is_ready_ && cluster != head_.cluster_id() && status.applied < seen()) {
+    return end_attempt(Status::invalid(
+        "another cluster with lower revisions answers now: start rkv-etcd and its clients again"));
+  }
+  head_.set_cluster_id(cluster);
   head_.set_member_id(status.replica.value);
   head_.set_raft_term(std::max<std::uint64_t>(status.paxos->ballot.round, 1));
   renewals_.saw(status.applied);

@@ -58,7 +58,8 @@ void serve_status(const WorkPointer& work) {
     reply.set_raftappliedindex(status.applied);
     if (status.leader == ReplicaId()) reply.add_errors(std::string(kNoLeader.text));
     if (!status.problem.empty()) reply.add_errors(printable(status.problem, kReasonSizeMax));
-    work->backend.fill(*reply.mutable_header(), std::max(status.applied, work->backend.seen()));
+    work->backend.calls().saw(status.applied);
+    work->backend.fill(*reply.mutable_header(), work->backend.seen());
     reply.mutable_header()->set_member_id(status.replica.value);
     work->answer(reply);
   };

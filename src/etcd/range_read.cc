@@ -82,8 +82,8 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
   void take(client::PageOutcome page) {
     if (!page.status.ok()) return fail(page.status);
     if (!reply_.has_header()) {
-      const Position present =
-          query_.revision == 0 ? page.position : std::max(page.present, work_->backend.seen());
+      work_->backend.ranges().saw(page.present);
+      const Position present = query_.revision == 0 ? page.position : work_->backend.seen();
       work_->backend.fill(*reply_.mutable_header(), present);
     }
     const std::string last = page.entries.empty() ? "" : page.entries.back().key;

@@ -331,7 +331,9 @@ struct ReplicasResult : Result {
   std::vector<Replica> replicas;
 };
 
-}  // namespace gnu::abi_tag("v2")]]v2
+// clang-format off
+}  // namespace v2
+// clang-format on
 
 class Scan;
 

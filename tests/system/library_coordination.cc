@@ -93,6 +93,7 @@ void check_lock(librkv::Client& client) {
   expect(second.acquire(std::chrono::milliseconds(50)), Code::kConditionFailed, "the second one");
   expect(first.safe_for().count() > 0 && second.safe_for().count() == 0, "one holds the lock");
   librkv::Transaction fenced;
+  fenced.then = {librkv::Step::put("fenced", "x")};
   fenced.compares = {first.is_mine()};
   const std::uint64_t fence = first.fence();
   expect(client.transact(fenced).succeeded, "the holder may write");

@@ -69,7 +69,7 @@ std::string options_help(bool in_shell) {
 }  // namespace
 
 std::string general_help(bool in_shell) {
-  std::string text = in_shell ? "" : "Usage: rkv [options] COMMAND [arguments]\n\n";
+  std::string text = in_shell ? "" : "Usage: rkv [options] COMMAND [arguments]\n";
   for (const CommandSpec& command : command_table()) {
     if (find_command(command.name, in_shell) == nullptr) continue;
     std::string usage = usage_of(command);
@@ -83,7 +83,7 @@ std::string general_help(bool in_shell) {
            "'help shell' the syntax of a line.\n";
   }
   return text +
-         "\nServers: -s HOST[:PORT],... or -f FILE; without them 127.0.0.1, port 7411.\n"
+         "Servers: -s HOST[:PORT],... or -f FILE; without them 127.0.0.1, port 7411.\n"
          "See also 'rkv help COMMAND', 'rkv help options' with exit statuses, and rkv(1).\n";
 }
 

@@ -190,7 +190,7 @@ class TransactionEncodingTest : public CppUnit::TestFixture {
       CPPUNIT_ASSERT(!decode(with_number(compare, 16, number)));
       CPPUNIT_ASSERT(!decode_told(with_number(told, 8, number)));
     }
-    CPPUNIT_ASSERT(!decode(with_number(compare, 12, 5)) && !decode(with_number(compare, 16, 6)));
+    CPPUNIT_ASSERT(!decode(with_number(compare, 12, 5)));
   }
 
   void numbers_that_are_no_bool_are_refused() {

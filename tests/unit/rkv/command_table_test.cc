@@ -72,7 +72,7 @@ class CommandTableTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(std::string("status"), nearest("stat"));
     CPPUNIT_ASSERT_EQUAL(std::string("ls"), nearest("KYES"));
     CPPUNIT_ASSERT_EQUAL(std::string("replicas"), nearest("replcias"));
-    for (const char* other : {"", "frob", "watch", "x", "exit"}) {
+    for (const char* other : {"", "frob", "observe", "x", "exit"}) {
       CPPUNIT_ASSERT_EQUAL_MESSAGE(other, std::string(), nearest(other));
     }
   }

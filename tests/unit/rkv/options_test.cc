@@ -138,7 +138,8 @@ class RkvOptionsTest : public CppUnit::TestFixture {
     const auto reason = [](const std::vector<const char*>& words) {
       return check_options(parse_words(words).value()).reason();
     };
-    CPPUNIT_ASSERT_EQUAL(std::string("--prev is for put, del only"), reason({"get", "--prev"}));
+    CPPUNIT_ASSERT_EQUAL(std::string("--prev is for put, del, watch only"),
+                         reason({"get", "--prev"}));
     CPPUNIT_ASSERT_EQUAL(std::string("--consistency is for get, ls, txn, dump, shell only"),
                          reason({"put", "--consistency", "eventual"}));
     CPPUNIT_ASSERT_EQUAL(std::string("--state-hash is for status only"),

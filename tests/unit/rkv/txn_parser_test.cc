@@ -123,8 +123,8 @@ class TxnParserTest : public CppUnit::TestFixture {
 
   void says_what_is_wrong_and_where() {
     const std::string condition =
-        "a condition is: if exists KEY, if absent KEY, or if version|created|modified|value KEY "
-        "=|!=|<|> WHAT";
+        "a condition is: if exists KEY, if absent KEY, or if version|created|modified|lease|value "
+        "KEY =|!=|<|> WHAT";
     CPPUNIT_ASSERT_EQUAL("t:1: " + condition, reason_of({"if a"}));
     CPPUNIT_ASSERT_EQUAL("t:2: " + condition, reason_of({"", "if version a == 3"}));
     CPPUNIT_ASSERT_EQUAL("t:1: " + condition, reason_of({"if size a = 3"}));
@@ -150,8 +150,9 @@ class TxnParserTest : public CppUnit::TestFixture {
                          reason_of({"then put a b"}));
     CPPUNIT_ASSERT_EQUAL(std::string("t:3: there is text after 'end'"),
                          reason_of({"get a", "end", "get a"}));
-    CPPUNIT_ASSERT_EQUAL(std::string("t:1: it should be: put KEY VALUE|@FILE [--prev]"),
-                         reason_of({"put a"}));
+    CPPUNIT_ASSERT_EQUAL(
+        std::string("t:1: it should be: put KEY VALUE|@FILE [--prev] [--lease ID]"),
+        reason_of({"put a"}));
     CPPUNIT_ASSERT_EQUAL(std::string("t:1: it should be: del KEY [--prev], del --prefix P, "
                                      "del --from A --to B, or del --all"),
                          reason_of({"del a --prefix b"}));

@@ -386,7 +386,7 @@ class RocksStoreTest : public StoreFixture {
     }
     const std::string good = "\2\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\1value"s;
     assert_refused_with("kbad\1", "short", R"(key bad\x01)");
-    assert_refused_with("kbad", '\3' + good.substr(1), "unknown format 0x03");
+    assert_refused_with("kbad", '\4' + good.substr(1), "unknown format 0x04");
     assert_refused_with("kbad", good.substr(0, 24), "cut short");
     assert_refused_with("kbad", "\1\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\2value"s, "above the replica's");
     assert_refused_with("kbad", "\2\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\2value"s,
