@@ -20,7 +20,7 @@
 #   make fuzz-merge       makes tests/fuzz/corpus anew, with what runs have found
 #   make bench            rkv beside etcd, ZooKeeper and Redis, which it installs: writes the end of
 #                         docs/performance.txt; also BENCH_OPTIONS="--runs 5 ...". With
-#                         "--sections watches": only watches and leases, about two minutes
+#                         "--sections watches" or "--sections etcd": only that part, in two minutes
 #   make bench-rpc        src/rpc beside libtirpc's svc_run(), and what io_uring would save: calls
 #                         per second, about five minutes, after sh scripts/deps.sh bench
 #   make bench-replicated clusters of rkvd (paxos, 2pc) beside etcd, about 22 minutes; also

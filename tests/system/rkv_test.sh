@@ -60,7 +60,7 @@ RKV_TIMEOUT=-1 check 2 '' \
 
 step 'help and version'
 for arguments in help --help -h; do
-  check_match 0 '^Usage: rkv \[options\] COMMAND.* ls \[PREFIX\] +list keys: all.*help options' \
+  check_match 0 '^Usage: rkv .*\] COMMAND.* ls \[PREFIX\] +list keys: all.*help options' \
     '^$' $arguments
 done
 check_match 0 '--timeout SECONDS .*Exit status: 0 ok, 1 no such key' '^$' help options

@@ -22,7 +22,6 @@ A key has 1 to 1,024 bytes and a value up to 1 MiB, of any kind. If a condition
 does not hold, nothing changes, and the exit status is 1.
 )",
                 R"(rkv put color blue
-rkv put motd @/etc/motd
 date | rkv put now -
 printf %s @alice | rkv put owner -
 rkv put --ttl 60 session/7 alice

@@ -69,7 +69,8 @@ std::string options_help(bool in_shell) {
 }  // namespace
 
 std::string general_help(bool in_shell) {
-  std::string text = in_shell ? "" : "Usage: rkv [options] COMMAND [arguments]\n";
+  std::string text =
+      in_shell ? "" : "Usage: rkv [-s HOST[:PORT],... | -f FILE] [options] COMMAND [arguments]\n";
   for (const CommandSpec& command : command_table()) {
     if (find_command(command.name, in_shell) == nullptr) continue;
     std::string usage = usage_of(command);
@@ -82,9 +83,7 @@ std::string general_help(bool in_shell) {
            "\n'help COMMAND' explains a command, 'help options' the common options, and\n"
            "'help shell' the syntax of a line.\n";
   }
-  return text +
-         "Servers: -s HOST[:PORT],... or -f FILE; without them 127.0.0.1, port 7411.\n"
-         "See also 'rkv help COMMAND', 'rkv help options' with exit statuses, and rkv(1).\n";
+  return text + "See also 'rkv help COMMAND', 'rkv help options' with exit statuses, and rkv(1).\n";
 }
 
 std::string topic_help(std::string_view topic, bool in_shell) {

@@ -68,7 +68,10 @@ void ClosedLoop::wait_for(const std::function<bool()>& done) {
   }
 }
 
-void ClosedLoop::populate(std::size_t first_key) {
+void ClosedLoop::populate(std::size_t first_key) { visit_keys(first_key); }
+
+// Creates each key from this one on, or reads its revision if there are revisions_.
+void ClosedLoop::visit_keys(std::size_t first_key) {
   first_key_ = first_key;
   keys_left_ = data_.size() - first_key;
   end_ = kNever;
@@ -83,15 +86,21 @@ void ClosedLoop::populate(std::size_t first_key) {
 LoadResult ClosedLoop::run() {
   const auto span = Duration{static_cast<std::int64_t>(plan_.seconds * 1e9)};
   const auto warm_up = Duration{static_cast<std::int64_t>(plan_.seconds * kWarmUp * 1e9)};
+  if (plan_.workload.has_updates) {
+    revisions_.resize(data_.size());
+    visit_keys(0);
+  }
   store_.forget_peak_memory();
   count_from_ = net::EventLoop::read_clock() + warm_up;
   end_ = count_from_ + span;
   for (std::size_t i = 0; i < slots_.size(); ++i) start(i);
   loop_.run_until([] { return false; }, count_from_);
   const double server_cpu = store_.cpu_seconds();
+  const double backend_cpu = store_.backend_cpu_seconds();
   const double own_cpu = own_cpu_seconds();
   loop_.run_until([] { return false; }, end_);
   const double server_cpu_used = store_.cpu_seconds() - server_cpu;
+  const double backend_cpu_used = store_.backend_cpu_seconds() - backend_cpu;
   const double own_cpu_used = own_cpu_seconds() - own_cpu;
   // To the last answer, so that the next run begins with nothing left to do.
   wait_for([this] { return under_way_ == 0; });
@@ -101,6 +110,7 @@ LoadResult ClosedLoop::run() {
           .p50_us = static_cast<double>(latencies_.quantile(0.50)) / 1000,
           .p99_us = static_cast<double>(latencies_.quantile(0.99)) / 1000,
           .server_cpu_us = server_cpu_used * 1e6 / operations,
+          .backend_cpu_us = backend_cpu_used * 1e6 / operations,
           .generator_cpu_us = own_cpu_used * 1e6 / operations,
           .peak_memory_mib = static_cast<double>(store_.peak_memory()) / (1 << 20),
           .errors = static_cast<double>(errors_)};
@@ -114,12 +124,16 @@ void ClosedLoop::start(std::size_t index) {
   ++under_way_;
   const std::string_view value = data_.random_value(random_, plan_.value_size);
   if (keys_left_ > 0) {
-    connection.create(index, data_.key(first_key_ + --keys_left_), value);
-    return;
+    const std::size_t key = first_key_ + --keys_left_;
+    if (revisions_.empty()) return connection.create(index, data_.key(key), value);
+    return connection.get_revision(index, data_.key(key), &revisions_[key]);
   }
   const std::string& key = data_.key(random_.below(data_.size()));
   if (random_.below(100) < plan_.workload.read_percent) {
     connection.get(index, key);
+  } else if (plan_.workload.has_updates) {
+    const std::size_t own = index + slots_.size() * random_.below(data_.size() / slots_.size());
+    connection.update(index, data_.key(own), value, &revisions_[own]);
   } else {
     connection.put(index, key, value);
   }

@@ -19,6 +19,8 @@ struct Workload {
   const char* name;
   std::uint64_t read_percent;
   bool at_leader;  // or spread over all replicas
+  // A write is StoreConnection::update(). Each key then belongs to one slot, so none conflicts.
+  bool has_updates = false;
 };
 
 struct LoadPlan {
@@ -35,6 +37,7 @@ struct LoadResult {
   double p50_us = 0;
   double p99_us = 0;
   double server_cpu_us = 0;     // for one operation, of all replicas together
+  double backend_cpu_us = 0;    // the same, of the servers behind gateways
   double generator_cpu_us = 0;  // the same, of this process
   double peak_memory_mib = 0;   // of the replica that has the most
   double errors = 0;            // operations that failed; each is tried again
@@ -70,6 +73,7 @@ class ClosedLoop final : private OperationSink {
   Flusher& flusher() { return flusher_; }
 
  private:
+  void visit_keys(std::size_t first_key);
   void start(std::size_t slot);
   void operation_ended(std::size_t slot, bool is_done) override;
   void wait_for(const std::function<bool()>& done);
@@ -90,8 +94,9 @@ class ClosedLoop final : private OperationSink {
   std::vector<Slot> slots_;
   std::size_t connection_step_ = 0;
   std::size_t under_way_ = 0;
-  std::size_t first_key_ = 0;  // to populate
+  std::size_t first_key_ = 0;  // to visit
   std::size_t keys_left_ = 0;
+  std::vector<std::uint64_t> revisions_;  // by key; empty unless a run has updates
   TimePoint count_from_;
   TimePoint end_;
   std::uint64_t errors_ = 0;

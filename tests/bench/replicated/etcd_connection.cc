@@ -42,13 +42,14 @@ struct Header {
 constexpr std::array kKnownHeaders = {
     Header{kPathName, "", "/etcdserverpb.KV/Put"},
     Header{kPathName, "", "/etcdserverpb.KV/Range"},
+    Header{kPathName, "", "/etcdserverpb.KV/Txn"},
     Header{kPathName, "", "/etcdserverpb.Maintenance/Status"},
     Header{kPathName, "", "/etcdserverpb.Watch/Watch"},
     Header{kAuthorityName, "", "127.0.0.1"},
     Header{kContentTypeName, "", "application/grpc"},
     Header{kLiteralName, "te", "trailers"},
 };
-constexpr std::size_t kFirstCommonHeader = 4;
+constexpr std::size_t kFirstCommonHeader = 5;
 
 // A message of gRPC: whether it is compressed (never), its size, its bytes.
 constexpr std::size_t kMessageHeadSize = 5;
@@ -321,6 +322,11 @@ void append_protobuf(std::string& message, unsigned field, std::string_view byte
   append_number(message, field << kWireTypeBits | kWireBytes);
   append_number(message, bytes.size());
   message += bytes;
+}
+
+void append_protobuf(std::string& message, unsigned field, std::uint64_t number) {
+  append_number(message, field << kWireTypeBits | kWireNumber);
+  append_number(message, number);
 }
 
 std::optional<std::string_view> protobuf_bytes(std::string_view message, unsigned field) {

@@ -22,7 +22,7 @@ class EtcdConnection final : private SocketConnection {
  public:
   static constexpr std::size_t kMessageSizeMax = 60'000;
 
-  enum class Method : std::uint8_t { kPut, kRange, kStatus, kWatch };
+  enum class Method : std::uint8_t { kPut, kRange, kTxn, kStatus, kWatch };
 
   class Sink {
    public:
@@ -84,6 +84,7 @@ class EtcdConnection final : private SocketConnection {
 
 // The little of protobuf's encoding that etcd's messages need.
 void append_protobuf(std::string& message, unsigned field, std::string_view bytes);
+void append_protobuf(std::string& message, unsigned field, std::uint64_t number);
 // The first such field of a message; nothing if it is not there.
 std::optional<std::string_view> protobuf_bytes(std::string_view message, unsigned field);
 // The same; 0 where it is not there, as protobuf has it.

@@ -19,8 +19,15 @@ constexpr const char* kBackendBytes = "8589934592";
 
 // Fields of etcd's messages, by the names that they have there.
 constexpr unsigned kPutRequestKey = 1, kPutRequestValue = 2;
-constexpr unsigned kRangeRequestKey = 1, kRangeResponseKvs = 2, kKeyValueValue = 5;
-constexpr unsigned kStatusResponseHeader = 1, kHeaderMemberId = 2, kStatusResponseLeader = 4;
+constexpr unsigned kRangeRequestKey = 1, kRangeResponseKvs = 2;
+constexpr unsigned kKeyValueModRevision = 3, kKeyValueValue = 5;
+constexpr unsigned kTxnRequestCompare = 1, kTxnRequestSuccess = 2, kTxnRequestFailure = 3;
+constexpr unsigned kCompareTarget = 2, kCompareKey = 3, kCompareModRevision = 6;
+constexpr std::uint64_t kTargetMod = 2;
+constexpr unsigned kRequestOpRange = 1, kRequestOpPut = 2, kResponseOpRange = 1;
+constexpr unsigned kTxnResponseSucceeded = 2, kTxnResponseResponses = 3;
+constexpr unsigned kResponseHeader = 1, kHeaderMemberId = 2, kHeaderRevision = 3;
+constexpr unsigned kStatusResponseLeader = 4;
 constexpr unsigned kWatchRequestCreateRequest = 1, kWatchCreateRequestKey = 1;
 constexpr unsigned kWatchResponseCreated = 3, kWatchResponseCanceled = 4, kWatchResponseEvents = 11;
 
@@ -32,38 +39,99 @@ class EtcdStoreConnection final : public StoreConnection, private EtcdConnection
   bool connected() const override { return connection_.connected(); }
 
   void put(std::size_t slot, std::string_view key, std::string_view value) override {
-    message_.clear();
-    append_protobuf(message_, kPutRequestKey, key);
-    append_protobuf(message_, kPutRequestValue, value);
-    call(slot, EtcdConnection::Method::kPut);
+    write_put(message_, key, value);
+    call(slot, {Method::kPut, nullptr});
   }
 
-  void get(std::size_t slot, std::string_view key) override {
+  void get(std::size_t slot, std::string_view key) override { get_revision(slot, key, nullptr); }
+
+  void get_revision(std::size_t slot, std::string_view key, std::uint64_t* revision) override {
+    write_range(message_, key);
+    call(slot, {Method::kRange, revision});
+  }
+
+  void update(std::size_t slot, std::string_view key, std::string_view value,
+              std::uint64_t* revision) override {
     message_.clear();
-    append_protobuf(message_, kRangeRequestKey, key);
-    call(slot, EtcdConnection::Method::kRange);
+    part_.clear();
+    append_protobuf(part_, kCompareTarget, kTargetMod);
+    append_protobuf(part_, kCompareKey, key);
+    append_protobuf(part_, kCompareModRevision, *revision);
+    append_protobuf(message_, kTxnRequestCompare, part_);
+    write_put(part_, key, value);
+    append_step(kTxnRequestSuccess, kRequestOpPut);
+    write_range(part_, key);
+    append_step(kTxnRequestFailure, kRequestOpRange);
+    call(slot, {Method::kTxn, revision});
   }
 
  private:
-  void call(std::size_t slot, EtcdConnection::Method method) {
-    if (is_get_.size() <= slot) is_get_.resize(slot + 1);
-    is_get_[slot] = method == EtcdConnection::Method::kRange;
-    connection_.call(slot, method, message_);
+  using Method = EtcdConnection::Method;
+
+  struct Operation {
+    Method method = Method::kPut;
+    std::uint64_t* revision = nullptr;  // null: nobody wants it
+  };
+
+  static void write_put(std::string& request, std::string_view key, std::string_view value) {
+    request.clear();
+    append_protobuf(request, kPutRequestKey, key);
+    append_protobuf(request, kPutRequestValue, value);
+  }
+
+  static void write_range(std::string& request, std::string_view key) {
+    request.clear();
+    append_protobuf(request, kRangeRequestKey, key);
+  }
+
+  // Adds the request in part_ to a branch of the transaction in message_.
+  void append_step(unsigned branch, unsigned kind) {
+    step_.clear();
+    append_protobuf(step_, kind, part_);
+    append_protobuf(message_, branch, step_);
+  }
+
+  void call(std::size_t slot, const Operation& operation) {
+    if (under_way_.size() <= slot) under_way_.resize(slot + 1);
+    under_way_[slot] = operation;
+    connection_.call(slot, operation.method, message_);
   }
 
   void call_ended(std::size_t slot, std::optional<std::string_view> response) override {
-    sink_.operation_ended(slot, response && (!is_get_[slot] || has_value(*response)));
+    const auto [method, revision] = under_way_[slot];
+    bool is_done = response.has_value();
+    if (response && method == Method::kRange) is_done = take_range(*response, revision);
+    if (response && method == Method::kTxn) is_done = take_txn(*response, revision);
+    sink_.operation_ended(slot, is_done);
   }
 
-  static bool has_value(std::string_view response) {
-    const auto pair = protobuf_bytes(response, kRangeResponseKvs);
-    const auto value = pair ? protobuf_bytes(*pair, kKeyValueValue) : std::nullopt;
-    return value && !value->empty();
+  // Whether it has a value.
+  static bool take_range(std::string_view response, std::uint64_t* revision) {
+    const std::string_view pair = part_of(response, kRangeResponseKvs);
+    if (revision != nullptr) *revision = protobuf_number(pair, kKeyValueModRevision);
+    return !part_of(pair, kKeyValueValue).empty();
+  }
+
+  // Whether it has put.
+  static bool take_txn(std::string_view response, std::uint64_t* revision) {
+    if (protobuf_number(response, kTxnResponseSucceeded) == 0) {
+      take_range(part_of(part_of(response, kTxnResponseResponses), kResponseOpRange), revision);
+      return false;
+    }
+    *revision = protobuf_number(part_of(response, kResponseHeader), kHeaderRevision);
+    return true;
+  }
+
+  // Empty if the field is missing.
+  static std::string_view part_of(std::string_view message, unsigned field) {
+    return protobuf_bytes(message, field).value_or(std::string_view());
   }
 
   OperationSink& sink_;
   std::string message_;
-  std::vector<bool> is_get_;  // by slot: what is under way
+  std::string step_;  // these two are parts of it, and keep their memory
+  std::string part_;
+  std::vector<Operation> under_way_;  // by slot
   EtcdConnection connection_;
 };
 
@@ -114,7 +182,7 @@ class LeaderQuestion final : private EtcdConnection::Sink {
   void call_ended(std::size_t, std::optional<std::string_view> response) override {
     is_answered_ = true;
     if (!response) return;
-    const auto header = protobuf_bytes(*response, kStatusResponseHeader);
+    const auto header = protobuf_bytes(*response, kResponseHeader);
     leads_ = header && protobuf_number(*header, kHeaderMemberId) ==
                            protobuf_number(*response, kStatusResponseLeader);
   }
@@ -125,7 +193,8 @@ class LeaderQuestion final : private EtcdConnection::Sink {
   bool leads_ = false;
 };
 
-std::string url(std::uint16_t port) { return "http://127.0.0.1:" + std::to_string(port); }
+std::string address(std::uint16_t port) { return "127.0.0.1:" + std::to_string(port); }
+std::string url(std::uint16_t port) { return "http://" + address(port); }
 
 }  // namespace
 
@@ -167,18 +236,34 @@ EtcdStore::EtcdStore(const std::string& folder, std::size_t replicas) {
   }
 }
 
-std::unique_ptr<StoreConnection> EtcdStore::connect(Flusher& flusher, std::size_t replica,
-                                                    OperationSink& sink) {
+// Each gateway prefers the replica of its own index.
+GatewayStore::GatewayStore(const std::string& rkvd, const std::string& gateway,
+                           const std::string& folder, std::size_t replicas)
+    : cluster_(rkvd, "paxos", folder, replicas) {
+  cluster_.leader();  // from now on the ports of the replicas are not free
+  ports_ = free_ports(replicas);
+  for (std::size_t i = 0; i < replicas; ++i) {
+    std::string servers = address(cluster_.port(i));
+    for (std::size_t next = 1; next < replicas; ++next) {
+      servers += "," + address(cluster_.port((i + next) % replicas));
+    }
+    start_server({gateway, "-s", servers, "--listen", address(ports_[i]), "--log-level", "error"},
+                 fmt::format("{}/gateway-{}.log", folder, i + 1));
+  }
+}
+
+std::unique_ptr<StoreConnection> EtcdApiStore::connect(Flusher& flusher, std::size_t replica,
+                                                       OperationSink& sink) {
   return std::make_unique<EtcdStoreConnection>(flusher, ports_[replica], sink);
 }
 
-std::unique_ptr<WatchConnection> EtcdStore::watch(Flusher& flusher, std::size_t replica,
-                                                  const std::vector<std::string>& keys,
-                                                  EventSink& sink) {
+std::unique_ptr<WatchConnection> EtcdApiStore::watch(Flusher& flusher, std::size_t replica,
+                                                     const std::vector<std::string>& keys,
+                                                     EventSink& sink) {
   return std::make_unique<EtcdWatchConnection>(flusher, ports_[replica], keys, sink);
 }
 
-std::size_t EtcdStore::find_leader() {
+std::size_t EtcdApiStore::find_leader() {
   std::size_t leader = replicas();
   for (std::size_t i = 0; i < replicas(); ++i) {
     const int descriptor = try_connect_to(ports_[i]);

@@ -18,6 +18,7 @@
 #include "../loopback.h"
 #include "closed_loop.h"
 #include "etcd_store.h"
+#include "gateway_table.h"
 #include "options.h"
 #include "posix/system.h"
 #include "report.h"
@@ -107,18 +108,24 @@ void check_installed(const std::vector<std::string>& systems) {
 }
 
 void make_tables(const Options& options, const std::string& folder) {
-  Options of_watches = options;
-  std::erase_if(of_watches.systems,
-                [](const auto& name) { return name != "rkv" && name != "etcd"; });
+  Options of_two = options;  // the other systems have only rates
+  std::erase_if(of_two.systems, [](const auto& name) { return name != "rkv" && name != "etcd"; });
   // What is missing is refused now, not after all runs.
-  check_installed(options.rates ? options.systems : of_watches.systems);
+  check_installed(options.rates ? options.systems : of_two.systems);
   if (options.watches) check_has_section(options.table, kWatchesSection);
+  if (options.gateway) {
+    check_has_section(options.table, kGatewaySection);
+    check_has_gateway(options);
+  }
   if (options.rates) {
     check_has_section(options.table, kRatesSection);
     write_section(options.table, kRatesSection, options, measure_table(options, folder));
   }
   if (options.watches) {
-    write_section(options.table, kWatchesSection, of_watches, measure_watches(of_watches, folder));
+    write_section(options.table, kWatchesSection, of_two, measure_watches(of_two, folder));
+  }
+  if (options.gateway) {
+    write_section(options.table, kGatewaySection, of_two, measure_gateway(of_two, folder));
   }
 }
 

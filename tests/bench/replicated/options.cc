@@ -30,7 +30,8 @@ constexpr const char* kUsage = R"(usage: bench_replicated [OPTION...]
   --table PAGE         measure the tables of docs/performance.txt and write them into that page.
                        Only --seconds, --runs, --systems, --replication, --sections, --many-keys,
                        --folder and --rkvd have an effect on them
-  --sections NAME,...  rates,watches: without one of the two tables. The page keeps the other one
+  --sections NAME,...  rates,watches,etcd: only these tables. The page keeps the others. etcd is
+                       that of rkv-etcd, which is taken from the folder of rkvd
   --many-keys N        for its lines about restart and memory, more than 10000 (1000000)
 )";
 
@@ -94,11 +95,13 @@ void set_systems(const std::string& text, Systems* systems) {
 }
 
 void set_sections(const std::string& text, Options* options) {
-  options->rates = options->watches = false;
-  for (const std::string& name : split(text)) {
-    if (name != "rates" && name != "watches") refuse("no such section: " + name);
-    (name == "rates" ? options->rates : options->watches) = true;
+  const std::vector<std::string> names = split(text);
+  for (const std::string& name : names) {
+    if (name != "rates" && name != "watches" && name != "etcd") refuse("no such section: " + name);
   }
+  options->rates = std::ranges::count(names, "rates") > 0;
+  options->watches = std::ranges::count(names, "watches") > 0;
+  options->gateway = std::ranges::count(names, "etcd") > 0;
 }
 
 void add_replication(const std::string& text, Systems* systems) {
@@ -192,12 +195,12 @@ Options parse_options(int argc, char** argv) {
   if (!systems.names.empty()) options.systems = systems.names;
   if (!systems.replications.empty()) options.replications = systems.replications;
   if (!systems.has("rkv") && options.table.empty()) options.replications.clear();
-  if (options.table.empty() && !(options.rates && options.watches)) {
+  if (options.table.empty() && !(options.rates && options.watches && options.gateway)) {
     refuse("--sections needs --table");
   }
-  if (!options.table.empty() && options.watches &&
+  if (!options.table.empty() && (options.watches || options.gateway) &&
       (!systems.has("rkv") || options.replications.front() != "paxos")) {
-    refuse("the section of watches needs rkv with paxos; --sections rates leaves it out");
+    refuse("the sections watches and etcd need rkv with paxos; --sections rates leaves them out");
   }
   if (optind != argc) refuse("what is " + std::string(argv[optind]) + "?");
   return options;

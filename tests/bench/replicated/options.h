@@ -33,6 +33,7 @@ struct Options {
   std::vector<std::string> systems = {"rkv", "etcd", "zookeeper", "redis"};  // of the table
   bool rates = true;  // the sections of that page
   bool watches = true;
+  bool gateway = true;
   std::size_t many_keys = 1'000'000;  // in the table
 };
 

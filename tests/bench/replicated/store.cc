@@ -17,6 +17,14 @@ constexpr Duration kQuietPatience = seconds(10);
 
 }  // namespace
 
+void StoreConnection::get_revision(std::size_t, std::string_view, std::uint64_t*) {
+  fail("the bench reads no revisions of this system");
+}
+
+void StoreConnection::update(std::size_t, std::string_view, std::string_view, std::uint64_t*) {
+  fail("the bench has no transactions for this system");
+}
+
 std::size_t Store::leader() {
   const TimePoint deadline = net::EventLoop::read_clock() + kLeaderPatience;
   while (net::EventLoop::read_clock() < deadline) {
@@ -51,10 +59,10 @@ void Store::forget_peak_memory() {
 
 void Store::wait_until_quiet() const {
   const TimePoint deadline = net::EventLoop::read_clock() + kQuietPatience;
-  double before = cpu_seconds();
+  double before = cpu_seconds() + backend_cpu_seconds();
   while (net::EventLoop::read_clock() < deadline) {
     std::this_thread::sleep_for(kQuietSpan);
-    const double now = cpu_seconds();
+    const double now = cpu_seconds() + backend_cpu_seconds();
     if (now - before < kQuietShare * std::chrono::duration<double>(kQuietSpan).count()) return;
     before = now;
   }

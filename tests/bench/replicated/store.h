@@ -35,6 +35,14 @@ class StoreConnection {
     put(slot, key, value);
   }
   virtual void get(std::size_t slot, std::string_view key) = 0;
+
+  // These two end the bench unless the connection speaks etcd's API. `revision` is that of the last
+  // change of the key. It is set when the operation ends, and must live until then.
+  virtual void get_revision(std::size_t slot, std::string_view key, std::uint64_t* revision);
+  // Kubernetes' transaction: a put if the key still has the revision, else a get. Only the put
+  // counts as done.
+  virtual void update(std::size_t slot, std::string_view key, std::string_view value,
+                      std::uint64_t* revision);
 };
 
 // Told of the changes of watched keys.
@@ -91,6 +99,8 @@ class Store {
 
   // Of all replicas together, in seconds.
   double cpu_seconds() const;
+  // Where the replicas are gateways: the same of the servers behind them.
+  virtual double backend_cpu_seconds() const { return 0; }
   // Of the replica that has the most.
   std::size_t peak_memory() const;
   void forget_peak_memory();
