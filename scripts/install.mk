@@ -4,7 +4,7 @@
 #                         With rkv-etcd, if make etcd has built it
 #   make uninstall        removes what make install has put there, with the same variables
 #   make dist             the sources: build/rkv-VERSION.tar.gz
-#   make deb              Debian packages: build/deb/*.deb, after sh scripts/deps.sh build etcd deb
+#   make deb              Debian packages: build/deb/*.deb, after sh scripts/deps.sh build deb
 
 PREFIX ?= /usr/local
 DESTDIR ?=
