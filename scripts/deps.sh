@@ -21,7 +21,7 @@ lint_packages='clang-format clang-tidy git liburing-dev python3 shellcheck flake
 fuzz_packages='clang libclang-rt-dev'
 bench_packages='etcd-server libzookeeper-java default-jre-headless redis-server liburing-dev'
 deb_packages="debhelper build-essential $etcd_packages"
-bare_hosts_packages="$deb_packages mmdebstrap iproute2 procps"
+bare_hosts_packages="$deb_packages mmdebstrap iproute2 procps etcd-client"
 check_packages_packages="$bare_hosts_packages lintian systemd-container"
 check_containers_packages="$bare_hosts_packages docker.io docker-compose"
 # From Debian 13 on, the command docker has a package of its own.
