@@ -12,16 +12,19 @@ set -eu
 
 build_packages='g++ gcc cpp make libc6-dev libtirpc-dev rpcsvc-proto libboost-program-options-dev
   librocksdb-dev libspdlog-dev libfmt-dev nlohmann-json3-dev libxxhash-dev libedit-dev
-  libjemalloc-dev robin-map-dev zlib1g-dev libzstd-dev libhiredis-dev libabsl-dev libcsv-dev'
+  libjemalloc-dev robin-map-dev zlib1g-dev libzstd-dev libhiredis-dev libabsl-dev libcsv-dev
+  libssl-dev'
 etcd_packages='libnghttp2-dev libprotobuf-dev protobuf-compiler'
 # Tests run an rpcbind and an sshd of their own, where nothing else sees them.
 check_packages='libcppunit-dev pkg-config rpcbind strace python3 tshark openssh-client
-  openssh-server iproute2 patch e2fsprogs mount zsh fish redis-server etcd-server etcd-client'
+  openssh-server iproute2 patch e2fsprogs mount zsh fish redis-server etcd-server etcd-client
+  openssl gnutls-bin stunnel4'
 lint_packages='clang-format clang-tidy git liburing-dev python3 shellcheck flake8 mypy'
 fuzz_packages='clang libclang-rt-dev'
-bench_packages='etcd-server libzookeeper-java default-jre-headless redis-server liburing-dev'
+bench_packages='etcd-server libzookeeper-java default-jre-headless redis-server liburing-dev
+  openssl'
 deb_packages="debhelper build-essential $etcd_packages"
-bare_hosts_packages="$deb_packages mmdebstrap iproute2 procps etcd-client"
+bare_hosts_packages="$deb_packages mmdebstrap iproute2 procps etcd-client openssl"
 check_packages_packages="$bare_hosts_packages lintian systemd-container"
 check_containers_packages="$bare_hosts_packages docker.io docker-compose"
 # From Debian 13 on, the command docker has a package of its own.
