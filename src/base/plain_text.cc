@@ -62,4 +62,10 @@ Result<std::string> to_plain_text(std::string bytes) {
   return plain;
 }
 
+std::string in_lower_case(std::string_view text) {
+  std::string lower(text);
+  for (char& c : lower) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  return lower;
+}
+
 }  // namespace rkv

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "base/status.h"
 
@@ -17,5 +18,8 @@ Result<std::string> to_utf8(std::string bytes);
 
 // The same, and also replaces "\r\n" by "\n". If the first line ends with "\r" alone, so may all.
 Result<std::string> to_plain_text(std::string bytes);
+
+// Only the letters of ASCII change.
+std::string in_lower_case(std::string_view text);
 
 }  // namespace rkv

@@ -3,6 +3,9 @@
 #include <cstddef>
 #include <memory>
 #include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
 
 #include "base/status.h"
 #include "net/address.h"
@@ -22,8 +25,23 @@ struct IoResult {
   int error = 0;
 };
 
-// A connected, non-blocking stream of bytes that carries an RPC connection: TCP here. TLS over TCP
-// (RFC 9289) could be another. For one thread. The destructor closes the descriptor.
+// What the other side of a TLS connection has proved.
+struct TlsPeer {
+  // The DNS names, in lower case, and the IP addresses in the subjectAltName of its certificate.
+  std::vector<std::string> names;
+  bool has_certificate = false;
+  bool has_other_root = false;  // the root is of TlsFiles::other_ca
+  std::string protocol;         // that ALPN has chosen; empty: none
+
+  // Whether the certificate has this name or address. A wildcard matches nothing.
+  bool is_named(std::string_view host) const;
+};
+
+// The first few of such names, for a message: "a, b".
+std::string list_of_names(const std::vector<std::string>& names);
+
+// A connected, non-blocking stream of bytes: TCP, or TLS over it (tls_stream.h). For one thread.
+// The destructor closes the descriptor.
 class ByteStream {
  public:
   virtual ~ByteStream() = default;
@@ -39,6 +57,17 @@ class ByteStream {
   // True if read() can return bytes that were already taken off the descriptor. The descriptor may
   // never become readable again for them, so a reader must go on until this is false.
   virtual bool has_buffered_input() const = 0;
+
+  // Bytes that write() has taken, and the descriptor has not. While there are any, a writer must
+  // call flush() whenever the descriptor is writable. A read never needs a writable descriptor.
+  virtual std::size_t buffered_output() const { return 0; }
+  // kBytes: no such bytes are left.
+  virtual IoResult flush() { return {IoResult::Kind::kBytes, 0, 0}; }
+
+  // Null without TLS. Valid as long as the stream.
+  virtual const TlsPeer* tls_peer() const { return nullptr; }
+  // False once the root of the other side's certificate is not trusted any more.
+  virtual bool is_trusted() const { return true; }
 };
 
 // Takes ownership of a connected, non-blocking TCP socket and sets TCP_NODELAY.

@@ -24,8 +24,6 @@ std::string auth_failure(auth_stat why) {
       return "its verifier cannot be understood";
     case AUTH_REJECTEDVERF:
       return "its verifier has expired or was used before";
-    case AUTH_TOOWEAK:
-      return "it is too weak for this procedure";
     default:
       return fmt::format("auth_stat {}", static_cast<int>(why));
   }
@@ -48,6 +46,7 @@ std::string refusal(const PendingCall& call, const rpc_err& error) {
       return fmt::format("no version 2 of RPC itself there, but {} to {}", error.re_vers.low,
                          error.re_vers.high);
     case RPC_AUTHERROR:
+      if (error.re_why == AUTH_TOOWEAK) return "it requires TLS, and this side does not use it";
       return "the credential was refused: " + auth_failure(error.re_why);
     default:
       return {};

@@ -48,6 +48,14 @@ bool Caller::take_message(std::string_view message, bool is_cut) {
 }
 
 void Caller::take_call(const CallHeader& header, std::size_t request_size, bool is_cut) {
+  if (header.credential_flavor == kAuthTls) {
+    if (const auth_stat why = start_tls(header); why != AUTH_OK) send_auth_error(header.xid, why);
+    return;
+  }
+  if (header.procedure != NULLPROC && !is_secure_enough()) {
+    send_auth_error(header.xid, AUTH_TOOWEAK);
+    return;
+  }
   SystemCredential credential;
   const SystemCredential* credential_given = nullptr;
   if (header.credential_flavor == AUTH_SYS) {

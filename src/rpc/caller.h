@@ -76,6 +76,10 @@ class Caller {
   // Called before each call is run, except for procedure 0. If it returns false, there is no room
   // for the call, and it is not run.
   virtual bool begin_call() { return true; }
+  // For a call with the credential kAuthTls. AUTH_OK: TLS begins, and the reply is taken care of.
+  virtual auth_stat start_tls(const CallHeader& /*header*/) { return AUTH_REJECTEDCRED; }
+  // Called before each call is looked at, except for procedure 0. False: it needs TLS.
+  virtual bool is_secure_enough() { return true; }
   // Sends a successful reply with results that are already encoded.
   bool send_encoded(std::uint32_t xid, const std::string& results);
 

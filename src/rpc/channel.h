@@ -16,6 +16,7 @@
 #include "net/address.h"
 #include "net/event_loop.h"
 #include "net/resolver.h"
+#include "net/tls_context.h"
 #include "rpc/call_channel.h"
 
 namespace rkv::rpc {
@@ -24,8 +25,17 @@ namespace rkv::rpc {
 // that this machine does not have, the system chooses.
 using SourceChoice = std::function<std::optional<net::Address>(const net::Address& to)>;
 
+// Whether a channel uses TLS (RFC 9289). The server's certificate must name the channel's host.
+struct ChannelTls {
+  net::TlsMode mode = net::TlsMode::kOff;
+  std::shared_ptr<const net::TlsContext> context = nullptr;  // with roots
+  // Procedure 0 of this program asks for TLS.
+  std::uint32_t program = 0;
+  std::uint32_t version = 0;
+};
+
 struct ChannelOptions {
-  Duration connect_timeout = seconds(5);  // for one attempt, name look-up included
+  Duration connect_timeout = seconds(5);  // for one attempt with its look-up; again for TLS
   // A connection counts as lost when the other machine's TCP has acknowledged neither data nor
   // probes for this long. A slow program on that machine does not end the connection.
   Duration silence_timeout = seconds(10);
@@ -37,6 +47,8 @@ struct ChannelOptions {
   std::size_t fragments_max = 1024;         // fragments of a reply
   bool stay_connected = false;              // connect and reconnect without waiting for a call
   SourceChoice source;                      // empty: the system's choice
+  // If either side refuses TLS, that is a failed attempt with the error RPC_AUTHERROR.
+  ChannelTls tls;
 };
 
 // A connection to one server that carries many calls at once. Connects when it is first needed, and

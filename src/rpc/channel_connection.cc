@@ -82,6 +82,7 @@ Channel::Connection::~Connection() {
 
 void Channel::Connection::close() {
   if (state_ == State::kConnecting) connector_.cancel();
+  tls_starter_.reset();
   drop_stream();
   state_ = State::kClosed;
   loop_.remove_turn_hook(flush_hook_);
@@ -111,7 +112,24 @@ void Channel::Connection::connect_ended(const Connector::Outcome& outcome) {
     return;
   }
   probe_when_idle(outcome.descriptor, options_.silence_timeout);
-  stream_ = net::make_tcp_stream(outcome.descriptor);
+  std::unique_ptr<net::ByteStream> stream = net::make_tcp_stream(outcome.descriptor);
+  if (options_.tls.mode == net::TlsMode::kOff) return begin_calls(std::move(stream));
+  tls_starter_ = std::make_unique<TlsStarter>(
+      loop_, std::move(stream), connector_.host(), options_.tls, options_.connect_timeout,
+      &scratch_,
+      [this](Result<std::unique_ptr<net::ByteStream>> secured) { tls_ended(std::move(secured)); });
+}
+
+void Channel::Connection::tls_ended(Result<std::unique_ptr<net::ByteStream>> stream) {
+  tls_starter_.reset();
+  if (stream.ok()) return begin_calls(std::move(stream).value());
+  const bool is_refused = stream.status().code() == StatusCode::kDenied;
+  attempt_failed(name() + ": " + stream.status().reason(),
+                 make_rpc_err(is_refused ? RPC_AUTHERROR : RPC_CANTSEND));
+}
+
+void Channel::Connection::begin_calls(std::unique_ptr<net::ByteStream> stream) {
+  stream_ = std::move(stream);
   reader_.emplace(RecordReader::Limits{options_.record_size_max, options_.fragments_max},
                   &scratch_);
   state_ = State::kConnected;
@@ -129,6 +147,8 @@ void Channel::Connection::watch_for_silence() {
   silence_timer_ = loop_.add_timer(net::EventLoop::read_clock() + interval, [this] {
     if (is_silent(stream_->descriptor(), options_.silence_timeout)) {
       lose(describe_errno(ETIMEDOUT), ETIMEDOUT);
+    } else if (!stream_->is_trusted()) {
+      lose("the root of its certificate is not trusted any more", 0);
     } else {
       watch_for_silence();
     }
@@ -269,12 +289,14 @@ bool Channel::Connection::encode_call(PendingCall& call, std::uint32_t xid, AUTH
 
 void Channel::Connection::flush() {
   flushed_in_turn_ = loop_.now();
-  if (state_ != State::kConnected || !is_writable_ || output_.size() == 0) return;
+  if (state_ != State::kConnected || !is_writable_) return;
+  if (output_.size() == 0 && stream_->buffered_output() == 0) return;
   // If the server has closed the connection, the calls stay unsent and wait for the next one.
   const TimePoint now = net::EventLoop::read_clock();
   if (now - written_at_ >= kPauseBeforeCheck && is_closed_by_server(stream_->descriptor())) return;
   written_at_ = now;
-  const net::IoResult result = output_.write(*stream_);
+  net::IoResult result = output_.write(*stream_);
+  if (result.kind == net::IoResult::Kind::kBytes) result = stream_->flush();
   is_writable_ = result.kind == net::IoResult::Kind::kBytes;
   if (result.kind == net::IoResult::Kind::kError) {
     // Callbacks must not run this late in the turn: the work that they cause would wait for the

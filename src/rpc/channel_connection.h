@@ -16,6 +16,7 @@
 #include "rpc/connector.h"
 #include "rpc/pending_calls.h"
 #include "rpc/record.h"
+#include "rpc/tls_starter.h"
 
 namespace rkv::rpc {
 
@@ -53,6 +54,8 @@ class Channel::Connection final : public net::EventLoop::Handler {
   // Connecting.
   void connect();
   void connect_ended(const Connector::Outcome& outcome);
+  void tls_ended(Result<std::unique_ptr<net::ByteStream>> stream);
+  void begin_calls(std::unique_ptr<net::ByteStream> stream);
   void attempt_failed(const std::string& reason, const rpc_err& error);
   void end_pause();
   void watch_for_silence();
@@ -110,6 +113,7 @@ class Channel::Connection final : public net::EventLoop::Handler {
   PendingCalls calls_;
   CallOutput output_;
   ReadScratch scratch_;
+  std::unique_ptr<TlsStarter> tls_starter_;  // in the last step of kConnecting
   net::EventLoop::HookId flush_hook_ = 0;
   TimePoint flushed_in_turn_;  // now() of the turn whose flush() has run
 

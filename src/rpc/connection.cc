@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/xdr.h"
 
 namespace rkv::rpc {
 namespace {
@@ -19,6 +20,9 @@ constexpr std::size_t kResumedPerTurn = 8;
 // A connection that is quiet for this long frees its memory for replies, because there may be many.
 constexpr Duration kQuietTime = seconds(2);
 
+// The first byte of a ClientHello. As that of a record mark it would announce over 350 MB.
+constexpr char kTlsHandshake = 0x16;
+
 }  // namespace
 
 Connection::Connection(Server& server, std::uint32_t slot, std::uint32_t generation,
@@ -27,13 +31,18 @@ Connection::Connection(Server& server, std::uint32_t slot, std::uint32_t generat
       slot_(slot),
       generation_(generation),
       stream_(std::move(stream)),
+      descriptor_(stream_->descriptor()),
+      tls_peer_(stream_->tls_peer()),
       address_(address),
       host_(address.host()),
       reader_({server.limits_.record_size_max, server.limits_.fragments_max}, &server.scratch_),
       active_(server.loop_.now()),
       record_started_(kNever),
       write_progress_(server.loop_.now()) {
+  count_stream_output();
+  write_blocked_ = output_size() > 0;
   update_watch();
+  if (stream_->has_buffered_input()) go_on_next_turn();
 }
 
 Connection::~Connection() {
@@ -41,6 +50,7 @@ Connection::~Connection() {
   waiting_for_room_.clear();  // destroys their tokens, which do not find this connection any more
   server_.counters_.output_bytes -= output_size();
   server_.counters_.input_bytes -= input_held_;
+  server_.counters_.plain_connections -= is_plain_ ? 1 : 0;
   server_.loop_.unwatch(descriptor());
 }
 
@@ -70,8 +80,12 @@ void Connection::read_once() {
   switch (result.kind) {
     case net::IoResult::Kind::kBytes:
       active_ = server_.loop_.now();
+      if (!std::exchange(has_input_, true) && space[0] == kTlsHandshake && tls_peer_ == nullptr) {
+        return take_client_hello({space.data(), result.bytes});
+      }
       reader_.received(result.bytes);
       take_records();
+      if (!closed_ && !paused_ && stream_->has_buffered_input()) go_on_next_turn();
       break;
     case net::IoResult::Kind::kWouldBlock:
       keep_rest();
@@ -200,6 +214,51 @@ void Connection::take_record(std::string_view record) {
   if (!take_message(record, false)) close_malformed("a record that is not a call");
 }
 
+// A program such as stunnel begins TLS without asking first.
+void Connection::take_client_hello(std::string_view bytes) {
+  if (server_.handshakes_ == nullptr) return close_malformed("a TLS handshake, but TLS is off");
+  tls_start_ = std::make_unique<net::TlsTerms>(
+      net::TlsTerms{{kTlsProtocol}, server_.client_certificate_, false, std::string(bytes)});
+  close();
+}
+
+auth_stat Connection::start_tls(const CallHeader& header) {
+  if (server_.handshakes_ == nullptr) {
+    server_.log_refusal(fmt::format("{}: {} asks for TLS, but TLS is off", server_.name_, host_));
+    return AUTH_REJECTEDCRED;
+  }
+  const bool is_idle = calls_waiting_ == 0 && parked_.empty() && output_size() == 0;
+  if (tls_peer_ != nullptr || header.procedure != NULLPROC || !is_idle) return AUTH_BADCRED;
+  if (reader_.in_record()) {
+    close_malformed("bytes between its request for TLS and the reply");
+    return AUTH_OK;
+  }
+  const std::string reply = xdr::encode(
+      header.xid, std::uint32_t{REPLY}, std::uint32_t{MSG_ACCEPTED}, std::uint32_t{AUTH_NONE},
+      xdr::bytes(kStartTls, kStartTls.size()), std::uint32_t{SUCCESS});
+  const std::string mark = xdr::encode(kLastFragment | static_cast<std::uint32_t>(reply.size()));
+  tls_start_ = std::make_unique<net::TlsTerms>(
+      net::TlsTerms{{kTlsProtocol}, server_.client_certificate_, true, {}, mark + reply});
+  close();
+  return AUTH_OK;
+}
+
+std::pair<std::unique_ptr<net::ByteStream>, net::TlsTerms> Connection::take_tls_start() {
+  if (tls_start_ == nullptr) return {};
+  return {std::move(stream_), std::move(*tls_start_)};
+}
+
+bool Connection::is_secure_enough() {
+  if (tls_peer_ != nullptr) return true;
+  if (server_.requires_tls_) {
+    server_.log_refusal(fmt::format(
+        "{}: refused a call from {} without TLS: this port requires TLS", server_.name_, host_));
+    return false;
+  }
+  if (!std::exchange(is_plain_, true)) ++server_.counters_.plain_connections;
+  return true;
+}
+
 bool Connection::send(FunctionRef<bool(XDR*)> encode) {
   const std::size_t before = output_size();
   if (!append_record(output_, kReplySizeHint, server_.limits_.record_size_max, encode))
@@ -255,10 +314,22 @@ void Connection::end_parked() {
   }
 }
 
+void Connection::end_waiting() {
+  end_parked();
+  const std::list<UniqueFunction<void()>> dropped = std::exchange(waiting_for_room_, {});
+}
+
+void Connection::count_stream_output() {
+  const std::size_t before = std::exchange(stream_output_, stream_->buffered_output());
+  server_.counters_.output_bytes += stream_output_ - before;
+  if (stream_output_ < before) active_ = write_progress_ = server_.loop_.now();
+}
+
 void Connection::flush() {
   unwritten_ = false;
   if (closed_) return;
-  while (output_size() > 0) {
+  if (stream_output_ > 0 && stream_->flush().kind == net::IoResult::Kind::kError) return close();
+  while (!output_.content().empty()) {
     const std::string_view content = output_.content();
     const net::IoResult result = stream_->write(content.data(), content.size());
     if (result.kind == net::IoResult::Kind::kError) {
@@ -271,6 +342,7 @@ void Connection::flush() {
     active_ = write_progress_ = server_.loop_.now();
     if (result.bytes < content.size()) break;
   }
+  if (tls_peer_ != nullptr) count_stream_output();
   write_blocked_ = output_size() > 0;
   // Records and replies may wait for a limit of this connection. After written bytes or an answered
   // call there may be room for them, so they continue in the next turn.
@@ -284,6 +356,8 @@ void Connection::finish() {
   end_parked();
   finishing_ = true;
   stream_->finish_output();
+  count_stream_output();
+  write_blocked_ |= stream_output_ > 0;
   if (reading_) {
     update_watch();
   } else {
@@ -303,6 +377,12 @@ void Connection::close_if_done() {
 }
 
 void Connection::check_deadlines(TimePoint now) {
+  if (closed_) return;
+  if (!stream_->is_trusted()) {
+    server_.log_refusal(fmt::format(
+        "{}: closed a connection from {}: its root is not trusted any more", server_.name_, host_));
+    return close();
+  }
   const ServerLimits& limits = server_.limits_;
   const bool owes_nothing = calls_waiting_ == 0 && parked_.empty() && output_size() == 0;
   const char* reason = nullptr;

@@ -9,12 +9,14 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "base/function_ref.h"
 #include "base/time.h"
 #include "base/unique_function.h"
 #include "net/byte_stream.h"
 #include "net/event_loop.h"
+#include "net/tls_stream.h"
 #include "rpc/caller.h"
 #include "rpc/record.h"
 #include "rpc/server.h"
@@ -45,7 +47,7 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   bool send(FunctionRef<bool(XDR*)> encode) override;
   ReplyHandle call_handed_over() override;
   void call_answered() override;
-  int descriptor() const override { return stream_->descriptor(); }
+  int descriptor() const override { return descriptor_; }
 
   // True while the output that waits is below the limit for one connection.
   bool has_room() const;
@@ -58,14 +60,26 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   void unpark(std::uint64_t number);
   // Tells all parked calls to end.
   void end_parked();
+  // The same, and calls that wait for room get SYSTEM_ERR.
+  void end_waiting();
+
+  // Null without TLS.
+  const net::TlsPeer* tls_peer() const { return tls_peer_; }
+  // A plain connection ends when its client begins TLS. This returns its stream and the start of
+  // the handshake then; else a null stream. Only the destructor may follow.
+  std::pair<std::unique_ptr<net::ByteStream>, net::TlsTerms> take_tls_start();
 
   const net::Address& address() const { return address_; }  // of the client
   const std::string& host() const { return host_; }
-  std::size_t output_size() const { return output_.content().size(); }
+  std::size_t output_size() const { return output_.content().size() + stream_output_; }
   // Closes the connection because all output together nears its limit and this client has the most.
   void close_for_output();
 
  private:
+  auth_stat start_tls(const CallHeader& header) override;
+  bool is_secure_enough() override;
+  void take_client_hello(std::string_view bytes);
+  void count_stream_output();
   void read_once();
   void drop_input();
   void take_records();
@@ -85,7 +99,10 @@ class Connection final : public net::EventLoop::Handler, public Caller {
 
   const std::uint32_t slot_;
   const std::uint32_t generation_;
-  const std::unique_ptr<net::ByteStream> stream_;
+  std::unique_ptr<net::ByteStream> stream_;
+  const int descriptor_;
+  const net::TlsPeer* const tls_peer_;
+  std::unique_ptr<net::TlsTerms> tls_start_;  // see take_tls_start()
   const net::Address address_;
   const std::string host_;
   RecordReader reader_;
@@ -94,7 +111,8 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   std::size_t calls_waiting_ = 0;                           // without the parked ones
   std::map<std::uint64_t, UniqueFunction<void()>> parked_;  // empty function: it was told to end
   std::uint64_t last_parked_ = 0;
-  std::size_t input_held_ = 0;  // bytes of memory of reader_ that the server has counted
+  std::size_t input_held_ = 0;     // bytes of memory of reader_ that the server has counted
+  std::size_t stream_output_ = 0;  // the same for the buffered output of stream_
 
   bool reading_ = true;     // false: the client has closed its side
   bool finishing_ = false;  // this side is closed: the server shuts down
@@ -103,6 +121,8 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   bool unwritten_ = false;  // is in the server's list of connections to flush
   bool closed_ = false;     // is to be destroyed by the server
   bool write_blocked_ = false;
+  bool has_input_ = false;  // a byte has arrived
+  bool is_plain_ = false;   // it has carried a call without TLS
 
   TimePoint active_;          // when something last came in or went out
   TimePoint record_started_;  // when the first byte of the current record came; kNever: no record

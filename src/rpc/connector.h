@@ -41,6 +41,7 @@ class Connector final : public net::EventLoop::Handler {
   // Cancels the attempt under way, if there is one; its `done` does not run.
   void cancel();
 
+  const std::string& host() const { return host_; }
   // "host:port".
   const std::string& name() const { return name_; }
 

@@ -56,6 +56,11 @@ void ReplyToken::unpark() {
 
 net::Address ReplyToken::sender() const { return server_->sender_at(handle_); }
 
+const net::TlsPeer* ReplyToken::tls_peer() const {
+  const Connection* const connection = server_->connection_at(handle_);
+  return connection == nullptr ? nullptr : connection->tls_peer();
+}
+
 bool ReplyToken::is_wanted() const {
   return handle_.transport == net::Transport::kUdp || server_->connection_at(handle_) != nullptr;
 }

@@ -8,6 +8,7 @@
 
 #include "base/function_ref.h"
 #include "base/unique_function.h"
+#include "net/byte_stream.h"
 #include "net/endpoint.h"
 #include "rpc/caller.h"
 #include "rpc/xdr_stream.h"
@@ -39,6 +40,9 @@ class ReplyToken {
 
   // The address of the client. It has no family once the connection is lost.
   net::Address sender() const;
+  // What the client has proved; valid in this turn. Null without TLS, and once the connection is
+  // lost.
+  const net::TlsPeer* tls_peer() const;
 
   // True if a reply can still reach the client: false once its connection is lost.
   bool is_wanted() const;
@@ -76,6 +80,7 @@ class Reply {
   void send(const T& result) { token_.send(untyped(routine_), &result); }
   net::Transport transport() const { return token_.transport(); }
   net::Address sender() const { return token_.sender(); }
+  const net::TlsPeer* tls_peer() const { return token_.tls_peer(); }
   bool is_wanted() const { return token_.is_wanted(); }
   bool has_room(std::size_t size) const { return token_.has_room(size); }
   [[nodiscard]] bool park(UniqueFunction<void()> must_end) {

@@ -49,6 +49,7 @@ bool parse_accepted(XdrReader& reader, std::string_view record, ReplyHeader* hea
   const OpaqueAuth verifier = read_auth(reader);
   const std::uint32_t stat = reader.read_uint32();
   if (!reader.ok() || stat > SYSTEM_ERR) return false;
+  header->starts_tls = verifier.flavor == AUTH_NONE && verifier.body == kStartTls;
   header->error.re_status = status_of(static_cast<accept_stat>(stat));
   if (stat == PROG_MISMATCH) {
     header->error.re_vers.low = reader.read_uint32();

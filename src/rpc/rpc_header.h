@@ -12,6 +12,13 @@ namespace rkv::rpc {
 // Of the protocol itself (RFC 5531).
 constexpr std::uint32_t kRpcVersion = 2;
 
+// RPC with TLS (RFC 9289, section 4.1). A client asks with a call of procedure 0 that has this
+// flavor of credential. A server agrees with this verifier, and both then name this protocol in
+// ALPN.
+constexpr std::uint32_t kAuthTls = 7;
+constexpr std::string_view kStartTls = "STARTTLS";
+constexpr const char* kTlsProtocol = "sunrpc";
+
 // The head of an RPC call (RFC 5531, section 9), with views into the record it was read from.
 struct CallHeader {
   std::uint32_t xid = 0;
@@ -54,6 +61,7 @@ struct ReplyHeader {
   // clnt_geterr() would return them.
   rpc_err error{};
   std::string_view results;  // the rest of the record, on success
+  bool starts_tls = false;   // its verifier is kStartTls
 };
 // False if the record is not a valid reply (RFC 5531).
 bool parse_reply(std::string_view record, ReplyHeader* header);

@@ -81,6 +81,19 @@ void Server::remember_duplicates(std::uint32_t program, std::uint32_t version,
   remembered_.push_back({program, version, procedure});
 }
 
+void Server::use_tls(net::TlsMode mode, std::shared_ptr<const net::TlsContext> context,
+                     net::TlsTerms::ClientCertificate client_certificate,
+                     const net::HandshakeLimits& limits) {
+  if (mode == net::TlsMode::kOff) return;
+  requires_tls_ = mode == net::TlsMode::kRequire;
+  client_certificate_ = client_certificate;
+  handshakes_ = std::make_unique<net::TlsAcceptor>(
+      loop_, logger_, name_, std::move(context), limits,
+      [this](std::unique_ptr<net::ByteStream> stream, const net::Address& from) {
+        add_connection(std::move(stream), from);
+      });
+}
+
 Result<net::Address> Server::listen(const net::Address& address, net::Transport transport) {
   if (transport == net::Transport::kUdp) {
     return add(DatagramPort::open(*this, next_port(), address));
@@ -111,6 +124,7 @@ Result<net::Address> Server::add(Result<std::unique_ptr<net::Listener>> listener
 }
 
 Result<net::Address> Server::add(Result<std::unique_ptr<DatagramPort>> port) {
+  RKV_CHECK(!requires_tls_, "there is no TLS over UDP");
   if (!port.ok()) return port.status();
   datagram_ports_.push_back(std::move(port).value());
   endpoints_.push_back({net::Transport::kUdp, datagram_ports_.back()->address()});
@@ -132,7 +146,14 @@ void Server::stop_taking_calls() {
   }
 }
 
+void Server::end_waiting_calls() {
+  for (Slot& slot : slots_) {
+    if (slot.connection != nullptr) slot.connection->end_waiting();
+  }
+}
+
 void Server::hang_up() {
+  if (handshakes_ != nullptr) handshakes_->cancel_all();
   for (Slot& slot : slots_) {
     if (slot.connection != nullptr) slot.connection->finish();
   }
@@ -152,13 +173,17 @@ void Server::log_refusal(const std::string& line) {
 }
 
 void Server::take_connection(std::unique_ptr<net::ByteStream> stream, const net::Address& from) {
-  const std::string host = from.host();
   if (accept_filter_ && !accept_filter_(from)) {
     ++counters_.refused;
     log_refusal(fmt::format("{}: refused a connection from {}: not an address of this cluster",
-                            name_, host));
+                            name_, from.host()));
     return;
   }
+  if (add_connection(std::move(stream), from)) ++counters_.accepted;
+}
+
+bool Server::add_connection(std::unique_ptr<net::ByteStream> stream, const net::Address& from) {
+  const std::string host = from.host();
   const auto known = connections_per_host_.find(host);
   const std::size_t of_host = known == connections_per_host_.end() ? 0 : known->second;
   if (counters_.connections >= limits_.connections_max ||
@@ -169,7 +194,7 @@ void Server::take_connection(std::unique_ptr<net::ByteStream> stream, const net:
         "{}: closed a connection from {}: {} are open{}", name_, host,
         is_full ? limits_.connections_max : limits_.connections_per_host_max,
         is_full ? " (limit connections_max)" : " from there (limit connections_per_host_max)"));
-    return;
+    return false;
   }
   if (free_slots_.empty()) {
     free_slots_.push_back(static_cast<std::uint32_t>(slots_.size()));
@@ -181,9 +206,9 @@ void Server::take_connection(std::unique_ptr<net::ByteStream> stream, const net:
   ++slot.generation;
   ++connections_per_host_[host];
   ++counters_.connections;
-  ++counters_.accepted;
   slot.connection =
       std::make_unique<Connection>(*this, index, slot.generation, std::move(stream), from);
+  return true;
 }
 
 // The connection is destroyed at the end of the turn, because its functions may be on the stack
@@ -196,8 +221,13 @@ void Server::destroy_closed() {
     const auto host = connections_per_host_.find(slot.connection->host());
     if (--host->second == 0) connections_per_host_.erase(host);
     --counters_.connections;
+    auto [stream, terms] = slot.connection->take_tls_start();
+    const net::Address from = slot.connection->address();
     slot.connection.reset();
     free_slots_.push_back(index);
+    if (stream != nullptr && !refusing_) {
+      handshakes_->begin(std::move(stream), from, std::move(terms));
+    }
   }
 }
 

@@ -21,6 +21,7 @@
 #include "net/endpoint.h"
 #include "net/event_loop.h"
 #include "net/listener.h"
+#include "net/tls_acceptor.h"
 #include "rpc/caller.h"
 #include "rpc/duplicate_cache.h"
 #include "rpc/record.h"
@@ -77,13 +78,14 @@ struct ServerLimits {
   Duration write_timeout = seconds(30);      // the client reads no replies for this long: closed
 };
 
-// Counters of a server. The first five show the present state; the others only grow.
+// Counters of a server. The first six show the present state; the others only grow.
 struct ServerCounters {
-  std::uint64_t connections = 0;    // open now
-  std::uint64_t calls_waiting = 0;  // for their reply, now
-  std::uint64_t calls_parked = 0;   // not counted in calls_waiting, now
-  std::uint64_t output_bytes = 0;   // encoded and not written, now
-  std::uint64_t input_bytes = 0;    // of memory for incomplete records, now
+  std::uint64_t connections = 0;        // open now
+  std::uint64_t plain_connections = 0;  // of those: they have carried a call without TLS
+  std::uint64_t calls_waiting = 0;      // for their reply, now
+  std::uint64_t calls_parked = 0;       // not counted in calls_waiting, now
+  std::uint64_t output_bytes = 0;       // encoded and not written, now
+  std::uint64_t input_bytes = 0;        // of memory for incomplete records, now
   std::uint64_t accepted = 0;
   std::uint64_t refused = 0;     // connections over a limit, or refused by the filter
   std::uint64_t calls = 0;       // understood as calls
@@ -146,6 +148,13 @@ class Server {
   void make_urgent(std::uint32_t program, std::uint32_t version, std::uint32_t procedure) {
     urgent_.push_back({program, version, procedure});
   }
+  // Offers TLS over TCP (RFC 9289); a connection may also begin with a ClientHello. With kRequire,
+  // calls without TLS get AUTH_TOOWEAK, except for procedure 0, and the server must have no UDP
+  // port. A connection is closed when the context does not have its root any more.
+  void use_tls(net::TlsMode mode, std::shared_ptr<const net::TlsContext> context,
+               net::TlsTerms::ClientCertificate client_certificate,
+               const net::HandshakeLimits& limits);
+  std::uint64_t handshakes_failed() const { return handshakes_ ? handshakes_->failures() : 0; }
   void set_accept_filter(AcceptFilter filter) { accept_filter_ = std::move(filter); }
 
   // Listens on one more address; with port 0 the kernel picks the port. Returns the bound address.
@@ -166,6 +175,8 @@ class Server {
   // Tells every client that nothing more comes on its connection. Calls under way get no reply. The
   // clients may connect again.
   void hang_up();
+  // Ends the calls that are parked, or wait for room. Their clients call again.
+  void end_waiting_calls();
 
   // A clean shutdown has three steps. Take the next one when the previous one is done, or has taken
   // too long:
@@ -207,6 +218,7 @@ class Server {
   Result<net::Address> add(Result<std::unique_ptr<net::Listener>> listener);
   Result<net::Address> add(Result<std::unique_ptr<DatagramPort>> port);
   std::uint32_t next_port() const;
+  bool add_connection(std::unique_ptr<net::ByteStream> stream, const net::Address& from);
   void close_connection(std::uint32_t slot);
   void destroy_closed();
 
@@ -243,6 +255,9 @@ class Server {
   bool refusing_ = false;        // new calls get the overload reply: the server shuts down
   AcceptFilter accept_filter_;
   RepeatedLines refusals_;
+  std::unique_ptr<net::TlsAcceptor> handshakes_;  // null: TLS is off
+  bool requires_tls_ = false;
+  net::TlsTerms::ClientCertificate client_certificate_ = {};
   std::map<std::pair<std::uint32_t, std::uint32_t>, Program> programs_;
   std::map<ProcedureId, std::string> overload_replies_;
   std::map<ProcedureId, EncodedDatagramReply> datagram_replies_;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/dump_format.h"
+#include "base/plain_text.h"
 #include "rkv/bulk/load_text_form.h"
 
 namespace rkv::cli {

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/counted.h"
+#include "base/plain_text.h"
 #include "rkv/bulk/load_form.h"
 #include "rkv/bulk/load_text_form.h"
 

@@ -14,6 +14,7 @@
 
 #include "base/bytes.h"
 #include "base/counted.h"
+#include "base/plain_text.h"
 #include "rkv/bulk/load_text_form.h"
 
 namespace rkv::cli {

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/counted.h"
+#include "base/plain_text.h"
 #include "rkv/syntax/words.h"
 
 namespace rkv::cli {
@@ -26,14 +27,6 @@ std::string_view without_indent(std::string_view text) {
 std::string_view without_blanks(std::string_view text) {
   text = without_indent(text);
   return text.substr(0, text.find_last_not_of(kBlanks) + 1);
-}
-
-std::string in_lower_case(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return lower;
 }
 
 bool is_assignment(std::string_view line) {

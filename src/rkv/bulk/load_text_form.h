@@ -17,8 +17,6 @@ namespace rkv::cli {
 std::string_view without_indent(std::string_view text);
 std::string_view without_blanks(std::string_view text);
 
-std::string in_lower_case(std::string_view text);
-
 // Whether the line begins with a word and "=", as those of .env files do.
 bool is_assignment(std::string_view line);
 

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/status.h"
+
+struct ssl_ctx_st;
+
+namespace rkv::net {
+
+enum class TlsMode {
+  kOff,
+  kOffer,    // TLS if the other side has it, else plain TCP: for moving a running cluster over
+  kRequire,  // never plain TCP
+};
+
+// A PEM file. It may have text around its blocks, and any line ends.
+struct TlsFile {
+  std::string path;    // empty: there is none
+  std::string option;  // by which a user names it, for reasons: "--cert"
+};
+
+struct TlsFiles {
+  TlsFile ca;    // the roots that the other side's certificate must come from
+  TlsFile cert;  // the own certificate and its intermediates, in any order
+  TlsFile key;   // without a password; it may be the same file as `cert`
+  // Further roots, for another kind of caller: see TlsPeer. None of them may be in `ca`.
+  TlsFile other_ca = {};
+};
+
+// The certificates of one end of TLS 1.3 connections, as a client or as a server. A value that is
+// cheap to copy. Streams refer to it by a shared pointer, so its owner can assign a newly loaded
+// one on their thread. New connections then use that.
+class TlsContext {
+ public:
+  // kInvalid, with a reason that names the option, the file and what is wrong. An expired
+  // certificate loads: see check_dates().
+  static Result<TlsContext> load(const TlsFiles& files);
+
+  // kInvalid if the own certificate has expired, or is not valid yet.
+  Status check_dates() const;
+  // kInvalid unless the own certificate comes from the roots, and is good for servers and clients.
+  Status check_mutual() const;
+  // Until the own certificate, one of its intermediates or the last of the roots expires; 0: it
+  // has.
+  std::uint64_t seconds_left() const;
+  // Those of the own certificate, as in TlsPeer.
+  const std::vector<std::string>& names() const { return names_; }
+  bool has_certificate() const { return !cert_.path.empty(); }
+  bool has_roots() const { return !roots_.empty() || !other_roots_.empty(); }
+
+ private:
+  friend class TlsStream;
+  TlsContext() = default;
+  Status load_roots(const TlsFile& file, std::vector<std::string>& roots);
+  Status load_certificate(const TlsFile& cert, const TlsFile& key);
+
+  std::shared_ptr<ssl_ctx_st> ssl_;
+  TlsFile ca_;
+  TlsFile cert_;
+  std::vector<std::string> roots_;  // hashes of their public keys
+  std::vector<std::string> other_roots_;
+  std::vector<std::string> names_;
+  std::optional<std::int64_t> expires_s_;  // since 1970
+};
+
+}  // namespace rkv::net
