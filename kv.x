@@ -41,6 +41,10 @@
  *   TXN (an increment, too) may then happen more than once, and a DEL that removed a key may be
  *   answered KV_NOT_FOUND.
  * - Credentials AUTH_NONE and AUTH_SYS are accepted; others are refused with AUTH_REJECTEDCRED.
+ * - A replica may offer TLS (RFC 9289). If it requires TLS, a call without it is refused with
+ *   AUTH_TOOWEAK, except for procedure 0, and UDP is closed.
+ * - A replica may have access rules. A call that they do not allow is KV_DENIED, whether or not its
+ *   keys exist. docs/security.txt has the rights that each call needs.
  */
 
 /* ---- limits ---------------------------------------------------------------------------- */
@@ -132,8 +136,9 @@ typedef unsigned hyper kv_lease_id; /* 0: no lease */
 
 /*
  * Names one write, so that it is applied once even if it is sent several times. `client` is a
- * number that the client drew at random, with the top bit clear. 0 means that the client has no
- * number; then each copy that arrives is run. `sequence` counts the client's writes, from the
+ * number that the client drew at random, with the top bit clear. It is a secret: whoever knows it
+ * can fetch the client's results. 0 means that the client has no number; then each copy that
+ * arrives is run. `sequence` counts the client's writes, from the
  * number that SESSION returned. `first_outstanding` is the lowest sequence whose result the client
  * still waits for. A retry carries the same client and sequence. It may go to any replica, and gets
  * the result of the first copy, also after a restart of all replicas.
@@ -536,6 +541,7 @@ const KV_FEATURE_FEATURES = 1;      /* since 0.2.0: it has these two counters, a
 const KV_FEATURE_STATE_CHANGES = 2; /* since 0.2.0: STATE_CHANGES */
 const KV_FEATURE_WATCH = 4;         /* since 0.2.0: WATCH, and RANGE at a revision */
 const KV_FEATURE_LEASES = 8;        /* since 0.2.0: LEASE_*, COMPACT and RAISE_LEVEL */
+const KV_FEATURE_ACCESS = 16;       /* since 0.2.0: WHOAMI and HEALTH */
 
 struct kv_counter {
     kv_name name;
@@ -546,8 +552,8 @@ struct kv_counter {
  * XXH3 with 128 bits, in canonical (big-endian) form, over every key in bytewise order, each as:
  * the key's length (8 bytes, big-endian), the key, its version (8), the value's length (8), the
  * value, and its lease (8) if it has one. Then over every lease in the order of the ids: id, time
- * to live in ms, and the revision of its last renewal (8 each). Replicas with equal keys, versions,
- * values and leases have equal hashes.
+ * to live in ms, and the revision of its last renewal (8 each), and its owner (as XDR) if it has
+ * one. Replicas with equal keys, versions, values and leases have equal hashes.
  */
 struct kv_state_hash {
     opaque hash[KV_STATE_HASH_SIZE];
@@ -601,7 +607,7 @@ struct kv_txn_id {
  */
 struct kv_txn_in_doubt {
     kv_txn_id id;
-    kv_key key;                     /* the first key that it locks */
+    kv_key key;                     /* the first key that it locks; empty except for admins */
     unsigned hyper since_ms;        /* time since this replica voted, or was started */
 };
 
@@ -1061,6 +1067,9 @@ default:
  * 11/12 of the TTL, from the moment when it SENT the grant or its last successful renewal. A lease
  * may end late: its time does not run while the cluster has no leader.
  *
+ * Under access rules a lease belongs to the caller that was granted it. It is KV_DENIED for others,
+ * except admins, to renew, revoke or read it, or to put a key on it.
+ *
  * The first LEASE_GRANT, COMPACT or writing TXN with KV_COMPARE_LEASE raises the level of the
  * cluster: from then on release 0.1.0 cannot be a member. That call is KV_UNAVAILABLE unless all
  * members are up and have the feature.
@@ -1153,6 +1162,61 @@ default:
     kv_failure failure;
 };
 
+/* ---- WHOAMI and HEALTH (KV_FEATURE_ACCESS) ------------------------------------------------- */
+
+const KV_WHOAMI_MAX = 256;          /* names, and grants, in one WHOAMI */
+
+struct kv_whoami_args {
+    kv_extension extension;
+};
+
+/* Rights on all keys that begin with the prefix. */
+struct kv_grant {
+    kv_bound prefix;
+    bool may_read;
+    bool may_write;
+};
+
+struct kv_whoami_ok {
+    kv_host address;                /* of the caller, as this replica sees it */
+    bool uses_tls;
+    bool has_certificate;
+    kv_host names<KV_WHOAMI_MAX>;   /* in that certificate */
+    bool is_replica;                /* it is a peer certificate, whose names match no rule */
+    bool has_rules;                 /* if not, everybody is an admin */
+    bool is_admin;
+    kv_grant grants<KV_WHOAMI_MAX>; /* in the order of their prefixes; none for an admin */
+    bool more;                      /* further grants did not fit */
+    kv_extension extension;
+};
+
+union kv_whoami_result switch (kv_status status) {
+case KV_OK:
+    kv_whoami_ok ok;
+default:
+    kv_failure failure;
+};
+
+/* The replica tries a linearizable read, or a write that changes no key. So the caller needs no
+   right on a key. A failure is that of the trial. */
+struct kv_health_args {
+    bool write;
+    kv_extension extension;
+};
+
+struct kv_health_ok {
+    bool only_removes;              /* replication forward: the write was a DEL, which works on a
+                                       full disk too */
+    kv_extension extension;
+};
+
+union kv_health_result switch (kv_status status) {
+case KV_OK:
+    kv_health_ok ok;
+default:
+    kv_failure failure;
+};
+
 /* ---- between replicas ---------------------------------------------------------------------
  *
  * RPUT carries every message of the replication protocols; its reply carries the answer. A replica
@@ -1240,10 +1304,21 @@ case KV_COMMAND_EXPIRE:
     kv_command_lease lease;
 };
 
+const KV_CALLER_MAX = 264;          /* bytes */
+
+union kv_command_extension switch (unsigned int revision) {
+case 0:
+    void;
+case 1:
+    string caller<KV_CALLER_MAX>;   /* KV_FEATURE_LEASES: "name NAME" or "address ADDRESS". Of a
+                                       grant: the owner. Else the command is KV_DENIED if it uses a
+                                       lease of another owner */
+};
+
 struct kv_command_body {
     kv_operation_id operation;
     kv_command_change change;
-    kv_extension extension;
+    kv_command_extension extension;
 };
 
 typedef opaque kv_command<KV_COMMAND_MAX>;
@@ -1972,6 +2047,8 @@ program KV_PROG {
         kv_number_result LEASE_REVOKE(kv_lease_revoke_args) = 15;
         kv_lease_read_result LEASE_READ(kv_lease_read_args) = 16;
         kv_number_result COMPACT(kv_compact_args) = 17;
+        kv_whoami_result WHOAMI(kv_whoami_args) = 18;
+        kv_health_result HEALTH(kv_health_args) = 19;
     } = 1;
 } = 0x20006b76;
 

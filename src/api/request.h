@@ -1,8 +1,8 @@
 #pragma once
 
 #include <memory>
+#include <span>
 #include <string>
-#include <string_view>
 
 #include "base/ids.h"
 #include "base/time.h"
@@ -13,6 +13,7 @@
 #include "kv/scan.h"
 #include "kv/transaction.h"
 #include "net/address.h"
+#include "net/byte_stream.h"
 #include "net/endpoint.h"
 
 namespace rkv::api {
@@ -21,8 +22,14 @@ namespace rkv::api {
 struct Caller {
   net::Address address;  // without a family if its connection is lost
   net::Transport transport = net::Transport::kTcp;
-  // A name that the caller has proved; empty: it has proved none. Valid during the call only.
-  std::string_view identity;
+  const net::TlsPeer* tls = nullptr;  // null without TLS; valid during the call only
+
+  // Whether it has shown the peer certificate of a replica.
+  bool is_replica() const { return tls != nullptr && tls->has_other_root; }
+  // Those of its client certificate.
+  std::span<const std::string> names() const {
+    return tls == nullptr || is_replica() ? std::span<const std::string>() : tls->names;
+  }
 };
 
 // The requests of clients, as they were sent: Requests checks them. So a consistency may have a

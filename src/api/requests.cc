@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 
 #include "base/bytes.h"
 
@@ -35,7 +36,53 @@ Requests::Requests(const Cluster& cluster, Backend& backend, WhyClosed why_close
       loop_(loop),
       logger_(logger) {}
 
-Status Requests::admit(const Caller& /*caller*/) const {
+Status Requests::authorize(const Caller& caller, const Needs& needs) {
+  Status status = access_->check(caller, needs);
+  return status.ok() ? status : denied(std::move(status));
+}
+
+Status Requests::denied(Status status) {
+  ++calls_denied_;
+  if (const std::optional<std::string> due = denials_.take(status.reason(), loop_.now())) {
+    logger_.warning("denied: {}", *due);
+  }
+  return status;
+}
+
+std::string Requests::lease_user_of(const Caller& caller) const {
+  return is_admin(caller) ? std::string() : owner_name_of(caller);
+}
+
+// Everybody who may ask for the status sees this reason. Those of Redis name keys.
+void Requests::note_write(WriteWatch::Kind kind, const Status& status) {
+  if (status.code() == StatusCode::kDenied) static_cast<void>(denied(status));
+  const bool names_key = status.code() == StatusCode::kInternal &&
+                         (cluster_.replication == Replication::kRedis ||
+                          cluster_.replication == Replication::kRedisCluster);
+  if (!names_key) return writes_.end(kind, status, loop_.now());
+  writes_.end(kind, Status::internal("an error in Redis, whose reason only the client was told"),
+              loop_.now());
+}
+
+// The conditions of the transaction contradict each other, but it is checked, logged and replicated
+// as a put is. No client has the key, so it waits for no lock.
+void Requests::try_health(const Caller& caller, bool writes,
+                          UniqueFunction<void(const Status&)> done) {
+  auto ended = [done = std::move(done)](const Status& status, const auto&... /*result*/) mutable {
+    done(status.code() == StatusCode::kNotFound ? Status() : status);
+  };
+  if (!writes) return read(caller, {"health", {}}, std::move(ended));
+  const std::string key =
+      fmt::format("rkv-health-{}-{:x}-{:x}", cluster_.self.value, loop_.now().ns, ++trials_);
+  if (!backend_.guarantees().atomic) {
+    return write(caller, {{kv::Command::Kind::kDel, {}, key, {}}}, std::move(ended));
+  }
+  const kv::Transaction never{
+      {kv::Compare::exists(key), kv::Compare::absent(key)}, {kv::Step::put(key, "")}, {}};
+  transact(caller, {std::make_shared<const kv::Transaction>(never), {}, {}}, std::move(ended));
+}
+
+Status Requests::admit() const {
   const std::string_view why = why_closed_();
   return why.empty() ? Status() : Status::unavailable(std::string(why));
 }
@@ -56,6 +103,12 @@ void Requests::coordinate(const Caller& caller, kv::Command command, Coordinated
   using enum kv::Command::Kind;
   Status valid = check_coordination(command.kind == kCompact ? "a compaction" : "a lease");
   if (valid.ok()) valid = rules_.check(command);
+  if (access_ != nullptr && command.kind != kCompact) {
+    command.caller = command.kind == kGrant ? owner_name_of(caller) : lease_user_of(caller);
+  }
+  if (valid.ok() && !command.caller.empty() && command.transaction != nullptr) {
+    valid = kv::fits_command(*command.transaction, command.caller);
+  }
   if (!valid.ok()) return done(valid, {});
   // Before the level is raised there is no lease, so a call that names one need not raise it.
   const kv::LeaseId named = command.transaction != nullptr
@@ -86,11 +139,15 @@ void Requests::read_leases(const Caller& caller, ReadLeases request, LeasesRead 
   TracePtr trace = begin_trace(caller, "lease read", kv::lease_name(request.query.id));
   manager_->when_readable(
       used_options(request.options),
-      [this, query = std::move(request.query), trace = std::move(trace),
-       done = std::move(done)](const Status& current) mutable {
+      [this, query = std::move(request.query), user = lease_user_of(caller),
+       trace = std::move(trace), done = std::move(done)](const Status& current) mutable {
         const kv::LeasePage page = current.ok() ? manager_->leases(query) : kv::LeasePage();
         const bool is_missing = current.ok() && !query.all && page.leases.empty();
-        const Status status = is_missing ? kv::no_such_lease(query.id) : current;
+        Status status = is_missing ? kv::no_such_lease(query.id) : current;
+        const auto* const row = manager_->store().coordination().leases().find(query.id);
+        if (status.ok() && !query.all && row != nullptr && !row->lease.is_open_to(user)) {
+          status = denied(kv::lease_of_another(query.id, user));
+        }
         end_trace(trace, status);
         done(status, page, manager_->store().applied());
       });

@@ -1,11 +1,13 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "api/access_rules.h"
 #include "api/backend.h"
 #include "api/level_gate.h"
 #include "api/request.h"
@@ -14,6 +16,7 @@
 #include "base/cluster.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "base/repeated_lines.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "net/event_loop.h"
@@ -43,10 +46,22 @@ class Requests {
   // How the writes that passed this door have ended.
   const WriteWatch& writes() const { return writes_; }
 
-  // Every request passes this first, also those about members and sessions. Only the requests for
-  // the status of the server and for the addresses of the others do not. kUnavailable: it is
-  // closed.
-  Status admit(const Caller& caller) const;
+  // From now on only what these rules grant is allowed. They must outlive the object; their owner
+  // may assign new ones.
+  void enforce(const AccessRules& access) { access_ = &access; }
+  // Null: everybody is an admin.
+  const AccessRules* access() const { return access_; }
+  bool is_admin(const Caller& caller) const {
+    return access_ == nullptr || access_->is_admin(caller);
+  }
+  // Every request passes this first, if there are access rules. kDenied.
+  Status authorize(const Caller& caller, const Needs& needs);
+  // Logs and counts a refusal of another part, and returns it.
+  Status denied(Status status);
+  std::uint64_t calls_denied() const { return calls_denied_; }
+  // Then every request passes this, except those that ask about the server or the caller.
+  // kUnavailable: it is closed.
+  Status admit() const;
 
   // `done(const Status&, const replica::WriteResult&)`. On success the write is durable as the
   // replication protocol promises. kNotFound: a del of a key that does not exist.
@@ -62,6 +77,8 @@ class Requests {
   // no client waits any more.
   template <typename Done>
   void scan(const Caller& caller, const Page& request, Done done, Backend::ScanWanted is_wanted);
+  // Tries a linearizable read, or a write that changes no key.
+  void try_health(const Caller& caller, bool writes, UniqueFunction<void(const Status&)> done);
   // The client has the last page of a listing: its state need not be kept.
   void end_listing(const kv::Scan& scan) { backend_.last_page_sent(scan); }
 
@@ -94,6 +111,9 @@ class Requests {
   static std::string_view first_key_of(const kv::Transaction& transaction);
   // `what`: "a watch", "a lease".
   Status check_coordination(std::string_view what) const;
+  // See kv::Lease::is_open_to().
+  std::string lease_user_of(const Caller& caller) const;
+  void note_write(WriteWatch::Kind kind, const Status& status);
   WriteWatch::Kind kind_of(const kv::Command& command) const;
 
   template <typename Done>
@@ -108,6 +128,10 @@ class Requests {
   WriteWatch writes_;
   replica::Manager* manager_ = nullptr;  // both are null unless coordination is served
   LevelGate* gate_ = nullptr;
+  const AccessRules* access_ = nullptr;
+  std::uint64_t calls_denied_ = 0;
+  std::uint64_t trials_ = 0;  // of writes
+  RepeatedLines denials_;
 };
 
 template <typename Done>
@@ -119,7 +143,7 @@ void Requests::propose(const kv::Command& command, Position seen, TracePtr trace
                   done = std::move(done)](const replica::WriteResult& write) mutable {
                    const Status status =
                        write.status.ok() ? rules_.status_of(write.applied) : write.status;
-                   writes_.end(kind, status, loop_.now());
+                   note_write(kind, status);
                    end_trace(trace, status);
                    if (RKV_FAILPOINT_FAILS(client_before_answer))
                      return;  // its outcome is unknown then

@@ -118,6 +118,8 @@ Status Rules::status_of(const kv::Applied& applied) const {
       return refusal_of(StatusCode::kInvalid, applied);
     case kv::Applied::Outcome::kOverLimit:
       return refusal_of(StatusCode::kOverLimit, applied);
+    case kv::Applied::Outcome::kDenied:
+      return refusal_of(StatusCode::kDenied, applied);
     case kv::Applied::Outcome::kFull:
       // A replica may have proposed the write twice, to two leaders: the second copy may still find
       // room.

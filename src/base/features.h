@@ -13,10 +13,11 @@ constexpr Features kFeatureFeatures = 1;      // it names its features
 constexpr Features kFeatureStateChanges = 2;  // a new replica catches up before writes pause
 constexpr Features kFeatureWatch = 4;         // WATCH, and reads at a revision
 constexpr Features kFeatureLeases = 8;        // leases and COMPACT: new commands and records
+constexpr Features kFeatureAccess = 16;       // WHOAMI and HEALTH
 
 // Those of this program.
 constexpr Features kOwnFeatures =
-    kFeatureFeatures | kFeatureStateChanges | kFeatureWatch | kFeatureLeases;
+    kFeatureFeatures | kFeatureStateChanges | kFeatureWatch | kFeatureLeases | kFeatureAccess;
 
 // The counters of STATUS with the features of a server, and with those that it shares with all its
 // peers.

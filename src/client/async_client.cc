@@ -111,7 +111,7 @@ Status AsyncClient::State::failure_so_far(const Operation& operation) const {
     text += (text.empty() ? "" : "; ") + reason.text;
     was_answered |= reason.was_answered;
   }
-  if (operation.reasons.size() > 1) {
+  if (operation.reasons.size() > 1 && !operation.is_refused_by_tls()) {
     text = (was_answered ? "no server did it: " : "no server answered: ") + text;
   }
   const Operation* question = session_.question();
@@ -122,6 +122,7 @@ Status AsyncClient::State::failure_so_far(const Operation& operation) const {
     text = fmt::format("{}: not sent within its time", servers().front().name());
   }
   if (operation.effect == Effect::kWrites && operation.may_have_run) return Status::unknown(text);
+  if (operation.is_refused_by_tls()) return {StatusCode::kDenied, text};
   if (operation.was_busy) return {StatusCode::kBusy, text};
   return Status::unavailable(text);
 }
@@ -204,6 +205,14 @@ void AsyncClient::replicas(ReplicasDone done, const CallOptions& options) {
 
 void AsyncClient::status(bool state_hash, StatusDone done, const CallOptions& options) {
   state_->start(make_status(state_hash, options, std::move(done)));
+}
+
+void AsyncClient::health(bool writes, HealthDone done, const CallOptions& options) {
+  state_->start(make_health(writes, options, std::move(done)));
+}
+
+void AsyncClient::whoami(WhoamiDone done, const CallOptions& options) {
+  state_->start(make_whoami(options, std::move(done)));
 }
 
 void AsyncClient::members(MembersDone done, const CallOptions& options) {

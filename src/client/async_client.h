@@ -52,6 +52,8 @@ class AsyncClient {
   using LeasesDone = UniqueFunction<void(LeasesOutcome)>;
   using ReplicasDone = UniqueFunction<void(Result<ReplicaList>)>;
   using StatusDone = UniqueFunction<void(Result<ReplicaStatus>)>;
+  using HealthDone = UniqueFunction<void(Result<HealthTrial>)>;
+  using WhoamiDone = UniqueFunction<void(Result<Identity>)>;
   using MembersDone = UniqueFunction<void(Result<Members>)>;
   using ChangeMembersDone = UniqueFunction<void(Result<ChangedMembers>)>;
 
@@ -89,6 +91,10 @@ class AsyncClient {
   // The status of the first server that answers. `state_hash`: see ask_status() in status_query.h,
   // which asks each of several servers.
   void status(bool state_hash, StatusDone done, const CallOptions& options = {});
+  // Has a server try a read, or a write that changes no key. health.h also knows older servers.
+  void health(bool writes, HealthDone done, const CallOptions& options = {});
+  // Who this client is to the first server that answers, and what it may do there.
+  void whoami(WhoamiDone done, const CallOptions& options = {});
   // The members of the cluster, as the first server that answers knows them.
   void members(MembersDone done, const CallOptions& options = {});
   // Success: the change is in force. It is sent until there is an answer other than kUnavailable or

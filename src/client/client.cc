@@ -313,6 +313,18 @@ Result<ReplicaStatus> Client::status(bool state_hash, const CallOptions& options
   });
 }
 
+Result<HealthTrial> Client::health(bool writes, const CallOptions& options) {
+  return state_->run<Result<HealthTrial>>([&](AsyncClient& client, AsyncClient::HealthDone done) {
+    client.health(writes, std::move(done), options);
+  });
+}
+
+Result<Identity> Client::whoami(const CallOptions& options) {
+  return state_->run<Result<Identity>>([&](AsyncClient& client, AsyncClient::WhoamiDone done) {
+    client.whoami(std::move(done), options);
+  });
+}
+
 Result<Members> Client::members(const CallOptions& options) {
   return state_->run<Result<Members>>([&](AsyncClient& client, AsyncClient::MembersDone done) {
     client.members(std::move(done), options);

@@ -94,6 +94,8 @@ class Client {
   Result<ReplicaList> replicas(const CallOptions& options = {});
   Result<ReplicaStatus> status(bool state_hash = false, const CallOptions& options = {});
   // See AsyncClient.
+  Result<HealthTrial> health(bool writes, const CallOptions& options = {});
+  Result<Identity> whoami(const CallOptions& options = {});
   Result<Members> members(const CallOptions& options = {});
   Result<ChangedMembers> change_members(const MemberChange& change,
                                         const CallOptions& options = {});

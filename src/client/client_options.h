@@ -2,10 +2,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 
 #include "base/time.h"
 #include "kv/read_options.h"
 #include "net/endpoint.h"
+#include "net/tls_context.h"
 
 namespace rkv::client {
 
@@ -44,6 +46,8 @@ struct ClientOptions {
   // Gets a line for every operation; not owned. Null: nothing is recorded.
   HistoryRecorder* recorder = nullptr;
   std::uint64_t process = 0;  // number of this client in the history
+  // Not null: every connection uses TLS, and none falls back. It needs the transport kTcp.
+  std::shared_ptr<const net::TlsContext> tls = nullptr;
 };
 
 }  // namespace rkv::client

@@ -243,6 +243,37 @@ Result<ReplicaList> replicas_of(const kv_replicas_result& result, const std::str
   return list;
 }
 
+Result<HealthTrial> trial_of(const kv_health_result& result, const std::string& server) {
+  if (number_of(result.status) != KV_OK) {
+    return failure_of_answer(number_of(result.status), result.kv_health_result_u.failure, server);
+  }
+  return HealthTrial{true, result.kv_health_result_u.ok.only_removes != FALSE};
+}
+
+Result<Identity> identity_of(const kv_whoami_result& result, const std::string& server) {
+  if (number_of(result.status) != KV_OK) {
+    return failure_of_answer(number_of(result.status), result.kv_whoami_result_u.failure, server);
+  }
+  const kv_whoami_ok& ok = result.kv_whoami_result_u.ok;
+  Identity identity{.server = server,
+                    .address = one_line(ok.address),
+                    .uses_tls = ok.uses_tls != FALSE,
+                    .has_certificate = ok.has_certificate != FALSE,
+                    .is_replica = ok.is_replica != FALSE,
+                    .has_rules = ok.has_rules != FALSE,
+                    .is_admin = ok.is_admin != FALSE,
+                    .has_more_grants = ok.more != FALSE};
+  for (u_int i = 0; i < ok.names.names_len; ++i) {
+    identity.names.push_back(one_line(ok.names.names_val[i]));
+  }
+  for (u_int i = 0; i < ok.grants.grants_len; ++i) {
+    const auto& [prefix, may_read, may_write] = ok.grants.grants_val[i];
+    identity.grants.push_back({bytes_of(prefix.kv_bound_val, prefix.kv_bound_len),
+                               may_read != FALSE, may_write != FALSE});
+  }
+  return identity;
+}
+
 Result<Session> session_of(const kv_session_result& result, const std::string& server) {
   if (number_of(result.status) != KV_OK) {
     return failure_of_answer(number_of(result.status), result.kv_session_result_u.failure, server);

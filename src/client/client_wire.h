@@ -30,6 +30,8 @@ struct kv_range_result;
 struct kv_session_result;
 struct kv_members_result;
 struct kv_change_members_result;
+struct kv_health_result;
+struct kv_whoami_result;
 struct kv_watch_result;
 struct kv_number_result;
 struct kv_lease_renew_result;
@@ -82,6 +84,8 @@ LeasesOutcome outcome_of(const kv_lease_read_result& result, const std::string& 
 Result<ReplicaList> replicas_of(const kv_replicas_result& result, const std::string& server);
 Result<ReplicaStatus> status_of(const kv_status_result& result, const std::string& server);
 Result<Session> session_of(const kv_session_result& result, const std::string& server);
+Result<HealthTrial> trial_of(const kv_health_result& result, const std::string& server);
+Result<Identity> identity_of(const kv_whoami_result& result, const std::string& server);
 Result<Members> members_of(const kv_members_result& result, const std::string& server);
 Result<ChangedMembers> changed_members_of(const kv_change_members_result& result,
                                           const std::string& server);

@@ -28,6 +28,7 @@ ServerPoolOptions pool_options(const ClientOptions& options) {
   ServerPoolOptions result;
   result.transport = options.transport;
   result.discover = options.discover;
+  result.tls = options.tls;
   result.connect_timeout = std::min(kConnectTimeoutMax, options.timeout);
   return result;
 }
@@ -55,7 +56,8 @@ void Delivery::send(Operation& operation) {
   // Every server that answers has said that the history is gone.
   const bool is_gone =
       !server && !operation.gone.ok() && !std::exchange(operation.was_unavailable, false);
-  if (is_gone || (!server && may_give_up) || would_end_in_doubt(operation)) {
+  if (is_gone || (!server && (may_give_up || operation.is_refused_by_tls())) ||
+      would_end_in_doubt(operation)) {
     listener_.gave_up(operation);
     return;
   }
@@ -152,7 +154,8 @@ void Delivery::copy_ended(Operation& operation, ServerPool::Index server,
     reason = pool_->name(server) + " runs an older version without watches and leases: upgrade it";
   std::erase_if(operation.reasons, [server](const auto& each) { return each.server == server; });
   if (!reason.empty()) {
-    operation.reasons.push_back({server, std::move(reason), outcome.answered()});
+    operation.reasons.push_back(
+        {server, std::move(reason), outcome.answered(), outcome.error.re_status == RPC_AUTHERROR});
   }
   if (lacks_features) {
     operation.answerer = {};

@@ -13,16 +13,8 @@ Status unless_not_found(const Status& status) {
   return status.code() == StatusCode::kNotFound ? Status() : status;
 }
 
-}  // namespace
-
-Status try_to_read(Client& client, Duration timeout) {
-  return unless_not_found(client.get("health", {.timeout = timeout}).status);
-}
-
-// The conditions of the transaction contradict each other, but it is checked, logged and replicated
-// as a put is. The key is random, so that it waits for no lock.
-Status try_to_write(Client& client, Duration timeout, FunctionRef<Status()> check_room) {
-  const CallOptions options{.timeout = timeout};
+// Release 0.1.0 has no HEALTH, so the client makes the write that a later server makes itself.
+Status try_own_write(Client& client, const CallOptions& options, FunctionRef<Status()> check_room) {
   const std::string key = fmt::format("rkv-health-{:016x}", draw_client_id());
   const Transaction never{{Compare::exists(key), Compare::absent(key)}, {Step::put(key, "")}, {}};
   const Status written = client.transact(never, options).status;
@@ -30,6 +22,23 @@ Status try_to_write(Client& client, Duration timeout, FunctionRef<Status()> chec
   if (has_transactions) return written;
   const Status room = check_room();
   return room.ok() ? unless_not_found(client.del(key, options).status) : room;
+}
+
+}  // namespace
+
+Status try_to_read(Client& client, Duration timeout) {
+  const CallOptions options{.timeout = timeout};
+  const Result<HealthTrial> trial = client.health(false, options);
+  if (!trial.ok() || trial.value().was_made) return trial.status();
+  return unless_not_found(client.get("health", options).status);
+}
+
+Status try_to_write(Client& client, Duration timeout, FunctionRef<Status()> check_room) {
+  const CallOptions options{.timeout = timeout};
+  const Result<HealthTrial> trial = client.health(true, options);
+  if (!trial.ok()) return trial.status();
+  if (!trial.value().was_made) return try_own_write(client, options, check_room);
+  return trial.value().only_removes ? check_room() : Status();
 }
 
 }  // namespace rkv::client

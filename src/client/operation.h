@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -29,6 +30,7 @@ class Operation {
     ServerPool::Index server = 0;
     std::string text;
     bool was_answered = false;
+    bool is_of_tls = false;  // one side has refused the other's TLS, or the lack of it
   };
   // The answer to a copy.
   struct Answer {
@@ -63,6 +65,11 @@ class Operation {
   // True if it can be sent without the extension that asks for leases. Release 0.1.0 does not know
   // that, and has no leases.
   virtual bool can_forgo_leases() const { return false; }
+
+  // True if trying again is of no use: the reason of every server is TLS.
+  bool is_refused_by_tls() const {
+    return !reasons.empty() && std::ranges::all_of(reasons, &Reason::is_of_tls);
+  }
 
   const Effect effect;
   const std::size_t size;  // bytes of keys and values

@@ -27,6 +27,10 @@ constexpr Routine<kv_transact_args, kv_transact_result> kTransact = {
     KV_PROG, KV_V1, TXN, xdr_kv_transact_args, xdr_kv_transact_result};
 constexpr Routine<kv_range_args, kv_range_result> kRange = {KV_PROG, KV_V1, RANGE,
                                                             xdr_kv_range_args, xdr_kv_range_result};
+constexpr Routine<kv_health_args, kv_health_result> kHealth = {
+    KV_PROG, KV_V1, HEALTH, xdr_kv_health_args, xdr_kv_health_result};
+constexpr Routine<kv_whoami_args, kv_whoami_result> kWhoami = {
+    KV_PROG, KV_V1, WHOAMI, xdr_kv_whoami_args, xdr_kv_whoami_result};
 constexpr Routine<kv_members_args, kv_members_result> kMembers = {
     KV_PROG, KV_V1, MEMBERS, xdr_kv_members_args, xdr_kv_members_result};
 constexpr Routine<kv_change_members_args, kv_change_members_result> kChangeMembers = {
@@ -192,20 +196,25 @@ class QueryOperation final : public Operation {
 
   void send(rpc::CallChannel& channel, const OperationId&, Position, TimePoint until,
             CopyDone done) override {
-    channel.call<Args, Results>(routine_, args_, until,
-                                [this, server = &channel.name(), done = std::move(done)](
-                                    const rpc::CallOutcome& outcome, Results& result) {
-                                  if (!outcome.answered()) {
-                                    done(outcome, {});
-                                    return;
-                                  }
-                                  answer_ = read_(result, *server);
-                                  done(outcome, {answer_->status(), 0});
-                                });
+    channel.call<Args, Results>(
+        routine_, args_, until,
+        [this, server = &channel.name(), done = std::move(done)](const rpc::CallOutcome& outcome,
+                                                                 Results& result) {
+          if (of_older_server && outcome.error.re_status == RPC_PROCUNAVAIL) {
+            answer_ = of_older_server(*server);
+            return done({rpc::CallOutcome::Kind::kAnswered, {}}, {});
+          }
+          if (!outcome.answered()) return done(outcome, {});
+          answer_ = read_(result, *server);
+          done(outcome, {answer_->status(), 0});
+        });
   }
   void end(const Status& status, const Answerer&) override {
     done_(status.ok() ? std::move(*answer_) : Result<T>(status));
   }
+
+  // If it is set: the result for a server that lacks the procedure.
+  T (*of_older_server)(const std::string& server) = nullptr;
 
  private:
   const Routine<Args, Results> routine_;
@@ -293,6 +302,19 @@ std::unique_ptr<Operation> make_status(bool state_hash, const CallOptions& optio
       std::make_unique<QueryOperation<kv_status_args, kv_status_result, ReplicaStatus>>(
           kStatus, args, status_of, options, std::move(done));
   operation->is_slow = state_hash;
+  return operation;
+}
+std::unique_ptr<Operation> make_health(bool writes, const CallOptions& options,
+                                       AsyncClient::HealthDone done) {
+  auto operation = std::make_unique<QueryOperation<kv_health_args, kv_health_result, HealthTrial>>(
+      kHealth, kv_health_args{writes ? TRUE : FALSE, {}}, trial_of, options, std::move(done));
+  operation->of_older_server = [](const std::string& /*server*/) { return HealthTrial(); };
+  return operation;
+}
+std::unique_ptr<Operation> make_whoami(const CallOptions& options, AsyncClient::WhoamiDone done) {
+  auto operation = std::make_unique<QueryOperation<kv_whoami_args, kv_whoami_result, Identity>>(
+      kWhoami, kv_whoami_args{}, identity_of, options, std::move(done));
+  operation->of_older_server = [](const std::string& server) { return Identity{server, {}}; };
   return operation;
 }
 std::unique_ptr<Operation> make_members(const CallOptions& options, AsyncClient::MembersDone done) {

@@ -26,6 +26,9 @@ std::unique_ptr<Operation> make_replicas(const CallOptions& options,
                                          AsyncClient::ReplicasDone done);
 std::unique_ptr<Operation> make_status(bool state_hash, const CallOptions& options,
                                        AsyncClient::StatusDone done);
+std::unique_ptr<Operation> make_health(bool writes, const CallOptions& options,
+                                       AsyncClient::HealthDone done);
+std::unique_ptr<Operation> make_whoami(const CallOptions& options, AsyncClient::WhoamiDone done);
 std::unique_ptr<Operation> make_members(const CallOptions& options, AsyncClient::MembersDone done);
 std::unique_ptr<Operation> make_change_members(MemberChange change, const CallOptions& options,
                                                AsyncClient::ChangeMembersDone done);

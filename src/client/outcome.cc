@@ -34,7 +34,8 @@ bool may_try_elsewhere(const rpc::CallOutcome& outcome, Effect effect) {
     case Kind::kNotSent:
       return !is_too_long(outcome);
     case Kind::kRefused:
-      return is_not_offered(outcome);
+      return is_not_offered(outcome) ||
+             (outcome.error.re_status == RPC_AUTHERROR && outcome.error.re_why == AUTH_TOOWEAK);
     case Kind::kUnknown:
       return effect == Effect::kReads;
   }
@@ -50,7 +51,7 @@ Status failure_of(const rpc::CallOutcome& outcome, Effect effect) {
   if (is_too_long(outcome)) {
     return {StatusCode::kOverLimit, outcome.reason + std::string(kUseTcp)};
   }
-  if (outcome.kind == Kind::kRefused && outcome.error.re_status == RPC_AUTHERROR) {
+  if (outcome.error.re_status == RPC_AUTHERROR) {
     return {StatusCode::kDenied, outcome.reason};
   }
   if (outcome.kind == Kind::kRefused && outcome.error.re_status == RPC_CANTDECODEARGS) {

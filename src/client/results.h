@@ -225,4 +225,29 @@ struct ReplicaStatus {
   std::optional<StateHash> state_hash;  // if it was asked for
 };
 
+// A trial of HEALTH that has not failed.
+struct HealthTrial {
+  bool was_made = false;      // false: the server is of release 0.1.0, which has no HEALTH
+  bool only_removes = false;  // see kv_health_ok in kv.x
+};
+
+// A client as a server sees it; kv_whoami_ok in kv.x.
+struct Identity {
+  struct Grant {
+    std::string prefix;
+    bool may_read = false;
+    bool may_write = false;
+  };
+  std::string server;   // that has answered
+  std::string address;  // empty: the server is of release 0.1.0, which has no WHOAMI
+  bool uses_tls = false;
+  bool has_certificate = false;
+  std::vector<std::string> names = {};
+  bool is_replica = false;
+  bool has_rules = false;
+  bool is_admin = true;
+  std::vector<Grant> grants = {};
+  bool has_more_grants = false;
+};
+
 }  // namespace rkv::client

@@ -6,10 +6,9 @@
 #include <utility>
 
 #include "base/check.h"
+#include "client/channels.h"
 #include "client/client_id.h"
 #include "client/client_wire.h"
-#include "rpc/channel.h"
-#include "rpc/datagram_channel.h"
 
 namespace rkv::client {
 namespace {
@@ -84,16 +83,8 @@ std::optional<ServerPool::Index> ServerPool::find(const std::string& name) const
 rpc::CallChannel& ServerPool::channel(Index index) {
   Entry& entry = *entries_[index];
   if (!entry.channel) {
-    const auto& [host, port] = entry.server;
-    if (options_.transport == net::Transport::kUdp) {
-      entry.channel = std::make_unique<rpc::DatagramChannel>(loop_, resolver_, host, port,
-                                                             rpc::DatagramChannelOptions());
-    } else {
-      rpc::ChannelOptions options;
-      options.connect_timeout = options_.connect_timeout;
-      entry.channel =
-          std::make_unique<rpc::Channel>(loop_, resolver_, logger_, host, port, options);
-    }
+    entry.channel = open_channel(entry.server, {options_.transport, options_.tls},
+                                 options_.connect_timeout, loop_, resolver_, logger_);
   }
   return *entry.channel;
 }

@@ -16,6 +16,7 @@
 #include "net/endpoint.h"
 #include "net/event_loop.h"
 #include "net/resolver.h"
+#include "net/tls_context.h"
 #include "rpc/call_channel.h"
 
 struct kv_replicas_result;
@@ -31,6 +32,7 @@ struct ServerPoolOptions {
   Duration probe_max = seconds(15);  // the longest pause; each one is shortened at random by up to
                                      // half
   Duration ask_again = seconds(10);  // a server in use is asked for its replicas this often
+  std::shared_ptr<const net::TlsContext> tls = nullptr;
 };
 
 // The servers of one client, with a channel to each, in the order in which they are to be used:

@@ -13,7 +13,6 @@
 #include "net/event_loop.h"
 #include "net/resolver.h"
 #include "rpc/channel.h"
-#include "rpc/datagram_channel.h"
 
 namespace rkv::client {
 namespace {
@@ -28,28 +27,20 @@ template <typename T, typename Args, typename Results>
 std::vector<Result<T>> ask_all(const rpc::Procedure<Args, Results>& procedure, const Args& args,
                                Result<T> (*read)(const Results&, const std::string&),
                                const std::vector<Server>& servers, Duration timeout,
-                               net::Transport transport) {
+                               const Route& route) {
   std::vector<Result<T>> results(servers.size(), Result<T>(Status::unavailable("no answer")));
   std::size_t waiting = servers.size();
   NullLogger logger;
   net::EventLoop loop;
   net::Resolver resolver(loop);
-  rpc::ChannelOptions options;
-  options.connect_timeout = std::min(options.connect_timeout, timeout);
+  const Duration connect_timeout = std::min(rpc::ChannelOptions().connect_timeout, timeout);
   const TimePoint deadline = net::EventLoop::read_clock() + timeout;
 
   // Declared last, so that the channels are destroyed first: their callbacks use the variables
   // above.
   std::vector<std::unique_ptr<rpc::CallChannel>> channels;
   for (std::size_t i = 0; i < servers.size(); ++i) {
-    const auto& [host, port] = servers[i];
-    if (transport == net::Transport::kUdp) {
-      channels.push_back(std::make_unique<rpc::DatagramChannel>(loop, resolver, host, port,
-                                                                rpc::DatagramChannelOptions()));
-    } else {
-      channels.push_back(
-          std::make_unique<rpc::Channel>(loop, resolver, logger, host, port, options));
-    }
+    channels.push_back(open_channel(servers[i], route, connect_timeout, loop, resolver, logger));
     channels.back()->call<Args, Results>(procedure, args, deadline,
                                          [&results, &waiting, read, i, name = servers[i].name()](
                                              const rpc::CallOutcome& outcome, Results& result) {
@@ -67,18 +58,18 @@ std::vector<Result<T>> ask_all(const rpc::Procedure<Args, Results>& procedure, c
 }  // namespace
 
 std::vector<Result<ReplicaStatus>> ask_status(const std::vector<Server>& servers, bool state_hash,
-                                              Duration timeout, net::Transport transport) {
+                                              Duration timeout, const Route& route) {
   kv_status_args args{};
   args.state_hash = state_hash ? TRUE : FALSE;
-  return ask_all(kStatusProcedure, args, status_of, servers, timeout, transport);
+  return ask_all(kStatusProcedure, args, status_of, servers, timeout, route);
 }
 
 Result<Members> ask_members(const std::vector<Server>& servers, Duration timeout,
-                            net::Transport transport) {
+                            const Route& route) {
   Result<Members> newest = Status::unavailable("no server was named");
   std::string reasons;
   for (Result<Members>& each :
-       ask_all(kMembersProcedure, kv_members_args{}, members_of, servers, timeout, transport)) {
+       ask_all(kMembersProcedure, kv_members_args{}, members_of, servers, timeout, route)) {
     if (!each.ok()) {
       reasons += (reasons.empty() ? "" : "; ") + each.status().reason();
       if (!newest.ok()) newest = Status(each.status().code(), reasons);

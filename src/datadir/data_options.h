@@ -7,6 +7,7 @@
 #include "base/ids.h"
 #include "base/status.h"
 #include "paxos/paxos_options.h"
+#include "rpc/channel.h"
 
 namespace rkv::datadir {
 
@@ -20,6 +21,7 @@ struct DataOptions {
   std::string restore_file;       // a dump to create the replica from; empty: none
   Position restore_revision = 0;  // the first revision of that replica; 0: not given
   std::string join;               // HOST:PORT,... of members of the cluster to join; empty: none
+  rpc::ChannelTls join_tls;       // of the calls to them
   bool yes = false;               // do not ask for confirmation
   std::string replication;  // empty: not given; then that of the data directory, or paxos for a
                             // new one

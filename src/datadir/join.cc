@@ -18,8 +18,8 @@ Result<peers::Joined> ask_to_join(const DataOptions& options, ReplicaId id, cons
                                   Duration time_max, ReplicaFiles& files) {
   const Result<std::vector<net::HostPort>> members = members_to_ask(options.join);
   if (!members.ok()) return members.status();
-  Result<peers::Joined> joined =
-      peers::join(members.value(), id, disk, time_max, files.loop(), files.logger());
+  Result<peers::Joined> joined = peers::join(members.value(), id, disk, time_max, options.join_tls,
+                                             files.loop(), files.logger());
   const bool has_lease = joined.ok() && joined.value().replication == Replication::kPaxos;
   if (has_lease && joined.value().lease_ms != options.paxos.lease.ms()) {
     const std::string lease = std::to_string(joined.value().lease_ms);

@@ -29,6 +29,7 @@ struct CommandView {
   std::shared_ptr<const LeaseOrder> lease;
   Features features = 0;
   Position position = 0;
+  std::string_view caller;
 };
 
 // Ignores the contents of padding bytes, as libtirpc does: they have no meaning, and replicas that
@@ -91,8 +92,8 @@ std::string encode_command(const Command& command) {
   return bytes;
 }
 
-Status fits_command(const Transaction& transaction) {
-  const std::size_t size = xdr::size_of(transaction);
+Status fits_command(const Transaction& transaction, std::string_view caller) {
+  const std::size_t size = xdr::size_of(transaction) + caller.size();
   if (size + kOverheadMax <= kCommandSizeMax) return {};
   return {StatusCode::kOverLimit, "the transaction has " + std::to_string(size) +
                                       " bytes, the limit is " +
@@ -145,7 +146,8 @@ Result<Command> decode_command(std::string_view bytes) {
                  std::move(view.members),
                  std::move(view.lease),
                  view.features,
-                 view.position};
+                 view.position,
+                 std::string(view.caller)};
 }
 
 std::shared_ptr<const MemberList> members_in(std::string_view command) {

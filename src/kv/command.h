@@ -46,6 +46,8 @@ struct Command {
   std::shared_ptr<const LeaseOrder> lease = nullptr;         // kGrant, kRenew, kRevoke and kExpire
   Features features = 0;                                     // kLevel
   Position position = 0;  // kCompact: its revision; kLevel: the slot of the member list
+  // Of a kGrant: the owner. Of other commands that use leases: see Lease::is_open_to().
+  std::string caller = {};
 
   static Command of_lease(Kind kind, LeaseOrder order, const OperationId& operation = {}) {
     Command command{kind, operation, {}, {}};
@@ -85,7 +87,7 @@ struct Command {
         io(it.lease);
         break;
     }
-    io(xdr::Extension());
+    owner_fields(io, it.caller);
   }
 };
 
@@ -100,6 +102,7 @@ struct Applied {
     kInvalid = 4,    // nothing was changed: a step of the transaction is impossible
     kOverLimit = 5,  // nothing was changed: a value or the result would become too long
     kFull = 6,       // nothing was changed: no room to remember it; itself never remembered
+    kDenied = 7,     // nothing was changed: a lease belongs to another caller
   };
 
   Outcome outcome = Outcome::kApplied;
@@ -108,7 +111,7 @@ struct Applied {
   std::uint64_t version = 0;
   Position position = 0;  // of the command; of a retry: of the command that it repeats
   // For a kTransaction: its encoded StepsResult; for a kRenew: its encoded Renewed. For kInvalid,
-  // kOverLimit, kFull, and a lease that was not found: the reason. Otherwise null.
+  // kOverLimit, kFull, kDenied, and a lease that was not found: the reason. Otherwise null.
   SharedBytes result = nullptr;
 
   // Compares the bytes of the result, not its address.
@@ -126,7 +129,7 @@ std::shared_ptr<const MemberList> members_in(std::string_view command);
 std::string encode_command(const Command& command);
 
 // Whether a command of this transaction has at most kCommandSizeMax bytes; kOverLimit if not.
-Status fits_command(const Transaction& transaction);
+Status fits_command(const Transaction& transaction, std::string_view caller = {});
 
 // Checks that the bytes are exactly one command, with everything within its limits; if not, returns
 // the reason. Does not copy keys and values of a kPut or kDel. For bytes that come from outside and

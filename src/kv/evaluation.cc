@@ -63,8 +63,9 @@ bool holds(const Compare& compare, const Entry* entry) {
 // Runs the steps of a branch, one after the other, each on the state that the earlier ones left.
 class Branch {
  public:
-  Branch(const ReadSet& read_set, const std::vector<std::string>& range, Position position)
-      : read_set_(read_set), range_(range), position_(position) {}
+  Branch(const ReadSet& read_set, const std::vector<std::string>& range, Position position,
+         std::string_view caller)
+      : read_set_(read_set), range_(range), position_(position), caller_(caller) {}
 
   const Entry* current(const std::string& key) const {
     const auto changed = changed_.find(key);
@@ -142,6 +143,9 @@ class Branch {
   bool check_lease(LeaseId id) {
     const LeaseTable::Row* row = read_set_.leases == nullptr ? nullptr : read_set_.leases->find(id);
     if (row == nullptr) return refuse(Outcome::kNotFound, no_such_lease(id).reason());
+    if (!row->lease.is_open_to(caller_)) {
+      return refuse(Outcome::kDenied, lease_of_another(id, caller_).reason());
+    }
     std::size_t keys = row->keys.size();
     for (const auto& [key, entry] : changed_) {
       keys += entry && entry->lease == id ? 1 : 0;
@@ -231,6 +235,7 @@ class Branch {
   const ReadSet& read_set_;
   const std::vector<std::string>& range_;
   const Position position_;
+  const std::string_view caller_;
   std::map<std::string, std::optional<Entry>, std::less<>> changed_;
   std::vector<StepResult> results_;
   std::size_t result_size_ = 0;
@@ -254,18 +259,19 @@ std::optional<Scan> range_scan(const std::vector<Step>& steps) {
   return scan;
 }
 
-Evaluation evaluate(const Transaction& transaction, const ReadSet& read_set, Position position) {
+Evaluation evaluate(const Transaction& transaction, const ReadSet& read_set, Position position,
+                    std::string_view caller) {
   if (read_set.values_size > kTxnValuesSizeMax) {
     auto reason = std::make_shared<const std::string>(
         "the values that the transaction looks at have " + std::to_string(read_set.values_size) +
         " bytes, the limit is " + std::to_string(kTxnValuesSizeMax));
     return {{Outcome::kOverLimit, 0, position, std::move(reason)}, {}};
   }
-  Branch then(read_set, read_set.then_range, position);
+  Branch then(read_set, read_set.then_range, position, caller);
   const bool succeeded = std::all_of(
       transaction.compares.begin(), transaction.compares.end(),
       [&](const Compare& compare) { return holds(compare, then.current(compare.key)); });
-  Branch otherwise(read_set, read_set.otherwise_range, position);
+  Branch otherwise(read_set, read_set.otherwise_range, position, caller);
   Branch& branch = succeeded ? then : otherwise;
   if (!branch.run(succeeded ? transaction.then : transaction.otherwise)) {
     return {branch.refusal(), {}};

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/ids.h"
@@ -38,7 +39,9 @@ struct Evaluation {
 };
 
 // Evaluates a transaction on its read set. If it writes, `position` is its own. Also returns
-// kOverLimit if the transaction needs more than kTxnValuesSizeMax bytes of values.
-Evaluation evaluate(const Transaction& transaction, const ReadSet& read_set, Position position);
+// kOverLimit if the transaction needs more than kTxnValuesSizeMax bytes of values. `caller`: see
+// Command::caller.
+Evaluation evaluate(const Transaction& transaction, const ReadSet& read_set, Position position,
+                    std::string_view caller = {});
 
 }  // namespace rkv::kv

@@ -22,6 +22,12 @@ Status no_such_lease(LeaseId id) {
           fmt::format("there is no lease {:x}: it has ended, or was never granted", id)};
 }
 
+Status lease_of_another(LeaseId id, std::string_view caller) {
+  return {StatusCode::kDenied,
+          fmt::format("lease {:x} belongs to another caller, and {} lacks the right admin", id,
+                      caller)};
+}
+
 Status validate_ttl(std::uint64_t ttl_ms) {
   if (ttl_ms >= kTtlMsMin && ttl_ms <= kTtlMsMax) return {};
   return Status::invalid("the time to live of a lease must be from a second to ten years");

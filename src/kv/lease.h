@@ -23,14 +23,33 @@ constexpr std::size_t kRenewMax = 1024;        // leases in one renewal
 constexpr std::uint64_t kTtlMsMin = 1000;
 constexpr std::uint64_t kTtlMsMax = std::uint64_t{3650} * 24 * 3600 * 1000;
 
+// The owner of a lease, or the caller of a command: see kv_command_extension in kv.x.
+constexpr std::size_t kOwnerSizeMax = 264;
+
+// Encodes it as an extension, which has case 0 if it is empty.
+void owner_fields(auto& io, auto& owner) {
+  std::uint32_t revision = owner.empty() ? 0 : 1;
+  io(revision);
+  if (revision > 1) return io.fail("it has fields of a later version");
+  if (revision == 1) io(xdr::bytes(owner, kOwnerSizeMax));
+}
+
 // A lease in the state. Time is not in the state: see replica::LeaseTimer.
 struct Lease {
   std::uint64_t ttl_ms = 0;
-  Position renewed = 0;  // the position of its grant, or of its last renewal
+  Position renewed = 0;    // the position of its grant, or of its last renewal
+  std::string owner = {};  // empty: it was granted without access rules, and anybody may use it
 
+  // An empty caller is an admin.
+  bool is_open_to(std::string_view caller) const {
+    return owner.empty() || caller.empty() || caller == owner;
+  }
   Duration ttl() const { return milliseconds(static_cast<std::int64_t>(ttl_ms)); }
   bool operator==(const Lease&) const = default;
-  static void fields(auto& io, auto& it) { io(it.ttl_ms, it.renewed, xdr::Extension()); }
+  static void fields(auto& io, auto& it) {
+    io(it.ttl_ms, it.renewed);
+    owner_fields(io, it.owner);
+  }
 };
 
 // A lease as it is from now on, or nothing if it ends.
@@ -82,6 +101,8 @@ std::string lease_name(LeaseId id);
 std::optional<LeaseId> parse_lease_name(std::string_view text);
 // kNotFound, with a reason that names the lease.
 Status no_such_lease(LeaseId id);
+// kDenied, with a reason that names the lease and the caller.
+Status lease_of_another(LeaseId id, std::string_view caller);
 // kInvalid, with a reason, unless a lease may have this time to live.
 Status validate_ttl(std::uint64_t ttl_ms);
 

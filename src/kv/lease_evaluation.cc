@@ -39,7 +39,8 @@ LeaseEvaluation compact(Position revision, const StateMarks& marks, Position pos
   return result;
 }
 
-LeaseEvaluation grant(const LeaseOrder& order, const LeaseTable& leases, Position position) {
+LeaseEvaluation grant(const LeaseOrder& order, const std::string& owner, const LeaseTable& leases,
+                      Position position) {
   const LeaseId id = order.ids.front() != 0 ? order.ids.front() : new_lease_id(leases, position);
   if (leases.find(id) != nullptr) {
     return refused_lease_command(Applied::Outcome::kInvalid,
@@ -51,7 +52,7 @@ LeaseEvaluation grant(const LeaseOrder& order, const LeaseTable& leases, Positio
   }
   LeaseEvaluation result;
   result.applied.version = id;
-  result.others.leases.push_back({id, Lease{order.ttl_ms, position}});
+  result.others.leases.push_back({id, Lease{order.ttl_ms, position, owner}});
   return result;
 }
 
@@ -61,7 +62,8 @@ LeaseEvaluation renew(const LeaseOrder& order, const LeaseTable& leases, Positio
   for (const LeaseId id : order.ids) {
     const LeaseTable::Row* const row = leases.find(id);
     renewed.ttls_ms.push_back(row == nullptr ? 0 : row->lease.ttl_ms);
-    if (row != nullptr) result.others.leases.push_back({id, Lease{row->lease.ttl_ms, position}});
+    if (row != nullptr)
+      result.others.leases.push_back({id, Lease{row->lease.ttl_ms, position, row->lease.owner}});
   }
   result.applied.result = std::make_shared<const std::string>(xdr::encode(renewed));
   return result;
@@ -84,13 +86,21 @@ LeaseEvaluation end_lease(const LeaseOrder& order, const LeaseTable& leases, boo
 
 LeaseEvaluation evaluate_by_kind(const Command& command, const Store& store, Position position) {
   const Coordination& state = store.coordination();
+  if (command.lease != nullptr && command.kind != Command::Kind::kGrant) {
+    for (const LeaseId id : command.lease->ids) {
+      const LeaseTable::Row* const row = state.leases().find(id);
+      if (row == nullptr || row->lease.is_open_to(command.caller)) continue;
+      return refused_lease_command(Applied::Outcome::kDenied,
+                                   lease_of_another(id, command.caller).reason());
+    }
+  }
   switch (command.kind) {
     case Command::Kind::kLevel:
       return raise_level(command, store);
     case Command::Kind::kCompact:
       return compact(command.position, state.marks(), position);
     case Command::Kind::kGrant:
-      return grant(*command.lease, state.leases(), position);
+      return grant(*command.lease, command.caller, state.leases(), position);
     case Command::Kind::kRenew:
       return renew(*command.lease, state.leases(), position);
     case Command::Kind::kRevoke:

@@ -48,6 +48,7 @@ void StateHasher::add(std::string_view key, std::uint64_t version, std::string_v
 
 void StateHasher::add(LeaseId id, const Lease& lease) {
   state_->add(xdr::encode(id, lease.ttl_ms, lease.renewed));
+  if (!lease.owner.empty()) state_->add(xdr::encode(xdr::bytes(lease.owner, kOwnerSizeMax)));
 }
 
 StateHash StateHasher::finish(Position position) const {

@@ -284,7 +284,8 @@ void StateMachine::begin_first() {
 void StateMachine::begin_transaction(const std::shared_ptr<const Transaction>& transaction,
                                      Position position) {
   gather(transaction, [this, transaction, position](const ReadSet& read_set) {
-    Evaluation evaluation = evaluate(*transaction, read_set, position);
+    Evaluation evaluation =
+        evaluate(*transaction, read_set, position, waiting_.front().command.caller);
     finish(evaluation.applied, std::move(evaluation.changes));
   });
 }

@@ -20,8 +20,8 @@ using Servers = rkv::Result<std::vector<rkv::client::Server>>;
 // A connection, for which no call throws.
 class Client::State {
  public:
-  State(Servers servers, const ClientOptions& options)
-      : connection_(std::move(servers), rkv::library::client_options_of(options)) {}
+  State(Servers servers, const ClientOptions& options, const rkv::net::TlsFiles& tls)
+      : connection_(std::move(servers), rkv::library::client_options_of(options), tls) {}
 
   // Returns what `call` makes of the client. `state` is null after a move.
   template <typename Call>

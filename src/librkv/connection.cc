@@ -8,6 +8,8 @@
 #include <new>
 #include <utility>
 
+#include "client/channels.h"
+
 namespace rkv::library {
 namespace {
 
@@ -36,9 +38,13 @@ void abandon(const void* inherited) noexcept {
   if (note != nullptr) note->next = abandoned.exchange(note);
 }
 
-Connection::Connection(Result<std::vector<client::Server>> servers,
-                       const client::ClientOptions& options)
-    : servers_(std::move(servers)), options_(options) {}
+Connection::Connection(Result<std::vector<client::Server>> servers, client::ClientOptions options,
+                       const net::TlsFiles& tls)
+    : servers_(std::move(servers)), options_(std::move(options)) {
+  const auto loaded = client::load_tls(tls, options_.transport);
+  if (loaded.ok()) options_.tls = loaded.value();
+  if (!loaded.ok() && servers_.ok()) servers_ = loaded.status();
+}
 
 Connection::~Connection() { close(); }
 

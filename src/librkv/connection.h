@@ -32,8 +32,9 @@ void abandon(const void* inherited) noexcept;
 // time.
 class Connection {
  public:
-  // If `servers` is a failure, every use fails with it.
-  Connection(Result<std::vector<client::Server>> servers, const client::ClientOptions& options);
+  // If `servers` is a failure, or a file of `tls` is wrong, every use fails with that.
+  Connection(Result<std::vector<client::Server>> servers, client::ClientOptions options,
+             const net::TlsFiles& tls);
   ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -47,7 +48,7 @@ class Connection {
   void close() noexcept;
 
   Result<std::vector<client::Server>> servers_;
-  const client::ClientOptions options_;
+  client::ClientOptions options_;
   Position seen_ = 0;  // by the clients before the present one
   ProcessMark owner_;  // made the client
   // Freed before the client is destroyed, which needs a little memory and must not fail.

@@ -2,6 +2,7 @@
 
 #include <cerrno>
 #include <cstdio>
+#include <cstdlib>
 #include <system_error>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "base/version.h"
+#include "client/channels.h"
 #include "client/client.h"
 #include "client/health.h"
 #include "client/listing.h"
@@ -43,6 +45,19 @@ Servers servers_of_file(const std::string& path) {
   return rkv::client::servers_of(replicas.value());
 }
 
+rkv::net::TlsFiles tls_of_environment() {
+  const auto file_of = [](const char* variable) {
+    const char* const path = secure_getenv(variable);
+    return rkv::net::TlsFile{path == nullptr ? "" : path, variable};
+  };
+  return {file_of(rkv::client::kCaVariable), file_of(rkv::client::kCertVariable),
+          file_of(rkv::client::kKeyVariable)};
+}
+
+rkv::net::TlsFiles tls_of(const TlsFiles& tls) {
+  return {{tls.ca, "TlsFiles::ca"}, {tls.cert, "TlsFiles::cert"}, {tls.key, "TlsFiles::key"}};
+}
+
 }  // namespace
 
 static_assert(kHeaderVersion == rkv::kSoftwareVersion);
@@ -62,10 +77,17 @@ Range Range::of_prefix(std::string_view prefix) {
 }
 
 Client::Client(std::string_view servers, const ClientOptions& options)
-    : Client(std::make_unique<State>(rkv::client::parse_servers(servers), options)) {}
+    : Client(std::make_unique<State>(rkv::client::parse_servers(servers), options,
+                                     tls_of_environment())) {}
+Client::Client(std::string_view servers, const ClientOptions& options, const TlsFiles& tls)
+    : Client(std::make_unique<State>(rkv::client::parse_servers(servers), options, tls_of(tls))) {}
 Client::Client(std::unique_ptr<State> state) : state_(std::move(state)) {}
 Client Client::from_file(const std::string& path, const ClientOptions& options) {
-  return Client(std::make_unique<State>(servers_of_file(path), options));
+  return Client(std::make_unique<State>(servers_of_file(path), options, tls_of_environment()));
+}
+Client Client::from_file(const std::string& path, const ClientOptions& options,
+                         const TlsFiles& tls) {
+  return Client(std::make_unique<State>(servers_of_file(path), options, tls_of(tls)));
 }
 Client::~Client() = default;
 Client::Client(Client&& other) noexcept = default;

@@ -48,7 +48,7 @@ enum class Code {
   kInvalid = 3,          // the call makes no sense; nothing happened
   kUnavailable = 4,      // no replica could do it in time; nothing happened
   kUnknown = 5,          // it may have happened, or may still happen
-  kDenied = 6,           // this host may not do this; nothing happened
+  kDenied = 6,           // this client may not do this; nothing happened
   kOverLimit = 7,        // over a limit that the reason names; nothing happened
   kInternal = 8,         // a replica is at fault, or memory is short; it may have happened
   kPartlyApplied = 9,    // replication forward: done, but perhaps not at all replicas
@@ -82,6 +82,13 @@ struct ClientOptions {
   // A call or answer that may be too long for a datagram is kOverLimit: a large value, a
   // transaction with a get, a write that returns an entry.
   bool udp = false;
+};
+
+// The paths of PEM files. With `ca` a client requires TLS, and never falls back.
+struct TlsFiles {
+  std::string ca;    // the roots of the servers' certificates
+  std::string cert;  // the client's own certificate and its key; both empty: it has none
+  std::string key;
 };
 
 // How the version, revision or value of a key must relate to the operand of a compare.
@@ -359,6 +366,12 @@ class Client {
   // The servers are those of a replicas file, which is read now. If that fails, every call returns
   // kInvalid with the reason.
   static Client from_file(const std::string& path, const ClientOptions& options = {});
+  // The two above take their TlsFiles from the environment: RKV_TLS_CA, RKV_TLS_CERT, RKV_TLS_KEY.
+  // These two do not. The files are read now; if one is wrong, every call returns kInvalid. If no
+  // server accepts this client's TLS, or the reverse, calls return kDenied.
+  Client(std::string_view servers, const ClientOptions& options, const TlsFiles& tls);
+  static Client from_file(const std::string& path, const ClientOptions& options,
+                          const TlsFiles& tls);
   ~Client();
   // Calls of `other` return kInvalid afterwards.
   Client(Client&& other) noexcept;

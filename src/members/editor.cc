@@ -109,6 +109,15 @@ void Editor::join(ReplicaId id, const DiskId& disk, Done done) {
           {}, std::move(done));
 }
 
+Result<ReplicaAddress> Editor::member_to_join(ReplicaId id, const DiskId& disk) const {
+  Result<MemberList> list = present();
+  if (!list.ok()) return list.status();
+  ReplicaId joined;
+  const Status status = join_member(id, disk, list.value(), joined).status();
+  if (!status.ok()) return status;
+  return list.value().find(joined)->address;
+}
+
 Result<bool> Editor::apply(const Edit& edit, MemberList& list, ReplicaId& id) const {
   id = edit.id;
   switch (edit.kind) {

@@ -61,6 +61,8 @@ class Editor {
   void change(const Edit& edit, Done done);
   // See join_member().
   void join(ReplicaId id, const DiskId& disk, Done done);
+  // The member that such a join() would be about, or why it would fail.
+  Result<ReplicaAddress> member_to_join(ReplicaId id, const DiskId& disk) const;
 
  private:
   Status check_disks_known(ReplicaId leaving) const;

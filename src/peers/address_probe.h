@@ -20,7 +20,7 @@ class AddressProbe {
   // `done` runs once, in a later turn or when the object is destroyed. It must not destroy it.
   AddressProbe(const Cluster& cluster, const ReplicaAddress& address, net::EventLoop& loop,
                net::Resolver& resolver, Logger& logger, const rpc::ChannelOptions& options,
-               std::function<void(bool answers)> done);
+               const rpc::ChannelTls& client_port_tls, std::function<void(bool answers)> done);
 
   bool is_done() const { return missing_ == 0; }
 

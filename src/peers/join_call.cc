@@ -44,6 +44,7 @@ Result<Joined> result_of(const rpc::CallOutcome& outcome, const kv_join_result& 
   if (outcome.error.re_status == RPC_PROCUNAVAIL) {
     return Status::unavailable("it runs an older version, which takes no new replicas");
   }
+  if (outcome.error.re_status == RPC_AUTHERROR) return Status::invalid(outcome.reason);
   if (!outcome.answered()) return Status::unavailable(outcome.reason);
   if (result.status != KV_OK) {
     const std::string reason = "it refuses: " + std::string(result.kv_join_result_u.failure.reason);
@@ -101,14 +102,16 @@ Status failure_of_all(const std::vector<AskedMember>& members) {
 }  // namespace
 
 Result<Joined> join(const std::vector<net::HostPort>& members, ReplicaId id, const DiskId& disk,
-                    Duration time_max, net::EventLoop& loop, Logger& logger) {
+                    Duration time_max, const rpc::ChannelTls& tls, net::EventLoop& loop,
+                    Logger& logger) {
+  rpc::ChannelOptions options;
+  options.tls = tls;
   net::Resolver resolver(loop);
   std::vector<AskedMember> asked;
   asked.reserve(members.size());
   for (const auto& [host, port] : members) {
     asked.push_back(
-        {std::make_unique<rpc::Channel>(loop, resolver, logger, host, port, rpc::ChannelOptions()),
-         Status()});
+        {std::make_unique<rpc::Channel>(loop, resolver, logger, host, port, options), Status()});
   }
   kv_join_args args{};
   args.id = id.value;

@@ -12,6 +12,7 @@
 #include "base/time.h"
 #include "net/address.h"
 #include "net/event_loop.h"
+#include "rpc/channel.h"
 
 namespace rkv::peers {
 
@@ -31,6 +32,7 @@ struct Joined {
 // logs why it waits. Fails with a reason for people: kInvalid if a member refuses and no other one
 // agrees.
 Result<Joined> join(const std::vector<net::HostPort>& members, ReplicaId id, const DiskId& disk,
-                    Duration time_max, net::EventLoop& loop, Logger& logger);
+                    Duration time_max, const rpc::ChannelTls& tls, net::EventLoop& loop,
+                    Logger& logger);
 
 }  // namespace rkv::peers

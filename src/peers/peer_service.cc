@@ -57,6 +57,17 @@ void PeerService::dispatch(svc_req* request, SVCXPRT* transport) {
   found->second(request);
 }
 
+// check_envelope() refuses a sender that is no member.
+std::string PeerService::check_certificate(ReplicaId sender, const net::TlsPeer* tls) {
+  const ReplicaAddress* const member = tls == nullptr ? nullptr : cluster_.find(sender);
+  if (member == nullptr || tls->is_named(member->host)) return {};
+  std::string reason =
+      fmt::format("the peer certificate of {} has the wrong name: it names {}, and not {}",
+                  name_of(sender), net::list_of_names(tls->names), member->host);
+  log_refusal("refused a message: " + reason);
+  return reason;
+}
+
 EnvelopeCheck PeerService::check_sender(const wire::Envelope& envelope) const {
   EnvelopeCheck check = check_envelope(cluster_, envelope);
   if (check.status != KV_OK) return check;

@@ -61,12 +61,15 @@ class PeerService {
         "this replica takes no more messages now: too many are waiting, or it is stopping");
     server_.set_overload_reply(procedure.program, procedure.version, procedure.number,
                                rpc::untyped(procedure.decode), &busy);
-    procedures_[procedure.number] = [procedure, handler](svc_req* request) {
+    procedures_[procedure.number] = [this, procedure, handler](svc_req* request) {
       wire::PeerCall<Wanted> args;
       if (svc_getargs(request->rq_xprt, rpc::untyped(procedure.encode), &args) == FALSE) {
         return svcerr_decode(request->rq_xprt);
       }
-      handler(args, rpc::Reply(request, procedure.decode));
+      rpc::Reply reply(request, procedure.decode);
+      const std::string wrong = check_certificate(args.envelope.sender, reply.tls_peer());
+      if (!wrong.empty()) return reply.send(refusal<Answer>(KV_DENIED, wrong));
+      handler(args, std::move(reply));
     };
   }
   template <typename Wanted, typename Answer>
@@ -82,6 +85,8 @@ class PeerService {
   }
 
   static void dispatch(svc_req* request, SVCXPRT* transport);
+  // Why this certificate is not that of the sender's host; empty: it is, or there is no TLS.
+  std::string check_certificate(ReplicaId sender, const net::TlsPeer* tls);
   EnvelopeCheck check_sender(const wire::Envelope& envelope) const;
   // Answers a hello itself, and hands every other message to the replica manager.
   void rput(const wire::RputArgs& args, rpc::Reply<wire::RputResult> reply);

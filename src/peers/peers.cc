@@ -25,6 +25,7 @@ rpc::ChannelOptions channel_options(const Peers::Options& peers) {
   options.backoff_max = peers.meeting_interval;
   options.record_size_max = kPeerRecordSizeMax;
   options.source = peers.source;
+  options.tls = peers.tls;
   return options;
 }
 
@@ -294,6 +295,7 @@ std::unique_ptr<PeerChannel> Peers::open_channel(ReplicaId to) const {
   rpc::ChannelOptions options;
   options.record_size_max = kPeerRecordSizeMax;
   options.source = options_.source;
+  options.tls = options_.tls;
   return std::make_unique<PeerChannel>(cluster_, *address, loop_, resolver_, logger_, options);
 }
 
@@ -302,8 +304,10 @@ void Peers::probe(const ReplicaAddress& address, std::function<void(bool answers
   if (probes_.size() >= kProbesMax) return loop_.post([done = std::move(done)] { done(false); });
   rpc::ChannelOptions options;
   options.source = options_.source;
+  options.tls = options_.tls;
   probes_.push_back(std::make_unique<AddressProbe>(cluster_, address, loop_, resolver_, logger_,
-                                                   options, std::move(done)));
+                                                   options, options_.client_port_tls,
+                                                   std::move(done)));
 }
 
 void Peers::heard_from(ReplicaId peer) {

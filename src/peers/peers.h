@@ -44,6 +44,8 @@ class Peers final : public env::Transport<protocol::Message> {
     Duration meeting_timeout = milliseconds(1000);  // without an answer for this long: down
     Duration call_timeout = seconds(10);  // the longest that a message waits for its answer
     rpc::SourceChoice source;             // of the connections to peers
+    rpc::ChannelTls tls;                  // of the same
+    rpc::ChannelTls client_port_tls;      // of those to their client ports
   };
   // Gets each change. `reason` is a line that names the replica.
   class Listener {

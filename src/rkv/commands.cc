@@ -12,6 +12,7 @@
 #include "base/version.h"
 #include "rkv/admin/cluster_commands.h"
 #include "rkv/admin/member_command.h"
+#include "rkv/admin/whoami_command.h"
 #include "rkv/bench/bench_command.h"
 #include "rkv/bulk/dump_command.h"
 #include "rkv/bulk/load_command.h"
@@ -102,6 +103,8 @@ ExitStatus run(CommandId id, const Options& options, Session& session) {
       return run_status(options, session);
     case CommandId::kHealth:
       return run_health(options, session);
+    case CommandId::kWhoami:
+      return run_whoami(options, session);
     case CommandId::kReplicas:
       return run_replicas(options, session);
     case CommandId::kMember:

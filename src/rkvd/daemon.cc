@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/failpoint.h"
+#include "base/security_counters.h"
 #include "datadir/open.h"
 #include "posix/system.h"
 #include "rkvd/daemon_redis_options.h"
@@ -81,14 +82,21 @@ Result<std::unique_ptr<Daemon>> Daemon::start(const Options& options, Logger& lo
   Result<std::vector<ReplicaAddress>> replicas = replicas_of(options);
   if (!replicas.ok()) return replicas.status();
   Status status = check_coordinator(options, replicas.value());
+  if (status.ok() && replicas.value().size() > 1 && !uses_redis(options)) {
+    status = options.security.check_for_cluster();
+  }
   if (!status.ok()) return status;
+  Result<std::unique_ptr<Security>> security = Security::load(options.security, logger);
+  if (!security.ok()) return security.status();
   const Status fits_file = check_own_id(options, replicas.value());
   Cluster cluster;
   cluster.replicas = std::move(replicas).value();
-  std::unique_ptr<Daemon> daemon(new Daemon(options, logger, manager, std::move(cluster)));
+  std::unique_ptr<Daemon> daemon(
+      new Daemon(options, logger, manager, std::move(cluster), std::move(security).value()));
   status = daemon->make_node(fits_file);
   if (!status.ok()) return status;
   daemon->add_metrics();
+  daemon->security_->protect(daemon->client_server_, daemon->peer_server_, daemon->metrics_);
   daemon->add_turn_hooks();
   RKV_FAILPOINT(start_after_recovery);
   status = daemon->listen();
@@ -102,23 +110,25 @@ Result<std::unique_ptr<Daemon>> Daemon::start(const Options& options, Logger& lo
 }
 
 Daemon::Daemon(const Options& options, Logger& logger, posix::ServiceManager& manager,
-               Cluster cluster)
+               Cluster cluster, std::unique_ptr<Security> security)
     : options_(options),
       logger_(logger),
       service_manager_(manager),
       cluster_(std::move(cluster)),
+      security_(std::move(security)),
       signals_(std::make_unique<SignalHandler>(*this)),
       resolver_(loop_),
       client_server_(loop_, logger, "client port", options.client_limits),
-      peer_server_(loop_, logger, "peer port", peer_limits()) {}
+      peer_server_(loop_, logger, "peer port", peer_limits()) {
+  options_.join_tls = security_->to_client_ports();
+}
 
 Daemon::~Daemon() = default;
 
 Status Daemon::make_node(const Status& fits_file) {
   const Node::Environment environment{
-      options_,  cluster_,       loop_,
-      resolver_, client_server_, peer_server_,
-      metrics_,  logger_,        [this](const char* why) { restart(why); }};
+      options_,     cluster_, loop_,      resolver_, client_server_,
+      peer_server_, metrics_, *security_, logger_,   [this](const char* why) { restart(why); }};
   if (uses_redis(options_)) {
     if (!fits_file.ok()) return fits_file;
     node_ = std::make_unique<GatewayNode>(environment);
@@ -129,7 +139,7 @@ Status Daemon::make_node(const Status& fits_file) {
     RKV_FAILPOINT(start_after_identity);
     node_ = std::make_unique<ReplicaNode>(environment, std::move(data).value());
   }
-  return {};
+  return node_->has_peers() ? options_.security.check_for_cluster() : Status();
 }
 
 void Daemon::add_metrics() {
@@ -185,11 +195,19 @@ Status Daemon::register_with_rpcbind() {
 
 // From now on it serves, as soon as the loop runs.
 void Daemon::announce() {
+  const ReplicaAddress* const own = cluster_.find(cluster_.self);
+  if (own != nullptr && node_->has_peers()) security_->check_own_host(own->host);
+  check_certificates();
   loop_.post([this] {
     tell_manager(service_manager_.ready("replica " + std::to_string(cluster_.self.value) +
                                         " takes clients at " + list_of(ports_.clients)));
     watchdog_.emplace(loop_, logger_, service_manager_);
   });
+}
+
+void Daemon::check_certificates() {
+  security_->check_expiry();
+  loop_.add_timer(loop_.now() + seconds(kSecondsPerDay), [this] { check_certificates(); });
 }
 
 void Daemon::tell_manager(const Status& status) {
@@ -209,7 +227,8 @@ void Daemon::restart(const char* why) {
 
 void Daemon::take_signal(int signal) {
   if (signal == SIGHUP) {
-    logger_.info("SIGHUP is ignored: rkvd reads its options only when it starts");
+    // A call that waits was checked by the old rules.
+    if (security_->reload()) client_server_.end_waiting_calls();
   } else if (node_ == nullptr) {
     // The start waits for a member or a disk. It has taken no call, and may end at any point.
     logger_.info("told to stop while starting: stopping at once");

@@ -15,6 +15,7 @@
 #include "rkvd/daemon_options.h"
 #include "rkvd/node.h"
 #include "rkvd/ports.h"
+#include "rkvd/security.h"
 #include "rkvd/watchdog.h"
 #include "rpc/rpcbind/rpcbind_registration.h"
 #include "rpc/server.h"
@@ -25,9 +26,10 @@ namespace rkv::daemon {
 class Daemon {
  public:
   // Takes over SIGTERM, SIGINT and SIGHUP of the process. The first two end the process while the
-  // start waits. Listens on the sockets that the service manager handed over; the options give the
-  // other addresses. Fails with a reason for people. Then nothing was changed, but with --create a
-  // failed creation may have left files behind. The arguments must outlive the daemon.
+  // start waits; the third reads certificates and access rules again. Listens on the sockets that
+  // the service manager handed over; the options give the other addresses. Fails with a reason for
+  // people. Then nothing was changed, but with --create a failed creation may have left files
+  // behind. The arguments must outlive the daemon.
   static Result<std::unique_ptr<Daemon>> start(const Options& options, Logger& logger,
                                                posix::ServiceManager& manager);
   ~Daemon();
@@ -45,13 +47,15 @@ class Daemon {
   enum class Stage { kServing, kDrainingClients, kDrainingPeers, kClosing };
   class SignalHandler;
 
-  Daemon(const Options& options, Logger& logger, posix::ServiceManager& manager, Cluster cluster);
+  Daemon(const Options& options, Logger& logger, posix::ServiceManager& manager, Cluster cluster,
+         std::unique_ptr<Security> security);
   Status make_node(const Status& fits_file);
   void add_metrics();
   void add_turn_hooks();
   Status listen();
   Status register_with_rpcbind();
   void announce();
+  void check_certificates();
   void tell_manager(const Status& status);
   void take_signal(int signal);
   void stop(const char* why);
@@ -59,10 +63,11 @@ class Daemon {
   void stop_further();
   bool clients_are_silent();
 
-  const Options options_;
+  Options options_;
   Logger& logger_;
   posix::ServiceManager& service_manager_;
   Cluster cluster_;
+  const std::unique_ptr<Security> security_;
   Stage stage_ = Stage::kServing;
   bool restarts_ = false;  // it stops only to be started again
 

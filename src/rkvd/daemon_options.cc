@@ -4,14 +4,15 @@
 #include <fnmatch.h>
 
 #include <algorithm>
+#include <array>
 #include <boost/program_options.hpp>
-#include <cctype>
 #include <sstream>
 #include <string_view>
 #include <typeinfo>
 
 #include "base/bytes.h"
 #include "base/election_times.h"
+#include "base/plain_text.h"
 #include "base/replicas_config.h"
 #include "base/version.h"
 #include "datadir/first_revision.h"
@@ -29,6 +30,8 @@ namespace {
 constexpr std::string_view kEnvironmentPrefix = "RKVD_";
 constexpr std::string_view kFailpointsVariable = "RKVD_FAILPOINTS";
 constexpr std::size_t kConfigSizeMax = 1 << 20;
+constexpr std::array<std::string_view, 9> kPathOptions = {
+    "data-dir", "replicas", "cert", "key", "ca", "peer-cert", "peer-key", "peer-ca", "access"};
 
 constexpr const char* kUsage =
     "rkvd - a replica of rkv, a replicated key-value store that speaks ONC RPC\n"
@@ -226,7 +229,7 @@ Status store_checked(po::parsed_options& parsed, po::variables_map& values) {
     if (value.starts_with('-') && is_number(parsed.description->find(name, false))) {
       return Status::invalid("--" + name + " " + printable(value) + ": not a number from 0");
     }
-    if (name != "data-dir" && name != "replicas") continue;
+    if (std::ranges::count(kPathOptions, name) == 0) continue;
     const std::vector<std::string>& tokens = given.original_tokens;
     const Result<std::string> path = path_meant(tokens.size() > 1 ? tokens[1] : value, value);
     if (!path.ok()) return Status::invalid("--" + name + " " + path.status().reason());
@@ -234,12 +237,6 @@ Status store_checked(po::parsed_options& parsed, po::variables_map& values) {
   }
   po::store(parsed, values);
   return {};
-}
-
-std::string in_lower_case(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return lower;
 }
 
 // Turns "RKVD_DATA_DIR" into "data-dir"; empty for variables of other programs.
@@ -448,6 +445,7 @@ Status complete(const po::variables_map& values, const Raw& raw, const RedisOpti
   options.rpcbind_check_interval = milliseconds(raw.rpcbind_check_ms);
   if (raw.rpcbind_check_ms == 0) return Status::invalid("--rpcbind-check-ms must be at least 1");
   status = check_limits(options);
+  if (status.ok()) status = take_security_options(values, options);
   return status.ok() ? take_redis_options(values, redis, options) : status;
 }
 
@@ -461,6 +459,7 @@ Result<OptionsOutcome> read_options(int argument_count, const char* const* argum
   po::options_description known;
   known.add(identity_options(options))
       .add(network_options(options, raw))
+      .add(security_options(options.security))
       .add(replication_options(options, raw))
       .add(redis_options(redis))
       .add(limit_options(options, raw))

@@ -12,6 +12,7 @@
 #include "datadir/data_options.h"
 #include "redis/options.h"
 #include "rkvd/role_failures.h"
+#include "rkvd/security_options.h"
 #include "rpc/server.h"
 #include "twopc/twopc_options.h"
 
@@ -35,6 +36,7 @@ struct Options : datadir::DataOptions {
   Duration rpcbind_check_interval;
   LogLevel log_level = LogLevel::kInfo;
   rpc::ServerLimits client_limits;
+  SecurityOptions security;
   twopc::Options twopc;                      // only its times; the replicas are not set
   Duration epoch_age;                        // of paxos and 2pc
   std::uint64_t state_bytes_per_second = 0;  // that are sent to a lagging replica; 0: no limit

@@ -40,7 +40,8 @@ GatewayNode::GatewayNode(const Environment& environment)
       requests_(
           environment.cluster, *gateway_, [] { return std::string_view(); }, environment.loop,
           environment.logger),
-      service_(requests_, environment.client_server, environment.metrics, environment.loop),
+      service_(requests_, environment.client_server, environment.metrics, environment.loop,
+               environment.security.access()),
       role_log_(environment.logger) {
   gateway_->add_metrics(environment.metrics);
 }

@@ -12,6 +12,7 @@
 #include "net/resolver.h"
 #include "rkvd/daemon_options.h"
 #include "rkvd/ports.h"
+#include "rkvd/security.h"
 #include "rpc/server.h"
 
 namespace rkv::daemon {
@@ -29,6 +30,7 @@ class Node {
     rpc::Server& client_server;
     rpc::Server& peer_server;
     Metrics& metrics;
+    const Security& security;
     Logger& logger;
     // Stops the daemon, so that the program starts a new one.
     std::function<void(const char* why)> restart;

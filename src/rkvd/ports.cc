@@ -25,7 +25,7 @@ Status no_use_for(const posix::InheritedSocket& socket) {
 }
 
 Status take_inherited(const std::vector<posix::InheritedSocket>& sockets,
-                      const PortServers& servers, Ports& ports) {
+                      const PortServers& servers, bool requires_tls, Ports& ports) {
   Status status;
   for (const posix::InheritedSocket& socket : sockets) {
     const bool is_client = socket.name == kClientSocketName;
@@ -34,6 +34,10 @@ Status take_inherited(const std::vector<posix::InheritedSocket>& sockets,
     if (!status.ok() || (!is_client && !is_peer)) {
       close(socket.descriptor);
       if (status.ok()) status = no_use_for(socket);
+      continue;
+    }
+    if (socket.is_datagram && requires_tls) {
+      close(socket.descriptor);
       continue;
     }
     const Result<net::Address> bound =
@@ -87,7 +91,8 @@ Result<Ports> open_ports(const Options& options, const ReplicaAddress& own,
                          const std::vector<posix::InheritedSocket>& inherited,
                          const PortServers& servers) {
   Ports ports;
-  const Status taken = take_inherited(inherited, servers, ports);
+  const Status taken =
+      take_inherited(inherited, servers, options.security.tls == net::TlsMode::kRequire, ports);
   if (!taken.ok()) return taken;
   if (ports.clients.empty()) {
     const Result<std::vector<net::ListenAddress>> addresses =

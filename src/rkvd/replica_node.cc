@@ -68,7 +68,8 @@ ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir
       requests_(
           environment.cluster, backend_, [this]() -> std::string_view { return peers_.problem(); },
           environment.loop, environment.logger),
-      client_service_(requests_, environment.client_server, environment.metrics, environment.loop),
+      client_service_(requests_, environment.client_server, environment.metrics, environment.loop,
+                      environment.security.access()),
       peer_service_(environment.cluster, meetings_, manager_, peers_, environment.peer_server,
                     environment.logger),
       state_transfer_(make_state_transfer()),
@@ -85,7 +86,7 @@ ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir
   }
   if (const std::string removal = data_->members.removal(data_->record.disk); !removal.empty())
     meetings_.removed(removal);
-  client_service_.serve_members(editor_);
+  client_service_.serve_members(editor_, environment.resolver, environment.security.join_proof());
   if (protocol_.paxos != nullptr) serve_coordination();
   service::StatusService& status = client_service_.status();
   status.show_peers(peers_);
@@ -131,6 +132,8 @@ peers::Meetings ReplicaNode::make_meetings() {
 peers::Peers ReplicaNode::make_peers() {
   peers::Peers::Options options;
   options.source = [this](const net::Address& to) { return addresses_->source_for(to); };
+  options.tls = environment_.security.to_peer_ports();
+  options.client_port_tls = environment_.security.to_client_ports();
   return {environment_.cluster,  meetings_,           environment_.loop,
           environment_.resolver, environment_.logger, options};
 }
@@ -217,6 +220,9 @@ std::uint64_t ReplicaNode::batches() const {
 // A replica that is alone has no port for others yet.
 Status ReplicaNode::check_own_address(const ReplicaAddress& own) const {
   if (addresses_ != nullptr) return {};
+  if (const Status secured = environment_.options.security.check_for_cluster(); !secured.ok()) {
+    return Status::invalid("restart this replica first: " + secured.reason());
+  }
   rpc::Server probe(environment_.loop, environment_.logger, "peer port", peer_limits());
   const Status status = listen_for_peers(environment_.options, own, probe).status();
   if (status.ok()) return status;

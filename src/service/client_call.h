@@ -17,7 +17,7 @@ namespace rkv::service {
 
 template <typename WireResult>
 api::Caller caller_of(const rpc::Reply<WireResult>& reply) {
-  return {reply.sender(), reply.transport(), {}};
+  return {reply.sender(), reply.transport(), reply.tls_peer()};
 }
 
 // Every result of kv.x is a union on `status` with a `failure` of the same shape. `position` is the

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/security_counters.h"
 #include "base/write_counters.h"
 #include "net/event_loop.h"
 
@@ -103,6 +104,16 @@ void add_client_metrics(const rpc::Server& server, const api::Requests& requests
     return why.empty() ? requests.backend().role().problem : std::string(why);
   });
   add_write_metrics(requests.writes(), metrics);
+}
+
+void add_access_metrics(const api::Requests& requests, Metrics& metrics) {
+  constexpr Metric::Shown kShown = Metric::Shown::kOverTcp;
+  metrics.add_counter(
+      "calls_denied", "calls that the access rules have refused",
+      [&requests] { return requests.calls_denied(); }, kShown);
+  metrics.add_gauge(
+      kAccessRulesCounter, "a hash of the access rules",
+      [&requests] { return requests.access()->hash(); }, kShown);
 }
 
 void add_coordination_metrics(const replica::Manager& manager, Metrics& metrics) {

@@ -12,5 +12,7 @@ void add_client_metrics(const rpc::Server& server, const api::Requests& requests
 
 // Adds the metrics of watches, leases and the history. Both must outlive the registry's use.
 void add_coordination_metrics(const replica::Manager& manager, Metrics& metrics);
+// Adds those of the access rules, which there must be.
+void add_access_metrics(const api::Requests& requests, Metrics& metrics);
 
 }  // namespace rkv::service

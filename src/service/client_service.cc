@@ -8,6 +8,7 @@
 #include "service/client_call.h"
 #include "service/client_metrics.h"
 #include "service/data_procedures.h"
+#include "service/needs.h"
 #include "wire/wire.h"
 
 extern "C" void kv_prog_1(svc_req* request, SVCXPRT* transport);
@@ -39,22 +40,33 @@ void set_replies(rpc::Server& server, std::uint32_t procedure, DatagramReply use
   server.set_datagram_reply(KV_PROG, KV_V1, procedure, use, rpc::untyped(routine), &result);
 }
 
+// These ask about the server or the caller. So a replica answers them although it does not serve.
+template <typename Args>
+constexpr bool kIsAlwaysServed =
+    std::is_same_v<Args, kv_replicas_args> || std::is_same_v<Args, kv_status_args> ||
+    std::is_same_v<Args, kv_whoami_args>;
+
 // Runs a procedure for a call that the door admits: one of data_procedures.h, or a function of
-// MemberService. It clears the result, because the dispatcher frees it in any case. It takes over
-// the duty to answer, and returns FALSE: the answer is sent later.
+// StatusService or MemberService. It clears the result, because the dispatcher frees it in any
+// case. It takes over the duty to answer, and returns FALSE: the answer is sent later.
 template <typename Args, typename WireResult, typename WireUnion, typename Procedure>
 bool_t serve(svc_req* request, const Args& args, WireResult* result,
              rpc::XdrRoutine<WireResult> routine, WireUnion WireResult::*arms,
              Procedure procedure) {
   *result = {};
   auto& service = rpc::context_of<ClientService>(request);
-  const Cluster& cluster = service.requests().cluster();
+  api::Requests& requests = service.requests();
+  const Cluster& cluster = requests.cluster();
   rpc::Reply reply(request, routine);
-  const Status admitted = service.requests().admit(caller_of(reply));
+  Status admitted;
+  if (requests.access() != nullptr) admitted = requests.authorize(caller_of(reply), needs_of(args));
+  if (admitted.ok() && !kIsAlwaysServed<Args>) admitted = requests.admit();
   if (!admitted.ok()) {
     send_failure(reply, arms, admitted, cluster.self);
   } else if constexpr (!std::is_member_function_pointer_v<Procedure>) {
-    procedure(service.requests(), args, std::move(reply));
+    procedure(requests, args, std::move(reply));
+  } else if constexpr (kIsAlwaysServed<Args>) {
+    (service.status().*procedure)(args, std::move(reply));
   } else if (service.members()) {
     (*service.members().*procedure)(args, std::move(reply));
   } else {
@@ -68,7 +80,7 @@ bool_t serve(svc_req* request, const Args& args, WireResult* result,
 }  // namespace
 
 ClientService::ClientService(api::Requests& requests, rpc::Server& server, Metrics& metrics,
-                             net::EventLoop& loop)
+                             net::EventLoop& loop, const api::AccessRules* access)
     : requests_(requests), status_(requests, metrics, loop) {
   add_client_metrics(server, requests, metrics);
   const ReplicaId self = requests.cluster().self;
@@ -106,7 +118,17 @@ ClientService::ClientService(api::Requests& requests, rpc::Server& server, Metri
               &kv_lease_read_result::kv_lease_read_result_u, self);
   set_replies(server, COMPACT, kWrite, xdr_kv_number_result, &kv_number_result::kv_number_result_u,
               self);
+  set_replies(server, WHOAMI, kRead, xdr_kv_whoami_result, &kv_whoami_result::kv_whoami_result_u,
+              self);
+  set_replies(server, HEALTH, kRead, xdr_kv_health_result, &kv_health_result::kv_health_result_u,
+              self);
   server.make_urgent(KV_PROG, KV_V1, LEASE_RENEW);
+  // Access rules allow no write over UDP, and a remembered reply would pass them by.
+  if (access != nullptr) {
+    requests.enforce(*access);
+    add_access_metrics(requests, metrics);
+    return;
+  }
   // The procedures that can write: plain rpcgen stubs give their writes no operation id.
   for (const std::uint32_t procedure : {PUT, DEL, TXN, LEASE_GRANT, LEASE_REVOKE}) {
     server.remember_duplicates(KV_PROG, KV_V1, procedure);
@@ -189,19 +211,24 @@ bool_t compact_1_svc(kv_compact_args* args, kv_number_result* result, svc_req* r
                compact);
 }
 
-// REPLICAS and STATUS are always served.
-bool_t replicas_1_svc(kv_replicas_args* /*args*/, kv_replicas_result* result, svc_req* request) {
-  *result = {};
-  rpc::context_of<ClientService>(request).status().replicas(
-      rpc::Reply(request, xdr_kv_replicas_result));
-  return FALSE;
+bool_t replicas_1_svc(kv_replicas_args* args, kv_replicas_result* result, svc_req* request) {
+  return serve(request, *args, result, xdr_kv_replicas_result,
+               &kv_replicas_result::kv_replicas_result_u, &StatusService::replicas);
 }
 
 bool_t status_1_svc(kv_status_args* args, kv_status_result* result, svc_req* request) {
-  *result = {};
-  rpc::context_of<ClientService>(request).status().status(
-      *args, rpc::Reply(request, xdr_kv_status_result));
-  return FALSE;
+  return serve(request, *args, result, xdr_kv_status_result, &kv_status_result::kv_status_result_u,
+               &StatusService::status);
+}
+
+bool_t whoami_1_svc(kv_whoami_args* args, kv_whoami_result* result, svc_req* request) {
+  return serve(request, *args, result, xdr_kv_whoami_result, &kv_whoami_result::kv_whoami_result_u,
+               whoami);
+}
+
+bool_t health_1_svc(kv_health_args* args, kv_health_result* result, svc_req* request) {
+  return serve(request, *args, result, xdr_kv_health_result, &kv_health_result::kv_health_result_u,
+               health);
 }
 
 int kv_prog_1_freeresult(SVCXPRT* /*transport*/, xdrproc_t routine, caddr_t result) {

@@ -24,14 +24,17 @@ class ClientService {
 
   // Adds KV_PROG to `server`, with its replies for an overloaded server and for long datagrams.
   // Makes the server remember the writes that come over UDP. Adds the first metrics. Everything
-  // passed by reference must outlive the service, here and below.
+  // passed by reference must outlive the service, here and below; so must `access`, if there are
+  // rules.
   ClientService(api::Requests& requests, rpc::Server& server, Metrics& metrics,
-                net::EventLoop& loop);
+                net::EventLoop& loop, const api::AccessRules* access = nullptr);
   ClientService(const ClientService&) = delete;
   ClientService& operator=(const ClientService&) = delete;
 
   // Without this, the procedures about members are refused.
-  void serve_members(members::Editor& editor) { members_.emplace(requests_, editor); }
+  void serve_members(members::Editor& editor, net::Resolver& resolver, JoinProof proof) {
+    members_.emplace(requests_, editor, resolver, proof);
+  }
 
   api::Requests& requests() { return requests_; }
   StatusService& status() { return status_; }

@@ -35,5 +35,10 @@ void read_leases(api::Requests& requests, const kv_lease_read_args& args,
                  rpc::Reply<kv_lease_read_result> reply);
 void compact(api::Requests& requests, const kv_compact_args& args,
              rpc::Reply<kv_number_result> reply);
+// client_checks.cc
+void whoami(api::Requests& requests, const kv_whoami_args& args,
+            rpc::Reply<kv_whoami_result> reply);
+void health(api::Requests& requests, const kv_health_args& args,
+            rpc::Reply<kv_health_result> reply);
 
 }  // namespace rkv::service

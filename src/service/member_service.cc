@@ -1,9 +1,13 @@
 #include "service/member_service.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <cstring>
 #include <utility>
 #include <vector>
 
+#include "base/bytes.h"
 #include "base/features.h"
 #include "service/client_call.h"
 #include "wire/wire.h"
@@ -127,10 +131,66 @@ void MemberService::join(const kv_join_args& args, rpc::Reply<kv_join_result> re
                                                   "): upgrade it first");
     return send_failure(reply, &kv_join_result::kv_join_result_u, too_old, cluster_.self);
   }
-  DiskId disk;
-  std::memcpy(disk.bytes.data(), args.disk, disk.bytes.size());
-  editor_.join({args.id}, disk,
-               [this, names_features, reply = std::move(reply)](
+  const bool is_admin = requests_.access() != nullptr && requests_.is_admin(caller_of(reply));
+  auto joining =
+      std::make_unique<Joining>(Joining{{{args.id}, {}}, {}, names_features, std::move(reply)});
+  std::memcpy(joining->disk.bytes.data(), args.disk, joining->disk.bytes.size());
+  if (proof_ == JoinProof::kNone || is_admin) return let_join(*joining);
+  prove_host(std::move(joining));
+}
+
+void MemberService::prove_host(JoiningPtr joining) {
+  Result<ReplicaAddress> member = editor_.member_to_join(joining->member.id, joining->disk);
+  if (!member.ok()) {
+    return send_failure(joining->reply, &kv_join_result::kv_join_result_u, member.status(),
+                        cluster_.self);
+  }
+  joining->member = std::move(member).value();
+  const std::string host = joining->member.host;
+  const api::Caller caller = caller_of(joining->reply);
+  if (caller.is_replica()) {
+    if (caller.tls->is_named(host)) return let_join(*joining);
+    return refuse_join(*joining, "its certificate has the wrong name: it names " +
+                                     net::list_of_names(caller.tls->names));
+  }
+  if (proof_ == JoinProof::kCertificate) {
+    return refuse_join(*joining, "it has shown no peer certificate (--peer-cert, with --tls)");
+  }
+  looked_up_[++look_ups_] = std::move(joining);
+  resolver_.resolve(host, 0,
+                    [this, alive = std::weak_ptr<bool>(alive_),
+                     number = look_ups_](const Result<std::vector<net::Address>>& addresses) {
+                      if (!alive.expired()) prove_address(number, addresses);
+                    });
+}
+
+// Every program of a host can call from each of its loopback addresses.
+void MemberService::prove_address(std::uint64_t number,
+                                  const Result<std::vector<net::Address>>& addresses) {
+  const JoiningPtr joining = std::move(looked_up_.extract(number).mapped());
+  const net::Address from = joining->reply.sender();
+  if (!addresses.ok()) return refuse_join(*joining, addresses.status().reason());
+  const auto is_caller = [&from](const net::Address& each) {
+    return each.host() == from.host() || (net::is_loopback(each) && net::is_loopback(from));
+  };
+  const bool is_proved = joining->reply.transport() == net::Transport::kTcp &&
+                         from.raw_size() > 0 && std::ranges::any_of(addresses.value(), is_caller);
+  if (is_proved) return let_join(*joining);
+  refuse_join(*joining, "it does not call from an address of that host over TCP");
+}
+
+void MemberService::refuse_join(Joining& joining, const std::string& why) {
+  const Status refusal(StatusCode::kDenied,
+                       fmt::format("JOIN as {} is for the host {} only, and not for {}: {}",
+                                   name_of(joining.member.id), printable(joining.member.host),
+                                   api::describe_caller(caller_of(joining.reply)), why));
+  send_failure(joining.reply, &kv_join_result::kv_join_result_u, requests_.denied(refusal),
+               cluster_.self);
+}
+
+void MemberService::let_join(Joining& joining) {
+  editor_.join(joining.member.id, joining.disk,
+               [this, names_features = joining.names_features, reply = std::move(joining.reply)](
                    const Status& status, ReplicaId id, const members::EndedTransactions&) mutable {
                  if (!status.ok()) {
                    return send_failure(reply, &kv_join_result::kv_join_result_u, status,

@@ -25,7 +25,8 @@ u_quad_t milliseconds_until(TimePoint then, TimePoint now) {
 
 StatusService::StatusService(const api::Requests& requests, const Metrics& metrics,
                              net::EventLoop& loop)
-    : cluster_(requests.cluster()),
+    : requests_(requests),
+      cluster_(requests.cluster()),
       backend_(requests.backend()),
       metrics_(metrics),
       loop_(loop),
@@ -41,7 +42,8 @@ void StatusService::show_twopc(const twopc::TwoPc& twopc, const env::LogDevice& 
   log_ = &log;
 }
 
-void StatusService::replicas(rpc::Reply<kv_replicas_result> reply) {
+void StatusService::replicas(const kv_replicas_args& /*args*/,
+                             rpc::Reply<kv_replicas_result> reply) {
   std::vector<kv_replica> replicas;
   const std::vector<ReplicaAddress> addresses = cluster_.for_clients();
   replicas.reserve(addresses.size());
@@ -99,12 +101,12 @@ kv_paxos_status StatusService::paxos_status() const {
 }
 
 // The result refers to `view` and `parts`.
-kv_twopc_status StatusService::twopc_status(const twopc::View& view,
+kv_twopc_status StatusService::twopc_status(const twopc::View& view, bool shows_keys,
                                             std::vector<kv_txn_in_doubt>* parts) const {
   RKV_CHECK(view.in_doubt.size() <= KV_IN_DOUBT_MAX, "the transactions in doubt fit STATUS");
   for (const twopc::View::InDoubt& each : view.in_doubt) {
     parts->push_back({{each.id.coordinator.value, each.id.incarnation, each.id.number},
-                      {static_cast<u_int>(each.key.size()), const_cast<char*>(each.key.data())},
+                      shows_keys ? wire::key_to_wire(each.key) : kv_key{},
                       milliseconds_until(loop_.now(), each.since)});
   }
   kv_twopc_status twopc{};
@@ -164,7 +166,9 @@ void StatusService::send_status(rpc::Reply<kv_status_result> reply,
   ok.protocol.replication = static_cast<kv_replication>(cluster_.replication);
   auto& arms = ok.protocol.kv_protocol_status_u;
   if (paxos_ != nullptr) arms.paxos = paxos_status();
-  if (twopc_ != nullptr) arms.twopc = twopc_status(view, &in_doubt);
+  if (twopc_ != nullptr) {
+    arms.twopc = twopc_status(view, requests_.is_admin(caller_of(reply)), &in_doubt);
+  }
   ok.trouble = wire::string_to_wire(problem);
   const api::Progress progress = backend_.progress();
   ok.applied = progress.applied;

@@ -30,16 +30,18 @@ class StatusService {
   void show_paxos(const paxos::Paxos& paxos, const env::LogDevice& log);
   void show_twopc(const twopc::TwoPc& twopc, const env::LogDevice& log);
 
-  void replicas(rpc::Reply<kv_replicas_result> reply);
+  void replicas(const kv_replicas_args& args, rpc::Reply<kv_replicas_result> reply);
   void status(const kv_status_args& args, rpc::Reply<kv_status_result> reply);
 
  private:
   std::vector<kv_counter> counters(net::Transport transport) const;
   std::vector<env::PeerState> peer_states() const;
   kv_paxos_status paxos_status() const;
-  kv_twopc_status twopc_status(const twopc::View& view, std::vector<kv_txn_in_doubt>* parts) const;
+  kv_twopc_status twopc_status(const twopc::View& view, bool shows_keys,
+                               std::vector<kv_txn_in_doubt>* parts) const;
   void send_status(rpc::Reply<kv_status_result> reply, const kv::StateHash* hash) const;
 
+  const api::Requests& requests_;
   const Cluster& cluster_;
   api::Backend& backend_;
   const Metrics& metrics_;

@@ -28,6 +28,7 @@ std::optional<kv::Applied::Outcome> outcome_from(std::uint32_t number) {
     case kv::Applied::Outcome::kNotFound:
     case kv::Applied::Outcome::kInvalid:
     case kv::Applied::Outcome::kOverLimit:
+    case kv::Applied::Outcome::kDenied:
       return static_cast<kv::Applied::Outcome>(number);
     case kv::Applied::Outcome::kExpired:  // these are never kept
     case kv::Applied::Outcome::kFull:

@@ -11,6 +11,7 @@
 #include "client/health.h"
 #include "client/status_query.h"
 #include "kv/transaction.h"
+#include "rkv/admin/security_notes.h"
 #include "rkv/admin/status_report.h"
 #include "rkv/admin/write_verdict.h"
 #include "rkv/io/output.h"
@@ -66,11 +67,11 @@ std::string replicas_table(const std::vector<ReplicaAddress>& replicas, OutputFo
   return render_table(table, format);
 }
 
-std::vector<StatusRow> ask_all(const std::vector<ReplicaAddress>& replicas,
-                               const Options& options) {
+std::vector<StatusRow> ask_all(const std::vector<ReplicaAddress>& replicas, const Options& options,
+                               const client::Route& route) {
   const std::vector<client::Server> servers = client::servers_of(replicas);
   std::vector<Result<client::ReplicaStatus>> answers =
-      client::ask_status(servers, options.state_hash, options.timeout, options.transport);
+      client::ask_status(servers, options.state_hash, options.timeout, route);
   std::vector<StatusRow> rows;
   for (std::size_t i = 0; i < replicas.size(); ++i) {
     StatusRow row{replicas[i], servers[i].name(), std::move(answers[i])};
@@ -90,7 +91,7 @@ std::vector<StatusRow> ask_all(const std::vector<ReplicaAddress>& replicas,
 // of a container. So the servers that were named stand in for the replicas that did not answer.
 // Returns whether one does.
 bool ask_named(std::vector<client::Server> named, const Options& options,
-               std::vector<StatusRow>& rows) {
+               const client::Route& route, std::vector<StatusRow>& rows) {
   const auto has_answer = [](const StatusRow& row) { return row.status.ok(); };
   if (std::ranges::all_of(rows, has_answer)) return false;
   std::erase_if(named, [&rows](const client::Server& server) {
@@ -100,7 +101,7 @@ bool ask_named(std::vector<client::Server> named, const Options& options,
   const Duration timeout =
       options.state_hash ? options.timeout : std::min(options.timeout, kTrialTime);
   std::vector<Result<client::ReplicaStatus>> answers =
-      client::ask_status(named, options.state_hash, timeout, options.transport);
+      client::ask_status(named, options.state_hash, timeout, route);
   bool stands_in = false;
   for (std::size_t i = 0; i < named.size(); ++i) {
     if (!answers[i].ok()) continue;
@@ -130,6 +131,20 @@ std::vector<StatusRow> without_hidden(const std::vector<StatusRow>& rows) {
   return rest;
 }
 
+// Why a table would say nothing: a gateway to Redis refuses --state-hash, or no replica lets this
+// client in.
+Status refusal_in(const std::vector<StatusRow>& rows, const Options& options) {
+  Status denied;
+  bool has_answer = false;
+  for (const StatusRow& row : rows) {
+    const Status status = row.status.status();
+    if (options.state_hash && status.code() == StatusCode::kInvalid) return status;
+    if (denied.ok() && status.code() == StatusCode::kDenied) denied = status;
+    has_answer |= status.ok();
+  }
+  return has_answer ? Status() : denied;
+}
+
 Status try_to_read(const Options& options, Session& session) {
   const Result<client::Client*> client = session.client();
   if (!client.ok()) return client.status();
@@ -143,7 +158,8 @@ Status try_to_write(Options options, Session& session) {
   return client::try_to_write(*client.value(), options.timeout, [&] {
     const Result<std::vector<ReplicaAddress>> replicas = all_replicas(options, session);
     if (!replicas.ok()) return replicas.status();
-    const std::string why = why_no_room(ask_all(replicas.value(), options));
+    const std::string why =
+        why_no_room(ask_all(replicas.value(), options, session.cluster().value()->route));
     return why.empty() ? Status() : Status::unavailable(why);
   });
 }
@@ -163,16 +179,12 @@ ExitStatus run_replicas(const Options& options, Session& session) {
 ExitStatus run_status(const Options& options, Session& session) {
   const Result<std::vector<ReplicaAddress>> replicas = all_replicas(options, session);
   if (!replicas.ok()) return report("status", replicas.status());
-  std::vector<StatusRow> rows = ask_all(replicas.value(), options);
-  const bool has_other_addresses = ask_named(session.cluster().value()->servers, options, rows);
+  const Cluster& cluster = *session.cluster().value();
+  std::vector<StatusRow> rows = ask_all(replicas.value(), options, cluster.route);
+  const bool has_other_addresses = ask_named(cluster.servers, options, cluster.route, rows);
   const std::vector<StatusRow> judged = has_other_addresses ? without_hidden(rows) : rows;
-  // A gateway to Redis refuses --state-hash.
-  const auto is_refused = [](const StatusRow& row) {
-    return !row.status.ok() && row.status.status().code() == StatusCode::kInvalid;
-  };
-  const auto refused = std::ranges::find_if(rows, is_refused);
-  if (options.state_hash && refused != rows.end())
-    return report("status", refused->status.status());
+  if (const Status refusal = refusal_in(rows, options); !refusal.ok())
+    return report("status", refusal);
   const Status read = try_to_read(options, session);
   if (options.format == OutputFormat::kJson) {
     write_output(to_text(status_json(rows, options.state_hash)));
@@ -184,6 +196,8 @@ ExitStatus run_status(const Options& options, Session& session) {
     write_error("status: " + state_in_words(judged, read));
     write_output(status_table(rows, options.format, options.state_hash));
   }
+  if (options.format != OutputFormat::kJson)
+    write_output(describe_security(rows, cluster.route.tls.get()));
   if (options.all && options.format != OutputFormat::kJson) write_output(describe_features(rows));
   const auto failed = std::count_if(rows.begin(), rows.end(),
                                     [](const StatusRow& row) { return !row.status.ok(); });
@@ -203,11 +217,13 @@ ExitStatus run_health(const Options& options, Session& session) {
     return report("health", named.status());
   }
   const Status read = try_to_read(options, session);
+  if (read.code() == StatusCode::kDenied) return report("health", read);
   if (!read.ok()) {
     write_error("health: " + read.reason());
     return kExitUnavailable;
   }
   const Status written = options.write ? try_to_write(options, session) : Status();
+  if (written.code() == StatusCode::kDenied) return report("health", written);
   if (!written.ok()) {
     write_error("health: reads work, writes do not: " + written.reason());
     return kExitUnavailable;

@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/election_times.h"
 #include "base/json.h"
+#include "base/security_counters.h"
 #include "client/client.h"
 #include "client/status_query.h"
 #include "net/event_loop.h"
@@ -88,11 +89,11 @@ ExitStatus run_member_list(const Options& options, Session& session) {
 // the server that was named.
 class ClusterWatch final : public ChangeWatch {
  public:
-  ClusterWatch(std::vector<client::Server> named, const Options& options)
-      : named_(std::move(named)), servers_(named_), options_(options) {}
+  ClusterWatch(const Cluster& cluster, const Options& options)
+      : named_(cluster.servers), route_(cluster.route), servers_(named_), options_(options) {}
 
   Result<client::Members> ask() override {
-    Result<client::Members> members = client::ask_members(servers_, kAskTime, options_.transport);
+    Result<client::Members> members = client::ask_members(servers_, kAskTime, route_);
     if (!members.ok()) return members;
     servers_ = named_;
     for (client::Server& server : client::servers_of(members.value().list.addresses())) {
@@ -114,9 +115,11 @@ class ClusterWatch final : public ChangeWatch {
 
   void set_deadline(TimePoint deadline) { deadline_ = deadline; }
   const std::vector<client::Server>& servers() const { return servers_; }
+  const client::Route& route() const { return route_; }
 
  private:
   const std::vector<client::Server> named_;
+  const client::Route route_;
   std::vector<client::Server> servers_;
   const Options& options_;
   TimePoint deadline_ = kNever;
@@ -133,26 +136,51 @@ std::string server_to_join(const client::Members& members, ReplicaId leaves) {
   return found;
 }
 
-// The options of rkvd that a new replica must share with the members, each with a blank before it.
-// Empty for the defaults, and if no member tells them: rkvd then names what it lacks.
-std::string shared_options(const std::vector<client::Server>& servers) {
-  for (const Result<client::ReplicaStatus>& status : client::ask_status(servers, false, kAskTime)) {
-    if (!status.ok()) continue;
-    if (const auto& twopc = status.value().twopc; twopc && twopc->coordinator != ReplicaId{}) {
-      return fmt::format(" --coordinator {}", twopc->coordinator.value);
-    }
-    const auto election_ms = counter_of(status.value(), kElectionCounter);
-    if (!election_ms || *election_ms == kDefaultElectionMs) continue;
-    std::string text = fmt::format(" --election-ms {}", *election_ms);
-    if (const auto most = *election_ms / kHeartbeatsPerElection; most < kDefaultHeartbeatMs) {
-      text += fmt::format(" --heartbeat-ms {}", most);
-    }
-    if (*election_ms > kDefaultRequestTimeoutMs) {
-      text += fmt::format(" --request-timeout-ms {}", *election_ms);
-    }
-    return text;
+// The options of rkvd that a new replica must share with this member, each with a blank before it.
+// Empty for the defaults.
+std::string timing_options(const client::ReplicaStatus& status) {
+  if (status.twopc && status.twopc->coordinator != ReplicaId{}) {
+    return fmt::format(" --coordinator {}", status.twopc->coordinator.value);
   }
-  return {};
+  const auto election_ms = counter_of(status, kElectionCounter);
+  if (!election_ms || *election_ms == kDefaultElectionMs) return {};
+  std::string text = fmt::format(" --election-ms {}", *election_ms);
+  if (const auto most = *election_ms / kHeartbeatsPerElection; most < kDefaultHeartbeatMs) {
+    text += fmt::format(" --heartbeat-ms {}", most);
+  }
+  if (*election_ms > kDefaultRequestTimeoutMs) {
+    text += fmt::format(" --request-timeout-ms {}", *election_ms);
+  }
+  return text;
+}
+
+// The same for TLS and access rules. A member has these counters only with those options.
+std::string protection_options(const client::ReplicaStatus& status) {
+  const bool has_tls = counter_of(status, kPlainCounter).has_value();
+  const bool has_rules = counter_of(status, kAccessRulesCounter).has_value();
+  std::string text = has_tls ? " \\\n    --tls MODE --cert FILE --key FILE --ca FILE" : "";
+  if (counter_of(status, kPeerPlainCounter)) {
+    text += " \\\n    --peer-tls MODE --peer-cert FILE --peer-key FILE --peer-ca FILE";
+  } else if (has_tls || has_rules) {
+    text += " --peer-tls off";
+  }
+  return has_rules ? text + " --access FILE" : text;
+}
+
+struct SharedOptions {
+  std::string text;  // empty if no member tells them: rkvd then names what it lacks
+  bool has_certificates = false;
+};
+
+SharedOptions shared_options(const ClusterWatch& watch) {
+  SharedOptions shared;
+  for (const auto& status : client::ask_status(watch.servers(), false, kAskTime, watch.route())) {
+    if (!status.ok()) continue;
+    shared.has_certificates |= counter_of(status.value(), kCertificateCounter).has_value();
+    if (shared.text.empty())
+      shared.text = timing_options(status.value()) + protection_options(status.value());
+  }
+  return shared;
 }
 
 Json in_doubt_json(const client::ChangedMembers& changed) {
@@ -182,9 +210,10 @@ std::string in_doubt_text(const client::ChangedMembers& changed) {
   return text.empty() ? text : "writes that were in doubt, by their first key:\n" + text;
 }
 
-// `before`: the members before the change. `shared`: what shared_options() has returned.
+// `before`: the members before the change.
 void print_accepted(const MemberChange& change, const client::ChangedMembers& changed,
-                    const client::Members& before, const std::string& shared, OutputFormat format) {
+                    const client::Members& before, const SharedOptions& shared,
+                    OutputFormat format) {
   const Member* const known = before.list.find(changed.id);
   std::string join;
   if (change.kind == MemberChange::Kind::kAdd && (known == nullptr || !known->has_joined())) {
@@ -202,7 +231,14 @@ void print_accepted(const MemberChange& change, const client::ChangedMembers& ch
     write_done(in_doubt_text(changed));
     if (!join.empty()) {
       write_done(fmt::format("start it on {}:\n  rkvd --join {} --id {} --data-dir DIR{}\n",
-                             change.address.host, shell_word(join), changed.id.value, shared));
+                             change.address.host, shell_word(join), changed.id.value, shared.text));
+    }
+    if (shared.has_certificates && (!join.empty() || change.kind == MemberChange::Kind::kMove)) {
+      const std::string host = shell_word(change.address.host);
+      write_done(
+          fmt::format("it needs certificates that name {0}; in a cluster of kv_r.sh:\n"
+                      "  kv_r.sh certificate --replica {0}\n",
+                      host));
     }
   }
   flush_output();
@@ -222,7 +258,7 @@ ExitStatus run_change(const std::string& name, const MemberChange& change, const
                       Session& session) {
   const Result<const Cluster*> cluster = session.cluster();
   if (!cluster.ok()) return report_not_tried(name, cluster.status());
-  ClusterWatch watch(cluster.value()->servers, options);
+  ClusterWatch watch(*cluster.value(), options);
   watch.set_deadline(deadline_of(change, options));
   Result<client::Members> before = watch.ask();
   // A single replica restarts after its first change.
@@ -230,14 +266,16 @@ ExitStatus run_change(const std::string& name, const MemberChange& change, const
   if (!before.ok()) return report_not_tried(name, before.status());
 
   // Before the change, after which a single replica restarts.
-  const bool proposes_start =
-      change.kind == MemberChange::Kind::kAdd && options.format != OutputFormat::kJson;
-  const std::string shared = proposes_start ? shared_options(watch.servers()) : "";
+  const bool names_host =
+      change.kind == MemberChange::Kind::kAdd || change.kind == MemberChange::Kind::kMove;
+  const bool advises = names_host && options.format != OutputFormat::kJson;
+  const SharedOptions shared = advises ? shared_options(watch) : SharedOptions();
 
   // Unlike that of the session, this client goes on while an earlier change is not finished.
   client::ClientOptions client_options;
   client_options.timeout = options.timeout;
   client_options.transport = options.transport;
+  client_options.tls = watch.route().tls;
   client_options.discover = false;
   client::Client client(watch.servers(), client_options);
   const Result<client::ChangedMembers> changed = client.change_members(change);

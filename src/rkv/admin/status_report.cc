@@ -229,9 +229,9 @@ std::string describe_in_doubt(const std::vector<StatusRow>& rows) {
   for (const auto& [id, seen] : all) {
     const client::InDoubt& it = *seen.longest;
     text += fmt::format(
-        "key {} is in doubt at {}, for {}: replica {} coordinates it (transaction {}.{}.{})\n",
-        printable(it.key), seen.by, short_duration(it.since), it.coordinator.value,
-        it.coordinator.value, it.incarnation, it.number);
+        "{} is in doubt at {}, for {}: replica {} coordinates it (transaction {}.{}.{})\n",
+        it.key.empty() ? "a key" : "key " + printable(it.key), seen.by, short_duration(it.since),
+        it.coordinator.value, it.coordinator.value, it.incarnation, it.number);
   }
   return text + rest;
 }

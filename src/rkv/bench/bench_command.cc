@@ -278,15 +278,15 @@ Result<bool> look_at_cluster(client::Client& client, const std::string& prefix,
 }
 
 BenchLoad::Settings load_settings(const Options& options, const BenchRun& run,
-                                  const std::vector<client::Server>& servers,
-                                  client::HistoryRecorder* recorder) {
+                                  const Cluster& cluster, client::HistoryRecorder* recorder) {
   BenchLoad::Settings settings;
-  settings.servers = servers;
+  settings.servers = cluster.servers;
   settings.connections = run.options.connections;
   settings.key_prefix = run.key_prefix;
   settings.value_size = run.options.value_size;
   settings.client.timeout = options.timeout;
   settings.client.transport = options.transport;
+  settings.client.tls = cluster.route.tls;
   settings.client.discover = false;  // only the servers that were named are measured
   settings.client.operations_max = BenchOptions::kInFlightMax + 1;
   settings.client.bytes_max = kBytesMax + BenchOptions::kInFlightMax * kKeySizeMax;
@@ -375,8 +375,7 @@ ExitStatus run_bench(const Options& options, Session& session) {
     flush_output();
   }
   const ExitStatus exit_status = run_in_cluster(
-      options, run.value(),
-      load_settings(options, run.value(), cluster.value()->servers, recorder.value()),
+      options, run.value(), load_settings(options, run.value(), *cluster.value(), recorder.value()),
       has_ranges.value());
   if (StopSignals::count() > 0) {
     flush_output();

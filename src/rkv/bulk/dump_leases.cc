@@ -7,13 +7,15 @@ namespace rkv::cli {
 
 Result<bool> DumpedLeases::are_in(const client::Range& range) {
   const client::LeasesOutcome all = client_.read_leases({.all = true}, options_);
-  if (!all.status.ok()) return all.status;
+  // Only an admin may list the leases. Others find them at their keys.
+  const bool is_denied = all.status.code() == StatusCode::kDenied;
+  if (!all.status.ok() && !is_denied) return all.status;
   bool has_keys = false;
   for (const kv::LeaseState& each : all.page.leases) {
     ttls_ms_[each.id] = static_cast<std::uint64_t>(each.ttl.ms());
     has_keys |= each.keys > 0;
   }
-  if (!has_keys || range == client::Range()) return has_keys;
+  if (!is_denied && (!has_keys || range == client::Range())) return has_keys;
   client::ListingOptions options;
   options.keys_only = true;
   options.call = options_;

@@ -26,6 +26,7 @@ Result<client::Client*> Session::client() {
     client::ClientOptions client_options;
     client_options.timeout = options_.timeout;
     client_options.transport = options_.transport;
+    client_options.tls = found.value()->route.tls;
     client_options.retry_until_deadline = false;  // a person waits
     client_options.discover = false;
     client_options.recorder = recorder.value();
@@ -45,7 +46,7 @@ Result<std::unique_ptr<client::Client>> Session::lasting_client() {
   if (!list.ok()) return list.status();
   return std::make_unique<client::Client>(
       client::with_replicas(first.value()->servers(), list.value().replicas),
-      client::ClientOptions{.timeout = options_.timeout});
+      client::ClientOptions{.timeout = options_.timeout, .tls = cluster().value()->route.tls});
 }
 
 Result<client::HistoryRecorder*> Session::recorder() {

@@ -54,6 +54,13 @@ Status take_transport(const GivenOption& given, Options* options) {
   return Status();
 }
 
+// An unset variable of a script must not switch TLS off.
+Status take_tls_file(const GivenOption& given, net::TlsFile* file) {
+  if (given.value.empty()) return must_be(given, "a file");
+  *file = {given.value, given.shown};
+  return Status();
+}
+
 Status take_format(const GivenOption& given, Options* options) {
   if (given.value == "simple") {
     options->format = OutputFormat::kSimple;
@@ -169,6 +176,12 @@ Status take_option(const GivenOption& given, Options* options) {
     case OptionId::kHistory:
       options->history_file = given.value;
       return Status();
+    case OptionId::kCa:
+      return take_tls_file(given, &options->tls.ca);
+    case OptionId::kCert:
+      return take_tls_file(given, &options->tls.cert);
+    case OptionId::kKey:
+      return take_tls_file(given, &options->tls.key);
     case OptionId::kHelp:
       options->help = true;
       return Status();
@@ -387,6 +400,9 @@ Result<Cluster> find_cluster(const Options& options) {
     cluster.servers = std::move(servers).value();
   }
   if (cluster.servers.empty()) cluster.servers.push_back({"127.0.0.1", kDefaultClientPort});
+  const auto tls = client::load_tls(options.tls, options.transport);
+  if (!tls.ok()) return tls.status();
+  cluster.route = {options.transport, tls.value()};
   return cluster;
 }
 

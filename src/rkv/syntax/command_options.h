@@ -10,6 +10,7 @@
 #include "base/replicas_config.h"
 #include "base/status.h"
 #include "base/time.h"
+#include "client/channels.h"
 #include "client/client_options.h"
 #include "client/server.h"
 #include "kv/lease.h"
@@ -36,8 +37,9 @@ struct Options {
   client::Consistency consistency = client::Consistency::kLinearizable;
   Duration max_staleness;
   std::optional<std::string> history_file;  // every call is recorded there
-  bool help = false;                        // --help
-  bool version = false;                     // --version
+  net::TlsFiles tls = {{"", "--ca"}, {"", "--cert"}, {"", "--key"}};
+  bool help = false;     // --help
+  bool version = false;  // --version
   // The last argument is a literal value or file name: "-" and "@" have no special meaning. Set by
   // the shell for quoted arguments.
   bool literal_value = false;
@@ -112,10 +114,11 @@ struct Cluster {
   std::vector<client::Server> servers;   // the servers to ask, in this order; at least one
   std::vector<ReplicaAddress> replicas;  // all replicas of the cluster, if a file lists them; else
                                          // empty
+  client::Route route;
 };
 
-// Uses servers_text and replicas_file, and reads that file; 127.0.0.1 if neither is set. kInvalid
-// with a reason for the user.
+// Uses servers_text and replicas_file, and reads that file; 127.0.0.1 if neither is set. Reads the
+// files of TLS too. kInvalid with a reason for the user.
 Result<Cluster> find_cluster(const Options& options);
 
 }  // namespace rkv::cli

@@ -170,12 +170,20 @@ rkv -f replicas.conf -w json status --state-hash
 )"},
     CommandSpec{CommandId::kHealth, Place::kEverywhere, "health", "", "", 0, 0, false,
                 "tell scripts whether the cluster serves",
-                R"(Reads a key. With --write it also tries a write that changes no key, and is
-refused whenever a put is. Prints ok, or says on standard error what fails; the
-exit status is 0 or 3. Each call has 3 s, or --timeout if that is less.
+                R"(Tries a read. With --write it also tries a write that changes no key, and fails
+whenever a put would. It needs no right on a key. Prints ok, or says on standard
+error what fails; the exit status is 0 or 3, or 5 if TLS or the access rules
+refuse the call. Each call has 3 s, or --timeout if that is less.
 )",
                 R"(rkv -f replicas.conf health || logger 'rkv does not serve'
 rkv -f replicas.conf health --write
+)"},
+    CommandSpec{CommandId::kWhoami, Place::kEverywhere, "whoami", "", "", 0, 0, false,
+                "show what this client may do",
+                R"(Prints the address and the names by which the first server that answers knows
+this client, and the rights that its access rules grant. It needs no right.
+)",
+                R"(rkv --ca ca.pem --cert billing.pem --key billing.key whoami
 )"},
     CommandSpec{CommandId::kReplicas, Place::kEverywhere, "replicas", "", "", 0, 0, false,
                 "list the replicas of the cluster",

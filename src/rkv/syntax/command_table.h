@@ -23,6 +23,7 @@ enum class CommandId {
   kDump,
   kStatus,
   kHealth,
+  kWhoami,
   kReplicas,
   kMember,
   kShell,

@@ -57,12 +57,31 @@ bool is_common(const OptionSpec& option) {
   return option.commands.empty() || !option.variable.empty();
 }
 
+// The common options of TLS, or the others.
+std::string list_of_common(bool of_tls) {
+  std::vector<const OptionSpec*> options = common_options();
+  std::erase_if(options, [of_tls](const OptionSpec* option) {
+    return option->variable.starts_with("RKV_TLS_") != of_tls;
+  });
+  return list_of(options);
+}
+
+std::string tls_help() {
+  return "With --ca, rkv calls over TLS only. The server's certificate must name the host\n"
+         "by which rkv calls it. The files are PEM. The variables RKV_TLS_CA, RKV_TLS_CERT\n"
+         "and RKV_TLS_KEY name them too.\n\n" +
+         list_of_common(true) +
+         "\nThe exit status is 5 if TLS fails, or if the access rules refuse a call.\n"
+         "'rkv whoami' shows the rights of this client. docs/security.txt has the rest.\n";
+}
+
 std::string options_help(bool in_shell) {
   return fmt::format(
       "Options may stand before or after the command; -- ends them. An option that is\n"
-      "not given is taken from its variable: --max-staleness from RKV_MAX_STALENESS.\n\n{}\n{}{}",
-      list_of(common_options()), kExitStatuses,
-      in_shell ? "A line of the shell cannot have those for servers, transport and history.\n"
+      "not given is taken from its variable: --max-staleness from RKV_MAX_STALENESS.\n{}"
+      "  --ca, --cert, --key  for TLS: see 'help tls'\n\n{}{}",
+      list_of_common(false), kExitStatuses,
+      in_shell ? "A line of the shell cannot have those for servers, transport, TLS and history.\n"
                : "");
 }
 
@@ -73,6 +92,7 @@ std::string general_help(bool in_shell) {
       in_shell ? "" : "Usage: rkv [-s HOST[:PORT],... | -f FILE] [options] COMMAND [arguments]\n";
   for (const CommandSpec& command : command_table()) {
     if (find_command(command.name, in_shell) == nullptr) continue;
+    if (!in_shell && command.id == CommandId::kHelp) continue;  // the last line has it
     std::string usage = usage_of(command);
     // One line for each command: its own help has all arguments.
     if (usage.size() + 2 > kCommandWidth) usage = fmt::format("{} ...", command.name);
@@ -88,6 +108,7 @@ std::string general_help(bool in_shell) {
 
 std::string topic_help(std::string_view topic, bool in_shell) {
   if (topic == "options") return options_help(in_shell);
+  if (topic == "tls") return tls_help();
   const CommandSpec* command = find_command(topic, in_shell);
   if (command == nullptr) command = find_command(topic, !in_shell);
   if (command == nullptr) return {};

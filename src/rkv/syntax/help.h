@@ -12,7 +12,7 @@ namespace rkv::cli {
 // The text of `help`, on the command line or in the shell: one line for every command.
 std::string general_help(bool in_shell);
 
-// The text of `help TOPIC`, where TOPIC is a command or "options": the options that several
+// The text of `help TOPIC`, where TOPIC is a command, "tls" or "options": the options that several
 // commands have. Empty if there is no such topic.
 std::string topic_help(std::string_view topic, bool in_shell);
 

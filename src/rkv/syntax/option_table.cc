@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "client/channels.h"
 #include "rkv/syntax/command_table.h"
 
 namespace rkv::cli {
@@ -86,6 +87,11 @@ const std::vector<OptionSpec>& option_table() {
        "eventual reads miss no write older than this"},
       {kHistory, "history", '\0', "FILE", "RKV_HISTORY", "", false,
        "append a line to FILE for every call"},
+      {kCa, "ca", '\0', "FILE", client::kCaVariable, "", false,
+       "require TLS; FILE has the roots of the servers' certificates"},
+      {kCert, "cert", '\0', "FILE", client::kCertVariable, "", false,
+       "the certificate of this client; access rules go by its names"},
+      {kKey, "key", '\0', "FILE", client::kKeyVariable, "", false, "the key of that certificate"},
       {kHelp, "help", 'h', "", "", "", true, "explain the command"},
       {kVersion, "version", '\0', "", "", "", false, "print the version of this program"},
       {kStateHash, "state-hash", '\0', "", "", "status", true,

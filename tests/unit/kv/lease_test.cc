@@ -25,6 +25,7 @@ class LeaseTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_transaction_compares_the_lease);
   CPPUNIT_TEST(a_lease_has_a_limited_number_of_keys);
   CPPUNIT_TEST(a_repeated_grant_gets_the_same_lease);
+  CPPUNIT_TEST(only_the_owner_and_admins_use_a_lease);
   CPPUNIT_TEST(new_ids_never_change);
   CPPUNIT_TEST(a_level_is_void_after_a_change_of_members);
   CPPUNIT_TEST(a_compaction_hides_the_history_below_it);
@@ -101,6 +102,32 @@ class LeaseTest : public CppUnit::TestFixture {
   }
 
   // Replicas of different releases must agree on them.
+  void only_the_owner_and_admins_use_a_lease() {
+    using enum Command::Kind;
+    const auto as = [this](std::string caller, Command command) {
+      command.caller = std::move(caller);
+      return apply(command);
+    };
+    const LeaseId id = as("name a", Command::of_lease(kGrant, {{0}, kTtlMsMin})).version;
+    const Command put{
+        .kind = kTransaction,
+        .operation = {},
+        .key = {},
+        .value = {},
+        .transaction = std::make_shared<const Transaction>(Transaction{{}, {leased("k", id)}, {}})};
+    const Command renewal = Command::of_lease(kRenew, {{id}});
+    for (const Command& each : {put, renewal}) {
+      CPPUNIT_ASSERT(as("name a", each).outcome == Applied::Outcome::kApplied);
+      CPPUNIT_ASSERT(as("", each).outcome == Applied::Outcome::kApplied);
+      CPPUNIT_ASSERT(as("name b", each).outcome == Applied::Outcome::kDenied);
+    }
+    CPPUNIT_ASSERT(as("name b", Command::of_lease(kRevoke, {{id}})).outcome ==
+                   Applied::Outcome::kDenied);
+    CPPUNIT_ASSERT(store_.keys() == 1);
+    const Command of_nobody = Command::of_lease(kRevoke, {{grant()}});
+    CPPUNIT_ASSERT(as("name b", of_nobody).outcome == Applied::Outcome::kApplied);
+  }
+
   void new_ids_never_change() {
     LeaseTable leases;
     CPPUNIT_ASSERT_EQUAL(LeaseId{0x558b4f5c02dc638e}, new_lease_id(leases, 1));

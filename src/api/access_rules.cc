@@ -1,0 +1,158 @@
+#include "api/access_rules.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/crc32c.h"
+#include "base/limits.h"
+#include "base/xdr.h"
+#include "kv/range.h"
+
+namespace rkv::api {
+namespace {
+
+// The address of a datagram can be forged.
+bool only_reads(const Caller& caller) { return caller.transport == net::Transport::kUdp; }
+
+std::string describe_keys(const Needs::Keys& keys) {
+  const std::string first = '"' + printable(keys.first) + '"';
+  if (keys.is_one) return "the key " + first;
+  if (keys.first.empty() && keys.end.empty()) return "all keys";
+  if (kv::Range::of_prefix(keys.first).end == keys.end) return "the keys that begin with " + first;
+  if (keys.end.empty()) return "the keys from " + first + " on";
+  return "the keys from " + first + " to \"" + printable(keys.end) + '"';
+}
+
+Status lacks(const Caller& caller, const std::string& what, const Needs& needs) {
+  return {StatusCode::kDenied, fmt::format("{} needs {}, and no access rule grants that to {}",
+                                           needs.procedure, what, describe_caller(caller))};
+}
+
+}  // namespace
+
+AccessRules::AccessRules(std::vector<AccessLine> lines) : lines_(std::move(lines)) {
+  std::ranges::sort(lines_);
+  lines_.erase(std::unique(lines_.begin(), lines_.end()), lines_.end());
+  std::vector<const AccessLine*> by_prefix;
+  std::uint32_t checksum = 0;
+  for (const AccessLine& line : lines_) {
+    by_prefix.push_back(&line);
+    checksum =
+        crc32c(checksum, xdr::encode(xdr::bytes(line.name, kAccessFileSizeMax), line.network.bytes,
+                                     line.network.bits, line.is_admin, line.may_read,
+                                     line.may_write, xdr::bytes(line.prefix, kKeySizeMax)));
+  }
+  hash_ = checksum;
+  // In this order, only the last prefix that was added can be the start of the next one.
+  std::ranges::sort(by_prefix, {}, &AccessLine::prefix);
+  const auto add = [](Prefixes& prefixes, const std::string& prefix) {
+    if (!prefixes.empty() && prefix.starts_with(prefixes.rbegin()->first)) return;
+    prefixes[prefix] = kv::Range::of_prefix(prefix).end;
+  };
+  for (const AccessLine* const line : by_prefix) {
+    Granted& granted = line->name.empty() ? by_network_[line->network] : by_name_[line->name];
+    if (line->name.empty()) network_bits_.insert(line->network.bits);
+    granted.is_admin |= line->is_admin;
+    if (line->is_admin || line->may_read) add(granted.read, line->prefix);
+    if (line->is_admin || line->may_write) add(granted.write, line->prefix);
+  }
+}
+
+bool AccessRules::any(const Caller& caller, FunctionRef<bool(const Granted&)> test) const {
+  for (const std::string& name : caller.names()) {
+    const auto found = by_name_.find(name);
+    if (found != by_name_.end() && test(found->second)) return true;
+  }
+  if (caller.address.raw_size() == 0) return false;
+  return std::ranges::any_of(network_bits_, [&](unsigned bits) {
+    const auto found = by_network_.find(Network::of(caller.address, bits));
+    return found != by_network_.end() && test(found->second);
+  });
+}
+
+bool AccessRules::is_admin(const Caller& caller) const {
+  return !only_reads(caller) && any(caller, [](const Granted& each) { return each.is_admin; });
+}
+
+bool AccessRules::has_standing(const Caller& caller, Needs::Standing standing) const {
+  using enum Needs::Standing;
+  switch (standing) {
+    case kNone:
+      return true;
+    case kAnyLine:
+      return caller.is_replica() || has_standing(caller, kOwnLine);
+    case kOwnLine:
+      return any(caller, [&caller](const Granted& each) {
+        return !only_reads(caller) || !each.read.empty();
+      });
+    case kAnyWrite:
+      return !only_reads(caller) &&
+             any(caller, [](const Granted& each) { return !each.write.empty(); });
+    case kTrial:
+      return !only_reads(caller) && has_standing(caller, kAnyLine);
+    case kAdmin:
+      return is_admin(caller);
+  }
+  RKV_CHECK(false, "a standing out of range");
+}
+
+bool AccessRules::covers(const Caller& caller, const Needs::Keys& keys) const {
+  if (keys.right == Right::kWrite && only_reads(caller)) return false;
+  return any(caller, [&keys](const Granted& granted) {
+    const Prefixes& prefixes = keys.right == Right::kRead ? granted.read : granted.write;
+    const auto behind = prefixes.upper_bound(keys.first);
+    if (behind == prefixes.begin()) return false;
+    const auto& [prefix, end] = *std::prev(behind);
+    return keys.first.starts_with(prefix) &&
+           (keys.is_one || end.empty() || (!keys.end.empty() && keys.end <= end));
+  });
+}
+
+Status AccessRules::check(const Caller& caller, const Needs& needs) const {
+  for (const Needs::Keys& keys : needs.keys) {
+    if (covers(caller, keys)) continue;
+    const char* const right = keys.right == Right::kRead ? "read" : "write";
+    return lacks(caller, fmt::format("the right {} on {}", right, describe_keys(keys)), needs);
+  }
+  // Whoever has a right on keys has a line.
+  if (!needs.keys.empty() || has_standing(caller, needs.standing)) return {};
+  using enum Needs::Standing;
+  if (needs.standing == kAdmin) return lacks(caller, "the right admin", needs);
+  return lacks(caller, needs.standing == kAnyWrite ? "the right write on some keys" : "some right",
+               needs);
+}
+
+Rights AccessRules::rights_of(const Caller& caller) const {
+  Rights rights{is_admin(caller), {}};
+  if (rights.is_admin) return rights;
+  any(caller, [&](const Granted& granted) {
+    for (const auto& [prefix, end] : granted.read) rights.grants[prefix].may_read = true;
+    if (only_reads(caller)) return false;
+    for (const auto& [prefix, end] : granted.write) rights.grants[prefix].may_write = true;
+    return false;
+  });
+  return rights;
+}
+
+std::string describe_caller(const Caller& caller) {
+  const std::string host =
+      caller.address.raw_size() == 0 ? "a lost connection" : caller.address.host();
+  if (only_reads(caller)) return host + " (over UDP, where rules grant only read)";
+  if (caller.is_replica()) return host + " (with a peer certificate)";
+  if (!caller.names().empty()) return caller.names().front() + " (" + host + ")";
+  const bool has_certificate = caller.tls != nullptr && caller.tls->has_certificate;
+  return host +
+         (has_certificate ? " (its certificate has no subjectAltName)" : " (no certificate)");
+}
+
+std::string owner_name_of(const Caller& caller) {
+  if (!caller.names().empty()) return "name " + caller.names().front();
+  return "address " + (caller.address.raw_size() == 0 ? "unknown" : caller.address.host());
+}
+
+}  // namespace rkv::api

@@ -1,0 +1,95 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/access_file.h"
+#include "api/request.h"
+#include "base/function_ref.h"
+#include "base/status.h"
+
+namespace rkv::api {
+
+enum class Right { kRead, kWrite };
+
+// What a caller must have been granted for a call. It refers to the call's arguments.
+struct Needs {
+  enum class Standing {
+    kNone,
+    kAnyLine,   // or a peer certificate
+    kOwnLine,   // a line of any kind
+    kAnyWrite,  // `write` on some keys
+    kTrial,     // as kAnyLine, but not over UDP
+    kAdmin,
+  };
+  // A key, or the keys from `first` up to below `end`; an empty end is behind the last key.
+  struct Keys {
+    Right right = Right::kRead;
+    std::string_view first;
+    std::string_view end;
+    bool is_one = false;
+  };
+
+  const char* procedure = "";  // for messages
+  Standing standing = Standing::kAnyLine;
+  std::vector<Keys> keys = {};
+};
+
+// All that the lines allow one caller.
+struct Rights {
+  struct Grant {
+    bool may_read = false;
+    bool may_write = false;
+  };
+  bool is_admin = false;
+  std::map<std::string, Grant> grants;  // by prefix
+};
+
+// The lines of an access file, arranged so that a check takes logarithmic time. Pure.
+class AccessRules {
+ public:
+  explicit AccessRules(std::vector<AccessLine> lines);
+
+  // kDenied, with a reason that names the missing right and the caller.
+  Status check(const Caller& caller, const Needs& needs) const;
+  bool is_admin(const Caller& caller) const;
+  Rights rights_of(const Caller& caller) const;
+
+  // Below 2^32. The order of the lines does not count.
+  std::uint64_t hash() const { return hash_; }
+  bool has_names() const { return !by_name_.empty(); }
+  bool operator==(const AccessRules& other) const { return lines_ == other.lines_; }
+
+ private:
+  // Each prefix with the end of its keys. None begins with another one.
+  using Prefixes = std::map<std::string, std::string, std::less<>>;
+  // The lines of one name or network.
+  struct Granted {
+    bool is_admin = false;
+    Prefixes read;
+    Prefixes write;
+  };
+
+  // Whether `test` holds for what some name or network of the caller was granted.
+  bool any(const Caller& caller, FunctionRef<bool(const Granted&)> test) const;
+  bool has_standing(const Caller& caller, Needs::Standing standing) const;
+  bool covers(const Caller& caller, const Needs::Keys& keys) const;
+
+  std::vector<AccessLine> lines_;  // sorted, each once
+  std::map<std::string, Granted, std::less<>> by_name_;
+  std::map<Network, Granted> by_network_;
+  std::set<unsigned> network_bits_;
+  std::uint64_t hash_ = 0;
+};
+
+// For messages: "billing.example (192.0.2.7)", "192.0.2.7 (over UDP)".
+std::string describe_caller(const Caller& caller);
+// The owner of the leases that it is granted: see kv::Lease.
+std::string owner_name_of(const Caller& caller);
+
+}  // namespace rkv::api

@@ -1,0 +1,68 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "api/access_rules.h"
+#include "base/log.h"
+#include "base/metrics.h"
+#include "base/status.h"
+#include "net/event_loop.h"
+#include "net/tls_context.h"
+#include "rkvd/security_options.h"
+#include "rpc/channel.h"
+#include "rpc/server.h"
+#include "service/member_service.h"
+
+namespace rkv::daemon {
+
+// The certificates and access rules of a daemon, as its options name them. For the loop's thread.
+class Security {
+ public:
+  // Reads the files. kInvalid, with a reason that names the wrong one. The logger must outlive the
+  // object.
+  static Result<std::unique_ptr<Security>> load(const SecurityOptions& options, Logger& logger);
+
+  // Reads the files again, and logs the outcome. If a certificate or the rules are wrong, the old
+  // ones of that kind stay in force. Returns whether the rules have changed.
+  bool reload();
+  // Logs a warning if a certificate expires soon.
+  void check_expiry() const;
+  // Logs a warning unless the peer certificate names this host.
+  void check_own_host(const std::string& host) const;
+
+  // Makes the servers use TLS, and adds the counters of that. They must outlive the registry's use.
+  void protect(rpc::Server& clients, rpc::Server& peers, Metrics& metrics) const;
+
+  // Null without --access. Valid as long as this object.
+  const api::AccessRules* access() const { return access_ ? &*access_ : nullptr; }
+  // For calls to the peer ports of other replicas, and to their client ports.
+  rpc::ChannelTls to_peer_ports() const;
+  rpc::ChannelTls to_client_ports() const;
+  service::JoinProof join_proof() const;
+
+ private:
+  // Each is null where TLS is off.
+  struct Contexts {
+    std::shared_ptr<net::TlsContext> client_port;  // it also takes peer certificates, for JOIN
+    std::shared_ptr<net::TlsContext> peers;
+    std::shared_ptr<net::TlsContext> caller;  // shows the peer certificate at a client port
+  };
+
+  Security(SecurityOptions options, Logger& logger)
+      : options_(std::move(options)), logger_(logger) {}
+  Result<Contexts> read_certificates() const;
+  Result<api::AccessRules> read_rules() const;
+  Status reload_certificates();
+  std::uint64_t seconds_left() const;
+
+  const SecurityOptions options_;
+  Logger& logger_;
+  Contexts contexts_;
+  std::optional<api::AccessRules> access_;
+};
+
+}  // namespace rkv::daemon

@@ -1,0 +1,121 @@
+#include "rkvd/security_options.h"
+
+#include <fmt/format.h>
+
+#include <boost/program_options.hpp>
+#include <cstdint>
+#include <string_view>
+
+#include "base/bytes.h"
+#include "base/plain_text.h"
+#include "rkvd/daemon_options.h"
+#include "rkvd/daemon_redis_options.h"
+
+namespace po = boost::program_options;
+
+namespace rkv::daemon {
+namespace {
+
+// Nothing if the option is not given.
+Result<std::optional<net::TlsMode>> tls_mode_of(const po::variables_map& values, const char* name) {
+  if (!values.contains(name)) return std::optional<net::TlsMode>();
+  const auto& given = values[name].as<std::string>();
+  const std::string text = in_lower_case(given);
+  if (text == "off") return std::optional(net::TlsMode::kOff);
+  if (text == "offer") return std::optional(net::TlsMode::kOffer);
+  if (text == "require") return std::optional(net::TlsMode::kRequire);
+  return Status::invalid(fmt::format("--{} {}: off, offer or require", name, printable(given)));
+}
+
+// Whoever names a certificate and forgets the mode believes that the port is protected.
+Status check_tls_files(const char* option, std::optional<net::TlsMode> mode,
+                       const net::TlsFiles& files, bool needs_roots) {
+  for (const net::TlsFile* const file : {&files.cert, &files.key, &files.ca}) {
+    if (!mode && !file->path.empty()) {
+      return Status::invalid(
+          fmt::format("{} has no effect without {}: off, offer or require", file->option, option));
+    }
+    const bool is_needed = mode.value_or(net::TlsMode::kOff) != net::TlsMode::kOff &&
+                           (file != &files.ca || needs_roots);
+    if (is_needed && file->path.empty()) {
+      const bool is_for_join = file == &files.ca && std::string_view(option) == "--tls";
+      return Status::invalid(fmt::format("{} needs {} FILE{}", option, file->option,
+                                         is_for_join ? " to check the members of --join" : ""));
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Status SecurityOptions::check_for_cluster() const {
+  if (peer_tls || (tls != net::TlsMode::kRequire && access_file.empty())) return {};
+  return Status::invalid(fmt::format(
+      "in a cluster, {} needs --peer-tls, because the peer port hands out all data: require, "
+      "offer, or off if the network protects that port",
+      access_file.empty() ? "--tls require" : "--access"));
+}
+
+po::options_description security_options(SecurityOptions& options) {
+  const auto file = [](std::string* target) {
+    return po::value<std::string>(target)->value_name("FILE");
+  };
+  const auto mode = [] { return po::value<std::string>()->value_name("MODE"); };
+  const auto limit = [](std::size_t* target) {
+    return po::value<std::size_t>(target)->default_value(*target)->value_name("N");
+  };
+  const auto timeout_s = static_cast<std::uint32_t>(options.handshakes.timeout.ms() / 1000);
+  po::options_description group("TLS and access rules (SIGHUP reads the files again)");
+  po::options_description_easy_init add = group.add_options();
+  add("tls", mode(), "at the client port: off (the default), offer, or require, which closes UDP");
+  add("cert", file(&options.files.cert.path),
+      "its certificate; it names the hosts that clients call");
+  add("key", file(&options.files.key.path), "the key of that certificate");
+  add("ca", file(&options.files.ca.path), "the roots of the clients' certificates");
+  add("peer-tls", mode(), "between replicas: off, offer or require");
+  add("peer-cert", file(&options.peer_files.cert.path),
+      "this replica's certificate for that; it names its host in the member list");
+  add("peer-key", file(&options.peer_files.key.path), "the key of that certificate");
+  add("peer-ca", file(&options.peer_files.ca.path),
+      "the roots of the replicas' certificates; others than those of --ca");
+  add("access", file(&options.access_file),
+      "allow only what the rules in this file grant; without it, everything is allowed");
+  add("handshakes-max", limit(&options.handshakes.under_way_max),
+      "TLS handshakes under way at a port; further connections are closed");
+  add("handshakes-per-host-max", limit(&options.handshakes.per_host_max),
+      "the same from one address");
+  add("handshake-timeout-s", po::value<std::uint32_t>()->default_value(timeout_s)->value_name("N"),
+      "a connection is closed if its handshake takes longer");
+  return group;
+}
+
+Status take_security_options(const po::variables_map& values, Options& options) {
+  SecurityOptions& security = options.security;
+  const Result<std::optional<net::TlsMode>> tls = tls_mode_of(values, "tls");
+  if (!tls.ok()) return tls.status();
+  const Result<std::optional<net::TlsMode>> peer_tls = tls_mode_of(values, "peer-tls");
+  if (!peer_tls.ok()) return peer_tls.status();
+  security.tls = tls.value().value_or(net::TlsMode::kOff);
+  security.peer_tls = peer_tls.value();
+  if (uses_redis(options) && security.peer_mode() != net::TlsMode::kOff) {
+    return Status::invalid("--peer-tls is not for --replication redis: gateways have no peer port");
+  }
+  Status status = check_tls_files("--tls", tls.value(), security.files, !options.join.empty());
+  if (status.ok())
+    status = check_tls_files("--peer-tls", peer_tls.value(), security.peer_files, true);
+  if (status.ok() && !options.join.empty()) status = security.check_for_cluster();
+  if (!status.ok()) return status;
+  net::HandshakeLimits& limits = security.handshakes;
+  limits.timeout = seconds(values["handshake-timeout-s"].as<std::uint32_t>());
+  if (limits.under_way_max == 0 || limits.per_host_max == 0 || limits.timeout.ns == 0) {
+    return Status::invalid("a limit of 0 would let no handshake through");
+  }
+  if (security.tls != net::TlsMode::kRequire) return {};
+  if (options.udp && !values["udp"].defaulted()) {
+    return Status::invalid("--udp on does not go with --tls require: there is no TLS over UDP");
+  }
+  options.udp = false;
+  return {};
+}
+
+}  // namespace rkv::daemon

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "base/status.h"
+#include "net/tls_acceptor.h"
+#include "net/tls_context.h"
+
+namespace boost::program_options {
+class options_description;
+class variables_map;
+}  // namespace boost::program_options
+
+namespace rkv::daemon {
+
+// The options for TLS and access rules.
+struct SecurityOptions {
+  net::TlsMode tls = net::TlsMode::kOff;  // of the client port
+  std::optional<net::TlsMode> peer_tls;   // not given: off, where check_for_cluster() allows that
+  net::TlsFiles files = {{"", "--ca"}, {"", "--cert"}, {"", "--key"}};
+  net::TlsFiles peer_files = {{"", "--peer-ca"}, {"", "--peer-cert"}, {"", "--peer-key"}};
+  std::string access_file;  // empty: everything is allowed
+  net::HandshakeLimits handshakes;
+
+  net::TlsMode peer_mode() const { return peer_tls.value_or(net::TlsMode::kOff); }
+  // kInvalid if the client port is protected, and nobody has decided about the peer port.
+  Status check_for_cluster() const;
+};
+
+struct Options;
+
+boost::program_options::options_description security_options(SecurityOptions& options);
+
+// Completes Options::security, and closes UDP if TLS is required. kInvalid, with a reason, if the
+// options do not go together. It reads no file.
+Status take_security_options(const boost::program_options::variables_map& values, Options& options);
+
+}  // namespace rkv::daemon
