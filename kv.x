@@ -1310,7 +1310,7 @@ union kv_command_extension switch (unsigned int revision) {
 case 0:
     void;
 case 1:
-    string caller<KV_CALLER_MAX>;   /* KV_FEATURE_LEASES: "name NAME" or "address ADDRESS". Of a
+    opaque caller<KV_CALLER_MAX>;   /* KV_FEATURE_LEASES: "name NAME" or "address ADDRESS". Of a
                                        grant: the owner. Else the command is KV_DENIED if it uses a
                                        lease of another owner */
 };

@@ -31,7 +31,9 @@ void owner_fields(auto& io, auto& owner) {
   std::uint32_t revision = owner.empty() ? 0 : 1;
   io(revision);
   if (revision > 1) return io.fail("it has fields of a later version");
-  if (revision == 1) io(xdr::bytes(owner, kOwnerSizeMax));
+  if (revision == 0) return;
+  io(xdr::bytes(owner, kOwnerSizeMax));
+  if (owner.empty()) io.fail("an owner has no name");
 }
 
 // A lease in the state. Time is not in the state: see replica::LeaseTimer.

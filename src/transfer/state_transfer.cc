@@ -71,9 +71,11 @@ std::string StateTransfer::progress() const {
 
 // The replica goes on voting, because its votes are in the log and not in the state.
 void StateTransfer::stop_serving(const std::string& reason) {
-  environment_.peers.refuse_clients("this replica does not serve, because its state is damaged: " +
-                                    reason);
-  environment_.logger.error("{}", environment_.peers.problem());
+  const std::string line = "this replica does not serve, because its state is damaged: ";
+  environment_.logger.error("{}", line + reason);
+  // Clients without a right on a key see this line too.
+  const bool may_name_key = reason.find("key ") != std::string::npos;
+  environment_.peers.refuse_clients(line + (may_name_key ? "its log has the cause" : reason));
   comparer_.stop("its state is damaged");
 }
 

@@ -80,4 +80,12 @@ bool_t compact_1_svc(kv_compact_args* /*args*/, kv_number_result* result, svc_re
   return refuse(result, request);
 }
 
+bool_t whoami_1_svc(kv_whoami_args* /*args*/, kv_whoami_result* result, svc_req* request) {
+  return refuse(result, request);
+}
+
+bool_t health_1_svc(kv_health_args* /*args*/, kv_health_result* result, svc_req* request) {
+  return refuse(result, request);
+}
+
 }  // extern "C"

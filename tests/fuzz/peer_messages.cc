@@ -193,11 +193,12 @@ void check_result(std::string_view bytes) {
   if (is_taken) check_commands(*answer.message);
 }
 
-// What rpcgen's routine says of a command: whole, without an extension, and with a key where it has
+// What rpcgen's routine says of a command: whole, with no empty caller, and with a key where it has
 // one. Of a transaction it knows less than rkv.
 bool stock_takes(std::string_view bytes, rpc::Decoded<kv_command_body>* body) {
-  if (!rpc::decode_all(bytes, xdr_kv_command_body, body->get()) ||
-      (*body)->extension.revision != 0) {
+  if (!rpc::decode_all(bytes, xdr_kv_command_body, body->get())) return false;
+  const kv_command_extension& extension = (*body)->extension;
+  if (extension.revision != 0 && extension.kv_command_extension_u.caller.caller_len == 0) {
     return false;
   }
   const kv_command_change& change = (*body)->change;

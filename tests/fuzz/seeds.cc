@@ -482,6 +482,10 @@ void add_text(Seeds& seeds) {
                            "1 a\n1 b", "1 a\n2 A", "1 256.0.0.1", "1 fe80::1%eth0 70000"}) {
     inputs.push_back('\0' + std::string(file));
   }
+  for (const char* file : {"name a.example read,write \"p \\x00\\\"\" # one\n", "net ::1/128 admin",
+                           "net 10.0.0.0/8 read, write k\r\n"}) {
+    inputs.push_back('\0' + std::string(file));
+  }
   for (const char* server : {"host", "host:7411", "[::1]:7411", "::1", "[::1]", "host:", ":1",
                              "host:65536", "[::1]7", "[::1"}) {
     inputs.push_back('\1' + std::string(server));

@@ -1,6 +1,6 @@
-// What reads text that people write: replicas files, server addresses, lines of rkv's shell, and
-// the lines that rkv load takes. None of it may fail but with a line that says why, and where there
-// is a way back to text, that text means the same.
+// What reads text that people write: replicas files, access files, server addresses, lines of
+// rkv's shell, and the lines that rkv load takes. None of it may fail but with a line that says
+// why, and where there is a way back to text, that text means the same.
 //
 // Input: a byte that picks the parser, then the text. Lines go through a socket, in pieces: the
 // sizes of the first ones stand in front of the text, as many of them as the byte before them says.
@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/access_file.h"
 #include "base/bytes.h"
 #include "base/dump_format.h"
 #include "base/limits.h"
@@ -59,6 +60,17 @@ void check_replicas_file(std::string_view text) {
   }
   const auto again = parse_replicas(written, "file");
   RKV_CHECK(again.ok() && again.value() == replicas.value(), "written out, it means the same");
+}
+
+// ---- access files -------------------------------------------------------------------------------
+
+void check_access_file(std::string_view text) {
+  const auto lines = api::parse_access_file(std::string(text), "file");
+  if (!lines.ok()) return check_reason(lines.status());
+  for (const api::AccessLine& line : lines.value()) {
+    RKV_CHECK(line.is_admin != (line.may_read || line.may_write), "a line has one kind of rights");
+    RKV_CHECK(line.prefix.size() <= kKeySizeMax, "a prefix fits a key");
+  }
 }
 
 // ---- addresses ----------------------------------------------------------------------------------
@@ -247,7 +259,11 @@ void check_line_reader(std::string_view text, std::string_view sizes) {
 void run_text_input(std::string_view input) {
   Taker taker(input);
   const unsigned kind = taker.take_byte() % 5;
-  if (kind == 0) return check_replicas_file(taker.rest());
+  if (kind == 0) {
+    const std::string_view file = taker.rest();
+    check_access_file(file);
+    return check_replicas_file(file);
+  }
   if (kind == 1) return check_host_port(taker.rest());
   if (kind == 2) return check_shell_line(taker.rest());
   const std::string_view sizes = taker.take(taker.take_byte() % 64);
