@@ -30,7 +30,7 @@ $(SHARED_LIBRARY): src/librkv/librkv.map $(LIBRKV_OBJECTS) $(BUILD)/src.a
 	@mkdir -p $(@D)
 	$(call SAY,link)
 	$(LINK) -shared -Wl,-soname,$(SONAME) -Wl,--version-script=$< $(if $(SAN),,-Wl,-z,defs) \
-	  -o $@ $(LIBRKV_OBJECTS) $(BUILD)/src.a -lfmt -ltirpc
+	  -o $@ $(LIBRKV_OBJECTS) $(BUILD)/src.a -lfmt -ltirpc -lssl -lcrypto -lssl -lcrypto
 # A program takes what it needs from it in the same way.
 $(STATIC_LIBRARY): $(call objects,$(LIBRKV_SOURCES)) $(GEN)/kv_xdr.o
 	@mkdir -p $(@D)
@@ -66,6 +66,9 @@ INSTALLED = \
     644:scripts/kv_r_etcd.sh:$(PREFIX)/share/rkv/kv_r_etcd.sh \
     644:scripts/kv_r_redis.sh:$(PREFIX)/share/rkv/kv_r_redis.sh \
     644:scripts/kv_r_redis_primary.sh:$(PREFIX)/share/rkv/kv_r_redis_primary.sh \
+    644:scripts/kv_r_certificates.sh:$(PREFIX)/share/rkv/kv_r_certificates.sh \
+    644:scripts/kv_r_tls.sh:$(PREFIX)/share/rkv/kv_r_tls.sh \
+    755:scripts/copy_keys.sh:$(PREFIX)/share/rkv/copy_keys.sh \
     644:$(STAGE)/rkv.bash:$(PREFIX)/share/bash-completion/completions/rkv \
     644:$(STAGE)/rkv.zsh:$(PREFIX)/share/zsh/$(ZSH_FOLDER)/_rkv \
     644:$(STAGE)/rkv.fish:$(PREFIX)/share/fish/vendor_completions.d/rkv.fish \

@@ -1,7 +1,7 @@
 #!/bin/bash
 # kv_r.sh: starts and drives the replicas of an rkv cluster, those on this host or, over ssh, all.
 # See --help. It sources kv_r_host.sh for one host, kv_r_ssh.sh for the others, kv_r_etcd.sh for the
-# gateways, and kv_r_redis*.sh.
+# gateways, kv_r_redis*.sh, and kv_r_tls.sh with kv_r_certificates.sh.
 
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"   # for: sh kv_r.sh
 set +o posix
@@ -18,8 +18,8 @@ usage: kv_r.sh [-f REPLICAS.CONF] [-d DIR] [--ssh] COMMAND
                      all answer and, if they are a majority, serve; under 2pc, until all see one
                      another. Creates the cluster when none has data yet. Those that run already
                      are left as they are. With --restore FILE, the new cluster has the keys of
-                     this dump. With --etcd, clients of etcd are served too: see below. A start
-                     that has failed can be repeated.
+                     this dump. With --tls, it requires certificates, and with --etcd, clients of
+                     etcd are served too: see below. A start that has failed can be repeated.
   stop               stop them, and all other replicas in DIR (SIGTERM, then SIGKILL for one that
                      does not end in time)
   status             list id, pid, address and state: running, paused, stopped, dead (ended
@@ -35,9 +35,13 @@ usage: kv_r.sh [-f REPLICAS.CONF] [-d DIR] [--ssh] COMMAND
   resume ID          let it go on
   promote ID         under redis, with all replicas stopped: make the copy of this replica the
                      primary. At the next start, all others take its data in place of theirs
+  certificate ...    make or renew certificates; see below
+  reload             let the replicas and gateways read their certificates and rules again. With
+                     --ssh, the hosts get the present files first. Fails if one keeps its old ones
   logs [ID]          the log of one replica, or the ends of all
-  clean [--yes]      remove all data and logs, of healthy replicas too; refused while a replica
-                     runs. On a terminal it asks first, unless --yes is given
+  clean [--yes]      remove all data and logs, of healthy replicas too, and the files of --tls;
+                     refused while a replica runs. On a terminal it asks first, unless --yes is
+                     given
   demo               install what is missing, build, and show a cluster of five at work in a
                      temporary directory, with ports of its own
 
@@ -48,6 +52,18 @@ usage: kv_r.sh [-f REPLICAS.CONF] [-d DIR] [--ssh] COMMAND
 
   --ssh     the command is for the replicas on all hosts of the file, see below; without it,
             $KV_R_SSH=1
+
+With --tls, start makes roots, certificates and access rules in DIR/tls, starts a cluster that
+requires them, and prints how to call it. DIR keeps this choice. The keys of the roots never leave
+this host. --tls with a value, such as --tls offer, is rkvd's option, for certificates of your own.
+
+  certificate NAME         for a client. Prints the line that DIR/tls/access needs
+  certificate --etcd NAME  for a client of the gateways
+  certificate --replica HOST [NAME...]
+                           all files of a replica, in DIR/tls/replicas/HOST. Each NAME is another
+                           name or address under which clients call it
+  certificate --renew      all certificates again, with the same keys; then run reload
+  --days N                 how long a certificate is valid (365)
 
 With --etcd, start also runs a gateway for the clients of etcd, rkv-etcd, beside each replica, and
 prints the endpoints. The first gateway of a host has port 2379, and further ones the next ports.
@@ -67,7 +83,7 @@ rkvd and its Redis together. With --redis HOST:PORT,... they are others' servers
 A replica that has lost the data of its Redis gets a new copy. If it is the primary, start and
 restart refuse, because the others would copy its empty state; promote is the way on.
 
-A new cluster of Redis that is not wholly on loopback gets a password, in DIR/redis-password.
+A new cluster of Redis gets a password, in DIR/redis-password, off loopback or with --tls.
 With --ssh, all hosts get it. Without, run start on the host of the first replica, copy that file
 into DIR on each other host, and run start there. --cluster-id is not needed.
 
@@ -91,8 +107,8 @@ cluster's id is drawn once for all.
                      at DIR/sent-replicas.conf there. While replicas run there with another
                      one, or for another command than start, a difference is refused
 
-  $KV_R_TIMEOUT, $RKVD, $RKV, $RKV_ETCD and the options in $RKVD_... and $RKV_ETCD_... hold on the
-  other hosts too.
+  $KV_R_TIMEOUT, $RKVD, $RKV, $RKV_ETCD and the options in $RKVD_..., $RKV_ETCD_... and
+  $RKV_TLS_... hold on the other hosts too.
 
 Exit status: 0 done, 1 failed, 2 wrong usage, 3 see status; with --ssh, 1 when a host could not be
 reached or failed, else 2 or 3 when one of them says so.
@@ -113,7 +129,7 @@ script=$(readlink -f "$0")
 here=${script%/*}
 parts=$here
 [[ -f $parts/kv_r_host.sh ]] || parts=$here/../share/rkv
-for part in host ssh etcd redis redis_primary; do
+for part in host ssh etcd redis redis_primary certificates tls; do
   [[ -r $parts/kv_r_$part.sh ]] ||
     fail "kv_r_$part.sh and others are neither in $here nor in $parts: install rkv again"
 done
@@ -127,6 +143,10 @@ done
 . "$parts/kv_r_redis.sh"
 # shellcheck source=scripts/kv_r_redis_primary.sh
 . "$parts/kv_r_redis_primary.sh"
+# shellcheck source=scripts/kv_r_certificates.sh
+. "$parts/kv_r_certificates.sh"
+# shellcheck source=scripts/kv_r_tls.sh
+. "$parts/kv_r_tls.sh"
 
 # ---- commands ----------------------------------------------------------------------------------
 
@@ -162,7 +182,7 @@ run start on each host with the same --cluster-id, 32 hexadecimal digits"
   note_creation "${given:-$(draw_cluster_id)}" "$revision"
 }
 
-# Sets $cluster_id, $etcd_options and $rkvd_options from the arguments of start.
+# Sets $cluster_id, $etcd_options, $wants_tls and $rkvd_options from the arguments of start.
 parse_start_options() {   # how many replicas get them, argument...
   local count=$1
   shift
@@ -172,6 +192,7 @@ parse_start_options() {   # how many replicas get them, argument...
       --cluster-id) cluster_id=${2:-} && shift ;;
       --cluster-id=*) cluster_id=${1#*=} ;;
       --create) ;;
+      --tls) if [[ ${2:--} == -* ]]; then wants_tls=1; else rkvd_options+=("$1"); fi ;;
       --etcd | --no-etcd) etcd_options+=("$1")
         [[ ! ${2:-} =~ ^[0-9] ]] || usage_error "$1 takes no value: a port goes with --etcd-port" ;;
       --etcd-port) check_etcd_port "${2:-}" && etcd_options+=("$1=$2") && shift ;;
@@ -222,8 +243,10 @@ command_start() {
     need_paxos "${replication:-${RKVD_REPLICATION:-}}"
     check_gateways "${local_ids[@]}"
   fi
+  prepare_tls
   if [[ $replication == redis ]]; then
     prepare_redis
+    call_with_tls
   else
     find_dump
     [[ -z $dump ]] || check_restore "$dump"
@@ -248,6 +271,7 @@ command_start() {
     echo 'all replicas run already'
   fi
   settle_gateways
+  say_how_to_call
 }
 
 command_stop() {
@@ -287,6 +311,7 @@ command_add() {
   is_local "$(host_in "$1")" ||
     fail "$(host_in "$1") is not this host: run add there, or with --ssh" 2
   parse_start_options 1 "${@:2}"
+  prepare_tls_for_new_host "$(host_in "$1")"
   name_member "$1"
   start_member "$id" "$join"
   "$rkv" -f "$replicas_file" -w simple replicas >"$new_file.new" || exit 1
@@ -294,6 +319,7 @@ command_add() {
   rm -f "$dir/to-join-$id"
   note_earlier_list
   use_replicas_file "$new_file"
+  ! uses_tls || need_tls_files_of "$id"   # the cluster may spell its host in another way
   echo "added: $id. The replicas are now those of $new_file"
   settle_gateways
 }
@@ -319,6 +345,7 @@ command_restart() {
     check_redis_here "$1"
     [[ -f $dir/$1/options ]] || fail "replica $1 has lost its options, $dir/$1/options: use start"
   fi
+  ! uses_tls || need_tls_files_of "$1"
   stop_replicas "$1"
   stop_redis "$1"
   ! has_redis_servers || launch_redis "$1"
@@ -386,7 +413,7 @@ command_clean() {
   done
   # Is there anything of kv_r.sh's here?
   [[ -f $dir/cluster-id || -f $dir/sent-replicas.conf || -f $dir/redis-password ]] ||
-    uses_redis || return 0
+    uses_redis || uses_tls || return 0
   for id in "${all[@]}"; do
     ! has_data "$id" || with+=("$id")
   done
@@ -398,6 +425,8 @@ command_clean() {
   files=(cluster-id restore-revision etcd-port redis redis-new redis-password redis-password.new
     replicas-file replicas.conf earlier-lists sent-replicas.conf lock)
   rm -f "${files[@]/#/"$dir/"}"
+  # The roots stay while other hosts may need them.
+  if uses_tls && { all_are_local || ! has_roots; }; then rm -rf -- "$tls"; fi
   rmdir --ignore-fail-on-non-empty "$dir"
 }
 
@@ -443,7 +472,8 @@ case $command in
   demo) ((over_ssh == 0)) || usage_error 'demo is for this host alone'
     command_demo "$@" ;;
   add | start | stop | status | kill | restart | pause | resume | promote | logs | clean) ;;
-  survey | prepare | prepare_redis | join | adopt)   # steps of start --ssh and add --ssh
+  certificate | reload) ;;
+  survey | prepare | prepare_redis | join | adopt | take_tls)   # steps of --ssh
     [[ -n ${KV_R_STEP:-} ]] || usage_error "there is no command $command" ;;
   *) usage_error "there is no command $command" ;;
 esac
@@ -453,11 +483,17 @@ if [[ -z $dir ]]; then
   [[ -n ${XDG_STATE_HOME:-}${HOME:-} ]] || fail 'where is the data? Give a directory with -d' 2
   dir=${XDG_STATE_HOME:-$HOME/.local/state}/rkv
 fi
+tls=$(readlink -m -- "$dir")/tls
+if [[ $command == certificate ]]; then
+  command_certificate "$@"
+  exit
+fi
 if ((over_ssh)); then
   find_programs rkv
   find_replicas_file
   read_replicas_file
   follow_additions
+  call_with_tls
   drive_hosts "$command" "$@"
   exit "$worst"
 fi
@@ -467,7 +503,7 @@ if [[ -n $sent_replicas ]]; then
   end_with_ssh
 fi
 find_programs rkvd rkv
-if [[ $command == start || $command == prepare* || $command == add || $command == join ]]; then
+if [[ $command =~ ^(start|prepare.*|add|join|take_tls)$ ]]; then
   mkdir -p "$dir" || fail "cannot make $dir"
 fi
 dir=$(readlink -m "$dir")
@@ -487,4 +523,5 @@ find_unlisted
 [[ -z $sent_replicas ]] || ((${#local_ids[@]} > 0)) ||
   fail "none of the replicas of the file has an address of this host, $(hostname)"
 [[ $command == clean ]] || read_redis_password
+call_with_tls
 "command_$command" "$@"

@@ -48,9 +48,12 @@ gateway_address_of() {   # id of the replica
   echo "$(host_for_list "$1"):${gateway_port_of[$1]}"
 }
 
+gateways_have_tls() { uses_tls || [[ -n ${RKV_ETCD_TLS_CERT:-} ]]; }
+
 gateway_urls() {   # id of a replica...
-  local id
-  for id; do echo "http://$(gateway_address_of "$id")"; done | paste -sd,
+  local id scheme=http
+  ! gateways_have_tls || scheme=https
+  for id; do echo "$scheme://$(gateway_address_of "$id")"; done | paste -sd,
 }
 
 # Prints where a gateway listens, by the rule of rkvd, and on a second line the URLs to advertise.
@@ -123,7 +126,13 @@ is_process_of_gateway() {   # id of the gateway, pid
 }
 
 launch_gateway() {   # id of the replica
-  local folder=$dir/E$1 id servers place
+  local folder=$dir/E$1 id servers place files options=()
+  if uses_tls; then
+    files=$(tls_folder_of "$1")
+    options=(--tls-cert "$files/server.pem" --tls-key "$files/server.key"
+      --tls-ca "$files/etcd-ca.pem" --ca "$files/ca.pem" --cert "$files/gateway.pem"
+      --key "$files/gateway.key")
+  fi
   servers=$(address_of "$1")
   for id in "${ids[@]}"; do
     [[ $id == "$1" ]] || servers+=,$(address_of "$id")
@@ -131,15 +140,28 @@ launch_gateway() {   # id of the replica
   mkdir -p "$folder" && place_of "$1" >"$folder/place" || exit 1
   mapfile -t place <"$folder/place"
   setsid env -C "$folder" -u RKV_ETCD_REPLICAS "$rkv_etcd" --servers "$servers" \
-    --listen "${place[0]}" ${place[1]:+--advertise "${place[1]}"} </dev/null \
+    --listen "${place[0]}" ${place[1]:+--advertise "${place[1]}"} "${options[@]}" </dev/null \
     >>"$folder/log" 2>&1 8<&- 9>&- &
   disown
   echo $! >"$folder/pid"
   wait_until 5 launched "E$1" $! || :
 }
 
+# kv_r.sh has no certificate for a gateway's port. It asks the replica as the gateway does.
+tls_gateway_answers() {   # id of the replica, path
+  local files
+  takes_calls "${host_of[$1]}" "${gateway_port_of[$1]}" || return 1
+  uses_tls && [[ $2 == /health ]] || return 0
+  files=$(tls_folder_of "$1")
+  RKV_TLS_CERT=$files/gateway.pem RKV_TLS_KEY=$files/gateway.key all_serve "$1"
+}
+
 # Whether a gateway answers a GET with status 200, or has ended.
 gateway_answers_or_ended() {   # id of the replica, path
+  if gateways_have_tls; then
+    tls_gateway_answers "$@" || is_gone "E$1"
+    return
+  fi
   # shellcheck disable=SC2016 # arguments of that shell
   timeout "$gateway_answer_s" bash -c 'exec 3<>"/dev/tcp/$0/$1" &&
     printf "GET %s HTTP/1.1\r\nHost: rkv\r\nConnection: close\r\n\r\n" "$2" >&3 &&
@@ -149,11 +171,11 @@ gateway_answers_or_ended() {   # id of the replica, path
 
 # As with the replicas: the gateways must serve if a majority runs here, and else only answer.
 wait_for_gateways() {   # id of a replica...
-  local id path=/version
+  local id path=/version why_not=''
   ! majority_runs || path=/health
   for id; do
     wait_until "$timeout" gateway_answers_or_ended "$id" "$path" || fail "gateway E$id does not \
-serve at $(gateway_address_of "$id") after $timeout s: $(last_log_line "E$id")"
+serve at $(gateway_address_of "$id") after $timeout s: ${why_not:-$(last_log_line "E$id")}"
     runs "E$id" || { say_ended "E$id"; exit 1; }
   done
 }

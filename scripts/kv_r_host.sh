@@ -59,7 +59,8 @@ find_replicas_file() {
 # content as rkv prints it.
 read_replicas_file() {
   local id host client
-  replicas_list=$("$rkv" -w simple -f "$replicas_file" replicas --offline 2>&1) ||
+  replicas_list=$(env -u RKV_TLS_CA -u RKV_TLS_CERT -u RKV_TLS_KEY \
+    "$rkv" -w simple -f "$replicas_file" replicas --offline 2>&1) ||
     fail "${replicas_list#rkv: replicas: invalid: }" 2
   while read -r id host client _; do
     [[ $id != '#'* ]] || continue
@@ -322,13 +323,12 @@ majority_runs() {
   ((count > ${#ids[@]} / 2))
 }
 
-# Whether each of these answers a read, found or not found: replicas of paxos need a leader for it.
-# The reason why one does not is in $why_not.
+# Whether each of these answers a read: replicas of paxos need a leader for it.
+# The reason why one does not is in $why_not. health needs no right to any key.
 all_serve() {
   local id
   for id; do
-    why_not=$("$rkv" -s "$(address_of "$id")" --timeout 1 get kv_r.sh 2>&1 >/dev/null)
-    (($? <= 1)) || return 1
+    why_not=$("$rkv" -s "$(address_of "$id")" --timeout 1 health 2>&1 >/dev/null) || return 1
   done
 }
 
@@ -351,6 +351,13 @@ say_ended() {
   echo "kv_r.sh: $(named "$1") ended: $(last_log_line "$1")" >&2
 }
 
+# Prints why a replica refuses kv_r.sh, if that is for TLS or by its rules.
+refusal_by() {   # id
+  local why_not
+  why_not=$("$rkv" -s "$(address_of "$1")" --timeout 1 health 2>&1 >/dev/null)
+  (($? == 5)) && echo "${why_not#rkv: health: }${RKV_TLS_CA:+ (RKV_TLS_CA=$RKV_TLS_CA)}"
+}
+
 last_log_line() {
   local line
   line=$(tail -n 1 "$dir/$1/log" 2>/dev/null)
@@ -362,6 +369,7 @@ launch() {
   local id=$1 options=() cluster=(--replicas "$replicas_file") data=(--data-dir "$dir/$1/data")
   ! is_created "$id" || forget_restore "$id"
   mapfile -d '' options <"$dir/$id/options"
+  add_tls_options "$id"
   [[ ! -f $dir/to-join-$id ]] || cluster=(--join "$(<"$dir/to-join-$id")")
   if uses_redis; then
     data=()
@@ -413,7 +421,7 @@ wait_for_answers() {
       status=1
     elif ! answers "$id"; then
       echo "kv_r.sh: replica $id does not answer at $(address_of "$id") after $timeout s:" \
-        "$(last_log_line "$id")" >&2
+        "$(refusal_by "$id" || last_log_line "$id")" >&2
       status=1
     elif [[ -e $dir/to-create-$id ]]; then
       rm -f "$dir/to-create-$id"
@@ -430,7 +438,7 @@ wait_for_answers() {
   fi
   if majority_runs && ! wait_until "$timeout" all_serve_or_one_ended "$@"; then
     echo "kv_r.sh: the replicas answer, but not all serve after $timeout s:" \
-      "${why_not#rkv: get: }" >&2
+      "${why_not#rkv: health: }" >&2
     return 1
   fi
   for id; do

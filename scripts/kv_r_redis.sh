@@ -92,7 +92,9 @@ prepare_redis() {
   uses_redis || create_or_join_redis
   check_redis_here ''
   echo here >"$dir/redis" || exit 1
-  [[ -n $redis_password ]] || is_on_loopback ||
+  ! uses_tls || is_on_loopback ||
+    echo 'kv_r.sh: --tls does not encrypt the connections to and between the Redis servers' >&2
+  [[ -n $redis_password ]] || needs_no_password ||
     echo "kv_r.sh: the Redis servers and Sentinels of this cluster have no password; see \
 docs/redis.txt" >&2
   for id in "${ids[@]}"; do
@@ -121,7 +123,7 @@ copy redis-password from its directory there to $dir, and start again"
     [[ ${local_ids[0]} == "$first" ]] || fail "there is no $dir/redis-password: copy it from a \
 host that has it. A new cluster is started on ${host_of[$first]} first, which makes that file"
   fi
-  [[ -n $redis_password ]] || is_on_loopback || redis_password=$(draw_password)
+  [[ -n $redis_password ]] || needs_no_password || redis_password=$(draw_password)
   save_redis_password
   : >"$dir/redis-new" && echo here >"$dir/redis" || exit 1
   all_are_local || echo "The cluster is new. Copy $dir/redis-password into the directory of \
@@ -137,6 +139,9 @@ is_on_loopback() {
     [[ ${host_of[$id]} =~ ^(127(\.[0-9]+){3}|::1|localhost)$ ]] || return 1
   done
 }
+
+# With TLS, other users of this host must not get past the rules by way of Redis.
+needs_no_password() { is_on_loopback && ! uses_tls; }
 
 draw_password() {
   od -An -N32 -tx1 /dev/urandom | tr -d ' \n'

@@ -10,6 +10,8 @@
 # Under redis, prepare_redis takes the place of prepare. It gives the password and the primary to
 # the hosts that lack them. Hosts with a replica that has no data start after the others.
 #
+# With --tls, take_tls comes before prepare, join and reload: it gives each host its certificates.
+#
 # add names the new host to the cluster, and has two steps:
 #   join     the new host starts the replica, and waits until it votes
 #   adopt    every host takes the new replicas file. If they have gateways, the new host adopts once
@@ -67,7 +69,7 @@ replicas_text() {
 }
 
 # Becomes kv_r.sh on a host, with these arguments. Its stdin there never ends: when it does, ssh is
-# gone (see end_with_ssh). Passwords go through that stdin, because others can see a command line.
+# gone (see end_with_ssh). Passwords and keys go through that stdin: others can see a command line.
 become_kv_r_at() {   # host, argument...
   local host=$1 name words settings
   shift
@@ -83,6 +85,10 @@ become_kv_r_at() {   # host, argument...
       settings+=("$name=${!name}")
     fi
   done
+  for name in "${!RKV_TLS_@}"; do
+    uses_tls || settings+=("$name=${!name}")
+  done
+  [[ $1 != take_tls ]] || secrets+=("KV_R_TLS_FILES=$(pack_tls_files "$host")")
   settings+=("KV_R_SECRETS=${#secrets[@]}")
   words=(env "${settings[@]}" bash "${KV_R_REMOTE:-$script}")
   [[ -z $remote_dir ]] || words+=(-d "$remote_dir")
@@ -163,6 +169,7 @@ survey() {
         revision) revision_noted=${id:-$revision_noted} ;;
         replica) content_of[$id]=$content state_seen[$id]=$state ;;
         redis) redis_at_host[$host]=$id ;;
+        root) root_at[$host]=$id ;;
         no-redis-server) host_without_redis=$host ;;
         password)
           [[ $command != start || ${redis_password:-$id} == "$id" ]] ||
@@ -232,7 +239,7 @@ $host_without_redis; on Debian: apt-get install redis-server"
   done
   if no_redis_has_data && [[ ${redis_at_host[*]} != *used* ]]; then
     (($# == ${#hosts[@]})) || fail 'the cluster is not created: all hosts are needed for that'
-    [[ -n $redis_password ]] || is_on_loopback || redis_password=$(draw_password)
+    [[ -n $redis_password ]] || needs_no_password || redis_password=$(draw_password)
     age=new primary=${ids[0]} primary_epoch=0
   else
     check_primary
@@ -279,6 +286,7 @@ start_at_hosts() {
   read_redis_options "${rkvd_options[@]}"
   ((${#redis_at_host[@]} == 0)) || keep_to_redis 'on the hosts'
   [[ " ${etcd_options[*]}" != *' --etcd'* ]] || need_paxos "${replication:-${RKVD_REPLICATION:-}}"
+  prepare_tls_at_hosts "${answered[@]}"
   if [[ $replication != redis ]]; then
     prepare_cluster "$cluster_id"
     start_at "${answered[@]}"
@@ -288,6 +296,7 @@ start_at_hosts() {
   else
     start_redis_at_hosts "${answered[@]}"
   fi
+  ((worst != 0)) || say_how_to_call
 }
 
 # A host that has lost its directory is left out: start tells it of the primary.
@@ -319,6 +328,7 @@ add_at_host() {   # HOST[:PORT[:PEER_PORT]], options of rkvd...
   local id join host first_port earlier_list=$replicas_list
   (($# > 0)) || usage_error 'add takes the address of the new replica'
   parse_start_options 1 "${@:2}"
+  check_tls_for_added_host "$(host_in "$1")"
   name_member "$1"
   members_file >"$work/replicas.conf"
   replicas_file=$work/replicas.conf ids=() local_ids=() hosts=() ids_at=()
@@ -326,6 +336,7 @@ add_at_host() {   # HOST[:PORT[:PEER_PORT]], options of rkvd...
   group_by_host
   host=$(host_at "$id")
   [[ -n $host ]] || fail "the cluster does not know replica $id any more"
+  send_tls_files "$host"
   run_at "$host" join "$id" "$join" "${rkvd_options[@]}"
   ((worst == 0)) || fail "replica $id does not vote yet: repeat add when $host is well"
   mkdir -p "$dir" && cp "$replicas_file" "$dir/replicas.conf" || exit 1
@@ -381,7 +392,9 @@ clean_hosts() {
   done
   [[ -z $with ]] || confirm_clean "replicas ${with#, }" "$@"
   run_at "${hosts[*]}" clean
-  ((worst != 0)) || rm -f "$dir/earlier-lists"
+  ((worst == 0)) || return 0
+  rm -f "$dir/earlier-lists"
+  ! uses_tls || { rm -rf -- "$tls" && rmdir --ignore-fail-on-non-empty "$dir"; }
 }
 
 end_hosts() {
@@ -417,6 +430,7 @@ drive_hosts() {   # command, argument...
         report_output "$(host_at "${1#E}")"
       fi ;;
     promote) promote_at_hosts "$@" ;;
+    reload) reload_at_hosts "$@" ;;
     clean) clean_hosts "$@" ;;
     *)
       (($# == 0)) || usage_error "$command takes no arguments"
@@ -429,13 +443,18 @@ drive_hosts() {   # command, argument...
 
 # ---- there, for the host that asks -------------------------------------------------------------
 
-# Takes the passwords that become_kv_r_at has sent into the environment.
+# Takes the passwords that become_kv_r_at has sent into the environment. The files of TLS may be too
+# long for it.
+# shellcheck disable=SC2034 # for kv_r_tls.sh
 receive_secrets() {
   local count secret
   for ((count = ${KV_R_SECRETS:-0}; count > 0; --count)); do
     IFS= read -rd '' -t "$timeout" secret ||
-      fail 'a password has not arrived: KV_R_SSH_COMMAND must pass its stdin on'
-    export "${secret?}"
+      fail 'a password or key has not arrived: KV_R_SSH_COMMAND must pass its stdin on'
+    case $secret in
+      KV_R_TLS_FILES=*) sent_tls_files=${secret#*=} ;;
+      *) export "${secret?}" ;;
+    esac
   done
 }
 
@@ -469,20 +488,20 @@ take_sent_replicas() {
   replicas_file=$unsaved
   if [[ -f $kept ]] && ! cmp -s "$unsaved" "$kept"; then
     case $command in
-      join | adopt) ;;
+      join | adopt | take_tls) ;;
       start | prepare* | survey)
         ! any_runs_here || fail "replicas run with another replicas file, $kept: stop them with \
 that one first" ;;
       *) fail "$kept is another replicas file than the one that was sent: use that one, or replace \
 it with start" ;;
     esac
-    [[ $command == survey || $command == join || $command == adopt ]] ||
+    [[ $command =~ ^(survey|join|adopt|take_tls)$ ]] ||
       echo "kv_r.sh: $kept was another one and is replaced" >&2
   fi
   if [[ $command == start || $command == prepare* || $command == join || $command == adopt ]]; then
     cp "$unsaved" "$kept.new" && mv "$kept.new" "$kept" || exit 1
   fi
-  [[ ! -f $kept || $command == survey ]] || replicas_file=$kept
+  [[ ! -f $kept || $command == survey || $command == take_tls ]] || replicas_file=$kept
 }
 
 # What start and clean must know of all hosts before they change one of them.
@@ -504,6 +523,7 @@ command_survey() {
   done
   has_redis_programs || echo no-redis-server
   [[ -z $redis_password ]] || echo "password $redis_password"
+  tls_facts
   redis_facts
   if ! uses_redis || is_mark_of_failed_start; then
     return 0

@@ -4,7 +4,7 @@ set -uo pipefail
 
 usage() {
   cat <<'END'
-usage: rkvd-join [--discard-local-data] MEMBER[:PORT] HOST[:PORT[:PEER_PORT]]
+usage: rkvd-join [--discard-local-data] [--tls FOLDER] MEMBER[:PORT] HOST[:PORT[:PEER_PORT]]
 
 Makes the replica of rkvd.service on this host a member of a running cluster. MEMBER is a replica
 of that cluster, and HOST a name or address of this host, under which all members reach it. As root:
@@ -15,6 +15,13 @@ The replica begins with the data of the cluster. So rkvd-join refuses if the loc
 --discard-local-data removes them for good. The command ends when the new member votes. If it is
 interrupted, run it again. If HOST was wrong and the replica does not vote yet, run it again with
 the right one.
+
+If the cluster requires TLS, FOLDER has the files that kv_r.sh certificate --replica HOST has made.
+They are copied to /etc/rkv/tls; without --tls, those that are there count. Only an admin may add a
+member. So first run this on the operator's host, or set RKV_TLS_CA, RKV_TLS_CERT and RKV_TLS_KEY to
+an admin's files here:
+
+    rkv -s MEMBER member add HOST --no-wait
 
 To leave the cluster: rkv -s MEMBER member remove ID, then systemctl disable --now rkvd.
 
@@ -33,12 +40,18 @@ fail() {
 
 settings=/etc/rkv/joined.env
 data=/var/lib/rkvd/single
+tls=/etc/rkv/tls
+tls_files=(rkvd.env access ca.pem peer-ca.pem server.pem server.key peer.pem peer.key)
 report_interval_s=5
 
-discards=
+discards='' tls_source='' is_admin=yes
 arguments=()
-for argument; do
+while (($# > 0)); do
+  argument=$1 && shift
   case $argument in
+    --tls) [[ -n ${1:-} ]] || fail '--tls takes a folder' 2
+      tls_source=$1 && shift ;;
+    --tls=?*) tls_source=${argument#*=} ;;
     -h | --help) usage; exit 0 ;;
     --discard-local-data) discards=yes ;;
     -*) fail "there is no option $argument; see rkvd-join --help" 2 ;;
@@ -56,6 +69,33 @@ field() {   # JSON, name
   sed -nE "s/^ *\"$2\": \"?([^\",]*)\"?,?\$/\\1/p" <<<"$1" | head -n 1
 }
 
+# Lets rkv show this host's peer certificate, unless the operator has given another one.
+call_with_tls() {
+  local file
+  [[ -n $tls_source || ! -f $tls/rkvd.env ]] || tls_source=$tls
+  [[ -n $tls_source ]] || return 0
+  for file in "${tls_files[@]}"; do
+    [[ -f $tls_source/$file ]] ||
+      fail "there is no $tls_source/$file: kv_r.sh certificate --replica HOST makes the folder" 2
+  done
+  export RKV_TLS_CA=${RKV_TLS_CA:-$tls_source/ca.pem}
+  [[ -z ${RKV_TLS_CERT:-} ]] || return 0
+  export RKV_TLS_CERT=$tls_source/peer.pem RKV_TLS_KEY=$tls_source/peer.key
+  is_admin=''
+}
+
+install_tls_files() {
+  [[ -n $tls_source && ! $tls_source -ef $tls ]] || return 0
+  install -d -m 700 "$tls" || exit
+  install -m 600 -t "$tls" -- "${tls_files[@]/#/"$tls_source/"}" || fail "$tls cannot be written"
+}
+
+# The local replica may still run without TLS.
+ask_local_replica() {   # address, argument of rkv...
+  env -u RKV_TLS_CA -u RKV_TLS_CERT -u RKV_TLS_KEY rkv -s "$1" --timeout 5 "${@:2}" ||
+    { [[ -n ${RKV_TLS_CA:-} ]] && rkv -s "$1" --timeout 5 "${@:2}"; }
+} 2>/dev/null
+
 # Ends the command unless the local replica can go.
 check_local_replica() {
   local address members keys
@@ -64,27 +104,32 @@ check_local_replica() {
   address=$(systemctl show --property=StatusText --value rkvd.service |
     sed -nE 's/^.* takes clients at ([^ ,]*).*$/\1/p')
   if [[ -n $address ]]; then
-    members=$(rkv -s "$address" --timeout 5 -w json member list 2>/dev/null |
-      grep -c '"votes": true')
+    members=$(ask_local_replica "$address" -w json member list | grep -c '"votes": true')
     ((members <= 1)) || fail "this host belongs to a cluster of $members replicas: remove it there \
 first (rkv -s $address member remove ID)"
   fi
   [[ -z $discards ]] || return 0
-  [[ -n $address ]] && keys=$(rkv -s "$address" --timeout 5 ls --count-only 2>/dev/null) ||
+  [[ -n $address ]] && keys=$(ask_local_replica "$address" ls --count-only) ||
     fail "the local replica does not say whether it has keys: start it with systemctl start rkvd, \
 or remove its data with --discard-local-data"
   [[ $keys == 0 ]] || fail "the local replica has keys ($keys): save them with \
 rkv -s $address backup FILE, then use --discard-local-data"
 }
 
+# Sets $name and $port from HOST.
+split_host() {
+  name=${host#'['} port=''
+  case $host in
+    '['*) name=${name%%]*} port=${host#*]} ;;
+    *::* | *:*:*:*) ;;
+    *) name=${host%%:*} port=${host#"$name"} ;;
+  esac
+  port=${port#:} && port=${port%%:*} && port=${port:-7411}
+}
+
 # Ends the command if HOST is no known name. An address of another host may lead here, through NAT.
 check_host() {
-  local name=${host#'['} addresses address
-  case $host in
-    '['*) name=${name%%]*} ;;
-    *::* | *:*:*:*) ;;
-    *) name=${host%%:*} ;;
-  esac
+  local addresses address
   # ahosts leaves out the kinds of addresses that this host does not have.
   addresses=$({ getent ahosts -- "$name" || getent hosts -- "$name"; } | cut -d' ' -f1)
   [[ -n $addresses || $name == *:* || $name =~ ^[0-9.]+$ ]] || fail "cannot look up '$name', and \
@@ -109,6 +154,9 @@ withdraw_wrong_join() {
     sub(/:[0-9]+$/, "", $2); gsub(/[][]/, "", $2)
     if (index(earlier ":", $2 ":") == 1 || index(earlier, $2 "]") == 1) print }' <<<"$members")
   [[ $stage == *'has not joined'* || $stage == *'receives the state'* ]] || return 0
+  [[ -n $is_admin ]] || fail "replica $id at $earlier has no vote yet. On the operator's host, run \
+rkv -s $member member remove $id. Here, run systemctl stop rkvd, remove $settings, and repeat with \
+--discard-local-data"
   say "replica $id at $earlier has no vote yet, and is removed"
   systemctl stop rkvd.service || fail 'the local replica does not stop'
   rkv -s "$member" member remove "$id" >/dev/null || exit
@@ -118,6 +166,42 @@ withdraw_wrong_join() {
 
 remove_data() {
   [[ ! -d $data ]] || find "$data/" -mindepth 1 -delete || fail "$data cannot be emptied"
+}
+
+# Sets $id and $join.
+add_member() {
+  local answer
+  answer=$(rkv -s "$member" -w json member add "$host" --no-wait) || exit
+  id=$(field "$answer" id) join=$(field "$answer" join)
+  [[ $id =~ ^[0-9]+$ ]] || fail "rkv member add has no id: $answer"
+}
+
+# The same for a member that an admin has added. One that votes is this replica only after a join.
+find_member() {
+  local line
+  line=$(awk -v plain="${name,,}:$port" -v bracketed="[${name,,}]:$port" \
+    'tolower($2) == plain || tolower($2) == bracketed' <<<"$members" | tail -n 1)
+  read -r id _ <<<"$line"
+  join=$member
+  [[ -n $line ]] || fail "$host is no member yet, and nothing is changed. On the operator's host, \
+run: rkv -s $member member add $host --no-wait"
+  [[ $line == *'has not joined'* ]] || has_joined "RKVD_ID=$id" || fail "replica $id at $host has \
+joined before. If its data is lost, run on the operator's host: \
+rkv -s $member member replace $id $host --no-wait"
+}
+
+watch_member_list() {
+  local stage='' report_at=$((SECONDS + report_interval_s))
+  until [[ $stage == votes ]]; do
+    members=$(rkv -s "$member" -w simple member list) || exit
+    stage=$(awk -v id="$id" '$1 == id' <<<"$members" |
+      grep -oE 'has not joined|receives the state|votes' | tail -n 1)
+    [[ -n $stage ]] || fail "replica $id is no member any more"
+    [[ $stage == votes ]] || sleep 0.2
+    ((SECONDS >= report_at)) || continue
+    say "waiting: replica $id $stage. See rkv -s $member status, and journalctl -u rkvd"
+    report_at=$((SECONDS + report_interval_s))
+  done
 }
 
 # Waits as long as the state needs, and says at intervals what it waits for.
@@ -138,24 +222,32 @@ has_joined() {   # line of the settings
 if it was removed there, remove this file and $data, and try again"
 }
 
+list_members() {
+  local status
+  members=$(rkv -s "$member" -w simple member list) && return 0
+  status=$?
+  ((status != 5)) || fail "$member refuses this host; rkvd-join --help explains --tls" 5
+  fail "$member must run, and take clients of other hosts. A replica of its own does so after this \
+command on its host: rkv member move 1 $member" $status
+}
+
+split_host
 check_host
-members=$(rkv -s "$member" -w simple member list) || fail "$member must run, and take clients of \
-other hosts. A replica of its own does so after this command on its host: \
-rkv member move 1 $member" $?
+call_with_tls
+list_members
 withdraw_wrong_join
 has_joined "# HOST: $host" || check_local_replica
-answer=$(rkv -s "$member" -w json member add "$host" --no-wait) || exit
-id=$(field "$answer" id)
-[[ $id =~ ^[0-9]+$ ]] || fail "rkv member add has no id: $answer"
+if [[ -n $is_admin ]]; then add_member; else find_member; fi
+install_tls_files
 if ! has_joined "RKVD_ID=$id"; then
   systemctl stop rkvd.service || fail 'the local replica does not stop'
   remove_data
   printf '%s\n' '# Written by rkvd-join.' "# HOST: $host" "RKVD_ID=$id" \
-    "RKVD_JOIN=$(field "$answer" join)" >"$settings.new" && mv "$settings.new" "$settings" ||
+    "RKVD_JOIN=$join" >"$settings.new" && mv "$settings.new" "$settings" ||
     fail "$settings cannot be written"
 fi
 systemctl enable --quiet rkvd.service
 # It is ready when it has joined, which the next command waits for.
 systemctl start --no-block rkvd.service || exit
-wait_for_vote
+if [[ -n $is_admin ]]; then wait_for_vote; else watch_member_list; fi
 echo "ok: this host is replica $id"

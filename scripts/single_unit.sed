@@ -3,6 +3,7 @@
 # A single replica of rkv: systemctl enable --now rkvd\
 #   /etc/rkv/rkvd.env         its options, as environment variables (may be missing)\
 #   /etc/rkv/joined.env       the same, written by rkvd-join\
+#   /etc/rkv/tls              its certificates and access rules (may be missing)\
 #   /var/lib/rkvd/single      its data\
 [Unit]
 s/^Description=.*/Description=The rkv key-value store/
@@ -10,6 +11,6 @@ s/^Description=.*/Description=The rkv key-value store/
 /^# Without rkvd@\.socket/d
 s| --id %i --replicas [^ ]*||
 s/rkvd-%i\.env/rkvd.env/
-/^EnvironmentFile/a\
+/^EnvironmentFile=-.etc.rkv.rkvd.env/a\
 EnvironmentFile=-/etc/rkv/joined.env
 s/%i/single/

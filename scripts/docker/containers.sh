@@ -23,6 +23,11 @@ published_at() {   # container
     sed -n '1 { s/^ /0.0.0.0 /; s/^\(.*:.*\) /[\1] /; s/ /:/p }'
 }
 
+# Prints the DIR of deploy.sh --tls; an empty line if the cluster has no TLS.
+tls_directory_of() {   # container
+  docker inspect --type container --format '{{index .Config.Labels "rkv.tls"}}' "$1"
+}
+
 network_of() {   # container
   docker inspect --type container --format '{{.HostConfig.NetworkMode}}' "$1"
 }

@@ -15,14 +15,17 @@ usage: deploy.sh [OPTION...] [start|status|stop|clean]
 
   --replicas N          how many, 3 to 16 or 1 (5)
   --port P              the port at which rkv1 is published (7411); the others follow
-  --publish ADDRESS     publish the ports at this address of the host instead of 127.0.0.1. There
-                        are no passwords: everybody who reaches the ports can read and write
+  --publish ADDRESS     publish the ports at this address of the host instead of 127.0.0.1.
+                        Without --tls, everybody who reaches the ports can read and write
+  --tls DIR             require TLS and access rules, with the files of kv_r.sh in DIR/tls. They
+                        are made if there are none. Each start renews the replicas' certificates,
+                        and passes DIR/tls/access on
   --packages DIR        the packages of rkv, and those that they need if there is no network.
                         Without it, those in build/deb, which are made if there are none
   --base IMAGE          the system that the packages were built for. Without it, the Debian or
                         Ubuntu of this host; on other hosts debian:12-slim
 
-A cluster keeps --replicas, --port and --publish: a later start needs none of them.
+A cluster keeps --replicas, --port, --publish and --tls: a later start needs none of them.
 END
 }
 
@@ -32,13 +35,14 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 top=$here/../..
 network=rkv
 health_timeout_s=60
-command=start count='' port='' address='' packages='' base=''
+files_inside=/var/lib/rkvd/tls
+command=start count='' port='' address='' packages='' base='' tls_directory=''
 
 read_options() {
   while (($# > 0)); do
     case $1 in
       -h | --help) usage; exit 0 ;;
-      --replicas | --port | --publish | --packages | --base)
+      --replicas | --port | --publish | --packages | --base | --tls)
         [[ -n ${2:-} ]] || fail "$1 needs a value" 2
         case $1 in
           --replicas) count=$2 ;;
@@ -46,6 +50,7 @@ read_options() {
           --publish) address=$2 ;;
           --packages) packages=$2 ;;
           --base) base=$2 ;;
+          --tls) tls_directory=$(readlink -m -- "$2") ;;
         esac
         shift 2 ;;
       start | status | stop | clean) command=$1; shift ;;
@@ -78,7 +83,7 @@ build_image() {
   compgen -G "$packages/rkvd_*.deb" >/dev/null || fail "there is no package of rkvd in $packages"
   base=${base:-$(image_of_host)}
   context=$(mktemp -d) || exit
-  cp "$here/client.sh" "$packages"/*.deb "$context" &&
+  cp "$here"/{client,health}.sh "$packages"/*.deb "$context" &&
     rm -f "$context"/*-dbgsym_*.deb "$context"/librkv*.deb &&
     docker build --quiet --tag rkv --build-arg "BASE=$base" --file "$here/Dockerfile" "$context" \
       >/dev/null
@@ -114,8 +119,17 @@ create_volumes() {
   for ((id = 1; id <= count; ++id)); do
     docker volume create --label rkv.replica --label "rkv.cluster=$cluster" \
       --label "rkv.replicas=$count" --label "rkv.port=$port" --label "rkv.address=$address" \
-      "rkv$id" >/dev/null || exit
+      --label "rkv.tls=$tls_directory" "rkv$id" >/dev/null || exit
   done
+}
+
+take_tls_setting() {
+  local had
+  had=$(label tls)
+  [[ -z $tls_directory || $tls_directory == "$had" ]] ||
+    fail "the cluster was created with ${had:+--tls }${had:-no --tls}, and keeps that" 2
+  tls_directory=$had
+  [[ -z $had || -d $had/tls/roots ]] || fail "the roots of the cluster are no longer in $had/tls"
 }
 
 # Takes the settings of the cluster that exists. Options must not contradict them.
@@ -125,6 +139,7 @@ take_settings() {
   [[ -z $count || -z $had || $count == "$had" ]] || fail "the cluster was created with --replicas \
 $had. docs/containers.txt says how to change its members; deploy.sh clean removes it and its data" 2
   count=${had:-${count:-$(volume_ids | tail -n 1)}}
+  take_tls_setting
   for name in $(replicas); do
     at=$(published_at "$name")
     [[ -n $at && $name =~ ^rkv[1-9][0-9]*$ ]] || continue
@@ -140,8 +155,49 @@ docker rm --force $(replicas | paste -sd' ')" 2
 
 # ---- commands -----------------------------------------------------------------------------------
 
+# Renews the files of a replica in its volume, where they belong to the user rkvd.
+give_tls_files() {   # name of the replica
+  local published=${address//[][]/} names=()
+  [[ $published == 0.0.0.0 || $published == :: ]] || names=("$published")
+  bash "$top/scripts/kv_r.sh" -d "$tls_directory" certificate --replica "$1" "${names[@]}" \
+    >/dev/null || exit
+  tar -C "$tls_directory/tls/replicas/$1" -c access {,peer-}ca.pem {server,peer}.{pem,key} |
+    docker run --rm --interactive --network none --no-healthcheck --volume "$1:/var/lib/rkvd" \
+      --entrypoint sh rkv -c "mkdir -p -m 700 $files_inside && tar -C $files_inside -x --touch" ||
+    fail "$1 does not take its certificates"
+}
+
+# The variables of a container. rkv shows the peer certificate there, which may ask for the status.
+tls_variables() {   # name of the replica
+  sed "s|/etc/rkv/tls|$files_inside|" "$tls_directory/tls/replicas/$1/rkvd.env"
+  printf 'RKV_TLS_%s\n' "CA=$files_inside/ca.pem" "CERT=$files_inside/peer.pem" \
+    "KEY=$files_inside/peer.key"
+}
+
+# A reload logs a line for the certificates, and then one for the rules.
+reload_ended() {   # container, how many such lines it had logged
+  verdict=$(reloads_of "$1" | tail -n "+$(($2 + 1))")
+  [[ $verdict == *$'\n'* ]]
+}
+
+reloads_of() {   # container
+  docker logs "$1" 2>&1 | grep -aE 'reloaded|reload failed'
+}
+
+# Lets a replica that runs read its files again. After docker kill, the engine would not restart it.
+reload() {   # container
+  local before verdict end=$((SECONDS + health_timeout_s))
+  before=$(reloads_of "$1" | wc -l)
+  docker exec "$1" sh -c 'kill -HUP 1' || exit
+  until reload_ended "$1" "$before"; do
+    ((SECONDS < end)) || fail "the log of $1 says nothing of a reload"
+    sleep 0.2
+  done
+  [[ $verdict != *'reload failed'* ]] || fail "$1: $(grep -o 'reload failed.*' <<<"$verdict")"
+}
+
 make_replica() {   # id, replicas file
-  local name=rkv$1 at=$address:$((port + $1 - 1)) cluster
+  local name=rkv$1 at=$address:$((port + $1 - 1)) cluster variables=()
   local options=(--replicas /etc/rkv/replicas.conf)
   [[ -z $(docker ps --all --quiet --filter "name=^$name\$") ]] || return 0
   cluster=$(label cluster)
@@ -150,8 +206,10 @@ make_replica() {   # id, replicas file
   elif [[ -n $cluster ]]; then
     options+=(--create --cluster-id "$cluster")
   fi
+  [[ -z $tls_directory ]] || mapfile -t variables < <(tls_variables "$name")
   docker create --name "$name" --hostname "$name" --network "$network" --restart unless-stopped \
-    --label rkv.replica --volume "$name:/var/lib/rkvd" \
+    --label rkv.replica --label "rkv.tls=$tls_directory" "${variables[@]/#/--env=}" \
+    --volume "$name:/var/lib/rkvd" \
     --publish "$at:7411/tcp" --publish "$at:7411/udp" rkv --id "$1" "${options[@]}" >/dev/null &&
     docker cp "$2" "$name:/etc/rkv/replicas.conf" >/dev/null || fail "$name cannot be created"
 }
@@ -168,12 +226,19 @@ make_network() {
 }
 
 start() {
-  local id file is_new=yes
+  local id name file is_new=yes
   [[ -z $(volume_ids) ]] || { is_new='' && take_settings; }
   count=${count:-5} port=${port:-7411} address=${address:-127.0.0.1}
   build_image
+  # The roots come before the volumes, which remember where they are.
+  [[ -z $tls_directory || -d $tls_directory/tls/roots ]] ||
+    bash "$top/scripts/kv_r.sh" -d "$tls_directory" certificate operator >/dev/null || exit
   [[ -z $is_new ]] || create_volumes
   make_network
+  if [[ -n $tls_directory ]]; then
+    for id in $(volume_ids); do give_tls_files "rkv$id"; done
+    for name in $(containers rkv.replica --filter status=running); do reload "$name"; done
+  fi
   file=$(mktemp) || exit
   chmod 644 "$file"
   for ((id = 1; id <= count; ++id)); do echo "$id rkv$id"; done >"$file"
@@ -183,12 +248,20 @@ start() {
   docker start $(replicas) >/dev/null || exit
   wait_for_health
   print_addresses rkv.replica
+  [[ -z $tls_directory ]] || say_how_to_call >&2
+}
+
+say_how_to_call() {
+  local tls=$tls_directory/tls
+  echo "The cluster requires TLS. Its rules are in $tls/access. Call it as its operator:"
+  printf '  export RKV_TLS_CA=%q\n  export RKV_TLS_CERT=%q\n  export RKV_TLS_KEY=%q\n' \
+    "$tls/ca.pem" "$tls/clients/operator.pem" "$tls/clients/operator.key"
 }
 
 wait_for_health() {
   local end=$((SECONDS + health_timeout_s)) name
   for name in $(replicas); do
-    until docker exec "$name" rkv health >/dev/null 2>&1; do
+    until docker exec "$name" rkv-health >/dev/null 2>&1; do
       ((SECONDS < end)) || fail "$name does not serve; docker logs $name says why"
       sleep 0.2
     done

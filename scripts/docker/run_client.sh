@@ -13,6 +13,9 @@ gets and five deletes, and then the commands that you type, or that come from a 
     run_client.sh alice 7411 TCP
     printf 'put color blue\nget color\n' | run_client.sh bob 7412 UDP
 
+A cluster of deploy.sh --tls DIR takes only TCP. The client shows the certificate that
+kv_r.sh -d DIR certificate NAME has made.
+
 Each operation is a line with its time and result, on the terminal and in NAME.log.
 END
 }
@@ -33,6 +36,21 @@ find_replica() {
   fail "no replica is published at port $port; deploy.sh status lists them"
 }
 
+# Sets $tls_options if the cluster requires TLS. Only root can read the key of another user.
+find_certificate() {
+  local directory files
+  directory=$(tls_directory_of "$replica")
+  [[ -n $directory ]] || return 0
+  files=$directory/tls/clients/${name,,}
+  [[ $transport == tcp ]] || fail 'the cluster requires TLS, which needs TCP' 2
+  [[ -f $files.pem ]] || fail "$name has no certificate. This makes one: \
+kv_r.sh -d $(printf %q "$directory") certificate $name" 2
+  tls_options=(--user root --cap-drop ALL --cap-add DAC_OVERRIDE
+    --volume "$directory/tls/ca.pem:/tls/ca.pem:ro" --env RKV_TLS_CA=/tls/ca.pem
+    --volume "$files.pem:/tls/client.pem:ro" --env RKV_TLS_CERT=/tls/client.pem
+    --volume "$files.key:/tls/client.key:ro" --env RKV_TLS_KEY=/tls/client.key)
+}
+
 [[ ${1:-} != -h && ${1:-} != --help ]] || { usage; exit 0; }
 (($# == 3)) || { usage >&2; exit 2; }
 name=$1 port=$2 transport=${3,,}
@@ -43,9 +61,10 @@ a letter or digit, and then one or more of these or of _ . -" 2
 
 need_engine
 find_replica
-terminal=()
+terminal=() tls_options=()
+find_certificate
 [[ ! -t 0 ]] || terminal=(--tty)
 docker run --rm --interactive "${terminal[@]}" --name "$name" --network "$(network_of "$replica")" \
   --env "RKV_SERVERS=$(servers_of "$kind" "$replica")" --env "RKV_TRANSPORT=$transport" \
-  --no-healthcheck --entrypoint rkv-client rkv "$name" | tee -a "$name.log"
+  "${tls_options[@]}" --no-healthcheck --entrypoint rkv-client rkv "$name" | tee -a "$name.log"
 exit "${PIPESTATUS[0]}"

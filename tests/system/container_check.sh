@@ -201,6 +201,31 @@ expect_equal 'the value' "$(rkv_in rkv3 get kept)" value
 expect_status 0 deploy clean
 expect_equal 'what is left' "$(docker ps -aq; docker volume ls -q)" ''
 
+step 'deploy.sh --tls'
+expect_status 0 deploy --packages context --replicas 3 --tls operator
+settings=$(grep '^  export ' <<<"$error")
+expect_status 0 there bash -c "$settings"$'\n'"exec '$RKV' -s localhost:7412 put greeting hello"
+expect_status 5 there "$RKV" -s localhost:7412 get greeting
+expect_status 0 deploy status
+expect_status 0 docker exec rkv1 env -u RKV_TLS_CA -u RKV_TLS_CERT -u RKV_TLS_KEY rkv-health
+expect_status 2 deploy --packages context --tls another
+expect_status 2 run_client alice 7411 TCP
+expect_match 'stderr' "$error" 'certificate alice$'
+expect_status 0 bash "$top/scripts/kv_r.sh" -d operator certificate alice
+tail -n 1 <<<"$output" >>operator/tls/access
+expect_status 0 deploy --packages context
+expect_status 0 run_client alice 7411 TCP <<<'get greeting'
+expect_match 'the client' "$output" 'get alice/5 -> value-5.*get greeting -> .*denied'
+echo 'a wrong line' >>operator/tls/access
+expect_status 1 deploy --packages context
+expect_match 'stderr' "$error" 'rkv1: .*access:[0-9]+'
+sed -i '$d' operator/tls/access
+expect_status 0 deploy stop
+expect_status 0 docker system prune --force
+expect_status 0 deploy --packages context
+expect_status 5 there "$RKV" -s localhost:7412 get greeting
+expect_status 0 deploy clean
+
 step 'five replicas by the compose file'
 export CLUSTER_ID=000102030405060708090a0b0c0d0e0f
 compose() { there docker-compose -p five -f "$top/scripts/docker/compose.yaml" "$@"; }

@@ -1,7 +1,7 @@
 #!/bin/bash
 # kv_r.sh --ssh: controls three hosts from a fourth one. Each host is a network namespace with its
 # own sshd and disk. All of them are in a process namespace, so that no process outlives the test.
-# needs: root unshare nsenter ip sshd ssh ssh-keygen etcdctl
+# needs: root unshare nsenter ip sshd ssh ssh-keygen etcdctl openssl
 # timeout: 300
 if [[ -z ${KV_R_SSH_TEST_INSIDE:-} ]]; then
   export KV_R_SSH_TEST_INSIDE=1
@@ -252,7 +252,7 @@ expect_status 0 kv_r_all start
 step 'by an installed kv_r.sh with the parts where make install puts them'
 mkdir -p installed/bin installed/share/rkv
 cp "$repository/scripts/kv_r.sh" installed/bin
-cp "$repository"/scripts/kv_r_{host,ssh,etcd,redis,redis_primary}.sh installed/share/rkv
+cp "$repository"/scripts/kv_r_*.sh installed/share/rkv
 export KV_R_REMOTE=$test_directory/installed/bin/kv_r.sh
 expect_states 0 running running running
 export KV_R_REMOTE=$test_directory/nowhere/kv_r.sh
@@ -361,6 +361,43 @@ expect_status 0 kv_r_new restart E2
 expect_status 0 kv_r_new stop
 expect_equal 'the gateways' "$(gateways)" 'E1:stopped E2:stopped E3:stopped E4:stopped '
 expect_status 0 kv_r_new clean
+
+step 'TLS: each host gets its own keys, also one that is added'
+tls=$state/tls
+as_alice() {
+  "$RKV" --ca "$tls/ca.pem" --cert "$tls/clients/alice.pem" --key "$tls/clients/alice.key" "$@"
+}
+kv_r_elsewhere() {
+  KV_R_REMOTE_DIR=$state bash "$repository/scripts/kv_r.sh" -f replicas.conf -d other --ssh "$@"
+}
+expect_status 0 at_host 2 bash "$repository/scripts/kv_r.sh" -d "$state" certificate by-mistake
+expect_status 1 kv_r_all start --tls
+expect_match 'stderr' "$error" "$network.2: .*has roots of its own"
+rm -r "${disk_of[2]}"/*/tls
+expect_status 0 kv_r_all start --tls
+expect_match 'start' "$output" 'export RKV_TLS_CA='
+expect_status 5 "$RKV" -s "$network.2" get key
+expect_status 0 kv_r_elsewhere start --tls
+[[ ! -e other/tls ]] || fail 'a second operator has made roots'
+expect_status 0 kv_r_elsewhere certificate bob
+expect_status 1 kv_r_elsewhere reload
+expect_match 'stderr' "$error" 'has certificates of other roots'
+expect_status 0 kv_r_all add "$network.4"
+for number in 1 2 3 4; do
+  expect_equal "the files on host $number" "$(cd "${disk_of[number]}"/*/tls && echo ./*/*)" \
+    "./replicas/$network.$number"
+done
+expect_equal 'what others can read' "$(find disk-?/*/tls -perm /077)" ''
+expect_status 0 kv_r_new certificate alice
+tail -n 1 <<<"$output" >>"$tls/access"
+head -c 200000 /dev/urandom | base64 | sed 's/^/# /' >>"$tls/access"   # more than a variable holds
+expect_status 5 as_alice -s "$network.4" put alice/key value
+expect_status 0 kv_r_new reload
+expect_status 0 as_alice -s "$network.4" put alice/key value
+expect_status 0 kv_r_new restart 2
+expect_status 0 kv_r_new stop
+expect_status 0 kv_r_new clean
+expect_equal 'what is left' "$(find disk disk-? -name tls)" ''
 
 step 'wrong usage'
 for arguments in demo add kill 'kill 9' 'status 1' 'survey' 'start --id 4' \

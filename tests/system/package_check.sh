@@ -1,8 +1,8 @@
 #!/bin/bash
 # package_check.sh: the Debian packages on three bare hosts, each with a systemd of its own. A
 # replica serves after the installation; the hosts become a cluster; one is killed, and all are
-# started again; a replica that hangs is started again; the gateway for etcd; then upgrade, removal
-# and purge. For make check-packages, as root.
+# started again; a replica that hangs is started again; the gateway for etcd; TLS; then upgrade,
+# removal and purge. For make check-packages, as root.
 # shellcheck disable=SC2154 # variables of the sourced files
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 if [[ -z ${PACKAGE_CHECK_INSIDE:-} ]]; then
@@ -245,6 +245,60 @@ at_host 1 sh -c 'apt-get install -q -y --reinstall /packages/rkv_*.deb /packages
 [[ $(main_process 1) != "$before" ]] || fail 'the old program still runs'
 wait_until "$deadline" rkv_on 1 -s kv1 get greeting >/dev/null 2>&1 || fail 'kv1 has lost its data'
 grep -qx RKVD_LOG_LEVEL=debug host-1/etc/rkv/rkvd.env || fail 'the settings are lost'
+
+step 'a new cluster with TLS: the keys belong to root, and rkvd-join needs no admin'
+tls=$PWD/operator/tls
+certificate() { bash "$top/scripts/kv_r.sh" -d operator certificate "$@"; }
+as_operator() {   # arguments of rkv...
+  rkv_on 1 --ca /root/ca.pem --cert /root/operator.pem --key /root/operator.key "$@"
+}
+for number in 1 2 3; do
+  expect_status 0 at_host "$number" systemctl stop rkvd
+  rm -rf "host-$number"/{etc/rkv/joined.env,var/lib/rkvd/single}
+  expect_status 0 certificate --replica "kv$number"
+  cp -r "$tls/replicas/kv$number" "host-$number/root/tls"
+done
+cp "$tls"/{ca.pem,clients/operator.*} host-1/root
+cp -r host-1/root/tls host-1/etc/rkv/tls
+for number in 1 2; do expect_status 0 at_host "$number" systemctl start rkvd; done
+expect_status 0 as_operator put greeting hello
+expect_status 5 rkv_on 1 get greeting
+expect_status 0 as_operator member move 1 kv1
+expect_status 5 at_host 2 rkvd-join kv1 kv2
+expect_status 1 at_host 2 rkvd-join --tls /root/tls kv1 kv2
+expect_match 'stderr' "$error" 'run: rkv -s kv1 member add kv2 --no-wait$'
+expect_status 0 as_operator -s kv1 member add kv2 --no-wait
+expect_status 0 at_host 2 rkvd-join --tls /root/tls kv1 kv2
+expect_status 0 at_host 2 rkvd-join kv1 kv2   # it may be repeated
+cp "$tls"/clients/operator.* host-3/root
+expect_status 0 at_host 3 env RKV_TLS_CERT=/root/operator.pem RKV_TLS_KEY=/root/operator.key \
+  rkvd-join --tls /root/tls kv1 kv3
+for number in 2 3; do expect_status 0 as_operator -s "kv$number" get greeting; done
+expect_equal 'what others can read' \
+  "$(at_host 2 find /etc/rkv/tls /run/rkvd-single -perm /077 -o -path '/etc/*' ! -user root)" ''
+
+step 'systemctl reload passes changed rules on'
+before=$(main_process 1)
+anybody_reads() { rkv_on 1 --ca /root/ca.pem -s kv1 get greeting >/dev/null 2>&1; }
+! anybody_reads || fail 'a client without a certificate reads'
+echo "net $network.0/24 read greeting" >>host-1/etc/rkv/tls/access
+expect_status 0 at_host 1 systemctl reload rkvd
+wait_until "$deadline" anybody_reads || fail 'the old rules stay'
+expect_equal 'the process' "$(main_process 1)" "$before"
+
+step 'the gateway with TLS, as a dynamic user'
+expect_status 0 install_gateway
+expect_status 0 certificate --etcd client
+cp -r host-1/root/tls host-1/etc/rkv/etcd-tls
+sed -i '/etcd-tls/s/^#//; $a RKV_ETCD_SERVERS=kv1' host-1/etc/default/rkv-etcd
+expect_status 0 at_host 1 systemctl start rkv-etcd
+expect_status 0 at_host 1 systemctl reload rkv-etcd
+expect_status 0 ip netns exec kv1 etcdctl --endpoints https://127.0.0.1:2379 \
+  --cacert "$tls/ca.pem" --cert "$tls/etcd-clients/client.pem" \
+  --key "$tls/etcd-clients/client.key" get greeting
+expect_status 0 at_host 1 apt-get purge -q -y rkv-etcd
+[[ ! -e host-1/etc/rkv/etcd-tls ]] || fail 'purge leaves the keys'
+rm -r host-2/etc/rkv/tls
 
 step 'three replicas on a host, by rkvd@N'
 at_host 2 systemctl disable --quiet --now rkvd || fail 'disable'

@@ -1,0 +1,23 @@
+#!/bin/bash
+# copy_keys.sh FOLDER: for the units of systemd, as root, before a start and a reload. Copies FOLDER
+# to $RUNTIME_DIRECTORY/tls, which the service sees in place of FOLDER. So the keys can belong to
+# root, and the service may have a dynamic user. LoadCredential= would not copy again at a reload.
+set -euo pipefail
+
+[[ -d $1 ]] || exit 0
+read -r user group <<<"$(stat -c '%u %g' "$RUNTIME_DIRECTORY")"
+
+# Root only reads. It must not write into a folder of the service, which could have links there.
+as_service() {
+  setpriv --reuid "$user" --regid "$group" --clear-groups "$@"
+}
+
+umask 077
+copy=$RUNTIME_DIRECTORY/tls next=$RUNTIME_DIRECTORY/next
+as_service rm -rf "$next"
+as_service mkdir -p "$copy" "$next"
+tar -C "$1" --dereference --mode=u+rwX,go= -c . | as_service tar -C "$next" -x --touch
+# The folder itself stays, because it is mounted. Each file is replaced in one step.
+as_service env -C "$copy" find . -mindepth 1 -maxdepth 1 ! -exec test -f "$next/{}" \; \
+  -exec rm -r {} +
+as_service find "$next" -mindepth 1 -maxdepth 1 -exec mv -t "$copy" {} +
