@@ -3,7 +3,8 @@
 
 It is an example: it asks one replica, and has no conditions, transactions or ranges. It needs
 Python 3.10. It has three layers: Encoder and Decoder for XDR, TcpTransport and UdpTransport for the
-bytes of a call and of its reply, and KvClient for the procedures of kv.x.
+bytes of a call and of its reply, and KvClient for the procedures of kv.x. As rkv does, the command
+uses TLS if RKV_TLS_CA is set, and reads RKV_TLS_CERT and RKV_TLS_KEY.
 
     kv_client.py [--udp] HOST PORT put KEY VALUE | get KEY | del KEY | replicas | status
 """
@@ -11,8 +12,10 @@ bytes of a call and of its reply, and KvClient for the procedures of kv.x.
 from __future__ import annotations
 
 import builtins  # int, bool and bytes are also names of methods here
+import os
 import secrets
 import socket
+import ssl
 import struct
 import sys
 import time
@@ -33,18 +36,14 @@ KV_HOST_MAX = 255
 KV_NAME_MAX = 63
 KV_REPLICAS_MAX = 16
 KV_COUNTERS_MAX = 64
-KV_CLUSTER_ID_SIZE = 16
-KV_STATE_HASH_SIZE = 16
+KV_CLUSTER_ID_SIZE = KV_STATE_HASH_SIZE = 16
 
-KV_OK = 0
-KV_NOT_FOUND = 1
-KV_INVALID = 2
+KV_OK, KV_NOT_FOUND, KV_INVALID = range(3)
 KV_PARTLY_APPLIED = 8
 KV_USE_TCP = 13
 KV_EXPIRED = 14
 
-KV_REPLICATION_PAXOS = 2
-KV_REPLICATION_2PC = 3
+KV_REPLICATION_PAXOS, KV_REPLICATION_2PC = 2, 3
 KV_IN_DOUBT_MAX = 16
 STATUS_NAMES = (
     "KV_OK KV_NOT_FOUND KV_INVALID KV_UNAVAILABLE KV_UNKNOWN KV_DENIED KV_OVER_LIMIT KV_ERROR "
@@ -60,7 +59,7 @@ MSG_ACCEPTED, MSG_DENIED = 0, 1
 SUCCESS, PROG_UNAVAIL, PROG_MISMATCH, PROC_UNAVAIL, GARBAGE_ARGS, SYSTEM_ERR = range(6)
 ACCEPT_NAMES = "SUCCESS PROG_UNAVAIL PROG_MISMATCH PROC_UNAVAIL GARBAGE_ARGS SYSTEM_ERR".split()
 RPC_MISMATCH, AUTH_ERROR = 0, 1
-AUTH_NONE = 0
+AUTH_NONE, AUTH_TLS = 0, 7
 AUTH_BODY_MAX = 400
 
 LAST_FRAGMENT = 0x80000000
@@ -223,12 +222,18 @@ class TcpTransport:
     def close(self) -> None:
         self.socket.close()
 
+    def start_tls(self, context: ssl.SSLContext, host: str) -> None:
+        """RFC 9289, before the first call. The context must offer the ALPN protocol "sunrpc"."""
+        reply = self.exchange(encode_call(1, KV_PROG, KV_V1, NULL, b"", flavor=AUTH_TLS))
+        if reply[8:28] != struct.pack(">III", MSG_ACCEPTED, AUTH_NONE, 8) + b"STARTTLS":
+            raise WireError("the server does not offer TLS")
+        self.socket = context.wrap_socket(self.socket, server_hostname=host)
+
     def exchange(self, message: bytes) -> bytes:
         """Sends a call and returns its reply."""
         self.send(message)
         while True:
-            reply = self.receive()
-            if reply[:4] == message[:4]:
+            if (reply := self.receive())[:4] == message[:4]:
                 return reply
 
     def send(self, message: bytes) -> None:
@@ -249,8 +254,7 @@ class TcpTransport:
     def receive_bytes(self, count: int) -> bytes:
         parts = []
         while count > 0:
-            part = self.socket.recv(min(count, 65536))
-            if not part:
+            if not (part := self.socket.recv(min(count, 65536))):
                 raise ConnectionError("the server has closed the connection")
             parts.append(part)
             count -= len(part)
@@ -411,10 +415,8 @@ def decode_value(result: Decoder) -> Value:
 def decode_replicas(result: Decoder) -> tuple[int, list[Replica]]:
     """Returns the id of the replica that answers, and all replicas."""
     self_id = result.uint()
-    replicas = result.array(
-        KV_REPLICAS_MAX,
-        lambda: Replica(result.uint(), result.string(KV_HOST_MAX), result.uint(), result.uint()),
-    )
+    replicas = result.array(KV_REPLICAS_MAX, lambda: Replica(
+        result.uint(), result.string(KV_HOST_MAX), result.uint(), result.uint()))
     result.extension()
     return self_id, replicas
 
@@ -425,27 +427,20 @@ def decode_peer(result: Decoder) -> Peer:
 
 def decode_state_hash(result: Decoder) -> bytes:
     state_hash = result.fixed(KV_STATE_HASH_SIZE)
-    result.uhyper()  # its position
-    result.uhyper()  # its number of keys
+    result.take(16)  # its position and its number of keys
     return state_hash
 
 
 def decode_in_doubt(result: Decoder) -> InDoubt:
-    return InDoubt(
-        TransactionId(result.uint(), result.uhyper(), result.uhyper()),
-        result.opaque(KV_KEY_MAX),
-        result.uhyper(),
-    )
+    transaction = TransactionId(result.uint(), result.uhyper(), result.uhyper())
+    return InDoubt(transaction, result.opaque(KV_KEY_MAX), result.uhyper())
 
 
 def decode_protocol(result: Decoder) -> PaxosStatus | TwoPcStatus | None:
     replication = result.int()
     if replication == KV_REPLICATION_PAXOS:
-        return PaxosStatus(
-            Ballot(result.uhyper(), result.uint()),
-            Ballot(result.uhyper(), result.uint()),
-            *(result.uhyper() for _ in range(7)),
-        )
+        ballot, promised = (Ballot(result.uhyper(), result.uint()) for _ in range(2))
+        return PaxosStatus(ballot, promised, *(result.uhyper() for _ in range(7)))
     if replication == KV_REPLICATION_2PC:
         return TwoPcStatus(
             result.uint(),
@@ -473,8 +468,7 @@ def decode_status(result: Decoder) -> Status:
         uptime_ms=result.uhyper(),
         peers=result.array(KV_REPLICAS_MAX, lambda: decode_peer(result)),
         counters=dict(
-            result.array(KV_COUNTERS_MAX, lambda: (result.string(KV_NAME_MAX), result.uhyper()))
-        ),
+            result.array(KV_COUNTERS_MAX, lambda: (result.string(KV_NAME_MAX), result.uhyper()))),
         state_hash=decode_state_hash(result) if result.bool() else None,
     )
     result.extension()
@@ -574,6 +568,15 @@ def main(arguments: list[str]) -> int:
     words = [word.encode("utf-8", "surrogateescape") for word in arguments[3:]]
     try:
         with KvClient(host, int(port), transport) as client:
+            if roots := os.environ.get("RKV_TLS_CA"):
+                if not isinstance(client.transport, TcpTransport):
+                    raise ValueError("RKV_TLS_CA is set, and TLS needs TCP")
+                context = ssl.create_default_context(cafile=roots)
+                context.minimum_version = ssl.TLSVersion.TLSv1_3
+                context.set_alpn_protocols(["sunrpc"])
+                if certificate := os.environ.get("RKV_TLS_CERT"):
+                    context.load_cert_chain(certificate, os.environ.get("RKV_TLS_KEY"))
+                client.transport.start_tls(context, host)
             if command == "get":
                 sys.stdout.buffer.write(client.get(*words).value + b"\n")
             elif command == "replicas":
