@@ -1,8 +1,11 @@
 #include "etcd/backend.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "base/bytes.h"
@@ -14,25 +17,31 @@ constexpr Duration kStatusTimeout = milliseconds(1500);
 constexpr Duration kStatusInterval = seconds(1);
 constexpr Duration kFirstStatusInterval = milliseconds(100);
 
-// A write whose condition never holds.
-client::Transaction void_write() {
-  return {{client::Compare::exists(Backend::kAnyKey), client::Compare::absent(Backend::kAnyKey)},
-          {client::Step::del(Backend::kAnyKey)},
-          {}};
+// kInvalid has another meaning for an attempt.
+Status failed_attempt(const Status& status) {
+  return status.code() == StatusCode::kDenied ? status : Status::unavailable(status.reason());
+}
+
+std::uint64_t counter_in(const client::ReplicaStatus& status, std::string_view name) {
+  for (const auto& [each, value] : status.counters) {
+    if (each == name) return value;
+  }
+  return 0;
 }
 
 }  // namespace
 
 // A canceled watch leaves its last poll behind for some seconds.
 Backend::Backend(net::EventLoop& loop, Logger& logger, const std::vector<client::Server>& servers,
+                 const std::shared_ptr<const net::TlsContext>& tls,
                  std::function<void(const Status&)> on_tried)
     : loop_(loop),
       logger_(logger),
       on_tried_(std::move(on_tried)),
-      calls_(loop, servers),
-      ranges_(loop, servers),
-      watches_(loop, servers, {.operations_max = 3 * kWatchesMax}),
-      renewals_(loop, servers) {
+      calls_(loop, servers, {.tls = tls}),
+      ranges_(loop, servers, {.tls = tls}),
+      watches_(loop, servers, {.operations_max = 3 * kWatchesMax, .tls = tls}),
+      renewals_(loop, servers, {.tls = tls}) {
   ask();
 }
 
@@ -52,10 +61,12 @@ void Backend::fill(pb::Head& head, Position revision) const {
   head.set_raft_term(head_.raft_term());
 }
 
+// While the gateway itself is shut out, its clients should go on to another one.
 Error Backend::error_for(const Status& status) {
-  const Error error = error_of(status);
+  const Error error =
+      is_shut_out_ && status.code() == StatusCode::kDenied ? kNoLeader : error_of(status);
   const bool is_trouble = error.code == Code::kUnavailable || error.code == Code::kInternal ||
-                          error.code == Code::kResourceExhausted;
+                          error.code == Code::kResourceExhausted || error == kNoPermission;
   if (!is_trouble || is_closing_) return error;
   if (const auto line = warnings_.take(status.to_string(), loop_.now())) {
     logger_.warning("a call to rkv has failed: {}", *line);
@@ -65,7 +76,7 @@ Error Backend::error_for(const Status& status) {
 
 void Backend::take_revision() {
   if (std::exchange(is_taking_revision_, true)) return;
-  calls_.transact(void_write(), [this](const auto& /*outcome*/) { is_taking_revision_ = false; });
+  calls_.health(true, [this](const auto& /*outcome*/) { is_taking_revision_ = false; });
 }
 
 void Backend::ask() {
@@ -74,7 +85,7 @@ void Backend::ask() {
 
 void Backend::take_status(const Result<client::ReplicaStatus>& answer) {
   if (is_closing_) return;
-  if (!answer.ok()) return end_attempt(Status::unavailable(answer.status().reason()));
+  if (!answer.ok()) return end_attempt(failed_attempt(answer.status()));
   const client::ReplicaStatus& status = answer.value();
   if (!status.paxos) {
     return end_attempt(Status::invalid("the cluster has replication " +
@@ -91,21 +102,46 @@ void Backend::take_status(const Result<client::ReplicaStatus>& answer) {
   head_.set_member_id(status.replica.value);
   head_.set_raft_term(std::max<std::uint64_t>(status.paxos->ballot.round, 1));
   renewals_.saw(status.applied);
-  if (is_ready_) return end_attempt({});
-  calls_.transact(
-      void_write(),
-      [this, has_revision = status.applied > 0](const client::TransactOutcome& outcome) {
-        if (is_closing_) return;
-        // A cluster with a full disk must serve reads and deletes.
-        is_ready_ = has_revision || outcome.status.ok();
-        end_attempt(is_ready_ ? Status() : Status::unavailable(outcome.status.reason()));
-      },
-      {kStatusTimeout});
+  check_history(status);
+  const bool has_revision = status.applied > 0;
+  if (is_ready_ || has_written_) {
+    has_written_ = false;
+    is_ready_ = is_ready_ || has_revision;
+    return end_attempt(is_ready_ ? Status() : Status::unavailable("it has applied no write yet"));
+  }
+  calls_.health(true,
+                [this, has_revision](const auto& trial) { take_first_write(trial, has_revision); },
+                {kStatusTimeout});
+}
+
+// The answer has no revision, so the status is asked again.
+void Backend::take_first_write(const Result<client::HealthTrial>& trial, bool has_revision) {
+  if (is_closing_) return;
+  has_written_ = trial.ok();
+  if (has_written_) return ask();
+  // A cluster with a full disk must serve reads and deletes.
+  is_ready_ = has_revision;
+  end_attempt(is_ready_ ? Status() : failed_attempt(trial.status()));
+}
+
+// A history is empty after a start too, but only until the next write.
+void Backend::check_history(const client::ReplicaStatus& status) {
+  const std::optional<client::ReplicaStatus> last = std::exchange(last_status_, status);
+  const bool has_gone_on = last && last->replica == status.replica &&
+                           last->incarnation == status.incarnation &&
+                           last->applied < status.applied;
+  if (!has_gone_on || counter_in(status, "history_oldest") <= status.applied) return;
+  const std::string line = fmt::format(
+      "replica {} keeps no history, so watches and long ranges fail: raise its --history-mb",
+      status.replica.value);
+  if (const auto due = warnings_.take(line, loop_.now())) logger_.error("{}", *due);
 }
 
 void Backend::end_attempt(const Status& status) {
-  timer_ = loop_.add_timer(loop_.now() + (is_ready_ ? kStatusInterval : kFirstStatusInterval),
-                           [this] { ask(); });
+  is_shut_out_ = status.code() == StatusCode::kDenied;
+  timer_ = loop_.add_timer(
+      loop_.now() + (is_ready_ || is_shut_out_ ? kStatusInterval : kFirstStatusInterval),
+      [this] { ask(); });
   on_tried_(status);
 }
 

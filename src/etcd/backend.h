@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -12,6 +13,7 @@
 #include "client/async_client.h"
 #include "etcd/errors.h"
 #include "net/event_loop.h"
+#include "net/tls_context.h"
 
 namespace rkv::etcd {
 
@@ -20,12 +22,12 @@ namespace rkv::etcd {
 class Backend {
  public:
   static constexpr std::size_t kWatchesMax = 20'000;  // of all streams
-  // A key that is read or compared where a call needs only the present revision. It is never put.
-  static constexpr const char* kAnyKey = "rkv-etcd";
 
   // `on_tried` runs after each attempt to learn the state of the cluster. Its status is kInvalid if
-  // the gateway can never work with that cluster. `loop` and `logger` must outlive the object.
+  // the gateway can never work with that cluster, and kDenied if TLS or the access rules shut it
+  // out. `loop` and `logger` must outlive the object. `tls` may be null.
   Backend(net::EventLoop& loop, Logger& logger, const std::vector<client::Server>& servers,
+          const std::shared_ptr<const net::TlsContext>& tls,
           std::function<void(const Status&)> on_tried);
   ~Backend();
   Backend(const Backend&) = delete;
@@ -54,6 +56,8 @@ class Backend {
  private:
   void ask();
   void take_status(const Result<client::ReplicaStatus>& answer);
+  void take_first_write(const Result<client::HealthTrial>& trial, bool has_revision);
+  void check_history(const client::ReplicaStatus& status);
   void end_attempt(const Status& status);
 
   net::EventLoop& loop_;
@@ -62,7 +66,10 @@ class Backend {
   pb::Head head_;
   RepeatedLines warnings_;
   net::EventLoop::TimerId timer_ = 0;
+  std::optional<client::ReplicaStatus> last_status_;
   bool is_ready_ = false;
+  bool has_written_ = false;  // in this attempt
+  bool is_shut_out_ = false;  // the last attempt was denied
   bool is_taking_revision_ = false;
   bool is_closing_ = false;
   // Last, because their destructors run callbacks.

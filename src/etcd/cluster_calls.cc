@@ -23,7 +23,7 @@ pb::MembersReply members_of(std::vector<ReplicaAddress> replicas, const Advertis
     node.set_name("rkv" + std::to_string(each.id.value));
     node.add_peerurls("http://" + net::join_host_port(host, each.peer_port));
     if (!advertised.urls.empty()) continue;
-    node.add_clienturls("http://" + net::join_host_port(host, advertised.port));
+    node.add_clienturls(advertised.scheme + net::join_host_port(host, advertised.port));
   }
   // Each member gets a URL, and each URL a member.
   const std::size_t count = std::max(replicas.size(), advertised.urls.size());
@@ -81,15 +81,13 @@ void serve_version(Call& call) {
 }
 
 void serve_health(const WorkPointer& work) {
-  const auto answer = [work](const client::ReadOutcome& read) {
-    if (!read.status.ok() && read.status.code() != StatusCode::kNotFound) {
-      return work->fail(kNoLeader);
-    }
+  const auto answer = [work](const Result<client::HealthTrial>& read) {
+    if (!read.ok() || !read.value().was_made) return work->fail(kNoLeader);
     pb::HealthReply reply;
     reply.set_health("true");
     work->answer(reply);
   };
-  work->backend.calls().get(Backend::kAnyKey, answer, {kHealthTimeout});
+  work->backend.calls().health(false, answer, {kHealthTimeout});
 }
 
 }  // namespace rkv::etcd

@@ -14,6 +14,7 @@ namespace rkv::etcd {
 struct Advertised {
   std::vector<std::string> urls;  // in the order of the members. Empty: their hosts, with `port`
   std::uint16_t port = 0;
+  std::string scheme = "http://";  // of the URLs that are not given
 };
 
 // The calls about the cluster. Each ends its work.

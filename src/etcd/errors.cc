@@ -27,8 +27,9 @@ Error error_of(const Status& status) {
     case StatusCode::kBusy:
       if (tells_of_full_disk(status.reason())) return kNoSpace;
       return status.code() == StatusCode::kBusy ? kTooManyRequests : kNoLeader;
-    case StatusCode::kInvalid:
     case StatusCode::kDenied:
+      return kNoPermission;
+    case StatusCode::kInvalid:
       return {Code::kInternal, "rkv has refused the call; the log of rkv-etcd says why"};
     default:
       return kTimedOut;
@@ -43,6 +44,8 @@ int http_status_of(Code code) {
     case Code::kFailedPrecondition:
     case Code::kOutOfRange:
       return 400;
+    case Code::kPermissionDenied:
+      return 403;
     case Code::kNotFound:
       return 404;
     case Code::kResourceExhausted:

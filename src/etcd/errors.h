@@ -12,6 +12,7 @@ enum class Code {
   kInvalidArgument = 3,
   kDeadlineExceeded = 4,
   kNotFound = 5,
+  kPermissionDenied = 7,
   kResourceExhausted = 8,
   kFailedPrecondition = 9,
   kOutOfRange = 11,
@@ -50,6 +51,7 @@ constexpr Error kTooManySteps{Code::kInvalidArgument,
 constexpr Error kTooLarge{Code::kInvalidArgument, "etcdserver: request is too large"};
 constexpr Error kNoAuthentication{Code::kFailedPrecondition,
                                   "etcdserver: authentication is not enabled"};
+constexpr Error kNoPermission{Code::kPermissionDenied, "etcdserver: permission denied"};
 constexpr Error kNoLeader{Code::kUnavailable, "etcdserver: no leader"};
 constexpr Error kTimedOut{Code::kUnavailable, "etcdserver: request timed out"};  // outcome unknown
 constexpr Error kStopping{Code::kUnavailable, "etcdserver: server stopped"};
@@ -63,8 +65,7 @@ constexpr Error kRangeCompare{Code::kUnimplemented, "rkv-etcd compares single ke
 constexpr Error kCompressed{Code::kUnimplemented, "rkv-etcd takes no compressed messages"};
 constexpr Error kBadCompare{Code::kInvalidArgument, "a compare has an unknown result or target"};
 constexpr Error kBadMessage{Code::kInvalidArgument, "the request is no message of this method"};
-constexpr Error kBadHttp{Code::kInvalidArgument,
-                         "the request is not HTTP/1.1, or TLS was expected"};
+constexpr Error kBadHttp{Code::kInvalidArgument, "the request is not HTTP/1.1"};
 constexpr Error kTooLate{Code::kDeadlineExceeded, "the deadline of the call has passed"};
 constexpr Error kReplyTooLarge{Code::kResourceExhausted,
                                "the reply needs over half of rkv-etcd --memory-mb: give a limit"};

@@ -11,6 +11,7 @@
 #include <optional>
 #include <sstream>
 #include <string_view>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/parse_number.h"
@@ -30,18 +31,31 @@ struct OptionText {
   const char* names;
   const char* value_name;
   const char* help;
+  const char* same_as = nullptr;  // it is another name of this option
 };
-constexpr std::array<OptionText, 7> kGatewayOptions = {{
+constexpr std::array<OptionText, 17> kGatewayOptions = {{
     {"servers,s", "HOST[:PORT],...",
      "replicas of rkv; it prefers the first one, and learns of the others (default "
      "127.0.0.1:7411)"},
     {"replicas,f", "FILE", "the replicas of this file, in place of --servers"},
     {"listen", "HOST:PORT",
-     "where etcd's clients connect; *:PORT is every address (default 127.0.0.1:2379). There is no "
-     "TLS and no login"},
+     "where etcd's clients connect; *:PORT is every address (default 127.0.0.1:2379)"},
     {"advertise", "URL,...",
      "the gateways that the member list names, in the order of the replicas (default: the host of "
      "each replica with this port; at loopback, this gateway)"},
+    {"tls-cert", "FILE",
+     "the certificate that etcd's clients see, in PEM. With it, they must use TLS 1.3"},
+    {"tls-key", "FILE", "the key of --tls-cert"},
+    {"tls-ca", "FILE",
+     "every client must show a certificate from these roots. Without it, whoever reaches the port "
+     "has all rights of the gateway"},
+    {"cert-file", "FILE", "etcd's name of --tls-cert", "tls-cert"},
+    {"key-file", "FILE", "etcd's name of --tls-key", "tls-key"},
+    {"trusted-ca-file", "FILE", "etcd's name of --tls-ca", "tls-ca"},
+    {"client-cert-auth", nullptr, "as in etcd: it does not start without --tls-ca"},
+    {"ca", "FILE", "use TLS towards rkvd, whose certificates must come from these roots"},
+    {"cert", "FILE", "the certificate that rkvd sees; its name decides the rights of all clients"},
+    {"key", "FILE", "the key of --cert"},
     {"memory-mb", "N",
      "MiB for replies that are being read from rkv, and as much for those that wait for their "
      "clients; one reply may have half of it (default 512)"},
@@ -55,7 +69,10 @@ po::options_description describe_gateway_options() {
   constexpr unsigned kWidth = 80;
   po::options_description all("Options", kWidth);
   for (const OptionText& each : kGatewayOptions) {
-    all.add_options()(each.names, po::value<std::string>()->value_name(each.value_name), each.help);
+    auto* const value = po::value<std::string>();
+    each.value_name == nullptr ? value->implicit_value("true", "")->value_name("true")
+                               : value->value_name(each.value_name);
+    all.add_options()(each.names, value, each.help);
   }
   all.add_options()("help,h", "print this text")("version", "print the version");
   return all;
@@ -81,12 +98,16 @@ Result<Given> given_options(const po::variables_map& line) {
     std::string variable = "RKV_ETCD_" + name;
     for (char& c : variable) c = c == '-' ? '_' : c >= 'a' ? static_cast<char>(c - 'a' + 'A') : c;
     const char* const value = std::getenv(variable.c_str());
+    const std::string usual = each.same_as == nullptr ? name : each.same_as;
     if (line.count(name) != 0) {
-      given[name] = line[name].as<std::string>();
-      if (given[name].empty()) return Status::invalid("--" + name + " is empty");
+      if (usual != name && line.count(usual) != 0) {
+        return Status::invalid(fmt::format("give --{} or --{}, not both", usual, name));
+      }
+      given[usual] = line[name].as<std::string>();
+      if (given[usual].empty()) return Status::invalid("--" + name + " is empty");
     } else if (value != nullptr && *value != '\0' &&
                !(has_servers && (name == "servers" || name == "replicas"))) {
-      given[name] = value;
+      given.emplace(usual, value);
     }
   }
   return given;
@@ -115,7 +136,10 @@ Status read_servers(Given& given, GatewayOptions& options) {
 
 Status read_addresses(Given& given, GatewayOptions& options) {
   const std::string& listen = given["listen"];
-  if (listen.starts_with("http://")) return wrong_option("listen", "leave out http://");
+  for (const std::string scheme : {"http://", "https://"}) {
+    if (listen.starts_with(scheme)) return wrong_option("listen", "leave out " + scheme);
+  }
+  if (!given["tls-cert"].empty()) options.advertised.scheme = "https://";
   auto addresses = net::listen_addresses(listen, "127.0.0.1", kEtcdPort);
   if (!addresses.ok()) return wrong_option("listen", addresses.status().reason());
   options.listen = std::move(addresses).value();
@@ -126,12 +150,38 @@ Status read_addresses(Given& given, GatewayOptions& options) {
     url.erase(url.find_last_not_of(' ') + 1);
     const bool is_url = (url.starts_with("http://") || url.starts_with("https://")) &&
                         std::ranges::all_of(url, [](char c) { return c > ' ' && c <= '~'; });
-    if (!is_url) return wrong_option("advertise", printable(url) + " is not http://HOST:PORT");
+    if (!is_url) {
+      return wrong_option("advertise",
+                          printable(url) + " is not " + options.advertised.scheme + "HOST:PORT");
+    }
     options.advertised.urls.push_back(url);
   }
   if (options.advertised.urls.empty() && net::is_loopback(own)) {
-    options.advertised.urls.push_back("http://" + own.to_string());
+    options.advertised.urls.push_back(options.advertised.scheme + own.to_string());
   }
+  return {};
+}
+
+Status check_tls_options(Given& given) {
+  if (!given["tls-ca"].empty() && given["tls-cert"].empty()) {
+    return Status::invalid("--tls-ca needs --tls-cert and --tls-key; the roots of rkvd are --ca");
+  }
+  if (!given["cert"].empty() && given["ca"].empty()) {
+    return Status::invalid("--cert is for rkvd, and needs --ca; etcd's clients see --tls-cert");
+  }
+  const std::string& checks = given["client-cert-auth"];
+  if (checks.empty() || checks == (given["tls-ca"].empty() ? "false" : "true")) return {};
+  return wrong_option("client-cert-auth", "it must be true with --tls-ca, and false without");
+}
+
+// Reads the files of the options PREFIXca, PREFIXcert and PREFIXkey.
+Status read_tls_side(Given& given, const std::string& prefix, TlsSide& side) {
+  const auto file = [&given, &prefix](const char* name) {
+    return net::TlsFile{given[prefix + name], "--" + prefix + name};
+  };
+  Result<TlsSide> loaded = TlsSide::load({file("ca"), file("cert"), file("key")});
+  if (!loaded.ok()) return loaded.status();
+  side = std::move(loaded).value();
   return {};
 }
 
@@ -177,7 +227,9 @@ Result<GatewayOptions> read_gateway_options(int argument_count, const char* cons
   if (!read.ok()) return read.status();
   Given& given = read.value();
   for (const Status& status :
-       {read_servers(given, options), read_addresses(given, options),
+       {read_servers(given, options), read_addresses(given, options), check_tls_options(given),
+        read_tls_side(given, "tls-", options.client_tls),
+        read_tls_side(given, "", options.rkvd_tls),
         read_count(given, "memory-mb", std::size_t{1} << 20, options.limits.bytes_max),
         read_count(given, "connections-max", 1, options.limits.connections_max),
         read_log_level(given["log-level"], options.log_level)}) {

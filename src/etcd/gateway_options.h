@@ -7,6 +7,7 @@
 #include "base/status.h"
 #include "client/server.h"
 #include "etcd/cluster_calls.h"
+#include "etcd/gateway_tls.h"
 #include "etcd/server.h"
 #include "net/listen_address.h"
 
@@ -19,11 +20,13 @@ struct GatewayOptions {
   std::vector<net::ListenAddress> listen;
   Advertised advertised;
   Server::Limits limits;
+  TlsSide client_tls;  // towards the clients
+  TlsSide rkvd_tls;
   LogLevel log_level = LogLevel::kInfo;
 };
 
-// Reads the command line, then the variables RKV_ETCD_NAME, and the replicas file. Looks up the
-// host to listen at. A failure has a reason that names the option.
+// Reads the command line, then the variables RKV_ETCD_NAME, the replicas file and the certificates.
+// Looks up the host to listen at. A failure has a reason that names the option.
 Result<GatewayOptions> read_gateway_options(int argument_count, const char* const* arguments);
 
 }  // namespace rkv::etcd

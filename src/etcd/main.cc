@@ -24,6 +24,7 @@ namespace {
 constexpr int kExitFailure = 1;
 constexpr int kExitUsage = 2;
 constexpr Duration kStopTimeout = seconds(5);
+constexpr Duration kExpiryWarningInterval = seconds(86'400);
 
 int refuse(const Status& status, int exit_status) {
   fmt::print(stderr, "rkv-etcd: {}\n", status.reason());
@@ -33,17 +34,23 @@ int refuse(const Status& status, int exit_status) {
 // The parts of the running program.
 class Program final : public net::EventLoop::Handler {
  public:
-  Program(const GatewayOptions& options, net::EventLoop& loop)
+  Program(GatewayOptions& options, net::EventLoop& loop)
       : options_(options),
         loop_(loop),
         logger_(posix::make_stderr_logger(options.log_level)),
         memory_{options.limits.bytes_max},
-        backend_(loop, *logger_, options.servers, [this](const Status& it) { take_attempt(it); }),
+        backend_(loop, *logger_, options.servers, options.rkvd_tls.context(),
+                 [this](const Status& it) { take_attempt(it); }),
         gateway_(backend_, memory_, options.advertised),
-        server_(loop, *logger_, gateway_, options.limits) {
+        server_(loop, *logger_, gateway_, options.limits, options.client_tls.context()) {
     loop_.watch(signals_, EPOLLIN, this);
+    warn_of_open_port();
+    warn_of_expiry();
   }
-  ~Program() override { loop_.unwatch(signals_); }
+  ~Program() override {
+    loop_.cancel_timer(expiry_timer_);
+    loop_.unwatch(signals_);
+  }
   Program(const Program&) = delete;
   Program& operator=(const Program&) = delete;
 
@@ -54,8 +61,9 @@ class Program final : public net::EventLoop::Handler {
       if (const Status status = server_.listen(options_.listen); !status.ok()) {
         return refuse(status, kExitFailure);
       }
-      const std::string line =
-          "serves etcd's API at " + options_.listen.front().address.to_string();
+      const std::string line = "serves etcd's API at " +
+                               options_.listen.front().address.to_string() +
+                               (options_.client_tls.context() == nullptr ? "" : " with TLS");
       logger_->info("{}", line);
       log_failure(manager.ready(line));
       loop_.run_until([this] { return has_ended(); }, kNever);
@@ -71,6 +79,9 @@ class Program final : public net::EventLoop::Handler {
   void on_ready(std::uint32_t /*events*/) override {
     const int signal = posix::read_signal(signals_);
     is_told_to_stop_ |= signal == SIGTERM || signal == SIGINT;
+    if (signal != SIGHUP) return;
+    options_.client_tls.reload(*logger_);
+    options_.rkvd_tls.reload(*logger_);
   }
 
  private:
@@ -80,20 +91,40 @@ class Program final : public net::EventLoop::Handler {
     if (!status.ok()) logger_->error("{}", status.reason());
   }
 
-  void take_attempt(const Status& status) {
-    if (status.code() == StatusCode::kInvalid) refusal_ = status;
-    const bool worked = std::exchange(attempt_, status.ok()).value_or(true);
-    if (!refusal_.ok() || worked == status.ok()) return;
-    status.ok() ? logger_->info("the cluster answers")
-                : logger_->warning("the cluster does not answer: {}", status.reason());
+  void warn_of_open_port() {
+    const auto clients = options_.client_tls.context();
+    const bool checks_clients = clients != nullptr && clients->has_roots();
+    if (checks_clients || options_.rkvd_tls.context() == nullptr ||
+        net::is_loopback(options_.listen.front().address)) {
+      return;
+    }
+    logger_->warning("without --tls-ca, whoever reaches this gateway has its rights at rkvd");
   }
 
-  const GatewayOptions& options_;
+  void warn_of_expiry() {
+    options_.client_tls.warn_of_expiry(*logger_);
+    options_.rkvd_tls.warn_of_expiry(*logger_);
+    expiry_timer_ =
+        loop_.add_timer(loop_.now() + kExpiryWarningInterval, [this] { warn_of_expiry(); });
+  }
+
+  void take_attempt(const Status& status) {
+    if (status.code() == StatusCode::kInvalid) refusal_ = status;
+    const StatusCode last = std::exchange(attempt_, status.code()).value_or(StatusCode::kOk);
+    if (!refusal_.ok() || last == status.code()) return;
+    if (status.ok()) return logger_->info("the cluster answers");
+    status.code() == StatusCode::kDenied
+        ? logger_->error("the gateway cannot use the cluster: {}", status.reason())
+        : logger_->warning("the cluster does not answer: {}", status.reason());
+  }
+
+  GatewayOptions& options_;
   net::EventLoop& loop_;
   const int signals_ = posix::take_over_signals();  // before a client starts a thread
   const std::unique_ptr<Logger> logger_;
-  std::optional<bool> attempt_;  // whether the last one to reach the cluster has worked
-  Status refusal_;               // the cluster is of the wrong kind
+  net::EventLoop::TimerId expiry_timer_ = 0;
+  std::optional<StatusCode> attempt_;  // of the last one to reach the cluster
+  Status refusal_;                     // the cluster is of the wrong kind
   bool is_told_to_stop_ = false;
   ReplyMemory memory_;
   Backend backend_;
@@ -102,7 +133,7 @@ class Program final : public net::EventLoop::Handler {
 };
 
 int run_gateway(int argument_count, const char* const* arguments) {
-  const Result<GatewayOptions> options = read_gateway_options(argument_count, arguments);
+  Result<GatewayOptions> options = read_gateway_options(argument_count, arguments);
   if (!options.ok()) return refuse(options.status(), kExitUsage);
   if (!options.value().text.empty()) {
     return std::fputs(options.value().text.c_str(), stdout) < 0 ? kExitFailure : 0;

@@ -18,10 +18,13 @@ std::optional<std::string> bound_of(std::string bound) {
   return next;
 }
 
-kv::Range span_between(std::string first, std::string end) {
-  const std::optional<std::string> from = bound_of(std::move(first));
+kv::Range span_between(const std::string& first, std::string end) {
+  const std::optional<std::string> from = bound_of(first);
   const kv::Range range{from.value_or(""), bound_of(std::move(end)).value_or("")};
-  return from && !is_empty(range) ? range : kv::Range{"a", "a"};
+  if (from && !is_empty(range)) return range;
+  // The access rules look at an empty range too, so it stays where the client has asked.
+  const std::string place = first.substr(0, kKeySizeMax);
+  return {place, place};
 }
 
 bool has_filters(const pb::RangeCall& call) {

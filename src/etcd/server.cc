@@ -17,20 +17,24 @@ constexpr std::size_t kReadSize = 64 * 1024;  // from one connection in a turn
 // With this much output waiting, a session produces no more, and its connection is not read.
 constexpr std::size_t kOutputSizeMax = 256 * 1024;
 constexpr Duration kServerTick = milliseconds(500);
+constexpr std::string_view kTlsBeginning = "\x16\x03";  // of a record with a handshake
 
 }  // namespace
 
 class Server::Connection final : public net::EventLoop::Handler {
  public:
-  Connection(Server& server, Number number, int descriptor, std::string host)
+  Connection(Server& server, Number number, std::unique_ptr<net::ByteStream> stream,
+             std::string host)
       : server_(server),
         number_(number),
-        stream_(net::make_tcp_stream(descriptor)),
+        stream_(std::move(stream)),
         host_(std::move(host)),
         waits_since_(server.loop_.now()) {
-    server_.loop_.watch(descriptor, events_, this);
+    server_.loop_.watch(stream_->descriptor(), events_, this);
+    wait_for_client();
   }
   ~Connection() override {
+    server_.loop_.cancel_timer(read_timer_);
     server_.loop_.unwatch(stream_->descriptor());
     server_.bytes_ -= bytes_;
   }
@@ -39,7 +43,7 @@ class Server::Connection final : public net::EventLoop::Handler {
 
   void on_ready(std::uint32_t events) override {
     wake();
-    if (events == EPOLLOUT) return;
+    if (events == EPOLLOUT || is_lost_) return;
     const net::IoResult read = stream_->read(server_.buffer_.data(), server_.buffer_.size());
     if (read.kind == net::IoResult::Kind::kBytes) return take({server_.buffer_.data(), read.bytes});
     is_lost_ = read.kind != net::IoResult::Kind::kWouldBlock;
@@ -48,21 +52,12 @@ class Server::Connection final : public net::EventLoop::Handler {
   // False: it is to be closed.
   bool flush() {
     is_woken_ = false;
-    if (is_lost_ || session_ == nullptr) return !is_lost_;
-    if (is_finished_) return true;
-    output_.erase(0, written_ >= output_.size() / 2 ? std::exchange(written_, 0) : 0);
-    session_->produce(output_, written_ + kOutputSizeMax);
-    const bool may_have_more = unwritten() >= kOutputSizeMax;
-    write();
-    if (may_have_more && unwritten() < kOutputSizeMax) wake();
-    if (output_.empty() && !may_have_more && session_->is_over()) finish();
-    const std::uint32_t events =
-        (unwritten() < kOutputSizeMax ? EPOLLIN : 0U) | (output_.empty() ? 0U : EPOLLOUT);
-    if (std::exchange(events_, events) != events) {
-      server_.loop_.watch(stream_->descriptor(), events, this);
-    }
+    if (is_lost_) return false;
+    is_serving() ? produce() : write();
+    wait_for_client();
     server_.bytes_ -= bytes_;
-    bytes_ = output_.size() + session_->bytes();
+    bytes_ = output_.size() + stream_->buffered_output();
+    if (session_ != nullptr) bytes_ += session_->bytes();
     server_.bytes_ += bytes_;
     return !is_lost_ && !(is_finished_ && is_stopping_);
   }
@@ -82,9 +77,11 @@ class Server::Connection final : public net::EventLoop::Handler {
 
   std::size_t bytes() const { return bytes_; }
   const std::string& host() const { return host_; }
-  bool has_output() const { return !output_.empty(); }
+  bool has_output() const { return !output_.empty() || stream_->buffered_output() > 0; }
+  bool is_trusted() const { return stream_->is_trusted(); }
 
  private:
+  bool is_serving() const { return session_ != nullptr && !is_finished_; }
   std::size_t unwritten() const { return output_.size() - written_; }
 
   void wake() {
@@ -98,6 +95,10 @@ class Server::Connection final : public net::EventLoop::Handler {
     if (session_ != nullptr) return session_->take(bytes, server_.loop_.now());
     beginning_ += bytes;
     if (beginning_.size() < kGrpcBeginning.size()) return;
+    if (beginning_.starts_with(kTlsBeginning) && server_.tls_ == nullptr) {
+      is_lost_ = true;
+      return server_.warn(host_ + " has begun TLS, but the gateway has no --tls-cert");
+    }
     const auto make =
         beginning_.starts_with(kGrpcBeginning) ? make_grpc_session : make_json_session;
     session_ = make({server_.service_, [this] { wake(); }});
@@ -105,14 +106,40 @@ class Server::Connection final : public net::EventLoop::Handler {
     session_->take(std::exchange(beginning_, {}), server_.loop_.now());
   }
 
+  void produce() {
+    output_.erase(0, written_ >= output_.size() / 2 ? std::exchange(written_, 0) : 0);
+    session_->produce(output_, written_ + kOutputSizeMax);
+    const bool may_have_more = unwritten() >= kOutputSizeMax;
+    write();
+    if (may_have_more && unwritten() < kOutputSizeMax) wake();
+    if (!has_output() && !may_have_more && session_->is_over()) finish();
+  }
+
+  // The descriptor does not announce input that TLS has taken off it, so a timer does.
+  void wait_for_client() {
+    const bool takes_input = unwritten() < kOutputSizeMax;
+    const std::uint32_t events = (takes_input ? EPOLLIN : 0U) | (has_output() ? EPOLLOUT : 0U);
+    if (std::exchange(events_, events) != events) {
+      server_.loop_.watch(stream_->descriptor(), events, this);
+    }
+    if (!takes_input || !stream_->has_buffered_input() || read_timer_ != 0) return;
+    read_timer_ = server_.loop_.add_timer(server_.loop_.now(), [this] {
+      read_timer_ = 0;
+      on_ready(EPOLLIN);
+    });
+  }
+
   void write() {
-    if (output_.empty()) return;
-    const net::IoResult result = stream_->write(&output_[written_], unwritten());
+    if (!has_output()) return;
+    const std::size_t buffered = stream_->buffered_output();
+    const net::IoResult result =
+        output_.empty() ? stream_->flush() : stream_->write(&output_[written_], unwritten());
     is_lost_ = result.kind == net::IoResult::Kind::kError;
     written_ += result.bytes;
-    if (result.bytes > 0 || waits_since_ == kNever) waits_since_ = server_.loop_.now();
+    const bool has_moved = result.bytes > 0 || stream_->buffered_output() < buffered;
+    if (has_moved || waits_since_ == kNever) waits_since_ = server_.loop_.now();
     if (unwritten() > 0) return;
-    waits_since_ = kNever;
+    if (is_serving() && stream_->buffered_output() == 0) waits_since_ = kNever;
     written_ = 0;
     output_.clear();
     if (output_.capacity() > kReadSize) output_.shrink_to_fit();
@@ -136,19 +163,28 @@ class Server::Connection final : public net::EventLoop::Handler {
   std::size_t bytes_ = 0;    // its part of Server::bytes_
   TimePoint waits_since_;    // for the client
   std::uint32_t events_ = EPOLLIN;
+  net::EventLoop::TimerId read_timer_ = 0;
   bool is_woken_ = false;
   bool is_finished_ = false;  // all is sent; it waits for the client to close
   bool is_stopping_ = false;
   bool is_lost_ = false;
 };
 
-Server::Server(net::EventLoop& loop, Logger& logger, Service& service, const Limits& limits)
+Server::Server(net::EventLoop& loop, Logger& logger, Service& service, const Limits& limits,
+               std::shared_ptr<const net::TlsContext> tls)
     : loop_(loop),
       logger_(logger),
       service_(service),
       limits_(limits),
+      tls_(std::move(tls)),
       buffer_(kReadSize, '\0'),
       hook_(loop.add_turn_hook(net::EventLoop::TurnPhase::kFlush, [this] { flush(); })) {
+  if (tls_ != nullptr) {
+    handshakes_.emplace(loop, logger, "clients of etcd", tls_, net::HandshakeLimits(),
+                        [this](std::unique_ptr<net::ByteStream> stream, const net::Address& from) {
+                          add(std::move(stream), from);
+                        });
+  }
   tick();
 }
 
@@ -174,6 +210,7 @@ Status Server::listen(const std::vector<net::ListenAddress>& addresses) {
 
 void Server::stop() {
   listeners_.clear();
+  if (handshakes_) handshakes_->cancel_all();
   for (const auto& [number, connection] : connections_) connection->stop();
 }
 
@@ -181,9 +218,17 @@ void Server::stop() {
 void Server::accept(int descriptor, const net::Address& from) {
   const int on = 1;
   setsockopt(descriptor, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+  if (!handshakes_) return add(net::make_tcp_stream(descriptor), from);
+  // Clients of gRPC offer only h2. One that offers both, such as curl, wants JSON.
+  using enum net::TlsTerms::ClientCertificate;
+  handshakes_->begin(net::make_tcp_stream(descriptor), from,
+                     {{"http/1.1", "h2"}, tls_->has_roots() ? kRequired : kNotAsked});
+}
+
+void Server::add(std::unique_ptr<net::ByteStream> stream, const net::Address& from) {
   const Number number = ++last_number_;
   connections_.emplace(number,
-                       std::make_unique<Connection>(*this, number, descriptor, from.host()));
+                       std::make_unique<Connection>(*this, number, std::move(stream), from.host()));
   if (connections_.size() > limits_.connections_max) close(number, "--connections-max is reached");
 }
 
@@ -203,8 +248,11 @@ void Server::tick() {
   timer_ = loop_.add_timer(loop_.now() + kServerTick, [this] { tick(); });
   for (auto each = connections_.begin(); each != connections_.end();) {
     const auto& [number, connection] = *each++;
-    if (connection->tick(loop_.now())) continue;
-    close(number, connection->has_output() ? "it does not read its replies" : "");
+    if (!connection->is_trusted()) {
+      close(number, "the root of its certificate is not in --tls-ca any more");
+    } else if (!connection->tick(loop_.now())) {
+      close(number, connection->has_output() ? "it does not read its replies" : "");
+    }
   }
 }
 

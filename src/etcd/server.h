@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,9 +13,12 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "etcd/call.h"
+#include "net/byte_stream.h"
 #include "net/event_loop.h"
 #include "net/listen_address.h"
 #include "net/listener.h"
+#include "net/tls_acceptor.h"
+#include "net/tls_context.h"
 
 namespace rkv::etcd {
 
@@ -31,8 +35,10 @@ class Server {
   // output.
   static constexpr Duration kSilenceMax = seconds(30);
 
-  // All references must outlive the object.
-  Server(net::EventLoop& loop, Logger& logger, Service& service, const Limits& limits);
+  // All references must outlive the object. With `tls`, every connection must have TLS. If it has
+  // roots, every client must show a certificate from them.
+  Server(net::EventLoop& loop, Logger& logger, Service& service, const Limits& limits,
+         std::shared_ptr<const net::TlsContext> tls);
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
@@ -47,6 +53,7 @@ class Server {
   using Number = std::uint64_t;
 
   void accept(int descriptor, const net::Address& from);
+  void add(std::unique_ptr<net::ByteStream> stream, const net::Address& from);
   void flush();
   void tick();
   // `why`: for the log; empty if it is no trouble.
@@ -57,6 +64,8 @@ class Server {
   Logger& logger_;
   Service& service_;
   const Limits limits_;
+  const std::shared_ptr<const net::TlsContext> tls_;
+  std::optional<net::TlsAcceptor> handshakes_;
   std::vector<std::unique_ptr<net::Listener>> listeners_;
   std::map<Number, std::unique_ptr<Connection>> connections_;
   Number last_number_ = 0;

@@ -37,7 +37,7 @@ class Session {
   virtual void stop() = 0;
 };
 
-// gRPC over HTTP/2 without TLS (RFC 9113). The first bytes of such a connection are kGrpcBeginning.
+// gRPC over HTTP/2 (RFC 9113). The first bytes of such a connection are kGrpcBeginning.
 constexpr std::string_view kGrpcBeginning = "PRI ";
 std::unique_ptr<Session> make_grpc_session(Session::Environment environment);
 // JSON over HTTP/1.1.

@@ -15,8 +15,14 @@ namespace {
 
 using kv::Compare;
 
-// Any key will do where only a step or a compare has to be there.
-constexpr const char* kFillerKey = "rkv-etcd";
+// For a transaction that needs only some step. The access rules allow a key that the call names.
+std::string filler_key_of(const pb::TxnCall& call) {
+  const Steps& steps = call.success().empty() ? call.failure() : call.success();
+  const std::string key = !call.compare().empty() ? call.compare(0).key()
+                          : steps.empty()         ? ""
+                                                  : steps[0].request_range().key();
+  return key.empty() ? "rkv-etcd" : key.substr(0, kKeySizeMax);
+}
 
 // The keys that a step changes; nothing for a read.
 std::optional<kv::Range> written_by(const pb::Step& step) {
@@ -191,7 +197,7 @@ kv::Transaction native_of(const pb::TxnCall& call) {
   kv::Transaction native{{}, native_steps_of(call.success()), native_steps_of(call.failure())};
   for (const pb::Condition& condition : call.compare()) add_compares(condition, native.compares);
   if (native.then.empty() && native.otherwise.empty()) {
-    native.then.push_back({kv::Step::Kind::kGet, kFillerKey, {}});
+    native.then.push_back({kv::Step::Kind::kGet, filler_key_of(call), {}});
   }
   return native;
 }

@@ -5,6 +5,7 @@
 #include <deque>
 #include <map>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "etcd/ranges.h"
@@ -18,6 +19,25 @@ constexpr Duration kPollTimeout = seconds(5);
 constexpr Duration kPollPause = milliseconds(200);  // after a failure
 constexpr std::int64_t kAllWatches = -1;
 constexpr std::size_t kChangeCost = 400;  // bytes of an event beside its keys and values, roughly
+// The reason of etcd, which clients compare.
+constexpr std::string_view kWatchDenied =
+    "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
+
+// All but its first revision.
+client::EventQuery query_of(const pb::WatchBegin& begin) {
+  client::EventQuery query;
+  query.range =
+      span_of(begin.key().empty() ? std::string(1, '\0') : begin.key(), begin.range_end());
+  query.wants_previous = begin.prev_kv();
+  query.wants_puts = std::ranges::count(begin.filters(), pb::WatchBegin::NOPUT) == 0;
+  query.wants_dels = std::ranges::count(begin.filters(), pb::WatchBegin::NODELETE) == 0;
+  // rkv can have no key of such a range, and takes no watch of it.
+  if (is_empty(query.range)) {
+    query.range = kv::Range::of_key(query.range.first);
+    query.wants_puts = query.wants_dels = false;
+  }
+  return query;
+}
 
 // A message without events promises that all changes up to its revision have been sent.
 class WatchStream final : public Stream, public std::enable_shared_from_this<WatchStream> {
@@ -81,30 +101,31 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
     while (!requests_.empty() && !is_asking_ && call_.is_open() && call_.has_room()) {
       const pb::WatchCall& next = requests_.front();
       if (next.has_create_request() && next.create_request().start_revision() <= 0) {
-        return ask_for_present();
+        return ask_for_present(query_of(next.create_request()).range);
       }
-      serve_first(backend_.seen());
+      serve_first(backend_.seen(), false);
     }
   }
 
-  void ask_for_present() {
+  void ask_for_present(kv::Range range) {
     is_asking_ = true;
     const auto take_present = [weak = weak_from_this()](const client::EventsOutcome& present) {
       const auto self = weak.lock();
       if (self == nullptr) return;
-      if (!present.status.ok()) return self->call_.end(self->backend_.error_for(present.status));
+      const Error error = self->backend_.error_for(present.status);
+      if (!error.ok() && error != kNoPermission) return self->call_.end(error);
       self->is_asking_ = false;
-      self->serve_first(present.next - 1);
+      self->serve_first(error.ok() ? present.next - 1 : self->backend_.seen(), !error.ok());
       self->serve_requests();
     };
-    backend_.watches().watch({kv::Range::of_key(Backend::kAnyKey)}, {}, take_present);
+    backend_.watches().watch({std::move(range)}, {}, take_present);
   }
 
-  void serve_first(Position present) {
+  void serve_first(Position present, bool is_denied) {
     const pb::WatchCall request = std::move(requests_.front());
     requests_.pop_front();
     waiting_bytes_ -= size_of(request);
-    if (request.has_create_request()) create(request.create_request(), present);
+    if (request.has_create_request()) create(request.create_request(), present, is_denied);
     if (request.has_progress_request()) ask_for_progress();
     if (request.has_cancel_request() && watches_.contains(request.cancel_request().watch_id())) {
       cancel(reply_for(request.cancel_request().watch_id(), present));
@@ -123,10 +144,10 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
     return backend_.watch_count >= Backend::kWatchesMax ? kTooManyRequests.text : "";
   }
 
-  void create(const pb::WatchBegin& begin, Position present) {
+  void create(const pb::WatchBegin& begin, Position present, bool is_denied) {
     pb::WatchReply reply = reply_for(kAllWatches, present);
     reply.set_created(true);
-    reply.set_cancel_reason(std::string(refusal_of(begin)));
+    reply.set_cancel_reason(std::string(is_denied ? kWatchDenied : refusal_of(begin)));
     reply.set_canceled(!reply.cancel_reason().empty());
     if (reply.canceled()) return call_.send(reply);
     while (begin.watch_id() == 0 && watches_.contains(next_id_)) ++next_id_;
@@ -137,18 +158,9 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
     Watch& watch = watches_[reply.watch_id()];
     watch.serial = ++last_serial_;
     watch.notifies = begin.progress_notify();
-    watch.query.range =
-        span_of(begin.key().empty() ? std::string(1, '\0') : begin.key(), begin.range_end());
+    watch.query = query_of(begin);
     watch.query.from =
         begin.start_revision() > 0 ? static_cast<Position>(begin.start_revision()) : present + 1;
-    watch.query.wants_previous = begin.prev_kv();
-    watch.query.wants_puts = std::ranges::count(begin.filters(), pb::WatchBegin::NOPUT) == 0;
-    watch.query.wants_dels = std::ranges::count(begin.filters(), pb::WatchBegin::NODELETE) == 0;
-    // rkv can have no key of such a range, and takes no watch of it.
-    if (is_empty(watch.query.range)) {
-      watch.query.range = kv::Range::of_key(Backend::kAnyKey);
-      watch.query.wants_puts = watch.query.wants_dels = false;
-    }
     watch.owes_progress = owing_ > 0;
     if (watch.owes_progress) ++owing_;
     poll(reply.watch_id(), watch);
@@ -262,6 +274,7 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
       return end_as_compacted(asked.id, std::max(outcome.oldest, asked.from + 1));
     }
     const Error error = backend_.error_for(outcome.status);
+    if (error == kNoPermission) return end_as_denied(asked.id);
     if (error.code == Code::kInternal || (error == kNoLeader && call_.needs_leader)) {
       return call_.end(error);
     }
@@ -278,6 +291,14 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
     if (oldest > backend_.seen()) backend_.take_revision();
     pb::WatchReply reply = reply_for(id, backend_.seen());
     reply.set_compact_revision(static_cast<std::int64_t>(oldest));
+    cancel(std::move(reply));
+    if (call_.is_json) call_.end({});
+  }
+
+  // The other watches of the stream go on.
+  void end_as_denied(std::int64_t id) {
+    pb::WatchReply reply = reply_for(id, backend_.seen());
+    reply.set_cancel_reason(std::string(kWatchDenied));
     cancel(std::move(reply));
     if (call_.is_json) call_.end({});
   }

@@ -1,6 +1,7 @@
 #!/bin/bash
 # kube-apiserver and kube-controller-manager on three gateways: pages, conflicts, watches, leases
 # and compaction. Then the leader and each gateway in turn are killed while objects are created.
+# Every connection has certificates.
 # shellcheck disable=SC2154 # variables of the sourced files
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 . "$(dirname "${BASH_SOURCE[0]}")/api_server.sh"
@@ -62,8 +63,10 @@ is_too_old() {   # revision
 }
 
 step "$(kube-apiserver --version) starts"
+use_certificates
 start_servers
-start_api_server "$gateway_urls" --etcd-compaction-interval 10s --event-ttl 10s
+start_api_server "$gateway_urls" --etcd-compaction-interval 10s --event-ttl 10s \
+  --etcd-cafile ca.pem --etcd-certfile client.pem --etcd-keyfile client.key
 # It ends if it cannot renew its lease in time.
 start_program kube-controller-manager kube-controller-manager --kubeconfig "$KUBECONFIG" \
   --secure-port 0 --controllers deployment,replicaset,serviceaccount,namespace,garbagecollector \

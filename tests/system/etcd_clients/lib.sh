@@ -5,6 +5,8 @@
 . "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 # shellcheck source=tests/system/chaos/lib.sh
 . "$repository/tests/system/chaos/lib.sh"
+# shellcheck source=tests/system/tls_lib.sh
+. "$repository/tests/system/tls_lib.sh"
 
 deadline=$((120 * ${TIMEOUT_FACTOR:-1}))   # the clients are large programs
 unset "${!ETCD@}" "${!PATRONI@}" "${!PG@}" "${!TRAEFIK@}" "${!RKV_@}" {http,https,all}_proxy \
@@ -13,7 +15,28 @@ unset "${!ETCD@}" "${!PATRONI@}" "${!PG@}" "${!TRAEFIK@}" "${!RKV_@}" {http,http
 declare -A pid_of=()   # the gateways and clients that must be running, by name
 address_of_gateway=('' 127.0.0.1:2379 127.0.0.1:2479 127.0.0.1:2579)
 gateways=$(IFS=,; echo "${address_of_gateway[*]:1}")
-gateway_urls=http://${gateways//,/,http://}
+scheme=http gateway_urls=http://${gateways//,/,http://}
+replica_options=() gateway_options=() curl_options=()
+
+# Before start_servers: every connection gets certificates, and only the gateways and rkv have
+# rights. A client of the gateways needs ca.pem, client.pem and client.key.
+use_certificates() {
+  local root
+  for root in ca peer-ca etcd-ca; do make_root "$root"; done
+  make_certificate server ca IP:127.0.0.1 '' serverAuth
+  make_certificate peer peer-ca IP:127.0.0.1
+  make_certificate gateway ca DNS:gateway '' clientAuth
+  make_certificate admin ca DNS:admin '' clientAuth
+  make_certificate client etcd-ca '' '' clientAuth
+  printf '%s\n' 'name admin admin' 'name gateway read,write ""' >rules
+  replica_options=(--tls require --cert server.pem --key server.key --ca ca.pem --access rules
+    --peer-tls require --peer-cert peer.pem --peer-key peer.key --peer-ca peer-ca.pem)
+  gateway_options=(--tls-cert server.pem --tls-key server.key --tls-ca etcd-ca.pem
+    --ca ca.pem --cert gateway.pem --key gateway.key)
+  curl_options=(--cacert ca.pem --cert client.pem --key client.key)
+  scheme=https gateway_urls=${gateway_urls//http:/https:}
+  export RKV_TLS_CA=ca.pem RKV_TLS_CERT=admin.pem RKV_TLS_KEY=admin.key
+}
 
 fail() {
   local log
@@ -75,13 +98,14 @@ start_gateway() {   # id
   local id list=${address_of_replica[$1]}
   for id in $(others "$1"); do list+=,${address_of_replica[id]}; done
   start_program "gateway-$1" "$BUILD/rkv-etcd" -s "$list" \
-    --listen "${address_of_gateway[$1]}" --advertise "$gateway_urls"
-  eventually "gateway $1 does not serve" http "http://${address_of_gateway[$1]}/health"
+    --listen "${address_of_gateway[$1]}" --advertise "$gateway_urls" "${gateway_options[@]}"
+  eventually "gateway $1 does not serve" \
+    http "${curl_options[@]}" "$scheme://${address_of_gateway[$1]}/health"
 }
 
 start_servers() {
   local id
-  make_replicas 3
+  make_replicas 3 "${replica_options[@]}"
   launch_all
   for id in $(all_ids); do start_gateway "$id"; done
 }
