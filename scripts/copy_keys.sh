@@ -4,6 +4,12 @@
 # root, and the service may have a dynamic user. LoadCredential= would not copy again at a reload.
 set -euo pipefail
 
+copy=$RUNTIME_DIRECTORY/tls next=$RUNTIME_DIRECTORY/next
+# At a reload, systemd shows the copy to this script too.
+if [[ $1 -ef $copy ]]; then
+  # shellcheck disable=SC2016 # arguments of that shell
+  exec unshare --mount sh -c 'umount "$1" && exec "$0" "$1"' "$0" "$1"
+fi
 [[ -d $1 ]] || exit 0
 read -r user group <<<"$(stat -c '%u %g' "$RUNTIME_DIRECTORY")"
 
@@ -13,7 +19,6 @@ as_service() {
 }
 
 umask 077
-copy=$RUNTIME_DIRECTORY/tls next=$RUNTIME_DIRECTORY/next
 as_service rm -rf "$next"
 as_service mkdir -p "$copy" "$next"
 tar -C "$1" --dereference --mode=u+rwX,go= -c . | as_service tar -C "$next" -x --touch
