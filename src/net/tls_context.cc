@@ -18,6 +18,10 @@ namespace {
 // These bound the work and the memory that a stranger's chain can cost.
 constexpr int kChainSizeMax = 32 * 1024;
 constexpr int kIntermediatesMax = 6;
+// The client chooses the key exchange. OpenSSL's default has ffdhe8192 too, with which one
+// ClientHello holds the loop for over 100 ms. The first list needs OpenSSL 3.5.
+constexpr const char* kGroups = "*X25519MLKEM768:*X25519:P-256:P-384";
+constexpr const char* kOlderGroups = "X25519:P-256:P-384";
 
 // Every handshake is a full one, so each connection is checked against the present roots.
 std::shared_ptr<SSL_CTX> make_ssl_context() {
@@ -27,6 +31,10 @@ std::shared_ptr<SSL_CTX> make_ssl_context() {
   SSL_CTX* const ssl = context.get();
   if (ssl == nullptr) return nullptr;
   SSL_CTX_set_min_proto_version(ssl, TLS1_3_VERSION);
+  if (SSL_CTX_set1_groups_list(ssl, kGroups) != 1) {
+    ERR_clear_error();
+    if (SSL_CTX_set1_groups_list(ssl, kOlderGroups) != 1) return nullptr;
+  }
   SSL_CTX_set_num_tickets(ssl, 0);
   SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);

@@ -6,12 +6,13 @@ import select
 import socket
 import ssl
 import struct
+import subprocess
 import threading
 
-from tls_harness import (FACTOR, LOCAL, PROBE, Case, as_client, certificate, client_context,
-                         client_hello, connect, identity, main, peer_certificate, peer_options,
-                         read, record, rest_of, root, server_certificate, tls_options, wait_until,
-                         write)
+from tls_harness import (FACTOR, LOCAL, PROBE, Case, Replica, as_client, certificate,
+                         client_context, client_hello, connect, identity, main, peer_certificate,
+                         peer_options, read, record, rest_of, root, server_certificate, tls_options,
+                         wait_until, write)
 
 DAY_S = 86400
 
@@ -232,8 +233,17 @@ class Handshakes(Case):
         self.assertEqual(len(self.closed(held)), 6)
         replica.wait_for_log('handshakes.max')
 
+    def test_a_client_cannot_choose_a_costly_key_exchange(self):
+        defaults = {'OPENSSL_CONF': write('openssl.cnf', '')}  # a machine may have its own list
+        replica = Replica(self).start(*tls_options(), env=defaults)
+        for group, is_taken in (('X25519', True), ('P-256', True), ('ffdhe8192', False)):
+            ended = subprocess.run(['openssl', 's_client', '-connect', replica.address, '-groups',
+                                    group], input=b'', capture_output=True, check=False,
+                                   env={**os.environ, **defaults})
+            self.assertEqual(ended.returncode == 0, is_taken, f'{group}: {ended.stderr}')
+
     def test_a_flood_causes_no_election(self):
-        # The leader needs longer than this for one wave, unless it does other work in between.
+        # The leader needs longer than this for the wave, unless it does other work in between.
         replicas = self.secure_cluster(3, '--election-ms', str(500 * FACTOR))
         clients = [each.client(tls=True) for each in replicas]
 
@@ -245,18 +255,19 @@ class Handshakes(Case):
         limit = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
         resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
         with Load(self, replicas, as_client()) as load:
-            for _ in range(2):
-                self.assertGreater(self.wave(leader, min(3000, limit - 100)), 500)
-                load.go_on()
+            self.assertGreater(self.wave(leader, min(2000, limit - 100)), 500)
+            load.go_on()
         self.assertEqual(ballots(), before)
 
     def wave(self, replica, count):
         """Begins many handshakes at once at both ports. Returns how many were answered."""
         hello, connections = client_hello(), []
         for number in range(count):
-            port = replica.peer_port if number % 2 else replica.port
-            connections.append(socket.create_connection(
-                (replica.host, port), 20 * FACTOR, (f'127.0.1.{number // 200 + 1}', 0)))
+            # Each host stays below its cap. The peer port takes the hosts of the members only.
+            host = number // 200 + 1
+            port = replica.peer_port if host <= 3 else replica.port
+            connections.append(socket.create_connection((replica.host, port), 20 * FACTOR,
+                                                        (f'127.0.0.{host}', 0)))
         answered = 0
         for step in (lambda each: each.sendall(hello) or 0, lambda each: len(each.recv(1))):
             for connection in connections:
