@@ -20,7 +20,7 @@
 #   make fuzz-merge       makes tests/fuzz/corpus anew, with what runs have found
 #   make bench            rkv beside etcd, ZooKeeper and Redis, which it installs: writes the end of
 #                         docs/performance.txt; also BENCH_OPTIONS="--runs 5 ...". With
-#                         "--sections watches" or "--sections etcd": only that part, in two minutes
+#                         "--sections watches", "etcd" or "tls": only that part, in two minutes
 #   make bench-rpc        src/rpc beside libtirpc's svc_run(), and what io_uring would save: calls
 #                         per second, about five minutes, after sh scripts/deps.sh bench
 #   make bench-replicated clusters of rkvd (paxos, 2pc) beside etcd, about 22 minutes; also
@@ -210,7 +210,7 @@ FUZZ_LIBRARY := $(wildcard src/base/*.cc src/net/*.cc src/rpc/*.cc) \
                 src/kv/lease.cc src/kv/transaction.cc src/kv/range.cc src/rkvd/options_text.cc \
                 $(addprefix src/rkv/,io/line_source.cc keys/txn_parser.cc syntax/selection.cc \
                   syntax/value_argument.cc) \
-                src/client/wire_coordination.cc \
+                src/client/wire_coordination.cc src/client/channels.cc src/api/access_file.cc \
                 src/client/server.cc src/client/client_wire.cc src/client/wire_transaction.cc \
                 src/paxos/paxos_messages.cc src/twopc/twopc_messages.cc \
                 src/peers/peer_checks.cc src/rkv/shell_line.cc \
@@ -229,7 +229,7 @@ $(FUZZ_TARGETS:%=$(FUZZ)/%): $(FUZZ)/%: $(FUZZ)/obj/tests/fuzz/%.o \
                               $(FUZZ)/obj/tests/fuzz/reference_records.o $(FUZZ)/src.a
 	$(call SAY,C++)
 	$(FUZZ_CXX) $(FUZZ_SANITIZE) -fsanitize=fuzzer -pthread -o $@ $^ \
-	  -ltirpc -lfmt -lxxhash -lz -lzstd -lcsv $(ETCD_LIBS)
+	  -ltirpc -lssl -lcrypto -lfmt -lxxhash -lz -lzstd -lcsv $(ETCD_LIBS)
 $(FUZZ)/src.a: $(FUZZ_OBJECTS)
 	rm -f $@
 	ar rcs $@ $^
@@ -269,7 +269,7 @@ $(BENCH)/io_uring_server: BENCH_LIBS := -luring
 $(BENCH)/%:
 	@mkdir -p $(@D)
 	$(call SAY,link)
-	$(LINK) -o $@ $^ -ltirpc -lfmt -lxxhash $(BENCH_LIBS)
+	$(LINK) -o $@ $^ -ltirpc -lssl -lcrypto -lfmt -lxxhash -lssl -lcrypto $(BENCH_LIBS)
 
 BENCH_REPLICATED_SOURCES := $(sort $(wildcard tests/bench/replicated/*.cc))
 $(BENCH)/bench_replicated: $(BENCH_REPLICATED_SOURCES:%.cc=$(BUILD)/obj/%.o) \

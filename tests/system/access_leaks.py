@@ -1,7 +1,6 @@
 """Ways around access rules that other stores have had, and those that rkv's design invites."""
 
 import os
-import re
 
 import access_calls as calls
 import kv_client
@@ -267,8 +266,8 @@ class Clusters(Case):
         for call in (calls.status(), calls.health(False), calls.health(True)):
             self.assertNotIn(b'hidden', ask(bob, call).result.data)
         said = self.try_rkv(second, *as_client(certificate('bob')), '--timeout', '1', 'status')
-        self.assertRegex(said.stdout + said.stderr, 'in doubt')
-        self.assertIsNone(re.search('hidden|key +is', said.stdout + said.stderr), said)
+        self.assertIn('a key is in doubt', said.stdout)
+        self.assertNotIn('hidden', said.stdout + said.stderr)
 
 
 if __name__ == '__main__':

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Runs every attack of tests/system/attacks against real servers. rkvd passes them all. rpcgen's
 # stubs under libtirpc's svc_run() fail those that have a star in docs/security.txt.
+# needs: openssl
 # timeout: 480
 . "$(dirname "$0")/lib.sh"
 

@@ -8,10 +8,9 @@ from tls_harness import (CLUSTER_ID, LOCAL, Case, as_client, certificate, client
                          identity, main, make, peer_certificate, peer_options, read, root,
                          server_certificate, tls_options, wait_until, write)
 
-UNKNOWN_ROOT = 'root'
+UNKNOWN_ROOT = 'unknown root'
 EXPIRED = 'expired'
-WRONG_NAME = 'name'
-NO_TLS = 'not offer TLS|without TLS|--tls'
+WRONG_NAME = 'wrong name'
 PEER_PROGRAM = kv_client.KV_PROG + 1
 
 
@@ -45,7 +44,7 @@ class Clients(Case):
         self.expect_bad_client(certificate('early', begin='+1 day'), 'not (yet )?valid')
 
     def test_the_client_has_the_certificate_of_a_server(self):
-        self.expect_bad_client(certificate('serving', usages='serverAuth'), 'clientAuth|extendedKeyUsage')
+        self.expect_bad_client(certificate('serving', usages='serverAuth'), 'extendedKeyUsage')
 
     def test_the_server_has_another_name(self):
         self.expect_bad_server(certificate('elsewhere'), WRONG_NAME)
@@ -68,7 +67,7 @@ class Clients(Case):
         self.rkv(1, replica, *as_client(), 'get', 'k')
 
     def test_a_server_without_tls(self):
-        self.expect_failure([], as_client(), NO_TLS, 'TLS')
+        self.expect_failure([], as_client(), 'does not offer TLS', 'TLS is off')
 
     def test_one_good_server_is_enough(self):
         bad, good = self.single(), self.single(*tls_options())
@@ -102,14 +101,14 @@ class Peers(Case):
                              *identity(strange, '--peer-')], f'TLS.*{UNKNOWN_ROOT}')
 
     def test_a_peer_without_tls(self):
-        self.expect_failure([], 'TLS', 'requires TLS')
+        self.expect_failure([], 'does not offer TLS', 'requires TLS')
 
     def test_the_name_of_another_host(self):
         first, second = self.members(2)
         first.start(*peer_options())
         second.start(*peer_options(files=peer_certificate('127.0.0.9')))
-        first.wait_for_log(r'certificate.*127\.0\.0\.2|127\.0\.0\.2.*certificate')
-        second.wait_for_log('certificate')
+        first.wait_for_log(rf'{WRONG_NAME}.*127\.0\.0\.9')
+        second.wait_for_log(WRONG_NAME)
         self.assertEqual([peer.up for peer in first.client().status().peers], [False])
 
     def test_who_may_speak_at_the_peer_port(self):

@@ -25,6 +25,7 @@
 #include "rkv_store.h"
 #include "systems.h"
 #include "table.h"
+#include "tls_table.h"
 #include "watch_table.h"
 #include "workspace.h"
 
@@ -111,7 +112,10 @@ void make_tables(const Options& options, const std::string& folder) {
   Options of_two = options;  // the other systems have only rates
   std::erase_if(of_two.systems, [](const auto& name) { return name != "rkv" && name != "etcd"; });
   // What is missing is refused now, not after all runs.
-  check_installed(options.rates ? options.systems : of_two.systems);
+  if (options.rates || options.watches || options.gateway) {
+    check_installed(options.rates ? options.systems : of_two.systems);
+  }
+  if (options.tls) check_has_section(options.table, kTlsSection);
   if (options.watches) check_has_section(options.table, kWatchesSection);
   if (options.gateway) {
     check_has_section(options.table, kGatewaySection);
@@ -126,6 +130,11 @@ void make_tables(const Options& options, const std::string& folder) {
   }
   if (options.gateway) {
     write_section(options.table, kGatewaySection, of_two, measure_gateway(of_two, folder));
+  }
+  if (options.tls) {
+    Options of_rkv = options;
+    of_rkv.systems = tls_columns();
+    write_section(options.table, kTlsSection, of_rkv, measure_tls(options, folder));
   }
 }
 

@@ -30,7 +30,7 @@ constexpr const char* kUsage = R"(usage: bench_replicated [OPTION...]
   --table PAGE         measure the tables of docs/performance.txt and write them into that page.
                        Only --seconds, --runs, --systems, --replication, --sections, --many-keys,
                        --folder and --rkvd have an effect on them
-  --sections NAME,...  rates,watches,etcd: only these tables. The page keeps the others. etcd is
+  --sections NAME,...  rates,watches,etcd,tls: only these tables. The page keeps the others. etcd is
                        that of rkv-etcd, which is taken from the folder of rkvd
   --many-keys N        for its lines about restart and memory, more than 10000 (1000000)
 )";
@@ -97,11 +97,14 @@ void set_systems(const std::string& text, Systems* systems) {
 void set_sections(const std::string& text, Options* options) {
   const std::vector<std::string> names = split(text);
   for (const std::string& name : names) {
-    if (name != "rates" && name != "watches" && name != "etcd") refuse("no such section: " + name);
+    if (name != "rates" && name != "watches" && name != "etcd" && name != "tls") {
+      refuse("no such section: " + name);
+    }
   }
   options->rates = std::ranges::count(names, "rates") > 0;
   options->watches = std::ranges::count(names, "watches") > 0;
   options->gateway = std::ranges::count(names, "etcd") > 0;
+  options->tls = std::ranges::count(names, "tls") > 0;
 }
 
 void add_replication(const std::string& text, Systems* systems) {
@@ -195,7 +198,8 @@ Options parse_options(int argc, char** argv) {
   if (!systems.names.empty()) options.systems = systems.names;
   if (!systems.replications.empty()) options.replications = systems.replications;
   if (!systems.has("rkv") && options.table.empty()) options.replications.clear();
-  if (options.table.empty() && !(options.rates && options.watches && options.gateway)) {
+  if (options.table.empty() &&
+      !(options.rates && options.watches && options.gateway && options.tls)) {
     refuse("--sections needs --table");
   }
   if (!options.table.empty() && (options.watches || options.gateway) &&

@@ -2,17 +2,20 @@
 
 #include <fmt/core.h>
 #include <kv.h>
+#include <poll.h>
 
 #include <algorithm>
 #include <array>
 #include <fstream>
 #include <random>
+#include <utility>
 
 #include "../fail.h"
 #include "../loopback.h"
 #include "../workload.h"
 #include "client/client_wire.h"
 #include "client/status_query.h"
+#include "net/tls_stream.h"
 
 namespace rkv::bench {
 namespace {
@@ -20,6 +23,7 @@ namespace {
 constexpr const char* kHost = "127.0.0.1";
 constexpr const char* kClusterId = "0123456789abcdef0123456789abcdef";
 constexpr Duration kStatusTimeout = seconds(1);
+constexpr int kHandshakeStepMs = 10'000;
 constexpr u_int kPollMs = 5000;  // as in the client library
 
 std::uint64_t draw_client_id() {
@@ -37,8 +41,8 @@ constexpr std::uint32_t kSessionXid = 0;
 // Calls of KV_PROG over one connection.
 class RpcConnection : private SocketConnection {
  protected:
-  RpcConnection(Flusher& flusher, std::uint16_t port)
-      : SocketConnection(flusher, connect_to(port)) {}
+  RpcConnection(Flusher& flusher, std::unique_ptr<net::ByteStream> stream)
+      : SocketConnection(flusher, std::move(stream)) {}
 
   template <typename Args>
   void send_call(std::uint32_t xid, std::uint32_t procedure, bool_t (*encode)(XDR*, Args*),
@@ -89,8 +93,8 @@ class RpcConnection : private SocketConnection {
 
 class RkvConnection final : public StoreConnection, private RpcConnection {
  public:
-  RkvConnection(Flusher& flusher, std::uint16_t port, OperationSink& sink)
-      : RpcConnection(flusher, port), sink_(sink) {
+  RkvConnection(Flusher& flusher, std::unique_ptr<net::ByteStream> stream, OperationSink& sink)
+      : RpcConnection(flusher, std::move(stream)), sink_(sink) {
     ask_session();
   }
 
@@ -155,9 +159,9 @@ class RkvConnection final : public StoreConnection, private RpcConnection {
 // Each watcher is a long poll, which is made again when it is answered. Its xid is its index.
 class RkvWatchConnection final : public WatchConnection, private RpcConnection {
  public:
-  RkvWatchConnection(Flusher& flusher, std::uint16_t port, const std::vector<std::string>& keys,
-                     EventSink& sink)
-      : RpcConnection(flusher, port), sink_(sink) {
+  RkvWatchConnection(Flusher& flusher, std::unique_ptr<net::ByteStream> stream,
+                     const std::vector<std::string>& keys, EventSink& sink)
+      : RpcConnection(flusher, std::move(stream)), sink_(sink) {
     for (const std::string& key : keys) watchers_.push_back({key, 0});
     ask_for_present(kFirstRevisionXid);
   }
@@ -230,8 +234,8 @@ class RkvWatchConnection final : public WatchConnection, private RpcConnection {
 }  // namespace
 
 RkvStore::RkvStore(const std::string& rkvd, const std::string& replication,
-                   const std::string& folder, std::size_t replicas)
-    : replication_(replication) {
+                   const std::string& folder, std::size_t replicas, const Security& security)
+    : replication_(replication), tls_(security.client) {
   const std::vector<std::uint16_t> ports = free_ports(2 * replicas);
   ports_.assign(ports.begin(), ports.begin() + static_cast<std::ptrdiff_t>(replicas));
   const std::string list = folder + "/replicas.conf";
@@ -243,21 +247,38 @@ RkvStore::RkvStore(const std::string& rkvd, const std::string& replication,
   for (std::size_t i = 0; i < replicas; ++i) {
     const std::string id = std::to_string(i + 1);
     const std::string data = fmt::format("{}/{}", folder, id);
-    start_server({rkvd, "--id", id, "--replicas", list, "--data-dir", data, "--replication",
-                  replication, "--rpcbind", "off", "--log-level", "error"},
-                 data + ".log", {"--create", "--cluster-id", kClusterId});
+    std::vector<std::string> command = {rkvd, "--id", id, "--replicas", list, "--data-dir", data};
+    command.insert(command.end(),
+                   {"--replication", replication, "--rpcbind", "off", "--log-level", "error"});
+    command.insert(command.end(), security.options.begin(), security.options.end());
+    start_server(command, data + ".log", {"--create", "--cluster-id", kClusterId});
+  }
+}
+
+// With TLS it begins with the ClientHello, and waits for the end of the handshake.
+std::unique_ptr<net::ByteStream> RkvStore::open(std::size_t replica) const {
+  std::unique_ptr<net::ByteStream> plain = stream_of(connect_to(ports_[replica]));
+  if (!tls_) return plain;
+  auto stream = std::make_unique<net::TlsStream>(tls_, std::move(plain), kHost, "sunrpc");
+  while (true) {
+    const Result<bool> is_done = stream->handshake();
+    if (!is_done.ok()) fail(("a handshake fails: " + is_done.status().reason()).c_str());
+    if (is_done.value()) return stream;
+    pollfd wanted{stream->descriptor(), POLLIN, 0};
+    if (stream->buffered_output() > 0) wanted.events |= POLLOUT;
+    if (poll(&wanted, 1, kHandshakeStepMs) == 0) fail("a handshake does not end");
   }
 }
 
 std::unique_ptr<StoreConnection> RkvStore::connect(Flusher& flusher, std::size_t replica,
                                                    OperationSink& sink) {
-  return std::make_unique<RkvConnection>(flusher, ports_[replica], sink);
+  return std::make_unique<RkvConnection>(flusher, open(replica), sink);
 }
 
 std::unique_ptr<WatchConnection> RkvStore::watch(Flusher& flusher, std::size_t replica,
                                                  const std::vector<std::string>& keys,
                                                  EventSink& sink) {
-  return std::make_unique<RkvWatchConnection>(flusher, ports_[replica], keys, sink);
+  return std::make_unique<RkvWatchConnection>(flusher, open(replica), keys, sink);
 }
 
 // All replicas are up and follow the same one. Where all are alike (2pc, forward) the first one
@@ -266,7 +287,7 @@ std::size_t RkvStore::find_leader() {
   std::vector<client::Server> servers;
   servers.reserve(ports_.size());
   for (const std::uint16_t port : ports_) servers.push_back({kHost, port});
-  const auto statuses = client::ask_status(servers, false, kStatusTimeout);
+  const auto statuses = client::ask_status(servers, false, kStatusTimeout, {.tls = tls_});
   for (const auto& status : statuses) {
     if (!status.ok()) return replicas();
     const auto& peers = status.value().peers;

@@ -2,11 +2,8 @@
 
 #include <fcntl.h>
 #include <sys/epoll.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <utility>
 
 #include "../fail.h"
@@ -37,16 +34,22 @@ void Flusher::flush() {
   for (SocketConnection* const connection : std::exchange(written_, {})) connection->flush();
 }
 
+std::unique_ptr<net::ByteStream> stream_of(int descriptor) {
+  fcntl(descriptor, F_SETFL, fcntl(descriptor, F_GETFL) | O_NONBLOCK);
+  return net::make_tcp_stream(descriptor);
+}
+
 SocketConnection::SocketConnection(Flusher& flusher, int descriptor)
-    : flusher_(flusher), descriptor_(descriptor) {
-  fcntl(descriptor_, F_SETFL, fcntl(descriptor_, F_GETFL) | O_NONBLOCK);
-  flusher_.loop().watch(descriptor_, EPOLLIN, this);
+    : SocketConnection(flusher, stream_of(descriptor)) {}
+
+SocketConnection::SocketConnection(Flusher& flusher, std::unique_ptr<net::ByteStream> stream)
+    : flusher_(flusher), stream_(std::move(stream)) {
+  flusher_.loop().watch(stream_->descriptor(), EPOLLIN, this);
 }
 
 SocketConnection::~SocketConnection() {
   flusher_.forget(*this);
-  flusher_.loop().unwatch(descriptor_);
-  close(descriptor_);
+  flusher_.loop().unwatch(stream_->descriptor());
 }
 
 std::string& SocketConnection::output() {
@@ -56,28 +59,37 @@ std::string& SocketConnection::output() {
 
 void SocketConnection::flush() {
   is_written_ = false;
-  const ssize_t count =
-      send(descriptor_, output_.data() + sent_, output_.size() - sent_, MSG_NOSIGNAL);
-  if (count < 0 && errno != EAGAIN) fail_errno("cannot send to a server");
-  if (count > 0) sent_ += static_cast<std::size_t>(count);
-  const bool is_sent = sent_ == output_.size();
-  if (is_sent) {
+  net::IoResult result = stream_->flush();
+  while (result.kind == net::IoResult::Kind::kBytes && sent_ < output_.size()) {
+    result = stream_->write(output_.data() + sent_, output_.size() - sent_);
+    sent_ += result.bytes;
+  }
+  if (result.kind == net::IoResult::Kind::kError) fail("cannot send to a server");
+  if (sent_ == output_.size()) {
     output_.clear();
     sent_ = 0;
   }
+  const bool is_sent = output_.empty() && stream_->buffered_output() == 0;
   if (watches_output_ != is_sent) return;
   watches_output_ = !is_sent;
-  flusher_.loop().watch(descriptor_, watches_output_ ? EPOLLIN | EPOLLOUT : EPOLLIN, this);
+  flusher_.loop().watch(stream_->descriptor(), watches_output_ ? EPOLLIN | EPOLLOUT : EPOLLIN,
+                        this);
 }
 
 void SocketConnection::on_ready(std::uint32_t events) {
   if ((events & EPOLLOUT) != 0) flush();
   if ((events & ~std::uint32_t{EPOLLOUT}) == 0) return;
+  do {
+    receive();
+  } while (stream_->has_buffered_input());
+}
+
+void SocketConnection::receive() {
   static char bytes[kReadSize];
-  const ssize_t count = recv(descriptor_, bytes, sizeof bytes, 0);
-  if (count < 0 && errno == EAGAIN) return;
-  if (count <= 0) fail("a server has closed a connection");
-  const std::string_view fresh(bytes, static_cast<std::size_t>(count));
+  const net::IoResult result = stream_->read(bytes, sizeof bytes);
+  if (result.kind == net::IoResult::Kind::kWouldBlock) return;
+  if (result.kind != net::IoResult::Kind::kBytes) fail("a server has closed a connection");
+  const std::string_view fresh(bytes, result.bytes);
   if (input_.empty()) {
     input_ = fresh.substr(take(fresh));
     return;

@@ -2,10 +2,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "net/byte_stream.h"
 #include "net/event_loop.h"
 
 namespace rkv::bench {
@@ -33,6 +35,9 @@ class Flusher {
   std::vector<SocketConnection*> written_;  // since the last flush
 };
 
+// Takes over a connected socket, and makes it non-blocking.
+std::unique_ptr<net::ByteStream> stream_of(int descriptor);
+
 // A socket to a server, whose protocol the derived class speaks. Anything unexpected ends the
 // bench. For the loop's thread.
 class SocketConnection : private net::EventLoop::Handler {
@@ -43,6 +48,7 @@ class SocketConnection : private net::EventLoop::Handler {
  protected:
   // Takes over a connected socket. `flusher` must outlive the connection.
   SocketConnection(Flusher& flusher, int descriptor);
+  SocketConnection(Flusher& flusher, std::unique_ptr<net::ByteStream> stream);
   ~SocketConnection() override;
 
   // What is appended here leaves at the end of the turn.
@@ -55,10 +61,11 @@ class SocketConnection : private net::EventLoop::Handler {
   virtual std::size_t take(std::string_view input) = 0;
 
   void on_ready(std::uint32_t events) override;
+  void receive();
   void flush();
 
   Flusher& flusher_;
-  const int descriptor_;
+  const std::unique_ptr<net::ByteStream> stream_;
   bool is_written_ = false;  // the flusher knows it
   bool watches_output_ = false;
   std::string output_;

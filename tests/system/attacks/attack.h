@@ -46,6 +46,8 @@ std::vector<Attack> message_attacks();
 std::vector<Attack> stream_attacks();
 std::vector<Attack> cluster_attacks();
 std::vector<Attack> udp_attacks();
+// Some of the `plain` ones again, inside of TLS.
+std::vector<Attack> tls_attacks(const std::vector<Attack>& plain);
 
 // All attacks, in the order of the table.
 std::vector<Attack> all_attacks();

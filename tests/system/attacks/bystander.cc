@@ -17,8 +17,8 @@ const char* name_of(Procedure procedure) {
 
 }  // namespace
 
-Bystander::Bystander(std::uint16_t port, bool takes_new_connections)
-    : port_(port), takes_new_connections_(takes_new_connections), kept_(port) {
+Bystander::Bystander(const Target& target, bool takes_new_connections)
+    : target_(target), takes_new_connections_(takes_new_connections), kept_(connect()) {
   make_call({kNull, false});  // so that the connection is complete
   times_ms_.clear();
   answered_ = 0;
@@ -64,12 +64,12 @@ void Bystander::make_call(const Step& step) {
   const Clock::time_point start = Clock::now();
   Answer answer;
   if (step.on_new_connection) {
-    Socket fresh(port_);
+    Socket fresh = connect();
     answer = fresh.ask(message);
     fresh.reset();
   } else {
     answer = kept_.ask(message);
-    if (answer.what == "closed" || answer.what == "no answer") kept_ = Socket(port_);
+    if (answer.what == "closed" || answer.what == "no answer") kept_ = connect();
   }
   const std::chrono::duration<double, std::milli> took = Clock::now() - start;
   std::string problem = judge(step.procedure, value, answer);

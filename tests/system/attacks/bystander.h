@@ -9,6 +9,7 @@
 
 #include "deadline.h"
 #include "socket.h"
+#include "target.h"
 
 namespace rkv::attacks {
 
@@ -27,8 +28,8 @@ struct Treatment {
 // answer: a GET must return the value of the last acknowledged PUT.
 class Bystander {
  public:
-  // Connects, but makes no calls yet.
-  Bystander(std::uint16_t port, bool takes_new_connections);
+  // Connects, but makes no calls yet. In a cluster it uses another replica than the attacker.
+  Bystander(const Target& target, bool takes_new_connections);
   ~Bystander();
   Bystander(const Bystander&) = delete;
   Bystander& operator=(const Bystander&) = delete;
@@ -47,13 +48,14 @@ class Bystander {
     Procedure procedure = kNull;
     bool on_new_connection = false;
   };
+  Socket connect() const { return target_.connect(target_.size() - 1); }
   void run();
   void make_call(const Step& step);
   // Returns an empty string if the answer is right. Remembers the value of a PUT.
   std::string judge(Procedure procedure, const std::string& value, const Answer& answer);
   void note(double ms, const Answer& answer, const std::string& problem);
 
-  const std::uint16_t port_;
+  const Target& target_;
   const bool takes_new_connections_;
   Socket kept_;
   std::uint32_t xid_ = 0;

@@ -12,24 +12,26 @@ namespace rkv::attacks {
 namespace {
 
 constexpr std::size_t kConnections = 10'000;
+constexpr std::size_t kTlsConnections = 2000;     // a handshake takes a millisecond or more
 constexpr std::size_t kConnectionsAtATime = 250;  // fewer than the queue of any listener holds
 constexpr std::size_t kDescriptorsBeside = 100;   // for other uses of this process
 constexpr std::size_t kFewDescriptors = 64;
 constexpr Duration kIdleDeadline{5000};
 
-// As many connections as this process may have descriptors for.
-std::size_t connections_possible() {
+// Fewer than wanted if this process may not have enough descriptors.
+std::size_t connections_possible(std::size_t wanted) {
   rlimit limit{};
   getrlimit(RLIMIT_NOFILE, &limit);
   limit.rlim_cur = limit.rlim_max;
   setrlimit(RLIMIT_NOFILE, &limit);
   const std::size_t descriptors = std::max<std::size_t>(limit.rlim_cur, kDescriptorsBeside + 1);
-  return std::min(kConnections, descriptors - kDescriptorsBeside);
+  return std::min(wanted, descriptors - kDescriptorsBeside);
 }
 
 // An idle connection costs a few kilobytes, and no processor time.
 void many_connections(Scene& scene) {
-  const std::size_t count = connections_possible();
+  const std::size_t count =
+      connections_possible(scene.target().has_tls() ? kTlsConnections : kConnections);
   const std::string null_call = record(call({}));
   std::vector<Socket> sockets;
   while (sockets.size() < count && !scene.failed()) {

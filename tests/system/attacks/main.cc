@@ -33,6 +33,7 @@ std::vector<Attack> all_attacks() {
                            message_attacks, cluster_attacks, udp_attacks}) {
     for (Attack& attack : part()) all.push_back(std::move(attack));
   }
+  for (Attack& attack : tls_attacks(all)) all.push_back(std::move(attack));
   return all;
 }
 

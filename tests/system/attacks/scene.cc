@@ -40,11 +40,8 @@ const char* to_string(Verdict verdict) {
   return "?";
 }
 
-// In a cluster, the other clients use another replica than the attacker.
 Scene::Scene(const Attack& attack, Target& target)
-    : attack_(attack),
-      target_(target),
-      others_(target.port(target.size() - 1), attack.new_connections) {
+    : attack_(attack), target_(target), others_(target, attack.new_connections) {
   measure_from_here();
   others_.start();
 }

@@ -42,9 +42,7 @@ class Scene {
 
   Target& target() { return target_; }
   bool is_stock() const { return target_.kind() == Kind::kStock; }
-  Socket connect(int receive_size = 0) const {
-    return Socket(target_.port(), "127.0.0.1", receive_size);
-  }
+  Socket connect(int receive_size = 0) const { return target_.connect(0, receive_size); }
 
   // From now on the present memory counts as what the server needs without the attack.
   void measure_from_here();

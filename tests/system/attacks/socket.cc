@@ -3,10 +3,13 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
@@ -28,7 +31,14 @@ sockaddr_in address_of(const char* host, std::uint16_t port) {
   return address;
 }
 
+SSL_CTX* client_context() {
+  static SSL_CTX* const context = SSL_CTX_new(TLS_client_method());
+  return context;
+}
+
 }  // namespace
+
+void Socket::FreeTls::operator()(SSL* tls) const { SSL_free(tls); }
 
 Socket::Socket(std::uint16_t port, const char* from, int receive_size)
     : descriptor_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)) {
@@ -65,12 +75,14 @@ Socket Socket::udp(std::uint16_t port) {
 
 Socket::Socket(Socket&& other) noexcept
     : descriptor_(std::exchange(other.descriptor_, -1)),
+      tls_(std::move(other.tls_)),
       is_udp_(other.is_udp_),
       closed_(other.closed_),
       received_(std::move(other.received_)) {}
 
 Socket& Socket::operator=(Socket&& other) noexcept {
   std::swap(descriptor_, other.descriptor_);
+  std::swap(tls_, other.tls_);
   std::swap(is_udp_, other.is_udp_);
   std::swap(closed_, other.closed_);
   std::swap(received_, other.received_);
@@ -91,12 +103,35 @@ void Socket::reset() {
 
 bool Socket::wait_for(short events, const Deadline& deadline) const {
   check_interrupted();
+  if (events == POLLIN && tls_ && SSL_pending(tls_.get()) > 0) return true;
   pollfd descriptor{descriptor_, events, 0};
   return poll(&descriptor, 1, deadline.left_ms()) > 0;
 }
 
+void Socket::start_tls() {
+  tls_.reset(SSL_new(client_context()));
+  if (!tls_ || SSL_set_fd(tls_.get(), descriptor_) != 1) throw std::runtime_error("no TLS");
+  SSL_set1_groups_list(tls_.get(), "X25519");  // the cheapest
+  SSL_set_mode(tls_.get(), SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
+                               SSL_MODE_RELEASE_BUFFERS);
+  const Deadline deadline(patience());
+  while (!closed_ && tls_moved(SSL_connect(tls_.get())) == 0) {
+    if (!closed_ && !wait_for(SSL_want_write(tls_.get()) ? POLLOUT : POLLIN, deadline)) reset();
+  }
+}
+
+// The number of bytes that a function of OpenSSL has moved. Notes the end of the connection.
+std::size_t Socket::tls_moved(int returned) {
+  if (returned > 0) return static_cast<std::size_t>(returned);
+  const int error = SSL_get_error(tls_.get(), returned);
+  if (error != SSL_ERROR_WANT_READ && error != SSL_ERROR_WANT_WRITE) closed_ = true;
+  ERR_clear_error();
+  return 0;
+}
+
 std::size_t Socket::send_some(std::string_view bytes) {
   if (closed_) return 0;
+  if (tls_) return tls_moved(SSL_write(tls_.get(), bytes.data(), static_cast<int>(bytes.size())));
   const ssize_t count = send(descriptor_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
   if (count >= 0) return static_cast<std::size_t>(count);
   // A send may report that the previous datagram was refused.
@@ -117,7 +152,13 @@ bool Socket::send_all(std::string_view bytes, Duration limit) {
 
 void Socket::receive(std::size_t size_max) {
   std::array<char, kReadSize> bytes;
-  const ssize_t count = recv(descriptor_, bytes.data(), std::min(size_max, bytes.size()), 0);
+  const std::size_t size = std::min(size_max, bytes.size());
+  if (tls_) {
+    received_.append(bytes.data(),
+                     tls_moved(SSL_read(tls_.get(), bytes.data(), static_cast<int>(size))));
+    return;
+  }
+  const ssize_t count = recv(descriptor_, bytes.data(), size, 0);
   if (count > 0) received_.append(bytes.data(), static_cast<std::size_t>(count));
   if (is_udp_) return;
   if (count == 0 || (count < 0 && errno != EAGAIN && errno != EINTR)) closed_ = true;

@@ -2,12 +2,15 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "deadline.h"
 #include "wire.h"
+
+struct ssl_st;
 
 namespace rkv::attacks {
 
@@ -26,6 +29,10 @@ class Socket {
   Socket(Socket&& other) noexcept;
   Socket& operator=(Socket&& other) noexcept;
   ~Socket();
+
+  // Makes a handshake of TLS, without a probe; all later bytes are inside of it. Any certificate is
+  // taken. The socket is closed() if that fails.
+  void start_tls();
 
   // Sends as much as possible without waiting, and returns how much that was.
   std::size_t send_some(std::string_view bytes);
@@ -49,12 +56,18 @@ class Socket {
   void reset();
 
  private:
+  struct FreeTls {
+    void operator()(ssl_st* tls) const;
+  };
+
   Socket() = default;
+  std::size_t tls_moved(int returned);
   bool wait_for(short events, const Deadline& deadline) const;
   bool has_message() const;
   void receive(std::size_t size_max);
 
   int descriptor_ = -1;
+  std::unique_ptr<ssl_st, FreeTls> tls_;  // null: plain
   bool is_udp_ = false;
   bool closed_ = false;
   std::string received_;  // read and not returned yet

@@ -61,12 +61,13 @@ std::string make_directory() {
 const char* to_string(Kind kind) { return kind == Kind::kRkvd ? "rkvd" : "stock"; }
 
 Target::Target(Kind kind, const std::string& programs, const Setup& setup)
-    : kind_(kind), directory_(make_directory()), replicas_(setup.replicas) {
+    : kind_(kind), has_tls_(setup.tls), directory_(make_directory()), replicas_(setup.replicas) {
   for (Replica& replica : replicas_) {
     replica.port = free_port();
     replica.peer_port = free_port();
   }
   write_replicas_file();
+  if (has_tls_) make_certificate();
   for (std::size_t i = 0; i < replicas_.size(); ++i) {
     replicas_[i].process = std::make_unique<Process>(command(programs, setup, i),
                                                      directory_ + "/log", setup.descriptors_max);
@@ -78,6 +79,12 @@ Target::~Target() {
   replicas_.clear();
   std::error_code ignored;
   std::filesystem::remove_all(directory_, ignored);
+}
+
+Socket Target::connect(std::size_t replica, int receive_size) const {
+  Socket socket(port(replica), "127.0.0.1", receive_size);
+  if (has_tls_) socket.start_tls();
+  return socket;
 }
 
 bool Target::running() {
@@ -106,6 +113,10 @@ std::vector<std::string> Target::command(const std::string& programs, const Setu
                  {"--replicas", directory_ + "/replicas.conf", "--id", std::to_string(replica + 1),
                   "--create", "--cluster-id", kClusterId});
   }
+  if (has_tls_) {
+    words.insert(words.end(), {"--tls", "require", "--cert", directory_ + "/cert.pem", "--key",
+                               directory_ + "/key.pem"});
+  }
   words.insert(words.end(), setup.options.begin(), setup.options.end());
   return words;
 }
@@ -117,10 +128,21 @@ void Target::write_replicas_file() const {
   }
 }
 
+// If that fails, rkvd does not start, and the log says why.
+void Target::make_certificate() const {
+  Process openssl({"/usr/bin/env", "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+                   "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=target", "-addext",
+                   "subjectAltName=IP:127.0.0.1", "-out", directory_ + "/cert.pem", "-keyout",
+                   directory_ + "/key.pem"},
+                  directory_ + "/log", 0);
+  const Deadline deadline(kStartLimit);
+  while (openssl.running() && !deadline.passed()) pause_for(kStartPause);
+}
+
 // Waits for a PUT that every replica accepts: then the replicas of a cluster are connected.
 void Target::wait_until_answering(std::size_t replica) {
   const Deadline deadline(kStartLimit);
-  while (Socket(port(replica)).ask(put_call(1, "ready", "yes")).status() != 0U) {
+  while (connect(replica).ask(put_call(1, "ready", "yes")).status() != 0U) {
     if (deadline.passed() || !replicas_[replica].process->running()) {
       throw std::runtime_error(std::string(to_string(kind_)) + " does not start: " + log_end());
     }

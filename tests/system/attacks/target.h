@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "process.h"
+#include "socket.h"
 
 namespace rkv::attacks {
 
@@ -19,6 +20,7 @@ struct Setup {
   std::vector<std::string> options = {};
   std::size_t descriptors_max = 0;  // 0: as many as this process may have
   std::size_t replicas = 1;         // rkvd only
+  bool tls = false;                 // rkvd only: its client port requires TLS
 };
 
 // A server on free ports of 127.0.0.1, or a cluster of servers, with a directory of its own that is
@@ -32,9 +34,12 @@ class Target {
   Target& operator=(const Target&) = delete;
 
   Kind kind() const { return kind_; }
+  bool has_tls() const { return has_tls_; }
   std::size_t size() const { return replicas_.size(); }
   std::uint16_t port(std::size_t replica = 0) const { return replicas_[replica].port; }
   std::uint16_t peer_port(std::size_t replica = 0) const { return replicas_[replica].peer_port; }
+  // A connection to the client port, with TLS if that is required. `receive_size`: as in Socket.
+  Socket connect(std::size_t replica = 0, int receive_size = 0) const;
   // The attacked process: the first one.
   Process& process() { return *replicas_.front().process; }
   // Whether every process still runs.
@@ -51,9 +56,11 @@ class Target {
   std::vector<std::string> command(const std::string& programs, const Setup& setup,
                                    std::size_t replica) const;
   void write_replicas_file() const;
+  void make_certificate() const;
   void wait_until_answering(std::size_t replica);
 
   const Kind kind_;
+  const bool has_tls_;
   std::string directory_;
   std::vector<Replica> replicas_;
 };
