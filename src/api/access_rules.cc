@@ -122,6 +122,8 @@ Status AccessRules::check(const Caller& caller, const Needs& needs) const {
   // Whoever has a right on keys has a line.
   if (!needs.keys.empty() || has_standing(caller, needs.standing)) return {};
   using enum Needs::Standing;
+  if (needs.standing == kTrial && only_reads(caller))
+    return lacks(caller, "TCP for a write", needs);
   if (needs.standing == kAdmin) return lacks(caller, "the right admin", needs);
   return lacks(caller, needs.standing == kAnyWrite ? "the right write on some keys" : "some right",
                needs);

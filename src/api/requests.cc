@@ -38,12 +38,15 @@ Requests::Requests(const Cluster& cluster, Backend& backend, WhyClosed why_close
 
 Status Requests::authorize(const Caller& caller, const Needs& needs) {
   Status status = access_->check(caller, needs);
-  return status.ok() ? status : denied(std::move(status));
+  return status.ok() ? status : denied(caller.address, std::move(status));
 }
 
-Status Requests::denied(Status status) {
+Status Requests::denied(const net::Address& from, Status status) {
+  constexpr std::size_t kHostsMax = 64;  // further ones share their lines
   ++calls_denied_;
-  if (const std::optional<std::string> due = denials_.take(status.reason(), loop_.now())) {
+  std::string host = from.raw_size() == 0 ? "" : from.host();
+  if (denials_.size() >= kHostsMax && !denials_.contains(host)) host.clear();
+  if (const std::optional<std::string> due = denials_[host].take(status.reason(), loop_.now())) {
     logger_.warning("denied: {}", *due);
   }
   return status;
@@ -55,7 +58,7 @@ std::string Requests::lease_user_of(const Caller& caller) const {
 
 // Everybody who may ask for the status sees this reason. Those of Redis name keys.
 void Requests::note_write(WriteWatch::Kind kind, const Status& status) {
-  if (status.code() == StatusCode::kDenied) static_cast<void>(denied(status));
+  if (status.code() == StatusCode::kDenied) static_cast<void>(denied({}, status));
   const bool names_key = status.code() == StatusCode::kInternal &&
                          (cluster_.replication == Replication::kRedis ||
                           cluster_.replication == Replication::kRedisCluster);
@@ -146,7 +149,7 @@ void Requests::read_leases(const Caller& caller, ReadLeases request, LeasesRead 
         Status status = is_missing ? kv::no_such_lease(query.id) : current;
         const auto* const row = manager_->store().coordination().leases().find(query.id);
         if (status.ok() && !query.all && row != nullptr && !row->lease.is_open_to(user)) {
-          status = denied(kv::lease_of_another(query.id, user));
+          status = denied({}, kv::lease_of_another(query.id, user));
         }
         end_trace(trace, status);
         done(status, page, manager_->store().applied());

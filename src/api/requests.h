@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -56,8 +57,8 @@ class Requests {
   }
   // Every request passes this first, if there are access rules. kDenied.
   Status authorize(const Caller& caller, const Needs& needs);
-  // Logs and counts a refusal of another part, and returns it.
-  Status denied(Status status);
+  // Logs and counts a refusal, and returns it. `from` has no family if the caller is not known.
+  Status denied(const net::Address& from, Status status);
   std::uint64_t calls_denied() const { return calls_denied_; }
   // Then every request passes this, except those that ask about the server or the caller.
   // kUnavailable: it is closed.
@@ -131,7 +132,8 @@ class Requests {
   const AccessRules* access_ = nullptr;
   std::uint64_t calls_denied_ = 0;
   std::uint64_t trials_ = 0;  // of writes
-  RepeatedLines denials_;
+  // By the caller's address, so that the many lines of one do not crowd out those of the others.
+  std::map<std::string, RepeatedLines> denials_;
 };
 
 template <typename Done>

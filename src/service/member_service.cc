@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/bytes.h"
 #include "base/features.h"
 #include "service/client_call.h"
 #include "wire/wire.h"
@@ -180,12 +179,12 @@ void MemberService::prove_address(std::uint64_t number,
 }
 
 void MemberService::refuse_join(Joining& joining, const std::string& why) {
-  const Status refusal(StatusCode::kDenied,
-                       fmt::format("JOIN as {} is for the host {} only, and not for {}: {}",
-                                   name_of(joining.member.id), printable(joining.member.host),
-                                   api::describe_caller(caller_of(joining.reply)), why));
-  send_failure(joining.reply, &kv_join_result::kv_join_result_u, requests_.denied(refusal),
-               cluster_.self);
+  const Status refusal(
+      StatusCode::kDenied,
+      fmt::format("JOIN as {} is only for its host in the member list, and not for {}: {}",
+                  name_of(joining.member.id), api::describe_caller(caller_of(joining.reply)), why));
+  send_failure(joining.reply, &kv_join_result::kv_join_result_u,
+               requests_.denied(caller_of(joining.reply).address, refusal), cluster_.self);
 }
 
 void MemberService::let_join(Joining& joining) {

@@ -10,6 +10,7 @@
 #include <cstring>
 
 #include "base/bytes.h"
+#include "rpc/call_outcome.h"
 
 namespace rkv::cli {
 namespace {
@@ -137,6 +138,10 @@ void write_error(std::string_view line) {
 
 ExitStatus report(std::string_view what, const Status& status) {
   write_error(fmt::format("{}: {}", what, status.to_string()));
+  if (status.code() == StatusCode::kDenied &&
+      status.reason().find(rpc::kRequiresTls) != std::string::npos) {
+    write_error("give the root of the servers' certificates with --ca FILE; see 'rkv help tls'");
+  }
   return exit_status_of(status.code());
 }
 

@@ -15,7 +15,7 @@ namespace {
 
 using Kind = Reaction::Kind;
 
-constexpr ClientOptions kOverUdp = {seconds(20), net::Transport::kUdp};
+const ClientOptions kOverUdp = {seconds(20), net::Transport::kUdp};
 
 void assert_status(StatusCode code, const std::string& part, const Status& status) {
   CPPUNIT_ASSERT_MESSAGE(status.to_string(), status.code() == code);
@@ -62,7 +62,7 @@ class ClientTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(client.get("k").status.code() == StatusCode::kNotFound);
     CPPUNIT_ASSERT(client.replicas().ok());
     const auto answers =
-        ask_status({replica.address()}, false, kOverUdp.timeout, net::Transport::kUdp);
+        ask_status({replica.address()}, false, kOverUdp.timeout, {net::Transport::kUdp});
     CPPUNIT_ASSERT(answers.at(0).ok());
   }
 

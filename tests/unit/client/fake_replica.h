@@ -25,8 +25,8 @@ inline constexpr int kRevisionGoneOnWire = 15;
 inline constexpr int kSequentialOnWire = 1;
 
 // Long enough for any call that is answered; and short, for those that are not.
-inline constexpr ClientOptions kPatient = {seconds(20)};
-inline constexpr ClientOptions kImpatient = {milliseconds(300)};
+inline const ClientOptions kPatient = {seconds(20)};
+inline const ClientOptions kImpatient = {milliseconds(300)};
 
 inline bool contains(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
