@@ -30,7 +30,7 @@ $(SHARED_LIBRARY): src/librkv/librkv.map $(LIBRKV_OBJECTS) $(BUILD)/src.a
 	@mkdir -p $(@D)
 	$(call SAY,link)
 	$(LINK) -shared -Wl,-soname,$(SONAME) -Wl,--version-script=$< $(if $(SAN),,-Wl,-z,defs) \
-	  -o $@ $(LIBRKV_OBJECTS) $(BUILD)/src.a -lfmt -ltirpc -lssl -lcrypto -lssl -lcrypto
+	  -o $@ $(LIBRKV_OBJECTS) $(BUILD)/src.a -lfmt -ltirpc -lssl -lcrypto
 # A program takes what it needs from it in the same way.
 $(STATIC_LIBRARY): $(call objects,$(LIBRKV_SOURCES)) $(GEN)/kv_xdr.o
 	@mkdir -p $(@D)

@@ -204,7 +204,8 @@ expect_equal 'what is left' "$(docker ps -aq; docker volume ls -q)" ''
 step 'deploy.sh --tls'
 expect_status 0 deploy --packages context --replicas 3 --tls operator
 settings=$(grep '^  export ' <<<"$error")
-expect_status 0 there bash -c "$settings"$'\n'"exec '$RKV' -s localhost:7412 put greeting hello"
+as_operator() { there bash -c "$settings"$'\n''exec "$@"' bash "$RKV" "$@"; }
+expect_status 0 as_operator -s localhost:7412 put greeting hello
 expect_status 5 there "$RKV" -s localhost:7412 get greeting
 expect_status 0 deploy status
 expect_status 0 docker exec rkv1 env -u RKV_TLS_CA -u RKV_TLS_CERT -u RKV_TLS_KEY rkv-health
@@ -216,6 +217,10 @@ tail -n 1 <<<"$output" >>operator/tls/access
 expect_status 0 deploy --packages context
 expect_status 0 run_client alice 7411 TCP <<<'get greeting'
 expect_match 'the client' "$output" 'get alice/5 -> value-5.*get greeting -> .*denied'
+expect_status 0 as_operator -s localhost:7411 member add rkv4 --no-wait
+expect_status 0 docker volume create --label rkv.replica rkv4
+expect_status 0 deploy --packages context
+expect_status 0 as_operator -s localhost:7414 get greeting
 echo 'a wrong line' >>operator/tls/access
 expect_status 1 deploy --packages context
 expect_match 'stderr' "$error" 'rkv1: .*access:[0-9]+'
