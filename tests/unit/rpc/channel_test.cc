@@ -254,7 +254,7 @@ class ChannelTest : public CppUnit::TestFixture {
         {rpc_mismatch_reply(0, 3, 4), RPC_VERSMISMATCH,
          "no version 2 of RPC itself there, but 3 to 4"},
         {auth_error_reply(0, AUTH_TOOWEAK), RPC_AUTHERROR,
-         "the credential was refused: it is too weak for this procedure"},
+         "it requires TLS, and this side does not use it"},
         {auth_error_reply(0, 8), RPC_AUTHERROR, "the credential was refused: auth_stat 8"},
     };
     ChannelWorld world;
