@@ -69,7 +69,7 @@ void TlsAcceptor::begin(std::unique_ptr<ByteStream> stream, const Address& from,
 }
 
 void TlsAcceptor::enqueue(std::uint64_t number) {
-  ready_.push_back(number);
+  ready_[handshakes_.at(number)->from.host()].push_back(number);
   loop_.request_turn();
 }
 
@@ -77,8 +77,12 @@ void TlsAcceptor::run_ready() {
   if (ready_.empty()) return;
   const TimePoint until = EventLoop::read_clock() + limits_.per_turn;
   do {
-    const std::uint64_t number = ready_.front();
-    ready_.pop_front();
+    auto host = ready_.upper_bound(last_host_);
+    if (host == ready_.end()) host = ready_.begin();
+    last_host_ = host->first;
+    const std::uint64_t number = host->second.front();
+    host->second.pop_front();
+    if (host->second.empty()) ready_.erase(host);
     if (handshakes_.contains(number)) step(number);
   } while (!ready_.empty() && EventLoop::read_clock() < until);
   if (!ready_.empty()) loop_.request_turn();

@@ -68,7 +68,10 @@ class TlsAcceptor {
   const EventLoop::HookId hook_;
   std::map<std::uint64_t, std::unique_ptr<Handshake>> handshakes_;
   std::map<std::string, std::size_t> per_host_;
-  std::deque<std::uint64_t> ready_;  // they can go on, and are not watched meanwhile
+  // Those that can go on, and are not watched meanwhile. The hosts take turns, so that one with few
+  // handshakes does not wait behind a flood.
+  std::map<std::string, std::deque<std::uint64_t>> ready_;
+  std::string last_host_;
   std::uint64_t last_number_ = 0;
   std::uint64_t failures_ = 0;
   RepeatedLines lines_;
