@@ -78,8 +78,8 @@ united = $(if $(UNITY),$(filter-out $(SEPARATE),$(1)))
 # takes an object whole, so a unit must not bring needless libraries into rkv or librkv.
 share_unit = $(foreach path,$(2),$(eval UNIT_$(path)/ := $(1)))
 $(call share_unit,src/protocols,$(addprefix src/,admission forward paxos replica twopc))
-$(call share_unit,src/daemon,$(addprefix src/,api datadir members peers redis rkvd service \
-  storage transfer wire))
+$(call share_unit,src/daemon,$(addprefix src/,api datadir members monitor peers redis rkvd \
+  service storage transfer wire))
 $(call share_unit,src/rkv,$(patsubst %/,%,$(wildcard src/rkv/*/)))
 $(call share_unit,src/common,\
   $(addprefix src/,base client net rpc rpc/rpcbind kv/command.cc kv/lease.cc \
@@ -110,7 +110,7 @@ COMPILE_UNIT = $(COMPILE_CXX) $(FLAGS) -include $(HEADER) -MD -MP
 LIBRARY_SOURCES := $(sort $(wildcard src/*/*.cc src/*/*/*.cc))
 LIBRARY_SOURCES := $(filter-out src/%/main.cc,$(LIBRARY_SOURCES))
 # Only rkv-etcd needs protobuf and nghttp2, so its sources stay out of that archive.
-ETCD_SOURCES := $(filter src/etcd/% src/http/%,$(LIBRARY_SOURCES))
+ETCD_SOURCES := $(filter src/etcd/%,$(LIBRARY_SOURCES))
 LIBRARY_SOURCES := $(filter-out $(ETCD_SOURCES),$(LIBRARY_SOURCES))
 STUBS := $(GEN)/kv_xdr.c $(GEN)/kv_svc.c $(GEN)/kv_clnt.c
 SOURCE_OBJECTS := $(call objects,$(LIBRARY_SOURCES))
@@ -214,7 +214,8 @@ $(BUILD)/sources: FORCE
 	@if cmp -s $@.now $@; then rm $@.now; else mv $@.now $@; fi
 
 # -MD, not -MMD: what rpcgen makes is among the system's headers, and changes.
-$(SOURCE_OBJECTS) $(MAINS) $(FAILPOINT_MAIN): | $(BUILD)/src.h.gch $(GEN)/kv.h
+$(SOURCE_OBJECTS) $(MAINS) $(FAILPOINT_MAIN): | $(BUILD)/src.h.gch $(GEN)/kv.h \
+                                             $(GEN)/status_page.inc
 	$(COMPILE)
 $(SOURCE_OBJECTS) $(MAINS) $(FAILPOINT_MAIN): $(BUILD)/src.h
 
@@ -244,6 +245,11 @@ $(BUILD)/obj/%.c.o: %.c | $(GEN)/kv.h
 $(STUBS:%.c=%.o): %.o: %.c
 	$(call SAY,C)
 	$(COMPILE_C) -MD -MP -c -o $@ $< $(KEEP_WARNINGS)
+
+# The status page as a literal of C++.
+$(GEN)/status_page.inc: src/monitor/status_page.html
+	@mkdir -p $(@D)
+	{ printf 'R"page('; cat $<; echo ')page"'; } >$@
 
 # rpcgen names what it includes after its input, and refuses to overwrite: so it runs in $(GEN), on
 # a copy, into a file that is not there.

@@ -542,6 +542,7 @@ const KV_FEATURE_STATE_CHANGES = 2; /* since 0.2.0: STATE_CHANGES */
 const KV_FEATURE_WATCH = 4;         /* since 0.2.0: WATCH, and RANGE at a revision */
 const KV_FEATURE_LEASES = 8;        /* since 0.2.0: LEASE_*, COMPACT and RAISE_LEVEL */
 const KV_FEATURE_ACCESS = 16;       /* since 0.2.0: WHOAMI and HEALTH */
+const KV_FEATURE_REPORT = 32;       /* since 0.2.0: REPORT */
 
 struct kv_counter {
     kv_name name;
@@ -2023,6 +2024,34 @@ default:
     kv_failure failure;
 };
 
+/* REPORT (KV_FEATURE_REPORT): a replica asks a peer for what the status page shows of it. */
+
+const KV_REPORT_MAX = 32768;        /* bytes of a status */
+const KV_BUCKETS = 20;
+
+struct kv_report_args {
+    kv_envelope envelope;
+    kv_extension extension;
+};
+
+/* A bucket counts the calls since the start that have taken up to 25 us times 2 to the power of its
+   index, and are in no bucket before. The last one has all others. */
+struct kv_report_ok {
+    kv_envelope envelope;
+    opaque status<KV_REPORT_MAX>;   /* the XDR encoding of a kv_status_result, without keys */
+    unsigned hyper reads[KV_BUCKETS];
+    unsigned hyper writes[KV_BUCKETS];
+    unsigned hyper disk_free_bytes;
+    kv_extension extension;
+};
+
+union kv_report_result switch (kv_status status) {
+case KV_OK:
+    kv_report_ok ok;
+default:
+    kv_failure failure;
+};
+
 /* ---- the programs ---------------------------------------------------------------------------
  *
  * They come after all types: rpcgen for Java wants it so.
@@ -2063,5 +2092,6 @@ program KV_PEER_PROG {
         kv_features_result FEATURES(kv_features_args) = 7;
         kv_state_changes_result STATE_CHANGES(kv_state_changes_args) = 8;
         kv_features_result RAISE_LEVEL(kv_features_args) = 9;
+        kv_report_result REPORT(kv_report_args) = 10;
     } = 1;
 } = 0x20006b77;

@@ -36,9 +36,10 @@ HOUSE = {
     'client': 'rpc kv',
     'librkv': 'client',
     'posix': 'env',
-    'rkvd': 'service redis',
+    'monitor': 'service client http',
+    'rkvd': 'monitor redis',
     'rkv': 'client posix',
-    'http': 'base',
+    'http': 'net',
     'etcd': 'client posix http',
 }
 
@@ -55,7 +56,7 @@ OS_HEADERS = re.compile(
     r'|unistd\.h|fcntl\.h|poll\.h|dirent\.h|netdb\.h|signal\.h|pthread\.h|dlfcn\.h')
 
 # The generated header defines macros named PUT and GET.
-KV_HEADER_USERS = {'service', 'client', 'wire', 'peers'}
+KV_HEADER_USERS = {'service', 'client', 'wire', 'peers', 'monitor'}
 
 # Patterns that no line of these folders may have, what is wrong with them, and a file that may.
 FORBIDDEN = [

@@ -40,8 +40,8 @@ $(call share_unit,tests/core,tests/contract tests/system/exactly_once/main.cc \
   $(addprefix tests/unit/,admission forward history kv paxos posix replica sim storage twopc \
     wire/twopc_messages_test.cc))
 $(call share_unit,tests/programs,tests tests/fuzz tests/sim/scenario $(wildcard tests/system/*) \
-  tests/unit $(addprefix tests/unit/,api base client datadir members net peers redis rkv rkvd \
-    rpc service transfer wire sim/invariants_txn_test.cc))
+  tests/unit $(addprefix tests/unit/,api base client datadir http members monitor net peers \
+    redis rkv rkvd rpc service transfer wire sim/invariants_txn_test.cc))
 $(call share_unit,tests/unit/etcd,tests/fuzz/etcd_session.cc)
 $(call share_unit,tests/simulator,tests/sim tests/sim/history)
 SIM_SOURCES := $(filter-out tests/sim/scenario/%,$(filter tests/sim/%.cc,$(TEST_SOURCES)))
@@ -55,7 +55,8 @@ $(BUILD)/tests: $(LIBRARY_OBJECTS) $(ETCD_OBJECTS) $(TEST_OBJECTS) $(BUILD)/sour
 	$(call SAY,link)
 	$(LINK) -o $@ $(filter %.o,$^) $(LIBS) $(ETCD_LIBS) $(ALLOCATOR) -ledit -lcppunit
 
-TEST_HEADERS := $(GEN)/kv.h $(GEN)/ledger.h $(GEN)/kv_types.inc $(GEN)/etcd.pb.h
+TEST_HEADERS := $(GEN)/kv.h $(GEN)/ledger.h $(GEN)/kv_types.inc $(GEN)/etcd.pb.h \
+                $(GEN)/status_page.inc
 # Most run for a few seconds, so what counts is the time to compile them.
 # GCC 12 takes std::string's + for an overflow when its header is precompiled.
 TEST_CXXFLAGS := $(if $(SAN),,-Og) $(call gcc_only,-Wno-array-bounds -Wno-stringop-overflow)

@@ -74,7 +74,7 @@ void Requests::try_health(const Caller& caller, bool writes,
   auto ended = [done = std::move(done)](const Status& status, const auto&... /*result*/) mutable {
     done(status.code() == StatusCode::kNotFound ? Status() : status);
   };
-  if (!writes) return read(caller, {"health", {}}, std::move(ended));
+  if (!writes) return backend_.read(std::string("health"), {}, std::move(ended));
   const std::string key =
       fmt::format("rkv-health-{}-{:x}-{:x}", cluster_.self.value, loop_.now().ns, ++trials_);
   if (!backend_.guarantees().atomic) {

@@ -10,6 +10,7 @@
 
 #include "api/access_rules.h"
 #include "api/backend.h"
+#include "api/latency_meter.h"
 #include "api/level_gate.h"
 #include "api/request.h"
 #include "api/rules.h"
@@ -47,6 +48,9 @@ class Requests {
   // How the writes that passed this door have ended.
   const WriteWatch& writes() const { return writes_; }
 
+  // How long the reads and writes have taken that reached the backend. A page is a read.
+  const LatencyMeter& latency() const { return latency_; }
+
   // From now on only what these rules grant is allowed. They must outlive the object; their owner
   // may assign new ones.
   void enforce(const AccessRules& access) { access_ = &access; }
@@ -78,7 +82,8 @@ class Requests {
   // no client waits any more.
   template <typename Done>
   void scan(const Caller& caller, const Page& request, Done done, Backend::ScanWanted is_wanted);
-  // Tries a linearizable read, or a write that changes no key.
+  // Tries a linearizable read, or a write that changes no key. The latency of that read does not
+  // count.
   void try_health(const Caller& caller, bool writes, UniqueFunction<void(const Status&)> done);
   // The client has the last page of a listing: its state need not be kept.
   void end_listing(const kv::Scan& scan) { backend_.last_page_sent(scan); }
@@ -127,6 +132,7 @@ class Requests {
   net::EventLoop& loop_;
   Logger& logger_;
   WriteWatch writes_;
+  LatencyMeter latency_{loop_};
   replica::Manager* manager_ = nullptr;  // both are null unless coordination is served
   LevelGate* gate_ = nullptr;
   const AccessRules* access_ = nullptr;
@@ -141,11 +147,12 @@ void Requests::propose(const kv::Command& command, Position seen, TracePtr trace
   RKV_FAILPOINT(client_before_write);
   writes_.begin(loop_.now());
   backend_.write(command, seen,
-                 [this, kind = kind_of(command), trace = std::move(trace),
+                 [this, kind = kind_of(command), begun = loop_.now(), trace = std::move(trace),
                   done = std::move(done)](const replica::WriteResult& write) mutable {
                    const Status status =
                        write.status.ok() ? rules_.status_of(write.applied) : write.status;
                    note_write(kind, status);
+                   latency_.ended(LatencyMeter::kWrite, begun);
                    end_trace(trace, status);
                    if (RKV_FAILPOINT_FAILS(client_before_answer))
                      return;  // its outcome is unknown then
@@ -169,8 +176,9 @@ void Requests::read(const Caller& caller, Read request, Done done) {
   if (!valid.ok()) return done(valid, nullptr, 0);
   TracePtr trace = begin_trace(caller, "get", request.key);
   backend_.read(std::move(request.key), used_options(request.options),
-                [this, trace = std::move(trace), done = std::move(done)](
+                [this, begun = loop_.now(), trace = std::move(trace), done = std::move(done)](
                     const Status& status, const kv::Entry* entry, Position position) mutable {
+                  latency_.ended(LatencyMeter::kRead, begun);
                   if (trace != nullptr) {
                     const bool is_missing = status.ok() && entry == nullptr;
                     end_trace(trace,
@@ -189,13 +197,15 @@ void Requests::transact(const Caller& caller, Transact request, Done done) {
   const std::string_view first_key = first_key_of(*request.transaction);
   if (kv::only_reads(*request.transaction)) {
     TracePtr trace = begin_trace(caller, "txn", first_key);
-    return backend_.read(std::move(request.transaction), used_options(request.options),
-                         [this, trace = std::move(trace), done = std::move(done)](
-                             const Status& read, const kv::Applied& applied) mutable {
-                           const Status status = read.ok() ? rules_.status_of(applied) : read;
-                           end_trace(trace, status);
-                           done(status, applied);
-                         });
+    return backend_.read(
+        std::move(request.transaction), used_options(request.options),
+        [this, begun = loop_.now(), trace = std::move(trace), done = std::move(done)](
+            const Status& read, const kv::Applied& applied) mutable {
+          const Status status = read.ok() ? rules_.status_of(applied) : read;
+          latency_.ended(LatencyMeter::kRead, begun);
+          end_trace(trace, status);
+          done(status, applied);
+        });
   }
   kv::Command command;
   command.kind = kv::Command::Kind::kTransaction;
@@ -217,11 +227,12 @@ void Requests::scan(const Caller& caller, const Page& request, Done done,
   if (!valid.ok()) return done(valid, kv::ScanPage());
   backend_.scan(
       request.scan, !request.is_only, used_options(request.options),
-      [this, options = request.options, is_only = request.is_only,
+      [this, options = request.options, is_only = request.is_only, begun = loop_.now(),
        trace = begin_trace(caller, "range", request.scan.first),
        done = std::move(done)](const Status& read, kv::ScanPage&& page) mutable {
         const Status status =
             read.ok() ? rules_.check_page_read(options, page.more && !is_only) : read;
+        latency_.ended(LatencyMeter::kRead, begun);
         end_trace(trace, status);
         done(status, page);
       },

@@ -8,8 +8,8 @@ namespace rkv {
 namespace {
 
 // By the number of the bit.
-constexpr std::array<std::string_view, 5> kFeatureNames = {"features", "state-changes", "watch",
-                                                           "leases", "access"};
+constexpr std::array<std::string_view, 6> kFeatureNames = {"features", "state-changes", "watch",
+                                                           "leases",   "access",        "report"};
 static_assert(kOwnFeatures >> kFeatureNames.size() == 0, "each feature has a name");
 
 }  // namespace

@@ -14,10 +14,11 @@ constexpr Features kFeatureStateChanges = 2;  // a new replica catches up before
 constexpr Features kFeatureWatch = 4;         // WATCH, and reads at a revision
 constexpr Features kFeatureLeases = 8;        // leases and COMPACT: new commands and records
 constexpr Features kFeatureAccess = 16;       // WHOAMI and HEALTH
+constexpr Features kFeatureReport = 32;       // it tells its peers what the status page shows
 
 // Those of this program.
-constexpr Features kOwnFeatures =
-    kFeatureFeatures | kFeatureStateChanges | kFeatureWatch | kFeatureLeases | kFeatureAccess;
+constexpr Features kOwnFeatures = kFeatureFeatures | kFeatureStateChanges | kFeatureWatch |
+                                  kFeatureLeases | kFeatureAccess | kFeatureReport;
 
 // The counters of STATUS with the features of a server, and with those that it shares with all its
 // peers.

@@ -28,6 +28,7 @@ Status ReplicaFiles::open_store(bool create, bool has_log) {
   posix::fill_random(&options.table_seed, sizeof options.table_seed);
   options.post = net::poster(loop_);
   options.fatal = [this](const Status& failure) { store_failed(failure); };
+  if (!has_log) options.synced = [this](Duration took) { note_sync(took); };
   Result<std::unique_ptr<storage::RocksStore>> store = storage::RocksStore::open(options);
   if (!store.ok()) return store.status();
   store_ = std::move(store).value();
@@ -35,8 +36,8 @@ Status ReplicaFiles::open_store(bool create, bool has_log) {
 }
 
 Status ReplicaFiles::open_log() {
-  Result<std::unique_ptr<posix::PosixDisk>> disk =
-      posix::PosixDisk::open({directory_.log_path(), net::poster(loop_)});
+  Result<std::unique_ptr<posix::PosixDisk>> disk = posix::PosixDisk::open(
+      {directory_.log_path(), net::poster(loop_), [this](Duration took) { note_sync(took); }});
   if (!disk.ok()) return disk.status();
   log_disk_ = std::move(disk).value();
   storage::SegmentedLog::Options options;
@@ -59,6 +60,16 @@ void ReplicaFiles::close_log() {
 
 std::uint64_t ReplicaFiles::batches() const {
   return log_ != nullptr ? log_->batches() : store_->durable();
+}
+
+LatencyCounts ReplicaFiles::syncs() const {
+  const std::lock_guard lock(syncs_mutex_);
+  return syncs_;
+}
+
+void ReplicaFiles::note_sync(Duration took) {
+  const std::lock_guard lock(syncs_mutex_);
+  syncs_.add(took);
 }
 
 // On a thread of the store. If a read has found damage, the disk has still done what it reported.

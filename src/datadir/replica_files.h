@@ -3,9 +3,11 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <utility>
 
+#include "base/latency_counts.h"
 #include "base/log.h"
 #include "base/status.h"
 #include "datadir/identity.h"
@@ -55,6 +57,9 @@ class ReplicaFiles {
   // The number of durable batches of changes since the directory was created.
   std::uint64_t batches() const;
 
+  // The times of the syncs that clients wait for: those of the log, or without one of the store.
+  LatencyCounts syncs() const;
+
   // `damaged` is called on the loop's thread if a read finds that the state is damaged. The next
   // start has no state. Without a handler, the process ends.
   void set_damage_handler(std::function<void(const std::string& reason)> damaged) {
@@ -62,6 +67,7 @@ class ReplicaFiles {
   }
 
  private:
+  void note_sync(Duration took);
   void store_failed(const Status& failure);
   [[noreturn]] void end_process(const Status& failure);
 
@@ -70,6 +76,8 @@ class ReplicaFiles {
   const posix::DataDirectory directory_;
   Identity identity_;
   std::function<void(const std::string& reason)> damaged_;
+  mutable std::mutex syncs_mutex_;
+  LatencyCounts syncs_;  // under syncs_mutex_
   std::unique_ptr<storage::RocksStore> store_;
   std::unique_ptr<posix::PosixDisk> log_disk_;
   std::unique_ptr<storage::SegmentedLog> log_;  // uses log_disk_

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "base/bytes.h"
+#include "client/cluster_verdict.h"
 
 namespace rkv::etcd {
 namespace {
@@ -20,13 +20,6 @@ constexpr Duration kFirstStatusInterval = milliseconds(100);
 // kInvalid has another meaning for an attempt.
 Status failed_attempt(const Status& status) {
   return status.code() == StatusCode::kDenied ? status : Status::unavailable(status.reason());
-}
-
-std::uint64_t counter_in(const client::ReplicaStatus& status, std::string_view name) {
-  for (const auto& [each, value] : status.counters) {
-    if (each == name) return value;
-  }
-  return 0;
 }
 
 }  // namespace
@@ -130,7 +123,7 @@ void Backend::check_history(const client::ReplicaStatus& status) {
   const bool has_gone_on = last && last->replica == status.replica &&
                            last->incarnation == status.incarnation &&
                            last->applied < status.applied;
-  if (!has_gone_on || counter_in(status, "history_oldest") <= status.applied) return;
+  if (!has_gone_on || counter_of(status, "history_oldest").value_or(0) <= status.applied) return;
   const std::string line = fmt::format(
       "replica {} keeps no history, so watches and long ranges fail: raise its --history-mb",
       status.replica.value);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 
 #include "base/time.h"
@@ -14,7 +15,7 @@ namespace rkv::etcd {
 constexpr std::size_t kMessageSizeMax = std::size_t{2} << 20;  // bytes of a request
 
 // One call of a client, over gRPC or JSON. It may be kept after its end, and then does nothing. No
-// function of it calls back into the service.
+// function of it calls back into the service, except for on_end.
 class Call {
  public:
   // A stream has room while fewer bytes of it wait for the client.
@@ -37,6 +38,7 @@ class Call {
   TimePoint deadline = kNever;  // of the client
   bool needs_leader = false;    // a stream is to end while the cluster has no leader
   bool is_json = false;
+  std::function<void(Code code)> on_end;  // if it is set, end() runs it
 };
 using CallPointer = std::shared_ptr<Call>;
 

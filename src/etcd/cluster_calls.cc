@@ -1,8 +1,10 @@
 #include "etcd/cluster_calls.h"
 
 #include <algorithm>
+#include <cstdint>
 
 #include "base/bytes.h"
+#include "client/cluster_verdict.h"
 #include "net/address.h"
 
 namespace rkv::etcd {
@@ -52,6 +54,7 @@ void serve_status(const WorkPointer& work) {
     const client::PaxosStatus paxos = status.paxos.value_or(client::PaxosStatus());
     pb::StatusReply reply;
     reply.set_version(kEtcdVersion);
+    reply.set_dbsize(static_cast<std::int64_t>(counter_of(status, "disk_state_bytes").value_or(0)));
     reply.set_leader(status.leader.value);
     reply.set_raftindex(std::max(paxos.chosen, status.applied));
     reply.set_raftterm(paxos.ballot.round);

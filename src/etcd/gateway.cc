@@ -6,8 +6,15 @@
 
 namespace rkv::etcd {
 
+void Gateway::count_end(const Method& method, Call& call) {
+  call.on_end = [&counts = counts_, &method, begun = backend_.loop().now()](Code code) {
+    counts.ended(method, code, net::EventLoop::read_clock() - begun);
+  };
+}
+
 void Gateway::run(const Method& method, Message& request, CallPointer call) {
   using Id = Method::Id;
+  count_end(method, *call);
   if (method.id == Id::kVersion) return serve_version(*call);
   if (!backend_.is_ready()) return call->end(kNoLeader);
   const auto work = std::make_shared<Work>(backend_, memory_, std::move(call));
@@ -49,6 +56,7 @@ void Gateway::run(const Method& method, Message& request, CallPointer call) {
 }
 
 std::shared_ptr<Stream> Gateway::open(const Method& method, Call& call) {
+  count_end(method, call);
   if (!backend_.is_ready()) {
     call.end(kNoLeader);
     return nullptr;

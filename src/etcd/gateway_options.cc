@@ -17,6 +17,7 @@
 #include "base/parse_number.h"
 #include "base/replicas_config.h"
 #include "base/version.h"
+#include "http/probes.h"
 #include "posix/system.h"
 
 namespace rkv::etcd {
@@ -33,7 +34,7 @@ struct OptionText {
   const char* help;
   const char* same_as = nullptr;  // it is another name of this option
 };
-constexpr std::array<OptionText, 17> kGatewayOptions = {{
+constexpr std::array<OptionText, 18> kGatewayOptions = {{
     {"servers,s", "HOST[:PORT],...",
      "replicas of rkv; it prefers the first one, and learns of the others (default "
      "127.0.0.1:7411)"},
@@ -43,6 +44,7 @@ constexpr std::array<OptionText, 17> kGatewayOptions = {{
     {"advertise", "URL,...",
      "the gateways that the member list names, in the order of the replicas (default: the host of "
      "each replica with this port; at loopback, this gateway)"},
+    {"http", "HOST:PORT", "serve /metrics, /livez and /readyz there; HTTPS with --tls-cert"},
     {"tls-cert", "FILE",
      "the certificate that etcd's clients see, in PEM. With it, they must use TLS 1.3"},
     {"tls-key", "FILE", "the key of --tls-cert"},
@@ -162,6 +164,13 @@ Status read_addresses(Given& given, GatewayOptions& options) {
   return {};
 }
 
+Status read_http(Given& given, GatewayOptions& options) {
+  if (given["http"].empty()) return {};
+  auto addresses = http::addresses_of_http_option(given["http"]);
+  if (addresses.ok()) options.http = addresses.value();
+  return addresses.status();
+}
+
 Status check_tls_options(Given& given) {
   if (!given["tls-ca"].empty() && given["tls-cert"].empty()) {
     return Status::invalid("--tls-ca needs --tls-cert and --tls-key; the roots of rkvd are --ca");
@@ -227,8 +236,8 @@ Result<GatewayOptions> read_gateway_options(int argument_count, const char* cons
   if (!read.ok()) return read.status();
   Given& given = read.value();
   for (const Status& status :
-       {read_servers(given, options), read_addresses(given, options), check_tls_options(given),
-        read_tls_side(given, "tls-", options.client_tls),
+       {read_servers(given, options), read_addresses(given, options), read_http(given, options),
+        check_tls_options(given), read_tls_side(given, "tls-", options.client_tls),
         read_tls_side(given, "", options.rkvd_tls),
         read_count(given, "memory-mb", std::size_t{1} << 20, options.limits.bytes_max),
         read_count(given, "connections-max", 1, options.limits.connections_max),

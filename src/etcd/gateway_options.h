@@ -20,7 +20,8 @@ struct GatewayOptions {
   std::vector<net::ListenAddress> listen;
   Advertised advertised;
   Server::Limits limits;
-  TlsSide client_tls;  // towards the clients
+  std::vector<net::ListenAddress> http;  // empty: there is no such port
+  TlsSide client_tls;                    // towards the clients
   TlsSide rkvd_tls;
   LogLevel log_level = LogLevel::kInfo;
 };

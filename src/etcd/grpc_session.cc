@@ -85,6 +85,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
   void end(const Error& error) override {
     if (!is_open()) return;
     has_ended_ = true;
+    if (on_end) on_end(error.code);
     error_ = error;
     go_on();
   }

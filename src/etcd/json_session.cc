@@ -85,6 +85,7 @@ class JsonCall final : public Call {
   void end(const Error& error) override {
     if (!is_open()) return;
     has_ended_ = true;
+    if (on_end) on_end(error.code);
     const int code = static_cast<int>(error.code);
     if (!has_responded_) {
       const std::string body =

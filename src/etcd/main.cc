@@ -3,17 +3,23 @@
 #include <fmt/format.h>
 #include <sys/epoll.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdint>
 #include <cstdio>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
+#include "base/metrics.h"
+#include "base/security_counters.h"
 #include "etcd/backend.h"
 #include "etcd/gateway.h"
 #include "etcd/gateway_options.h"
 #include "etcd/server.h"
+#include "http/probes.h"
 #include "posix/log_sink.h"
 #include "posix/service_manager.h"
 #include "posix/system.h"
@@ -24,6 +30,7 @@ namespace {
 constexpr int kExitFailure = 1;
 constexpr int kExitUsage = 2;
 constexpr Duration kStopTimeout = seconds(5);
+constexpr Duration kHealthTime = seconds(3);
 constexpr Duration kExpiryWarningInterval = seconds(86'400);
 
 int refuse(const Status& status, int exit_status) {
@@ -41,7 +48,7 @@ class Program final : public net::EventLoop::Handler {
         memory_{options.limits.bytes_max},
         backend_(loop, *logger_, options.servers, options.rkvd_tls.context(),
                  [this](const Status& it) { take_attempt(it); }),
-        gateway_(backend_, memory_, options.advertised),
+        gateway_(backend_, memory_, counts_, options.advertised),
         server_(loop, *logger_, gateway_, options.limits, options.client_tls.context()) {
     loop_.watch(signals_, EPOLLIN, this);
     warn_of_open_port();
@@ -58,9 +65,9 @@ class Program final : public net::EventLoop::Handler {
   int run(posix::ServiceManager& manager) {
     loop_.run_until([this] { return attempt_ || is_told_to_stop_; }, kNever);
     if (!has_ended()) {
-      if (const Status status = server_.listen(options_.listen); !status.ok()) {
-        return refuse(status, kExitFailure);
-      }
+      Status status = server_.listen(options_.listen);
+      if (status.ok() && !options_.http.empty()) status = open_http_port();
+      if (!status.ok()) return refuse(status, kExitFailure);
       const std::string line = "serves etcd's API at " +
                                options_.listen.front().address.to_string() +
                                (options_.client_tls.context() == nullptr ? "" : " with TLS");
@@ -86,6 +93,46 @@ class Program final : public net::EventLoop::Handler {
 
  private:
   bool has_ended() const { return is_told_to_stop_ || !refusal_.ok(); }
+
+  Status open_http_port() {
+    add_metrics();
+    http::Server& server = http_server_.emplace(loop_, *logger_, http::Server::Limits(),
+                                                options_.client_tls.context());
+    probes_.emplace(server, loop_, "rkv_etcd_", metrics_,
+                    [this](http::Probes::TrialDone done) { try_to_serve(std::move(done)); });
+    const Result<std::string> url = server.listen(options_.http);
+    if (!url.ok()) return {url.status().code(), "--http " + url.status().reason()};
+    logger_->info("the metrics are at {}metrics", url.value());
+    return {};
+  }
+
+  void add_metrics() {
+    counts_.add_to(metrics_);
+    server_.add_to(metrics_);
+    metrics_.add_gauge("watches", "watches of all streams",
+                       [this] { return backend_.watch_count; });
+    metrics_.add_gauge("reply_bytes", "bytes of the replies that are being read from rkv",
+                       [this] { return memory_.bytes; });
+    metrics_.add_gauge("cluster_answers", "1 if the last question to the cluster was answered",
+                       [this] { return attempt_ == StatusCode::kOk ? 1 : 0; });
+    const auto sides = {options_.client_tls.context(), options_.rkvd_tls.context()};
+    std::vector<std::shared_ptr<const net::TlsContext>> used(sides);
+    std::erase(used, nullptr);
+    if (used.empty()) return;
+    metrics_.add_gauge(
+        kCertificateCounter, "seconds until a certificate or a root expires",
+        [used] { return std::min(used.front()->seconds_left(), used.back()->seconds_left()); });
+  }
+
+  void try_to_serve(http::Probes::TrialDone done) {
+    if (is_told_to_stop_) return done(Status::unavailable("it is stopping"));
+    if (!backend_.is_ready())
+      return done(Status::unavailable("it has not reached the cluster yet"));
+    // A short timeout would make good replicas count as failed.
+    backend_.calls().health(false,
+                            [done = std::move(done)](const auto& read) { done(read.status()); },
+                            {.timeout = kHealthTime});
+  }
 
   void log_failure(const Status& status) {
     if (!status.ok()) logger_->error("{}", status.reason());
@@ -127,9 +174,13 @@ class Program final : public net::EventLoop::Handler {
   Status refusal_;                     // the cluster is of the wrong kind
   bool is_told_to_stop_ = false;
   ReplyMemory memory_;
+  CallCounts counts_;
   Backend backend_;
   Gateway gateway_;
   Server server_;
+  Metrics metrics_;
+  std::optional<http::Server> http_server_;  // with --http, as the next one
+  std::optional<http::Probes> probes_;
 };
 
 int run_gateway(int argument_count, const char* const* arguments) {

@@ -208,6 +208,17 @@ Status Server::listen(const std::vector<net::ListenAddress>& addresses) {
   return {};
 }
 
+void Server::add_to(Metrics& metrics) const {
+  metrics.add_gauge("connections", "open connections of etcd's clients",
+                    [this] { return connections_.size(); });
+  metrics.add_gauge("connection_bytes", "bytes of unread replies and unfinished requests",
+                    [this] { return bytes_; });
+  if (!handshakes_) return;
+  metrics.add_counter("handshakes_failed",
+                      "TLS handshakes of clients that failed, or were over a limit",
+                      [this] { return handshakes_->failures(); });
+}
+
 void Server::stop() {
   listeners_.clear();
   if (handshakes_) handshakes_->cancel_all();

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/log.h"
+#include "base/metrics.h"
 #include "base/repeated_lines.h"
 #include "base/status.h"
 #include "base/time.h"
@@ -47,6 +48,8 @@ class Server {
   // Takes no new connection or call, and ends the streams. Other calls are still answered.
   void stop();
   bool has_connections() const { return !connections_.empty(); }
+  // The server must outlive the use of the registry.
+  void add_to(Metrics& metrics) const;
 
  private:
   class Connection;

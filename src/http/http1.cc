@@ -6,6 +6,8 @@
 #include <boost/beast/http/status.hpp>
 #include <cstdint>
 
+#include "base/plain_text.h"
+
 namespace rkv::http {
 namespace {
 
@@ -14,14 +16,6 @@ namespace beast = boost::beast;
 constexpr int kHttp11 = 11;
 
 std::string text_of(beast::string_view view) { return {view.data(), view.size()}; }
-
-std::string lower_case_of(beast::string_view view) {
-  std::string text = text_of(view);
-  for (char& c : text) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return text;
-}
 
 }  // namespace
 
@@ -38,7 +32,7 @@ struct RequestReader::Parser final : beast::http::basic_parser<true> {
     // The fields of a trailer have no limit of their own.
     if (is_header_done()) return;
     awaits_continue |= is_http11 && field == beast::http::field::expect;
-    request.headers.emplace_back(lower_case_of(name), text_of(value));
+    request.headers.emplace_back(in_lower_case(text_of(name)), text_of(value));
   }
   std::size_t on_body_impl(View bytes, Error&) override {
     request.body.append(bytes.data(), bytes.size());
@@ -97,13 +91,14 @@ std::size_t RequestReader::bytes() const {
 }
 
 std::string response_head(int status, std::string_view content_type,
-                          std::optional<std::size_t> size, bool keeps_alive) {
+                          std::optional<std::size_t> size, bool keeps_alive,
+                          std::string_view more) {
   std::string head = fmt::format("HTTP/1.1 {} {}\r\nContent-Type: {}\r\n", status,
                                  name_of_status(status), content_type);
   if (size) head += fmt::format("Content-Length: {}\r\n", *size);
   if (!size && keeps_alive) head += "Transfer-Encoding: chunked\r\n";
   if (!keeps_alive) head += "Connection: close\r\n";
-  return head + "\r\n";
+  return head.append(more) + "\r\n";
 }
 
 std::string chunk_of(std::string_view bytes) {

@@ -50,9 +50,10 @@ class RequestReader {
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
 // The status line and headers of a response. A body without a size comes in chunks, or ends with
-// the connection if that is not kept alive.
+// the connection if that is not kept alive. `more`: further headers, each with its line end.
 std::string response_head(int status, std::string_view content_type,
-                          std::optional<std::size_t> size, bool keeps_alive);
+                          std::optional<std::size_t> size, bool keeps_alive,
+                          std::string_view more = {});
 // One chunk of a body. An empty one is the last.
 std::string chunk_of(std::string_view bytes);
 // "Not Found" for 404.

@@ -56,6 +56,7 @@ PosixDisk::PosixDisk(const Options& options, int directory)
     : directory_path_(options.directory),
       directory_(directory),
       post_(options.post),
+      synced_(options.synced),
       alive_(std::make_shared<bool>(true)),
       thread_([this] { run(); }) {}
 
@@ -282,6 +283,7 @@ Status PosixDisk::write_all(const std::vector<Job>& jobs) {
   const std::string& name = jobs.front().name;
   const Result<int> file = open_file(name);
   if (!file.ok()) return file.status();
+  const auto begun = std::chrono::steady_clock::now();
   struct stat about {};
   if (::fstat(file.value(), &about) != 0) return failure("looked at", name, errno);
   if (RKV_FAILPOINT_FAILS(disk_before_write)) return failure("written", name, EIO);
@@ -294,6 +296,8 @@ Status PosixDisk::write_all(const std::vector<Job>& jobs) {
   }
   if (RKV_FAILPOINT_FAILS(disk_before_sync)) return failure("synced", name, EIO);
   if (::fdatasync(file.value()) != 0) return failure("synced", name, errno);
+  if (synced_)
+    synced_({std::chrono::nanoseconds(std::chrono::steady_clock::now() - begun).count()});
   RKV_FAILPOINT(disk_after_sync);
   return {};
 }

@@ -14,6 +14,7 @@
 #include <thread>
 #include <vector>
 
+#include "base/time.h"
 #include "env/disk.h"
 
 namespace rkv::posix {
@@ -32,6 +33,8 @@ class PosixDisk final : public env::Disk {
     // Runs a task on the caller's thread, later. Called from the disk's thread until the disk is
     // destroyed.
     std::function<void(std::function<void()> task)> post;
+    // Gets the time of each write with its sync, on the disk's thread. May be empty.
+    std::function<void(Duration took)> synced = {};
   };
   // Fails, naming the directory, if it cannot be opened.
   static Result<std::unique_ptr<PosixDisk>> open(const Options& options);
@@ -87,6 +90,7 @@ class PosixDisk final : public env::Disk {
   const std::string directory_path_;
   const int directory_;  // descriptor
   const std::function<void(std::function<void()>)> post_;
+  const std::function<void(Duration)> synced_;
 
   // Of the caller's thread:
   std::uint64_t free_bytes_ = 0;

@@ -100,6 +100,7 @@ Result<std::unique_ptr<Daemon>> Daemon::start(const Options& options, Logger& lo
   daemon->add_turn_hooks();
   RKV_FAILPOINT(start_after_recovery);
   status = daemon->listen();
+  if (status.ok()) status = daemon->open_http_port();
   if (status.ok()) status = daemon->register_with_rpcbind();
   if (!status.ok()) return status;
   RKV_FAILPOINT(start_after_listen);
@@ -125,19 +126,21 @@ Daemon::Daemon(const Options& options, Logger& logger, posix::ServiceManager& ma
 
 Daemon::~Daemon() = default;
 
+Node::Environment Daemon::environment() {
+  return {options_,     cluster_, loop_,      resolver_, client_server_,
+          peer_server_, metrics_, *security_, logger_,   [this](const char* why) { restart(why); }};
+}
+
 Status Daemon::make_node(const Status& fits_file) {
-  const Node::Environment environment{
-      options_,     cluster_, loop_,      resolver_, client_server_,
-      peer_server_, metrics_, *security_, logger_,   [this](const char* why) { restart(why); }};
   if (uses_redis(options_)) {
     if (!fits_file.ok()) return fits_file;
-    node_ = std::make_unique<GatewayNode>(environment);
+    node_ = std::make_unique<GatewayNode>(environment());
   } else {
     Result<std::unique_ptr<datadir::ReplicaData>> data =
         datadir::open_replica(options_, cluster_.replicas, fits_file, loop_, logger_);
     if (!data.ok()) return data.status();
     RKV_FAILPOINT(start_after_identity);
-    node_ = std::make_unique<ReplicaNode>(environment, std::move(data).value());
+    node_ = std::make_unique<ReplicaNode>(environment(), std::move(data).value());
   }
   return node_->has_peers() ? options_.security.check_for_cluster() : Status();
 }
@@ -172,6 +175,15 @@ Status Daemon::listen() {
   Result<ReplicaAddress> reported = address_from_ports(options_, ports_, cluster_.replicas.front());
   if (!reported.ok()) return reported.status();
   cluster_.replicas.front() = std::move(reported).value();
+  return {};
+}
+
+Status Daemon::open_http_port() {
+  if (options_.http.empty()) return {};
+  Result<std::unique_ptr<HttpPort>> port =
+      HttpPort::open(environment(), *node_, [this] { return stage_ != Stage::kServing; });
+  if (!port.ok()) return port.status();
+  http_port_ = std::move(port).value();
   return {};
 }
 

@@ -13,6 +13,7 @@
 #include "net/resolver.h"
 #include "posix/service_manager.h"
 #include "rkvd/daemon_options.h"
+#include "rkvd/http_port.h"
 #include "rkvd/node.h"
 #include "rkvd/ports.h"
 #include "rkvd/security.h"
@@ -49,10 +50,12 @@ class Daemon {
 
   Daemon(const Options& options, Logger& logger, posix::ServiceManager& manager, Cluster cluster,
          std::unique_ptr<Security> security);
+  Node::Environment environment();
   Status make_node(const Status& fits_file);
   void add_metrics();
   void add_turn_hooks();
   Status listen();
+  Status open_http_port();
   Status register_with_rpcbind();
   void announce();
   void check_certificates();
@@ -80,6 +83,7 @@ class Daemon {
   Ports ports_;  // where the servers listen
   Metrics metrics_;
   std::unique_ptr<Node> node_;
+  std::unique_ptr<HttpPort> http_port_;                     // null without --http
   std::unique_ptr<rpc::RpcbindRegistration> registration_;  // null with --rpcbind=off
   std::optional<Watchdog> watchdog_;                        // while it serves
 

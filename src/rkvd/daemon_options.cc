@@ -17,6 +17,7 @@
 #include "base/version.h"
 #include "datadir/first_revision.h"
 #include "datadir/join.h"
+#include "http/probes.h"
 #include "net/listen_address.h"
 #include "posix/system.h"
 #include "rkvd/daemon_redis_options.h"
@@ -125,6 +126,8 @@ po::options_description network_options(Options& options, Raw& raw) {
       "peer-listen", po::value<std::string>(&options.peer_listen)->value_name("HOST:PORT"),
       "address for the other replicas, instead of that in the replicas file; without that file, "
       "the port is the one after the client port")(
+      "http", po::value<std::string>(&options.http)->value_name("HOST:PORT"),
+      "serve a status page, /metrics, /livez and /readyz there; HTTPS with --tls require")(
       "udp", po::value<bool>(&options.udp)->default_value(true, "on")->value_name("on|off"),
       "serve clients over UDP too, at the same port")(
       "rpcbind",
@@ -430,6 +433,8 @@ Status complete(const po::variables_map& values, const Raw& raw, const RedisOpti
   if (status.ok()) status = check_restore(options);
   if (status.ok()) status = check_listen("--listen", options.listen);
   if (status.ok()) status = check_listen("--peer-listen", options.peer_listen);
+  if (status.ok() && !options.http.empty())
+    status = http::addresses_of_http_option(options.http).status();
   if (status.ok() && !options.join.empty()) status = datadir::members_to_ask(options.join).status();
   if (status.ok() && !options.join.empty() && options.create) {
     status = Status::invalid("--create is for a new cluster, and --join for one that runs");

@@ -31,6 +31,7 @@ struct Options : datadir::DataOptions {
   bool recover_alone = false;  // run datadir::recover_alone() instead of serving
   std::string listen;          // empty: the address in the replicas file
   std::string peer_listen;     // the same
+  std::string http;            // empty: there is no such port
   bool udp = true;             // serve clients over UDP too
   RpcbindUse rpcbind = RpcbindUse::kAuto;
   Duration rpcbind_check_interval;

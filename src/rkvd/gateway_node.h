@@ -17,6 +17,8 @@ class GatewayNode final : public Node {
 
   bool has_peers() const override { return false; }
   Features common_features() const override { return kOwnFeatures; }
+  service::ClientService& service() override { return service_; }
+  peers::Peers* peers() override { return nullptr; }
   Status begin(const Ports& ports) override;
   void turn() override;
   bool quiet() const override { return gateway_->quiet(); }

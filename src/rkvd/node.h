@@ -10,10 +10,13 @@
 #include "base/status.h"
 #include "net/event_loop.h"
 #include "net/resolver.h"
+#include "peers/peers.h"
 #include "rkvd/daemon_options.h"
 #include "rkvd/ports.h"
 #include "rkvd/security.h"
 #include "rpc/server.h"
+#include "service/client_service.h"
+#include "wire/peer_messages.h"
 
 namespace rkv::daemon {
 
@@ -41,6 +44,14 @@ class Node {
   virtual bool has_peers() const = 0;
   // The features that this server and all its peers have.
   virtual Features common_features() const = 0;
+  // For the port of --http.
+  virtual service::ClientService& service() = 0;
+  virtual peers::Peers* peers() = 0;  // null for a gateway
+  virtual wire::Report report() {
+    const api::LatencyMeter& latency = service().requests().latency();
+    return {service().status().encoded_status(), latency.of(api::LatencyMeter::kRead).counts,
+            latency.of(api::LatencyMeter::kWrite).counts};
+  }
   // The servers listen now. Begins the node's own work, and logs that it has started.
   virtual Status begin(const Ports& ports) = 0;
   // The end of each turn of the loop: processes the calls and messages that came in.

@@ -7,6 +7,7 @@
 
 #include "base/counted.h"
 #include "base/election_times.h"
+#include "monitor/replica_metrics.h"
 #include "posix/system.h"
 #include "service/client_metrics.h"
 
@@ -88,15 +89,7 @@ ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir
     meetings_.removed(removal);
   client_service_.serve_members(editor_, environment.resolver, environment.security.join_proof());
   if (protocol_.paxos != nullptr) serve_coordination();
-  service::StatusService& status = client_service_.status();
-  status.show_peers(peers_);
-  if (protocol_.paxos != nullptr) status.show_paxos(*protocol_.paxos, *data_->files.log());
-  if (protocol_.twopc != nullptr) status.show_twopc(*protocol_.twopc, *data_->files.log());
-  if (protocol_.paxos != nullptr) {
-    environment.metrics.add_gauge(
-        kElectionCounter, "the value of --election-ms",
-        [this] { return std::uint64_t{environment_.cluster.lease_ms}; }, Metric::Shown::kOverTcp);
-  }
+  serve_status();
   if (addresses_ == nullptr) return;
   environment.peer_server.set_accept_filter(
       [this](const net::Address& from) { return addresses_->admits(from); });
@@ -188,6 +181,33 @@ void ReplicaNode::serve_coordination() {
       environment_.cluster, *data_, manager_, peers_, peer_service_, environment_.logger});
   requests_.serve_coordination(manager_, *level_raiser_);
   service::add_coordination_metrics(manager_, environment_.metrics);
+}
+
+void ReplicaNode::serve_status() {
+  Metrics& metrics = environment_.metrics;
+  service::StatusService& status = client_service_.status();
+  status.show_peers(peers_);
+  monitor::add_peer_metrics(peers_, metrics);
+  monitor::add_disk_metrics(data_->files, manager_, metrics);
+  if (protocol_.twopc != nullptr) {
+    status.show_twopc(*protocol_.twopc, *data_->files.log());
+    monitor::add_twopc_metrics(*protocol_.twopc, metrics);
+  }
+  if (protocol_.paxos != nullptr) {
+    status.show_paxos(*protocol_.paxos, *data_->files.log());
+    monitor::add_paxos_metrics(*protocol_.paxos, peers_, metrics);
+    metrics.add_gauge(
+        kElectionCounter, "the value of --election-ms",
+        [this] { return std::uint64_t{environment_.cluster.lease_ms}; }, Metric::Shown::kOverTcp);
+  }
+  peer_service_.add(wire::kReport,
+                    [this](ReplicaId, const wire::ReportWanted&, auto done) { done(report()); });
+}
+
+wire::Report ReplicaNode::report() {
+  wire::Report report = Node::report();
+  report.disk_free_bytes = data_->files.store().database().free_bytes();
+  return report;
 }
 
 void ReplicaNode::members_changed(const members::Membership::View& view) {

@@ -40,6 +40,9 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
 
   bool has_peers() const override { return addresses_ != nullptr; }
   Features common_features() const override { return peers_.common_features(); }
+  service::ClientService& service() override { return client_service_; }
+  peers::Peers* peers() override { return &peers_; }
+  wire::Report report() override;
   Status begin(const Ports& ports) override;
   void turn() override;
   bool quiet() const override { return manager_.quiet(); }
@@ -58,6 +61,7 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   members::Changes& make_changes();
   void members_changed(const members::Membership::View& view);
   void serve_coordination();
+  void serve_status();
   std::uint64_t batches() const;
   Status check_own_address(const ReplicaAddress& own) const;
   Status begin_role_failures();

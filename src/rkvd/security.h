@@ -42,6 +42,10 @@ class Security {
   // For calls to the peer ports of other replicas, and to their client ports.
   rpc::ChannelTls to_peer_ports() const;
   rpc::ChannelTls to_client_ports() const;
+  // Null unless the client port requires TLS.
+  std::shared_ptr<const net::TlsContext> for_https() const {
+    return options_.tls == net::TlsMode::kRequire ? contexts_.client_port : nullptr;
+  }
   service::JoinProof join_proof() const;
 
  private:

@@ -125,6 +125,7 @@ void Caller::answer_system_error(std::uint32_t xid) {
 
 void Caller::send_overload_reply(const CallHeader& header) {
   ++server_.counters_.overloaded;
+  server_.observe(header.procedure, Server::CallEnd::kOverloaded);
   const auto found =
       server_.overload_replies_.find({header.program, header.version, header.procedure});
   if (found == server_.overload_replies_.end() || !send_encoded(header.xid, found->second)) {

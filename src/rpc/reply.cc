@@ -27,6 +27,7 @@ ReplyToken::ReplyToken(ReplyToken&& other) noexcept
 ReplyToken::~ReplyToken() {
   if (server_ == nullptr) return;
   unpark();
+  server_->observe(procedure_.procedure, Server::CallEnd::kFailed);
   server_->use_token(handle_, request_size_,
                      [this](Caller& caller) { caller.answer_system_error(xid_); });
 }
@@ -35,6 +36,7 @@ void ReplyToken::send(xdrproc_t routine, const void* result) {
   RKV_CHECK(server_ != nullptr, "a call is answered once");
   unpark();
   Server* server = std::exchange(server_, nullptr);
+  server->observe(procedure_.procedure, Server::CallEnd::kAnswered, result);
   server->use_token(handle_, request_size_, [this, routine, result](Caller& caller) {
     caller.answer(procedure_, xid_, routine, result);
   });

@@ -155,6 +155,16 @@ class Server {
                net::TlsTerms::ClientCertificate client_certificate,
                const net::HandshakeLimits& limits);
   std::uint64_t handshakes_failed() const { return handshakes_ ? handshakes_->failures() : 0; }
+  // Is told the end of each call that has a ReplyToken, or gets the overload reply. `results` are
+  // those of the procedure, if it is answered.
+  enum class CallEnd { kAnswered, kOverloaded, kFailed };
+  class Observer {
+   public:
+    virtual ~Observer() = default;
+    virtual void call_ended(std::uint32_t procedure, CallEnd end, const void* results) = 0;
+  };
+  // Null: none.
+  void set_observer(Observer* observer) { observer_ = observer; }
   void set_accept_filter(AcceptFilter filter) { accept_filter_ = std::move(filter); }
 
   // Listens on one more address; with port 0 the kernel picks the port. Returns the bound address.
@@ -230,6 +240,9 @@ class Server {
   // True if a reply of this size may be made in this turn.
   bool turn_has_room(std::size_t answer_size) const;
   std::string encode_results(xdrproc_t routine, const void* result) const;
+  void observe(std::uint32_t procedure, CallEnd end, const void* results = nullptr) {
+    if (observer_ != nullptr) observer_->call_ended(procedure, end, results);
+  }
   void token_taken(std::size_t request_size);
   void token_released(std::size_t request_size);
   net::Address sender_at(const ReplyHandle& handle) const;
@@ -254,6 +267,7 @@ class Server {
   std::size_t turn_output_ = 0;  // bytes of replies made for connections in this turn
   bool refusing_ = false;        // new calls get the overload reply: the server shuts down
   AcceptFilter accept_filter_;
+  Observer* observer_ = nullptr;
   RepeatedLines refusals_;
   std::unique_ptr<net::TlsAcceptor> handshakes_;  // null: TLS is off
   bool requires_tls_ = false;

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/security_counters.h"
+#include "base/version.h"
 #include "base/write_counters.h"
 #include "net/event_loop.h"
 
@@ -93,6 +94,34 @@ void add_write_metrics(const api::WriteWatch& writes, Metrics& metrics) {
   metrics.add_problem([&writes] { return writes.problem(net::EventLoop::read_clock()); }, kShown);
 }
 
+// STATUS has these in fields of their own.
+void add_server_metrics(const api::Requests& requests, Metrics& metrics) {
+  constexpr Metric::Shown kShown = Metric::Shown::kNever;
+  const api::Backend& backend = requests.backend();
+  metrics.add_family({"rkv_info",
+                      Metric::Kind::kGauge,
+                      "always 1; its labels describe the server",
+                      {"cluster", "replica", "replication", "version"},
+                      [&cluster = requests.cluster()](MetricFamily::Add add) {
+                        add({cluster.id.to_string(), std::to_string(cluster.self.value),
+                             cluster.replication_name, kSoftwareVersion},
+                            1);
+                      }});
+  metrics.add_gauge(
+      "keys", "keys in the state", [&backend] { return backend.progress().keys; }, kShown);
+  metrics.add_gauge(
+      "applied_revision", "the last write that is applied to the state",
+      [&backend] { return backend.progress().applied; }, kShown);
+  metrics.add_gauge(
+      "has_problem", "1 if the server reports a problem; rkv status shows it",
+      [&metrics] { return metrics.problems().empty() ? 0 : 1; }, kShown);
+  metrics.add_histogram("rkv_read_duration_seconds",
+                        "time of gets, pages and transactions that only read",
+                        [&requests] { return requests.latency().of(api::LatencyMeter::kRead); });
+  metrics.add_histogram("rkv_write_duration_seconds", "time of writes, until their answer",
+                        [&requests] { return requests.latency().of(api::LatencyMeter::kWrite); });
+}
+
 }  // namespace
 
 void add_client_metrics(const rpc::Server& server, const api::Requests& requests,
@@ -104,6 +133,7 @@ void add_client_metrics(const rpc::Server& server, const api::Requests& requests
     return why.empty() ? requests.backend().role().problem : std::string(why);
   });
   add_write_metrics(requests.writes(), metrics);
+  add_server_metrics(requests, metrics);
 }
 
 void add_access_metrics(const api::Requests& requests, Metrics& metrics) {

@@ -81,7 +81,7 @@ bool_t serve(svc_req* request, const Args& args, WireResult* result,
 
 ClientService::ClientService(api::Requests& requests, rpc::Server& server, Metrics& metrics,
                              net::EventLoop& loop, const api::AccessRules* access)
-    : requests_(requests), status_(requests, metrics, loop) {
+    : requests_(requests), counts_(server, metrics), status_(requests, metrics, loop) {
   add_client_metrics(server, requests, metrics);
   const ReplicaId self = requests.cluster().self;
   // The longest result of a write fits a datagram, so a write that was executed is never answered

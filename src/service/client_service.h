@@ -10,6 +10,7 @@
 #include "members/editor.h"
 #include "net/event_loop.h"
 #include "rpc/server.h"
+#include "service/call_counts.h"
 #include "service/member_service.h"
 #include "service/status_service.h"
 
@@ -42,6 +43,7 @@ class ClientService {
 
  private:
   api::Requests& requests_;
+  CallCounts counts_;
   StatusService status_;
   std::optional<MemberService> members_;
 };

@@ -77,6 +77,7 @@ void StatusService::status(const kv_status_args& args, rpc::Reply<kv_status_resu
 std::vector<kv_counter> StatusService::counters(net::Transport transport) const {
   std::vector<kv_counter> all;
   for (const Metric& metric : metrics_.all()) {
+    if (metric.shown == Metric::Shown::kNever) continue;
     if (transport == net::Transport::kUdp && metric.shown == Metric::Shown::kOverTcp) continue;
     all.push_back({wire::string_to_wire(metric.name), metric.read()});
   }
@@ -136,7 +137,25 @@ std::vector<env::PeerState> StatusService::peer_states() const {
 
 void StatusService::send_status(rpc::Reply<kv_status_result> reply,
                                 const kv::StateHash* hash) const {
-  std::vector<kv_counter> wire_counters = counters(reply.transport());
+  make_status(reply.transport(), requests_.is_admin(caller_of(reply)), hash,
+              [&reply](const kv_status_result& result) { reply.send(result); });
+}
+
+std::string StatusService::encoded_status() const {
+  rpc::OutputBuffer output;
+  make_status(net::Transport::kTcp, false, nullptr, [&output](const kv_status_result& result) {
+    const auto encode = [&result](XDR* xdr) {
+      return xdr_kv_status_result(xdr, const_cast<kv_status_result*>(&result)) != FALSE;
+    };
+    RKV_CHECK(rpc::append_record(output, 0, KV_REPORT_MAX, encode), "a status fits a report");
+  });
+  return std::string(output.content().substr(rpc::kRecordMarkSize));
+}
+
+void StatusService::make_status(net::Transport transport, bool shows_keys,
+                                const kv::StateHash* hash,
+                                FunctionRef<void(const kv_status_result& result)> use) const {
+  std::vector<kv_counter> wire_counters = counters(transport);
   std::vector<env::PeerState> states = peer_states();
   std::vector<kv_peer> wire_peers;
   wire_peers.reserve(states.size());
@@ -149,7 +168,7 @@ void StatusService::send_status(rpc::Reply<kv_status_result> reply,
   const protocol::Role own = backend_.role();
   const std::string role(own.name);
   const Metric::Shown shown =
-      reply.transport() == net::Transport::kUdp ? Metric::Shown::kAlways : Metric::Shown::kOverTcp;
+      transport == net::Transport::kUdp ? Metric::Shown::kAlways : Metric::Shown::kOverTcp;
   const std::string problem = metrics_.problems(shown).substr(0, kReasonSizeMax);
   const std::string software = kSoftwareVersion;
   const twopc::View view = twopc_ == nullptr ? twopc::View() : twopc_->view();
@@ -167,7 +186,7 @@ void StatusService::send_status(rpc::Reply<kv_status_result> reply,
   auto& arms = ok.protocol.kv_protocol_status_u;
   if (paxos_ != nullptr) arms.paxos = paxos_status();
   if (twopc_ != nullptr) {
-    arms.twopc = twopc_status(view, requests_.is_admin(caller_of(reply)), &in_doubt);
+    arms.twopc = twopc_status(view, shows_keys, &in_doubt);
   }
   ok.trouble = wire::string_to_wire(problem);
   const api::Progress progress = backend_.progress();
@@ -187,7 +206,7 @@ void StatusService::send_status(rpc::Reply<kv_status_result> reply,
     wire_hash.position = hash->position;
     wire_hash.keys = hash->keys;
   }
-  reply.send(result);
+  use(result);
 }
 
 }  // namespace rkv::service

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/function_ref.h"
 #include "base/metrics.h"
 #include "base/time.h"
 #include "env/log_device.h"
@@ -32,6 +33,8 @@ class StatusService {
 
   void replicas(const kv_replicas_args& args, rpc::Reply<kv_replicas_result> reply);
   void status(const kv_status_args& args, rpc::Reply<kv_status_result> reply);
+  // An encoded kv_status_result, as a caller over TCP without any right on keys would get it.
+  std::string encoded_status() const;
 
  private:
   std::vector<kv_counter> counters(net::Transport transport) const;
@@ -39,6 +42,8 @@ class StatusService {
   kv_paxos_status paxos_status() const;
   kv_twopc_status twopc_status(const twopc::View& view, bool shows_keys,
                                std::vector<kv_txn_in_doubt>* parts) const;
+  void make_status(net::Transport transport, bool shows_keys, const kv::StateHash* hash,
+                   FunctionRef<void(const kv_status_result& result)> use) const;
   void send_status(rpc::Reply<kv_status_result> reply, const kv::StateHash* hash) const;
 
   const api::Requests& requests_;

@@ -91,6 +91,8 @@ std::uint64_t DiskSpace::recent_free_bytes() const {
   return Clock::now() < last_free_expires_.load() ? last_free_.load() : free_bytes();
 }
 
+std::uint64_t DiskSpace::file_bytes() const { return files_->GetTotalSize(); }
+
 std::uint64_t DiskSpace::room() const { return std::max(free_bytes(), kFloor) - kFloor; }
 
 bool DiskSpace::is_nearly_full() const { return free_bytes() < 2 * kDiskReserve; }

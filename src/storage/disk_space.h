@@ -38,7 +38,9 @@ class DiskSpace {
 
   // These are thread-safe; all others are for one thread.
   std::uint64_t free_bytes() const;
-  // The same, but up to a tenth of a second old. Cheap.
+  // Of the database's tables and files of large values.
+  std::uint64_t file_bytes() const;
+  // As free_bytes(), but up to a tenth of a second old. Cheap.
   std::uint64_t recent_free_bytes() const;
   // The free bytes above the floor.
   std::uint64_t room() const;

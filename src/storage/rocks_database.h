@@ -67,6 +67,7 @@ class RocksDatabase {
   // Whether the disk has no room for more than the state itself.
   bool is_nearly_full() const;
   // Cheap, and up to a tenth of a second old.
+  std::uint64_t file_bytes() const { return space_.file_bytes(); }
   std::uint64_t free_bytes() const { return space_.recent_free_bytes(); }
   // If the disk is nearly full: drops all snapshots, and takes a step to free the space of deleted
   // and overwritten values (Reclaimer). Only for the thread that calls write(). `state_bytes`: that

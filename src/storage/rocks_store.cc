@@ -59,8 +59,9 @@ RocksStore::RocksStore(const Options& options, std::unique_ptr<RocksDatabase> da
       if (!alive.expired()) pinned_->was_passed(at, is_kept);
     });
   };
-  writer_ = std::make_unique<RocksWriter>(*database_, bytes_on_disk(table_),
-                                          RocksWriter::Callbacks{durable, passed, options.fatal});
+  writer_ = std::make_unique<RocksWriter>(
+      *database_, bytes_on_disk(table_),
+      RocksWriter::Callbacks{durable, passed, options.fatal, options.synced});
   const auto hashed = [this,
                        alive = std::weak_ptr<bool>(alive_)](const Result<kv::StateHash>& hash) {
     if (!hash.ok()) {

@@ -50,6 +50,8 @@ class RocksStore final : public kv::Store {
     // It should end the process: the content of the disk is unknown, and a sync must never be
     // retried. If it returns, the store reports no more changes as durable.
     std::function<void(const Status& failure)> fatal;
+    // Gets the time of each write with its sync, on a thread of the store. May be empty.
+    std::function<void(Duration took)> synced;
     rocksdb::Env* env = nullptr;  // for tests; null: the operating system's
     bool is_read_only = false;    // no file changes; apply() works, but nothing may be written
   };

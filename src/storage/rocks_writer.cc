@@ -1,5 +1,6 @@
 #include "storage/rocks_writer.h"
 
+#include <chrono>
 #include <utility>
 #include <vector>
 
@@ -59,7 +60,10 @@ void RocksWriter::run() {
       wait_for_room(lock, std::move(changes));
       continue;
     }
+    const auto begun = std::chrono::steady_clock::now();
     const Status written = database_.write(std::move(changes));
+    const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - begun;
+    if (callbacks_.synced) callbacks_.synced({took.count()});
     lock.lock();
     if (!written.ok()) failure_ = written;
     if (!failure_.ok()) break;

@@ -10,6 +10,7 @@
 
 #include "base/ids.h"
 #include "base/status.h"
+#include "base/time.h"
 #include "storage/change_parts.h"
 #include "storage/rocks_changes.h"
 #include "storage/rocks_database.h"
@@ -30,6 +31,8 @@ class RocksWriter {
     std::function<void(Position at, bool is_kept)> passed;
     // A write failed, or fail() was called. This is the writer's last callback; then it stops.
     std::function<void(const Status& failure)> fatal;
+    // The time of a write with its sync. May be empty.
+    std::function<void(Duration took)> synced = {};
   };
   // `database` must outlive the writer. The callbacks run on the writer's thread.
   // `state_bytes`: of the state that the database has now, as in RocksChanges.

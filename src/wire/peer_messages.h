@@ -69,6 +69,22 @@ struct FeatureList {  // kv_features
   static void fields(auto& io, auto& it) { io(it.features); }
 };
 
+struct ReportWanted {  // kv_report_args
+  static void fields(auto& /*io*/, auto& /*it*/) {}
+};
+struct Report {  // kv_report_ok
+  std::string status;
+  std::array<std::uint64_t, KV_BUCKETS> reads{};
+  std::array<std::uint64_t, KV_BUCKETS> writes{};
+  std::uint64_t disk_free_bytes = 0;
+  static void fields(auto& io, auto& it) {
+    io(xdr::bytes(it.status, KV_REPORT_MAX));
+    for (auto& count : it.reads) io(count);
+    for (auto& count : it.writes) io(count);
+    io(it.disk_free_bytes);
+  }
+};
+
 template <typename Content>
 struct PeerCall {  // kv_rput_args, kv_meet_args, kv_state_files_args, ...
   Envelope envelope;
@@ -125,6 +141,7 @@ inline constexpr auto kChangeList =
     peer_procedure<protocol::ListRequest, protocol::ListAnswer>(CHANGE_LIST);
 inline constexpr auto kFeatures = peer_procedure<FeatureList, FeatureList>(FEATURES);
 inline constexpr auto kRaiseLevel = peer_procedure<FeatureList, FeatureList>(RAISE_LEVEL);
+inline constexpr auto kReport = peer_procedure<ReportWanted, Report>(REPORT);
 inline constexpr auto kStateChanges =
     peer_procedure<protocol::ChangesWanted, protocol::ChangesPart>(STATE_CHANGES);
 

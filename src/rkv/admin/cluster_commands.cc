@@ -9,11 +9,10 @@
 #include "base/json.h"
 #include "client/client.h"
 #include "client/health.h"
+#include "client/security_notes.h"
 #include "client/status_query.h"
 #include "kv/transaction.h"
-#include "rkv/admin/security_notes.h"
 #include "rkv/admin/status_report.h"
-#include "rkv/admin/write_verdict.h"
 #include "rkv/io/output.h"
 
 namespace rkv::cli {
@@ -189,11 +188,11 @@ ExitStatus run_status(const Options& options, Session& session) {
   if (options.format == OutputFormat::kJson) {
     write_output(to_text(status_json(rows, options.state_hash)));
   } else if (output_is_terminal()) {
-    write_output(state_in_words(judged, read) + "\n");
+    write_output(judge_cluster(judged, read).words + "\n");
     write_output((options.all ? status_table : short_status_table)(rows, options.format,
                                                                    options.state_hash));
   } else {
-    write_error("status: " + state_in_words(judged, read));
+    write_error("status: " + judge_cluster(judged, read).words);
     write_output(status_table(rows, options.format, options.state_hash));
   }
   if (options.format != OutputFormat::kJson)

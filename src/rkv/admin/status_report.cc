@@ -8,6 +8,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <string_view>
 #include <tuple>
 #include <utility>
 
@@ -377,14 +378,6 @@ Json row_json(const StatusRow& row, Position chosen, bool with_hash) {
 }
 
 }  // namespace
-
-std::optional<std::uint64_t> counter_of(const client::ReplicaStatus& status,
-                                        std::string_view name) {
-  for (const auto& [each, value] : status.counters) {
-    if (each == name) return value;
-  }
-  return std::nullopt;
-}
 
 std::string status_table(const std::vector<StatusRow>& rows, OutputFormat format, bool with_hash) {
   const TableKind kind = kind_of(rows);

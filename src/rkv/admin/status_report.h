@@ -1,28 +1,16 @@
 #pragma once
 
-#include <cstdint>
-#include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "base/json.h"
-#include "base/replicas_config.h"
-#include "base/status.h"
-#include "client/results.h"
+#include "client/cluster_verdict.h"
 #include "rkv/syntax/command_options.h"
 
 namespace rkv::cli {
 
-// One replica with its status, or the reason why it did not answer.
-struct StatusRow {
-  ReplicaAddress replica;
-  std::string address;
-  Result<client::ReplicaStatus> status;
-};
-
-// A counter by its name; nothing if the answer lacks it.
-std::optional<std::uint64_t> counter_of(const client::ReplicaStatus& status, std::string_view name);
+using client::counter_of;
+using client::StatusRow;
 
 // The text of `rkv status` for these replicas, which are in the order of their ids: a table, drawn
 // if the format is kTable. Below it there is a line for each transaction in doubt, for each replica

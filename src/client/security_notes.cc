@@ -1,4 +1,4 @@
-#include "rkv/admin/security_notes.h"
+#include "client/security_notes.h"
 
 #include <fmt/format.h>
 
@@ -9,7 +9,7 @@
 #include "base/counted.h"
 #include "base/security_counters.h"
 
-namespace rkv::cli {
+namespace rkv::client {
 namespace {
 
 std::string describe_expiry(const std::string& whose, std::optional<std::uint64_t> left_s) {
@@ -37,7 +37,7 @@ std::string describe_rules(const std::vector<StatusRow>& rows) {
 }
 
 // A caller without TLS counts its own connections too.
-std::string describe_plain(const client::ReplicaStatus& status) {
+std::string describe_plain(const ReplicaStatus& status) {
   const std::uint64_t clients = counter_of(status, kPlainCounter).value_or(0);
   const std::uint64_t peers = counter_of(status, kPeerPlainCounter).value_or(0);
   if (clients + peers == 0) return {};
@@ -58,4 +58,4 @@ std::string describe_security(const std::vector<StatusRow>& rows, const net::Tls
   return text + describe_rules(rows);
 }
 
-}  // namespace rkv::cli
+}  // namespace rkv::client

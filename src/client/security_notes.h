@@ -3,13 +3,13 @@
 #include <string>
 #include <vector>
 
+#include "client/cluster_verdict.h"
 #include "net/tls_context.h"
-#include "rkv/admin/status_report.h"
 
-namespace rkv::cli {
+namespace rkv::client {
 
-// Lines for `rkv status`: certificates that expire soon, access rules that differ, and connections
+// Lines for people: certificates that expire soon, access rules that differ, and connections
 // without TLS at ports that offer it. `own` is that of this client, or null.
 std::string describe_security(const std::vector<StatusRow>& rows, const net::TlsContext* own);
 
-}  // namespace rkv::cli
+}  // namespace rkv::client

@@ -1,4 +1,4 @@
-#include "rkv/admin/write_verdict.h"
+#include "client/cluster_verdict.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 
@@ -9,7 +9,7 @@
 #include "base/limits.h"
 #include "base/write_counters.h"
 
-namespace rkv::cli {
+namespace rkv::client {
 namespace {
 
 class WriteVerdictTest : public CppUnit::TestFixture {
@@ -33,7 +33,7 @@ class WriteVerdictTest : public CppUnit::TestFixture {
     saw(2, seconds(1));
     expect(kWorks);
     CPPUNIT_ASSERT_EQUAL(std::string("no replica answers reads now: no leader"),
-                         state_in_words(rows_, Status::unavailable("no leader")));
+                         judge_cluster(rows_, Status::unavailable("no leader")).words);
   }
 
   void a_failure_outweighs_an_earlier_success() {
@@ -121,7 +121,7 @@ class WriteVerdictTest : public CppUnit::TestFixture {
                        {kWriteTroubleAgeCounter, trouble_age.ms()}};
   }
   void expect(const std::string& line) const {
-    CPPUNIT_ASSERT_EQUAL(line, state_in_words(rows_, Status()));
+    CPPUNIT_ASSERT_EQUAL(line, judge_cluster(rows_, Status()).words);
   }
 
   std::vector<StatusRow> rows_;
@@ -130,4 +130,4 @@ class WriteVerdictTest : public CppUnit::TestFixture {
 CPPUNIT_TEST_SUITE_REGISTRATION(WriteVerdictTest);
 
 }  // namespace
-}  // namespace rkv::cli
+}  // namespace rkv::client

@@ -1,0 +1,34 @@
+#include "etcd/call_counts.h"
+
+#include <string>
+#include <string_view>
+
+namespace rkv::etcd {
+
+void CallCounts::ended(const Method& method, Code code, Duration took) {
+  using enum Method::Id;
+  ++counts_[{&method, code}];
+  if (method.id == kRange) reads_.add(took);
+  if (method.id == kPut || method.id == kDelete || method.id == kTxn) writes_.add(took);
+}
+
+void CallCounts::add_to(Metrics& metrics) const {
+  metrics.add_family({"rkv_etcd_calls_ended_total",
+                      Metric::Kind::kCounter,
+                      "calls that the gateway has ended; the code is the number of gRPC, 0 is ok",
+                      {"method", "code"},
+                      [this](MetricFamily::Add add) {
+                        for (const auto& [key, count] : counts_) {
+                          const auto& [method, code] = key;
+                          add({method->grpc_name.empty() ? method->http_name : method->grpc_name,
+                               std::to_string(static_cast<int>(code))},
+                              static_cast<double>(count));
+                        }
+                      }});
+  metrics.add_histogram("rkv_etcd_read_duration_seconds", "time of Range",
+                        [this] { return reads_; });
+  metrics.add_histogram("rkv_etcd_write_duration_seconds", "time of Put, DeleteRange and Txn",
+                        [this] { return writes_; });
+}
+
+}  // namespace rkv::etcd

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <utility>
+
+#include "base/latency_counts.h"
+#include "base/metrics.h"
+#include "base/time.h"
+#include "etcd/errors.h"
+#include "etcd/methods.h"
+
+namespace rkv::etcd {
+
+// Counts the calls of etcd's clients, and how long they take. For the loop's thread.
+class CallCounts {
+ public:
+  void ended(const Method& method, Code code, Duration took);
+  // The object must outlive the use of the registry.
+  void add_to(Metrics& metrics) const;
+
+ private:
+  std::map<std::pair<const Method*, Code>, std::uint64_t> counts_;
+  LatencyCounts reads_;
+  LatencyCounts writes_;
+};
+
+}  // namespace rkv::etcd

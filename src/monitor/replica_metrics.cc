@@ -1,0 +1,82 @@
+#include "monitor/replica_metrics.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+
+#include "base/limits.h"
+
+namespace rkv::monitor {
+namespace {
+
+constexpr Metric::Shown kNotInStatus = Metric::Shown::kNever;
+
+}  // namespace
+
+void add_disk_metrics(const datadir::ReplicaFiles& files, const replica::Manager& manager,
+                      Metrics& metrics) {
+  metrics.add_gauge(
+      "disk_free_bytes", "free bytes on the disk of the data directory",
+      [&files] { return files.store().database().free_bytes(); }, kNotInStatus);
+  metrics.add_gauge(
+      "disk_state_bytes", "bytes of the state's tables on disk",
+      [&files] { return files.store().database().file_bytes(); }, Metric::Shown::kOverTcp);
+  metrics.add_gauge(
+      "disk_log_bytes", "bytes of the log on disk",
+      [&files] { return files.log() == nullptr ? 0 : files.log()->size(); }, kNotInStatus);
+  metrics.add_gauge(
+      "disk_has_room", "0 if the disk is so full that this replica takes no puts",
+      [&manager] { return manager.role().problem == kDiskIsNearlyFull ? 0 : 1; }, kNotInStatus);
+  metrics.add_histogram("rkv_sync_duration_seconds",
+                        "time of a write to the log with its sync; under forward to the state",
+                        [&files] { return files.syncs(); });
+}
+
+void add_peer_metrics(const peers::Peers& peers, Metrics& metrics) {
+  metrics.add_family({"rkv_peer_up",
+                      Metric::Kind::kGauge,
+                      "1 if this replica is connected with the other one",
+                      {"peer"},
+                      [&peers](MetricFamily::Add add) {
+                        for (const env::PeerState& peer : peers.states()) {
+                          add({std::to_string(peer.id.value)}, peer.up ? 1 : 0);
+                        }
+                      }});
+}
+
+void add_paxos_metrics(const paxos::Paxos& paxos, const peers::Peers& peers, Metrics& metrics) {
+  metrics.add_gauge(
+      "has_leader", "1 if this replica leads, or follows a leader",
+      [&paxos] { return paxos.role().leader == ReplicaId{} ? 0 : 1; }, kNotInStatus);
+  metrics.add_gauge(
+      "is_leader", "1 if this replica leads", [&paxos] { return paxos.view().leading ? 1 : 0; },
+      kNotInStatus);
+  metrics.add_counter(
+      "elections", "leaders that this replica has seen",
+      [&paxos] { return paxos.view().elections; }, kNotInStatus);
+  metrics.add_gauge(
+      "chosen_revision", "the last write that this replica knows to be chosen",
+      [&paxos] { return paxos.view().chosen; }, kNotInStatus);
+  metrics.add_family(
+      {"rkv_peer_lag_writes",
+       Metric::Kind::kGauge,
+       "at the leader: chosen writes that the other replica has not reported as learned",
+       {"peer"},
+       [&paxos, &peers](MetricFamily::Add add) {
+         const Position chosen = paxos.view().chosen;
+         for (const env::PeerState& peer : peers.states()) {
+           const std::optional<Position> learned = paxos.learned_by(peer.id);
+           if (!learned) continue;
+           add({std::to_string(peer.id.value)},
+               static_cast<double>(chosen - std::min(chosen, *learned)));
+         }
+       }});
+}
+
+void add_twopc_metrics(const twopc::TwoPc& twopc, Metrics& metrics) {
+  metrics.add_gauge(
+      "transactions_in_doubt", "transactions whose outcome this replica waits for",
+      [&twopc] { return twopc.view().in_doubt_count; }, kNotInStatus);
+}
+
+}  // namespace rkv::monitor

@@ -1,0 +1,21 @@
+#pragma once
+
+#include "base/metrics.h"
+#include "datadir/replica_files.h"
+#include "paxos/paxos.h"
+#include "peers/peers.h"
+#include "replica/manager.h"
+#include "twopc/twopc.h"
+
+namespace rkv::monitor {
+
+// The metrics of a replica that are mainly for /metrics. Everything passed by reference must
+// outlive the use of the registry.
+
+void add_disk_metrics(const datadir::ReplicaFiles& files, const replica::Manager& manager,
+                      Metrics& metrics);
+void add_peer_metrics(const peers::Peers& peers, Metrics& metrics);
+void add_paxos_metrics(const paxos::Paxos& paxos, const peers::Peers& peers, Metrics& metrics);
+void add_twopc_metrics(const twopc::TwoPc& twopc, Metrics& metrics);
+
+}  // namespace rkv::monitor

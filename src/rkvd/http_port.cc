@@ -1,0 +1,56 @@
+#include "rkvd/http_port.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace rkv::daemon {
+namespace {
+
+// Those of the client port. But each connection may hold a whole page, so there are fewer.
+http::Server::Limits http_limits(const Options& options) {
+  const rpc::ServerLimits& clients = options.client_limits;
+  http::Server::Limits limits;
+  limits.connections_max = std::min(limits.connections_max, clients.connections_max);
+  limits.connections_per_host_max =
+      std::min(limits.connections_per_host_max, clients.connections_per_host_max);
+  limits.idle_timeout = clients.idle_timeout;
+  limits.request_timeout = clients.record_timeout;
+  limits.write_timeout = clients.write_timeout;
+  limits.handshakes = options.security.handshakes;
+  return limits;
+}
+
+http::Probes::Trial trial_of(api::Requests& requests, std::function<bool()> is_stopping) {
+  return [&requests, is_stopping = std::move(is_stopping)](http::Probes::TrialDone done) {
+    const Status open = is_stopping() ? Status::unavailable("it is stopping") : requests.admit();
+    if (!open.ok()) return done(open);
+    requests.try_health({}, false, std::move(done));
+  };
+}
+
+}  // namespace
+
+HttpPort::HttpPort(const Node::Environment& environment, Node& node,
+                   std::function<bool()> is_stopping)
+    : server_(environment.loop, environment.logger, http_limits(environment.options),
+              environment.security.for_https()),
+      probes_(server_, environment.loop, "rkv_", environment.metrics,
+              trial_of(node.service().requests(), std::move(is_stopping))),
+      page_(server_, {environment.cluster, node.peers(), [&node] { return node.report(); }, probes_,
+                      environment.loop}) {}
+
+Result<std::unique_ptr<HttpPort>> HttpPort::open(const Node::Environment& environment, Node& node,
+                                                 std::function<bool()> is_stopping) {
+  const Result<std::vector<net::ListenAddress>> addresses =
+      http::addresses_of_http_option(environment.options.http);
+  if (!addresses.ok()) return addresses.status();
+  std::unique_ptr<HttpPort> port(new HttpPort(environment, node, std::move(is_stopping)));
+  const Result<std::string> url = port->server_.listen(addresses.value());
+  if (!url.ok()) return Status(url.status().code(), "--http " + url.status().reason());
+  environment.logger.info("the status page is at {0}, and the metrics at {0}metrics", url.value());
+  return port;
+}
+
+}  // namespace rkv::daemon
