@@ -5,6 +5,7 @@
 #   lint    to run make lint                 fuzz    to run make fuzz
 #   bench   what make bench compares with    deb     to run make deb
 #   check-packages, check-containers         to run the targets of make with these names
+#   monitoring                               to run make check-monitoring
 #   all     what build, check, lint and fuzz need (the default)
 # As root, or through sudo where there is one; otherwise it says what to install and fails. When
 # nothing is missing it does nothing. No service is started by it.
@@ -23,10 +24,11 @@ lint_packages='clang-format clang-tidy git liburing-dev python3 shellcheck flake
 fuzz_packages='clang libclang-rt-dev'
 bench_packages='etcd-server libzookeeper-java default-jre-headless redis-server liburing-dev
   openssl'
+monitoring_packages='prometheus chromium chromium-driver fonts-dejavu-core'
 deb_packages="debhelper build-essential $etcd_packages"
 bare_hosts_packages="$deb_packages mmdebstrap iproute2 procps etcd-client openssl"
 check_packages_packages="$bare_hosts_packages lintian systemd-container"
-check_containers_packages="$bare_hosts_packages docker.io docker-compose"
+check_containers_packages="$bare_hosts_packages docker.io docker-compose curl"
 # From Debian 13 on, the command docker has a package of its own.
 if grep -qsE '^(1[3-9]|[2-9][0-9])\.' /etc/debian_version; then
   check_containers_packages="$check_containers_packages docker-cli"
@@ -49,6 +51,7 @@ for set_name; do
     fuzz) wanted="$wanted $etcd_packages $fuzz_packages" ;;
     bench) wanted="$wanted $etcd_packages $bench_packages" ;;
     deb) wanted="$wanted $deb_packages" ;;
+    monitoring) wanted="$wanted $monitoring_packages" ;;
     check-packages) wanted="$wanted $check_packages_packages" ;;
     check-containers) wanted="$wanted $check_containers_packages" ;;
     all)

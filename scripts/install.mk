@@ -64,11 +64,13 @@ INSTALLED = \
     644:scripts/kv_r_host.sh:$(PREFIX)/share/rkv/kv_r_host.sh \
     644:scripts/kv_r_ssh.sh:$(PREFIX)/share/rkv/kv_r_ssh.sh \
     644:scripts/kv_r_etcd.sh:$(PREFIX)/share/rkv/kv_r_etcd.sh \
+    644:scripts/kv_r_http.sh:$(PREFIX)/share/rkv/kv_r_http.sh \
     644:scripts/kv_r_redis.sh:$(PREFIX)/share/rkv/kv_r_redis.sh \
     644:scripts/kv_r_redis_primary.sh:$(PREFIX)/share/rkv/kv_r_redis_primary.sh \
     644:scripts/kv_r_certificates.sh:$(PREFIX)/share/rkv/kv_r_certificates.sh \
     644:scripts/kv_r_tls.sh:$(PREFIX)/share/rkv/kv_r_tls.sh \
     755:scripts/copy_keys.sh:$(PREFIX)/share/rkv/copy_keys.sh \
+    644:scripts/rkv_alerts.yml:$(PREFIX)/share/rkv/rkv_alerts.yml \
     644:$(STAGE)/rkv.bash:$(PREFIX)/share/bash-completion/completions/rkv \
     644:$(STAGE)/rkv.zsh:$(PREFIX)/share/zsh/$(ZSH_FOLDER)/_rkv \
     644:$(STAGE)/rkv.fish:$(PREFIX)/share/fish/vendor_completions.d/rkv.fish \
@@ -86,7 +88,7 @@ INSTALLED = \
     644:$(STATIC_LIBRARY):$(LIBDIR)/librkv.a \
     644:$(SHARED_LIBRARY):$(LIBDIR)/librkv.so.$(VERSION) \
     $(foreach file,readme.txt LICENSE replicas.conf docs/rpc.sample $(RULES) \
-        $(wildcard docs/*.txt docs/examples/*.*),644:$(file):$(DOC)/$(file))
+        $(wildcard docs/*.txt docs/*.png docs/examples/*.*),644:$(file):$(DOC)/$(file))
 INSTALLED_ETCD = \
     755:$(BUILD)/rkv-etcd:$(PREFIX)/sbin/rkv-etcd \
     644:$(STAGE)/rkv-etcd.service:$(UNITS)/rkv-etcd.service \

@@ -1,7 +1,7 @@
 #!/bin/bash
 # kv_r.sh: starts and drives the replicas of an rkv cluster, those on this host or, over ssh, all.
 # See --help. It sources kv_r_host.sh for one host, kv_r_ssh.sh for the others, kv_r_etcd.sh for the
-# gateways, kv_r_redis*.sh, and kv_r_tls.sh with kv_r_certificates.sh.
+# gateways, kv_r_http.sh, kv_r_redis*.sh, and kv_r_tls.sh with kv_r_certificates.sh.
 
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"   # for: sh kv_r.sh
 set +o posix
@@ -18,8 +18,9 @@ usage: kv_r.sh [-f REPLICAS.CONF] [-d DIR] [--ssh] COMMAND
                      all answer and, if they are a majority, serve; under 2pc, until all see one
                      another. Creates the cluster when none has data yet. Those that run already
                      are left as they are. With --restore FILE, the new cluster has the keys of
-                     this dump. With --tls, it requires certificates, and with --etcd, clients of
-                     etcd are served too: see below. A start that has failed can be repeated.
+                     this dump. With --tls, it requires certificates; with --etcd, clients of etcd
+                     are served too; with --http, it has status pages and metrics: see below. A
+                     start that has failed can be repeated.
   stop               stop them, and all other replicas in DIR (SIGTERM, then SIGKILL for one that
                      does not end in time)
   status             list id, pid, address and state: running, paused, stopped, dead (ended
@@ -75,6 +76,14 @@ Later starts in DIR, and add, run gateways too.
 The gateway of replica 1 has the id E1: status lists it, and kill, restart, pause, resume and logs
 take that id. While its replica is down, a gateway uses the others. stop and clean end the gateways.
 
+With --http, each replica serves a status page, /metrics, /livez and /readyz, and each gateway the
+last three; over HTTPS with --tls. Each gets a free port of its host from 8411 on, and keeps it.
+start, add and status print the addresses. DIR keeps this choice; a process that runs follows it at
+its restart. --http with a value, such as --http 127.0.0.1:8080, is rkvd's option.
+
+  --http-port PORT   as --http, with another first port
+  --no-http          no HTTP ports, also for later starts
+
 With --replication redis, start also runs a Redis server for each replica of the file, at the port
 for other replicas, and a Sentinel 10000 ports above. So every host has a copy of the data, and the
 Sentinels replace a dead primary. status lists the Redis servers too, and the other commands are for
@@ -129,7 +138,7 @@ script=$(readlink -f "$0")
 here=${script%/*}
 parts=$here
 [[ -f $parts/kv_r_host.sh ]] || parts=$here/../share/rkv
-for part in host ssh etcd redis redis_primary certificates tls; do
+for part in host ssh etcd http redis redis_primary certificates tls; do
   [[ -r $parts/kv_r_$part.sh ]] ||
     fail "kv_r_$part.sh and others are neither in $here nor in $parts: install rkv again"
 done
@@ -139,6 +148,8 @@ done
 . "$parts/kv_r_ssh.sh"
 # shellcheck source=scripts/kv_r_etcd.sh
 . "$parts/kv_r_etcd.sh"
+# shellcheck source=scripts/kv_r_http.sh
+. "$parts/kv_r_http.sh"
 # shellcheck source=scripts/kv_r_redis.sh
 . "$parts/kv_r_redis.sh"
 # shellcheck source=scripts/kv_r_redis_primary.sh
@@ -182,11 +193,11 @@ run start on each host with the same --cluster-id, 32 hexadecimal digits"
   note_creation "${given:-$(draw_cluster_id)}" "$revision"
 }
 
-# Sets $cluster_id, $etcd_options, $wants_tls and $rkvd_options from the arguments of start.
+# Sets $cluster_id, $etcd_options, $http_options, $wants_tls and $rkvd_options from those of start.
 parse_start_options() {   # how many replicas get them, argument...
   local count=$1
   shift
-  cluster_id='' etcd_options=() rkvd_options=()
+  cluster_id='' etcd_options=() http_options=() rkvd_options=()
   while (($# > 0)); do
     case $1 in
       --cluster-id) cluster_id=${2:-} && shift ;;
@@ -198,6 +209,16 @@ parse_start_options() {   # how many replicas get them, argument...
       --etcd-port) check_etcd_port "${2:-}" && etcd_options+=("$1=$2") && shift ;;
       --etcd-port=*) check_etcd_port "${1#*=}" && etcd_options+=("$1") ;;
       --etcd*) usage_error "there is no option $1, but --etcd and --etcd-port PORT" ;;
+      --http | --http=*)
+        if [[ $1 == --http && ${2:--} == -* ]]; then
+          http_options+=("$1")
+        else
+          check_own_http_option "$count" && rkvd_options+=("$1")
+        fi ;;
+      --no-http) http_options+=("$1") ;;
+      --http-port) check_http_port "${2:-}" && http_options+=("$1=$2") && shift ;;
+      --http-port=*) check_http_port "${1#*=}" && http_options+=("$1") ;;
+      --http*) usage_error "there is no option $1, but --http and --http-port PORT" ;;
       --id | --id=* | --replicas | --replicas=* | --data-dir | --data-dir=*)
         usage_error "${1%%=*} is for kv_r.sh to give to each replica" ;;
       --listen | --listen=* | --peer-listen | --peer-listen=*)
@@ -254,6 +275,7 @@ command_start() {
     [[ -z $dump ]] || add_restore_revision
   fi
   echo "$replicas_file" >"$dir/replicas-file"
+  note_http_choice
   for id in "${local_ids[@]}"; do
     if ! runs "$id"; then
       mkdir -p "$dir/$id" || fail "cannot make $dir/$id"
@@ -271,6 +293,7 @@ command_start() {
     echo 'all replicas run already'
   fi
   settle_gateways
+  say_http_addresses
   say_how_to_call
 }
 
@@ -293,7 +316,7 @@ command_status() {
       state=$(state_of "$id")
       [[ $state == running ]] || status=3
     fi
-    printf '%-4s %-8s %-24s %s\n' "$id" "$pid" "$(address_of "$id")" "$state"
+    print_process "$id" "$pid" "$(address_of "$id")" "$state"
   done
   ! has_redis_servers || list_redis
   list_gateways || status=3
@@ -311,8 +334,10 @@ command_add() {
   is_local "$(host_in "$1")" ||
     fail "$(host_in "$1") is not this host: run add there, or with --ssh" 2
   parse_start_options 1 "${@:2}"
-  prepare_tls_for_new_host "$(host_in "$1")"
+  added_host=$(host_in "$1")
+  prepare_tls_for_new_host "$added_host"
   name_member "$1"
+  note_http_choice
   start_member "$id" "$join"
   "$rkv" -f "$replicas_file" -w simple replicas >"$new_file.new" || exit 1
   mv "$new_file.new" "$new_file" || exit 1
@@ -322,6 +347,7 @@ command_add() {
   ! uses_tls || need_tls_files_of "$id"   # the cluster may spell its host in another way
   echo "added: $id. The replicas are now those of $new_file"
   settle_gateways
+  say_http_addresses
 }
 
 command_kill() {
@@ -422,8 +448,8 @@ command_clean() {
   for id in "${all[@]}" $(known_gateways); do
     rm -rf -- "${dir:?}/$id" "$dir/to-create-$id" "$dir/to-join-$id" || exit 1
   done
-  files=(cluster-id restore-revision etcd-port redis redis-new redis-password redis-password.new
-    replicas-file replicas.conf earlier-lists sent-replicas.conf lock)
+  files=(cluster-id restore-revision etcd-port http-port redis redis-new redis-password
+    redis-password.new replicas-file replicas.conf earlier-lists sent-replicas.conf lock)
   rm -f "${files[@]/#/"$dir/"}"
   # The roots stay while other hosts may need them.
   if uses_tls && { all_are_local || ! has_roots; }; then rm -rf -- "$tls"; fi
@@ -440,6 +466,7 @@ command_demo() {
 # ---- main --------------------------------------------------------------------------------------
 
 rkvd='' rkv='' rkv_etcd='' replicas_file='' sent_replicas='' gone=''
+added_host=''   # the host of a replica that the file does not have yet
 dir=${KV_R_DIR:-}
 over_ssh=${KV_R_SSH:-0}
 timeout=${KV_R_TIMEOUT:-20}

@@ -60,11 +60,7 @@ gateway_urls() {   # id of a replica...
 # There are none if rkv-etcd finds the right ones itself; it then follows changes of the members.
 place_of() {   # id of the replica
   local id
-  if [[ ${host_of[$1]} =~ ^([0-9.]+|.*:.*|localhost)$ ]]; then
-    gateway_address_of "$1"
-  else
-    echo "*:${gateway_port_of[$1]}"
-  fi
+  echo "$(listen_host_for "$(host_for_list "$1")"):${gateway_port_of[$1]}"
   if [[ -n ${RKV_ETCD_ADVERTISE:-} ]]; then
     echo "$RKV_ETCD_ADVERTISE"
     return
@@ -139,6 +135,7 @@ launch_gateway() {   # id of the replica
   done
   mkdir -p "$folder" && place_of "$1" >"$folder/place" || exit 1
   mapfile -t place <"$folder/place"
+  add_http_option "E$1"
   setsid env -C "$folder" -u RKV_ETCD_REPLICAS "$rkv_etcd" --servers "$servers" \
     --listen "${place[0]}" ${place[1]:+--advertise "${place[1]}"} "${options[@]}" </dev/null \
     >>"$folder/log" 2>&1 8<&- 9>&- &
@@ -236,7 +233,7 @@ list_gateways() {
     state=$(state_of "E$id") address=$(gateway_address_of "$id")
     # The file may have changed since its start.
     is_gone "E$id" || address=${address%:*}:$(sed -n '1s/.*://p' "$dir/E$id/place")
-    printf '%-4s %-8s %-24s %s\n' "E$id" "$(pid_of "E$id" || echo -)" "$address" "$state"
+    print_process "E$id" "$(pid_of "E$id" || echo -)" "$address" "$state"
     [[ $state == running ]] || status=1
   done
   return "$status"

@@ -156,6 +156,11 @@ address_of() {
   fi
 }
 
+# Where rkvd listens if the file has this host: a name stands for all addresses.
+listen_host_for() {   # host; an IPv6 address in brackets
+  if [[ $1 =~ ^([0-9.]+|.*:.*|localhost)$ ]]; then echo "$1"; else echo '*'; fi
+}
+
 need_replica() {
   (($# == 1)) || usage_error "$command takes the id of one replica"
   [[ -n ${host_of[$1]:-} ]] || fail "there is no replica $1 in $replicas_file" 2
@@ -370,6 +375,7 @@ launch() {
   ! is_created "$id" || forget_restore "$id"
   mapfile -d '' options <"$dir/$id/options"
   add_tls_options "$id"
+  add_http_option "$id"
   [[ ! -f $dir/to-join-$id ]] || cluster=(--join "$(<"$dir/to-join-$id")")
   if uses_redis; then
     data=()

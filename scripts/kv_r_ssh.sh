@@ -12,7 +12,7 @@
 #
 # With --tls, take_tls comes before prepare, join and reload: it gives each host its certificates.
 #
-# add names the new host to the cluster, and has two steps:
+# add asks by survey for the choice of HTTP ports, names the new host to the cluster, and goes on:
 #   join     the new host starts the replica, and waits until it votes
 #   adopt    every host takes the new replicas file. If they have gateways, the new host adopts once
 #            more, with their first port
@@ -23,7 +23,7 @@ default_ssh_command='ssh -o BatchMode=yes -o ConnectTimeout=10 -o ServerAliveInt
 '-o ServerAliveCountMax=3'
 sent_bytes_max=32768   # of a replicas file: it travels as an argument
 
-declare -a hosts=()
+declare -a hosts=() http_options_at_hosts=()
 declare -A ids_at=() exit_of=() ssh_process_of=() cluster_at=() content_of=() state_seen=()
 this_host='' revision_noted='' work='' remote_dir='' worst=0
 declare -A redis_at_host=()   # new, used or elsewhere
@@ -169,6 +169,7 @@ survey() {
         revision) revision_noted=${id:-$revision_noted} ;;
         replica) content_of[$id]=$content state_seen[$id]=$state ;;
         redis) redis_at_host[$host]=$id ;;
+        http) http_options_at_hosts=("$id" ${content:+"$content"}) ;;
         root) root_at[$host]=$id ;;
         no-redis-server) host_without_redis=$host ;;
         password)
@@ -255,7 +256,7 @@ $host_without_redis; on Debian: apt-get install redis-server"
 
 start_at() {   # host...
   (($# > 0)) || return 0
-  run_at "$*" start "${etcd_options[@]}" "${rkvd_options[@]}"
+  run_at "$*" start "${etcd_options[@]}" "${http_options[@]}" "${rkvd_options[@]}"
   report_output "$*"
 }
 
@@ -329,6 +330,8 @@ add_at_host() {   # HOST[:PORT[:PEER_PORT]], options of rkvd...
   (($# > 0)) || usage_error 'add takes the address of the new replica'
   parse_start_options 1 "${@:2}"
   check_tls_for_added_host "$(host_in "$1")"
+  survey 2>/dev/null   # adopt names the hosts that do not answer
+  worst=0 http_options=("${http_options_at_hosts[@]}" "${http_options[@]}")
   name_member "$1"
   members_file >"$work/replicas.conf"
   replicas_file=$work/replicas.conf ids=() local_ids=() hosts=() ids_at=()
@@ -337,7 +340,7 @@ add_at_host() {   # HOST[:PORT[:PEER_PORT]], options of rkvd...
   host=$(host_at "$id")
   [[ -n $host ]] || fail "the cluster does not know replica $id any more"
   send_tls_files "$host"
-  run_at "$host" join "$id" "$join" "${rkvd_options[@]}"
+  run_at "$host" join "$id" "$join" "${http_options[@]}" "${rkvd_options[@]}"
   ((worst == 0)) || fail "replica $id does not vote yet: repeat add when $host is well"
   mkdir -p "$dir" && cp "$replicas_file" "$dir/replicas.conf" || exit 1
   replicas_list=$earlier_list note_earlier_list
@@ -347,7 +350,7 @@ add_at_host() {   # HOST[:PORT[:PEER_PORT]], options of rkvd...
   echo "added: $id. The replicas are now those of $replicas_file"
   first_port=$(sed -n 's/^etcd-port //p' "$work"/*.out | head -n 1)
   [[ -z $first_port ]] || etcd_options=("--etcd-port=$first_port" "${etcd_options[@]}")
-  ((${#etcd_options[@]} > 0)) || return 0
+  ((${#etcd_options[@]} + ${#http_options[@]} > 0)) || return 0
   run_at "$host" adopt "${etcd_options[@]}"
   sed -i '/^etcd-port /d' "$work/$host.out"
   report_output "$host"
@@ -524,6 +527,7 @@ command_survey() {
   has_redis_programs || echo no-redis-server
   [[ -z $redis_password ]] || echo "password $redis_password"
   tls_facts
+  http_facts
   redis_facts
   if ! uses_redis || is_mark_of_failed_start; then
     return 0
@@ -560,6 +564,7 @@ command_prepare() {   # cluster id, first revision for --restore
 
 command_join() {   # id, address of a member, options of rkvd...
   parse_start_options 1 "${@:3}"
+  note_http_choice
   start_member "$1" "$2"
   rm -f "$dir/to-join-$1"
 }
@@ -569,4 +574,5 @@ command_adopt() {   # options for the gateways...
   [[ ! -f $dir/etcd-port ]] || echo "etcd-port $(<"$dir/etcd-port")"
   parse_start_options 1 "$@"
   settle_gateways
+  say_http_addresses
 }

@@ -7,7 +7,6 @@
 
 wants_tls=0            # whether start or add was given --tls
 sent_tls_files=''      # from the operator's host: a tar file in base64
-added_host=''          # the host of a replica that the file does not have yet
 declare -A root_at=()  # by host that has files: the checksum of its ca.pem
 
 uses_tls() {
@@ -113,7 +112,6 @@ prepare_tls_for_new_host() {   # host
   refuse_own_tls_options
   uses_tls || ! has_roots || fail 'the cluster was not started with --tls' 2
   need_tls_files "$1"
-  added_host=$1
   has_roots || [[ -n ${RKV_TLS_CERT:-} ]] || fail "only an admin may add a replica: run kv_r.sh \
 --ssh add on the operator's host, or set RKV_TLS_CA, RKV_TLS_CERT and RKV_TLS_KEY here"
 }

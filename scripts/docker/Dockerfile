@@ -16,7 +16,7 @@ RUN install="apt-get install -q -y --no-install-recommends" \
     && rm -rf /packages /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log
 USER rkvd
 VOLUME /var/lib/rkvd
-EXPOSE 7411/tcp 7411/udp 7412/tcp 2379/tcp
+EXPOSE 7411/tcp 7411/udp 7412/tcp 2379/tcp 8411/tcp
 ENV RKVD_DATA_DIR=/var/lib/rkvd/data RKVD_RPCBIND=off RKV_ETCD_LISTEN=*:2379
 HEALTHCHECK --interval=5s --timeout=5s --start-period=60s CMD ["rkv-health"]
 ENTRYPOINT ["rkvd"]

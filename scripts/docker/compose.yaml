@@ -5,7 +5,10 @@
 #   docker compose -p rkv -f scripts/docker/compose.yaml up -d
 #   docker compose -p rkv -f scripts/docker/compose.yaml exec rkv1 rkv put greeting hello
 #
+# The status page is at http://127.0.0.1:8411/. Within the network, each container has port 8411.
+#
 # With --profile etcd before the command, a gateway serves the clients of etcd at 127.0.0.1:2379.
+# Its metrics are at http://127.0.0.1:8379/metrics.
 #
 # The older program docker-compose works too. The file names no project: the names of the volumes
 # begin with the project's, so a cluster that was started without -p would not find its data.
@@ -17,6 +20,7 @@ x-replica: &replica
   labels: [rkv.compose]   # for deploy.sh status and run_client.sh
   environment:
     RKVD_REPLICAS: /etc/rkv/replicas.conf
+    RKVD_HTTP: "8411"
     RKVD_CREATE: "yes"
     RKVD_CLUSTER_ID: ${CLUSTER_ID:?32 hexadecimal digits, the same for the life of the cluster}
 
@@ -24,7 +28,7 @@ services:
   rkv1:
     <<: *replica
     command: --id 1
-    ports: ["127.0.0.1:7411:7411/tcp", "127.0.0.1:7411:7411/udp"]
+    ports: ["127.0.0.1:7411:7411/tcp", "127.0.0.1:7411:7411/udp", "127.0.0.1:8411:8411"]
     volumes: ["./replicas.conf:/etc/rkv/replicas.conf:ro", "rkv1:/var/lib/rkvd"]
   rkv2:
     <<: *replica
@@ -51,7 +55,8 @@ services:
     environment:
       # Where its clients reach it. For clients in containers of this network: http://etcd:2379
       RKV_ETCD_ADVERTISE: ${RKV_ETCD_ADVERTISE:-http://127.0.0.1:2379}
-    ports: ["127.0.0.1:2379:2379"]
+      RKV_ETCD_HTTP: "8411"
+    ports: ["127.0.0.1:2379:2379", "127.0.0.1:8379:8411"]
     healthcheck:
       test:
         - CMD

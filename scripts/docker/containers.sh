@@ -17,9 +17,10 @@ containers() {   # label, options of docker ps...
 }
 
 # Prints ADDRESS:PORT of the host, also if the container does not run; nothing if there is none.
-published_at() {   # container
-  docker inspect --type container --format \
-    '{{range index .HostConfig.PortBindings "7411/tcp"}}{{println .HostIp .HostPort}}{{end}}' "$1" |
+published_at() {   # container, its port (7411)
+  local bindings="index .HostConfig.PortBindings \"${2:-7411}/tcp\""
+  docker inspect --type container \
+    --format "{{range $bindings}}{{println .HostIp .HostPort}}{{end}}" "$1" |
     sed -n '1 { s/^ /0.0.0.0 /; s/^\(.*:.*\) /[\1] /; s/ /:/p }'
 }
 

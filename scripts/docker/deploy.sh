@@ -14,7 +14,8 @@ usage: deploy.sh [OPTION...] [start|status|stop|clean]
   clean     remove them and all data, which is in volumes of the same names
 
   --replicas N          how many, 3 to 16 or 1 (5)
-  --port P              the port at which rkv1 is published (7411); the others follow
+  --port P              the port at which rkv1 is published (7411); the others follow. The status
+                        pages and metrics are 1000 ports above, or below if P is over 64000
   --publish ADDRESS     publish the ports at this address of the host instead of 127.0.0.1.
                         Without --tls, everybody who reaches the ports can read and write
   --tls DIR             require TLS and access rules, with the files of kv_r.sh in DIR/tls. They
@@ -36,6 +37,7 @@ top=$here/../..
 network=rkv
 health_timeout_s=60
 files_inside=/var/lib/rkvd/tls
+http_port_inside=8411 http_distance=1000
 command=start count='' port='' address='' packages='' base='' tls_directory=''
 
 read_options() {
@@ -199,6 +201,7 @@ reload() {   # container
 make_replica() {   # id, replicas file
   local name=rkv$1 at=$address:$((port + $1 - 1)) cluster variables=()
   local options=(--replicas /etc/rkv/replicas.conf)
+  local http_at=$address:$((port + $1 - 1 + (port > 64000 ? -http_distance : http_distance)))
   [[ -z $(docker ps --all --quiet --filter "name=^$name\$") ]] || return 0
   cluster=$(label cluster)
   if (($1 > count)); then   # it has joined later
@@ -210,6 +213,7 @@ make_replica() {   # id, replicas file
   docker create --name "$name" --hostname "$name" --network "$network" --restart unless-stopped \
     --label rkv.replica --label "rkv.tls=$tls_directory" "${variables[@]/#/--env=}" \
     --volume "$name:/var/lib/rkvd" \
+    --env "RKVD_HTTP=$http_port_inside" --publish "$http_at:$http_port_inside/tcp" \
     --publish "$at:7411/tcp" --publish "$at:7411/udp" rkv --id "$1" "${options[@]}" >/dev/null &&
     docker cp "$2" "$name:/etc/rkv/replicas.conf" >/dev/null || fail "$name cannot be created"
 }
@@ -268,9 +272,21 @@ wait_for_health() {
   done
 }
 
+say_status_page() {   # container
+  local at scheme=http variables
+  at=$(published_at "$1" "$http_port_inside")
+  [[ -n $at ]] || return 0
+  variables=$(docker inspect --type container --format '{{range .Config.Env}} {{.}} {{end}}' "$1")
+  [[ $variables != *' RKVD_TLS=require '* ]] || scheme=https
+  echo "status page of $1: $scheme://$at/"
+}
+
+# Scripts read the client ports from stdout, so the pages go to stderr.
 print_addresses() {   # label
-  local name
-  for name in $(containers "$1"); do echo "$name $(published_at "$name")"; done
+  local name names
+  names=$(containers "$1")
+  for name in $names; do echo "$name $(published_at "$name")"; done
+  for name in $names; do say_status_page "$name" >&2; done
 }
 
 status() {

@@ -63,6 +63,7 @@ all_are_up() {   # container; as that replica sees it
   ! rkv_in "$1" -w json status 2>/dev/null | grep -q '"up": false'
 }
 has_key() { [[ $(rkv_in "$1" get "$2" 2>/dev/null) == "$3" ]]; }   # container, key, value
+fetch() { there curl --noproxy '*' -fsS "$@"; }
 address_in() { docker inspect --format '{{.NetworkSettings.Networks.rkv.IPAddress}}' "$1"; }
 
 step 'an engine, and a base image without a registry'
@@ -82,6 +83,13 @@ done
 expect_status 0 docker exec rkv1 sh -c '! command -v gcc && ! command -v cc'
 echo "  the image has $(($(docker image inspect --format '{{.Size}}' rkv) / 1000000)) MB," \
   "$(($(docker image inspect --format '{{.Size}}' "$base_image") / 1000000)) of them Debian"
+
+step 'the status pages'
+expect_status 0 deploy status
+for id in 1 2 3 4 5; do
+  expect_match 'stderr' "$error" "status page of rkv$id: http://127.0.0.1:841$id/"
+  expect_equal "/readyz of rkv$id" "$(fetch "http://127.0.0.1:841$id/readyz")" ok
+done
 
 step 'run_client.sh, over TCP and UDP'
 run_client() { there bash "$top/scripts/docker/run_client.sh" "$@"; }
@@ -204,6 +212,8 @@ expect_equal 'what is left' "$(docker ps -aq; docker volume ls -q)" ''
 step 'deploy.sh --tls'
 expect_status 0 deploy --packages context --replicas 3 --tls operator
 settings=$(grep '^  export ' <<<"$error")
+expect_match 'stderr' "$error" 'status page of rkv2: https://127.0.0.1:8412/'
+expect_status 0 fetch --cacert operator/tls/ca.pem https://127.0.0.1:8412/readyz
 as_operator() { there bash -c "$settings"$'\n''exec "$@"' bash "$RKV" "$@"; }
 expect_status 0 as_operator -s localhost:7412 put greeting hello
 expect_status 5 there "$RKV" -s localhost:7412 get greeting
@@ -244,6 +254,8 @@ expect_status 0 rkv_in "${names[4]}" get greeting
 expect_equal 'the value' "$output" hello
 expect_status 0 deploy status
 expect_match 'status' "$output" 'rkv5:7411 +(leader|follower)'
+expect_match 'stderr' "$error" 'status page of five.rkv1.1: http://127.0.0.1:8411/'
+expect_status 0 fetch http://127.0.0.1:8411/readyz
 expect_status 1 deploy stop
 expect_match 'stderr' "$error" 'those of compose.yaml'
 
@@ -251,6 +263,7 @@ step 'the gateway of the compose file'
 expect_status 0 compose --profile etcd up -d
 wait_until "$deadline" etcd_reads greeting hello || fail "the gateway: $(compose logs etcd)"
 expect_match 'the members' "$(there etcdctl member list)" 'http://127.0.0.1:2379'
+expect_match 'the metrics' "$(fetch http://127.0.0.1:8379/metrics)" rkv_etcd_
 gateway_is_healthy() { [[ -n $(docker ps --quiet -f name=etcd -f health=healthy) ]]; }
 wait_until "$deadline" gateway_is_healthy || fail 'the health check of the gateway fails'
 compose --profile etcd down --volumes >compose.log 2>&1 || fail "docker-compose: $(<compose.log)"

@@ -125,6 +125,8 @@ make_there() { make -s -C "$repository" -o all BUILD="$PWD/built" PREFIX="$PWD/p
 installed() { find prefix -name 'rkv-etcd*' -printf '%f\n' | LC_ALL=C sort | paste -sd' '; }
 expect_status 0 make_there install
 expect_equal 'what is installed' "$(installed)" ''
+cmp "$repository/scripts/rkv_alerts.yml" prefix/share/rkv/rkv_alerts.yml || fail 'no alert rules'
+compgen -G 'prefix/share/doc/rkv/docs/*.png' >/dev/null || fail 'the manual has no screenshot'
 if ! type -P rkv-etcd >/dev/null; then
   expect_status 1 env -u RKV_ETCD prefix/bin/kv_r.sh -f replicas.conf -d other start --etcd
   expect_match 'stderr' "$error" '^kv_r.sh: there is no rkv-etcd: run make etcd, '

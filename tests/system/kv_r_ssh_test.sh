@@ -1,7 +1,7 @@
 #!/bin/bash
 # kv_r.sh --ssh: controls three hosts from a fourth one. Each host is a network namespace with its
 # own sshd and disk. All of them are in a process namespace, so that no process outlives the test.
-# needs: root unshare nsenter ip sshd ssh ssh-keygen etcdctl openssl
+# needs: root unshare nsenter ip sshd ssh ssh-keygen etcdctl openssl curl
 # timeout: 300
 if [[ -z ${KV_R_SSH_TEST_INSIDE:-} ]]; then
   export KV_R_SSH_TEST_INSIDE=1
@@ -342,16 +342,22 @@ expect_equal 'the value' "$("$RKV" -s "$network.4" --timeout "$deadline" get key
 expect_status 0 kv_r_new stop
 expect_status 0 kv_r_new clean
 
-step 'a gateway for etcd on each host, also on one that is added'
+step 'a gateway for etcd and HTTP ports on each host, also on one that is added'
 export RKV_ETCD=$BUILD/rkv-etcd
 gateways() { kv_r_new status | awk '/^E/ { printf "%s:%s ", $1, $4 }'; }
 expect_status 2 kv_r_all start --etcd --replication 2pc
 expect_one_line 'stderr' "$error"
-expect_status 0 kv_r_all start --etcd-port 12379
+expect_status 0 kv_r_all start --etcd-port 12379 --http-port 12378
+expect_match 'start' "$output" "$network.2: status pages: http://$network.2:12378/"
 expect_match 'start' "$output" "$network.2: etcd endpoints: http://$network.2:12379"
 before=$(pid_of E1)
 expect_status 0 kv_r_all add "$network.4"
-expect_match 'add' "$output" "$network.4: etcd endpoints: http://$network.4:12379\$"
+expect_match 'add' "$output" "$network.4: etcd endpoints: http://$network.4:12379
+$network.4: status pages: http://$network.4:12378/
+$network.4: metrics of the gateways: http://$network.4:12395/metrics\$"
+mapfile -t urls < <(kv_r_new status | grep -o 'http:.*')
+expect_equal 'the number of HTTP addresses' "${#urls[@]}" 8
+expect_status 0 curl --noproxy '*' --fail-early -fsS "${urls[@]}"
 expect_equal 'the process of E1' "$(pid_of E1)" "$before"
 expect_status 0 etcdctl --command-timeout "${deadline}s" --endpoints "$network.4:12379" member list
 expect_match 'the members' "$output" "http://$network.2:12379"

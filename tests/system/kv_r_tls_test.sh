@@ -1,7 +1,7 @@
 #!/bin/bash
 # kv_r.sh start --tls, certificate and reload on one host, under every replication and with
 # gateways. kv_r_ssh_test.sh has several hosts.
-# needs: openssl etcdctl redis-server
+# needs: curl openssl etcdctl redis-server
 # timeout: 180
 # shellcheck source=tests/system/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -61,7 +61,7 @@ expect_refusal 1 'run stop, then start --tls' start --tls
 expect_status 0 kv_r stop
 
 step 'start --tls keeps the data, and says how to call'
-expect_status 0 kv_r start --tls --log-level warning
+expect_status 0 kv_r start --tls --http --log-level warning
 printed=$output
 expect_status 0 as_printed "$RKV" -f replicas.conf get before
 expect_status 5 rkv_at 1 get before
@@ -122,6 +122,11 @@ expect_status 1 etcdctl "${endpoint[@]}" --command-timeout 1s --cacert "$tls/ca.
   --cert "$tls/clients/billing.example.pem" --key "$tls/clients/billing.example.key" get before
 expect_status 0 kv_r reload
 expect_equal 'reload' "$output" 'reloaded: 1 2 3 4 E1 E2 E3 E4'
+
+step 'the ports of --http speak HTTPS'
+mapfile -t urls < <(kv_r status | grep -o 'https:.*')
+expect_equal 'the number of addresses' "${#urls[@]}" 8
+expect_status 0 curl --noproxy '*' --fail-early -fsS --cacert "$tls/ca.pem" "${urls[@]}"
 cp -r "$tls" operator
 stop_and_clean
 

@@ -149,6 +149,8 @@ for file in rkv/docs/members.txt rkv/src/paxos/PROTOCOL.txt rkv/docs/examples/kv
 done
 dpkg-deb -c "$packages"/librkv-dev_*.deb | grep '/examples/visits\.cc$' >/dev/null ||
   fail 'librkv-dev has no example'
+expect_equal 'the package of the alert rules' "$(at_host 1 dpkg -S rkv_alerts.yml)" \
+  'rkvd: /usr/share/rkv/rkv_alerts.yml'
 
 step 'kv_r.sh starts nothing beside the replica of the package'
 expect_status 1 at_host 1 kv_r.sh -d /root/five start
