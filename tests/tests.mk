@@ -11,6 +11,8 @@
 #                         pauses: MINUTES=5 REDIS=redis-server SEED=n
 #   make check-clients    Kubernetes, Patroni, CoreDNS and Traefik on rkv-etcd, as root;
 #                         CLIENTS="..." for some of them
+#   make check-monitoring promtool, a real Prometheus, and the status page in Chromium, after
+#                         sh scripts/deps.sh monitoring; screenshots go to SHOTS=build/shots
 #   make check-packages   make deb, and the packages on bare hosts with systemd, as root
 #   make check-containers make deb, and scripts/docker with a real engine, as root
 #   make failover         how long nobody can write after the leader is gone: KILLS=100
@@ -183,11 +185,13 @@ redis-nemesis: all $(BUILD)/tests
 attacks: all $(CHECK_PROGRAMS)
 	-$(BUILD)/tests attacks --target rkvd --target stock --table docs/security.txt
 
-# ---- etcd's clients; packages and containers, after sh scripts/deps.sh build deb -----------------
+# ---- etcd's clients; monitoring; packages and containers, after sh scripts/deps.sh build deb -----
 
-.PHONY: check-clients check-packages check-containers
+.PHONY: check-clients check-monitoring check-packages check-containers
 check-clients: all etcd
 	BUILD=$(BUILD) bash tests/system/etcd_clients/run.sh $(CLIENTS)
+check-monitoring: all etcd
+	BUILD=$(BUILD) bash tests/system/monitoring_check.sh
 check-packages: deb
 	bash tests/system/package_check.sh
 check-containers: deb

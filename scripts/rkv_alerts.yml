@@ -1,0 +1,133 @@
+# Alert rules for Prometheus. Name this file under rule_files; see docs/monitoring.txt.
+# The rules find rkvd and rkv-etcd by their metrics, so the jobs may have any names.
+groups:
+  - name: rkv
+    rules:
+      - alert: RkvNoLeader
+        expr: rkv_has_leader == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} knows no leader, so its reads and writes fail"
+          description: >-
+            Start the replicas that are down, or repair the network between the replicas. The status
+            page names them. If a majority is lost for good, see docs/recovery.txt.
+
+      # The other replicas report this, so it also finds a replica that Prometheus does not scrape.
+      - alert: RkvReplicaDown
+        expr: >-
+          count by (cluster, peer) (
+            (rkv_peer_up == 0) * on (job, instance) group_left (cluster) rkv_info)
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} of the others cannot reach replica {{ $labels.peer }}"
+          description: >-
+            Start the replica, or check the network to its peer port. Under 2pc and forward, writes
+            fail until it is back. If it is lost for good, see docs/members.txt.
+
+      # Nobody else reports a single replica or a gateway. A target counts as rkv if it has had
+      # metrics of rkv in the last week.
+      - alert: RkvServerDown
+        expr: >-
+          up == 0 and on (job, instance)
+          (last_over_time(rkv_info[1w]) or last_over_time(rkv_etcd_connections[1w]))
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.instance }}"
+          description: >-
+            Start the server, and read its log. If it runs, check its option --http, its certificate
+            and the network. If it was removed, remove its target too.
+
+      # A busy follower always lacks some writes. So the limit is a time: the writes of 30 s.
+      - alert: RkvReplicaLags
+        expr: >-
+          rkv_peer_lag_writes > on (job, instance) group_left ()
+          clamp_min(delta(rkv_chosen_revision[5m]) / 10, 0)
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            replica {{ $labels.peer }} is {{ $value | humanize }} writes behind the leader
+            {{ $labels.instance }}
+          description: >-
+            Check the disk, the processor and the network of that replica. If rkv status shows that
+            it fetches the state, wait for the end.
+
+      - alert: RkvDiskLow
+        expr: rkv_disk_free_bytes < 2 ^ 30
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "the disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B free"
+          description: Make room on the disk of the data directory, before the replica refuses puts.
+
+      - alert: RkvDiskFull
+        expr: rkv_disk_has_room == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "the disk of {{ $labels.instance }} is so full that it takes no puts"
+          description: Make room on the disk of the data directory, or delete keys.
+
+      - alert: RkvSlowSyncs
+        expr: histogram_quantile(0.99, rate(rkv_sync_duration_seconds_bucket[5m])) > 0.5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            1 % of the syncs of {{ $labels.instance }} take over {{ $value | humanizeDuration }}
+          description: >-
+            Writes wait for these syncs. Look for other programs that use the disk, and for disk
+            errors in the kernel's log. Or move the data directory to a faster disk.
+
+      # A restart of each replica in turn stays below this number.
+      - alert: RkvManyElections
+        expr: increase(rkv_elections_total[15m]) > 10
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} has seen {{ $value | printf "%.0f" }} elections in 15 minutes
+          description: >-
+            Look for replicas that restart, for busy hosts, and for a network that loses packets. If
+            the network is just slow, raise --election-ms at all replicas.
+
+      # A replica that differs from an equal majority repairs itself.
+      - alert: RkvStatesDiffer
+        expr: rkv_states_differ == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has found that the replicas have different data"
+          description: >-
+            No majority is equal, so the cluster cannot repair this. Find the replica with the right
+            data, and replace the others: see docs/damage.txt.
+
+      - alert: RkvCertificateExpires
+        expr: (rkv_certificate_left_seconds or rkv_etcd_certificate_left_seconds) < 30 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            a certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}
+          description: >-
+            Replace the certificate or its root, and send SIGHUP to the server. See
+            docs/security.txt.
+
+      # Such as writes that fail, or a gateway without its Redis.
+      - alert: RkvProblem
+        expr: rkv_has_problem == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports a problem"
+          description: Read the problem on the status page or with rkv status, then read the log.
+
+      - alert: RkvEtcdWithoutCluster
+        expr: rkv_etcd_cluster_answers == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "the gateway {{ $labels.instance }} gets no answer from its cluster"
+          description: >-
+            Read the gateway's log. Start the replicas, or check the gateway's option --servers, its
+            certificate and the network.
