@@ -67,7 +67,7 @@ PosixDisk::~PosixDisk() {
   }
   changed_.notify_one();
   thread_.join();
-  for (const auto& [name, file] : open_files_) ::close(file);
+  while (!open_files_.empty()) close_file(open_files_.begin()->first);
   ::close(directory_);
 }
 
@@ -246,21 +246,27 @@ void PosixDisk::finish(Job& job, const Status& status) {
   });
 }
 
-// Returns the descriptor of an existing file. Keeps the last few files open.
-Result<int> PosixDisk::open_file(const std::string& name) {
+// Opens an existing file, and keeps the last few open. The result is valid until the next call.
+Result<PosixDisk::OpenFile*> PosixDisk::open_file(const std::string& name) {
   const auto found = open_files_.find(name);
-  if (found != open_files_.end()) return found->second;
+  if (found != open_files_.end()) return &found->second;
   while (open_files_.size() >= kOpenFilesMax) close_file(open_files_.begin()->first);
-  const int file = ::openat(directory_, name.c_str(), O_RDWR | O_CLOEXEC);
-  if (file < 0) return failure("opened", name, errno);
-  open_files_.emplace(name, file);
-  return file;
+  const int descriptor = ::openat(directory_, name.c_str(), O_RDWR | O_CLOEXEC);
+  if (descriptor < 0) return failure("opened", name, errno);
+  OpenFile& file = open_files_[name];
+  file.buffered = descriptor;
+  // Only here: after a look at its times, the next sync would write the inode too.
+  struct stat about {};
+  if (::fstat(descriptor, &about) != 0) return failure("looked at", name, errno);
+  file.size = static_cast<std::size_t>(about.st_size);
+  return &file;
 }
 
 void PosixDisk::close_file(const std::string& name) {
   const auto found = open_files_.find(name);
   if (found == open_files_.end()) return;
-  ::close(found->second);
+  ::close(found->second.buffered);
+  if (found->second.direct >= 0) ::close(found->second.direct);
   open_files_.erase(found);
 }
 
@@ -277,25 +283,47 @@ Status PosixDisk::write_at(int file, const std::string& name, std::string_view b
   return {};
 }
 
+// Returns how many bytes it has written. The caller writes the rest through the page cache.
+Result<std::size_t> PosixDisk::write_directly(OpenFile& file, const Job& job) {
+  const std::size_t size = job.bytes.size();
+  const bool is_aligned = size % kSectorSize == 0 && job.position % kSectorSize == 0;
+  if (direct_buffer_ == nullptr || size > kDirectSizeMax || !is_aligned) return std::size_t{0};
+  if (file.direct < 0) {
+    file.direct = ::openat(directory_, job.name.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC);
+  }
+  if (file.direct >= 0) {
+    char* const bytes = direct_buffer_->bytes.data();
+    job.bytes.copy(bytes, size);
+    const ssize_t written = uninterrupted(
+        [&] { return ::pwrite(file.direct, bytes, size, static_cast<off_t>(job.position)); });
+    if (written >= 0) return static_cast<std::size_t>(written);
+    if (errno != EINVAL) return failure("written", job.name, errno);
+  }
+  if (errno == EINVAL) direct_buffer_.reset();
+  return std::size_t{0};
+}
+
 // A file never grows here: a write beyond its end would not be durable until its new size is
 // synced.
 Status PosixDisk::write_all(const std::vector<Job>& jobs) {
   const std::string& name = jobs.front().name;
-  const Result<int> file = open_file(name);
-  if (!file.ok()) return file.status();
+  const Result<OpenFile*> opened = open_file(name);
+  if (!opened.ok()) return opened.status();
+  OpenFile& file = *opened.value();
   const auto begun = std::chrono::steady_clock::now();
-  struct stat about {};
-  if (::fstat(file.value(), &about) != 0) return failure("looked at", name, errno);
   if (RKV_FAILPOINT_FAILS(disk_before_write)) return failure("written", name, EIO);
   for (const Job& job : jobs) {
-    RKV_CHECK(job.position + job.bytes.size() <= static_cast<std::size_t>(about.st_size),
+    RKV_CHECK(job.position + job.bytes.size() <= file.size,
               "a write is within the size of its file");
-    const Status status = write_at(file.value(), name, job.bytes, job.position);
+    const Result<std::size_t> written = write_directly(file, job);
+    if (!written.ok()) return written.status();
+    const std::string_view rest = std::string_view(job.bytes).substr(written.value());
+    const Status status = write_at(file.buffered, name, rest, job.position + written.value());
     if (!status.ok()) return status;
     RKV_FAILPOINT(disk_after_write);
   }
   if (RKV_FAILPOINT_FAILS(disk_before_sync)) return failure("synced", name, EIO);
-  if (::fdatasync(file.value()) != 0) return failure("synced", name, errno);
+  if (::fdatasync(file.buffered) != 0) return failure("synced", name, errno);
   if (synced_)
     synced_({std::chrono::nanoseconds(std::chrono::steady_clock::now() - begun).count()});
   RKV_FAILPOINT(disk_after_sync);
@@ -314,16 +342,18 @@ Status PosixDisk::begin_file(const std::string& name) {
 // Writes zeros instead of only reserving space. The first write into reserved space would change
 // the file's block map, and its sync would take half as long again.
 Status PosixDisk::fill_piece(Job& job) {
-  const Result<int> file = open_file(job.name);
-  if (!file.ok()) return file.status();
+  const Result<OpenFile*> opened = open_file(job.name);
+  if (!opened.ok()) return opened.status();
+  OpenFile& file = *opened.value();
   if (RKV_FAILPOINT_FAILS(disk_before_fill)) return failure("written", job.name, ENOSPC);
   const std::string zeros(std::min(kCreatePieceSize, job.size - job.position), '\0');
-  const Status status = write_at(file.value(), job.name, zeros, job.position);
+  const Status status = write_at(file.buffered, job.name, zeros, job.position);
   if (!status.ok()) return status;
   job.position += zeros.size();
+  file.size = job.position;
   const bool is_whole = job.position == job.size;
   if (RKV_FAILPOINT_FAILS(disk_before_fill_sync)) return failure("synced", job.name, EIO);
-  if ((is_whole ? ::fsync(file.value()) : ::fdatasync(file.value())) != 0) {
+  if ((is_whole ? ::fsync(file.buffered) : ::fdatasync(file.buffered)) != 0) {
     return failure("synced", job.name, errno);
   }
   RKV_FAILPOINT(disk_after_fill_sync);

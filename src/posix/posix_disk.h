@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
@@ -23,10 +24,15 @@ namespace rkv::posix {
 // to one file share a sync. A new file is written in pieces between other writes, so that they do
 // not wait for it. After the first failure the disk is not touched again, and all requests fail
 // with the same reason.
+//
+// Small writes bypass the page cache (O_DIRECT), which makes their sync faster. They are synced all
+// the same, since the disk has a cache too. If the file system or the sector size refuses that, all
+// writes go through the page cache.
 class PosixDisk final : public env::Disk {
  public:
   static constexpr std::size_t kCreatePieceSize = std::size_t{1} << 20;  // bytes
   static constexpr std::size_t kOpenFilesMax = 4;
+  static constexpr std::size_t kDirectSizeMax = std::size_t{64} << 10;  // bytes of a small write
 
   struct Options {
     std::string directory;  // must exist
@@ -65,6 +71,15 @@ class PosixDisk final : public env::Disk {
     std::function<void()> read = {};  // of an examination
   };
 
+  struct OpenFile {
+    int buffered = -1;  // descriptor
+    int direct = -1;    // one with O_DIRECT; -1: there is none yet
+    std::size_t size = 0;
+  };
+  struct alignas(4096) DirectBuffer {
+    std::array<char, kDirectSizeMax> bytes;
+  };
+
   PosixDisk(const Options& options, int directory);
   std::string path(const std::string& name) const { return directory_path_ + "/" + name; }
   Result<Content> read_open(int file, const std::string& name) const;
@@ -78,9 +93,10 @@ class PosixDisk final : public env::Disk {
   void create_piece();
   void finish(Job& job, const Status& status);
 
-  Result<int> open_file(const std::string& name);
+  Result<OpenFile*> open_file(const std::string& name);
   void close_file(const std::string& name);
   Status write_at(int file, const std::string& name, std::string_view bytes, std::size_t offset);
+  Result<std::size_t> write_directly(OpenFile& file, const Job& job);
   Status write_all(const std::vector<Job>& jobs);
   Status begin_file(const std::string& name);
   Status fill_piece(Job& job);
@@ -97,7 +113,9 @@ class PosixDisk final : public env::Disk {
   std::optional<std::chrono::steady_clock::time_point> free_bytes_read_;
 
   // Of the disk's thread:
-  std::map<std::string, int> open_files_;
+  std::map<std::string, OpenFile> open_files_;
+  // Null once a direct write was refused.
+  std::unique_ptr<DirectBuffer> direct_buffer_ = std::make_unique<DirectBuffer>();
   std::optional<Job> creation_;
   Status failed_;
 
