@@ -27,7 +27,8 @@ namespace rkv::client {
 // service) or did not answer in its share of the time. Servers that failed come last. When all have
 // been tried, the operation starts again with the first, after a pause that grows and is shortened
 // at random. A server that failed is probed from time to time, and used again when it answers. With
-// ClientOptions::discover, the servers that REPLICAS names are added behind those given.
+// ClientOptions::discover, the servers that REPLICAS names are added behind those given. With
+// ClientOptions::prefers_leader, writes and linearizable reads of keys go to the leader first.
 //
 // Writes. Each write has an operation id, so that it is applied once even if it is sent several
 // times. It is therefore sent until there is an answer or its time is over. Then it ends as

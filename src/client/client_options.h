@@ -41,6 +41,8 @@ struct ClientOptions {
   // Learn the other replicas from the servers that answer, and use them too. The client then goes
   // on even if every replica that it began with is replaced while it is used.
   bool discover = true;
+  // Find out who leads, and send writes and linearizable reads there (leader_finder.h).
+  bool prefers_leader = false;
   std::size_t operations_max = 16'384;       // under way at once; one more is kBusy
   std::size_t bytes_max = 64 * 1024 * 1024;  // of their keys and values together; the same
   // Gets a line for every operation; not owned. Null: nothing is recorded.

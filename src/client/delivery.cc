@@ -39,18 +39,27 @@ Delivery::Delivery(net::EventLoop& loop, std::vector<Server> servers, const Clie
                    const WriteIds& ids, Listener& listener)
     : loop_(loop), options_(options), ids_(ids), listener_(listener) {
   pool_.emplace(loop, std::move(servers), pool_options(options));
+  if (options.prefers_leader) finder_.emplace(loop, *pool_);
 }
 
 void Delivery::close() {
   is_closing_ = true;
   pool_.reset();
+  finder_.reset();
 }
 
-void Delivery::send(Operation& operation) {
+std::optional<ServerPool::Index> Delivery::choose_server(Operation& operation) {
   std::optional<ServerPool::Index> server;
   if (!operation.first_server.empty()) server = pool_->find(operation.first_server);
   operation.first_server.clear();
-  if (!server) server = pool_->choose(operation.tried);
+  if (!server && finder_ && operation.wants_leader() && operation.tried.empty()) {
+    server = finder_->leader();
+  }
+  return server ? server : pool_->choose(operation.tried);
+}
+
+void Delivery::send(Operation& operation) {
+  const std::optional<ServerPool::Index> server = choose_server(operation);
   const bool may_give_up =
       !options_.retry_until_deadline && !operation.may_have_run && !operation.was_busy;
   // Every server that answers has said that the history is gone.
@@ -68,6 +77,7 @@ void Delivery::send(Operation& operation) {
     return;
   }
   operation.tried.push_back(*server);
+  operation.is_at_leader = finder_ && operation.wants_leader() && finder_->sent(*server);
   const OperationId id =
       operation.effect == Effect::kWrites ? ids_.id_of(operation.sequence) : OperationId{};
   const bool is_sequential = operation.effect == Effect::kReads &&
@@ -137,6 +147,10 @@ void Delivery::copy_ended(Operation& operation, ServerPool::Index server,
     operation.may_have_run |= outcome.kind == rpc::CallOutcome::Kind::kUnknown;
     listener_.gave_up(operation);
     return;
+  }
+  if (finder_ && operation.wants_leader()) {
+    finder_->ended(operation.is_at_leader);
+    if (outcome.answered()) finder_->answered(server);
   }
   const bool is_older = outcome.error.re_status == RPC_CANTDECODEARGS;
   if (!std::exchange(operation.is_for_older_server, false) && is_older &&

@@ -7,6 +7,7 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "client/client_options.h"
+#include "client/leader_finder.h"
 #include "client/operation.h"
 #include "client/server.h"
 #include "client/server_pool.h"
@@ -55,6 +56,7 @@ class Delivery {
   Duration jittered(Duration duration) { return pool_->jittered(duration); }
 
  private:
+  std::optional<ServerPool::Index> choose_server(Operation& operation);
   bool would_end_in_doubt(const Operation& operation) const;
   TimePoint answer_deadline(const Operation& operation) const;
   void pause(Operation& operation);
@@ -72,7 +74,8 @@ class Delivery {
   const WriteIds& ids_;
   Listener& listener_;
   bool is_closing_ = false;
-  std::optional<ServerPool> pool_;  // until close()
+  std::optional<LeaderFinder> finder_;  // with ClientOptions::prefers_leader; outlives the pool
+  std::optional<ServerPool> pool_;      // until close()
   Position seen_ = 0;
 };
 

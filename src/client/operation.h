@@ -66,6 +66,12 @@ class Operation {
   // that, and has no leases.
   virtual bool can_forgo_leases() const { return false; }
 
+  // True if any other replica would have to ask the leader.
+  bool wants_leader() const {
+    return effect == Effect::kWrites ||
+           (reads_keys && options.consistency == Consistency::kLinearizable);
+  }
+
   // True if trying again is of no use: the reason of every server is TLS.
   bool is_refused_by_tls() const {
     return !reasons.empty() && std::ranges::all_of(reasons, &Reason::is_of_tls);
@@ -84,6 +90,7 @@ class Operation {
   bool may_have_run = false;             // a copy of a write that ended without a clear answer
   bool is_counted = false;               // a program began it, not the client itself
   bool is_slow = false;                  // takes long even if nothing is wrong
+  bool is_at_leader = false;             // its copy under way, for the LeaderFinder
   bool was_busy = false;                 // the latest failure was kBusy
   int busy_in_a_row = 0;                 // at the same server
   int pauses = 0;                        // number of pauses so far before it was sent again
@@ -94,6 +101,7 @@ class Operation {
   bool is_of_first_server = false;       // no other server can execute it, even if that one is busy
   bool is_for_older_server = false;      // the next copy forgoes leases
   bool needs_features = false;           // release 0.1.0 cannot execute it
+  bool reads_keys = false;               // a get or a transaction, which the leader answers fastest
   Duration wait;                         // for which a server may hold it back on purpose
   // Set if it reads the history, of which each server has another amount.
   bool reads_history = false;

@@ -82,7 +82,9 @@ class DelOperation final : public OutcomeOperation<WriteOutcome> {
 class GetOperation final : public OutcomeOperation<ReadOutcome> {
  public:
   GetOperation(std::string key, const CallOptions& how, Done done)
-      : OutcomeOperation(Effect::kReads, key.size(), how, std::move(done)), key_(std::move(key)) {}
+      : OutcomeOperation(Effect::kReads, key.size(), how, std::move(done)), key_(std::move(key)) {
+    reads_keys = true;
+  }
 
   void send(rpc::CallChannel& channel, const OperationId&, Position seen, TimePoint until,
             CopyDone done) override {
@@ -116,6 +118,7 @@ class TransactOperation final : public OutcomeOperation<TransactOutcome> {
                          bytes_of(transaction), how, std::move(done)),
         transaction_(std::move(transaction)) {
     needs_features = kv::uses_leases(transaction_);
+    reads_keys = true;
   }
 
   void send(rpc::CallChannel& channel, const OperationId& id, Position seen, TimePoint until,

@@ -67,7 +67,7 @@ std::optional<ServerPool::Index> ServerPool::choose(const std::vector<Index>& tr
   std::optional<Index> best;
   for (Index i = 0; i < entries_.size(); ++i) {
     if (std::find(tried.begin(), tried.end(), i) != tried.end()) continue;
-    if (entries_[i]->is_listed && !entries_[i]->has_failed) return i;
+    if (works(i)) return i;
     if (!best || comes_before(i, *best)) best = i;
   }
   return best;
@@ -79,6 +79,18 @@ std::optional<ServerPool::Index> ServerPool::find(const std::string& name) const
   }
   return std::nullopt;
 }
+
+std::optional<ServerPool::Index> ServerPool::find(const ReplicaAddress& replica,
+                                                  bool may_be_learnt) const {
+  const Server server{replica.host, replica.client_port};
+  for (Index i = 0; i < (may_be_learnt ? entries_.size() : given_); ++i) {
+    if (works(i) && (entries_[i]->replica == replica.id || entries_[i]->server == server)) return i;
+  }
+  return std::nullopt;
+}
+
+// The callbacks of the calls may open a new channel.
+void ServerPool::hang_up(Index index) { std::exchange(entries_[index]->channel, nullptr).reset(); }
 
 rpc::CallChannel& ServerPool::channel(Index index) {
   Entry& entry = *entries_[index];

@@ -59,8 +59,16 @@ class ServerPool {
   // The server to use, other than those in `tried`; nothing if all have been tried.
   std::optional<Index> choose(const std::vector<Index>& tried) const;
   std::optional<Index> find(const std::string& name) const;
+  // A server of this replica that works: one of those given, or with `may_be_learnt` any.
+  std::optional<Index> find(const ReplicaAddress& replica, bool may_be_learnt) const;
+  bool works(Index index) const {
+    return entries_[index]->is_listed && !entries_[index]->has_failed;
+  }
+  const Server& server(Index index) const { return entries_[index]->server; }
 
   rpc::CallChannel& channel(Index index);
+  // Ends the calls under way at this server, without an answer. Not from within one of them.
+  void hang_up(Index index);
   const std::string& name(Index index) const { return entries_[index]->name; }
   // 0: not known.
   ReplicaId replica(Index index) const { return entries_[index]->replica; }

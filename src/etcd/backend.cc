@@ -31,7 +31,7 @@ Backend::Backend(net::EventLoop& loop, Logger& logger, const std::vector<client:
     : loop_(loop),
       logger_(logger),
       on_tried_(std::move(on_tried)),
-      calls_(loop, servers, {.tls = tls}),
+      calls_(loop, servers, {.prefers_leader = true, .tls = tls}),
       ranges_(loop, servers, {.tls = tls}),
       watches_(loop, servers, {.operations_max = 3 * kWatchesMax, .tls = tls}),
       renewals_(loop, servers, {.tls = tls}) {

@@ -105,6 +105,7 @@ Duration duration_of(std::chrono::milliseconds time) {
 client::ClientOptions client_options_of(const librkv::ClientOptions& options) {
   client::ClientOptions made;
   made.timeout = duration_of(options.timeout);
+  made.prefers_leader = true;
   if (options.udp) made.transport = net::Transport::kUdp;
   return made;
 }

@@ -361,7 +361,9 @@ class Client {
  public:
   // `servers` is HOST[:PORT],... with some replicas of the cluster; the client learns of the
   // others. The port is 7411 by default. Nothing is connected yet. If the text cannot be read,
-  // every call returns kInvalid, and the reason quotes the wrong part.
+  // every call returns kInvalid, and the reason quotes the wrong part. After its first calls, the
+  // client sends writes and linearizable reads to the leader, if it can reach that. If a server's
+  // address is not in the member list, as that of a proxy, the leader must be one of `servers`.
   explicit Client(std::string_view servers, const ClientOptions& options = {});
   // The servers are those of a replicas file, which is read now. If that fails, every call returns
   // kInvalid with the reason.

@@ -29,6 +29,7 @@ Result<client::Client*> Session::client() {
     client_options.tls = found.value()->route.tls;
     client_options.retry_until_deadline = false;  // a person waits
     client_options.discover = false;
+    client_options.prefers_leader = true;
     client_options.recorder = recorder.value();
     client_options.process = static_cast<std::uint64_t>(getpid());
     client_ = std::make_unique<client::Client>(found.value()->servers, client_options);

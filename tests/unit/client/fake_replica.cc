@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <kv.h>
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstring>
@@ -82,6 +83,7 @@ class FakeReplica::State {
     const std::lock_guard<std::mutex> lock(mutex_);
     position_ = position;
   }
+  void set_leader(std::uint32_t id) { leader_ = id; }
   void set_page(std::size_t entries) {
     const std::lock_guard<std::mutex> lock(mutex_);
     page_ = entries;
@@ -471,7 +473,7 @@ class FakeReplica::State {
     kv_members_ok& ok = result.kv_members_result_u.ok;
     ok.slot = position_;
     ok.finished = TRUE;
-    ok.leader = id_;
+    ok.leader = leader_ == 0 ? id_ : leader_.load();
     ok.list.after = position_ == 0 ? 0 : position_ - 1;
     ok.list.last_id = 9;
     ok.list.members = {static_cast<u_int>(wire.size()), wire.data()};
@@ -535,6 +537,7 @@ class FakeReplica::State {
   };
 
   const std::uint32_t id_;
+  std::atomic<std::uint32_t> leader_ = 0;
   std::uint16_t port_ = 0;
 
   mutable std::mutex mutex_;
@@ -584,6 +587,7 @@ void FakeReplica::set_replication(std::string replication) {
   state_->set_replication(std::move(replication));
 }
 void FakeReplica::set_position(std::uint64_t position) { state_->set_position(position); }
+void FakeReplica::set_leader(std::uint32_t id) { state_->set_leader(id); }
 void FakeReplica::set_page(std::size_t entries) { state_->set_page(entries); }
 std::size_t FakeReplica::questions(const std::string& what) const {
   return state_->questions(what);

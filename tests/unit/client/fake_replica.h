@@ -98,6 +98,8 @@ class FakeReplica {
   void set_page(std::size_t entries);
   // What REPLICAS answers, and MEMBERS: there a replica without a peer port has not joined yet.
   void set_replicas(std::vector<ReplicaAddress> replicas);
+  // Whom MEMBERS names as the leader; this replica at first.
+  void set_leader(std::uint32_t id);
   // Serves what is held back, and holds nothing back from now on.
   void release();
 
