@@ -21,7 +21,7 @@ struct Metric {
     kHistogram,
   };
   // Which answers of STATUS have it. An answer over UDP has little room.
-  enum class Shown { kAlways, kOverTcp, kNever };
+  enum class Shown { kAlways, kOverTcp, kNowhere };
 
   std::string name;  // programs rely on it
   Kind kind = Kind::kCounter;

@@ -59,7 +59,7 @@ Probes::Probes(Server& server, net::EventLoop& loop, std::string prefix, Metrics
   add_process_metrics(metrics);
   metrics.add_gauge(
       "http_connections", "open connections at the port of --http",
-      [&server] { return server.connections(); }, Metric::Shown::kNever);
+      [&server] { return server.connections(); }, Metric::Shown::kNowhere);
   server.add("/metrics", [&metrics, prefix = std::move(prefix)](const Server::Respond& respond) {
     respond({.content_type = kPrometheusType, .body = prometheus_text(prefix, metrics)});
   });

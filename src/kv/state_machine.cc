@@ -276,9 +276,10 @@ void StateMachine::begin_first() {
     begin_transaction(first.command.transaction, first.position);
     return;
   }
-  store_.get(first.command.key, [this, alive = std::weak_ptr<bool>(alive_)](const Entry* before) {
-    if (!alive.expired()) finish_single(before);
-  });
+  store_.get_head(first.command.key,
+                  [this, alive = std::weak_ptr<bool>(alive_)](const Entry* before) {
+                    if (!alive.expired()) finish_single(before);
+                  });
 }
 
 void StateMachine::begin_transaction(const std::shared_ptr<const Transaction>& transaction,

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/function_ref.h"
@@ -31,6 +32,9 @@ class Store {
   using GetDone = std::function<void(const Entry* entry)>;
   // Reads a key as it is after every earlier apply(), and before every later one.
   virtual void get(std::string_view key, GetDone done) = 0;
+
+  // The same for a caller that does not need the value, which may then be empty.
+  virtual void get_head(std::string_view key, GetDone done) { get(key, std::move(done)); }
 
   // Reads a page of a range: of the present state, as get() does, or of a state that pin() has
   // kept. Takes at most about as long as Scan::entries_max calls of get().

@@ -1,7 +1,9 @@
 #include "kv/undo_log.h"
 
 #include <algorithm>
+#include <array>
 #include <new>
+#include <span>
 #include <utility>
 
 #include "base/check.h"
@@ -10,6 +12,8 @@
 
 namespace rkv::kv {
 namespace {
+
+constexpr std::size_t kLinksAtOnce = 32;
 
 constexpr std::size_t kUndoChunkSizeMax = 256 * 1024;
 constexpr std::size_t kUndoChunksMin = 16;  // memory is freed chunk by chunk
@@ -96,8 +100,8 @@ void UndoLog::add(std::string_view key, const EntryInRange* before, bool is_put)
              is_put};
   char* const bytes = reinterpret_cast<char*>(record + 1);
   std::copy(old.value.begin(), old.value.end(), std::copy(key.begin(), key.end(), bytes));
-  if (old.modified >= first_) find_record(old.modified, key)->later = record;
   records_.push_back(record);
+  if (dropped_ + records_.size() - linked_ >= kLinksAtOnce) link_new();
 }
 
 void UndoLog::end() {
@@ -137,6 +141,21 @@ UndoLog::Record* UndoLog::find_record(Position position, std::string_view key) c
   return records_[low];
 }
 
+void UndoLog::link_new() const {
+  std::array<const Record*, kLinksAtOnce> linking{};
+  std::size_t count = 0;
+  const auto first = static_cast<std::ptrdiff_t>(std::max(linked_, dropped_) - dropped_);
+  for (auto each = records_.begin() + first; each != records_.end(); ++each) {
+    if ((*each)->modified < first_) continue;
+    __builtin_prefetch(&starts_[(*each)->modified - first_]);
+    linking.at(count++) = *each;
+  }
+  linked_ = dropped_ + records_.size();
+  const std::span<const Record*> records(linking.data(), count);
+  for (const Record* const each : records) __builtin_prefetch(&records_[index_of(each->modified)]);
+  for (const Record* const each : records) find_record(each->modified, each->key())->later = each;
+}
+
 Event UndoLog::event_of(const Record& record, bool wants_previous, FindPresent find) {
   Event event{record.position, std::string(record.key()), {}, {}};
   if (wants_previous && record.version != 0) event.previous = copy_of(record.before());
@@ -149,6 +168,7 @@ Event UndoLog::event_of(const Record& record, bool wants_previous, FindPresent f
 }
 
 EventPage UndoLog::events(const EventQuery& query, FindPresent find) const {
+  link_new();
   EventPage page;
   page.next = std::max(query.from, next_);
   page.next_skip = query.from >= next_ ? query.skip : 0;

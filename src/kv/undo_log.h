@@ -21,7 +21,8 @@ namespace rkv::kv {
 //
 // No index by key is needed. The `modified` of a replaced entry is the position of the key's
 // previous record, which gets a link to the new one. The entry that a put wrote is then the one
-// that the linked record replaced, or the present one if there is no link.
+// that the linked record replaced, or the present one if there is no link. Each link costs cache
+// misses. So links are set for many records together, whose misses overlap.
 class UndoLog {
  public:
   // One call of events() ends at the first position after this many records.
@@ -66,6 +67,7 @@ class UndoLog {
   // The index in records_ of the first record at or after a position, from first() on.
   std::size_t index_of(Position position) const;
   Record* find_record(Position position, std::string_view key) const;
+  void link_new() const;
   static Event event_of(const Record& record, bool wants_previous, FindPresent find);
   std::vector<const Record*> replaced_since(const Scan& scan) const;
 
@@ -79,6 +81,7 @@ class UndoLog {
   std::deque<Record*> records_;
   std::uint64_t dropped_ = 0;         // records before records_
   std::deque<std::uint64_t> starts_;  // for each position from first_ on: the records before it
+  mutable std::uint64_t linked_ = 0;  // the records that link_new() has seen, with dropped ones
 };
 
 }  // namespace rkv::kv

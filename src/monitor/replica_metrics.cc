@@ -9,7 +9,7 @@
 namespace rkv::monitor {
 namespace {
 
-constexpr Metric::Shown kNotInStatus = Metric::Shown::kNever;
+constexpr Metric::Shown kNotInStatus = Metric::Shown::kNowhere;
 
 }  // namespace
 
@@ -26,7 +26,7 @@ void add_disk_metrics(const datadir::ReplicaFiles& files, const replica::Manager
       [&files] { return files.log() == nullptr ? 0 : files.log()->size(); }, kNotInStatus);
   metrics.add_gauge(
       "disk_has_room", "0 if the disk is so full that this replica takes no puts",
-      [&manager] { return manager.role().problem == kDiskIsNearlyFull ? 0 : 1; }, kNotInStatus);
+      [&manager] { return manager.disk_has_room() ? 1 : 0; }, kNotInStatus);
   metrics.add_histogram("rkv_sync_duration_seconds",
                         "time of a write to the log with its sync; under forward to the state",
                         [&files] { return files.syncs(); });

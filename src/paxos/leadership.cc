@@ -108,6 +108,12 @@ void Leadership::ask_read_index(protocol::CallId call) {
   reads_waiting_.push_back({context_.now, read_index(), call, {}});
 }
 
+void Leadership::has_clients(ReplicaId replica) {
+  for (Follower& each : followers_) {
+    if (each.id == replica) each.prompt_until = context_.now + protocol::kPromptTime;
+  }
+}
+
 // This leader may have learned values from others beyond those chosen by its own proposals, and a
 // client may have seen those values.
 Slot Leadership::read_index() const { return std::max(chosen(), context_.learner.learned()); }
@@ -339,15 +345,28 @@ void Leadership::send_to(Follower& to) {
   if (is_silent && context_.now >= to.heartbeat_at) {
     to.reported_chosen = std::min(to.reported_chosen, to.learned);
   }
-  const bool has_news =
-      to.up && context_.now >= to.values_again_at && to.reported_chosen < chosen();
-  if (has_news && to.news_in_flight < in_flight_max) send_accept(to, chosen() + 1, 0);
+  send_news(to);
   const bool is_due = context_.now >= to.heartbeat_at || to.sent_at < round_wanted_at_;
   if (is_due && to.heartbeats_in_flight < in_flight_max) send_heartbeat(to);
 }
 
+// A report of its own costs both replicas as much as a message with values. So it waits a little
+// for the next values, unless somebody waits for it: a client, or a change of members.
+void Leadership::send_news(Follower& to) {
+  const Options& options = context_.options;
+  if (!to.up || context_.now < to.values_again_at || to.reported_chosen >= chosen() ||
+      to.news_in_flight >= options.messages_in_flight_max) {
+    to.news_at = kNever;
+    return;
+  }
+  to.news_at = std::min(to.news_at, context_.now + options.news_delay);
+  const bool is_awaited = context_.now < to.prompt_until || to.learned <= context_.members.slot;
+  if (is_awaited || context_.now >= to.news_at) send_accept(to, chosen() + 1, 0);
+}
+
 void Leadership::send_accept(Follower& to, Slot first, std::size_t count) {
   to.reported_chosen = chosen();
+  to.news_at = kNever;
   to.sent_at = context_.now;
   Outgoing outgoing{kAccept, to.id, ballot(), context_.now, first, count, {}, {}, false};
   ++to.in_flight(outgoing);
@@ -396,8 +415,9 @@ TimePoint Leadership::next_tick() const {
   for (const Follower& each : followers_) {
     const bool may_send = each.heartbeats_in_flight < context_.options.messages_in_flight_max;
     // With too many heartbeats unanswered, the next thing to check is whether to step down.
-    next =
-        std::min(next, may_send ? each.heartbeat_at : context_.now + context_.options.election_min);
+    const TimePoint heartbeat_at =
+        may_send ? each.heartbeat_at : context_.now + context_.options.election_min;
+    next = std::min({next, heartbeat_at, each.news_at});
   }
   return next;
 }
@@ -446,7 +466,8 @@ std::string Leadership::must_step_down() const {
   if (context_.now - std::max(lease_.majority_heard_at(), began_at_) > options.election_max) {
     return "no majority answers";
   }
-  if (!own_votes_.empty() &&
+  // The only voter stays: no other replica could lead.
+  if (!own_votes_.empty() && context_.quorum.size() > 1 &&
       context_.now - own_votes_.front().since > time_to_write(own_votes_.front().bytes)) {
     return "its own disk stalls";
   }

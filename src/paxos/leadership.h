@@ -45,6 +45,9 @@ class Leadership {
   // Another replica asks for a read index. Answered at once or later.
   void ask_read_index(protocol::CallId call);
 
+  // Clients wait at that replica. So for a while it is told at once what is chosen.
+  void has_clients(ReplicaId replica);
+
   void answered(const Outgoing& outgoing, const AcceptedFields& answer);
   void failed(const Outgoing& outgoing);
   void persisted(protocol::SyncPoint sync);
@@ -96,6 +99,8 @@ class Leadership {
     TimePoint sent_at = kLongAgo;          // when the last message was sent to it
     TimePoint heartbeat_at = kLongAgo;     // when the next heartbeat is due
     TimePoint values_again_at = kLongAgo;  // no values before this time: it could not vote
+    TimePoint prompt_until = kLongAgo;     // until then, its clients wait for chosen slots
+    TimePoint news_at = kNever;            // when the report that is held back is due
     Slot learned = 0;                      // the last slot that it has reported as learned
     TimePoint learned_at = kLongAgo;       // when that last grew
 
@@ -132,6 +137,7 @@ class Leadership {
   void propose_waiting();
   void find_read_indexes();
   void send_to(Follower& follower);
+  void send_news(Follower& follower);
   void send_accept(Follower& follower, Slot first, std::size_t count);
   void send_heartbeat(Follower& follower);
   std::size_t values_to_send(const Follower& follower, Slot* first) const;

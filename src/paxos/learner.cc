@@ -11,6 +11,8 @@ namespace {
 // While the disk is nearly full, this part of Options::kept_bytes is kept. Replicas that lag
 // further behind fetch the whole state.
 constexpr std::size_t kPartKeptOnFullDisk = 8;
+// The log is truncated in steps of about this part of the limits, where values were dropped.
+constexpr std::size_t kPartInRun = 64;
 
 }  // namespace
 
@@ -21,6 +23,8 @@ void Learner::recover(Slot learned, std::deque<Value> kept) {
   taken_ = learned;
   kept_ = std::move(kept);
   kept_bytes_ = 0;
+  dropped_runs_.clear();
+  dropped_ = {};
   for (const Value& value : kept_) kept_bytes_ += value.size();
   RKV_CHECK(kept_.size() <= learned_, "there is a slot for every value that is kept");
 }
@@ -66,17 +70,45 @@ bool Learner::may_be_chosen(Slot slot, const Value& candidate) const {
 
 bool Learner::truncate(TimePoint now, bool disk_has_room) {
   if (!is_running_) return false;
-  const Slot before = truncated();
+  const Slot before = log_truncated();
   const Slot allowed = std::min(saved_, taken_);
   const std::uint64_t slots_max =
       options_.kept_slots * (keeps_more(now) ? options_.slots_during_transfer : 1);
   const std::size_t bytes_max =
       disk_has_room ? kept_bytes_max(now) : options_.kept_bytes / kPartKeptOnFullDisk;
+  while (!dropped_runs_.empty() &&
+         (kept_.size() + dropped_.slots > slots_max || kept_bytes_ + dropped_.bytes > bytes_max)) {
+    dropped_.slots -= dropped_runs_.front().slots;
+    dropped_.bytes -= dropped_runs_.front().bytes;
+    dropped_runs_.pop_front();
+  }
   while (truncated() < allowed && (kept_.size() > slots_max || kept_bytes_ > bytes_max)) {
     kept_bytes_ -= kept_.front().size();
     kept_.pop_front();
   }
-  return truncated() > before;
+  return log_truncated() > before;
+}
+
+// A replica that fetches the state needs the values after it, and may be no member yet.
+bool Learner::may_drop(Slot up_to, TimePoint now) const {
+  return kept_bytes_ > options_.always_kept_bytes && !keeps_more(now) &&
+         truncated() < std::min({up_to, saved_, taken_});
+}
+
+void Learner::drop(Slot up_to, TimePoint now) {
+  for (std::size_t count = 0; count < kDropsMax && may_drop(up_to, now); ++count) {
+    if (dropped_runs_.empty() || dropped_runs_.back().slots > options_.kept_slots / kPartInRun ||
+        dropped_runs_.back().bytes > options_.kept_bytes / kPartInRun) {
+      dropped_runs_.emplace_back();
+    }
+    const std::size_t size = kept_.front().size();
+    for (Dropped* const sum : {&dropped_runs_.back(), &dropped_}) {
+      ++sum->slots;
+      sum->bytes += size;
+    }
+    kept_bytes_ -= size;
+    kept_.pop_front();
+  }
 }
 
 }  // namespace rkv::paxos

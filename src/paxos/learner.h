@@ -43,7 +43,7 @@ class Learner {
   // Values up to this slot are not kept any more. Does not change while the learner is stopped.
   Slot truncated() const { return is_running_ ? learned_ - kept_.size() : truncated_at_stop_; }
   // The log need not hold chosen values up to this slot: the saved state has them.
-  Slot log_truncated() const { return std::min(truncated(), saved_); }
+  Slot log_truncated() const { return std::min(truncated() - dropped_.slots, saved_); }
   const Value& value(Slot slot) const;
   // False if another value is known to be chosen for the slot. A stopped learner has no values to
   // compare: it answers false for every slot that it has learned and not truncated.
@@ -61,9 +61,14 @@ class Learner {
 
   // The state on disk includes everything up to this slot, so the log need not hold it.
   void saved(Slot slot) { saved_ = slot; }
-  // Drops values beyond the limits of Options that the saved state has. Returns true if truncated()
-  // has grown. Keeps less if the disk is nearly full.
+  // Drops values beyond the limits of Options that the saved state has. Returns true if
+  // log_truncated() has grown. Keeps less if the disk is nearly full.
   bool truncate(TimePoint now, bool disk_has_room = true);
+  // Drops values up to a slot that no member needs, at most kDropsMax. They leave only the memory:
+  // the log has them until truncate() reaches them.
+  void drop(Slot up_to, TimePoint now);
+  bool may_drop(Slot up_to, TimePoint now) const;
+  static constexpr std::size_t kDropsMax = 4096;
   // Until then this many bytes more are kept, and more slots: see Options::slots_during_transfer.
   void keep_more(TimePoint until, std::size_t bytes) {
     keeps_more_until_ = until;
@@ -76,11 +81,19 @@ class Learner {
   }
 
  private:
+  // Consecutive slots whose values only the log has.
+  struct Dropped {
+    std::uint64_t slots = 0;
+    std::size_t bytes = 0;
+  };
+
   bool keeps_more(TimePoint now) const { return now < keeps_more_until_; }
 
   const Options& options_;
   std::deque<Value> kept_;  // of the slots up to learned_
   std::size_t kept_bytes_ = 0;
+  std::deque<Dropped> dropped_runs_;  // of the slots before kept_
+  Dropped dropped_;                   // their sum
   Slot learned_ = 0;
   Slot known_chosen_ = 0;
   Slot taken_ = 0;

@@ -29,6 +29,7 @@ Paxos::Paxos(const Options& options)
       elector_(context_, options_.seed),
       reach_(context_),
       catch_up_(context_),
+      census_(context_),
       submissions_(context_),
       reads_(context_) {
   RKV_CHECK(context_.is_voter() || options_.members.slot != 0,
@@ -85,7 +86,8 @@ void Paxos::tick(TimePoint now, protocol::Effects& effects) {
 
 TimePoint Paxos::next_tick() const {
   TimePoint next = leadership_ != nullptr ? leadership_->next_tick() : elector_.next_tick();
-  next = std::min({next, submissions_.next_tick(), reads_.next_tick(), catch_up_.next_tick()});
+  next = std::min({next, submissions_.next_tick(), reads_.next_tick(), catch_up_.next_tick(),
+                   census_.next_tick()});
   if (leaderless_since_ != kNever && !has_no_hope()) next = std::min(next, hope_ends_at());
   // While the acceptor is stopped nothing is logged.
   return acceptor_.is_running() ? std::min(next, hard_state_due_) : next;
@@ -178,7 +180,8 @@ void Paxos::flush(TimePoint now, protocol::Effects& effects) {
   catch_up_.flush();
   persist();
   if (acceptor_.is_running() && learner_.truncate(now, context_.log_has_room))
-    effects.emplace_back(protocol::TruncateLog{learner_.truncated()});
+    effects.emplace_back(protocol::TruncateLog{learner_.log_truncated()});
+  census_.flush();
 }
 
 void Paxos::note_leader(const Ballot& ballot) {
@@ -300,10 +303,10 @@ void Paxos::on(const protocol::Request& request) {
                        std::make_shared<Fetched>(catch_up_.values_from(as<Fetch>(message).first)));
       break;
     case kSubmit:
-      on_submit(request.call, as<Submit>(message));
+      on_submit(request.from, request.call, as<Submit>(message));
       break;
     case kReadIndex:
-      on_read_index(request.call);
+      on_read_index(request.from, request.call);
       break;
     default:
       RKV_CHECK(false, "a request of another protocol does not get here");
@@ -326,6 +329,7 @@ void Paxos::on(const protocol::Answer& answer) {
       if (leadership_ != nullptr) leadership_->answered(outgoing, as<Accepted>(message));
       break;
     case kFetch:
+      if (Census::has_sent(outgoing)) return census_.answered(as<Fetched>(message));
       catch_up_.answered(outgoing, as<Fetched>(message));
       break;
     case kSubmit:
@@ -346,6 +350,7 @@ void Paxos::on(const protocol::SendFailed& failed) {
       if (leadership_ != nullptr) leadership_->failed(outgoing);
       break;
     case kFetch:
+      if (Census::has_sent(outgoing)) return census_.failed();
       catch_up_.failed(outgoing);
       break;
     case kSubmit:
@@ -447,14 +452,18 @@ std::uint32_t Paxos::accept_values(const Accept& message) {
   return taken;
 }
 
-void Paxos::on_submit(protocol::CallId call, const Submit& message) {
+void Paxos::on_submit(ReplicaId from, protocol::CallId call, const Submit& message) {
   SubmittedFields answer{0, elector_.leader_ballot(), "this replica does not lead"};
-  if (leadership_ != nullptr) answer = leadership_->take(message);
+  if (leadership_ != nullptr) {
+    leadership_->has_clients(from);
+    answer = leadership_->take(message);
+  }
   context_.respond(call, std::make_shared<Submitted>(std::move(answer)));
 }
 
-void Paxos::on_read_index(protocol::CallId call) {
+void Paxos::on_read_index(ReplicaId from, protocol::CallId call) {
   if (leadership_ != nullptr) {
+    leadership_->has_clients(from);
     leadership_->ask_read_index(call);
   } else {
     context_.respond(call, std::make_shared<ReadIndexAnswer>(ReadIndexAnswerFields{false, 0}));

@@ -9,6 +9,7 @@
 
 #include "paxos/acceptor.h"
 #include "paxos/catch_up.h"
+#include "paxos/census.h"
 #include "paxos/elector.h"
 #include "paxos/leadership.h"
 #include "paxos/learner.h"
@@ -90,8 +91,8 @@ class Paxos final : public protocol::Protocol {
   void on_pre_vote(ReplicaId from, protocol::CallId call, const PreVote& message);
   void on_prepare(protocol::CallId call, const Prepare& message);
   void on_accept(ReplicaId from, protocol::CallId call, const Accept& message);
-  void on_submit(protocol::CallId call, const Submit& message);
-  void on_read_index(protocol::CallId call);
+  void on_submit(ReplicaId from, protocol::CallId call, const Submit& message);
+  void on_read_index(ReplicaId from, protocol::CallId call);
 
   bool follow(const Ballot& ballot);
   void learn_up_to(ReplicaId from, Slot chosen, const Ballot& ballot);
@@ -120,6 +121,7 @@ class Paxos final : public protocol::Protocol {
   Elector elector_;
   Reach reach_;
   CatchUp catch_up_;
+  Census census_;
   Submissions submissions_;
   Reads reads_;
   std::unique_ptr<Leadership> leadership_;  // while this replica leads

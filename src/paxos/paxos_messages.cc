@@ -10,9 +10,6 @@ static_assert(kVotesMax == 2 * kWindowSlotsMax, "a promise has room for all vote
 
 namespace {
 
-// No cluster reaches this slot. With this limit, sums of slots and counts stay within 64 bits.
-constexpr Slot kSlotMax = Slot{1} << 62;
-
 Status check_slots(Slot first, Slot chosen, Slot truncated = 0) {
   if (std::max({first, chosen, truncated}) <= kSlotMax) return {};
   return Status::invalid("a slot beyond every bound");

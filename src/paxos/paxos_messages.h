@@ -30,6 +30,9 @@ enum Tag : int {
   kReadIndexAnswer = 115,
 };
 
+// No cluster reaches this slot. With this limit, sums of slots and counts stay within 64 bits.
+constexpr Slot kSlotMax = Slot{1} << 62;
+
 using protocol::as;
 using protocol::MessageOf;
 

@@ -29,6 +29,9 @@ struct Options {
 
   // A leader sends each follower a message at least this often.
   Duration heartbeat = milliseconds(20);
+  // A leader reports chosen slots at once only to followers whose clients wait. The others get the
+  // report with the next values, or after this time.
+  Duration news_delay = milliseconds(5);
   // A replica campaigns when it has not heard from a leader for a random time between these two.
   Duration election_min = milliseconds(100);
   Duration election_max = milliseconds(200);
@@ -70,6 +73,10 @@ struct Options {
   // Chosen values that are kept for lagging replicas, although the state has them.
   std::uint64_t kept_slots = std::uint64_t{1} << 20;
   std::size_t kept_bytes = 64 << 20;
+  // Values that every member has learned are dropped from memory, down to this many bytes. The
+  // members are asked this often while more is kept.
+  std::size_t always_kept_bytes = 1 << 20;
+  Duration census_interval = seconds(2);
   // While another replica receives the whole state of this one, this many times as many slots are
   // kept, and as many more bytes as protocol::KeepMore says. The other replica needs them to catch
   // up afterwards.

@@ -34,11 +34,14 @@ struct Propose {
   OperationId operation = {};
 };
 
-// A client wants to read. Ends with one AllowRead or RefuseRead.
+// A client wants to read. Ends with one AllowRead or RefuseRead. If writes have a total order, one
+// Read stands for all reads of a turn, and has no key.
 struct Read {
   ReadId read = 0;
   std::string_view key = {};  // valid until the end of the read
 };
+// For this long after a Read or a Propose, the replica learns of every write without delay.
+constexpr Duration kPromptTime = seconds(1);
 
 // The answer to a Check of this replica.
 struct Checked {

@@ -196,6 +196,8 @@ class Manager {
   ManagerCounters counters() const;
   // Whether all writes and reads have ended.
   bool quiet() const;
+  // False if the disk of the log or of the state is too full for puts.
+  bool disk_has_room() const { return room_.has_room; }
 
  private:
   bool has_work() const {

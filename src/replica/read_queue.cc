@@ -40,10 +40,29 @@ void ReadQueue::begin(const kv::ReadOptions& options, Read&& read) {
 }
 
 void ReadQueue::ask_protocol(Read&& read) {
+  ++reads_asked_;
+  if (guarantees_.total_order) return question_of_turn().reads.push_back(std::move(read));
   const protocol::ReadId id = queue_.next_number();
-  read.turn = queue_.turn();
-  const auto waiting = asked_.emplace(id, std::move(read)).first;
-  queue_.add(protocol::Read{id, waiting->second.key});
+  Question& question = asked_[id];
+  question.turn = queue_.turn();
+  queue_.add(protocol::Read{id, question.reads.emplace_back(std::move(read)).key});
+}
+
+// The protocol steps through the question after the last of its reads has come.
+ReadQueue::Question& ReadQueue::question_of_turn() {
+  if (newest_ != nullptr && newest_->turn == queue_.turn()) return *newest_;
+  const protocol::ReadId id = queue_.next_number();
+  newest_ = &asked_[id];
+  newest_->turn = queue_.turn();
+  queue_.add(protocol::Read{id});
+  return *newest_;
+}
+
+// A question without reads tells the protocol that somebody waits.
+TimePoint ReadQueue::stay_prompt(TimePoint now) {
+  if (now < prompt_again_at_) return prompt_again_at_;
+  question_of_turn();
+  return prompt_again_at_ = now + protocol::kPromptTime / 2;
 }
 
 void ReadQueue::begin_turn(TimePoint now) {
@@ -51,6 +70,7 @@ void ReadQueue::begin_turn(TimePoint now) {
   for (LocalRead& local : std::exchange(local_, {})) {
     const kv::ReadOptions& options = local.options;
     if (options.consistency == Consistency::kSequential && store_.applied() < options.seen) {
+      if (guarantees_.total_order) stay_prompt(now);
       behind_until_ = std::min(behind_until_, now + catch_up_max_);
       behind_.emplace(options.seen, ReadBehind{now + catch_up_max_, std::move(local.read)});
     } else if (options.consistency == Consistency::kEventual && options.max_staleness.ns > 0 &&
@@ -93,24 +113,29 @@ void ReadQueue::refuse_late(TimePoint now) {
   }
 }
 
-ReadQueue::Read ReadQueue::take(protocol::ReadId id) {
+ReadQueue::Question ReadQueue::take(protocol::ReadId id) {
   const auto found = asked_.find(id);
   RKV_CHECK(found != asked_.end(), "a read ends once");
-  Read read = std::move(found->second);
+  if (newest_ == &found->second) newest_ = nullptr;
+  Question question = std::move(found->second);
   asked_.erase(found);
-  return read;
+  reads_asked_ -= question.reads.size();
+  return question;
 }
 
 // When the protocol allows a read, the state has every write that was acknowledged before the
 // protocol was asked.
 void ReadQueue::allowed(protocol::ReadId id) {
-  Read read = take(id);
-  const auto& [number, when] = turns_[read.turn % kTurnsRemembered];
-  if (number == read.turn) fresh_at_ = std::max(fresh_at_, when);
-  run(std::move(read), Status());
+  Question question = take(id);
+  const auto& [number, when] = turns_[question.turn % kTurnsRemembered];
+  if (number == question.turn) fresh_at_ = std::max(fresh_at_, when);
+  for (Read& read : question.reads) run(std::move(read), Status());
 }
 
-void ReadQueue::refused(protocol::ReadId id, const Status& status) { run(take(id), status); }
+void ReadQueue::refused(protocol::ReadId id, const Status& status) {
+  Question question = take(id);
+  for (Read& read : question.reads) run(std::move(read), status);
+}
 
 void ReadQueue::run(Read&& read, const Status& status) {
   if (read.proceed) {

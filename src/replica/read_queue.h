@@ -43,11 +43,15 @@ class ReadQueue {
   using Proceed = UniqueFunction<void(const Status& status)>;
   void wait(const kv::ReadOptions& options, Proceed proceed);
 
-  // The protocol's answer about a read.
+  // Somebody waits here for writes of other replicas' clients. Call it in every turn while that
+  // lasts, and at the time that it returns. Only for a protocol with a total order.
+  TimePoint stay_prompt(TimePoint now);
+
+  // The protocol's answer about reads.
   void allowed(protocol::ReadId id);
   void refused(protocol::ReadId id, const Status& status);
 
-  std::size_t size() const { return asked_.size() + local_.size() + behind_.size(); }
+  std::size_t size() const { return reads_asked_ + local_.size() + behind_.size(); }
   std::uint64_t begun() const { return begun_; }
   bool has_work() const { return !local_.empty(); }
   void begin_turn(TimePoint now);
@@ -62,7 +66,11 @@ class ReadQueue {
     std::string key;
     Done done;
     Proceed proceed;
-    std::uint64_t turn = 0;  // in which the protocol was asked about it
+  };
+  // The reads for which the protocol was asked once.
+  struct Question {
+    std::uint64_t turn = 0;  // in which it was asked
+    std::vector<Read> reads;
   };
   // A read that this replica may answer from its own state.
   struct LocalRead {
@@ -77,7 +85,8 @@ class ReadQueue {
 
   void begin(const kv::ReadOptions& options, Read&& read);
   void ask_protocol(Read&& read);
-  Read take(protocol::ReadId id);
+  Question& question_of_turn();
+  Question take(protocol::ReadId id);
   void refuse_late(TimePoint now);
   void run(Read&& read, const Status& status);
   void finish(Done done, const kv::Entry* entry);
@@ -88,8 +97,11 @@ class ReadQueue {
   const Duration catch_up_max_;
   SyncGate& gate_;
   TurnQueue& queue_;
-  std::unordered_map<protocol::ReadId, Read> asked_;  // not iterated: looked up by number only
-  std::vector<LocalRead> local_;                      // that came since the last turn
+  std::unordered_map<protocol::ReadId, Question> asked_;  // not iterated: looked up by number only
+  std::size_t reads_asked_ = 0;                           // in all of them
+  Question* newest_ = nullptr;                            // of them; null once it has its answer
+  std::vector<LocalRead> local_;                          // that came since the last turn
+  TimePoint prompt_again_at_ = kLongAgo;
   std::multimap<Position, ReadBehind> behind_;
   TimePoint behind_until_ = kNever;  // when the first of them is refused
   std::uint64_t begun_ = 0;

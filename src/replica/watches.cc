@@ -72,6 +72,7 @@ void Watches::end_turn(TimePoint now, bool has_leader) {
     if (call != calls_.end()) work += serve(call, now);
   }
   confirm_due(now);
+  prompt_at_ = parked_.empty() ? kNever : reads_.stay_prompt(now);
   leaderless_since_ = has_leader ? kNever : std::min(leaderless_since_, now);
   if (has_leader || now - leaderless_since_ < kLeaderlessMax) return;
   const Status status = Status::unavailable("this replica has no leader, and may miss changes");
@@ -79,7 +80,8 @@ void Watches::end_turn(TimePoint now, bool has_leader) {
 }
 
 TimePoint Watches::next_turn() const {
-  const TimePoint due = deadlines_.empty() ? kNever : deadlines_.begin()->first;
+  const TimePoint due =
+      std::min(prompt_at_, deadlines_.empty() ? kNever : deadlines_.begin()->first);
   if (calls_.empty() || leaderless_since_ == kNever) return due;
   return std::min(due, leaderless_since_ + kLeaderlessMax);
 }

@@ -84,6 +84,7 @@ class Watches {
   RangeIndex parked_;
   std::set<std::pair<TimePoint, Id>> deadlines_;
   TimePoint leaderless_since_ = kNever;
+  TimePoint prompt_at_ = kNever;  // for ReadQueue::stay_prompt()
 };
 
 // kRevisionGone, with a reason that says where the history of this replica begins.

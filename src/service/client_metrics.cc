@@ -96,7 +96,7 @@ void add_write_metrics(const api::WriteWatch& writes, Metrics& metrics) {
 
 // STATUS has these in fields of their own.
 void add_server_metrics(const api::Requests& requests, Metrics& metrics) {
-  constexpr Metric::Shown kShown = Metric::Shown::kNever;
+  constexpr Metric::Shown kShown = Metric::Shown::kNowhere;
   const api::Backend& backend = requests.backend();
   metrics.add_family({"rkv_info",
                       Metric::Kind::kGauge,

@@ -77,7 +77,7 @@ void StatusService::status(const kv_status_args& args, rpc::Reply<kv_status_resu
 std::vector<kv_counter> StatusService::counters(net::Transport transport) const {
   std::vector<kv_counter> all;
   for (const Metric& metric : metrics_.all()) {
-    if (metric.shown == Metric::Shown::kNever) continue;
+    if (metric.shown == Metric::Shown::kNowhere) continue;
     if (transport == net::Transport::kUdp && metric.shown == Metric::Shown::kOverTcp) continue;
     all.push_back({wire::string_to_wire(metric.name), metric.read()});
   }

@@ -3,6 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <boost/endian/conversion.hpp>
+#include <cstring>
 
 #include "base/bytes.h"
 #include "base/check.h"
@@ -31,6 +34,13 @@ std::size_t padded_to(std::size_t size, std::size_t unit) {
 }
 std::size_t padded(std::size_t size) { return padded_to(size, 4); }
 
+// In network byte order.
+template <typename Number>
+void store_number(Number number, char* to) {
+  number = boost::endian::native_to_big(number);
+  std::memcpy(to, &number, sizeof number);
+}
+
 std::string_view bytes_of(const ClusterId& cluster) {
   return {reinterpret_cast<const char*>(cluster.bytes.data()), cluster.bytes.size()};
 }
@@ -56,56 +66,62 @@ std::optional<env::LogRecord> read_record(XdrReader& reader, std::size_t size_ma
 // The sectors of a batch. Its payload is copied once, to its place behind their stamps.
 class SectorWriter {
  public:
-  SectorWriter(BatchSequence sequence, std::size_t payload_size) : sequence_(sequence) {
-    sectors_.reserve(sectors_of_payload(payload_size) * kSectorSize);
-  }
+  SectorWriter(BatchSequence sequence, std::size_t payload_size)
+      : sequence_(sequence), sectors_(sectors_of_payload(payload_size) * kSectorSize, '\0') {}
 
   void add(std::string_view payload) {
     while (!payload.empty()) {
-      const std::size_t used = sectors_.size() % kSectorSize;
-      if (used == 0) begin_sector();
-      const std::size_t room = used == 0 ? kSectorPayloadSize : kSectorSize - used;
-      sectors_ += payload.substr(0, room);
-      payload.remove_prefix(std::min(room, payload.size()));
+      if (used_ % kSectorSize == 0) begin_sector();
+      const std::size_t room = kSectorSize - used_ % kSectorSize;
+      const std::size_t copied = payload.copy(sectors_.data() + used_, room);
+      used_ += copied;
+      payload.remove_prefix(copied);
     }
   }
 
   void add(const env::LogRecord& record) {
-    std::string numbers;
-    append_uint32(numbers, record.type);
-    append_uint64(numbers, record.slot);
-    append_opaque(numbers, record.head);
-    append_uint32(numbers, record.body == nullptr ? 0 : 1);
-    if (record.body != nullptr) {
-      append_uint32(numbers, static_cast<std::uint32_t>(record.body->size()));
-    }
-    add(numbers);
-    if (record.body == nullptr) return;
-    add(*record.body);
-    add(std::string_view("\0\0\0", padded(record.body->size()) - record.body->size()));
+    add_number(record.type);
+    add_number(record.slot);
+    add_opaque(record.head);
+    add_number(std::uint32_t{record.body == nullptr ? 0U : 1U});
+    if (record.body != nullptr) add_opaque(*record.body);
   }
 
   std::string finish(const SegmentChecksums& checksums, std::size_t sector_index) {
-    sectors_.resize(padded_to(sectors_.size(), kSectorSize), '\0');
+    RKV_CHECK(padded_to(used_, kSectorSize) == sectors_.size(), kSizeIsRight);
     for (std::size_t at = 0; at < sectors_.size(); at += kSectorSize) {
       const std::string_view sector = std::string_view(sectors_).substr(at, kSectorSize);
-      std::string checksum;
-      append_uint32(checksum, checksums.of(sector_index + at / kSectorSize, sector));
-      checksum.copy(sectors_.data() + at, kChecksumSize);
+      store_number(checksums.of(sector_index + at / kSectorSize, sector), &sectors_[at]);
     }
     return std::move(sectors_);
   }
 
  private:
+  static constexpr const char* kSizeIsRight = "a batch takes what its records say they take";
+
+  template <typename Number>
+  void add_number(Number number) {
+    std::array<char, sizeof number> bytes{};
+    store_number(number, bytes.data());
+    add({bytes.data(), bytes.size()});
+  }
+  void add_opaque(std::string_view bytes) {
+    add_number(static_cast<std::uint32_t>(bytes.size()));
+    add(bytes);
+    used_ = padded(used_);
+  }
+  // The checksum comes first, and is known in finish().
   void begin_sector() {
-    const std::size_t ordinal = sectors_.size() / kSectorSize;
-    append_uint32(sectors_, 0);  // the checksum, known in finish()
-    append_uint32(sectors_, static_cast<std::uint32_t>(ordinal));
-    append_uint64(sectors_, sequence_);
+    RKV_CHECK(used_ < sectors_.size(), kSizeIsRight);
+    char* const ordinal = &sectors_[used_ + kChecksumSize];
+    store_number(static_cast<std::uint32_t>(used_ / kSectorSize), ordinal);
+    store_number(sequence_, ordinal + sizeof(std::uint32_t));
+    used_ += kStampSize;
   }
 
   const BatchSequence sequence_;
   std::string sectors_;
+  std::size_t used_ = 0;
 };
 
 // `size` is that of the whole payload.
@@ -183,9 +199,9 @@ SegmentChecksums::SegmentChecksums(const LogIdentity& identity, SegmentNumber se
 }
 
 std::uint32_t SegmentChecksums::of(std::size_t sector_index, std::string_view sector) const {
-  std::string place;
-  append_uint64(place, sector_index);
-  return crc32c(crc32c(seed_, place), sector.substr(kChecksumSize));
+  std::array<char, sizeof(std::uint64_t)> place{};
+  store_number(std::uint64_t{sector_index}, place.data());
+  return crc32c(crc32c(seed_, {place.data(), place.size()}), sector.substr(kChecksumSize));
 }
 
 std::optional<SectorStamp> read_stamp(const SegmentChecksums& checksums, std::size_t sector_index,
@@ -216,10 +232,7 @@ std::string encode_batch(const BatchHead& head, const std::vector<env::LogRecord
   SectorWriter writer(head.sequence, size);
   writer.add(encode_head(head, size, records.size()));
   for (const env::LogRecord& record : records) writer.add(record);
-  std::string sectors = writer.finish(checksums, sector_index);
-  RKV_CHECK(sectors.size() == sectors_of_payload(size) * kSectorSize,
-            "a batch takes what its records say they take");
-  return sectors;
+  return writer.finish(checksums, sector_index);
 }
 
 std::size_t announced_sectors(std::string_view first_sector) {

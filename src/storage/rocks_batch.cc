@@ -74,9 +74,12 @@ std::size_t batch_size(const RocksChanges::LastChanges& last) {
 
 }  // namespace
 
-rocksdb::WriteBatch make_batch(const RocksChanges& changes) {
+void fill_batch(const RocksChanges& changes, rocksdb::WriteBatch& batch) {
   const RocksChanges::LastChanges last = changes.last_changes();
-  rocksdb::WriteBatch batch(batch_size(last));
+  batch.Clear();
+  const std::size_t size = batch_size(last);
+  // With room to spare, since the next batch may be a little larger.
+  if (batch.Data().capacity() < size) batch = rocksdb::WriteBatch(size + size / 4);
   for (const RocksChanges::LastChange& change : last.entries) add_entry(change, batch);
   for (const kv::LeaseChange& change : last.leases) add_lease(change, batch);
   if (last.epoch) add_metadata(kEpochName, encode_number(*last.epoch), batch);
@@ -84,7 +87,6 @@ rocksdb::WriteBatch make_batch(const RocksChanges& changes) {
   if (last.members) add_metadata(kMembersName, xdr::encode(*last.members), batch);
   add_metadata(kPositionName, encode_number(changes.position()), batch);
   for (const kv::ReplyChange& change : last.replies) add_reply(change, batch);
-  return batch;
 }
 
 std::uint64_t size_on_disk(const RocksChanges& changes) {

@@ -26,6 +26,10 @@
 namespace rkv::storage {
 namespace {
 
+// After a batch of this size the next one comes soon, and takes over its memory. The page faults of
+// new memory cost four times as much as the copy into it.
+constexpr std::size_t kBusyBatchSize = std::size_t{24} << 20;  // bytes
+
 constexpr std::size_t kFailureLengthMax = 300;  // characters of a reason from RocksDB
 
 rocksdb::Slice slice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
@@ -204,11 +208,10 @@ Status RocksDatabase::write(RocksChanges changes) {
   options.sync = !flushes;
   options.disableWAL = flushes;
   if (RKV_FAILPOINT_FAILS(store_before_write)) return failure("cannot write", "failpoint");
-  rocksdb::Status status;
-  {
-    rocksdb::WriteBatch batch = make_batch(std::exchange(changes, RocksChanges()));
-    status = db_->Write(options, &batch);
-  }
+  if (batch_ == nullptr) batch_ = std::make_unique<rocksdb::WriteBatch>();
+  fill_batch(std::exchange(changes, RocksChanges()), *batch_);
+  rocksdb::Status status = db_->Write(options, batch_.get());
+  if (batch_->GetDataSize() < kBusyBatchSize) batch_.reset();
   if (status.ok() && flushes) {
     if (RKV_FAILPOINT_FAILS(store_before_flush)) return failure("cannot flush", "failpoint");
     rocksdb::FlushOptions flush;

@@ -24,6 +24,7 @@ class DB;
 class Env;
 class Iterator;
 class Snapshot;
+class WriteBatch;
 }  // namespace rocksdb
 
 namespace rkv::storage {
@@ -130,6 +131,7 @@ class RocksDatabase {
   const std::shared_ptr<Listener> listener_;
   DiskSpace space_;
   Reclaimer reclaimer_;
+  std::unique_ptr<rocksdb::WriteBatch> batch_;  // of the last write(), if that was a large one
   std::unique_ptr<rocksdb::DB> db_;
   std::unique_ptr<RocksSnapshots> snapshots_;  // of db_
 };

@@ -113,6 +113,13 @@ void RocksStore::get(std::string_view key, GetDone done) {
   spare_entry_ = std::move(entry);
 }
 
+void RocksStore::get_head(std::string_view key, GetDone done) {
+  const std::optional<kv::EntryInRange> view = table_.find(key);
+  if (!view) return done(nullptr);
+  const kv::Entry head{{}, view->version, view->created, view->modified, view->lease};
+  done(&head);
+}
+
 void RocksStore::scan(const kv::Scan& scan, ScanDone done) {
   if (scan.as_of != 0) return done(table_.scan(coordination_, scan));
   pinned_->scan(scan, applied_, std::move(done));

@@ -73,6 +73,7 @@ class RocksStore final : public kv::Store {
   void put_metadata(std::string name, std::string value, std::function<void()> done);
 
   void get(std::string_view key, GetDone done) override;
+  void get_head(std::string_view key, GetDone done) override;
   void scan(const kv::Scan& scan, ScanDone done) override;
   Position pin() override;
   void unpin(Position at) override { pinned_->unpin(at); }

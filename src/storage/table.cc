@@ -10,17 +10,21 @@ Table::Table(std::uint64_t seed) : hash_{{seed}}, shards_(kShards, Shard(0, hash
   for (Shard& shard : shards_) shard.max_load_factor(kLoadMax);
 }
 
-bool Table::find(std::string_view key, kv::Entry& entry) const {
+std::optional<kv::EntryInRange> Table::find(std::string_view key) const {
   const std::size_t hash = hash_(key);
   const Shard& shard = shards_[shard_of(hash)];
   const auto found = shard.find(key, hash);
-  if (found == shard.end()) return false;
-  const kv::EntryInRange view = (*found)->view();
-  entry.value = view.value;
-  entry.version = view.version;
-  entry.modified = view.modified;
-  entry.created = view.created;
-  entry.lease = view.lease;
+  return found == shard.end() ? std::nullopt : std::optional((*found)->view());
+}
+
+bool Table::find(std::string_view key, kv::Entry& entry) const {
+  const std::optional<kv::EntryInRange> view = find(key);
+  if (!view) return false;
+  entry.value = view->value;
+  entry.version = view->version;
+  entry.modified = view->modified;
+  entry.created = view->created;
+  entry.lease = view->lease;
   return true;
 }
 

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -28,6 +29,8 @@ class Table {
   Table(Table&&) = default;
   Table& operator=(Table&&) = delete;
 
+  // The entry of a key, valid until the next change.
+  std::optional<kv::EntryInRange> find(std::string_view key) const;
   // Copies the entry of a key. Returns false if there is no such key.
   bool find(std::string_view key, kv::Entry& entry) const;
   // Applies the changes in their order. `coordination` is told of each, unless it is null.

@@ -59,8 +59,8 @@ void StateTransfer::serve(peers::PeerService& service, Metrics& metrics) {
       "states_compared", "comparisons of the replicas' states",
       [this] { return comparer_.compared(); }, Metric::Shown::kOverTcp);
   metrics.add_gauge(
-      "states_differ", "1 if the last comparison has found different states",
-      [this] { return comparer_.problem().empty() ? 0 : 1; }, Metric::Shown::kNever);
+      "states_differ", "1 if the states differ, and no majority is equal",
+      [this] { return comparer_.problem().empty() ? 0 : 1; }, Metric::Shown::kNowhere);
   metrics.add_problem([this] { return progress(); });
 }
 

@@ -296,6 +296,7 @@ void Clients::write_reply_arrives(std::size_t index, const Call& call) {
       // A client that has sent it only once knows that nothing has happened.
       if (!client.maybe_done && is_awaited) return refuse(client);
       return end(client, history::Outcome::kUnknown);
+    case Outcome::kDenied:
     case Outcome::kInvalid:
     case Outcome::kOverLimit:
       return end(client, history::Outcome::kRefused);

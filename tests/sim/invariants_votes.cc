@@ -282,11 +282,22 @@ void Votes::applied(ReplicaId replica, Slot slot) {
   applied_max = std::max(applied_max, slot);
 }
 
+// All voters of some member list: a replica may not know the newest one.
+bool Votes::all_have_applied(Slot slot) const {
+  ReplicaSet have = 0;
+  for (std::size_t i = 0; i < replicas_.size(); ++i) {
+    const ReplicaState& state = replicas_[i];
+    if (std::max(state.applied_max, state.received) >= slot) have |= ReplicaSet{1} << i;
+  }
+  return std::ranges::any_of(lists_,
+                             [have](const auto& list) { return (list.second & ~have) == 0; });
+}
+
 void Votes::keeps_behind(ReplicaId replica, Slot truncated) {
   const Slot applied_max = of(replica).applied_max;
   const bool may_cut = kept_slots_ != 0 && applied_max > kept_slots_;
   const Slot allowed = std::max(may_cut ? applied_max - kept_slots_ : 0, of(replica).received);
-  if (truncated <= allowed || is_damaged_(replica)) return;
+  if (truncated <= allowed || is_damaged_(replica) || all_have_applied(truncated)) return;
   fail("what is chosen is kept for others", replica, truncated,
        "cannot tell it any more, having applied up to slot " + std::to_string(applied_max));
 }

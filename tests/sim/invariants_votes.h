@@ -138,6 +138,7 @@ class Votes {
   void store(ReplicaId replica, const DurableRecord& record);
   void check_hard_state(ReplicaId replica, const paxos::HardState& hard_state);
   static void forget(ReplicaState& state, paxos::Slot lost);
+  bool all_have_applied(paxos::Slot slot) const;
   void check_kept(ReplicaId replica, const RecoveredLog& log);
   std::string describe(ReplicaId replica, paxos::Slot slot) const;
   void fail(std::string_view invariant, ReplicaId replica, paxos::Slot slot, std::string what);

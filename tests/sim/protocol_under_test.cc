@@ -24,6 +24,10 @@ std::unique_ptr<protocol::Protocol> make_paxos(const ProtocolUnderTest::Start& s
   options.message_values_max = draw_between(random, 1, 64);
   options.fetched_values_max = draw_between(random, 1, 128);
   options.messages_in_flight_max = draw_between(random, 1, 8);
+  options.news_delay = milliseconds(static_cast<std::int64_t>(draw_between(random, 0, 10)));
+  if (draw_chance(random, 0.5)) options.always_kept_bytes = draw_between(random, 0, 2000);
+  options.census_interval =
+      milliseconds(static_cast<std::int64_t>(draw_between(random, 100, 2000)));
   if (start.kept_slots != 0) options.kept_slots = start.kept_slots;
   return std::make_unique<paxos::Paxos>(options);
 }

@@ -32,8 +32,8 @@ sockaddr_in address_of(const char* host, std::uint16_t port) {
 }
 
 SSL_CTX* client_context() {
-  static SSL_CTX* const context = SSL_CTX_new(TLS_client_method());
-  return context;
+  static SSL_CTX* const kContext = SSL_CTX_new(TLS_client_method());
+  return kContext;
 }
 
 }  // namespace

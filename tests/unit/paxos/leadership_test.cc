@@ -25,6 +25,9 @@ class LeadershipTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_leader_that_learns_another_value_than_its_own_is_preempted);
   CPPUNIT_TEST(a_leader_waits_for_a_slow_replica_and_not_for_a_dead_one);
   CPPUNIT_TEST(a_leader_without_room_makes_way_once_a_minute);
+  CPPUNIT_TEST(news_wait_a_little_for_the_next_values);
+  CPPUNIT_TEST(a_follower_with_clients_gets_news_at_once);
+  CPPUNIT_TEST(the_only_replica_leads_on_with_a_slow_disk);
   CPPUNIT_TEST_SUITE_END();
 
  public:
@@ -143,6 +146,40 @@ class LeadershipTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(refused != nullptr && refused->status.code() == StatusCode::kUnavailable);
   }
 
+  void news_wait_a_little_for_the_next_values() {
+    lead_with_followers_at_slot_one();
+    propose_and_choose(2);
+    CPPUNIT_ASSERT(sent_to(kThird).empty());
+    CPPUNIT_ASSERT(paxos_->next_tick() == now_ + options_.news_delay);
+    now_ = now_ + options_.news_delay;
+    tick();
+    CPPUNIT_ASSERT_EQUAL(Slot{2}, sent_to(kThird).at(0)->chosen);
+  }
+
+  void a_follower_with_clients_gets_news_at_once() {
+    lead_with_followers_at_slot_one();
+    propose_and_choose(2);
+    step(protocol::Request{kThird, 1, std::make_shared<ReadIndex>(ReadIndexFields{})});
+    CPPUNIT_ASSERT_EQUAL(Slot{2}, sent_to(kThird).at(0)->chosen);
+    propose_and_choose(3);
+    CPPUNIT_ASSERT_EQUAL(Slot{3}, sent_to(kThird).at(0)->chosen);
+    CPPUNIT_ASSERT(sent_to(kSecond).empty());
+  }
+
+  void the_only_replica_leads_on_with_a_slow_disk() {
+    options_.replicas = {kSelf};
+    start();
+    now_ = now_ + options_.lease + options_.election_max;
+    tick();
+    step(protocol::Persisted{persists_});
+    step(protocol::Propose{1, std::make_shared<const std::string>("x")});
+    now_ = now_ + options_.disk_stall_max * 4;
+    tick();
+    CPPUNIT_ASSERT(paxos_->view().leading);
+    step(protocol::Persisted{persists_});
+    CPPUNIT_ASSERT_EQUAL(Slot{1}, paxos_->view().applied);
+  }
+
  private:
   void start() {
     paxos_ = std::make_unique<Paxos>(options_);
@@ -152,6 +189,11 @@ class LeadershipTest : public CppUnit::TestFixture {
     effects_.clear();
   }
 
+  void lead_with_followers_at_slot_one() {
+    lead();
+    propose_and_choose(1);
+    for (const ReplicaId follower : {kSecond, kThird}) answer_all(follower, 1);
+  }
   // A client's write, which this replica and the second one vote for.
   void propose_and_choose(protocol::ProposalId id) {
     step(protocol::Propose{id, std::make_shared<const std::string>("x")});

@@ -22,6 +22,7 @@ class LearnerTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(values_are_kept_for_others_up_to_a_limit);
   CPPUNIT_TEST(it_goes_on_after_a_restart);
   CPPUNIT_TEST(a_lease_needs_a_majority_and_ends_before_the_word_that_was_given);
+  CPPUNIT_TEST(dropped_values_stay_in_the_log_up_to_the_limit);
   CPPUNIT_TEST_SUITE_END();
 
  public:
@@ -111,6 +112,22 @@ class LearnerTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(lease.holds_until() == kStart + milliseconds(120));
     lease.heard_from(4, kStart);  // an older message that was answered late
     CPPUNIT_ASSERT(lease.majority_heard_at() == kStart + milliseconds(10));
+  }
+
+  void dropped_values_stay_in_the_log_up_to_the_limit() {
+    options_.kept_slots = 4;
+    options_.always_kept_bytes = 1;
+    for (const char* const text : {"a", "b", "c", "d"}) learner_->learn(value_of(text));
+    taken();
+    learner_->saved(2);
+    learner_->drop(4, TimePoint{0});
+    CPPUNIT_ASSERT_EQUAL(Slot{2}, learner_->truncated());
+    CPPUNIT_ASSERT(!learner_->truncate(TimePoint{0}));
+    CPPUNIT_ASSERT_EQUAL(Slot{0}, learner_->log_truncated());
+    learner_->learn(value_of("e"));
+    CPPUNIT_ASSERT(learner_->truncate(TimePoint{0}));
+    CPPUNIT_ASSERT_EQUAL(Slot{1}, learner_->log_truncated());
+    CPPUNIT_ASSERT_EQUAL(Slot{2}, learner_->truncated());
   }
 
  private:

@@ -49,6 +49,7 @@ class ManagerReadsTest : public ScriptedManagerFixture {
   CPPUNIT_TEST(reads_of_every_kind_have_a_limit);
   CPPUNIT_TEST(a_transaction_is_read_like_a_key);
   CPPUNIT_TEST(who_locks_keys_is_asked_to_lock_those_of_a_transaction);
+  CPPUNIT_TEST(the_reads_of_a_turn_ask_once);
   CPPUNIT_TEST_SUITE_END();
 
  public:
@@ -89,7 +90,9 @@ class ManagerReadsTest : public ScriptedManagerFixture {
     CPPUNIT_ASSERT(seen(read).empty() && !manager_->quiet());
     apply("k", "w");
     CPPUNIT_ASSERT_EQUAL(std::string("w at 2"), seen(read));
-    CPPUNIT_ASSERT(protocol_->reads.empty() && manager_->quiet());
+    CPPUNIT_ASSERT(manager_->quiet());
+    // The read did not wait for this question. It only told the protocol that somebody waits.
+    CPPUNIT_ASSERT_EQUAL(std::size_t{1}, protocol_->reads.size());
   }
 
   void a_sequential_read_is_refused_when_it_waited_long_enough() {
@@ -309,6 +312,19 @@ class ManagerReadsTest : public ScriptedManagerFixture {
     CPPUNIT_ASSERT_EQUAL(std::string("1 nothing "), linearizable->values());
     CPPUNIT_ASSERT_EQUAL(std::string("1 nothing "), look(eventual())->values());
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, protocol_->proposed.size());
+  }
+
+  void the_reads_of_a_turn_ask_once() {
+    apply("k", "v");
+    const std::size_t first = begin_read({});
+    const std::size_t second = begin_read({});
+    turn();
+    CPPUNIT_ASSERT_EQUAL(std::size_t{1}, protocol_->reads.size());
+    const std::size_t later = begin_read({});
+    allow();
+    CPPUNIT_ASSERT_EQUAL(std::string("v at 1"), seen(first));
+    CPPUNIT_ASSERT_EQUAL(std::string("v at 1"), seen(second));
+    CPPUNIT_ASSERT(protocol_->reads.size() == 2 && seen(later).empty());
   }
 
  private:
