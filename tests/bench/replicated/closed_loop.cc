@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <utility>
 
 #include "../fail.h"
 
@@ -19,6 +20,10 @@ double own_cpu_seconds() {
   timespec used{};
   clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used);
   return static_cast<double>(used.tv_sec) + static_cast<double>(used.tv_nsec) / 1e9;
+}
+
+Duration time_of(std::size_t operations, double rate) {
+  return {static_cast<std::int64_t>(static_cast<double>(operations) / rate * 1e9)};
 }
 
 }  // namespace
@@ -74,9 +79,18 @@ void ClosedLoop::populate(std::size_t first_key) { visit_keys(first_key); }
 void ClosedLoop::visit_keys(std::size_t first_key) {
   first_key_ = first_key;
   keys_left_ = data_.size() - first_key;
+  work_off();
+}
+
+void ClosedLoop::repeat(std::size_t count) {
+  repeats_left_ = count;
+  work_off();
+}
+
+void ClosedLoop::work_off() {
   end_ = kNever;
   count_from_ = kNever;
-  for (std::size_t i = 0; i < slots_.size() && keys_left_ > 0; ++i) start(i);
+  for (std::size_t i = 0; i < slots_.size() && keys_left_ + repeats_left_ > 0; ++i) start(i);
   if (!loop_.run_until([this] { return under_way_ == 0; },
                        net::EventLoop::read_clock() + kPopulatePatience)) {
     fail("a cluster does not take its first keys in time");
@@ -91,9 +105,13 @@ LoadResult ClosedLoop::run() {
     visit_keys(0);
   }
   store_.forget_peak_memory();
-  count_from_ = net::EventLoop::read_clock() + warm_up;
+  const TimePoint begin = net::EventLoop::read_clock();
+  count_from_ = begin + warm_up;
   end_ = count_from_ + span;
-  for (std::size_t i = 0; i < slots_.size(); ++i) start(i);
+  for (std::size_t i = 0; i < slots_.size(); ++i) {
+    if (plan_.rate > 0) slots_[i].due = begin + time_of(i, plan_.rate);
+    start_when_due(i);
+  }
   loop_.run_until([] { return false; }, count_from_);
   const double server_cpu = store_.cpu_seconds();
   const double backend_cpu = store_.backend_cpu_seconds();
@@ -116,6 +134,22 @@ LoadResult ClosedLoop::run() {
           .errors = static_cast<double>(errors_)};
 }
 
+void ClosedLoop::start_when_due(std::size_t index) {
+  if (plan_.rate == 0) return start(index);
+  Slot& slot = slots_[index];
+  const TimePoint due = std::exchange(slot.due, slot.due + time_of(slots_.size(), plan_.rate));
+  if (due <= loop_.now()) {
+    start(index);
+    slot.started = due;
+    return;
+  }
+  ++under_way_;
+  loop_.add_timer(due, [this, index] {
+    --under_way_;
+    start(index);
+  });
+}
+
 void ClosedLoop::start(std::size_t index) {
   Slot& slot = slots_[index];
   StoreConnection& connection = *connections_[slot.connection];
@@ -128,6 +162,7 @@ void ClosedLoop::start(std::size_t index) {
     if (revisions_.empty()) return connection.create(index, data_.key(key), value);
     return connection.get_revision(index, data_.key(key), &revisions_[key]);
   }
+  if (repeats_left_ > 0) --repeats_left_;
   const std::string& key = data_.key(random_.below(data_.size()));
   if (random_.below(100) < plan_.workload.read_percent) {
     connection.get(index, key);
@@ -142,7 +177,7 @@ void ClosedLoop::start(std::size_t index) {
 void ClosedLoop::operation_ended(std::size_t index, bool is_done) {
   --under_way_;
   Slot& slot = slots_[index];
-  const bool is_more_wanted = end_ == kNever ? keys_left_ > 0 : loop_.now() < end_;
+  const bool is_more_wanted = end_ == kNever ? keys_left_ + repeats_left_ > 0 : loop_.now() < end_;
   slot.failed_before = !is_done;
   if (!is_done) {
     if (end_ == kNever) fail("a cluster does not take its first keys");
@@ -160,7 +195,7 @@ void ClosedLoop::operation_ended(std::size_t index, bool is_done) {
   if (loop_.now() >= count_from_) {
     latencies_.add(static_cast<std::uint64_t>((loop_.now() - slot.started).ns));
   }
-  start(index);
+  start_when_due(index);
 }
 
 }  // namespace rkv::bench

@@ -29,6 +29,8 @@ struct LoadPlan {
   std::size_t connections = 1;  // at most, but one to each replica that is asked
   double seconds = 1;
   std::size_t value_size = kValueSize;  // of puts
+  // Operations a second; 0: as many as possible. One that begins late counts from when it was due.
+  double rate = 0;
 };
 
 // Times are of the clock, but those that say cpu.
@@ -68,13 +70,17 @@ class ClosedLoop final : private OperationSink {
 
   // Creates every key from this one on.
   void populate(std::size_t first_key = 0);
+  // Does this many operations, and measures nothing.
+  void repeat(std::size_t count);
   LoadResult run();
   // For other connections that are to be served during a run.
   Flusher& flusher() { return flusher_; }
 
  private:
   void visit_keys(std::size_t first_key);
+  void work_off();
   void start(std::size_t slot);
+  void start_when_due(std::size_t slot);
   void operation_ended(std::size_t slot, bool is_done) override;
   void wait_for(const std::function<bool()>& done);
 
@@ -89,6 +95,7 @@ class ClosedLoop final : private OperationSink {
   struct Slot {
     std::size_t connection = 0;
     TimePoint started;
+    TimePoint due;  // of its next operation, with a rate
     bool failed_before = false;
   };
   std::vector<Slot> slots_;
@@ -96,6 +103,7 @@ class ClosedLoop final : private OperationSink {
   std::size_t under_way_ = 0;
   std::size_t first_key_ = 0;  // to visit
   std::size_t keys_left_ = 0;
+  std::size_t repeats_left_ = 0;
   std::vector<std::uint64_t> revisions_;  // by key; empty unless a run has updates
   TimePoint count_from_;
   TimePoint end_;

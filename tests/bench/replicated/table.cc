@@ -2,13 +2,18 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <array>
+#include <chrono>
+#include <filesystem>
 #include <map>
 #include <memory>
+#include <thread>
 #include <utility>
 
 #include "closed_loop.h"
 #include "restart.h"
+#include "rkv_store.h"
 #include "systems.h"
 
 namespace rkv::bench {
@@ -24,10 +29,13 @@ say how many times as good rkv is as each other system. There are 10,000 keys of
     zookeeper    its defaults, synced too; a read is a sync and a get
     redis        appendfsync always; each write waits for one replica (WAIT), on a connection of its
                  own; reads ask the primary. Nothing elects a new primary
+    leader       all connections go to the leader, as those of librkv do
+    p99          at 1,000 writes a second, which leaves the cores more than half idle. A full
+                 machine stalls by itself
+    at rest      the leader's resident memory, 30 s after 450,000 writes to these keys. Of rkv's, 64
+                 MiB are the history for watches; the next line has --history-mb 0
     restart      from the start of a process that was killed to its first linearizable read, while
-                 the two others run; of Redis the primary. Many writes came before
-    / 30         the part of the rate on 30 connections that is left on 1,000, with 1,000 operations
-                 in flight on both
+                 the two others run; of Redis the primary. Those writes came before
 
 )";
 
@@ -37,33 +45,37 @@ constexpr std::size_t kManyConnections = 1000;
 constexpr Workload kWrites = {"write", 0, false};
 constexpr Workload kReads = {"read", 100, false};
 constexpr Workload kMix = {"mixed", 50, false};
+constexpr Workload kWritesAtLeader = {"write-leader", 0, true};
+constexpr Workload kReadsAtLeader = {"read-leader", 100, true};
+constexpr double kHalfIdleRate = 1000;  // writes a second
 // So many times as long as a run. A server in Java compiles its code while it works.
 constexpr double kWarmUp = 4;
-constexpr double kOverwrite = 10;
-
-enum class Figure {
-  kRate,   // operations per second
-  kP99,    // in ms
-  kShare,  // the part of the rate that is left when the operations use many connections
-};
+constexpr double kRest = 15;
+constexpr double kOverwrites = 225'000;  // for each second of a run
+constexpr double kMebibyte = 1 << 20;
 
 struct Row {
   const char* name;
-  Figure figure;
   Workload workload;
   std::size_t in_flight;
   std::size_t value_size = kValueSize;
+  std::size_t connections = kConnections;
+  double rate = 0;  // not 0: the figure is the p99 in ms
 };
 
 // Reads come before the long values.
 constexpr std::array kRows = {
-    Row{"linearizable reads, 256 in flight", Figure::kRate, kReads, 256},
-    Row{"reads: 1000 connections / 30", Figure::kShare, kReads, kManyConnections},
-    Row{"writes of 128 bytes, 256 in flight", Figure::kRate, kWrites, 256},
-    Row{"writes: 1000 connections / 30", Figure::kShare, kWrites, kManyConnections},
-    Row{"p99 of writes, 16 in flight, ms", Figure::kP99, kWrites, 16},
-    Row{"writes of 1 KiB, 64 in flight", Figure::kRate, kWrites, 64, 1024},
-    Row{"writes of 16 KiB, 64 in flight", Figure::kRate, kWrites, 64, 16 * 1024},
+    Row{"linearizable reads, 256 in flight", kReads, 256},
+    Row{"the same at the leader", kReadsAtLeader, 256},
+    Row{"reads on 1,000 connections", kReads, kManyConnections, kValueSize, kManyConnections},
+    Row{"writes at the leader, 1 in flight", kWritesAtLeader, 1},
+    Row{"the same, 16 in flight", kWritesAtLeader, 16},
+    Row{"the same, 256 in flight", kWritesAtLeader, 256},
+    Row{"writes of 128 bytes, 256 in flight", kWrites, 256},
+    Row{"writes on 1,000 connections", kWrites, kManyConnections, kValueSize, kManyConnections},
+    Row{"p99 of writes at the leader, ms", kWritesAtLeader, 16, kValueSize, 16, kHalfIdleRate},
+    Row{"1 KiB at the leader, 64 in flight", kWritesAtLeader, 64, 1024},
+    Row{"16 KiB at the leader, 64 in flight", kWritesAtLeader, 64, 16 * 1024},
 };
 
 // The clusters of all systems. They run at the same time and take turns, run by run.
@@ -81,20 +93,13 @@ class Clusters {
   }
 
   TableLine measure(const Row& row) const {
-    LoadPlan plan{row.workload, row.in_flight, kConnections, options_.seconds, row.value_size};
-    TableLine line{row.name, row.figure != Figure::kP99, medians(row.figure, plan)};
-    if (row.figure != Figure::kShare) return line;
-    plan.connections = kManyConnections;
-    for (const auto& [system, rate] : medians(row.figure, plan)) {
-      line.figures[system] = rate / line.figures[system];
-    }
-    // It needs a connection for each write in flight, so it had as many before.
-    if (row.workload.read_percent == 0) line.figures.erase("redis");
-    return line;
+    const LoadPlan plan{row.workload,     row.in_flight,  row.connections,
+                        options_.seconds, row.value_size, row.rate};
+    return {row.name, row.rate == 0, medians(plan)};
   }
 
  private:
-  std::map<std::string, double> medians(Figure figure, const LoadPlan& plan) const {
+  std::map<std::string, double> medians(const LoadPlan& plan) const {
     std::map<std::string, std::vector<double>> runs;
     for (std::size_t run = 0; run < options_.runs; ++run) {
       for (std::size_t i = 0; i < stores_.size(); ++i) {
@@ -102,8 +107,8 @@ class Clusters {
         for (const auto& store : stores_) store->wait_until_quiet();
         Store& store = *stores_[i];
         const LoadResult result = ClosedLoop(store, data_, store.leader(), plan).run();
-        runs[options_.systems[i]].push_back(figure == Figure::kP99 ? result.p99_us / 1000
-                                                                   : result.operations_per_second);
+        runs[options_.systems[i]].push_back(plan.rate > 0 ? result.p99_us / 1000
+                                                          : result.operations_per_second);
       }
     }
     std::map<std::string, double> medians;
@@ -128,20 +133,34 @@ class Growth {
   void measure(const std::string& system, const std::string& folder) {
     const std::unique_ptr<Store> store = start_store(system, options_, folder, kReplicas);
     populate(*store, 0, kFewKeys);
-    overwrite(*store);
+    at_rest_.figures[system] = memory_at_rest(*store);
     few_.figures[system] = restart(*store);
     const auto before = static_cast<double>(store->memory(store->leader()));
     populate(*store, kFewKeys, options_.many_keys);
     const auto after = static_cast<double>(store->memory(store->leader()));
     many_.figures[system] = restart(*store);
-    // A virtual machine of Java takes memory as it likes, not as its data needs it.
-    if (system == "zookeeper") return;
+    if (system == "zookeeper") {
+      // A virtual machine of Java takes memory as it likes, not as its data needs it.
+      at_rest_.figures.erase(system);
+      return;
+    }
     memory_.figures[system] =
         (after - before) / static_cast<double>(options_.many_keys - kFewKeys) -
         static_cast<double>(kKeySize + kValueSize);
   }
 
-  std::vector<TableLine> lines() const { return {few_, many_, memory_}; }
+  void measure_without_history(const std::string& folder) {
+    const std::string own = folder + "/without-history";
+    std::filesystem::create_directory(own);
+    RkvStore store(options_.rkvd, options_.replications.front(), own, kReplicas,
+                   {{"--history-mb", "0"}, nullptr});
+    populate(store, 0, kFewKeys);
+    without_history_.figures["rkv"] = memory_at_rest(store);
+  }
+
+  std::vector<TableLine> lines() const {
+    return {at_rest_, without_history_, few_, many_, memory_};
+  }
 
  private:
   // Creates the keys from `first` up to `end`.
@@ -151,12 +170,13 @@ class Growth {
     store.wait_until_quiet();
   }
 
-  // So often that logs have the length at which they stay.
-  void overwrite(Store& store) const {
+  // In MiB. It writes so often that logs have the length at which they stay.
+  double memory_at_rest(Store& store) const {
     const DataSet data(kFewKeys);
-    const double seconds = kOverwrite * options_.seconds;
-    ClosedLoop(store, data, store.leader(), {kWrites, 512, kConnections, seconds}).run();
-    store.wait_until_quiet();
+    ClosedLoop(store, data, store.leader(), {kWrites, 512, kConnections})
+        .repeat(static_cast<std::size_t>(kOverwrites * options_.seconds));
+    std::this_thread::sleep_for(std::chrono::duration<double>(kRest * options_.seconds));
+    return static_cast<double>(store.memory(store.leader())) / kMebibyte;
   }
 
   double restart(Store& store) const {
@@ -169,6 +189,8 @@ class Growth {
   }
 
   const Options& options_;
+  TableLine at_rest_{"memory at rest, MiB", false, {}};
+  TableLine without_history_{"the same without a history", false, {}};
   TableLine few_;
   TableLine many_;
   TableLine memory_;
@@ -191,6 +213,7 @@ std::vector<TableLine> measure_table(const Options& options, const std::string& 
   }
   Growth growth(options);
   for (const std::string& system : options.systems) growth.measure(system, folder);
+  if (std::ranges::count(options.systems, "rkv") > 0) growth.measure_without_history(folder);
   for (const TableLine& line : growth.lines()) add(line);
   return lines;
 }
