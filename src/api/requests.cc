@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "base/bytes.h"
+#include "kv/session_table.h"
 
 namespace rkv::api {
 namespace {
@@ -82,7 +83,14 @@ void Requests::try_health(const Caller& caller, bool writes,
   }
   const kv::Transaction never{
       {kv::Compare::exists(key), kv::Compare::absent(key)}, {kv::Step::put(key, "")}, {}};
-  transact(caller, {std::make_shared<const kv::Transaction>(never), {}, {}}, std::move(ended));
+  // Redis with a full memory refuses this transaction only if it must keep the reply for a retry.
+  OperationId operation;
+  if (!backend_.guarantees().durable_log) {
+    const std::uint64_t sequence = kv::first_sequence_of(backend_.epoch());
+    operation = {std::hash<std::string>()(key) >> 1U | 1U, sequence, sequence};
+  }
+  transact(caller, {std::make_shared<const kv::Transaction>(never), operation, {}},
+           std::move(ended));
 }
 
 Status Requests::admit() const {

@@ -14,8 +14,9 @@ namespace {
 
 Status load_context(const net::TlsFiles& files, std::shared_ptr<net::TlsContext>& context) {
   Result<net::TlsContext> loaded = net::TlsContext::load(files);
-  if (loaded.ok()) context = std::make_shared<net::TlsContext>(std::move(loaded).value());
-  return loaded.status();
+  if (!loaded.ok()) return loaded.status();
+  context = std::make_shared<net::TlsContext>(std::move(loaded).value());
+  return {};
 }
 
 Status check_dates_of(const std::shared_ptr<net::TlsContext>& context) {

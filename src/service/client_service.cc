@@ -63,7 +63,9 @@ bool_t serve(svc_req* request, const Args& args, WireResult* result,
   if (admitted.ok() && !kIsAlwaysServed<Args>) admitted = requests.admit();
   if (!admitted.ok()) {
     send_failure(reply, arms, admitted, cluster.self);
-  } else if constexpr (!std::is_member_function_pointer_v<Procedure>) {
+    return FALSE;
+  }
+  if constexpr (!std::is_member_function_pointer_v<Procedure>) {
     procedure(requests, args, std::move(reply));
   } else if constexpr (kIsAlwaysServed<Args>) {
     (service.status().*procedure)(args, std::move(reply));

@@ -1,7 +1,7 @@
 #!/bin/bash
 # What make install installs is enough to build programs elsewhere: in C++ with librkv, and in C
 # with kv.x alone. They work, also while replicas are killed. make uninstall removes everything.
-# needs: pkg-config rpcgen g++ gcc
+# needs: pkg-config rpcgen g++ gcc openssl
 # timeout: 240
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -36,7 +36,7 @@ client=$repository/tests/system/library_client.cc
 compile g++ -std=c++17 "${strict[@]}" -o library_client "$client" "${flags[@]}"
 read -ra static < <(pkg-config --cflags --libs --static librkv)
 compile g++ -std=c++20 -o static_client "$client" "${static[@]/#-lrkv/$prefix/lib/librkv.a}"
-for name in features process coordination; do
+for name in features process coordination tls; do
   compile g++ -std=c++17 "${strict[@]}" -o "$name" "${client/_client/_$name}" "${flags[@]}"
 done
 cp "$examples/hello.c" "$prefix/include/rpcsvc/kv.x" .
@@ -106,6 +106,19 @@ done
 touch stop
 wait_for_end "$visits"
 ((ended_with == 0)) || fail "the visits: $(<visits.log)"
+
+step 'TLS, access rules, and the way to the leader'
+kv_r stop >/dev/null || fail 'stop'
+kv_r clean >/dev/null || fail 'clean'
+keys=$test_directory/cluster/tls
+expect_status 0 kv_r start --tls --election-ms 1000
+expect_status 0 kv_r certificate app
+echo 'name app read,write app/' >>"$keys/access"
+expect_status 0 kv_r reload
+expect_status 0 "$RKV" -f replicas.conf --ca "$keys/ca.pem" --cert "$keys/clients/operator.pem" \
+  --key "$keys/clients/operator.key" member move-leader 2
+LD_LIBRARY_PATH=$prefix/lib expect_status 0 ./tls "${address_of_replica[@]:1:2}" "$keys/ca.pem" \
+  "$keys/clients/app."{pem,key}
 
 step 'make uninstall'
 make_there uninstall

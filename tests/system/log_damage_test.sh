@@ -79,7 +79,7 @@ wait_until "$deadline" reports_damage || fail "its trouble is '$(trouble_of 2)'"
 step 'with replica 1, which has none of it: it does not vote'
 KV_R_TIMEOUT=3 expect_status 1 kv_r restart 1
 expect_match 'stderr of the restart' "$error" \
-  'not all serve after 3 s: not available: there is no leader'
+  'not all serve after 3 s: there is no leader'
 sees_the_other() {   # id, other
   local json
   json=$(rkv_at "$1" -w json status 2>/dev/null)   # status 3: replica 3 does not answer

@@ -72,4 +72,14 @@ expect_color_at "$new_address"
 expect_match 'the list' "$(rkv member list)" "$new_address +${in_place_of[HOST]##*:} "
 run_recipe 'rkv status'
 
+step 'certificates for a new host'
+remove_replicas
+unset RKV_SERVERS
+prepare_cluster 3
+expect_status 0 kv_r start --tls
+in_place_of[HOST]=kv4.example.org
+run_recipe 'kv_r.sh certificate --replica HOST'
+expect_match 'the names' "$(openssl x509 -noout -ext subjectAltName \
+  -in cluster/tls/replicas/kv4.example.org/server.pem)" 'DNS:kv4.example.org'
+
 expect_all_recipes_run

@@ -19,6 +19,7 @@ class PaxosKind final : public Kind {
     options.replicas = all;
     options.lease = milliseconds(80);
     options.heartbeat = milliseconds(40);
+    options.news_delay = {};  // a transcript shows each report where its cause is
     options.unreachable_max = milliseconds(100);
     options.election_min = options.election_max = milliseconds(80 + 20 * self.value);
     return std::make_unique<paxos::Paxos>(options);

@@ -255,6 +255,7 @@ class ManagerReadsTest : public ScriptedManagerFixture {
     Status status;
     kv::Applied applied;
     std::string values() const {
+      CPPUNIT_ASSERT(applied.result != nullptr);
       const Result<kv::StepsResult> result = kv::decode_result(*applied.result);
       CPPUNIT_ASSERT(result.ok());
       std::string text;
@@ -287,7 +288,8 @@ class ManagerReadsTest : public ScriptedManagerFixture {
     apply("b", "2");
     CPPUNIT_ASSERT_EQUAL(std::string("1 2 "), behind->values());
     CPPUNIT_ASSERT(!linearizable->is_told);
-    allow();
+    protocol_->next.emplace_back(protocol::AllowRead{protocol_->reads.front()});
+    wake();
     CPPUNIT_ASSERT_EQUAL(std::string("1 2 "), linearizable->values());
     const std::shared_ptr<Told> refused = look({});
     protocol_->next.emplace_back(

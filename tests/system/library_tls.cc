@@ -1,0 +1,53 @@
+// library_tls FOLLOWER LEADER CA CERT KEY: calls a cluster that requires TLS, with the files of a
+// client that may write below app/, and says what was not as it should be.
+
+#include <librkv.h>
+
+#include <chrono>
+#include <cstdlib>
+#include <string>
+
+#include "library_expect.h"
+
+namespace {
+
+void check_refusals(const std::string& server, const librkv::TlsFiles& files) {
+  expect(librkv::Client(server, {}, {}).get("app/k"), Code::kDenied, "a call without TLS");
+  expect(librkv::Client(server, {}, {files.ca, files.cert, files.ca}).get("app/k"), Code::kInvalid,
+         "a call with a file that is no key");
+  expect(librkv::Client(server, {}, {files.ca, {}, {}}).get("app/k"), Code::kDenied,
+         "a call without a certificate");
+}
+
+void check_environment(const std::string& server, const librkv::TlsFiles& files) {
+  setenv("RKV_TLS_CA", files.ca.c_str(), 1);
+  setenv("RKV_TLS_CERT", files.cert.c_str(), 1);
+  setenv("RKV_TLS_KEY", files.key.c_str(), 1);
+  expect(librkv::Client(server).get("app/k"), Code::kOk,
+         "a call with the files of the environment");
+  expect(librkv::Client(server, {}, {}).get("app/k"), Code::kDenied,
+         "a call with empty files, whatever the environment says");
+}
+
+void check_way_to_leader(librkv::Client& client, const std::string& leader) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
+  std::string server;
+  while (server != leader && std::chrono::steady_clock::now() < deadline) {
+    server = client.put("app/k", "v").server;
+  }
+  expect(server == leader, "puts go to the leader, " + leader + ", and not to " + server);
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  if (argc != 6) return 2;
+  const librkv::TlsFiles files{argv[3], argv[4], argv[5]};
+  librkv::Client client(argv[1], {}, files);
+  expect(client.put("app/k", "v"), Code::kOk, "a put with the right");
+  expect(client.put("other", "v"), Code::kDenied, "a put without the right");
+  check_way_to_leader(client, argv[2]);
+  check_refusals(argv[1], files);
+  check_environment(argv[1], files);
+  return failures == 0 ? 0 : 1;
+}
