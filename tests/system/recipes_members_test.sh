@@ -1,5 +1,6 @@
 #!/bin/bash
 # Each recipe of docs/members.txt works as the page prints it.
+# needs: openssl
 # timeout: 180
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
