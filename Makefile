@@ -322,4 +322,4 @@ clean:
 WARNED := $(if $(AS_ERRORS),$(shell find $(BUILD) -name '*.warnings' 2>/dev/null))
 $(WARNED:.warnings=): FORCE
 
--include $(shell find $(BUILD) -name '*.d' 2>/dev/null)
+-include $(shell find $(BUILD) -name 'tmp.*' -prune -o -name '*.d' -print 2>/dev/null)

@@ -192,6 +192,7 @@ step 'the hosts become a cluster'
 expect_status 3 at_host 2 rkvd-join kv1 kv2
 expect_match 'stderr' "$error" 'rkv member move 1 kv1$'
 expect_status 0 rkv_on 1 member move 1 kv1
+wait_until "$deadline" rkv_on 2 -s kv1 health >/dev/null 2>&1 || fail "kv1 does not start again"
 expect_status 0 rkv_on 2 put mine 1
 expect_status 1 at_host 2 rkvd-join kv1 kv2
 expect_match 'stderr' "$error" 'has keys \(1\).*--discard-local-data'
@@ -266,6 +267,7 @@ for number in 1 2; do expect_status 0 at_host "$number" systemctl start rkvd; do
 expect_status 0 as_operator put greeting hello
 expect_status 5 rkv_on 1 get greeting
 expect_status 0 as_operator member move 1 kv1
+wait_until "$deadline" as_operator -s kv1 health >/dev/null 2>&1 || fail "kv1 does not start again"
 expect_status 5 at_host 2 rkvd-join kv1 kv2
 expect_status 1 at_host 2 rkvd-join --tls /root/tls kv1 kv2
 expect_match 'stderr' "$error" 'run: rkv -s kv1 member add kv2 --no-wait$'
