@@ -133,11 +133,12 @@ class Growth {
   void measure(const std::string& system, const std::string& folder) {
     const std::unique_ptr<Store> store = start_store(system, options_, folder, kReplicas);
     populate(*store, 0, kFewKeys);
-    at_rest_.figures[system] = memory_at_rest(*store);
+    overwrite(*store);
+    const double before = memory_at_rest(*store);
+    at_rest_.figures[system] = before / kMebibyte;
     few_.figures[system] = restart(*store);
-    const auto before = static_cast<double>(store->memory(store->leader()));
     populate(*store, kFewKeys, options_.many_keys);
-    const auto after = static_cast<double>(store->memory(store->leader()));
+    const double after = memory_at_rest(*store);
     many_.figures[system] = restart(*store);
     if (system == "zookeeper") {
       // A virtual machine of Java takes memory as it likes, not as its data needs it.
@@ -155,7 +156,8 @@ class Growth {
     RkvStore store(options_.rkvd, options_.replications.front(), own, kReplicas,
                    {{"--history-mb", "0"}, nullptr});
     populate(store, 0, kFewKeys);
-    without_history_.figures["rkv"] = memory_at_rest(store);
+    overwrite(store);
+    without_history_.figures["rkv"] = memory_at_rest(store) / kMebibyte;
   }
 
   std::vector<TableLine> lines() const {
@@ -170,13 +172,16 @@ class Growth {
     store.wait_until_quiet();
   }
 
-  // In MiB. It writes so often that logs have the length at which they stay.
-  double memory_at_rest(Store& store) const {
+  // So often that logs have the length at which they stay.
+  void overwrite(Store& store) const {
     const DataSet data(kFewKeys);
     ClosedLoop(store, data, store.leader(), {kWrites, 512, kConnections})
         .repeat(static_cast<std::size_t>(kOverwrites * options_.seconds));
+  }
+
+  double memory_at_rest(Store& store) const {
     std::this_thread::sleep_for(std::chrono::duration<double>(kRest * options_.seconds));
-    return static_cast<double>(store.memory(store.leader())) / kMebibyte;
+    return static_cast<double>(store.memory(store.leader()));
   }
 
   double restart(Store& store) const {
