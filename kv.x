@@ -1090,7 +1090,8 @@ struct kv_lease_revoke_args {
     kv_extension extension;
 };
 
-/* Drops the history below a revision, at all replicas. rkv itself never needs this. */
+/* Drops the history below a revision, at all replicas. rkv itself never needs this. A replica that
+ * lags still answers from the older history until it has applied this call. */
 struct kv_compact_args {
     unsigned hyper revision;        /* KV_INVALID if the cluster has not reached it */
     kv_extension extension;

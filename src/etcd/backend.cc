@@ -72,6 +72,8 @@ void Backend::take_revision() {
   calls_.health(true, [this](const auto& /*outcome*/) { is_taking_revision_ = false; });
 }
 
+void Backend::saw_compaction(Position revision) { compacted_ = std::max(compacted_, revision); }
+
 void Backend::ask() {
   renewals_.status(false, [this](const auto& answer) { take_status(answer); }, {kStatusTimeout});
 }

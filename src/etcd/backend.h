@@ -42,6 +42,10 @@ class Backend {
   Error error_for(const Status& status);
   // Has the cluster go on to a new revision, without a change.
   void take_revision();
+  // The highest revision that the answer to a compaction has named. The gateway itself refuses
+  // lower ones, because the replica that it reads from may not have applied that compaction yet.
+  Position compacted() const { return compacted_; }
+  void saw_compaction(Position revision);
 
   // Each has connections and limits of its own. So long answers hold up no write, and no load ends
   // a lease.
@@ -64,6 +68,7 @@ class Backend {
   Logger& logger_;
   const std::function<void(const Status&)> on_tried_;
   pb::Head head_;
+  Position compacted_ = 0;
   RepeatedLines warnings_;
   net::EventLoop::TimerId timer_ = 0;
   std::optional<client::ReplicaStatus> last_status_;

@@ -1,5 +1,6 @@
 #include "etcd/key_calls.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "etcd/range_read.h"
@@ -58,6 +59,7 @@ void serve_compact(const WorkPointer& work, const pb::CompactCall& call) {
   const auto answer = [work, revision](const client::NumberOutcome& earlier) {
     if (earlier.status.code() == StatusCode::kInvalid) return work->fail(kFutureRevision);
     if (!earlier.status.ok()) return work->fail(earlier.status);
+    work->backend.saw_compaction(std::max<Position>(revision, earlier.number));
     if (earlier.number != 0 && revision <= earlier.number) return work->fail(kCompacted);
     pb::HeadOnly reply;
     work->answer(reply, earlier.position);

@@ -81,6 +81,7 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
 
   void take(client::PageOutcome page) {
     if (!page.status.ok()) return fail(page.status);
+    if (is_compacted_) return done_(kCompacted, reply_);
     if (!reply_.has_header()) {
       work_->backend.ranges().saw(page.present);
       const Position present = query_.revision == 0 ? page.position : work_->backend.seen();
@@ -143,6 +144,8 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
 
   const WorkPointer work_;
   const pb::RangeCall call_;
+  const bool is_compacted_ =  // when the call came
+      call_.revision() > 0 && std::cmp_less(call_.revision(), work_->backend.compacted());
   RangeDone done_;
   client::RangeQuery query_;
   pb::RangeReply reply_;

@@ -163,6 +163,9 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
         begin.start_revision() > 0 ? static_cast<Position>(begin.start_revision()) : present + 1;
     watch.owes_progress = owing_ > 0;
     if (watch.owes_progress) ++owing_;
+    if (begin.start_revision() > 0 && watch.query.from < backend_.compacted()) {
+      return end_as_compacted(reply.watch_id(), backend_.compacted());
+    }
     poll(reply.watch_id(), watch);
   }
 
