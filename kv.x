@@ -655,7 +655,7 @@ struct kv_status_ok {
                                        the others */
     kv_protocol_status protocol;
     kv_reason trouble;              /* a problem that needs an operator; mostly empty */
-    unsigned hyper keys;
+    unsigned hyper keys;            /* under redis: as Redis last reported it */
     kv_name software;               /* version of the program */
     unsigned hyper uptime_ms;
     kv_peer peers<KV_REPLICAS_MAX>;

@@ -39,6 +39,7 @@ END = words(0)  # of most arguments: no extension
 NO_OPERATION = hypers(0, 0, 0)
 LINEARIZABLE = words(0) + hypers(0) + words(0)
 EVENTUAL = words(2) + hypers(0) + words(0)
+EVENTUAL = words(2) + hypers(0) + words(0)
 
 
 class Answer(NamedTuple):
@@ -91,8 +92,8 @@ def txn(compares=(), then=(), otherwise=(), operation=NO_OPERATION):
     return 'TXN', operation + array(compares) + array(then) + array(otherwise) + LINEARIZABLE + END
 
 
-def page(first, end, what=0, reverse=False, limit=0, token=b'', extension=END):
-    return 'RANGE', (opaque(first, end) + words(reverse, what, limit, 0) + LINEARIZABLE +
+def page(first, end, what=0, reverse=False, limit=0, token=b'', extension=END, read=LINEARIZABLE):
+    return 'RANGE', (opaque(first, end) + words(reverse, what, limit, 0) + read +
                      opaque(token) + words(False) + extension)
 
 

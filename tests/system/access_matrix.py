@@ -190,13 +190,17 @@ class Matrix(Case):
         self.assertEqual(len(wrong), 0, '\n' + '\n'.join(wrong))
 
     def wrongly_allowed(self, admin, client, caller, table):
+        def state():
+            """The keys are listed, since the status of a Redis gateway counts them with a delay."""
+            all_keys = calls.page('', '', read=calls.EVENTUAL)
+            return admin.get(b'a/k')[:2], calls.keys_and_token(ask(admin, all_keys))
+
         admin.put(b'a/k', b'1')
-        before = admin.get(b'a/k'), admin.status().keys
+        before = state()
         for call, needs in table:
             if not needs <= caller.has and (answer := ask(client, call)).status != 'DENIED':
                 yield f'{caller.name}: {call} needs {needs}, and is {answer[:2]}'
-        after = admin.get(b'a/k'), admin.status().keys
-        if before[0][:2] != after[0][:2] or before[1] != after[1]:
+        if (after := state()) != before:
             yield f'{caller.name}: refused calls change {before} to {after}'
 
     def wrongly_refused(self, admin, client, caller, table):
