@@ -42,8 +42,8 @@ class Backend {
   Error error_for(const Status& status);
   // Has the cluster go on to a new revision, without a change.
   void take_revision();
-  // The highest revision that the answer to a compaction has named. The gateway itself refuses
-  // lower ones, because the replica that it reads from may not have applied that compaction yet.
+  // The highest compacted revision that this gateway knows; 0 before its first compaction. The
+  // gateway refuses lower revisions itself, because a lagging replica would still serve them.
   Position compacted() const { return compacted_; }
   void saw_compaction(Position revision);
 

@@ -438,7 +438,7 @@ void Replica::look_at_view() {
   const View it = view();
   if (it.needs_state && arriving_ == nullptr) fetch_state();
   const TimePoint now = world_.scheduler.now();
-  // A replica keeps no values for one that its wrong replicas file lacks.
+  // A wrong replicas file may lack a member. The replica then keeps no values for that member.
   if (replicas_file_ == options_.start.replicas) invariants().keeps_behind(id(), it.truncated);
   const bool holds = it.leading && it.lease_until > local_now();
   invariants().believes(id(), holds ? clock_.true_time(it.lease_until, now) : TimePoint{}, now);

@@ -39,7 +39,6 @@ END = words(0)  # of most arguments: no extension
 NO_OPERATION = hypers(0, 0, 0)
 LINEARIZABLE = words(0) + hypers(0) + words(0)
 EVENTUAL = words(2) + hypers(0) + words(0)
-EVENTUAL = words(2) + hypers(0) + words(0)
 
 
 class Answer(NamedTuple):

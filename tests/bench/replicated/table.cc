@@ -172,7 +172,7 @@ class Growth {
     store.wait_until_quiet();
   }
 
-  // So often that logs have the length at which they stay.
+  // Overwrites the keys until the logs have reached their steady length.
   void overwrite(Store& store) const {
     const DataSet data(kFewKeys);
     ClosedLoop(store, data, store.leader(), {kWrites, 512, kConnections})

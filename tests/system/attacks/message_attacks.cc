@@ -317,7 +317,7 @@ std::vector<Attack> message_attacks() {
        .run = false_transactions,
        .rkvd_only = true},
       {.name = "false-tokens",
-       .what = "listings that go on from tokens that nobody has given",
+       .what = "listings with forged page tokens",
        .run = false_tokens,
        .rkvd_only = true},
       {.name = "false-boolean", .what = "booleans that are neither 0 nor 1", .run = false_boolean},

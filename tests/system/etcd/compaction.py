@@ -1,4 +1,4 @@
-"""compaction.py GATEWAY: the very next call after a compaction sees it."""
+"""compaction.py GATEWAY: a compaction takes effect before the next call."""
 
 import sys
 import time
