@@ -3,10 +3,10 @@
 
     run.py [-j JOBS] [NAME...]      all, or those of these names: unit, include_rules, cluster_test
 
-Ends with "N passed, N failed", and ", N skipped" if a test was. The programs to test are in $BUILD
-(build). JOBS tests run at once, those that may take longest first. Each has an empty directory of
-its own, which is removed when it passes, and as root a network of its own, so that no two can take
-the same port. No process of a test may be left behind.
+Ends with an excerpt of each failure, then "N passed, N failed", and ", N skipped" if a test was.
+The programs to test are in $BUILD (build). JOBS tests run at once, those that may take longest
+first. Each has an empty directory of its own, which is removed when it passes, and as root a
+network of its own, so that no two can take the same port. No process of a test may be left behind.
 
 The first lines of a test say what it is about:
 
@@ -44,6 +44,10 @@ GRACE = 15  # seconds between SIGTERM and SIGKILL
 MEMORY = '/dev/shm'
 MEMORY_FREE_MIN = 8 << 30  # bytes
 COUNTS = re.compile(r'(\d+) passed, (\d+) failed')
+# The first line of a failure: of lib.sh, of Python, of CppUnit, of a sanitizer, of this program.
+FAILURE = re.compile(r'FAIL|^ERROR: |^Traceback|sanitizer of|did not end within|^left behind')
+EXCERPT_LINES = 16
+EXCERPT_COLUMNS = 300
 
 
 def runs(*command):
@@ -192,6 +196,13 @@ def end_processes(directory):
     return lines
 
 
+def excerpt(lines):
+    """The output of a test from just before its first failure, or its end."""
+    first = next((max(number - 1, 0) for number, line in enumerate(lines) if FAILURE.search(line)),
+                 max(len(lines) - EXCERPT_LINES, 0))
+    return [line.rstrip()[:EXCERPT_COLUMNS] for line in lines[first:first + EXCERPT_LINES]]
+
+
 class Runner:
     """Runs each test in a temporary directory, on disk or in memory."""
 
@@ -202,6 +213,7 @@ class Runner:
         self.running = set()
         self.is_interrupted = False
         self.passed = self.failed = self.skipped = 0
+        self.failures = []  # lines for the summary
         # A network of its own for each test, with a loopback that is up.
         self.network = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh']
         self.has_networks = IS_ROOT and runs(*self.network, 'true')
@@ -289,6 +301,9 @@ class Runner:
                 self.failed += result == 'FAILED'
             sys.stdout.writelines(f'    {line.rstrip()}\n' for line in lines)
             print(f'{result:8} {test.name:24} {more}', flush=True)
+            if result == 'FAILED':
+                self.failures.append(f'== {test.name} has failed: {more.partition(";")[0]}')
+                self.failures += (f'    {line}' for line in excerpt(lines))
 
     def interrupt(self):
         """Ends what runs, and leaves nothing behind."""
@@ -305,12 +320,12 @@ class Runner:
             shutil.rmtree(scratch, ignore_errors=True)
 
     def summary(self):
-        """The last line."""
+        """The last lines. They repeat the failures, since a log may keep only its end."""
         for scratch in (self.disk, self.memory):
             if not os.listdir(scratch):  # tests that failed keep their files
                 os.rmdir(scratch)
         skipped = f', {self.skipped} skipped' if self.skipped else ''
-        return f'{self.passed} passed, {self.failed} failed{skipped}'
+        return '\n'.join([*self.failures, f'{self.passed} passed, {self.failed} failed{skipped}'])
 
 
 def prepare_environment():
