@@ -32,6 +32,14 @@ std::uint64_t table_bytes(rocksdb::DB& database) {
   return number_of(database, rocksdb::DB::Properties::kLiveSstFilesSize);
 }
 
+// The bytes of all records, less the garbage that merges have found among large values. A copy
+// frees that garbage. If it counted, the copy would hide as many bytes of later deletes.
+std::uint64_t held_bytes(rocksdb::DB& database) {
+  std::uint64_t bytes = table_bytes(database) + unflushed_bytes(database);
+  for (const ValueFile& file : value_files(database)) bytes += file.live;
+  return bytes;
+}
+
 // The bytes in tables of the records that are no entries: metadata and replies.
 std::uint64_t other_record_bytes(rocksdb::DB& database) {
   const std::string first(1, kMetadataPrefix);
@@ -114,11 +122,8 @@ bool Reclaimer::flush(rocksdb::DB& database) {
 
 // Merges all tables. That also frees each file of large values that has only garbage.
 void Reclaimer::shrink_tables(rocksdb::DB& database, std::uint64_t state_bytes) {
-  const auto file_bytes = [&] {
-    return space_.files()->GetTotalSize() + unflushed_bytes(database);
-  };
-  const auto excess = [&] { return static_cast<std::int64_t>(file_bytes() - state_bytes); };
-  std::uint64_t garbage = file_bytes();
+  const auto excess = [&] { return static_cast<std::int64_t>(held_bytes(database) - state_bytes); };
+  std::uint64_t garbage = held_bytes(database);
   if (least_excess_) {
     const std::int64_t present = excess();
     least_excess_ = std::min(*least_excess_, present);

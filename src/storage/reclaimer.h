@@ -47,8 +47,8 @@ class Reclaimer {
   DiskSpace& space_;
   const std::shared_ptr<DeadTables> dead_tables_;
   std::chrono::steady_clock::time_point next_step_;
-  // The least by which the files have exceeded the state since the tables were last merged. What
-  // they exceed it by beyond that is garbage. Compression can make it negative.
+  // The least by which the stored records have exceeded the state since the tables were last
+  // merged. Any further excess is garbage. Compression can make it negative.
   std::optional<std::int64_t> least_excess_;
   std::uint64_t largest_state_ = UINT64_MAX;  // bytes, since the last search for dead tables
   std::uint64_t copied_at_bytes_ = 0;  // the size of all files before large values were last copied

@@ -22,6 +22,7 @@ class ReclaimerTest : public StoreFixture {
   CPPUNIT_TEST(room_is_made_without_a_write_after_a_start);
   CPPUNIT_TEST(a_dead_table_goes_without_room_for_a_copy);
   CPPUNIT_TEST(large_values_are_copied_in_steps_that_fit);
+  CPPUNIT_TEST(deletes_right_after_a_copy_make_room_too);
   CPPUNIT_TEST(no_more_deletes_are_taken_than_can_be_written);
   CPPUNIT_TEST_SUITE_END();
 
@@ -133,6 +134,21 @@ class ReclaimerTest : public StoreFixture {
     leave_room_for_deletes();
     remove(keys_, 2);
     assert_makes_room();
+  }
+
+  // The copy frees more than the second delete, which follows before the next step.
+  void deletes_right_after_a_copy_make_room_too() {
+    const auto wait_for_files_below = [this](std::uint64_t bytes) {
+      wait_for([&] { return store_->database().file_bytes() < bytes; });
+    };
+    fill(1, 30, kInOwnFile);
+    leave_room_for_deletes();
+    remove(keys_ * 2 / 3);
+    write_all(*store_);
+    wait_for_files_below(11 * kMib);
+    remove(keys_);
+    write_all(*store_);
+    wait_for_files_below(kMib);
   }
 
   void no_more_deletes_are_taken_than_can_be_written() {
