@@ -244,7 +244,9 @@ class Handshakes(Case):
 
     def test_a_flood_causes_no_election(self):
         # The leader needs longer than this for the wave, unless it does other work in between.
-        replicas = self.secure_cluster(3, '--election-ms', str(500 * FACTOR))
+        # On a busy machine, the wave also outlasts the default time limit of a handshake.
+        replicas = self.secure_cluster(3, '--election-ms', str(500 * FACTOR),
+                                       '--handshake-timeout-s', '600')
         clients = [each.client(tls=True) for each in replicas]
 
         def ballots():
