@@ -125,8 +125,8 @@ Status AccessRules::check(const Caller& caller, const Needs& needs) const {
   if (needs.standing == kTrial && only_reads(caller))
     return lacks(caller, "TCP for a write", needs);
   if (needs.standing == kAdmin) return lacks(caller, "the right admin", needs);
-  return lacks(caller, needs.standing == kAnyWrite ? "the right write on some keys" : "some right",
-               needs);
+  if (needs.standing == kAnyWrite) return lacks(caller, "the right write on some keys", needs);
+  return lacks(caller, "the right read, write or admin", needs);
 }
 
 Rights AccessRules::rights_of(const Caller& caller) const {

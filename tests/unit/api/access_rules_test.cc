@@ -46,7 +46,8 @@ class AccessRulesTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(!rules.check(caller, on_key(Right::kWrite, "k")).ok());
     CPPUNIT_ASSERT(!rules.is_admin(caller));
     caller.address = from("10.0.0.2").address;
-    CPPUNIT_ASSERT(!rules.check(caller, {"STATUS", Needs::Standing::kAnyLine}).ok());
+    const Status status = rules.check(caller, {"STATUS", Needs::Standing::kAnyLine});
+    CPPUNIT_ASSERT(status.reason().starts_with("STATUS needs the right read, write or admin,"));
   }
 
   void the_names_of_a_peer_certificate_match_no_line() {
