@@ -233,7 +233,7 @@ void Server::accept(int descriptor, const net::Address& from) {
   // Clients of gRPC offer only h2. One that offers both, such as curl, wants JSON.
   using enum net::TlsTerms::ClientCertificate;
   handshakes_->begin(net::make_tcp_stream(descriptor), from,
-                     {{"http/1.1", "h2"}, tls_->has_roots() ? kRequired : kNotAsked});
+                     {{net::kHttpProtocol, "h2"}, tls_->has_roots() ? kRequired : kNotAsked});
 }
 
 void Server::add(std::unique_ptr<net::ByteStream> stream, const net::Address& from) {

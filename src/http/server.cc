@@ -200,7 +200,7 @@ Result<std::string> Server::listen(const std::vector<net::ListenAddress>& addres
 
 void Server::accept(int descriptor, const net::Address& from) {
   if (!handshakes_) return take(net::make_tcp_stream(descriptor), from);
-  handshakes_->begin(net::make_tcp_stream(descriptor), from, {{"http/1.1"}});
+  handshakes_->begin(net::make_tcp_stream(descriptor), from, {{net::kHttpProtocol}});
 }
 
 void Server::take(std::unique_ptr<net::ByteStream> stream, const net::Address& from) {

@@ -97,6 +97,7 @@ void TlsAcceptor::step(std::uint64_t number) {
   }
   const Address from = handshake.from;
   std::unique_ptr<TlsStream> stream = remove(number);
+  if (!stream->has_heard()) return;  // a check of the port, as load balancers do
   if (!is_done.ok()) return note_failure(from.host(), is_done.status().reason());
   const TlsPeer& peer = *stream->tls_peer();
   logger_.debug("{}: TLS with {}, {}", name_, from.to_string(),

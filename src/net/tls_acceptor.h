@@ -47,7 +47,8 @@ class TlsAcceptor {
   void begin(std::unique_ptr<ByteStream> stream, const Address& from, TlsTerms terms);
   // Closes the connections whose handshakes are under way.
   void cancel_all();
-  // Handshakes that have failed, or were over a limit.
+  // Handshakes that have failed, or were over a limit. A connection that the other side closes
+  // without a byte is none.
   std::uint64_t failures() const { return failures_; }
 
  private:

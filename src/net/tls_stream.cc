@@ -24,6 +24,11 @@ constexpr std::size_t kWriteChunkSize = 64 * 1024;
 
 constexpr IoResult kNothingYet = {IoResult::Kind::kWouldBlock, 0, 0};
 
+// The end of the connection ends its body (RFC 9112, section 6.3).
+constexpr std::string_view kReplyToPlainHttp =
+    "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\n"
+    "This port requires TLS. Use https:// in the address.\n";
+
 const unsigned char* as_octets(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
 }
@@ -35,7 +40,8 @@ TlsStream::TlsStream(std::shared_ptr<const TlsContext> context, std::unique_ptr<
     : context_(std::move(context)),
       inner_(std::move(inner)),
       terms_(std::move(terms)),
-      output_(std::move(terms_.first_output)) {
+      output_(std::move(terms_.first_output)),
+      has_heard_(!output_.empty() || !terms_.first_input.empty()) {
   attach();
   SSL_set_accept_state(ssl_);
   using enum TlsTerms::ClientCertificate;
@@ -117,7 +123,10 @@ int TlsStream::read_inner(BIO* bio, char* buffer, std::size_t size, std::size_t*
     // After a short read the socket is empty, and one more call would only say so.
     self.reads_left_ = result.bytes < size ? 0 : self.reads_left_ - 1;
     *taken = result.bytes;
-    if (result.kind == IoResult::Kind::kBytes) return 1;
+    if (result.kind == IoResult::Kind::kBytes) {
+      self.has_heard_ = true;
+      return 1;
+    }
     self.stop_ = result;
   }
   BIO_set_retry_read(bio);
@@ -179,6 +188,10 @@ Result<bool> TlsStream::handshake() {
   ERR_clear_error();
   reads_left_ = kInnerReadsMax;
   const int returned = SSL_do_handshake(ssl_);
+  if (ERR_GET_REASON(ERR_peek_error()) == SSL_R_HTTP_REQUEST &&
+      std::ranges::count(terms_.protocols, kHttpProtocol) > 0) {
+    output_ = kReplyToPlainHttp;
+  }
   const IoResult stop = returned == 1 ? kNothingYet : stop_of(returned);
   // If this fails, the next read says why: the other side may have sent its reason.
   flush();

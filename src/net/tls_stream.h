@@ -16,11 +16,14 @@ struct x509_store_ctx_st;
 
 namespace rkv::net {
 
+constexpr const char* kHttpProtocol = "http/1.1";  // its name in ALPN
+
 // How a server takes one connection.
 struct TlsTerms {
   enum class ClientCertificate { kNotAsked, kOptional, kRequired };
 
   // For ALPN (RFC 7301), the preferred one first. A client that offers only others is refused.
+  // With kHttpProtocol among them, a request of plain HTTP gets a reply that names the mistake.
   std::vector<std::string> protocols;
   ClientCertificate client_certificate = ClientCertificate::kNotAsked;
   bool requires_protocol = false;  // a client that offers none is refused too
@@ -48,6 +51,8 @@ class TlsStream final : public ByteStream {
   // connection is lost. A client learns only at its first read that its certificate was refused.
   Result<bool> handshake();
   const std::string& failure() const { return failure_; }
+  // Whether the other side has sent anything, in the clear or with TLS.
+  bool has_heard() const { return has_heard_; }
 
   IoResult read(char* buffer, std::size_t size) override;
   IoResult write(const char* data, std::size_t size) override;
@@ -86,6 +91,7 @@ class TlsStream final : public ByteStream {
   int reads_left_ = 0;           // of the inner stream, in this call
   bool has_read_ahead_ = false;  // see has_buffered_input()
   bool is_finishing_ = false;    // the inner stream's output ends when output_ is written
+  bool has_heard_ = false;
 };
 
 }  // namespace rkv::net

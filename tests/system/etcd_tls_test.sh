@@ -97,7 +97,9 @@ for mistake in 'none shown no certificate' 'stranger CN=stranger' 'old CN=old.*e
   health_is 000 "${mistake%% *}" || fail "this client is served: $mistake"
   expect_log 1 "TLS with 127.0.0.1 failed: .*${mistake#* }"
 done
-! http_get "${address_of_gateway[1]}" /health | grep -aq HTTP || fail 'it answers without TLS'
+expect_status 0 curl --disable --silent --show-error --noproxy '*' --max-time "$deadline" \
+  --write-out '%{http_code}' "http://${address_of_gateway[1]}/health"
+expect_match 'the reply to plain HTTP' "$output" 'Use https://.*400$'
 expect_log 1 'does not speak TLS'
 
 step 'SIGHUP: a wrong file changes nothing, and a removed root ends its connections'

@@ -1,6 +1,5 @@
 """The port of --http: its protocol, its limits, HTTPS and the option; see http_port_test.sh."""
 
-import http.client
 import re
 import ssl
 
@@ -76,8 +75,12 @@ class Protocol(Case):
             self.assertEqual(replica.http.get(path).status, 200)
         self.assertEqual(replica.http.view()['reads'], 'work')
         self.assertGreater(replica.http.metrics()['rkv_certificate_left_seconds'], 300 * 86400)
-        with self.assertRaises((OSError, http.client.HTTPException)):
-            fetch(LOCAL, replica.http.port, '/metrics')
+        self.connect(replica.http).close()  # a check of the port
+        plain = fetch(LOCAL, replica.http.port, '/metrics')
+        self.assertEqual(plain.status, 400)
+        self.assertIn('https://', plain.text)
+        replica.wait_for_log('does not speak TLS')
+        self.assertEqual(replica.log().count('TLS with'), 1)
         with self.assertRaises(ssl.SSLCertVerificationError):
             fetch(LOCAL, replica.http.port, '/metrics', context=https(tls.root('other-ca')))
         replica.stop()

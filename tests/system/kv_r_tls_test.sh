@@ -113,6 +113,7 @@ step 'the gateways take only the clients of their own root'
 first=$((10000 + RANDOM % 9000))   # below those of free_ports
 expect_status 0 kv_r start --etcd-port "$first"
 expect_match 'start' "$output" "etcd endpoints: https://127.0.0.1:$first,"
+expect_status 1 grep 'TLS with' "$test_directory"/cluster/E?/log   # kv_r.sh has checked the ports
 expect_status 0 kv_r certificate --etcd apiserver
 printed=$output
 endpoint=(--endpoints "https://127.0.0.1:$first")
