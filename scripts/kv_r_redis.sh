@@ -298,6 +298,11 @@ after $timeout s: $(tail -n 1 "$dir/$id/redis.log")"
   for id; do
     launch_server "$id" sentinel --sentinel
   done
+  for id; do
+    if ! wait_until "$timeout" sentinel_answers_or_ended "$id" || sentinel_has_ended "$id"; then
+      fail "the Sentinel of replica $id does not answer: $(tail -n 1 "$dir/$id/sentinel.log")"
+    fi
+  done
   # The other hosts may come later.
   if all_are_local; then
     wait_until "$timeout" sentinels_know_all "$@" ||
@@ -333,6 +338,15 @@ has_state() {   # id
   else
     [[ $info == *master_link_status:up* ]] || { [[ $info == *role:slave* ]] && ! all_are_local; }
   fi
+}
+
+sentinel_has_ended() {   # id
+  [[ ! -e /proc/$(<"$dir/$1/sentinel.pid") ]]
+}
+
+sentinel_answers_or_ended() {   # id
+  sentinel_has_ended "$1" ||
+    [[ $(redis_at "$1" "$(sentinel_port_of "$1")" info server) == *redis_mode:sentinel* ]]
 }
 
 sentinels_know_all() {   # id...

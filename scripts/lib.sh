@@ -18,15 +18,19 @@ wait_until() {
   done
 }
 
-# Prints so many ports that nobody uses now, below those that the system gives to clients.
+# Prints so many ports that nobody uses now. The system gives ports from 32768 on to clients. These
+# stay below that, also with the 10000 that a Sentinel or the bus of a Redis Cluster adds.
+# $last_port_file, if set, keeps a later call from giving the port of a server that is down.
 free_ports() {
-  local count=$1 port used hex
+  local count=$1 memory=${last_port_file:-/dev/null} port='' used hex
   used=$(awk '{ printf "%s ", $2 }' /proc/net/tcp /proc/net/tcp6 2>/dev/null)   # ADDRESS:PORT
-  port=$((20000 + RANDOM % 8000))
+  [[ ! -s $memory ]] || port=$(<"$memory")
+  : "${port:=$((20000 + RANDOM % 2000))}"
   while ((count > 0)); do
-    ((++port))
+    ((++port < 22768)) || port=20000
     printf -v hex %04X $port
     if [[ $used != *":$hex "* ]]; then
+      echo $port >"$memory"
       echo $port
       ((--count))
     fi

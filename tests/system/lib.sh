@@ -11,6 +11,7 @@ export BUILD=${BUILD:-$repository/build}
 export RKVD=${RKVD:-$BUILD/rkvd} RKV=${RKV:-$BUILD/rkv}
 export RKVD_RPCBIND=off   # replicas of tests are not registered with this machine's rpcbind
 test_directory=$PWD
+last_port_file=$PWD/.last-port   # for free_ports
 [[ -z $(ls -A) ]] || { echo 'a system test runs in an empty directory; see tests/run.py'; exit 1; }
 
 # Seconds. Generous, because it is reached only after an error.

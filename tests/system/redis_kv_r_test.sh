@@ -20,6 +20,16 @@ PATH=$PWD/programs expect_status 0 kv_r start
 expect_status 0 kv_r stop
 expect_status 0 kv_r clean
 
+step 'a Sentinel whose port is taken is named'
+port=$(awk '$1 == 2 { print $4 + 10000 }' replicas.conf)
+start_process other.log redis-server --port "$port" --save ''
+other=$pid
+wait_until "$deadline" grep -q 'Ready to accept' other.log || fail 'the other server does not start'
+expect_status 1 kv_r start --replication redis
+expect_match 'stderr' "$error" "the Sentinel of replica 2 does not answer: .*port $port"
+kill "$other"
+wait_for_end "$other"
+
 step 'start, use, stop, and start again with the same data'
 expect_status 0 kv_r start --replication redis
 [[ ! -e cluster/redis-password ]] || fail 'a cluster on loopback has a password'
