@@ -51,7 +51,8 @@ class Connection {
   client::ClientOptions options_;
   Position seen_ = 0;  // by the clients before the present one
   ProcessMark owner_;  // made the client
-  // Freed before the client is destroyed, which needs a little memory and must not fail.
+  // Freed before the client is destroyed, which needs a little memory and must not fail. If
+  // another thread takes that memory first, the program ends with std::bad_alloc.
   std::unique_ptr<char[]> reserve_;  // its pages are never touched
   std::unique_ptr<client::Client> client_;
 };

@@ -116,8 +116,11 @@ void check_memory(const std::string& servers, const std::string& what,
     allocations_left = allocations;
     const Code code = call(*client);
     const bool was_short = allocations_left < 0;
-    if (allocations % 2 == 0) client.reset();
     allocations_left = INT64_MAX;
+    // At the latest, memory ends before the client does. A limit that began within the destructor
+    // would take away the reserve that the client has just freed for it.
+    if (!was_short) bytes_max = bytes_used.load();
+    if (allocations % 2 == 0 || !was_short) client.reset();
     bytes_max = INT64_MAX;
     expect(code == Code::kOk || (was_short && code == Code::kInternal), what + " has a code");
     if (client) expect(call(*client) == Code::kOk, what + " works when there is memory again");
