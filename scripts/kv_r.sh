@@ -354,7 +354,7 @@ command_kill() {
   need_local_id "$@"
   ! has_redis_servers || signal_redis KILL "$1"
   signal KILL "$1"
-  wait_until "$timeout" is_gone "$1" ||
+  wait_until "$timeout" has_ended "$1" && wait_until "$timeout" redis_has_ended "$1" ||
     fail "$(named "$1") is still there $timeout s after SIGKILL"
 }
 

@@ -136,6 +136,7 @@ launch_gateway() {   # id of the replica
   mkdir -p "$folder" && place_of "$1" >"$folder/place" || exit 1
   mapfile -t place <"$folder/place"
   add_http_option "E$1"
+  wait_until "$timeout" has_ended "E$1" || :
   setsid env -C "$folder" -u RKV_ETCD_REPLICAS "$rkv_etcd" --servers "$servers" \
     --listen "${place[0]}" ${place[1]:+--advertise "${place[1]}"} "${options[@]}" </dev/null \
     >>"$folder/log" 2>&1 8<&- 9>&- &

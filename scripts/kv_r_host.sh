@@ -225,6 +225,18 @@ pid_of() {
 runs() { pid_of "$1" >/dev/null; }
 is_gone() { ! runs "$1"; }
 
+# Whether a process has begun to exit, and may still hold its ports and its lock. /proc stops
+# showing its program before that, and it is a zombie as soon as its first thread has ended.
+is_ending() {   # pid file
+  local pid stat fields exiting_flag=4
+  read -r pid <"$1" && [[ $pid =~ ^[0-9]+$ ]] && read -r stat <"/proc/$pid/stat" || return 1
+  read -ra fields <<<"${stat##*) }"   # 0 is the state, 6 the flags, 17 the number of threads
+  ((fields[6] & exiting_flag)) && [[ ${fields[0]} != [ZX] || ${fields[17]} -gt 1 ]]
+} 2>/dev/null
+
+is_not_ending() { ! is_ending "$1"; }
+has_ended() { is_gone "$1" && is_not_ending "$dir/$1/pid"; }
+
 process_is_paused() {   # pid
   grep -q '^State:[[:space:]]*[Tt]' "/proc/$1/status" 2>/dev/null
 }
@@ -385,6 +397,7 @@ launch() {
   if has_redis_servers && [[ -n $redis_password ]]; then
     local -x RKVD_REDIS_PASSWORD=$redis_password
   fi
+  wait_until "$timeout" has_ended "$id" || :   # rkvd itself names a port or a lock that is taken
   setsid "$rkvd" --id "$id" "${cluster[@]}" "${data[@]}" "${options[@]}" </dev/null \
     >>"$dir/$id/log" 2>&1 8<&- 9>&- &
   disown
@@ -485,21 +498,17 @@ after $timeout s. It goes on trying, and add may be repeated. Its log: $(last_lo
 }
 
 stop_replicas() {
-  local id running=()
+  local id
   for id; do
-    if runs "$id"; then
-      running+=("$id")
-      signal TERM "$id"
-      kill -CONT "$(<"$dir/$id/pid")" 2>/dev/null
-    else
-      rm -f "$dir/$id/pid"
-    fi
+    runs "$id" || continue
+    signal TERM "$id"
+    kill -CONT "$(<"$dir/$id/pid")" 2>/dev/null
   done
-  for id in "${running[@]}"; do
-    if ! wait_until "$timeout" is_gone "$id"; then
+  for id; do
+    if ! wait_until "$timeout" has_ended "$id"; then
       echo "kv_r.sh: $(named "$id") did not end within $timeout s of SIGTERM and is killed" >&2
-      signal KILL "$id"
-      wait_until "$timeout" is_gone "$id" || fail "$(named "$id") cannot be killed"
+      is_gone "$id" || signal KILL "$id"
+      wait_until "$timeout" has_ended "$id" || fail "$(named "$id") cannot be killed"
     fi
     rm -f "$dir/$id/pid"
   done

@@ -267,10 +267,15 @@ redis_is_paused() {   # id
 
 redis_is_gone() { ! redis_pid_of "$1" redis >/dev/null && ! redis_pid_of "$1" sentinel >/dev/null; }
 
+redis_has_ended() {   # id
+  redis_is_gone "$1" && ! is_ending "$dir/$1/redis.pid" && ! is_ending "$dir/$1/sentinel.pid"
+}
+
 launch_server() {   # id, redis or sentinel, option...
   local id=$1 what=$2
   shift 2
   ! redis_pid_of "$id" "$what" >/dev/null || return 0
+  wait_until "$timeout" is_not_ending "$dir/$id/$what.pid" || :
   (
     # A server writes its conf file anew, with the mode that this mask leaves.
     [[ -z $redis_password ]] || umask 077
@@ -373,10 +378,11 @@ stop_redis() {   # id...
   signal_redis TERM "$@"
   signal_redis CONT "$@"
   for id; do
-    if ! wait_until "$timeout" redis_is_gone "$id"; then
+    if ! wait_until "$timeout" redis_has_ended "$id"; then
       echo "kv_r.sh: the Redis of replica $id did not end within $timeout s and is killed" >&2
       signal_redis KILL "$id"
-      wait_until "$timeout" redis_is_gone "$id" || fail "the Redis of replica $id cannot be killed"
+      wait_until "$timeout" redis_has_ended "$id" ||
+        fail "the Redis of replica $id cannot be killed"
     fi
     rm -f "$dir/$id/redis.pid" "$dir/$id/sentinel.pid"
   done

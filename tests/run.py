@@ -177,6 +177,8 @@ def processes_of(directory):
         try:
             with open(f'/proc/{pid}/cmdline', encoding='utf-8', errors='replace') as file:
                 command = file.read().replace('\0', ' ')
+            if not command:  # it has begun to exit
+                continue
             if f'{directory}/' in command or f'{os.readlink(f"/proc/{pid}/cwd")}/'.startswith(
                     f'{directory}/'):
                 yield int(pid), command

@@ -25,6 +25,24 @@ sees_nothing_of() {   # id, other
   [[ $json == *"{\"id\":$2,\"up\":false"* ]]
 }
 
+# The state is Z from the end of the first thread, but the last thread holds the files.
+has_ended() {   # pid
+  local status
+  status=$(cat "/proc/$1/status" 2>/dev/null) || return 0
+  [[ $status =~ State:.[ZX] && $status =~ Threads:.[01]$'\n' ]]
+}
+
+# Stands in for a replica that needs a second to end: its first thread is gone, its lock is not.
+end_slowly() {   # id
+  start_process slow.log python3 -c '
+import ctypes, fcntl, os, sys, threading
+fcntl.flock(os.open(sys.argv[1], os.O_RDWR), fcntl.LOCK_EX)
+threading.Timer(1, os._exit, [0]).start()
+ctypes.CDLL(None).pthread_exit(None)' "cluster/$1/data/lock"
+  echo "$pid" >"cluster/$1/pid"
+  wait_until "$deadline" test ! -e "/proc/$pid/exe" || fail "it does not end: $(<slow.log)"
+}
+
 step 'before the first start'
 expect_status 3 kv_r status
 expect_equal 'the state' "$(state 1)" stopped
@@ -46,7 +64,7 @@ done
 step 'kill and restart, with the options of the start'
 process=$(pid 2)
 expect_status 0 kv_r kill 2
-[[ ! -d /proc/$process ]] || grep -q '^State:.Z' "/proc/$process/status" || fail 'it still runs'
+has_ended "$process" || fail 'it still runs'
 expect_status 3 kv_r status
 expect_equal 'the state' "$(state 2)" dead
 expect_status 1 kv_r kill 2
@@ -59,6 +77,16 @@ expect_status 0 rkv_at 2 get key
 process=$(pid 2)
 expect_status 0 kv_r restart 2
 [[ $(pid 2) != "$process" ]] || fail 'restart of a replica that runs does nothing'
+
+step 'restart and start wait for the lock of a replica that is still ending'
+for command in 'restart 2' 'start --log-level debug --election-ms 300'; do
+  expect_status 0 kv_r kill 2
+  end_slowly 2
+  # shellcheck disable=SC2086 # its words
+  expect_status 0 kv_r $command
+  wait_for_end "$pid"
+  expect_equal 'the status of the stand-in' "$ended_with" 0
+done
 
 step 'pause and resume'
 expect_status 0 kv_r pause 3
@@ -80,7 +108,7 @@ expect_status 0 kv_r pause 1
 mapfile -t processes < <(pids)
 expect_status 0 kv_r stop
 for process in "${processes[@]}"; do
-  [[ ! -d /proc/$process ]] || grep -q '^State:.Z' "/proc/$process/status" || fail 'it still runs'
+  has_ended "$process" || fail 'it still runs'
 done
 expect_equal 'the state' "$(state 1)" stopped
 
