@@ -169,10 +169,13 @@ expect_equal_states() {
 
 # ---- loads --------------------------------------------------------------------------------------
 
-# Starts chaos_load in a mode, for a day, and waits until it has had an answer from every replica.
+# Starts chaos_load in a mode, for a day, and waits until an operation has been acknowledged.
 start_load() {   # mode, options...
-  start_process "load.log" "$BUILD/tests" load "$@" --servers "$servers" --seconds 86400
+  rm -f load.ready
+  start_process "load.log" "$BUILD/tests" load "$@" --servers "$servers" --seconds 86400 \
+    --ready load.ready
   load=$pid
+  wait_until "$deadline" test -e load.ready || fail "the load gets nothing done: $(<load.log)"
 }
 
 # Ends the load; its report is in $output.

@@ -3,6 +3,7 @@
 #include <kv.h>
 
 #include <algorithm>
+#include <fstream>
 #include <utility>
 
 #include "client/client_id.h"
@@ -205,6 +206,9 @@ void Load::ended(std::size_t index, const Status& status) {
   const bool failed =
       operation.outcome == Outcome::kUnknown || operation.outcome == Outcome::kRefused;
   if (failed) leave_server(client);
+  if (!failed && !std::exchange(is_ready_, true) && !options_.ready_file.empty()) {
+    std::ofstream(options_.ready_file).close();
+  }
   const Duration pause = failed ? std::max(options_.pause, kPauseAfterRefusal) : options_.pause;
   if (pause > Duration()) {
     begin_later(index, pause);

@@ -67,6 +67,7 @@ class Load {
   std::size_t busy_ = 0;  // number of clients with an operation under way
   std::uint64_t next_process_ = 1;
   bool stopping_ = false;
+  bool is_ready_ = false;  // an operation was acknowledged
 
   NullLogger logger_;
   net::EventLoop loop_;

@@ -33,6 +33,7 @@ struct Options {
   std::string history_file;
   std::string record_file;
   std::string gaps_file;
+  std::string ready_file;
 };
 
 // Nothing if help was printed. Throws std::exception for wrong options.
