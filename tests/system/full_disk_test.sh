@@ -123,9 +123,12 @@ launch_all
 expect_status 0 rkv_at 1 put key value
 mkdir values
 head -c 200M /dev/urandom | split -a 3 -b 1000000 - values/
-"$RKV" -s "$servers" --timeout 3 load values >/dev/null 2>&1 && fail 'more fits than the disk has'
-refuses_puts || fail 'puts are taken'
+"$RKV" -s "$servers" --timeout 3 load values >load.out 2>&1 && fail 'more fits than the disk has'
+expect_match 'the reason' "$(<load.out)" 'nearly full|has room for writes'
 expect_status 0 rkv_at 1 del --all
+# A put proves little: the end of a flush alone may free enough for it.
+has_room() { (($(df --output=avail -m replicas/1/data | tail -n 1) >= 100)); }
+wait_until "$deadline" has_room || fail "the space is not freed: $(du -m replicas/1/data)"
 wait_until "$deadline" takes_puts || fail 'puts are refused'
 remove_disks
 

@@ -3,6 +3,7 @@
 # Its own make dist makes the same tarball.
 # timeout: 60
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+unset MAKEFLAGS SAN   # of the make that runs the tests
 
 files_in() {   # folder
   (cd "$1" && find . \( -path ./build -o -path ./.git -o -name __pycache__ \) -prune -o \

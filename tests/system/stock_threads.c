@@ -159,6 +159,7 @@ int main(int argc, char **argv)
         return 2;
     }
     signal(SIGPIPE, SIG_IGN); /* which libtirpc sends itself when a server closes */
+    authnone_create();        /* libtirpc leaks it if threads race to create it first */
     pthread_barrier_init(&all_have_put, NULL, threads);
     for (i = 0; i < threads; ++i) {
         workers[i].number = i;
