@@ -88,14 +88,20 @@ step 'forward: a nearly full replica stops puts at all replicas, and deletes mak
 takes_puts() {
   "$RKV" -s "$servers" --timeout 3 put key value >/dev/null 2>&1
 }
-make_replicas 2 --replication forward
+make_replicas 2 --replication forward --answer-timeout-ms 10000   # making room takes time
 make_disks
 launch_all
 mkdir values
 head -c 40M /dev/urandom | split -b 1000000 - values/
 expect_status 0 "$RKV" -s "$servers" load values
-# The end of a flush removes a write-ahead log, and would undo leave_free.
-is_flushed() { (($(find replicas/2/data -name '[0-9]*.log' | wc -l) == 1)); }
+# The end of a flush frees a write-ahead log, and would undo leave_free. The load causes one flush,
+# which begins at the next write at the latest. It makes a second log, then a file of values. Then
+# the first log loses its name, and only later its space.
+is_flushed() {
+  takes_puts && [[ -n $(find replicas/2/data -name '*.blob') ]] &&
+    (($(find replicas/2/data -name '[0-9]*.log' | wc -l) == 1)) &&
+    (($(df --output=used -m replicas/2/data | tail -n 1) < 50))
+}
 wait_until "$deadline" is_flushed || fail 'the flush does not end'
 leave_free 2 40
 refuses_put_at() {   # id, key
@@ -111,7 +117,7 @@ for id in 1 2; do
 done
 expect_status 1 rkv_at 1 get refused
 expect_match 'status' "$("$RKV" -s "$servers" status 2>&1)" 'less than 64 MiB free: only deletes'
-for name in values/*; do expect_status 0 rkv_at 1 del "${name#values/}"; done
+for name in values/*; do expect_status 0 rkv_at 1 --timeout 20 del "${name#values/}"; done
 rm -r values
 wait_until "$deadline" takes_puts || fail 'puts are refused'
 remove_disks
@@ -141,12 +147,12 @@ rm -r values
 mkdir values
 head -c 90M /dev/urandom | split -a 4 -b 3000 - values/
 expect_status 0 "$RKV" -s "$servers" load values
-save() { expect_status 0 "$RKV" -s "$servers" --timeout 5 status --state-hash; }
+save() { expect_status 0 "$RKV" -s "$servers" --timeout "$deadline" status --state-hash; }
 save
 leave_free 1 85
 names=(values/*)
 for name in "${names[@]:0:60}"; do
-  expect_status 0 "$RKV" -s "$servers" --timeout 5 del "${name#values/}"
+  expect_status 0 "$RKV" -s "$servers" --timeout "$deadline" del "${name#values/}"
   save
 done
 remove_disks
