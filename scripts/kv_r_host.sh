@@ -225,8 +225,8 @@ pid_of() {
 runs() { pid_of "$1" >/dev/null; }
 is_gone() { ! runs "$1"; }
 
-# Whether a process has begun to exit, and may still hold its ports and its lock. /proc stops
-# showing its program before that, and it is a zombie as soon as its first thread has ended.
+# Whether a process has begun to exit, and may still hold its ports and its lock. /proc/PID/exe
+# vanishes early in an exit. The state Z only says that the main thread has ended.
 is_ending() {   # pid file
   local pid stat fields exiting_flag=4
   read -r pid <"$1" && [[ $pid =~ ^[0-9]+$ ]] && read -r stat <"/proc/$pid/stat" || return 1
@@ -397,7 +397,7 @@ launch() {
   if has_redis_servers && [[ -n $redis_password ]]; then
     local -x RKVD_REDIS_PASSWORD=$redis_password
   fi
-  wait_until "$timeout" has_ended "$id" || :   # rkvd itself names a port or a lock that is taken
+  wait_until "$timeout" has_ended "$id" || :   # rkvd reports a port or a lock that is in use
   setsid "$rkvd" --id "$id" "${cluster[@]}" "${data[@]}" "${options[@]}" </dev/null \
     >>"$dir/$id/log" 2>&1 8<&- 9>&- &
   disown

@@ -96,7 +96,7 @@ head -c 40M /dev/urandom | split -b 1000000 - values/
 expect_status 0 "$RKV" -s "$servers" load values
 # The end of a flush frees a write-ahead log, and would undo leave_free. The load causes one flush,
 # which begins at the next write at the latest. It makes a second log, then a file of values. Then
-# the first log loses its name, and only later its space.
+# it unlinks the first log. The file system frees that space a little later.
 is_flushed() {
   takes_puts && [[ -n $(find replicas/2/data -name '*.blob') ]] &&
     (($(find replicas/2/data -name '[0-9]*.log' | wc -l) == 1)) &&
@@ -117,7 +117,7 @@ for id in 1 2; do
 done
 expect_status 1 rkv_at 1 get refused
 expect_match 'status' "$("$RKV" -s "$servers" status 2>&1)" 'less than 64 MiB free: only deletes'
-for name in values/*; do expect_status 0 rkv_at 1 --timeout 20 del "${name#values/}"; done
+for name in values/*; do expect_status 0 rkv_at 1 --timeout "$deadline" del "${name#values/}"; done
 rm -r values
 wait_until "$deadline" takes_puts || fail 'puts are refused'
 remove_disks

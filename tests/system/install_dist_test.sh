@@ -3,7 +3,7 @@
 # Its own make dist makes the same tarball.
 # timeout: 60
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-unset MAKEFLAGS SAN   # of the make that runs the tests
+unset MAKEFLAGS SAN   # the calling make would change the build folder
 
 files_in() {   # folder
   (cd "$1" && find . \( -path ./build -o -path ./.git -o -name __pycache__ \) -prune -o \

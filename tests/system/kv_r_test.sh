@@ -25,14 +25,14 @@ sees_nothing_of() {   # id, other
   [[ $json == *"{\"id\":$2,\"up\":false"* ]]
 }
 
-# The state is Z from the end of the first thread, but the last thread holds the files.
+# The state Z only says that the main thread has ended. Other threads may still hold the files.
 has_ended() {   # pid
   local status
   status=$(cat "/proc/$1/status" 2>/dev/null) || return 0
   [[ $status =~ State:.[ZX] && $status =~ Threads:.[01]$'\n' ]]
 }
 
-# Stands in for a replica that needs a second to end: its first thread is gone, its lock is not.
+# Stands in for a replica that exits slowly. It holds its lock for 1 s after its main thread ends.
 end_slowly() {   # id
   start_process slow.log python3 -c '
 import ctypes, fcntl, os, sys, threading
