@@ -375,7 +375,7 @@ default:
 /* ---- MEMBERS, CHANGE_MEMBERS, JOIN: which replicas belong to the cluster ---------------------
  *
  * The cluster itself keeps the member list, from the first change on. Before, the replicas file has
- * the members. docs/members.txt is the manual.
+ * the members. docs/operating.txt is the manual.
  *
  * The slot of a list is that of the write that made it. Under replication 2pc and forward, it is
  * the number of the list.
@@ -535,7 +535,7 @@ struct kv_peer {
 /*
  * The counter named "features" has the bits below for what a server can do. A server without this
  * counter is release 0.1.0. Over TCP, "cluster_features" has the bits that the server and all its
- * peers have named. docs/status.txt lists all counters.
+ * peers have named. docs/monitoring.txt lists all counters.
  */
 const KV_FEATURE_FEATURES = 1;      /* since 0.2.0: it has these two counters, and FEATURES */
 const KV_FEATURE_STATE_CHANGES = 2; /* since 0.2.0: STATE_CHANGES */

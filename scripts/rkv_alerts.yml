@@ -24,7 +24,7 @@ groups:
           summary: "{{ $value }} of the others cannot reach replica {{ $labels.peer }}"
           description: >-
             Start the replica, or check the network to its peer port. Under 2pc and forward, writes
-            fail until it is back. If it is lost for good, see docs/members.txt.
+            fail until it is back. If it is lost for good, see docs/operating.txt.
 
       # Nobody else reports a single replica or a gateway. A target counts as rkv if it has had
       # metrics of rkv in the last week.
@@ -101,7 +101,7 @@ groups:
           summary: "{{ $labels.instance }} has found that the replicas have different data"
           description: >-
             No majority is equal, so the cluster cannot repair this. Find the replica with the right
-            data, and replace the others: see docs/damage.txt.
+            data, and replace the others: see docs/recovery.txt.
 
       - alert: RkvCertificateExpires
         expr: (rkv_certificate_left_seconds or rkv_etcd_certificate_left_seconds) < 30 * 86400

@@ -63,7 +63,7 @@ member=${arguments[0]} host=${arguments[1]}
 ((EUID == 0)) || fail 'only root can do this'
 command -v rkv >/dev/null || fail 'there is no rkv in $PATH'
 [[ -d /run/systemd/system ]] ||
-  fail 'this host does not run systemd; docs/members.txt has the steps'
+  fail 'this host does not run systemd; docs/operating.txt has the steps'
 
 field() {   # JSON, name
   sed -nE "s/^ *\"$2\": \"?([^\",]*)\"?,?\$/\\1/p" <<<"$1" | head -n 1

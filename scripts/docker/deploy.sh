@@ -139,7 +139,7 @@ take_settings() {
   local had name at
   had=$(label replicas)
   [[ -z $count || -z $had || $count == "$had" ]] || fail "the cluster was created with --replicas \
-$had. docs/containers.txt says how to change its members; deploy.sh clean removes it and its data" 2
+$had. docs/install.txt says how to change its members; deploy.sh clean removes it and its data" 2
   count=${had:-${count:-$(volume_ids | tail -n 1)}}
   take_tls_setting
   for name in $(replicas); do
@@ -301,7 +301,7 @@ status() {
 
 refuse_compose() {   # command of compose
   [[ -n $(replicas) || -z $(containers rkv.compose) ]] ||
-    fail "the replicas are those of compose.yaml: use its command '$1' (docs/containers.txt)"
+    fail "the replicas are those of compose.yaml: use its command '$1' (docs/install.txt)"
 }
 
 stop() {

@@ -78,7 +78,7 @@ std::string advice_for_down(const Cluster& cluster, const std::vector<StatusRow>
   std::string text = fmt::format("Start replica{} {}, or check the network to {}.",
                                  is_one ? "" : "s", fmt::join(down, ", "), is_one ? "it" : "them");
   if (cluster.replication != Replication::kPaxos) {
-    return text + " A write needs all replicas. If one is lost for good, see docs/members.txt.";
+    return text + " A write needs all replicas. If one is lost for good, see docs/operating.txt.";
   }
   const std::size_t up = voters - down.size();
   const std::size_t majority = voters / 2 + 1;

@@ -19,7 +19,7 @@
 namespace rkv::redis {
 
 // Executes the calls of clients at Redis, and keeps nothing itself. Any number of gateways may use
-// the same Redis. docs/redis.txt has the promises and their limits. For the loop's thread.
+// the same Redis. docs/replication.txt has the promises and their limits. For the loop's thread.
 class Gateway final : public StoreGateway {
  public:
   // `own_id` and `identified`: see StoreId. All references must outlive the object.

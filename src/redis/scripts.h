@@ -5,9 +5,9 @@
 
 namespace rkv::redis {
 
-// The Lua scripts that Redis runs for rkvd, and the keys that they use; docs/redis.txt describes
-// the data. Each script is one moment: Redis runs nothing else meanwhile, and passes its changes on
-// to its replicas as one.
+// The Lua scripts that Redis runs for rkvd, and the keys that they use; docs/replication.txt
+// describes the data. Each script is one moment: Redis runs nothing else meanwhile, and passes its
+// changes on to its replicas as one.
 
 // "3 7000 7042 value": version, position of the creation, position of the last write, value.
 inline constexpr std::string_view kDataPrefix = "rkv/";

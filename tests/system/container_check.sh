@@ -109,7 +109,7 @@ for transport in TCP UDP; do
 done
 
 step 'a gateway for the clients of etcd'
-recipe=$(sed -n '/^    docker run -d --name rkv-etcd/,/^$/p' "$top/docs/containers.txt")
+recipe=$(sed -n '/^    docker run -d --name rkv-etcd/,/^$/p' "$top/docs/install.txt")
 expect_status 0 bash -ec "$recipe"
 etcd_reads() { [[ $(there etcdctl get "$1" --print-value-only 2>&1) == "$2" ]]; }   # key, value
 wait_until "$deadline" etcd_reads by UDP || fail "the gateway: $(docker logs rkv-etcd 2>&1)"
@@ -156,7 +156,7 @@ done
 step 'one loses its data and is replaced'
 docker rm --force rkv4 >/dev/null && docker volume rm rkv4 >/dev/null || fail 'docker rm'
 expect_status 0 rkv_in rkv1 member replace 4 rkv6 --no-wait
-recipe=$(sed -n '/^    docker volume create/,/--id 6$/p' "$top/docs/containers.txt")
+recipe=$(sed -n '/^    docker volume create/,/--id 6$/p' "$top/docs/install.txt")
 expect_status 0 bash -ec "$recipe"
 expect_status 0 docker exec rkv1 rkv --timeout "$deadline" member replace 4 rkv6
 wait_until "$deadline" has_key rkv6 cut 2 || fail 'rkv6 does not have the data'

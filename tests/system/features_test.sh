@@ -1,6 +1,6 @@
 #!/bin/bash
-# What a replica says about itself: its version, its features, its counters as docs/status.txt lists
-# them, and who has called it.
+# What a replica says about itself: its version, its features, its counters as docs/monitoring.txt
+# lists them, and who has called it.
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -30,7 +30,8 @@ expect_match 'the output' "$output" 'features of all: features, state-changes'
 
 step 'the manual has every counter'
 for name in $(counters_at 1 | grep -oE '"[a-z_]+":[0-9]' | cut -d '"' -f 2); do
-  grep -qE "^    $name  " "$repository/docs/status.txt" || fail "docs/status.txt lacks $name"
+  grep -qE "^    $name  " "$repository/docs/monitoring.txt" ||
+    fail "docs/monitoring.txt lacks $name"
 done
 
 step 'the debug line of a request names its caller'

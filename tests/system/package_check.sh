@@ -144,7 +144,7 @@ expect_equal 'where it listens' \
 expect_status 0 at_host 1 systemd-analyze verify --man=no rkvd.service rkvd@1.service
 
 step 'the manual has the names by which it is cited, and the library has examples'
-for file in rkv/docs/members.txt rkv/src/paxos/PROTOCOL.txt rkv/docs/examples/kv_client.py; do
+for file in rkv/docs/operating.txt rkv/src/paxos/PROTOCOL.txt rkv/docs/examples/kv_client.py; do
   [[ -f host-1/usr/share/doc/$file ]] || fail "there is no $file"
 done
 dpkg-deb -c "$packages"/librkv-dev_*.deb | grep '/examples/visits\.cc$' >/dev/null ||
@@ -312,7 +312,7 @@ for number in 1 2 3; do
     >"host-2/etc/rkv/rkvd-$number.env"
 done
 mkdir host-2/etc/systemd/system/rkvd@2.socket.d
-sed -n '/^    \[Socket]/,/^$/s/^ *//p' "$top/docs/services.txt" \
+sed -n '/^    \[Socket]/,/^$/s/^ *//p' "$top/docs/install.txt" \
   >host-2/etc/systemd/system/rkvd@2.socket.d/override.conf
 expect_status 0 at_host 2 systemctl enable --now rkvd@2.socket
 expect_status 0 at_host 2 systemctl enable --now rkvd@1 rkvd@2 rkvd@3
@@ -344,7 +344,7 @@ expect_status 0 at_host 3 apt-get purge -q -y rkvd
 expect_equal 'what is left below a mount point' "$(ls -A host-3/var/lib/rkvd)" ''
 for number in 1 2 3; do stop_host "$number"; done
 
-step 'sizes in MB, of the package and installed; docs/packages.txt has them within a quarter'
+step 'sizes in MB, of the package and installed; docs/install.txt has them within a quarter'
 for package in "$packages"/*.deb; do
   [[ $package == *-dbgsym_* ]] ||
     echo "$(dpkg-deb -f "$package" Package) $(stat -c %s "$package")" \
@@ -354,4 +354,4 @@ done | awk '
   NR == FNR { if ($3 == "MB") { file[$1] = $2; installed[$1] = $4 }; next }
   { printf "  %-12s %4.1f %4.1f\n", $1, $2 / 1e6, $3 * 1024 / 1e6 }
   !is_near(file[$1], $2 / 1e6) || !is_near(installed[$1], $3 * 1024 / 1e6) { is_wrong = 1 }
-  END { exit is_wrong }' "$top/docs/packages.txt" - || fail 'docs/packages.txt has other sizes'
+  END { exit is_wrong }' "$top/docs/install.txt" - || fail 'docs/install.txt has other sizes'

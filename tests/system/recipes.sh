@@ -28,7 +28,7 @@ quoted_commands() {   # page
 read_recipes() {   # name of a page in docs/
   local quoted indented
   page=$repository/docs/$1
-  indented=$(indented_commands "$repository"/docs/{members,recovery}.txt)
+  indented=$(indented_commands "$repository"/docs/{operating,recovery}.txt)
   mapfile -t recipes < <({
     indented_commands "$page"
     quoted_commands "$page" | while read -r quoted; do

@@ -1,12 +1,12 @@
 #!/bin/bash
-# Each recipe of docs/members.txt works as the page prints it.
+# Each recipe of docs/operating.txt works as the page prints it.
 # needs: openssl
 # timeout: 180
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/recipes.sh"
 
-read_recipes members.txt
+read_recipes operating.txt
 
 expect_voters() {   # address of a member, ids
   expect_status 0 rkv -s "$1" -w simple member list

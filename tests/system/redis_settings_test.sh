@@ -75,7 +75,8 @@ wait_until "$deadline" have_lasted || fail "the connections: $(redis "$server" c
 configure timeout 0
 
 step 'an ACL user has the rights that the manual names; without one of them no write begins'
-read -ra rights < <(sed -n 's/^ *ACL SETUSER rkv on >PASSWORD //p' "$repository/docs/redis.txt")
+read -ra rights < <(sed -n 's/^ *ACL SETUSER rkv on >PASSWORD //p' \
+  "$repository/docs/replication.txt")
 expect_equal 'the user' "$(redis "$server" acl setuser rkv on '>secret' "${rights[@]}" -hset)" OK
 restart_gateway "127.0.0.1:$server" --redis-user rkv --redis-password secret
 wait_for_refusal 'its ACL denies rkvd these commands: HSET'

@@ -12,7 +12,7 @@
 
 namespace rkv::cli {
 
-// Parses a transaction, line by line, in the language of docs/transactions.txt:
+// Parses a transaction, line by line, in the language of docs/using.txt:
 //
 //   if version KEY = 3
 //   then

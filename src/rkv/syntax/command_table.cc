@@ -199,7 +199,7 @@ client port and peer port of each replica.
 replica and the command that starts it on HOST, and wait until it votes. The
 others wait for up to 30 s. With --timeout, each waits that long at most. The
 exit status is 4 if the change is not finished then. It goes on, and the command
-may be repeated. docs/members.txt explains it.
+may be repeated. docs/operating.txt explains it.
 )",
                 R"(rkv member list
 rkv member add kv4.example.org

@@ -8,7 +8,7 @@
 
 namespace rkv::history {
 
-// Histories as text, with one JSON object on each line; docs/history.txt has the format.
+// Histories as text, with one JSON object on each line; docs/developing.txt has the format.
 
 // The line of an operation, without a newline. `replica` is the replica that answered, for people;
 // empty: none.

@@ -1,6 +1,6 @@
 """history.py GATEWAY...: clients and a watcher, until SIGTERM.
 
-The clients record their calls in the file "history" (docs/history.txt). The watcher writes the
+The clients record their calls in the file "history" (docs/developing.txt). The watcher writes the
 value of the key h/mark to the file "mark" whenever it sees it. At the end, it must have seen each
 change once.
 """

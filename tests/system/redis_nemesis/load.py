@@ -1,4 +1,4 @@
-"""The load: shells of rkv that record their calls (docs/history.txt).
+"""The load: shells of rkv that record their calls (docs/developing.txt).
 
 The keys of a round are in groups, one for each loaded slot of a Redis Cluster. A group has:
 

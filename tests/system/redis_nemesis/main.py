@@ -6,7 +6,8 @@ Each round has one fault. The set-ups take turns: "hand" is a primary with repli
 and all faults of its set-up in an order that the seed chooses. The seed does not fix the timing.
 
 Without a failover, the calls must be linearizable. With one, they may show only the losses that
-docs/redis.txt names. No gateway may end, listings must be whole, and writes must work afterwards.
+docs/replication.txt names. No gateway may end, listings must be whole, and writes must work
+afterwards.
 
 A round prints how many operations it had, and how many of them failed. "lost" counts acknowledged
 transactions that a failover has lost, and "told" the calls that were told of a loss. A busy machine
