@@ -212,7 +212,7 @@ certify_etcd_client() {   # name
 certify_host() {   # host, further name...
   in_authority make_host "$@"
   echo "The files for $1 are in $tls/replicas/$1"
-  echo 'kv_r.sh --ssh sends them by itself. docs/operating.txt says where else they go.'
+  echo 'kv_r.sh --ssh sends them by itself. docs/security.txt says where else they go.'
 }
 
 certify_all_again() {

@@ -298,11 +298,16 @@ answers() {
   [[ $status =~ \{\"id\":$1,\"address\":\"[^\"]*\",\"reachable\":true ]]
 }
 
-# Sets $stage to what the member list says of a replica: "has not joined", "receives the state" or
-# "votes". It is empty if the list does not have the replica, or no member answers.
+# Sets $stage to how far a replica has come: "has not joined", "receives the state" or "votes". It
+# is empty if the member list does not have the replica, or no member answers.
 read_stage() {
-  stage=$("$rkv" -f "$replicas_file" -w simple member list 2>/dev/null |
-    awk -v id="$1" '$1 == id' | grep -oE 'has not joined|receives the state|votes' | tail -n 1)
+  local list member="\\{\"id\":$1,[^}]*\"joined\":([a-z]+),\"votes\":([a-z]+)"
+  list=$("$rkv" -f "$replicas_file" -w json member list 2>/dev/null | tr -d ' \n')
+  stage=''
+  [[ $list =~ $member ]] || return 0
+  stage='has not joined'
+  [[ ${BASH_REMATCH[1]} == false ]] || stage='receives the state'
+  [[ ${BASH_REMATCH[2]} == false ]] || stage=votes
 }
 
 votes_or_ended() {

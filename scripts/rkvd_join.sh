@@ -69,6 +69,16 @@ field() {   # JSON, name
   sed -nE "s/^ *\"$2\": \"?([^\",]*)\"?,?\$/\\1/p" <<<"$1" | head -n 1
 }
 
+# Prints a line for each member: its id, its address, and its stage: absent, joined or votes.
+ask_members() {
+  local list
+  list=$(rkv -s "$member" -w json member list) || return
+  tr -d '",' <<<"$list" | awk '{ field[$1] = $2 } $1 == "votes:" {
+    host = field["host:"] ~ /:/ ? "[" field["host:"] "]" : field["host:"]
+    stage = $2 == "true" ? "votes" : field["joined:"] == "true" ? "joined" : "absent"
+    print field["id:"], host ":" field["client_port:"], stage }'
+}
+
 # Lets rkv show this host's peer certificate, unless the operator has given another one.
 call_with_tls() {
   local file
@@ -152,8 +162,8 @@ withdraw_wrong_join() {
   # MEMBER may be of another cluster, whose replica with this id is somebody else.
   stage=$(awk -v id="$id" -v earlier="${earlier#'['}" '$1 == id {
     sub(/:[0-9]+$/, "", $2); gsub(/[][]/, "", $2)
-    if (index(earlier ":", $2 ":") == 1 || index(earlier, $2 "]") == 1) print }' <<<"$members")
-  [[ $stage == *'has not joined'* || $stage == *'receives the state'* ]] || return 0
+    if (index(earlier ":", $2 ":") == 1 || index(earlier, $2 "]") == 1) print $3 }' <<<"$members")
+  [[ $stage == absent || $stage == joined ]] || return 0
   [[ -n $is_admin ]] || fail "replica $id at $earlier has no vote yet. On the operator's host, run \
 rkv -s $member member remove $id. Here, run systemctl stop rkvd, remove $settings, and repeat with \
 --discard-local-data"
@@ -185,21 +195,22 @@ find_member() {
   join=$member
   [[ -n $line ]] || fail "$host is no member yet, and nothing is changed. On the operator's host, \
 run: rkv -s $member member add $host --no-wait"
-  [[ $line == *'has not joined'* ]] || has_joined "RKVD_ID=$id" || fail "replica $id at $host has \
+  [[ $line == *' absent' ]] || has_joined "RKVD_ID=$id" || fail "replica $id at $host has \
 joined before. If its data is lost, run on the operator's host: \
 rkv -s $member member replace $id $host --no-wait"
 }
 
 watch_member_list() {
-  local stage='' report_at=$((SECONDS + report_interval_s))
-  until [[ $stage == votes ]]; do
-    members=$(rkv -s "$member" -w simple member list) || exit
-    stage=$(awk -v id="$id" '$1 == id' <<<"$members" |
-      grep -oE 'has not joined|receives the state|votes' | tail -n 1)
+  local stage doing report_at=$((SECONDS + report_interval_s))
+  while :; do
+    members=$(ask_members) || exit
+    stage=$(awk -v id="$id" '$1 == id { print $3 }' <<<"$members")
     [[ -n $stage ]] || fail "replica $id is no member any more"
-    [[ $stage == votes ]] || sleep 0.2
+    [[ $stage != votes ]] || break
+    sleep 0.2
     ((SECONDS >= report_at)) || continue
-    say "waiting: replica $id $stage. See rkv -s $member status, and journalctl -u rkvd"
+    if [[ $stage == absent ]]; then doing='has not joined'; else doing='receives the state'; fi
+    say "waiting: replica $id $doing. See rkv -s $member status, and journalctl -u rkvd"
     report_at=$((SECONDS + report_interval_s))
   done
 }
@@ -224,7 +235,7 @@ if it was removed there, remove this file and $data, and try again"
 
 list_members() {
   local status
-  members=$(rkv -s "$member" -w simple member list) && return 0
+  members=$(ask_members) && return 0
   status=$?
   ((status != 5)) || fail "$member refuses this host; rkvd-join --help explains --tls" 5
   fail "$member must run, and take clients of other hosts. A replica of its own does so after this \

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <functional>
 #include <optional>
 #include <set>
 #include <utility>
@@ -39,7 +38,7 @@ WriteOutcome write_outcome(TransactOutcome&& transacted) {
   return outcome;
 }
 
-Transaction one_step(Step step, const WriteConditions& conditions) {
+Transact one_step(Step step, const WriteConditions& conditions) {
   Transaction transaction;
   transaction.compares = compares_of(step.key, conditions);
   if (!transaction.compares.empty()) {
@@ -48,7 +47,7 @@ Transaction one_step(Step step, const WriteConditions& conditions) {
     transaction.otherwise.push_back(std::move(look));
   }
   transaction.then.push_back(std::move(step));
-  return transaction;
+  return {std::move(transaction)};
 }
 
 // The outcome of a del in a transaction, which itself succeeds without a key.
@@ -61,14 +60,14 @@ WriteOutcome del_outcome(WriteOutcome outcome) {
 }
 
 void begin_write(AsyncClient& client, const Step& write, const CallOptions& options,
-                 AsyncClient::WriteDone done) {
+                 Done<Put> done) {
   if (write.kind == Step::Kind::kPut && !write.wants_entry && write.lease == 0) {
-    return client.put(write.key, write.value, std::move(done), options);
+    return client.call(Put{write.key, write.value}, std::move(done), options);
   }
   const bool is_del = write.kind == Step::Kind::kDel;
-  if (is_del && !write.wants_entry) return client.del(write.key, std::move(done), options);
-  client.transact(
-      {{}, {write}, {}},
+  if (is_del && !write.wants_entry) return client.call(Del{write.key}, std::move(done), options);
+  client.call(
+      Transact{{{}, {write}, {}}},
       [is_del, done = std::move(done)](TransactOutcome transacted) mutable {
         WriteOutcome outcome = write_outcome(std::move(transacted));
         done(is_del ? del_outcome(std::move(outcome)) : std::move(outcome));
@@ -103,42 +102,8 @@ struct Batch {
 
 }  // namespace
 
-class Client::State {
- public:
-  State(std::vector<Server> servers, const ClientOptions& options)
-      : client_(loop_, std::move(servers), options) {}
-
-  // Begins an operation with `begin(client, done)` and returns the outcome that `done` gets.
-  template <typename T, typename Begin>
-  T run(const Begin& begin) {
-    // Shared, because the operation outlives this call if an exception ends the wait.
-    const auto outcome = std::make_shared<std::optional<T>>();
-    begin(client_, [outcome](T ended) { *outcome = std::move(ended); });
-    wait_until([&outcome] { return outcome->has_value(); });
-    return std::move(**outcome);
-  }
-  // Every operation ends by its deadline, so the loop needs none.
-  void wait_until(const std::function<bool()>& done) { loop_.run_until(done, kNever); }
-  Status usable() const { return loop_.status(); }
-
-  AsyncClient& client() { return client_; }
-
- private:
-  net::EventLoop loop_;
-  AsyncClient client_;
-};
-
-Client::Client(std::vector<Server> servers, const ClientOptions& options)
-    : state_(std::make_unique<State>(std::move(servers), options)) {}
-
-Client::~Client() = default;
-
-Status Client::usable() const { return state_->usable(); }
-
 WriteOutcome Client::put(std::string_view key, std::string_view value, const CallOptions& options) {
-  return state_->run<WriteOutcome>([&](AsyncClient& client, AsyncClient::WriteDone done) {
-    client.put(std::string(key), std::string(value), std::move(done), options);
-  });
+  return call(Put{std::string(key), std::string(value)}, options);
 }
 
 WriteOutcome Client::put(std::string_view key, std::string_view value,
@@ -146,30 +111,28 @@ WriteOutcome Client::put(std::string_view key, std::string_view value,
   if (conditions == WriteConditions{}) return put(key, value, options);
   Step step = Step::put(std::string(key), std::string(value), conditions.wants_previous);
   step.lease = conditions.lease;
-  return write_outcome(transact(one_step(std::move(step), conditions), options));
+  return write_outcome(call(one_step(std::move(step), conditions), options));
 }
 
 WriteOutcome Client::del(std::string_view key, const CallOptions& options) {
-  return state_->run<WriteOutcome>([&](AsyncClient& client, AsyncClient::WriteDone done) {
-    client.del(std::string(key), std::move(done), options);
-  });
+  return call(Del{std::string(key)}, options);
 }
 
 WriteOutcome Client::del(std::string_view key, const WriteConditions& conditions,
                          const CallOptions& options) {
   if (conditions == WriteConditions{}) return del(key, options);
   Step step = Step::del(std::string(key), conditions.wants_previous);
-  return del_outcome(write_outcome(transact(one_step(std::move(step), conditions), options)));
+  return del_outcome(write_outcome(call(one_step(std::move(step), conditions), options)));
 }
 
 WriteOutcome Client::incr(std::string_view key, std::int64_t amount, const CallOptions& options) {
-  return write_outcome(transact({{}, {Step::incr(std::string(key), amount)}, {}}, options));
+  return write_outcome(call(one_step(Step::incr(std::string(key), amount), {}), options));
 }
 
 WriteOutcome Client::append(std::string_view key, std::string_view value,
                             const CallOptions& options) {
   return write_outcome(
-      transact({{}, {Step::append(std::string(key), std::string(value))}, {}}, options));
+      call(one_step(Step::append(std::string(key), std::string(value)), {}), options));
 }
 
 std::vector<WriteOutcome> Client::write_many(const std::vector<Step>& writes,
@@ -178,7 +141,7 @@ std::vector<WriteOutcome> Client::write_many(const std::vector<Step>& writes,
   batch->outcomes.resize(writes.size());
   for (std::size_t i = 0; i < writes.size(); ++i) {
     const Step& write = writes[i];
-    state_->wait_until([&] { return batch->has_room(write.key); });
+    loop_.run_until([&] { return batch->has_room(write.key); }, kNever);
     if (!batch->stop.ok()) {
       batch->outcomes[i].status = batch->stop;
       continue;
@@ -186,20 +149,18 @@ std::vector<WriteOutcome> Client::write_many(const std::vector<Step>& writes,
     const std::size_t size = write.key.size() + write.value.size();
     batch->bytes += size;
     const auto key = batch->keys.insert(write.key).first;
-    begin_write(state_->client(), write, options, [batch, i, key, size](WriteOutcome outcome) {
+    begin_write(client_, write, options, [batch, i, key, size](WriteOutcome outcome) {
       batch->keys.erase(key);
       batch->bytes -= size;
       batch->take(i, std::move(outcome));
     });
   }
-  state_->wait_until([&batch] { return batch->keys.empty(); });
+  loop_.run_until([&batch] { return batch->keys.empty(); }, kNever);
   return std::move(batch->outcomes);
 }
 
 ReadOutcome Client::get(std::string_view key, const CallOptions& options) {
-  return state_->run<ReadOutcome>([&](AsyncClient& client, AsyncClient::ReadDone done) {
-    client.get(std::string(key), std::move(done), options);
-  });
+  return call(Get{std::string(key)}, options);
 }
 
 ReadManyOutcome Client::get_many(const std::vector<std::string>& keys, const CallOptions& options) {
@@ -209,7 +170,7 @@ ReadManyOutcome Client::get_many(const std::vector<std::string>& keys, const Cal
     Transaction transaction;
     const std::size_t end = std::min(keys.size(), first + kStepsMax);
     for (std::size_t i = first; i < end; ++i) transaction.then.push_back(Step::get(keys[i]));
-    TransactOutcome transacted = transact(transaction, options);
+    TransactOutcome transacted = call(Transact{std::move(transaction)}, options);
     static_cast<Outcome&>(outcome) = transacted;
     if (!outcome.status.ok()) {
       outcome.entries.clear();
@@ -222,24 +183,12 @@ ReadManyOutcome Client::get_many(const std::vector<std::string>& keys, const Cal
   return outcome;
 }
 
-TransactOutcome Client::transact(const Transaction& transaction, const CallOptions& options) {
-  return state_->run<TransactOutcome>([&](AsyncClient& client, AsyncClient::TransactDone done) {
-    client.transact(transaction, std::move(done), options);
-  });
-}
-
-PageOutcome Client::range(const RangeQuery& query, const CallOptions& options) {
-  return state_->run<PageOutcome>([&](AsyncClient& client, AsyncClient::PageDone done) {
-    client.range(query, std::move(done), options);
-  });
-}
-
 RemoveRangeOutcome Client::delete_range(const Range& range, const CallOptions& options) {
   RemoveRangeOutcome outcome;
   const Transaction transaction{{}, {Step::del_range(range.first, range.end)}, {}};
   // Each round removes kDelRangeMax keys, so the loop ends unless others write faster than that.
   while (true) {
-    const TransactOutcome transacted = transact(transaction, options);
+    const TransactOutcome transacted = call(Transact{transaction}, options);
     static_cast<Outcome&>(outcome) = transacted;
     if (!outcome.status.ok()) {
       if (outcome.removed > 0) {
@@ -255,40 +204,17 @@ RemoveRangeOutcome Client::delete_range(const Range& range, const CallOptions& o
   }
 }
 
-EventsOutcome Client::watch(const EventQuery& query, Duration wait, const CallOptions& options) {
-  return state_->run<EventsOutcome>([&](AsyncClient& client, AsyncClient::EventsDone done) {
-    client.watch(query, wait, std::move(done), options);
-  });
-}
-
-NumberOutcome Client::grant(Duration ttl, const CallOptions& options) {
-  return state_->run<NumberOutcome>([&](AsyncClient& client, AsyncClient::NumberDone done) {
-    client.grant(ttl, 0, std::move(done), options);
-  });
-}
-
 RenewOutcome Client::renew(LeaseId id, const CallOptions& options) {
-  auto outcome = state_->run<RenewOutcome>([&](AsyncClient& client, AsyncClient::RenewDone done) {
-    client.renew({id}, std::move(done), options);
-  });
+  RenewOutcome outcome = call(Renew{{id}}, options);
   if (outcome.status.ok() && outcome.ttls.front() == Duration())
     outcome.status = kv::no_such_lease(id);
   return outcome;
 }
 
-NumberOutcome Client::revoke(LeaseId id, const CallOptions& options) {
-  return state_->run<NumberOutcome>([&](AsyncClient& client, AsyncClient::NumberDone done) {
-    client.revoke(id, std::move(done), options);
-  });
-}
-
 LeasesOutcome Client::read_leases(LeaseQuery query, const CallOptions& options) {
   LeasesOutcome all;
   for (bool more = true; more;) {
-    const auto outcome =
-        state_->run<LeasesOutcome>([&](AsyncClient& client, AsyncClient::LeasesDone done) {
-          client.read_leases(query, std::move(done), options);
-        });
+    const LeasesOutcome outcome = call(ReadLeases{query}, options);
     static_cast<Outcome&>(all) = outcome;
     const kv::LeasePage& page = outcome.page;
     if (!query.all) all.page.leases.clear();
@@ -300,47 +226,5 @@ LeasesOutcome Client::read_leases(LeaseQuery query, const CallOptions& options) 
   }
   return all;
 }
-
-Result<ReplicaList> Client::replicas(const CallOptions& options) {
-  return state_->run<Result<ReplicaList>>([&](AsyncClient& client, AsyncClient::ReplicasDone done) {
-    client.replicas(std::move(done), options);
-  });
-}
-
-Result<ReplicaStatus> Client::status(bool state_hash, const CallOptions& options) {
-  return state_->run<Result<ReplicaStatus>>([&](AsyncClient& client, AsyncClient::StatusDone done) {
-    client.status(state_hash, std::move(done), options);
-  });
-}
-
-Result<HealthTrial> Client::health(bool writes, const CallOptions& options) {
-  return state_->run<Result<HealthTrial>>([&](AsyncClient& client, AsyncClient::HealthDone done) {
-    client.health(writes, std::move(done), options);
-  });
-}
-
-Result<Identity> Client::whoami(const CallOptions& options) {
-  return state_->run<Result<Identity>>([&](AsyncClient& client, AsyncClient::WhoamiDone done) {
-    client.whoami(std::move(done), options);
-  });
-}
-
-Result<Members> Client::members(const CallOptions& options) {
-  return state_->run<Result<Members>>([&](AsyncClient& client, AsyncClient::MembersDone done) {
-    client.members(std::move(done), options);
-  });
-}
-
-Result<ChangedMembers> Client::change_members(const MemberChange& change,
-                                              const CallOptions& options) {
-  return state_->run<Result<ChangedMembers>>(
-      [&](AsyncClient& client, AsyncClient::ChangeMembersDone done) {
-        client.change_members(change, std::move(done), options);
-      });
-}
-
-Position Client::seen() const { return state_->client().seen(); }
-void Client::saw(Position position) { state_->client().saw(position); }
-std::vector<Server> Client::servers() const { return state_->client().servers(); }
 
 }  // namespace rkv::client

@@ -5,16 +5,16 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
 #include "base/status.h"
 #include "client/async_client.h"
 #include "client/client_options.h"
-#include "client/members.h"
-#include "client/range_query.h"
-#include "client/results.h"
-#include "client/server.h"
+#include "client/procedures.h"
+#include "client/target.h"
+#include "net/event_loop.h"
 
 namespace rkv::client {
 
@@ -38,14 +38,28 @@ struct WriteConditions {
 // Replication forward has no transactions.
 class Client {
  public:
-  // `servers`: at least one.
-  explicit Client(std::vector<Server> servers, const ClientOptions& options = {});
-  ~Client();
+  explicit Client(Target target, const ClientOptions& options = {})
+      : client_(loop_, std::move(target), options) {}
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
   // kUnavailable if the system had no descriptors for the client. Then nothing else may be called.
-  Status usable() const;
+  Status usable() const { return loop_.status(); }
+
+  // Makes one operation. procedures.h has the requests, and the answer to each.
+  template <typename Request>
+  typename Request::Answer call(Request request, const CallOptions& options = {}) {
+    using Answer = typename Request::Answer;
+    // Shared, because the operation outlives this call if an exception ends the wait.
+    const auto answer = std::make_shared<std::optional<Answer>>();
+    client_.call(
+        std::move(request), [answer](Answer ended) { *answer = std::move(ended); }, options);
+    // Every operation ends by its deadline, so the loop needs none.
+    loop_.run_until([&answer] { return answer->has_value(); }, kNever);
+    return std::move(*answer).value();
+  }
+
+  // The functions below are made of such calls.
 
   WriteOutcome put(std::string_view key, std::string_view value, const CallOptions& options = {});
   WriteOutcome put(std::string_view key, std::string_view value, const WriteConditions& conditions,
@@ -74,41 +88,25 @@ class Client {
   // too long for one answer.
   ReadManyOutcome get_many(const std::vector<std::string>& keys, const CallOptions& options = {});
 
-  TransactOutcome transact(const Transaction& transaction, const CallOptions& options = {});
-  PageOutcome range(const RangeQuery& query, const CallOptions& options = {});
   // Removes every key of the range, in transactions of at most kDelRangeMax keys. Each transaction
   // has the whole timeout. After a failure `removed` is the number of keys that were certainly
   // removed.
   RemoveRangeOutcome delete_range(const Range& range, const CallOptions& options = {});
 
-  // See AsyncClient.
-  EventsOutcome watch(const EventQuery& query, Duration wait, const CallOptions& options = {});
-  NumberOutcome grant(Duration ttl, const CallOptions& options = {});
   // kNotFound: there is no such lease.
   RenewOutcome renew(LeaseId id, const CallOptions& options = {});
-  NumberOutcome revoke(LeaseId id, const CallOptions& options = {});
   // All pages: every lease, or every key of one. They need not be of one moment.
   LeasesOutcome read_leases(LeaseQuery query, const CallOptions& options = {});
 
-  // The replicas of the cluster, as the first server that answers knows them.
-  Result<ReplicaList> replicas(const CallOptions& options = {});
-  Result<ReplicaStatus> status(bool state_hash = false, const CallOptions& options = {});
   // See AsyncClient.
-  Result<HealthTrial> health(bool writes, const CallOptions& options = {});
-  Result<Identity> whoami(const CallOptions& options = {});
-  Result<Members> members(const CallOptions& options = {});
-  Result<ChangedMembers> change_members(const MemberChange& change,
-                                        const CallOptions& options = {});
-
-  // The token of Consistency::kSequential; see AsyncClient.
-  Position seen() const;
-  void saw(Position position);
-  // The servers in use: those given, then those discovered.
-  std::vector<Server> servers() const;
+  Position seen() const { return client_.seen(); }
+  void saw(Position position) { client_.saw(position); }
+  Target target() const { return client_.target(); }
+  const ClientOptions& options() const { return client_.options(); }
 
  private:
-  class State;
-  std::unique_ptr<State> state_;
+  net::EventLoop loop_;
+  AsyncClient client_;
 };
 
 }  // namespace rkv::client

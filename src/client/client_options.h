@@ -2,12 +2,9 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 
 #include "base/time.h"
 #include "kv/read_options.h"
-#include "net/endpoint.h"
-#include "net/tls_context.h"
 
 namespace rkv::client {
 
@@ -31,10 +28,9 @@ struct CallOptions {
   bool wants_leases = false;
 };
 
+// How a client works. Where it connects to, and how, is its Target.
 struct ClientOptions {
   Duration timeout = seconds(10);  // for operations without a timeout of their own
-  // kUdp: a call or answer that is too long for a datagram is kOverLimit.
-  net::Transport transport = net::Transport::kTcp;
   // Retry an operation until its time is over. If false, an operation that cannot have been applied
   // ends when each server has been tried once, so that a server that is down is reported at once.
   bool retry_until_deadline = true;
@@ -48,8 +44,6 @@ struct ClientOptions {
   // Gets a line for every operation; not owned. Null: nothing is recorded.
   HistoryRecorder* recorder = nullptr;
   std::uint64_t process = 0;  // number of this client in the history
-  // Not null: every connection uses TLS, and none falls back. It needs the transport kTcp.
-  std::shared_ptr<const net::TlsContext> tls = nullptr;
 };
 
 }  // namespace rkv::client

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "base/limits.h"
 #include "base/write_counters.h"
@@ -54,20 +55,45 @@ std::string why_not_all(const std::vector<StatusRow>& rows, const Answers& answe
   return {};
 }
 
-std::string why_not_leader(const Answers& answers) {
-  for (const ReplicaStatus* status : answers) {
-    if (!status->paxos || status->leader != status->replica) continue;
-    if (!status->problem.empty() && !has_write_trouble(*status)) return problem_with_name(*status);
-    const std::size_t all = status->peers.size() + 1;
-    const auto down = static_cast<std::size_t>(
-        std::ranges::count_if(status->peers, [](const PeerStatus& peer) { return !peer.up; }));
-    // It may still read for a moment.
-    if (2 * down >= all) {
-      return fmt::format("replica {} leads, but {} of {} replicas are down", status->replica.value,
-                         down, all);
-    }
+const ReplicaStatus* leader_in(const Answers& answers) {
+  const auto leader = std::ranges::find_if(answers, [](const ReplicaStatus* status) {
+    return status->paxos && status->leader == status->replica;
+  });
+  return leader == answers.end() ? nullptr : *leader;
+}
+
+// A leader without a majority may still read for a moment.
+std::string why_no_majority(const ReplicaStatus* leader) {
+  if (leader == nullptr) return {};
+  const std::size_t all = leader->peers.size() + 1;
+  const auto down =
+      static_cast<std::size_t>(std::ranges::count(leader->peers, false, &PeerStatus::up));
+  if (2 * down < all) return {};
+  return fmt::format("replica {} leads, but {} of {} replicas are down", leader->replica.value,
+                     down, all);
+}
+
+// The rows as they would be without these members.
+std::vector<StatusRow> without(std::vector<StatusRow> rows, const std::vector<ReplicaId>& members) {
+  const auto is_left_out = [&members](ReplicaId id) { return std::ranges::count(members, id) > 0; };
+  std::erase_if(rows, [&](const StatusRow& row) { return is_left_out(row.replica.id); });
+  for (StatusRow& row : rows) {
+    if (!row.status.ok()) continue;
+    std::erase_if(row.status.value().peers,
+                  [&](const PeerStatus& peer) { return is_left_out(peer.id); });
   }
-  return {};
+  return rows;
+}
+
+// Each replica that reports trouble with writes, and one that does not.
+std::vector<ReplicaId> replicas_to_try(const Answers& answers) {
+  std::vector<ReplicaId> replicas;
+  bool has_other = false;
+  for (const ReplicaStatus* status : answers) {
+    if (has_write_trouble(*status) || !std::exchange(has_other, true))
+      replicas.push_back(status->replica);
+  }
+  return replicas;
 }
 
 // All gateways use the same Redis, so the report of one is enough.
@@ -96,6 +122,14 @@ Verdict writes_fail(const std::string& why) {
   return {Verdict::Writes::kFail, "reads work, writes do not: " + why};
 }
 
+Verdict writes_work() { return {Verdict::Writes::kWork, "reads and writes work"}; }
+
+Verdict writes_work_at(ReplicaId working, const std::string& failing) {
+  return {
+      Verdict::Writes::kWorkAtSome,
+      fmt::format("reads work, and writes at replica {}, but not at {}", working.value, failing)};
+}
+
 // What the replicas have seen of the writes of their clients.
 Verdict observed_writes(const Answers& answers) {
   const ReplicaStatus* failing = nullptr;  // the one whose trouble began last
@@ -115,12 +149,10 @@ Verdict observed_writes(const Answers& answers) {
     }
   }
   if (failing != nullptr && working != nullptr && success_age < trouble_age) {
-    return {Verdict::Writes::kWorkAtSome,
-            fmt::format("reads work, and writes at replica {}, but not at {}",
-                        working->replica.value, problem_with_name(*failing))};
+    return writes_work_at(working->replica, problem_with_name(*failing));
   }
   if (failing != nullptr) return writes_fail(problem_with_name(*failing));
-  if (working != nullptr) return {Verdict::Writes::kWork, "reads and writes work"};
+  if (working != nullptr) return writes_work();
   const bool all_report = std::ranges::all_of(answers, [](const ReplicaStatus* status) {
     return counter_of(*status, kWritesWorkedCounter).has_value();
   });
@@ -152,14 +184,39 @@ std::string why_no_room(const std::vector<StatusRow>& rows) {
   return {};
 }
 
-Verdict judge_cluster(const std::vector<StatusRow>& rows, const Status& read) {
+Verdict judge_cluster(const std::vector<StatusRow>& rows, const Status& read,
+                      const std::vector<ReplicaId>& without_vote) {
   if (!read.ok()) return {Verdict::Writes::kFail, "no replica answers reads now: " + read.reason()};
-  const Answers answers = answers_in(rows);
-  std::string why = why_not_all(rows, answers);
-  if (why.empty()) why = why_no_room(rows);
-  if (why.empty()) why = why_not_leader(answers);
+  const std::vector<StatusRow> voters = without(rows, without_vote);
+  const Answers answers = answers_in(voters);
+  const ReplicaStatus* const leader = leader_in(answers);
+  std::string why = why_not_all(voters, answers);
+  if (why.empty()) why = why_no_room(voters);
+  if (why.empty()) why = why_no_majority(leader);
   if (why.empty()) why = why_not_redis(answers);
-  return why.empty() ? observed_writes(answers) : writes_fail(why);
+  if (!why.empty()) return writes_fail(why);
+  const bool has_problem =
+      leader != nullptr && !leader->problem.empty() && !has_write_trouble(*leader);
+  Verdict verdict =
+      has_problem ? writes_fail(problem_with_name(*leader)) : observed_writes(answers);
+  if (verdict.writes != Verdict::Writes::kWork) verdict.try_at = replicas_to_try(answers);
+  return verdict;
+}
+
+Verdict judge_trials(const Verdict& before, const std::vector<WriteTrial>& trials) {
+  std::optional<ReplicaId> working;
+  std::string failing;
+  for (const auto& [replica, result] : trials) {
+    const Status status = result.status();
+    if (status.ok() ? !result.value().was_made : status.code() == StatusCode::kDenied)
+      return before;
+    if (status.ok() && !working) working = replica;
+    if (!status.ok() && failing.empty())
+      failing = fmt::format("replica {}: {}", replica.value, status.reason());
+  }
+  if (working) return failing.empty() ? writes_work() : writes_work_at(*working, failing);
+  // A report says more than a trial whose time has run out.
+  return failing.empty() || before.writes == Verdict::Writes::kFail ? before : writes_fail(failing);
 }
 
 }  // namespace rkv::client

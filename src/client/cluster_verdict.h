@@ -32,9 +32,21 @@ struct Verdict {
   };
   Writes writes = Writes::kNotSeen;
   std::string words;  // one line, about the reads too
+  // Not empty: the reports leave the present unclear. A write at each of these replicas would tell.
+  std::vector<ReplicaId> try_at = {};
 };
-// `read` is the result of a linearizable read.
-Verdict judge_cluster(const std::vector<StatusRow>& rows, const Status& read);
+// `read` is the result of a linearizable read. `without_vote`: the members that no write needs.
+Verdict judge_cluster(const std::vector<StatusRow>& rows, const Status& read,
+                      const std::vector<ReplicaId>& without_vote = {});
+
+// A write that was tried at a replica of Verdict::try_at.
+struct WriteTrial {
+  ReplicaId replica;
+  Result<HealthTrial> result;
+};
+// The verdict after these trials. It stays as it was if an older release or the access rules have
+// prevented one.
+Verdict judge_trials(const Verdict& before, const std::vector<WriteTrial>& trials);
 
 // Why puts are refused for a full disk, as the replicas report it; empty if they do not.
 std::string why_no_room(const std::vector<StatusRow>& rows);

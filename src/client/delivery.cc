@@ -26,19 +26,17 @@ constexpr int kBusyInARowMax = 3;
 
 ServerPoolOptions pool_options(const ClientOptions& options) {
   ServerPoolOptions result;
-  result.transport = options.transport;
   result.discover = options.discover;
-  result.tls = options.tls;
   result.connect_timeout = std::min(kConnectTimeoutMax, options.timeout);
   return result;
 }
 
 }  // namespace
 
-Delivery::Delivery(net::EventLoop& loop, std::vector<Server> servers, const ClientOptions& options,
+Delivery::Delivery(net::EventLoop& loop, Target target, const ClientOptions& options,
                    const WriteIds& ids, Listener& listener)
-    : loop_(loop), options_(options), ids_(ids), listener_(listener) {
-  pool_.emplace(loop, std::move(servers), pool_options(options));
+    : loop_(loop), target_(std::move(target)), options_(options), ids_(ids), listener_(listener) {
+  pool_.emplace(loop, target_, pool_options(options));
   if (options.prefers_leader) finder_.emplace(loop, *pool_);
 }
 
@@ -148,13 +146,17 @@ void Delivery::copy_ended(Operation& operation, ServerPool::Index server,
     listener_.gave_up(operation);
     return;
   }
+  if (operation.is_repeatable_change) {
+    operation.may_have_run |= outcome.kind == rpc::CallOutcome::Kind::kUnknown ||
+                              answer.status.code() == StatusCode::kUnknown;
+  }
   if (finder_ && operation.wants_leader()) {
     finder_->ended(operation.is_at_leader);
     if (outcome.answered()) finder_->answered(server);
   }
   const bool is_older = outcome.error.re_status == RPC_CANTDECODEARGS;
   if (!std::exchange(operation.is_for_older_server, false) && is_older &&
-      operation.can_forgo_leases()) {
+      operation.can_forgo_leases) {
     operation.is_for_older_server = true;
     operation.tried.pop_back();
     operation.first_server = pool_->name(server);
@@ -263,7 +265,7 @@ void Delivery::busy(Operation& operation, ServerPool::Index server) {
 // This copy was not run. The operation starts again with a new id if no other copy can have been
 // run. Over UDP the network may have made more copies than were sent here.
 void Delivery::expired(Operation& operation, const Status& status) {
-  if (operation.may_have_run || options_.transport == net::Transport::kUdp) {
+  if (operation.may_have_run || target_.transport() == net::Transport::kUdp) {
     listener_.ended(operation, status);
     return;
   }

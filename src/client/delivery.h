@@ -1,7 +1,6 @@
 #pragma once
 
 #include <optional>
-#include <vector>
 
 #include "base/ids.h"
 #include "base/status.h"
@@ -9,8 +8,8 @@
 #include "client/client_options.h"
 #include "client/leader_finder.h"
 #include "client/operation.h"
-#include "client/server.h"
 #include "client/server_pool.h"
+#include "client/target.h"
 #include "client/write_ids.h"
 #include "net/event_loop.h"
 #include "rpc/call_channel.h"
@@ -34,8 +33,8 @@ class Delivery {
   };
 
   // `ids` has the id of each write that is sent.
-  Delivery(net::EventLoop& loop, std::vector<Server> servers, const ClientOptions& options,
-           const WriteIds& ids, Listener& listener);
+  Delivery(net::EventLoop& loop, Target target, const ClientOptions& options, const WriteIds& ids,
+           Listener& listener);
   Delivery(const Delivery&) = delete;
   Delivery& operator=(const Delivery&) = delete;
 
@@ -51,7 +50,8 @@ class Delivery {
   void saw(Position position) {
     if (position > seen_) seen_ = position;
   }
-  std::vector<Server> servers() const { return pool_->servers(); }
+  // With the servers that were learnt.
+  Target target() const { return pool_ ? target_.with_servers(pool_->servers()) : target_; }
   // See ServerPool.
   Duration jittered(Duration duration) { return pool_->jittered(duration); }
 
@@ -70,6 +70,7 @@ class Delivery {
   void go_on_in_doubt(Operation& operation);
 
   net::EventLoop& loop_;
+  const Target target_;
   const ClientOptions options_;
   const WriteIds& ids_;
   Listener& listener_;

@@ -1,17 +1,12 @@
 #include "client/leader_finder.h"
 
-#include <kv.h>
-
 #include <algorithm>
 #include <utility>
 
-#include "client/client_wire.h"
+#include "client/procedures.h"
 
 namespace rkv::client {
 namespace {
-
-constexpr rpc::Procedure<kv_members_args, kv_members_result> kWhoLeads = {
-    KV_PROG, KV_V1, MEMBERS, xdr_kv_members_args, xdr_kv_members_result};
 
 constexpr Duration kWhoLeadsTimeout = seconds(1);
 // A program that makes a single call asks nothing. By then the pool has learnt the other servers.
@@ -68,15 +63,13 @@ void LeaderFinder::ask(Index server, bool may_ask_on) {
   // A question to the leader must not hold up the one that its silence calls for.
   const bool holds_others = server != leader_;
   is_asking_ |= holds_others;
-  pool_.channel(server).call<kv_members_args, kv_members_result>(
-      kWhoLeads, {}, net::EventLoop::read_clock() + kWhoLeadsTimeout,
-      [this, server, may_ask_on, holds_others](const rpc::CallOutcome& outcome,
-                                               kv_members_result& result) {
-        if (holds_others) is_asking_ = false;
-        if (!outcome.answered()) return;
-        const Result<Members> members = members_of(result, pool_.name(server));
-        if (members.ok()) take(server, members.value(), may_ask_on);
-      });
+  Call<AskMembers>::send(pool_.channel(server), {}, {},
+                         net::EventLoop::read_clock() + kWhoLeadsTimeout,
+                         [this, server, may_ask_on, holds_others](
+                             const rpc::CallOutcome& /*outcome*/, const Result<Members>& members) {
+                           if (holds_others) is_asking_ = false;
+                           if (members.ok()) take(server, members.value(), may_ask_on);
+                         });
 }
 
 void LeaderFinder::take(Index server, const Members& members, bool may_ask_on) {

@@ -19,10 +19,11 @@ constexpr std::int64_t kRenewalsPerTtl = 4;
 constexpr Duration kRenewalTimeoutMax = seconds(10);
 constexpr Duration kHolderPause = milliseconds(100);  // after a failure
 
-// The servers of a client, and the other replicas. A short-lived client has not learnt them yet.
-std::vector<Server> servers_for_holder(Client& client) {
-  const Result<ReplicaList> list = client.replicas();
-  return list.ok() ? with_replicas(client.servers(), list.value().replicas) : client.servers();
+// With the other replicas, which a short-lived client has not learnt yet. A watch needs TCP.
+Target target_for_holder(Client& client) {
+  const Result<ReplicaList> list = client.call(AskReplicas());
+  const Target target = client.target().over_tcp();
+  return list.ok() ? target.with_replicas(list.value().replicas) : target;
 }
 
 }  // namespace
@@ -33,7 +34,7 @@ LeaseHolder::LeaseHolder(LeaseId id, Duration ttl, TimePoint sent)
 Result<std::unique_ptr<LeaseHolder>> LeaseHolder::grant(Client& client, Duration ttl,
                                                         const CallOptions& options) {
   const TimePoint sent = net::EventLoop::read_clock();
-  const NumberOutcome granted = client.grant(ttl, options);
+  const NumberOutcome granted = client.call(Grant{ttl}, options);
   if (!granted.status.ok()) return granted.status;
   return start(client, granted.number, milliseconds(ttl.ms()), sent);
 }
@@ -51,7 +52,7 @@ Result<std::unique_ptr<LeaseHolder>> LeaseHolder::start(Client& client, LeaseId 
   std::unique_ptr<LeaseHolder> holder(new LeaseHolder(id, ttl, sent));
   Status status = holder->loop_.status();
   if (!status.ok()) return status;
-  std::vector<Server> servers = servers_for_holder(client);
+  Target target = target_for_holder(client);
   holder->renew_at(sent + ttl / kRenewalsPerTtl);
   // The thread inherits this mask, so the program's signals go to its own threads.
   sigset_t all;
@@ -59,7 +60,7 @@ Result<std::unique_ptr<LeaseHolder>> LeaseHolder::start(Client& client, LeaseId 
   sigfillset(&all);
   pthread_sigmask(SIG_SETMASK, &all, &before);
   try {
-    holder->thread_ = std::thread(&LeaseHolder::run, holder.get(), std::move(servers));
+    holder->thread_ = std::thread(&LeaseHolder::run, holder.get(), std::move(target));
   } catch (const std::exception&) {
     // Reported below.
   }
@@ -74,9 +75,9 @@ LeaseHolder::~LeaseHolder() {
   thread_.join();
 }
 
-void LeaseHolder::run(std::vector<Server> servers) {
+void LeaseHolder::run(const Target& target) {
   try {
-    client_.emplace(loop_, std::move(servers));
+    client_.emplace(loop_, target);
     loop_.run();
   } catch (const std::bad_alloc&) {
     end(Status::internal("out of memory"));
@@ -114,11 +115,11 @@ void LeaseHolder::renew_at(TimePoint when) {
     if (is_stopping_) return;
     const Duration timeout =
         ttl_ / kRenewalsPerTtl * std::min<std::int64_t>(failures_ + 1, kRenewalsPerTtl);
-    client_->renew({id_},
-                   [this, sent = net::EventLoop::read_clock()](const RenewOutcome& outcome) {
-                     if (!is_stopping_) renewed(sent, outcome);
-                   },
-                   {.timeout = std::min(timeout, kRenewalTimeoutMax)});
+    client_->call(Renew{{id_}},
+                  [this, sent = net::EventLoop::read_clock()](const RenewOutcome& outcome) {
+                    if (!is_stopping_) renewed(sent, outcome);
+                  },
+                  {.timeout = std::min(timeout, kRenewalTimeoutMax)});
   });
 }
 
@@ -143,8 +144,8 @@ void LeaseHolder::guard(std::string key, Position created, Position since) {
 
 void LeaseHolder::watch_key(Position from) {
   if (is_stopping_) return;
-  client_->watch(
-      {Range::of_key(key_), from}, Watcher::kPollMax, [this](const EventsOutcome& outcome) {
+  client_->call(
+      Watch{{Range::of_key(key_), from}, Watcher::kPollMax}, [this](const EventsOutcome& outcome) {
         if (is_stopping_) return;
         if (outcome.status.ok() && outcome.events.empty()) return watch_key(outcome.next);
         const bool is_removed =
@@ -157,17 +158,17 @@ void LeaseHolder::watch_key(Position from) {
 // After a put or a failure, the key itself tells.
 void LeaseHolder::read_key() {
   if (is_stopping_) return;
-  client_->get(key_,
-               [this](const ReadOutcome& read) {
-                 if (is_stopping_) return;
-                 if (read.status.ok() && read.entry.lease == id_ && read.entry.created == created_)
-                   return watch_key(read.position + 1);
-                 if (read.status.ok() || read.status.code() == StatusCode::kNotFound) {
-                   return end({StatusCode::kNotFound, "its key was removed or replaced"});
-                 }
-                 loop_.add_timer(loop_.now() + kHolderPause, [this] { read_key(); });
-               },
-               {.wants_leases = true});
+  client_->call(Get{key_},
+                [this](const ReadOutcome& read) {
+                  if (is_stopping_) return;
+                  if (read.status.ok() && read.entry.lease == id_ && read.entry.created == created_)
+                    return watch_key(read.position + 1);
+                  if (read.status.ok() || read.status.code() == StatusCode::kNotFound) {
+                    return end({StatusCode::kNotFound, "its key was removed or replaced"});
+                  }
+                  loop_.add_timer(loop_.now() + kHolderPause, [this] { read_key(); });
+                },
+                {.wants_leases = true});
 }
 
 }  // namespace rkv::client

@@ -5,7 +5,6 @@
 #include <optional>
 #include <string>
 #include <thread>
-#include <vector>
 
 #include "base/status.h"
 #include "base/time.h"
@@ -15,7 +14,8 @@
 
 namespace rkv::client {
 
-// Renews a lease on a thread of its own, with connections of its own, until it is destroyed or the
+// Renews a lease on a thread of its own, with connections of its own to the target of its
+// client, until it is destroyed or the
 // lease has ended. It does not revoke the lease. Any thread may use it.
 class LeaseHolder {
  public:
@@ -53,7 +53,7 @@ class LeaseHolder {
   LeaseHolder(LeaseId id, Duration ttl, TimePoint sent);
   static Result<std::unique_ptr<LeaseHolder>> start(Client& client, LeaseId id, Duration ttl,
                                                     TimePoint sent);
-  void run(std::vector<Server> servers);
+  void run(const Target& target);
   void renew_at(TimePoint when);
   void renewed(TimePoint sent, const RenewOutcome& outcome);
   void watch_key(Position from);

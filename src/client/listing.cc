@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "client/request_check.h"
+#include "kv/command.h"
 
 namespace rkv::client {
 
@@ -41,11 +41,11 @@ void Listing::next_page() {
     query_.one_page = !begun_ && query_.limit == options_.limit;
   }
   begun_ = true;
-  page_ = client_.range(query_, options_.call);
+  page_ = client_.call(ReadPage{query_}, options_.call);
   const bool is_cut = page_.entries.size() < query_.limit && !page_.next.empty();
   if (query_.one_page && page_.status.ok() && is_cut) {
     query_.one_page = false;
-    page_ = client_.range(query_, options_.call);
+    page_ = client_.call(ReadPage{query_}, options_.call);
   }
   if (page_.status.ok()) revision_ = page_.position;
 }
@@ -59,7 +59,7 @@ CountOutcome count_range(Client& client, const Range& range, const CallOptions& 
   CountOutcome outcome;
   // Ends, because each page that is not the last one counts at least one key.
   do {
-    PageOutcome page = client.range(query, options);
+    PageOutcome page = client.call(ReadPage{query}, options);
     static_cast<Outcome&>(outcome) = page;
     outcome.count += page.count;
     query.go_on(std::move(page));
@@ -70,13 +70,13 @@ CountOutcome count_range(Client& client, const Range& range, const CallOptions& 
 ReadOutcome get_at(Client& client, std::string_view key, Position revision,
                    const CallOptions& options) {
   ReadOutcome outcome;
-  outcome.status = check_key(key);
+  outcome.status = kv::validate_key(key);
   if (!outcome.status.ok()) return outcome;
   RangeQuery query;
   // No key is longer than the longest, so that one is the only key with its prefix.
   query.range = key.size() < kKeySizeMax ? Range::of_key(key) : Range::of_prefix(key);
   query.revision = revision;
-  PageOutcome page = client.range(query, options);
+  PageOutcome page = client.call(ReadPage{query}, options);
   static_cast<Outcome&>(outcome) = page;
   if (!page.entries.empty()) {
     outcome.entry = std::move(page.entries.front().entry);

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "client/async_client.h"
-#include "client/request_check.h"
+#include "kv/command.h"
 #include "net/event_loop.h"
 
 namespace rkv::client {
@@ -24,13 +24,12 @@ constexpr std::size_t kWindowBytesMin = 512 * 1024;
 constexpr Duration kQuick = milliseconds(250);
 constexpr Duration kSlow = milliseconds(1000);
 
-ClientOptions client_options(const LoaderOptions& options) {
-  ClientOptions client;
-  client.timeout = options.timeout;
-  client.operations_max = options.calls_max + 1;  // one more for the query in start()
-  client.recorder = options.recorder;
-  client.process = options.process;
-  return client;
+ClientOptions client_options(const Client& first, const LoaderOptions& options) {
+  return {.timeout = options.timeout,
+          .prefers_leader = true,
+          .operations_max = options.calls_max + 1,  // one more for the query in start()
+          .recorder = first.options().recorder,
+          .process = first.options().process};
 }
 
 // The next value of a key. It also stands for earlier values that were replaced before they were
@@ -46,10 +45,10 @@ struct Value {
 
 class Loader::State {
  public:
-  State(const std::vector<Server>& servers, const LoaderOptions& options, OnFailure on_failure)
+  State(const Client& first, const LoaderOptions& options, OnFailure on_failure)
       : options_(options),
         on_failure_(std::move(on_failure)),
-        client_(loop_, servers, client_options(options)) {}
+        client_(loop_, first.target(), client_options(first, options)) {}
   ~State() { stopping_ = true; }
   State(const State&) = delete;
   State& operator=(const State&) = delete;
@@ -95,7 +94,8 @@ class Loader::State {
 // Asks for the replicas, but any read would do: only the answer counts.
 Status Loader::State::start() {
   std::optional<Status> status;
-  client_.replicas([&status](const Result<ReplicaList>& list) { status = list.status(); });
+  client_.call(AskReplicas(),
+               [&status](const Result<ReplicaList>& list) { status = list.status(); });
   loop_.run_until([&status] { return status.has_value(); }, kNever);
   return *status;
 }
@@ -115,8 +115,8 @@ void Loader::State::adapt_window(std::size_t size, TimePoint begun) {
 }
 
 void Loader::State::put(const std::string& key, std::string value, LeaseId lease) {
-  Status status = check_key(key);
-  if (status.ok()) status = check_value(value);
+  Status status = kv::validate_key(key);
+  if (status.ok()) status = kv::validate_value(value);
   const std::size_t size = key.size() + value.size();
   if (status.ok() && !given_up_) {
     loop_.run_until([&] { return given_up_ || has_room(size); }, kNever);
@@ -146,10 +146,10 @@ void Loader::State::begin(const std::string& key, Value value) {
     const bool has_expired = outcome.status.code() == StatusCode::kNotFound;
     if (!stopping_) ended(key, value, size, begun, has_expired ? Status() : outcome.status);
   };
-  if (value.lease == 0) return client_.put(key, std::move(bytes), std::move(done));
+  if (value.lease == 0) return client_.call(Put{key, std::move(bytes)}, std::move(done));
   Transaction transaction{{}, {Step::put(key, std::move(bytes))}, {}};
   transaction.then.front().lease = value.lease;
-  client_.transact(std::move(transaction), std::move(done));
+  client_.call(Transact{std::move(transaction)}, std::move(done));
 }
 
 // Keeps the value until the present put of this key has ended. One value is enough: a
@@ -209,9 +209,8 @@ void Loader::State::fail(const std::string& key, std::uint64_t puts, const Statu
   for (std::uint64_t i = 0; i < puts; ++i) on_failure_(key, status);
 }
 
-Loader::Loader(const std::vector<Server>& servers, const LoaderOptions& options,
-               OnFailure on_failure)
-    : state_(std::make_unique<State>(servers, options, std::move(on_failure))) {}
+Loader::Loader(const Client& first, const LoaderOptions& options, OnFailure on_failure)
+    : state_(std::make_unique<State>(first, options, std::move(on_failure))) {}
 
 Loader::~Loader() = default;
 

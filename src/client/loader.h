@@ -5,24 +5,20 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "base/ids.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "client/client_options.h"
+#include "client/client.h"
 #include "client/results.h"
-#include "client/server.h"
 
 namespace rkv::client {
 
 struct LoaderOptions {
   std::size_t calls_max = 1024;  // puts under way at once
   std::size_t bytes_max =
-      8 * 1024 * 1024;                  // bytes of their keys and values; fewer on a slow network
-  Duration timeout = seconds(10);       // for one put, from when it is sent; and for start()
-  HistoryRecorder* recorder = nullptr;  // as in ClientOptions
-  std::uint64_t process = 0;
+      8 * 1024 * 1024;             // bytes of their keys and values; fewer on a slow network
+  Duration timeout = seconds(10);  // for one put, from when it is sent; and for start()
 };
 
 // Counters of a loader.
@@ -46,8 +42,9 @@ class Loader {
   // Called for each put that failed, from within the calls below.
   using OnFailure = std::function<void(const std::string& key, const Status& status)>;
 
-  // `servers`: at least one.
-  Loader(const std::vector<Server>& servers, const LoaderOptions& options, OnFailure on_failure);
+  // It has connections of its own to the target of `first`, and records as that client does. It
+  // learns the other replicas, and sends its puts to the leader.
+  Loader(const Client& first, const LoaderOptions& options, OnFailure on_failure);
   // Does not wait for puts that are under way, and does not report their outcomes: call drain()
   // first.
   ~Loader();

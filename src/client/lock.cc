@@ -56,7 +56,7 @@ bool Lock::is_passing(const Status& status) {
 Status Lock::join_queue(Client& client) {
   Transaction transaction{{}, {Step::put(key_, ""), Step::get(key_)}, {}};
   transaction.then.front().lease = holder_.id();
-  const TransactOutcome outcome = client.transact(transaction, options_);
+  const TransactOutcome outcome = client.call(Transact{transaction}, options_);
   if (outcome.status.ok()) created_ = outcome.results.back().entry.value_or(Entry()).created;
   return outcome.status;
 }
@@ -90,7 +90,7 @@ Status Lock::look(Client& client) {
 }
 
 Result<bool> Lock::await_release(Client& client, Duration wait) {
-  const EventsOutcome outcome = client.watch(*before_, wait, options_);
+  const EventsOutcome outcome = client.call(Watch{*before_, wait}, options_);
   if (outcome.status.code() == StatusCode::kRevisionGone) return true;
   if (!outcome.status.ok()) return outcome.status;
   before_->from = outcome.next;

@@ -12,18 +12,37 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "client/client_options.h"
-#include "client/client_wire.h"
 #include "client/history_recorder.h"
 #include "client/outcome.h"
+#include "client/procedures.h"
 #include "client/server_pool.h"
 #include "net/event_loop.h"
 #include "rpc/call_channel.h"
 
 namespace rkv::client {
 
+// How an operation is sent. The description of its procedure derives this from the request.
+struct Traits {
+  Effect effect = Effect::kReads;
+  std::size_t size = 0;         // bytes of keys and values
+  bool is_slow = false;         // it takes long even if nothing is wrong
+  bool reads_keys = false;      // a get or a transaction, which the leader answers fastest
+  bool reads_history = false;   // of which each server has another amount
+  bool needs_features = false;  // release 0.1.0 cannot execute it
+  // It can be sent without the extension that asks for leases. Release 0.1.0 does not know that
+  // extension, and has no leases.
+  bool can_forgo_leases = false;
+  // It changes something, but a second copy succeeds and changes nothing. So it is sent as a read
+  // is, without an operation id. Without a clear answer its outcome is unknown.
+  bool is_repeatable_change = false;
+  Duration wait = {};               // for which a server may hold it back on purpose
+  bool is_of_first_server = false;  // no other server can execute it, even if that one is busy
+  std::string first_server = {};    // the server to try first; empty: any
+};
+
 // One operation of an AsyncClient: the request, the latest answer, and its progress. Each copy of
 // it that is sent is a separate call; no two copies are under way at once.
-class Operation {
+class Operation : public Traits {
  public:
   // Why a copy did not end the operation.
   struct Reason {
@@ -45,8 +64,7 @@ class Operation {
     ReplicaId replica;
   };
 
-  Operation(Effect what, std::size_t bytes, const CallOptions& how)
-      : effect(what), size(bytes), options(how) {}
+  Operation(Traits traits, const CallOptions& how) : Traits(std::move(traits)), options(how) {}
   virtual ~Operation() = default;
   Operation(const Operation&) = delete;
   Operation& operator=(const Operation&) = delete;
@@ -59,12 +77,9 @@ class Operation {
   virtual void end(const Status& status, const Answerer& answerer) = 0;
   // Records how it ended, before end().
   virtual void record(HistoryRecorder&, const HistoryRecorder::Call&) const {}
-  // True if a copy without an answer makes the outcome unknown.
-  virtual bool can_end_in_doubt() const { return effect == Effect::kWrites; }
 
-  // True if it can be sent without the extension that asks for leases. Release 0.1.0 does not know
-  // that, and has no leases.
-  virtual bool can_forgo_leases() const { return false; }
+  // True if a copy without an answer makes the outcome unknown.
+  bool can_end_in_doubt() const { return effect == Effect::kWrites || is_repeatable_change; }
 
   // True if any other replica would have to ask the leader.
   bool wants_leader() const {
@@ -77,8 +92,6 @@ class Operation {
     return !reasons.empty() && std::ranges::all_of(reasons, &Reason::is_of_tls);
   }
 
-  const Effect effect;
-  const std::size_t size;  // bytes of keys and values
   const CallOptions options;
 
   // State that the AsyncClient keeps for it.
@@ -89,7 +102,6 @@ class Operation {
   std::uint64_t session = 0;             // number of the session that the sequence belongs to
   bool may_have_run = false;             // a copy of a write that ended without a clear answer
   bool is_counted = false;               // a program began it, not the client itself
-  bool is_slow = false;                  // takes long even if nothing is wrong
   bool is_at_leader = false;             // its copy under way, for the LeaderFinder
   bool was_busy = false;                 // the latest failure was kBusy
   int busy_in_a_row = 0;                 // at the same server
@@ -97,23 +109,21 @@ class Operation {
   int rounds = 0;                        // number of times that all servers have been tried
   Answerer answerer;                     // server of the latest answer
   std::vector<ServerPool::Index> tried;  // in this round
-  std::string first_server;              // the server to try first; empty: any
-  bool is_of_first_server = false;       // no other server can execute it, even if that one is busy
   bool is_for_older_server = false;      // the next copy forgoes leases
-  bool needs_features = false;           // release 0.1.0 cannot execute it
-  bool reads_keys = false;               // a get or a transaction, which the leader answers fastest
-  Duration wait;                         // for which a server may hold it back on purpose
-  // Set if it reads the history, of which each server has another amount.
-  bool reads_history = false;
-  Status gone;                   // a server has not kept that history
+  Status gone;                           // a server has not kept the history that it reads
   bool was_unavailable = false;  // in this round, a server that may have kept it could not serve
   // The latest reason of each server why the operation did not end there.
   std::vector<Reason> reasons;
 
  protected:
-  bool asks_for_leases() const { return options.wants_leases && !is_for_older_server; }
-  ReadOptions read_options(Position seen) const {
-    return {options.consistency, seen, options.max_staleness};
+  Copy next_copy(const OperationId& id, Position seen) const {
+    const Duration wait_left =
+        wait == Duration() ? wait : begun + wait - net::EventLoop::read_clock();
+    return {id,
+            {options.consistency, seen, options.max_staleness},
+            options.wants_revisions || options.wants_leases,
+            options.wants_leases && !is_for_older_server,
+            std::max(wait_left, Duration())};
   }
 };
 

@@ -1,6 +1,5 @@
 #include "client/server.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "net/address.h"
@@ -25,14 +24,6 @@ std::vector<Server> servers_of(const std::vector<ReplicaAddress>& replicas) {
   servers.reserve(replicas.size());
   for (const ReplicaAddress& replica : replicas) {
     servers.push_back({replica.host, replica.client_port});
-  }
-  return servers;
-}
-
-std::vector<Server> with_replicas(std::vector<Server> servers,
-                                  const std::vector<ReplicaAddress>& replicas) {
-  for (Server& each : servers_of(replicas)) {
-    if (std::ranges::count(servers, each) == 0) servers.push_back(std::move(each));
   }
   return servers;
 }

@@ -26,8 +26,5 @@ Result<std::vector<Server>> parse_servers(std::string_view text);
 
 // The client ports of these replicas, in their order.
 std::vector<Server> servers_of(const std::vector<ReplicaAddress>& replicas);
-// The servers, and behind them those of the replicas that they lack.
-std::vector<Server> with_replicas(std::vector<Server> servers,
-                                  const std::vector<ReplicaAddress>& replicas);
 
 }  // namespace rkv::client

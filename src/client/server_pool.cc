@@ -1,20 +1,13 @@
 #include "client/server_pool.h"
 
-#include <kv.h>
-
 #include <algorithm>
 #include <utility>
 
-#include "base/check.h"
-#include "client/channels.h"
 #include "client/client_id.h"
-#include "client/client_wire.h"
+#include "client/procedures.h"
 
 namespace rkv::client {
 namespace {
-
-constexpr rpc::Procedure<kv_replicas_args, kv_replicas_result> kReplicasProcedure = {
-    KV_PROG, KV_V1, REPLICAS, xdr_kv_replicas_args, xdr_kv_replicas_result};
 
 // Time for the answer of a server that is asked for its replicas in the background.
 constexpr Duration kAskTimeout = seconds(2);
@@ -23,15 +16,14 @@ constexpr Duration kLearnAfter = milliseconds(5);
 
 }  // namespace
 
-ServerPool::ServerPool(net::EventLoop& loop, std::vector<Server> servers,
-                       const ServerPoolOptions& options)
+ServerPool::ServerPool(net::EventLoop& loop, Target target, const ServerPoolOptions& options)
     : loop_(loop),
       options_(options),
-      given_(servers.size()),
+      target_(std::move(target)),
+      given_(target_.servers().size()),
       resolver_(loop),
       random_(draw_client_id()) {
-  RKV_CHECK(!servers.empty(), "a client needs a server");
-  for (Server& server : servers) add(std::move(server));
+  for (const Server& server : target_.servers()) add(server);
 }
 
 ServerPool::~ServerPool() {
@@ -95,8 +87,8 @@ void ServerPool::hang_up(Index index) { std::exchange(entries_[index]->channel, 
 rpc::CallChannel& ServerPool::channel(Index index) {
   Entry& entry = *entries_[index];
   if (!entry.channel) {
-    entry.channel = open_channel(entry.server, {options_.transport, options_.tls},
-                                 options_.connect_timeout, loop_, resolver_, logger_);
+    entry.channel =
+        target_.open_channel(entry.server, options_.connect_timeout, loop_, resolver_, logger_);
   }
   return *entry.channel;
 }
@@ -149,9 +141,9 @@ Duration ServerPool::jittered(Duration duration) {
 // The answer also shows that the server works again.
 void ServerPool::ask(Index index, bool is_probe) {
   entries_[index]->is_asking = true;
-  channel(index).call<kv_replicas_args, kv_replicas_result>(
-      kReplicasProcedure, {}, net::EventLoop::read_clock() + kAskTimeout,
-      [this, index, is_probe](const rpc::CallOutcome& outcome, kv_replicas_result& result) {
+  Call<AskReplicas>::send(
+      channel(index), {}, {}, net::EventLoop::read_clock() + kAskTimeout,
+      [this, index, is_probe](const rpc::CallOutcome& outcome, const Result<ReplicaList>& list) {
         if (is_closing_) return;
         Entry& entry = *entries_[index];
         entry.is_asking = false;
@@ -162,19 +154,17 @@ void ServerPool::ask(Index index, bool is_probe) {
         }
         entry.ask_after = net::EventLoop::read_clock() + options_.ask_again;
         if (is_probe) entry.has_failed = false;
-        take_replicas(index, result);
+        if (list.ok()) take_replicas(index, list.value());
       });
 }
 
-void ServerPool::take_replicas(Index index, const kv_replicas_result& result) {
-  const Result<ReplicaList> list = replicas_of(result, entries_[index]->name);
-  if (!list.ok()) return;
-  entries_[index]->replica = list.value().self;
+void ServerPool::take_replicas(Index index, const ReplicaList& list) {
+  entries_[index]->replica = list.self;
   if (!options_.discover) return;
-  mark_listed(list.value());
-  for (const ReplicaAddress& replica : list.value().replicas) {
+  mark_listed(list);
+  for (const ReplicaAddress& replica : list.replicas) {
     // The replica that answers is in the pool already, perhaps under another name.
-    const bool is_answering = replica.id == list.value().self && entries_[index]->is_listed;
+    const bool is_answering = replica.id == list.self && entries_[index]->is_listed;
     if (is_answering || is_known(replica)) continue;
     learn({replica.host, replica.client_port}, replica.id, index);
   }

@@ -13,18 +13,14 @@
 #include "base/time.h"
 #include "client/results.h"
 #include "client/server.h"
-#include "net/endpoint.h"
+#include "client/target.h"
 #include "net/event_loop.h"
 #include "net/resolver.h"
-#include "net/tls_context.h"
 #include "rpc/call_channel.h"
-
-struct kv_replicas_result;
 
 namespace rkv::client {
 
 struct ServerPoolOptions {
-  net::Transport transport = net::Transport::kTcp;
   bool discover = true;
   Duration connect_timeout = seconds(5);     // over TCP, for one attempt
   Duration probe_first = milliseconds(500);  // pause before a server that failed is probed; doubled
@@ -32,7 +28,6 @@ struct ServerPoolOptions {
   Duration probe_max = seconds(15);  // the longest pause; each one is shortened at random by up to
                                      // half
   Duration ask_again = seconds(10);  // a server in use is asked for its replicas this often
-  std::shared_ptr<const net::TlsContext> tls = nullptr;
 };
 
 // The servers of one client, with a channel to each, in the order in which they are to be used:
@@ -48,7 +43,7 @@ class ServerPool {
   using Index = std::size_t;
   static constexpr std::size_t kLearntMax = 64;  // servers in addition to those given
 
-  ServerPool(net::EventLoop& loop, std::vector<Server> servers, const ServerPoolOptions& options);
+  ServerPool(net::EventLoop& loop, Target target, const ServerPoolOptions& options);
   // Ends the calls under way, as ~Channel() or ~DatagramChannel() describes.
   ~ServerPool();
   ServerPool(const ServerPool&) = delete;
@@ -104,13 +99,14 @@ class ServerPool {
   void add(Server server);
   // Asks a server for its replicas. With `is_probe`, it counts as working again if it answers.
   void ask(Index index, bool is_probe = true);
-  void take_replicas(Index index, const kv_replicas_result& result);
+  void take_replicas(Index index, const ReplicaList& list);
   void mark_listed(const ReplicaList& list);
   bool is_known(const ReplicaAddress& replica) const;
   void learn(Server server, ReplicaId replica, Index answering);
 
   net::EventLoop& loop_;
   const ServerPoolOptions options_;
+  const Target target_;
   const std::size_t given_;  // the number of servers that were given; they come first
   NullLogger logger_;
   net::Resolver resolver_;

@@ -4,24 +4,20 @@
 
 #include "base/status.h"
 #include "base/time.h"
-#include "client/channels.h"
-#include "client/members.h"
-#include "client/results.h"
-#include "client/server.h"
+#include "client/procedures.h"
+#include "client/target.h"
 
 namespace rkv::client {
 
-// Asks all these servers for their status at once. Returns when each has answered or `timeout` is
-// over. The results are in the order of the servers. `state_hash`: also hash the whole state, which
-// reads every key and value there. Over kUdp, a status that is too long for a datagram is
-// kOverLimit.
-std::vector<Result<ReplicaStatus>> ask_status(const std::vector<Server>& servers, bool state_hash,
-                                              Duration timeout, const Route& route = {});
+// Sends a request to all servers of the target at once, without retries. Returns when each has
+// answered or `timeout` is over. The answers are in the order of the servers. For AskStatus and
+// TryHealth.
+template <typename Request>
+std::vector<typename Request::Answer> ask_each(const Target& target, const Request& request,
+                                               Duration timeout);
 
-// Asks all these servers for the members of the cluster at once, and returns the newest list: a
-// replica that lags, or has been removed, may answer with an old one. Fails if no server has a
-// list.
-Result<Members> ask_members(const std::vector<Server>& servers, Duration timeout,
-                            const Route& route = {});
+// Asks all servers for the members of the cluster, and returns the newest list: a replica that
+// lags, or has been removed, may answer with an old one. Fails if no server has a list.
+Result<Members> ask_members(const Target& target, Duration timeout);
 
 }  // namespace rkv::client

@@ -31,7 +31,7 @@ ChangesOutcome Watcher::next(Client& client, Duration wait) {
 }
 
 ChangesOutcome Watcher::poll(Client& client, Duration wait) {
-  EventsOutcome page = client.watch(query_, wait, {.timeout = options_.timeout});
+  EventsOutcome page = client.call(Watch{query_, wait}, {.timeout = options_.timeout});
   ChangesOutcome outcome;
   static_cast<Outcome&>(outcome) = page;
   if (!page.status.ok()) return outcome;
@@ -55,7 +55,8 @@ ChangesOutcome Watcher::poll(Client& client, Duration wait) {
 ChangesOutcome Watcher::list(Client& client) {
   ChangesOutcome outcome;
   // A cluster without watches says so before anything is reported.
-  static_cast<Outcome&>(outcome) = client.watch({query_.range}, {}, {.timeout = options_.timeout});
+  static_cast<Outcome&>(outcome) =
+      client.call(Watch{{query_.range}}, {.timeout = options_.timeout});
   if (!outcome.status.ok()) return outcome;
   ListingOptions options;
   options.call = {.timeout = options_.timeout, .wants_leases = true};

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -11,32 +12,22 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "client/results.h"
+#include "kv/range.h"
 #include "kv/read_options.h"
 #include "rpc/xdr_stream.h"
 
 namespace rkv::client {
 
-// Shared by the sources that convert between kv.x's types and those of this library.
+// Conversions between the types of kv.x and those of this library that several procedures need.
 
-// XDR's pointers are not const, but encoding does not write through them.
-template <typename Opaque, typename Length>
-void refer(std::string_view bytes, Opaque* data, Length* length) {
-  *data = const_cast<char*>(bytes.data());
-  *length = static_cast<Length>(bytes.size());
+// ---- arguments ----------------------------------------------------------------------------------
+
+// Opaque data of kv.x that refers to `bytes`. Its pointer is not const, but encoding does not write
+// through it.
+template <typename Opaque>
+Opaque refer(std::string_view bytes) {
+  return {static_cast<u_int>(bytes.size()), const_cast<char*>(bytes.data())};
 }
-
-// Decoded opaque data; its pointer is null if it is empty.
-inline std::string bytes_of(const char* data, u_int size) {
-  return size == 0 ? std::string() : std::string(data, size);
-}
-
-// Makes a text from a server printable: one line without control characters.
-std::string one_line(const char* text);
-
-// Cut to what a Duration holds.
-Duration duration_of_ms(std::uint64_t ms);
-
-using rpc::number_of;
 
 inline kv_operation_id wire_operation(const OperationId& operation) {
   return {operation.client, operation.sequence, operation.first_outstanding};
@@ -44,13 +35,57 @@ inline kv_operation_id wire_operation(const OperationId& operation) {
 
 kv_read_options wire_read_options(const kv::ReadOptions& options);
 
-// The failure in a server's answer: its status, and its reason together with the server's name.
-Status failure_of_answer(int status, const kv_failure& failure, const std::string& server);
-// The same as an outcome, with the replica, and the position if the failure has one.
-void take_failure(int status, const kv_failure& failure, const std::string& server,
-                  Outcome* outcome);
+// kOverLimit, with the limit and the size, if a bound would not decode at the server.
+Status check_bounds(const kv::Range& range);
+
+// ---- results ------------------------------------------------------------------------------------
+
+using rpc::number_of;
+
+// The items of a decoded list.
+template <typename List>
+auto items_of(const List& list) {
+  const auto& [count, items] = list;
+  return std::span(items, count);
+}
+
+// Decoded opaque data.
+template <typename Opaque>
+std::string bytes_of(const Opaque& opaque) {
+  const std::span<char> bytes = items_of(opaque);
+  return {bytes.begin(), bytes.end()};
+}
+
+// Makes a text from a server printable: one line without control characters.
+std::string one_line(std::string_view text);
+
+// Cut to what a Duration holds.
+Duration duration_of_ms(std::uint64_t ms);
 
 Entry entry_of(const kv_entry& entry);
-std::optional<Entry> entry_if_there(const kv_entry_if_there& wire);
+
+// The failure in a server's answer: its status, and its reason together with the server's name.
+Status failure_of_answer(int status, const kv_failure& failure, const std::string& server);
+// The same in an outcome that names its server, with the replica and the failure's position.
+void take_failure(int status, const kv_failure& failure, Outcome& outcome);
+void take_failure(int status, const kv_failure& failure, EventsOutcome& outcome);
+void take_partly(const kv_partly_applied& partly, WriteOutcome& outcome);
+
+// A result of kv.x whose arm of success is not rpcgen's, because it has a type that lists its own
+// fields (base/xdr.h). `Ok` needs a static function `bool_t xdr(XDR*, Ok*)`.
+template <typename Ok>
+struct OwnResult {
+  kv_status status = KV_OK;
+  struct {
+    Ok ok;
+    kv_failure failure{};
+  } arms;
+
+  static bool_t xdr(XDR* stream, OwnResult* result) {
+    if (xdr_kv_status(stream, &result->status) == FALSE) return FALSE;
+    return number_of(result->status) == KV_OK ? Ok::xdr(stream, &result->arms.ok)
+                                              : xdr_kv_failure(stream, &result->arms.failure);
+  }
+};
 
 }  // namespace rkv::client

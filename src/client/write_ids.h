@@ -5,7 +5,7 @@
 #include <map>
 
 #include "base/ids.h"
-#include "client/client_wire.h"
+#include "client/results.h"
 
 namespace rkv::client {
 

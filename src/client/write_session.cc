@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "client/operations.h"
+#include "client/procedures.h"
 
 namespace rkv::client {
 namespace {
@@ -88,8 +88,8 @@ void WriteSession::ask() {
     for (const Operation* each : waiting_) deadline = std::max(deadline, each->deadline);
     options.timeout = std::max(deadline - net::EventLoop::read_clock(), milliseconds(1));
   }
-  question_ = &operations_.add(
-      make_session(options, [this](const Result<Session>& session) { take(session); }));
+  question_ = &operations_.add(Call<OpenSession>::make(
+      {}, [this](const Result<Session>& session) { take(session); }, options));
   delivery_.send(*question_);
 }
 

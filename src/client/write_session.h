@@ -7,7 +7,6 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "client/client_options.h"
-#include "client/client_wire.h"
 #include "client/delivery.h"
 #include "client/operation.h"
 #include "client/operation_table.h"

@@ -25,16 +25,15 @@ Status failed_attempt(const Status& status) {
 }  // namespace
 
 // A canceled watch leaves its last poll behind for some seconds.
-Backend::Backend(net::EventLoop& loop, Logger& logger, const std::vector<client::Server>& servers,
-                 const std::shared_ptr<const net::TlsContext>& tls,
+Backend::Backend(net::EventLoop& loop, Logger& logger, const client::Target& target,
                  std::function<void(const Status&)> on_tried)
     : loop_(loop),
       logger_(logger),
       on_tried_(std::move(on_tried)),
-      calls_(loop, servers, {.prefers_leader = true, .tls = tls}),
-      ranges_(loop, servers, {.tls = tls}),
-      watches_(loop, servers, {.operations_max = 3 * kWatchesMax, .tls = tls}),
-      renewals_(loop, servers, {.tls = tls}) {
+      calls_(loop, target, {.prefers_leader = true}),
+      ranges_(loop, target),
+      watches_(loop, target, {.operations_max = 3 * kWatchesMax}),
+      renewals_(loop, target) {
   ask();
 }
 
@@ -69,13 +68,15 @@ Error Backend::error_for(const Status& status) {
 
 void Backend::take_revision() {
   if (std::exchange(is_taking_revision_, true)) return;
-  calls_.health(true, [this](const auto& /*outcome*/) { is_taking_revision_ = false; });
+  calls_.call(client::TryHealth{true},
+              [this](const auto& /*outcome*/) { is_taking_revision_ = false; });
 }
 
 void Backend::saw_compaction(Position revision) { compacted_ = std::max(compacted_, revision); }
 
 void Backend::ask() {
-  renewals_.status(false, [this](const auto& answer) { take_status(answer); }, {kStatusTimeout});
+  renewals_.call(client::AskStatus(), [this](const auto& answer) { take_status(answer); },
+                 {kStatusTimeout});
 }
 
 void Backend::take_status(const Result<client::ReplicaStatus>& answer) {
@@ -104,9 +105,9 @@ void Backend::take_status(const Result<client::ReplicaStatus>& answer) {
     is_ready_ = is_ready_ || has_revision;
     return end_attempt(is_ready_ ? Status() : Status::unavailable("it has applied no write yet"));
   }
-  calls_.health(true,
-                [this, has_revision](const auto& trial) { take_first_write(trial, has_revision); },
-                {kStatusTimeout});
+  calls_.call(client::TryHealth{true},
+              [this, has_revision](const auto& trial) { take_first_write(trial, has_revision); },
+              {kStatusTimeout});
 }
 
 // The answer has no revision, so the status is asked again.

@@ -4,16 +4,13 @@
 
 #include <cstddef>
 #include <functional>
-#include <memory>
 #include <optional>
-#include <vector>
 
 #include "base/log.h"
 #include "base/repeated_lines.h"
 #include "client/async_client.h"
 #include "etcd/errors.h"
 #include "net/event_loop.h"
-#include "net/tls_context.h"
 
 namespace rkv::etcd {
 
@@ -25,9 +22,8 @@ class Backend {
 
   // `on_tried` runs after each attempt to learn the state of the cluster. Its status is kInvalid if
   // the gateway can never work with that cluster, and kDenied if TLS or the access rules shut it
-  // out. `loop` and `logger` must outlive the object. `tls` may be null.
-  Backend(net::EventLoop& loop, Logger& logger, const std::vector<client::Server>& servers,
-          const std::shared_ptr<const net::TlsContext>& tls,
+  // out. `loop` and `logger` must outlive the object.
+  Backend(net::EventLoop& loop, Logger& logger, const client::Target& target,
           std::function<void(const Status&)> on_tried);
   ~Backend();
   Backend(const Backend&) = delete;
@@ -40,7 +36,7 @@ class Backend {
   void fill(pb::Head& head, Position revision) const;
   // Logs what etcd's texts cannot say.
   Error error_for(const Status& status);
-  // Has the cluster go on to a new revision, without a change.
+  // Makes a write that changes no key, so that the cluster has a new revision.
   void take_revision();
   // The highest compacted revision that this gateway knows; 0 before its first compaction. The
   // gateway refuses lower revisions itself, because a lagging replica would still serve them.

@@ -44,7 +44,7 @@ void serve_members(const WorkPointer& work, const Advertised& advertised) {
     pb::MembersReply reply = members_of(list.value().replicas, advertised);
     work->answer(reply, work->backend.seen());
   };
-  work->backend.calls().replicas(answer, work->options());
+  work->backend.calls().call(client::AskReplicas(), answer, work->options());
 }
 
 void serve_status(const WorkPointer& work) {
@@ -66,7 +66,7 @@ void serve_status(const WorkPointer& work) {
     reply.mutable_header()->set_member_id(status.replica.value);
     work->answer(reply);
   };
-  work->backend.calls().status(false, answer, work->options());
+  work->backend.calls().call(client::AskStatus(), answer, work->options());
 }
 
 // rkv has no alarm that somebody must clear, so the list is always empty.
@@ -90,7 +90,7 @@ void serve_health(const WorkPointer& work) {
     reply.set_health("true");
     work->answer(reply);
   };
-  work->backend.calls().health(false, answer, {kHealthTimeout});
+  work->backend.calls().call(client::TryHealth(), answer, {kHealthTimeout});
 }
 
 }  // namespace rkv::etcd

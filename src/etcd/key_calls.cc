@@ -25,8 +25,9 @@ void serve_put(const WorkPointer& work, pb::PutCall& call) {
       pb::PutReply reply;
       put.status.ok() ? work->answer(reply, put.position) : work->fail(put.status);
     };
-    return work->backend.calls().put(std::move(*call.mutable_key()),
-                                     std::move(*call.mutable_value()), answer, work->options());
+    return work->backend.calls().call(
+        client::Put{std::move(*call.mutable_key()), std::move(*call.mutable_value())}, answer,
+        work->options());
   }
   pb::TxnCall txn;
   txn.add_success()->mutable_request_put()->Swap(&call);
@@ -64,7 +65,7 @@ void serve_compact(const WorkPointer& work, const pb::CompactCall& call) {
     pb::HeadOnly reply;
     work->answer(reply, earlier.position);
   };
-  work->backend.calls().compact(revision, answer, work->options());
+  work->backend.calls().call(client::Compact{revision}, answer, work->options());
 }
 
 }  // namespace rkv::etcd

@@ -37,7 +37,7 @@ void read_time_left(const WorkPointer& work, const client::LeaseQuery& query,
     const client::LeaseQuery rest{query.id, false, true, *reply.keys().rbegin()};
     read_time_left(work, rest, std::move(reply));
   };
-  work->backend.calls().read_leases(query, std::move(take), work->options());
+  work->backend.calls().call(client::ReadLeases{query}, std::move(take), work->options());
 }
 
 void read_leases_above(const WorkPointer& work, client::LeaseId id, pb::LeasesReply reply) {
@@ -50,7 +50,7 @@ void read_leases_above(const WorkPointer& work, client::LeaseId id, pb::LeasesRe
     if (const Error error = work->hold(kPageSizeMax); !error.ok()) return work->fail(error);
     read_leases_above(work, read.page.leases.back().id, std::move(reply));
   };
-  work->backend.calls().read_leases({id, true}, std::move(take), work->options());
+  work->backend.calls().call(client::ReadLeases{{id, true}}, std::move(take), work->options());
 }
 
 // The requests that arrive during one renewal share the next one.
@@ -78,10 +78,11 @@ class KeepAliveStream final : public Stream, public std::enable_shared_from_this
     is_renewing_ = true;
     const auto count = static_cast<std::ptrdiff_t>(std::min(waiting_.size(), kv::kRenewMax));
     std::vector<client::LeaseId> ids(waiting_.begin(), waiting_.begin() + count);
-    backend_.renewals().renew(
-        std::move(ids), [weak = weak_from_this(), count](const client::RenewOutcome& outcome) {
-          if (const auto self = weak.lock()) self->answer(outcome, static_cast<std::size_t>(count));
-        });
+    backend_.renewals().call(client::Renew{std::move(ids)},
+                             [weak = weak_from_this(), count](const client::RenewOutcome& outcome) {
+                               if (const auto self = weak.lock())
+                                 self->answer(outcome, static_cast<std::size_t>(count));
+                             });
   }
 
   // A TTL of 0 tells the client that its lease is gone, so a failure must end the stream.
@@ -120,8 +121,8 @@ void serve_grant(const WorkPointer& work, const pb::GrantCall& call) {
     reply.set_ttl(ttl_s);
     work->answer(reply, granted.position);
   };
-  work->backend.calls().grant(seconds(ttl_s), static_cast<client::LeaseId>(call.id()), answer,
-                              work->options());
+  work->backend.calls().call(client::Grant{seconds(ttl_s), static_cast<client::LeaseId>(call.id())},
+                             answer, work->options());
 }
 
 void serve_revoke(const WorkPointer& work, const pb::LeaseName& call) {
@@ -130,7 +131,8 @@ void serve_revoke(const WorkPointer& work, const pb::LeaseName& call) {
     pb::HeadOnly reply;
     revoked.status.ok() ? work->answer(reply, revoked.position) : work->fail(revoked.status);
   };
-  work->backend.calls().revoke(static_cast<client::LeaseId>(call.id()), answer, work->options());
+  work->backend.calls().call(client::Revoke{static_cast<client::LeaseId>(call.id())}, answer,
+                             work->options());
 }
 
 void serve_time_left(const WorkPointer& work, const pb::TimeLeftCall& call) {

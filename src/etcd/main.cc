@@ -46,7 +46,8 @@ class Program final : public net::EventLoop::Handler {
         loop_(loop),
         logger_(posix::make_stderr_logger(options.log_level)),
         memory_{options.limits.bytes_max},
-        backend_(loop, *logger_, options.servers, options.rkvd_tls.context(),
+        backend_(loop, *logger_,
+                 {options.servers, net::Transport::kTcp, options.rkvd_tls.context()},
                  [this](const Status& it) { take_attempt(it); }),
         gateway_(backend_, memory_, counts_, options.advertised),
         server_(loop, *logger_, gateway_, options.limits, options.client_tls.context()) {
@@ -129,9 +130,9 @@ class Program final : public net::EventLoop::Handler {
     if (!backend_.is_ready())
       return done(Status::unavailable("it has not reached the cluster yet"));
     // A short timeout would make good replicas count as failed.
-    backend_.calls().health(false,
-                            [done = std::move(done)](const auto& read) { done(read.status()); },
-                            {.timeout = kHealthTime});
+    backend_.calls().call(client::TryHealth(),
+                          [done = std::move(done)](const auto& read) { done(read.status()); },
+                          {.timeout = kHealthTime});
   }
 
   void log_failure(const Status& status) {

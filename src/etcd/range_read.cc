@@ -39,7 +39,7 @@ void read_key(WorkPointer work, pb::RangeCall call, RangeDone done) {
     work->backend.fill(*reply.mutable_header(), read.position);
     done({}, reply);
   };
-  client.get(std::move(key), std::move(take), options);
+  client.call(client::Get{std::move(key)}, std::move(take), options);
 }
 
 // It collects entries until it has all that the reply needs, and then counts the rest.
@@ -73,8 +73,8 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
   void ask() {
     const bool is_limited = !is_counting() && missing() < std::int64_t{kEntriesMax};
     query_.limit = is_limited ? static_cast<std::uint32_t>(missing()) : 0;
-    work_->backend.ranges().range(
-        query_,
+    work_->backend.ranges().call(
+        client::ReadPage{query_},
         [self = shared_from_this()](client::PageOutcome page) { self->take(std::move(page)); },
         read_options_of(*work_, call_));
   }

@@ -56,8 +56,8 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
     if (!work_->is_wanted()) return fail(kTooLate);
     kv::Transaction native = native_of(call_);
     if (native.compares.size() > kComparesMax) return fail(kTooManySteps);
-    work_->backend.calls().transact(
-        std::move(native),
+    work_->backend.calls().call(
+        client::Transact{std::move(native)},
         [self = shared_from_this()](client::TransactOutcome done) { self->take(std::move(done)); },
         work_->options());
   }

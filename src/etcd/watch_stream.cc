@@ -118,7 +118,7 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
       self->serve_first(error.ok() ? present.next - 1 : self->backend_.seen(), !error.ok());
       self->serve_requests();
     };
-    backend_.watches().watch({std::move(range)}, {}, take_present);
+    backend_.watches().call(client::Watch{{std::move(range)}}, take_present);
   }
 
   void serve_first(Position present, bool is_denied) {
@@ -207,7 +207,8 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
     const auto done = [weak = weak_from_this(), asked](client::EventsOutcome outcome) {
       if (const auto self = weak.lock()) self->take_answer(asked, std::move(outcome));
     };
-    backend_.watches().watch(watch.query, is_probe ? Duration() : kPollWait, done, {kPollTimeout});
+    backend_.watches().call(client::Watch{watch.query, is_probe ? Duration() : kPollWait}, done,
+                            {kPollTimeout});
   }
 
   void take_answer(const Poll& asked, client::EventsOutcome outcome) {

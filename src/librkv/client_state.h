@@ -21,7 +21,8 @@ using Servers = rkv::Result<std::vector<rkv::client::Server>>;
 class Client::State {
  public:
   State(Servers servers, const ClientOptions& options, const rkv::net::TlsFiles& tls)
-      : connection_(std::move(servers), rkv::library::client_options_of(options), tls) {}
+      : connection_(rkv::library::target_of(std::move(servers), options, tls),
+                    rkv::library::client_options_of(options)) {}
 
   // Returns what `call` makes of the client. `state` is null after a move.
   template <typename Call>

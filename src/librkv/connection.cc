@@ -8,8 +8,6 @@
 #include <new>
 #include <utility>
 
-#include "client/channels.h"
-
 namespace rkv::library {
 namespace {
 
@@ -38,13 +36,8 @@ void abandon(const void* inherited) noexcept {
   if (note != nullptr) note->next = abandoned.exchange(note);
 }
 
-Connection::Connection(Result<std::vector<client::Server>> servers, client::ClientOptions options,
-                       const net::TlsFiles& tls)
-    : servers_(std::move(servers)), options_(std::move(options)) {
-  const auto loaded = client::load_tls(tls, options_.transport);
-  if (loaded.ok()) options_.tls = loaded.value();
-  if (!loaded.ok() && servers_.ok()) servers_ = loaded.status();
-}
+Connection::Connection(Result<client::Target> target, const client::ClientOptions& options)
+    : target_(std::move(target)), options_(options) {}
 
 Connection::~Connection() { close(); }
 
@@ -61,15 +54,15 @@ Status Connection::use(FunctionRef<void(client::Client&)> call) {
 
 // A new client draws a new id, so the cluster cannot take its writes for retries of another one's.
 Status Connection::open() {
-  if (!servers_.ok()) return servers_.status();
+  if (!target_.ok()) return target_.status();
   if (client_ != nullptr) {
     if (owner_ == ProcessMark::now()) return Status();
-    servers_ = client_->servers();  // the replicas that were given may have left by now
+    target_ = client_->target();  // the replicas that were given may have left by now
     close();
   }
   owner_ = ProcessMark::now();
   reserve_ = std::make_unique_for_overwrite<char[]>(kReserveSize);
-  client_ = std::make_unique<client::Client>(servers_.value(), options_);
+  client_ = std::make_unique<client::Client>(target_.value(), options_);
   client_->saw(seen_);
   Status status = client_->usable();
   if (!status.ok()) close();

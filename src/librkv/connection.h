@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <vector>
 
 #include "base/function_ref.h"
 #include "base/status.h"
@@ -32,9 +31,8 @@ void abandon(const void* inherited) noexcept;
 // time.
 class Connection {
  public:
-  // If `servers` is a failure, or a file of `tls` is wrong, every use fails with that.
-  Connection(Result<std::vector<client::Server>> servers, client::ClientOptions options,
-             const net::TlsFiles& tls);
+  // If `target` is a failure, every use fails with that.
+  Connection(Result<client::Target> target, const client::ClientOptions& options);
   ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -47,8 +45,8 @@ class Connection {
   Status open();
   void close() noexcept;
 
-  Result<std::vector<client::Server>> servers_;
-  client::ClientOptions options_;
+  Result<client::Target> target_;
+  const client::ClientOptions options_;
   Position seen_ = 0;  // by the clients before the present one
   ProcessMark owner_;  // made the client
   // Freed before the client is destroyed, which needs a little memory and must not fail. If

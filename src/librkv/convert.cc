@@ -102,12 +102,15 @@ Duration duration_of(std::chrono::milliseconds time) {
   return milliseconds(std::min(time, kTimeoutMax).count());
 }
 
+Result<client::Target> target_of(Result<std::vector<client::Server>> servers,
+                                 const librkv::ClientOptions& options, const net::TlsFiles& tls) {
+  if (!servers.ok()) return servers.status();
+  return client::Target::load(std::move(servers).value(),
+                              options.udp ? net::Transport::kUdp : net::Transport::kTcp, tls);
+}
+
 client::ClientOptions client_options_of(const librkv::ClientOptions& options) {
-  client::ClientOptions made;
-  made.timeout = duration_of(options.timeout);
-  made.prefers_leader = true;
-  if (options.udp) made.transport = net::Transport::kUdp;
-  return made;
+  return {.timeout = duration_of(options.timeout), .prefers_leader = true};
 }
 
 client::CallOptions call_options_of(std::chrono::milliseconds timeout) {

@@ -19,6 +19,8 @@ StatusCode status_code_of(librkv::Code code);  // kConditionFailed is kOk there
 
 // Less than 0 counts as a time that is over already, and more than a year as a year.
 Duration duration_of(std::chrono::milliseconds time);
+Result<client::Target> target_of(Result<std::vector<client::Server>> servers,
+                                 const librkv::ClientOptions& options, const net::TlsFiles& tls);
 client::ClientOptions client_options_of(const librkv::ClientOptions& options);
 client::CallOptions call_options_of(std::chrono::milliseconds timeout);
 client::CallOptions call_options_of(const librkv::ReadOptions& options);

@@ -11,10 +11,10 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "base/version.h"
-#include "client/channels.h"
 #include "client/client.h"
 #include "client/health.h"
 #include "client/listing.h"
+#include "client/target.h"
 #include "librkv/client_state.h"
 #include "librkv/convert.h"
 
@@ -147,15 +147,16 @@ WriteResult Client::append(std::string_view key, std::string_view value,
 
 TransactResult Client::transact(const Transaction& transaction, std::chrono::milliseconds timeout) {
   return State::run(state_, [&](Caller& client) {
-    return result_of(
-        client.transact(rkv::library::transaction_of(transaction), call_options_of(timeout)));
+    return result_of(client.call(rkv::client::Transact{rkv::library::transaction_of(transaction)},
+                                 call_options_of(timeout)));
   });
 }
 
 Page Client::list(const Range& range, const ListOptions& options, std::string_view next) {
   return State::run(state_, [&](Caller& client) {
     return result_of(
-        client.range(rkv::library::query_of(range, options, next), call_options_of(options)));
+        client.call(rkv::client::ReadPage{rkv::library::query_of(range, options, next)},
+                    call_options_of(options)));
   });
 }
 
@@ -202,8 +203,9 @@ Result Client::health(const HealthOptions& options) {
 }
 
 ReplicasResult Client::replicas(std::chrono::milliseconds timeout) {
-  return State::run(
-      state_, [&](Caller& client) { return result_of(client.replicas(call_options_of(timeout))); });
+  return State::run(state_, [&](Caller& client) {
+    return result_of(client.call(rkv::client::AskReplicas(), call_options_of(timeout)));
+  });
 }
 
 }  // namespace librkv

@@ -124,7 +124,7 @@ Result Lease::revoke() {
   state_->drop();
   if (lease == 0) return {};
   return Client::State::run(client_.state_, [lease](Caller& client) {
-    const rkv::Status status = client.revoke(lease).status;
+    const rkv::Status status = client.call(rkv::client::Revoke{lease}).status;
     return result_with(status.code() == rkv::StatusCode::kNotFound ? rkv::Status() : status);
   });
 }

@@ -9,10 +9,9 @@
 
 #include "base/json.h"
 #include "base/latency_counts.h"
-#include "client/client_wire.h"
+#include "client/procedures.h"
 #include "client/security_notes.h"
 #include "net/address.h"
-#include "rpc/xdr_stream.h"
 
 namespace rkv::monitor {
 namespace {
@@ -28,11 +27,9 @@ constexpr std::uint64_t kDiskWarningBytes = std::uint64_t{1} << 30;
 StatusRow row_of(const Surveyed& each) {
   const std::string name = net::join_host_port(each.address.host, each.address.client_port);
   if (!each.report.ok()) return {each.address, name, each.report.status()};
-  rpc::Decoded<kv_status_result> decoded(xdr_kv_status_result);
-  if (!rpc::decode_all(each.report.value().status, xdr_kv_status_result, decoded.get())) {
-    return {each.address, name, Status::unavailable("its report cannot be read")};
-  }
-  return {each.address, name, client::status_of(*decoded, name)};
+  return {each.address, name,
+          client::Call<client::AskStatus>::decode(each.report.value().status, name)
+              .value_or(Status::unavailable("its report cannot be read"))};
 }
 
 bool lags(const StatusRow& row, const Survey& survey) {
@@ -64,7 +61,9 @@ Json replica_json(const Surveyed& each, const StatusRow& row, const Survey& surv
   return json;
 }
 
-std::string advice_for_down(const Cluster& cluster, const std::vector<StatusRow>& rows) {
+// `knows_all`: each member has a row.
+std::string advice_for_down(const Cluster& cluster, const std::vector<StatusRow>& rows,
+                            bool knows_all) {
   std::vector<std::uint32_t> down;
   std::size_t voters = 0;
   for (const StatusRow& row : rows) {
@@ -77,6 +76,7 @@ std::string advice_for_down(const Cluster& cluster, const std::vector<StatusRow>
   const bool is_one = down.size() == 1;
   std::string text = fmt::format("Start replica{} {}, or check the network to {}.",
                                  is_one ? "" : "s", fmt::join(down, ", "), is_one ? "it" : "them");
+  if (!knows_all) return text;
   if (cluster.replication != Replication::kPaxos) {
     return text + " A write needs all replicas. If one is lost for good, see docs/operating.txt.";
   }
@@ -142,16 +142,15 @@ ClusterView view_of(const Cluster& cluster, const Survey& survey) {
   }
   Json replicas = Json::array();
   Json advice = Json::array();
-  const bool knows_all = judged.size() == rows.size();
-  if (const std::string down = advice_for_down(cluster, judged); !down.empty()) {
-    advice.push_back(knows_all ? down : down.substr(0, down.find('.') + 1));
-  }
+  const std::string down = advice_for_down(cluster, judged, judged.size() == rows.size());
+  if (!down.empty()) advice.push_back(down);
   for (std::size_t i = 0; i < rows.size(); ++i) {
     replicas.push_back(replica_json(survey.replicas[i], rows[i], survey, chosen));
     add_advice_for(survey.replicas[i], rows[i], survey, advice);
   }
   add_security_advice(judged, advice);
-  const client::Verdict verdict = client::judge_cluster(judged, survey.read);
+  const client::Verdict verdict =
+      client::judge_cluster(judged, survey.read, cluster.members.learners());
   const Json json{
       {"cluster", cluster.id.to_string()},
       {"replication", cluster.replication_name},

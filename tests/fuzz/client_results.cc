@@ -1,5 +1,5 @@
 // What a client makes of results: decoded as src/client does it, and put into its own types by
-// src/client/client_wire.cc. Whatever a server sends, a reason is one line for a person, nothing is
+// its descriptions. Whatever a server sends, a reason is one line for a person, nothing is
 // longer than kv.x allows, and what is a success says what the server said.
 //
 // Input: a byte that picks the procedure, then its result.
@@ -11,9 +11,8 @@
 
 #include "base/bytes.h"
 #include "base/limits.h"
-#include "client/client_wire.h"
+#include "client/procedures.h"
 #include "fuzz.h"
-#include "rpc/xdr_stream.h"
 
 namespace rkv::fuzz {
 namespace {
@@ -31,18 +30,11 @@ void check_status(const Status& status) {
   RKV_CHECK(status.reason().find(kServer) != std::string::npos, "a reason names the server");
 }
 
-// The decoded result, or nothing of it.
-template <typename WireResult>
-bool decode(std::string_view bytes, rpc::XdrRoutine<WireResult> routine,
-            rpc::Decoded<WireResult>* result) {
-  return rpc::decode_all(bytes, routine, result->get());
-}
-
-template <typename WireResult>
-void check_write(std::string_view bytes, rpc::XdrRoutine<WireResult> routine) {
-  rpc::Decoded<WireResult> result(routine);
-  if (!decode(bytes, routine, &result)) return;
-  const client::WriteOutcome outcome = client::outcome_of(*result, kServer);
+template <typename Request>
+void check_write(std::string_view bytes) {
+  const auto decoded = client::Call<Request>::decode(bytes, kServer);
+  if (!decoded) return;
+  const client::WriteOutcome& outcome = *decoded;
   check_status(outcome.status);
   RKV_CHECK(outcome.server == kServer, "an outcome names the server");
   RKV_CHECK(outcome.missing.size() <= kReplicasMax, "no more replicas than a cluster has");
@@ -54,9 +46,9 @@ void check_write(std::string_view bytes, rpc::XdrRoutine<WireResult> routine) {
 }
 
 void check_read(std::string_view bytes) {
-  rpc::Decoded<kv_get_result> result(xdr_kv_get_result);
-  if (!decode(bytes, xdr_kv_get_result, &result)) return;
-  const client::ReadOutcome outcome = client::outcome_of(*result, kServer);
+  const auto decoded = client::Call<client::Get>::decode(bytes, kServer);
+  if (!decoded) return;
+  const client::ReadOutcome& outcome = *decoded;
   check_status(outcome.status);
   XdrReader reader(bytes);
   RKV_CHECK(outcome.status.ok() == (reader.read_uint32() == KV_OK), "only success is success");
@@ -67,9 +59,9 @@ void check_read(std::string_view bytes) {
 }
 
 void check_replicas(std::string_view bytes) {
-  rpc::Decoded<kv_replicas_result> result(xdr_kv_replicas_result);
-  if (!decode(bytes, xdr_kv_replicas_result, &result)) return;
-  const Result<client::ReplicaList> list = client::replicas_of(*result, kServer);
+  const auto decoded = client::Call<client::AskReplicas>::decode(bytes, kServer);
+  if (!decoded) return;
+  const Result<client::ReplicaList>& list = *decoded;
   check_status(list.status());
   if (!list.ok()) return;
   RKV_CHECK(list.value().replicas.size() <= kReplicasMax, "no more replicas than a cluster has");
@@ -77,9 +69,9 @@ void check_replicas(std::string_view bytes) {
 }
 
 void check_replica_status(std::string_view bytes) {
-  rpc::Decoded<kv_status_result> result(xdr_kv_status_result);
-  if (!decode(bytes, xdr_kv_status_result, &result)) return;
-  const Result<client::ReplicaStatus> got = client::status_of(*result, kServer);
+  const auto decoded = client::Call<client::AskStatus>::decode(bytes, kServer);
+  if (!decoded) return;
+  const Result<client::ReplicaStatus>& got = *decoded;
   check_status(got.status());
   if (!got.ok()) return;
   const client::ReplicaStatus& status = got.value();
@@ -109,9 +101,9 @@ void run_client_results(std::string_view input) {
   const ExactCopy copy(taker.rest());
   switch (procedure % 5) {
     case 0:
-      return check_write<kv_put_result>(copy.view(), xdr_kv_put_result);
+      return check_write<client::Put>(copy.view());
     case 1:
-      return check_write<kv_del_result>(copy.view(), xdr_kv_del_result);
+      return check_write<client::Del>(copy.view());
     case 2:
       return check_read(copy.view());
     case 3:

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The first line of `rkv status` rests on the writes that the replicas have seen. `rkv health
-# --write` changes no key, and fails whenever a put does.
+# The first line of `rkv status` rests on the present: if no write shows it, status tries one.
+# `rkv health --write` changes no key, and fails whenever a put does.
 # needs: root unshare mount
 # timeout: 120
 # shellcheck disable=SC2154 # variables of lib.sh
@@ -39,7 +39,7 @@ for replication in paxos 2pc forward; do
 
   step "$replication: before any write"
   wait_until "$deadline" answer 1 2 || fail 'the replicas do not answer'
-  expect_line "^reads work; no write was seen lately: 'rkv health --write' tries one$"
+  expect_line '^reads and writes work$'
 
   step "$replication: health --write changes no key"
   expect_writes_work
@@ -57,8 +57,9 @@ for replication in paxos 2pc forward; do
     ! rkv_at 1 --timeout 4 put key other >/dev/null 2>&1 || fail 'a put works'
     expect_status 3 rkv_at 1 --timeout 1 health --write
     expect_one_line 'stderr' "$error"
+    expect_line '^(reads work, writes do not|no replica answers reads now): .*replica 2'
     resume_replica 2
-    expect_line '^reads work, writes do not: replica 1: .*failed.* s ago: .*replica 2'
+    expect_line '^reads and writes work$'   # sooner than the report of the failure ends by itself
     expect_status 0 rkv_at 1 --transport udp status
     expect_writes_work
   fi

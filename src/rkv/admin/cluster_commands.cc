@@ -30,7 +30,7 @@ Result<std::vector<ReplicaAddress>> replicas_of_file(Session& session) {
 Result<std::vector<ReplicaAddress>> replicas_of_servers(const Options& options, Session& session) {
   const Result<client::Client*> client = session.client();
   if (!client.ok()) return client.status();
-  Result<client::ReplicaList> list = client.value()->replicas(options.call());
+  Result<client::ReplicaList> list = client.value()->call(client::AskReplicas(), options.call());
   if (!list.ok()) return list.status();
   return std::move(list.value().replicas);
 }
@@ -67,10 +67,11 @@ std::string replicas_table(const std::vector<ReplicaAddress>& replicas, OutputFo
 }
 
 std::vector<StatusRow> ask_all(const std::vector<ReplicaAddress>& replicas, const Options& options,
-                               const client::Route& route) {
+                               const client::Target& target) {
   const std::vector<client::Server> servers = client::servers_of(replicas);
-  std::vector<Result<client::ReplicaStatus>> answers =
-      client::ask_status(servers, options.state_hash, options.timeout, route);
+  if (servers.empty()) return {};
+  std::vector<Result<client::ReplicaStatus>> answers = ask_each(
+      target.with_servers(servers), client::AskStatus{options.state_hash}, options.timeout);
   std::vector<StatusRow> rows;
   for (std::size_t i = 0; i < replicas.size(); ++i) {
     StatusRow row{replicas[i], servers[i].name(), std::move(answers[i])};
@@ -89,10 +90,10 @@ std::vector<StatusRow> ask_all(const std::vector<ReplicaAddress>& replicas, cons
 // This host may know a replica by another address than the cluster does, such as a published port
 // of a container. So the servers that were named stand in for the replicas that did not answer.
 // Returns whether one does.
-bool ask_named(std::vector<client::Server> named, const Options& options,
-               const client::Route& route, std::vector<StatusRow>& rows) {
+bool ask_named(const client::Target& target, const Options& options, std::vector<StatusRow>& rows) {
   const auto has_answer = [](const StatusRow& row) { return row.status.ok(); };
   if (std::ranges::all_of(rows, has_answer)) return false;
+  std::vector<client::Server> named = target.servers();
   std::erase_if(named, [&rows](const client::Server& server) {
     return std::ranges::find(rows, server.name(), &StatusRow::address) != rows.end();
   });
@@ -100,7 +101,7 @@ bool ask_named(std::vector<client::Server> named, const Options& options,
   const Duration timeout =
       options.state_hash ? options.timeout : std::min(options.timeout, kTrialTime);
   std::vector<Result<client::ReplicaStatus>> answers =
-      client::ask_status(named, options.state_hash, timeout, route);
+      ask_each(target.with_servers(named), client::AskStatus{options.state_hash}, timeout);
   bool stands_in = false;
   for (std::size_t i = 0; i < named.size(); ++i) {
     if (!answers[i].ok()) continue;
@@ -144,6 +145,50 @@ Status refusal_in(const std::vector<StatusRow>& rows, const Options& options) {
   return has_answer ? Status() : denied;
 }
 
+// The server that has answered for a row.
+client::Server server_of(const StatusRow& row, const client::Target& target) {
+  const auto named = std::ranges::find(target.servers(), row.address, &client::Server::name);
+  return named != target.servers().end()
+             ? *named
+             : client::Server{row.replica.host, row.replica.client_port};
+}
+
+std::vector<ReplicaId> members_without_vote(const std::vector<StatusRow>& rows,
+                                            const client::Target& target, Duration timeout) {
+  std::vector<client::Server> servers;
+  for (const StatusRow& row : rows) {
+    if (row.status.ok()) servers.push_back(server_of(row, target));
+  }
+  if (servers.empty()) return {};
+  const Result<client::Members> members = ask_members(target.with_servers(servers), timeout);
+  std::vector<ReplicaId> ids;
+  if (!members.ok()) return ids;
+  for (const Member& each : members.value().list.members) {
+    if (!each.votes) ids.push_back(each.address.id);
+  }
+  return ids;
+}
+
+// If the reports leave it unclear whether writes work now, this tries one. It changes no key.
+client::Verdict verdict_on(const std::vector<StatusRow>& rows, const Status& read,
+                           const client::Target& target, const Options& options) {
+  const Duration timeout = std::min(options.timeout, kTrialTime);
+  client::Verdict verdict = judge_cluster(rows, read);
+  if (!read.ok() || verdict.writes == client::Verdict::Writes::kWork) return verdict;
+  verdict = judge_cluster(rows, read, members_without_vote(rows, target, timeout));
+  std::vector<client::Server> servers;
+  std::vector<client::WriteTrial> trials;
+  for (const StatusRow& row : rows) {
+    if (std::ranges::count(verdict.try_at, row.replica.id) == 0) continue;
+    servers.push_back(server_of(row, target));
+    trials.push_back({row.replica.id, client::HealthTrial()});
+  }
+  if (servers.empty()) return verdict;
+  auto results = ask_each(target.with_servers(servers), client::TryHealth{true}, timeout);
+  for (std::size_t i = 0; i < trials.size(); ++i) trials[i].result = std::move(results[i]);
+  return judge_trials(verdict, trials);
+}
+
 Status try_to_read(const Options& options, Session& session) {
   const Result<client::Client*> client = session.client();
   if (!client.ok()) return client.status();
@@ -158,7 +203,7 @@ Status try_to_write(Options options, Session& session) {
     const Result<std::vector<ReplicaAddress>> replicas = all_replicas(options, session);
     if (!replicas.ok()) return replicas.status();
     const std::string why =
-        why_no_room(ask_all(replicas.value(), options, session.cluster().value()->route));
+        why_no_room(ask_all(replicas.value(), options, session.cluster().value()->target));
     return why.empty() ? Status() : Status::unavailable(why);
   });
 }
@@ -179,8 +224,8 @@ ExitStatus run_status(const Options& options, Session& session) {
   const Result<std::vector<ReplicaAddress>> replicas = all_replicas(options, session);
   if (!replicas.ok()) return report("status", replicas.status());
   const Cluster& cluster = *session.cluster().value();
-  std::vector<StatusRow> rows = ask_all(replicas.value(), options, cluster.route);
-  const bool has_other_addresses = ask_named(cluster.servers, options, cluster.route, rows);
+  std::vector<StatusRow> rows = ask_all(replicas.value(), options, cluster.target);
+  const bool has_other_addresses = ask_named(cluster.target, options, rows);
   const std::vector<StatusRow> judged = has_other_addresses ? without_hidden(rows) : rows;
   if (const Status refusal = refusal_in(rows, options); !refusal.ok())
     return report("status", refusal);
@@ -188,15 +233,15 @@ ExitStatus run_status(const Options& options, Session& session) {
   if (options.format == OutputFormat::kJson) {
     write_output(to_text(status_json(rows, options.state_hash)));
   } else if (output_is_terminal()) {
-    write_output(judge_cluster(judged, read).words + "\n");
+    write_output(verdict_on(judged, read, cluster.target, options).words + "\n");
     write_output((options.all ? status_table : short_status_table)(rows, options.format,
                                                                    options.state_hash));
   } else {
-    write_error("status: " + judge_cluster(judged, read).words);
+    write_error("status: " + verdict_on(judged, read, cluster.target, options).words);
     write_output(status_table(rows, options.format, options.state_hash));
   }
   if (options.format != OutputFormat::kJson)
-    write_output(describe_security(rows, cluster.route.tls.get()));
+    write_output(describe_security(rows, cluster.target.tls()));
   if (options.all && options.format != OutputFormat::kJson) write_output(describe_features(rows));
   const auto failed = std::count_if(rows.begin(), rows.end(),
                                     [](const StatusRow& row) { return !row.status.ok(); });

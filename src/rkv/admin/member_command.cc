@@ -77,7 +77,8 @@ std::string members_text(const client::Members& members, OutputFormat format) {
 ExitStatus run_member_list(const Options& options, Session& session) {
   const Result<client::Client*> client = session.client();
   if (!client.ok()) return report("member list", client.status());
-  const Result<client::Members> members = client.value()->members(options.call());
+  const Result<client::Members> members =
+      client.value()->call(client::AskMembers(), options.call());
   if (!members.ok()) return report("member list", members.status());
   write_output(options.format == OutputFormat::kJson
                    ? to_text(members_json(members.value()))
@@ -90,16 +91,11 @@ ExitStatus run_member_list(const Options& options, Session& session) {
 class ClusterWatch final : public ChangeWatch {
  public:
   ClusterWatch(const Cluster& cluster, const Options& options)
-      : named_(cluster.servers), route_(cluster.route), servers_(named_), options_(options) {}
+      : named_(cluster.target), target_(named_), options_(options) {}
 
   Result<client::Members> ask() override {
-    Result<client::Members> members = client::ask_members(servers_, kAskTime, route_);
-    if (!members.ok()) return members;
-    servers_ = named_;
-    for (client::Server& server : client::servers_of(members.value().list.addresses())) {
-      const bool is_there = std::find(servers_.begin(), servers_.end(), server) != servers_.end();
-      if (!is_there) servers_.push_back(std::move(server));
-    }
+    Result<client::Members> members = client::ask_members(target_, kAskTime);
+    if (members.ok()) target_ = named_.with_replicas(members.value().list.addresses());
     return members;
   }
   void show(const std::string& text) override {
@@ -114,13 +110,11 @@ class ClusterWatch final : public ChangeWatch {
   }
 
   void set_deadline(TimePoint deadline) { deadline_ = deadline; }
-  const std::vector<client::Server>& servers() const { return servers_; }
-  const client::Route& route() const { return route_; }
+  const client::Target& target() const { return target_; }
 
  private:
-  const std::vector<client::Server> named_;
-  const client::Route route_;
-  std::vector<client::Server> servers_;
+  const client::Target named_;
+  client::Target target_;
   const Options& options_;
   TimePoint deadline_ = kNever;
 };
@@ -174,7 +168,7 @@ struct SharedOptions {
 
 SharedOptions shared_options(const ClusterWatch& watch) {
   SharedOptions shared;
-  for (const auto& status : client::ask_status(watch.servers(), false, kAskTime, watch.route())) {
+  for (const auto& status : ask_each(watch.target(), client::AskStatus(), kAskTime)) {
     if (!status.ok()) continue;
     shared.has_certificates |= counter_of(status.value(), kCertificateCounter).has_value();
     if (shared.text.empty())
@@ -272,13 +266,8 @@ ExitStatus run_change(const std::string& name, const MemberChange& change, const
   const SharedOptions shared = advises ? shared_options(watch) : SharedOptions();
 
   // Unlike that of the session, this client goes on while an earlier change is not finished.
-  client::ClientOptions client_options;
-  client_options.timeout = options.timeout;
-  client_options.transport = options.transport;
-  client_options.tls = watch.route().tls;
-  client_options.discover = false;
-  client::Client client(watch.servers(), client_options);
-  const Result<client::ChangedMembers> changed = client.change_members(change);
+  client::Client client(watch.target(), {.timeout = options.timeout, .discover = false});
+  const Result<client::ChangedMembers> changed = client.call(client::ChangeMembers{change});
   if (!changed.ok()) return report_write(name, changed.status());
   print_accepted(change, changed.value(), before.value(), shared, options.format);
   if (options.no_wait) return kExitOk;

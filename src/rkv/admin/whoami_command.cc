@@ -64,7 +64,7 @@ std::string describe_rights(const client::Identity& identity) {
 ExitStatus run_whoami(const Options& options, Session& session) {
   const Result<client::Client*> client = session.client();
   if (!client.ok()) return report("whoami", client.status());
-  const Result<client::Identity> asked = client.value()->whoami(options.call());
+  const Result<client::Identity> asked = client.value()->call(client::Whoami(), options.call());
   if (!asked.ok()) return report("whoami", asked.status());
   const client::Identity& identity = asked.value();
   if (options.format == OutputFormat::kJson) {

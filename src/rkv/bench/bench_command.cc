@@ -263,12 +263,12 @@ Result<bool> look_at_cluster(client::Client& client, const std::string& prefix,
   query.one_page = true;
   client::CallOptions call;
   call.timeout = options.timeout;
-  client::PageOutcome page = client.range(query, call);
+  client::PageOutcome page = client.call(client::ReadPage{query}, call);
   // Only paxos has linearizable ranges, and can remove them.
   const bool has_ranges = page.status.code() != StatusCode::kInvalid;
   if (!has_ranges) {
     call.consistency = client::Consistency::kEventual;
-    page = client.range(query, call);
+    page = client.call(client::ReadPage{query}, call);
   }
   if (!page.status.ok()) return page.status;
   if (page.entries.empty()) return has_ranges;
@@ -278,22 +278,18 @@ Result<bool> look_at_cluster(client::Client& client, const std::string& prefix,
 }
 
 BenchLoad::Settings load_settings(const Options& options, const BenchRun& run,
-                                  const Cluster& cluster, client::HistoryRecorder* recorder) {
-  BenchLoad::Settings settings;
-  settings.servers = cluster.servers;
-  settings.connections = run.options.connections;
-  settings.key_prefix = run.key_prefix;
-  settings.value_size = run.options.value_size;
-  settings.client.timeout = options.timeout;
-  settings.client.transport = options.transport;
-  settings.client.tls = cluster.route.tls;
-  settings.client.discover = false;  // only the servers that were named are measured
-  settings.client.operations_max = BenchOptions::kInFlightMax + 1;
-  settings.client.bytes_max = kBytesMax + BenchOptions::kInFlightMax * kKeySizeMax;
-  settings.client.recorder = recorder;
-  settings.client.process = static_cast<std::uint64_t>(getpid());
-  settings.call = options.call();
-  return settings;
+                                  const client::Client& first) {
+  return {.target = first.target(),
+          .connections = run.options.connections,
+          .key_prefix = run.key_prefix,
+          .value_size = run.options.value_size,
+          .client = {.timeout = options.timeout,
+                     .discover = false,  // only the servers that were named are measured
+                     .operations_max = BenchOptions::kInFlightMax + 1,
+                     .bytes_max = kBytesMax + BenchOptions::kInFlightMax * kKeySizeMax,
+                     .recorder = first.options().recorder,
+                     .process = first.options().process},
+          .call = options.call()};
 }
 
 ExitStatus report_errors(const BenchFigures& figures) {
@@ -361,10 +357,6 @@ ExitStatus run_bench(const Options& options, Session& session) {
   if (status.ok() && options.bench.plot_file) status = check_plot_file(*options.bench.plot_file);
   if (status.ok()) status = check_descriptors(options.bench.connections);
   if (!status.ok()) return report_not_tried("bench", status);
-  const Result<const Cluster*> cluster = session.cluster();
-  if (!cluster.ok()) return report_not_tried("bench", cluster.status());
-  const Result<client::HistoryRecorder*> recorder = session.recorder();
-  if (!recorder.ok()) return report_not_tried("bench", recorder.status());
   const Result<client::Client*> client = session.client();
   if (!client.ok()) return report_not_tried("bench", client.status());
   const std::string& prefix = run.value().key_prefix;
@@ -374,9 +366,9 @@ ExitStatus run_bench(const Options& options, Session& session) {
     write_output(fmt::format("keys begin with {} and are removed at the end\n", printable(prefix)));
     flush_output();
   }
-  const ExitStatus exit_status = run_in_cluster(
-      options, run.value(), load_settings(options, run.value(), *cluster.value(), recorder.value()),
-      has_ranges.value());
+  const ExitStatus exit_status =
+      run_in_cluster(options, run.value(), load_settings(options, run.value(), *client.value()),
+                     has_ranges.value());
   if (StopSignals::count() > 0) {
     flush_output();
     StopSignals::raise_last();

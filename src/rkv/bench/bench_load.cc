@@ -69,10 +69,11 @@ BenchLoad::BenchLoad(const Settings& settings)
       random_(client::draw_client_id()),
       alarm_(std::make_unique<Alarm>(loop_, [this] { begin_due(); })) {
   random_bytes_ = random_bytes(settings_.value_size + kRandomBytes, random_);
-  std::vector<client::Server> servers = settings_.servers;
+  std::vector<client::Server> servers = settings_.target.servers();
   connections_.reserve(settings_.connections);
   for (std::size_t i = 0; i < settings_.connections; ++i) {
-    connections_.push_back(std::make_unique<client::AsyncClient>(loop_, servers, settings_.client));
+    connections_.push_back(std::make_unique<client::AsyncClient>(
+        loop_, settings_.target.with_servers(servers), settings_.client));
     std::rotate(servers.begin(), servers.begin() + 1, servers.end());
   }
 }
@@ -153,14 +154,15 @@ void BenchLoad::begin(TimePoint due) {
   switch (operation.kind) {
     case BenchOperation::Kind::kPut: {
       const std::size_t first = random_.below(kRandomBytes);
-      connection.put(key(operation.key), random_bytes_.substr(first, settings_.value_size), done,
-                     settings_.call);
+      connection.call(
+          client::Put{key(operation.key), random_bytes_.substr(first, settings_.value_size)}, done,
+          settings_.call);
       return;
     }
     case BenchOperation::Kind::kGet:
-      return connection.get(key(operation.key), done, settings_.call);
+      return connection.call(client::Get{key(operation.key)}, done, settings_.call);
     case BenchOperation::Kind::kDel:
-      return connection.del(key(operation.key), done, settings_.call);
+      return connection.call(client::Del{key(operation.key)}, done, settings_.call);
   }
 }
 

@@ -51,7 +51,7 @@ struct BenchPhaseEnd {
 class BenchLoad {
  public:
   struct Settings {
-    std::vector<client::Server> servers;  // each connection begins with the next of them
+    client::Target target;  // each connection begins with the next of its servers
     std::size_t connections = 1;
     std::string key_prefix;
     std::size_t value_size = 0;  // bytes; values are random

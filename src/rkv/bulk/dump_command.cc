@@ -76,7 +76,7 @@ class Dump {
 Status Dump::begin() {
   client::CallOptions call;
   call.timeout = options_.timeout;
-  const Result<client::ReplicaStatus> status = client_.status(false, call);
+  const Result<client::ReplicaStatus> status = client_.call(client::AskStatus(), call);
   if (!status.ok()) return status.status();
   const bool is_whole = !options_.prefix && !options_.from && !options_.to;
   if (is_whole) keys_total_ = status.value().keys;
@@ -121,8 +121,8 @@ Result<std::string> Dump::lines_of(const client::PageOutcome& page) {
 
 Status Dump::write_pages(const Write& write, const std::function<Status()>& note) {
   while (true) {
-    client::PageOutcome page =
-        page_ahead_ ? *std::exchange(page_ahead_, {}) : client_.range(query_, call_);
+    client::PageOutcome page = page_ahead_ ? *std::exchange(page_ahead_, {})
+                                           : client_.call(client::ReadPage{query_}, call_);
     if (!page.status.ok()) return page.status;
     if (is_one_revision_) revision_ = page.position;
     Result<std::string> made = lines_of(page);
@@ -143,7 +143,7 @@ Status Dump::write_pages(const Write& write, const std::function<Status()>& note
 // drops the revision soon after the last page. A failure is left to the call that needs the page.
 void Dump::keep_revision() {
   if (!is_one_revision_ || has_last_page_) return;
-  client::PageOutcome page = client_.range(query_, call_);
+  client::PageOutcome page = client_.call(client::ReadPage{query_}, call_);
   if (!page.status.ok()) return;
   has_last_page_ = page.next.empty();
   page_ahead_ = std::move(page);

@@ -44,7 +44,7 @@ Result<client::LeaseId> LoadedLeases::id_for(const DumpLease& dumped) {
   if (failure_.ok()) failure_ = kv::validate_ttl(dumped.ttl_ms);
   if (!failure_.ok()) return failure_;
   const client::NumberOutcome granted =
-      client_.grant(kv::Lease{dumped.ttl_ms}.ttl(), {.timeout = timeout_});
+      client_.call(client::Grant{kv::Lease{dumped.ttl_ms}.ttl()}, {.timeout = timeout_});
   failure_ = granted.status;
   if (!failure_.ok()) return failure_;
   return ids_[dumped.id] = granted.number;

@@ -25,7 +25,6 @@
 #include "rkv/bulk/replace_command.h"
 #include "rkv/io/output.h"
 #include "rkv/io/progress.h"
-#include "rkv/syntax/loader_options.h"
 
 namespace rkv::cli {
 namespace {
@@ -165,10 +164,7 @@ std::string form_of(const Options& options) {
 // given.
 class Load {
  public:
-  // `client`: for the same servers; used to ask for the cluster's id. `recorder`: records the
-  // calls; may be null.
-  Load(const Options& options, const std::vector<client::Server>& servers, client::Client& client,
-       client::HistoryRecorder* recorder)
+  Load(const Options& options, client::Client& client)
       : options_(options),
         rules_{options.comments, options.ignore_hash, options.load_format, options.header,
                options.skip_hidden},
@@ -176,7 +172,7 @@ class Load {
         leases_(client, options.timeout),
         failures_(progress_),
         loader_(
-            servers, loader_options(options, recorder),
+            client, {.timeout = options.timeout},
             [this](const std::string& key, const Status& status) { failures_.add(key, status); }) {}
 
   // The position of the stored keys, for a sequential read after the load.
@@ -246,7 +242,7 @@ class Load {
     if (!options_.resume) return Status();
     client::CallOptions call;
     call.timeout = options_.timeout;
-    const Result<client::ReplicaStatus> server = client_.status(false, call);
+    const Result<client::ReplicaStatus> server = client_.call(client::AskStatus(), call);
     if (!server.ok()) return server.status();
     checkpoint_.emplace(source, stamp_, server.value().cluster.to_string(), form_of(options_));
     if (Status status = checkpoint_->read(); !status.ok()) return status;
@@ -328,13 +324,9 @@ ExitStatus run_load(const Options& options, Session& session) {
   if (options.transport == net::Transport::kUdp) {
     return report_not_tried("load", Status::invalid("goes over TCP only, without -t udp"));
   }
-  const Result<const Cluster*> cluster = session.cluster();
-  if (!cluster.ok()) return report_not_tried("load", cluster.status());
-  const Result<client::HistoryRecorder*> recorder = session.recorder();
-  if (!recorder.ok()) return report_not_tried("load", recorder.status());
   const Result<client::Client*> client = session.client();
   if (!client.ok()) return report_not_tried("load", client.status());
-  Load load(options, cluster.value()->servers, *client.value(), recorder.value());
+  Load load(options, *client.value());
   const ExitStatus status = load.run();
   client.value()->saw(load.seen());
   return status;

@@ -24,7 +24,6 @@
 #include "rkv/io/progress.h"
 #include "rkv/io/text_input.h"
 #include "rkv/syntax/files.h"
-#include "rkv/syntax/loader_options.h"
 
 namespace rkv::cli {
 namespace {
@@ -71,12 +70,11 @@ Result<client::Range> check(InputFile& file, Progress& progress) {
 // Reads the keys of the cluster and those of the dump in step, and changes only what differs.
 class Replacement {
  public:
-  Replacement(const Options& options, const Cluster& cluster, client::Client& client,
-              client::HistoryRecorder* recorder)
+  Replacement(const Options& options, client::Client& client)
       : options_(options),
         client_(client),
         leases_(client, options.timeout),
-        loader_(cluster.servers, loader_options(options, recorder),
+        loader_(client, {.timeout = options.timeout},
                 [this](const std::string&, const Status& status) {
                   if (failure_.ok()) failure_ = status;
                 }) {}
@@ -141,7 +139,7 @@ class Replacement {
   Status remove_gathered() {
     if (gathered_.then.empty()) return Status();
     const client::TransactOutcome outcome =
-        client_.transact(std::exchange(gathered_, {}), options_.call());
+        client_.call(client::Transact{std::exchange(gathered_, {})}, options_.call());
     for (const client::StepResult& result : outcome.results) removed_ += result.version > 0 ? 1 : 0;
     return outcome.status;
   }
@@ -175,7 +173,7 @@ Result<std::unique_ptr<InputFile>> open_dump(const Options& options) {
 Status check_cluster(client::Client& client, const Options& options) {
   client::CallOptions call;
   call.timeout = options.timeout;
-  const Result<client::ReplicaStatus> server = client.status(false, call);
+  const Result<client::ReplicaStatus> server = client.call(client::AskStatus(), call);
   if (!server.ok()) return server.status();
   const std::string& replication = server.value().replication;
   if (replication == "paxos") return Status();
@@ -203,13 +201,9 @@ void write_totals(const Replacement& done, double elapsed_s, OutputFormat format
 ExitStatus run_replace(const Options& options, Session& session) {
   const Result<std::unique_ptr<InputFile>> file = open_dump(options);
   if (!file.ok()) return report_not_tried("load", file.status());
-  const Result<const Cluster*> cluster = session.cluster();
-  if (!cluster.ok()) return report_not_tried("load", cluster.status());
-  const Result<client::HistoryRecorder*> recorder = session.recorder();
-  if (!recorder.ok()) return report_not_tried("load", recorder.status());
   const Result<client::Client*> client = session.client();
   if (!client.ok()) return report_not_tried("load", client.status());
-  Replacement replacement(options, *cluster.value(), *client.value(), recorder.value());
+  Replacement replacement(options, *client.value());
   const Result<client::Range> range = check(*file.value(), replacement.progress());
   if (!range.ok()) {
     replacement.progress().erase();

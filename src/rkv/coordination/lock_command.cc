@@ -163,8 +163,8 @@ void release(client::Client& client, const client::LeaseHolder& holder, Duration
   const Duration left = holder.safe_for();
   const Status status =
       client
-          .revoke(holder.id(),
-                  {.timeout = std::clamp(left, std::min(timeout, seconds(1)), timeout)})
+          .call(client::Revoke{holder.id()},
+                {.timeout = std::clamp(left, std::min(timeout, seconds(1)), timeout)})
           .status;
   if (status.ok() || status.code() == StatusCode::kNotFound) return;
   write_error("lock: not released, so it ends with its time to live: " + status.reason());

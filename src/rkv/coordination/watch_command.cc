@@ -17,8 +17,8 @@
 #include <vector>
 
 #include "base/json.h"
-#include "client/request_check.h"
 #include "client/watcher.h"
+#include "kv/command.h"
 #include "rkv/coordination/child.h"
 #include "rkv/io/output.h"
 #include "rkv/keys/entry_output.h"
@@ -48,7 +48,7 @@ Result<Watched> watched_of(const Options& options) {
   }
   if (watched.command.empty())
     return Status::invalid("a KEY is missing, or --prefix, --from or --to");
-  if (Status status = client::check_key(watched.command.front()); !status.ok()) return status;
+  if (Status status = kv::validate_key(watched.command.front()); !status.ok()) return status;
   watched.range = client::Range::of_key(watched.command.front());
   watched.command.erase(watched.command.begin());
   if (before_dashes == 1 || watched.command.empty()) return watched;

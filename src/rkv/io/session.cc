@@ -23,16 +23,14 @@ Result<client::Client*> Session::client() {
     if (!found.ok()) return found.status();
     const Result<client::HistoryRecorder*> recorder = this->recorder();
     if (!recorder.ok()) return recorder.status();
-    client::ClientOptions client_options;
-    client_options.timeout = options_.timeout;
-    client_options.transport = options_.transport;
-    client_options.tls = found.value()->route.tls;
-    client_options.retry_until_deadline = false;  // a person waits
-    client_options.discover = false;
-    client_options.prefers_leader = true;
-    client_options.recorder = recorder.value();
-    client_options.process = static_cast<std::uint64_t>(getpid());
-    client_ = std::make_unique<client::Client>(found.value()->servers, client_options);
+    client_ = std::make_unique<client::Client>(
+        found.value()->target,
+        client::ClientOptions{.timeout = options_.timeout,
+                              .retry_until_deadline = false,  // a person waits
+                              .discover = false,
+                              .prefers_leader = true,
+                              .recorder = recorder.value(),
+                              .process = static_cast<std::uint64_t>(getpid())});
   }
   return client_.get();
 }
@@ -43,11 +41,11 @@ Result<std::unique_ptr<client::Client>> Session::lasting_client() {
   }
   const Result<client::Client*> first = client();
   if (!first.ok()) return first.status();
-  const Result<client::ReplicaList> list = first.value()->replicas();
+  const Result<client::ReplicaList> list = first.value()->call(client::AskReplicas());
   if (!list.ok()) return list.status();
   return std::make_unique<client::Client>(
-      client::with_replicas(first.value()->servers(), list.value().replicas),
-      client::ClientOptions{.timeout = options_.timeout, .tls = cluster().value()->route.tls});
+      first.value()->target().with_replicas(list.value().replicas),
+      client::ClientOptions{.timeout = options_.timeout});
 }
 
 Result<client::HistoryRecorder*> Session::recorder() {

@@ -36,12 +36,13 @@ class Session {
   // A new client for a command that runs long: it knows all replicas, and retries for its whole
   // timeout. Fails if no server answers now, or if the transport is UDP.
   Result<std::unique_ptr<client::Client>> lasting_client();
-  // Records the calls; opened at the first call. Null if calls are not recorded.
-  Result<client::HistoryRecorder*> recorder();
   // Success, or the reason why not all calls could be recorded.
   Status history_status() const;
 
  private:
+  // Records the calls; opened at the first call. Null if calls are not recorded.
+  Result<client::HistoryRecorder*> recorder();
+
   const Options options_;
   const Kind kind_;
   LineSource* lines_ = nullptr;

@@ -142,7 +142,8 @@ ExitStatus run_txn(const Options& options, Session& session) {
   }
   const Result<client::Client*> client = session.client();
   if (!client.ok()) return report_not_tried("txn", client.status());
-  const client::TransactOutcome outcome = client.value()->transact(transaction, options.call());
+  const client::TransactOutcome outcome =
+      client.value()->call(client::Transact{transaction}, options.call());
   if (!outcome.status.ok()) {
     return reads ? report("txn", outcome.status) : report_write("txn", outcome.status);
   }

@@ -66,12 +66,12 @@ Line describe(const Step& step, const StepResult& result) {
     case Step::Kind::kAppend:
       return {key, fmt::format("ok version {}, {} bytes", result.version, result.size)};
     case Step::Kind::kDelRange:
-      return {fmt::format("'{}' to {}", key,
-                          step.value.empty() ? "the end" : "'" + on_one_line(step.value) + "'"),
-              fmt::format("ok, {} removed{}", counted(result.removed, "key"),
-                          result.more ? "; there are more" : "")};
+      break;
   }
-  RKV_CHECK(false, "kind of step out of range");
+  return {fmt::format("'{}' to {}", key,
+                      step.value.empty() ? "the end" : "'" + on_one_line(step.value) + "'"),
+          fmt::format("ok, {} removed{}", counted(result.removed, "key"),
+                      result.more ? "; there are more" : "")};
 }
 
 Json step_json(const Step& step, const StepResult& result) {

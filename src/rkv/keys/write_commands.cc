@@ -11,7 +11,7 @@
 #include "base/json.h"
 #include "base/parse_number.h"
 #include "client/client.h"
-#include "client/request_check.h"
+#include "kv/command.h"
 #include "kv/lease.h"
 #include "rkv/io/output.h"
 #include "rkv/keys/entry_output.h"
@@ -155,18 +155,18 @@ Status check_del(const Options& options, bool has_range) {
   }
   // Before the first key is removed.
   for (const std::string& key : options.arguments) {
-    if (Status status = client::check_key(key); !status.ok()) return status;
+    if (Status status = kv::validate_key(key); !status.ok()) return status;
   }
   return Status();
 }
 
 // The key gets a lease of its own, which is revoked if a condition does not hold.
 ExitStatus put_with_ttl(Options options, const std::string& value, client::Client& client) {
-  Status status = client::check_key(options.arguments[0]);
-  if (status.ok()) status = client::check_value(value);
+  Status status = kv::validate_key(options.arguments[0]);
+  if (status.ok()) status = kv::validate_value(value);
   if (!status.ok()) return report_not_tried("put", status);
   const client::NumberOutcome granted =
-      client.grant(options.ttl.value_or(Duration()), options.call());
+      client.call(client::Grant{options.ttl.value_or(Duration())}, options.call());
   if (certainty_of(granted.status.code()) == Certainty::kUnknown) {
     return report_not_tried("put", Status::unavailable("no lease was granted in time"));
   }
@@ -174,7 +174,8 @@ ExitStatus put_with_ttl(Options options, const std::string& value, client::Clien
   options.lease = granted.number;
   const client::WriteOutcome outcome =
       client.put(options.arguments[0], value, conditions_of(options), options.call());
-  if (outcome.status.ok() && !outcome.condition_held) client.revoke(options.lease, options.call());
+  if (outcome.status.ok() && !outcome.condition_held)
+    client.call(client::Revoke{options.lease}, options.call());
   return show_outcome(
       options, outcome,
       fmt::format("ok version {}, lease {}\n", outcome.key_version, kv::lease_name(options.lease)));

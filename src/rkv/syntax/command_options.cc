@@ -384,26 +384,25 @@ Status check_options(const Options& options) {
 }
 
 Result<Cluster> find_cluster(const Options& options) {
-  Cluster cluster;
+  std::vector<ReplicaAddress> listed;
   if (options.replicas_file) {
     const Result<std::string> text = read_file(*options.replicas_file, kReplicasFileSizeMax);
     if (!text.ok()) return Status::invalid(text.status().reason());
     Result<std::vector<ReplicaAddress>> replicas =
         parse_replicas(text.value(), *options.replicas_file);
     if (!replicas.ok()) return replicas.status();
-    cluster.replicas = std::move(replicas).value();
-    cluster.servers = client::servers_of(cluster.replicas);
+    listed = std::move(replicas).value();
   }
+  std::vector<client::Server> asked = client::servers_of(listed);
   if (options.servers_text) {
     Result<std::vector<client::Server>> servers = client::parse_servers(*options.servers_text);
     if (!servers.ok()) return Status::invalid("servers: " + servers.status().reason());
-    cluster.servers = std::move(servers).value();
+    asked = std::move(servers).value();
   }
-  if (cluster.servers.empty()) cluster.servers.push_back({"127.0.0.1", kDefaultClientPort});
-  const auto tls = client::load_tls(options.tls, options.transport);
-  if (!tls.ok()) return tls.status();
-  cluster.route = {options.transport, tls.value()};
-  return cluster;
+  if (asked.empty()) asked.push_back({"127.0.0.1", kDefaultClientPort});
+  Result<client::Target> target = client::Target::load(asked, options.transport, options.tls);
+  if (!target.ok()) return target.status();
+  return Cluster{std::move(target).value(), std::move(listed)};
 }
 
 }  // namespace rkv::cli

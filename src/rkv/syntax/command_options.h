@@ -10,9 +10,9 @@
 #include "base/replicas_config.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "client/channels.h"
 #include "client/client_options.h"
 #include "client/server.h"
+#include "client/target.h"
 #include "kv/lease.h"
 #include "net/endpoint.h"
 #include "rkv/syntax/bench_options.h"
@@ -111,10 +111,9 @@ Status check_options(const Options& options);
 
 // The replicas that a command works with.
 struct Cluster {
-  std::vector<client::Server> servers;   // the servers to ask, in this order; at least one
+  client::Target target;
   std::vector<ReplicaAddress> replicas;  // all replicas of the cluster, if a file lists them; else
                                          // empty
-  client::Route route;
 };
 
 // Uses servers_text and replicas_file, and reads that file; 127.0.0.1 if neither is set. Reads the

@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "client/channels.h"
+#include "client/target.h"
 #include "rkv/syntax/command_table.h"
 
 namespace rkv::cli {

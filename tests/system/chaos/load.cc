@@ -7,9 +7,7 @@
 #include <utility>
 
 #include "client/client_id.h"
-#include "client/client_wire.h"
-#include "client/outcome.h"
-#include "system/chaos/procedures.h"
+#include "client/procedures.h"
 
 namespace rkv::chaos {
 namespace {
@@ -124,53 +122,26 @@ void Load::send(std::size_t index) {
   const TimePoint deadline = client.invoked + options_.timeout;
   rpc::Channel& channel = *channels_[client.server];
   if (client.operation.kind == Kind::kGet) {
-    kv_get_args args;
-    client::fill_get(client.operation.key, {}, false, &args);
-    channel.call<kv_get_args, kv_get_result>(
-        kGetProcedure, args, deadline,
-        [this, index](const rpc::CallOutcome& outcome, kv_get_result& result) {
-          get_ended(index, outcome, result);
+    return client::Call<client::Get>::send(
+        channel, {client.operation.key}, {}, deadline,
+        [this, index](const rpc::CallOutcome& /*outcome*/, client::ReadOutcome read) {
+          if (read.status.ok()) {
+            clients_[index].operation.version = read.entry.version;
+            clients_[index].operation.value = std::move(read.entry.value);
+          }
+          attempt_ended(index, read.status);
         });
-    return;
   }
-  kv_put_args args;
-  client::fill_put(client.identity, client.operation.key, client.operation.argument, 0, &args);
-  channel.call<kv_put_args, kv_put_result>(
-      kPutProcedure, args, deadline,
-      [this, index](const rpc::CallOutcome& outcome, kv_put_result& result) {
-        put_ended(index, outcome, result);
+  client::Call<client::Put>::send(
+      channel, {client.operation.key, client.operation.argument}, {client.identity}, deadline,
+      [this, index](const rpc::CallOutcome& /*outcome*/, const client::WriteOutcome& write) {
+        if (write.status.ok()) clients_[index].operation.version = write.key_version;
+        attempt_ended(index, write.status);
       });
 }
 
 void Load::begin_later(std::size_t index, Duration pause) {
   loop_.add_timer(now() + pause, [this, index] { begin(index); });
-}
-
-void Load::put_ended(std::size_t index, const rpc::CallOutcome& outcome,
-                     const kv_put_result& result) {
-  Client& client = clients_[index];
-  if (!outcome.answered()) {
-    attempt_ended(index, client::failure_of(outcome, client::Effect::kWrites));
-    return;
-  }
-  const client::WriteOutcome write = client::outcome_of(result, channels_[client.server]->name());
-  if (write.status.ok()) client.operation.version = write.key_version;
-  attempt_ended(index, write.status);
-}
-
-void Load::get_ended(std::size_t index, const rpc::CallOutcome& outcome,
-                     const kv_get_result& result) {
-  Client& client = clients_[index];
-  if (!outcome.answered()) {
-    attempt_ended(index, client::failure_of(outcome, client::Effect::kReads));
-    return;
-  }
-  client::ReadOutcome read = client::outcome_of(result, channels_[client.server]->name());
-  if (read.status.ok()) {
-    client.operation.version = read.entry.version;
-    client.operation.value = std::move(read.entry.value);
-  }
-  attempt_ended(index, read.status);
 }
 
 // A retry has the same operation id, so the write is applied at most once.

@@ -18,9 +18,6 @@
 #include "system/chaos/summary.h"
 #include "system/chaos/workload.h"
 
-struct kv_put_result;
-struct kv_get_result;
-
 namespace rkv::chaos {
 
 // Many clients that share one connection to each server. Each client has one operation under way at
@@ -53,8 +50,6 @@ class Load {
   void begin(std::size_t client);
   void begin_later(std::size_t client, Duration pause);
   void send(std::size_t client);
-  void put_ended(std::size_t client, const rpc::CallOutcome& outcome, const kv_put_result& result);
-  void get_ended(std::size_t client, const rpc::CallOutcome& outcome, const kv_get_result& result);
   void attempt_ended(std::size_t client, const Status& status);
   void ended(std::size_t client, const Status& status);
   void become_another(Client& client);

@@ -12,12 +12,10 @@
 #include <vector>
 
 #include "base/log.h"
-#include "client/client_wire.h"
-#include "client/outcome.h"
+#include "client/procedures.h"
 #include "net/event_loop.h"
 #include "net/resolver.h"
 #include "rpc/channel.h"
-#include "system/chaos/procedures.h"
 
 namespace rkv::chaos {
 namespace {
@@ -60,16 +58,10 @@ class Reader {
  private:
   void read(std::size_t entry) {
     ++calls_;
-    kv_get_args args;
-    client::fill_get(entries_[entry].key, {}, false, &args);
-    channel_.call<kv_get_args, kv_get_result>(
-        kGetProcedure, args, net::EventLoop::read_clock() + timeout_,
-        [this, entry](const rpc::CallOutcome& outcome, kv_get_result& result) {
-          if (!outcome.answered()) {
-            failed(entry, client::failure_of(outcome, client::Effect::kReads));
-          } else {
-            answered(entry, client::outcome_of(result, channel_.name()));
-          }
+    client::Call<client::Get>::send(
+        channel_, {entries_[entry].key}, {}, net::EventLoop::read_clock() + timeout_,
+        [this, entry](const rpc::CallOutcome& /*outcome*/, const client::ReadOutcome& read) {
+          answered(entry, read);
         });
   }
 

@@ -56,13 +56,13 @@ class Bank {
   explicit Bank(const BankOptions& options) : options_(options) {}
 
   Status open() {
-    client::Client client(options_.servers, client_options());
+    client::Client client(target(), {.timeout = options_.timeout});
     client::Transaction transaction;
     for (std::size_t account = 0; account < options_.accounts; ++account) {
       transaction.then.push_back(
           client::Step::put(account_key(account), std::to_string(options_.balance)));
     }
-    return client.transact(transaction).status;
+    return client.call(client::Transact{transaction}).status;
   }
 
   BankResult run() {
@@ -87,18 +87,14 @@ class Bank {
   }
 
  private:
-  client::ClientOptions client_options() const {
-    client::ClientOptions result;
-    result.timeout = options_.timeout;
-    return result;
-  }
+  client::Target target() const { return {options_.servers, net::Transport::kTcp, nullptr}; }
 
   bool is_over() const { return net::EventLoop::read_clock() >= end_; }
 
   // Each transfer is one transaction. It compares with the balance that was read before, and does
   // nothing if there is not enough money.
   void transfer(std::size_t number) {
-    client::Client client(options_.servers, client_options());
+    client::Client client(target(), {.timeout = options_.timeout});
     Random random(client::draw_client_id() + number);
     while (!is_over()) {
       const std::size_t from = random.below(options_.accounts);
@@ -111,7 +107,7 @@ class Bank {
       transaction.compares = {client::Compare::version(account_key(from), balance.entry.version)};
       transaction.then = {client::Step::incr(account_key(from), -amount),
                           client::Step::incr(account_key(to), amount)};
-      count(client.transact(transaction));
+      count(client.call(client::Transact{transaction}));
     }
   }
 
@@ -125,7 +121,7 @@ class Bank {
   }
 
   void audit(std::size_t index, const Way& way) {
-    client::Client client(options_.servers, client_options());
+    client::Client client(target(), {.timeout = options_.timeout});
     client::CallOptions call;
     call.consistency = way.consistency;
     Position seen = 0;

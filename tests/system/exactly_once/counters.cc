@@ -22,7 +22,6 @@ std::string key_of(std::size_t counter) { return fmt::format("counter/{}", count
 client::ClientOptions client_options(const CountersOptions& options) {
   client::ClientOptions result;
   result.timeout = options.timeout;
-  result.transport = options.transport;
   result.discover = options.discover;
   return result;
 }
@@ -69,7 +68,8 @@ CountersResult increment_counters(const CountersOptions& options) {
   std::vector<std::thread> threads;
   for (std::size_t number = 0; number < options.clients; ++number) {
     threads.emplace_back([&, number] {
-      client::Client client(servers_for(options, number), client_options(options));
+      client::Client client({servers_for(options, number), options.transport, nullptr},
+                            client_options(options));
       for (std::size_t i = number; !is_over(); ++i) {
         const std::size_t counter = i % options.counters;
         tally.add(counter, client.incr(key_of(counter), 1));
@@ -81,7 +81,7 @@ CountersResult increment_counters(const CountersOptions& options) {
 }
 
 Result<std::int64_t> sum_of_counters(const CountersOptions& options) {
-  client::Client client(options.servers, client_options(options));
+  client::Client client({options.servers, options.transport, nullptr}, client_options(options));
   std::int64_t sum = 0;
   for (std::size_t counter = 0; counter < options.counters; ++counter) {
     const client::ReadOutcome outcome = client.get(key_of(counter));

@@ -29,7 +29,8 @@ constexpr std::uint16_t kPort = 7411;
 class Load {
  public:
   Load(net::EventLoop& loop, const net::HostPort& server, bool writes)
-      : writes_(writes), client_(loop, {{server.host, server.port}}) {}
+      : writes_(writes),
+        client_(loop, {{{server.host, server.port}}, net::Transport::kTcp, nullptr}) {}
 
   // Ends after so many operations.
   void limit(std::uint64_t operations) { limit_ = operations; }
@@ -39,10 +40,11 @@ class Load {
     const std::uint64_t number = begun_++;
     const std::string key = "speed/" + std::to_string(limit_ == kNoLimit ? number % kKeys : number);
     if (writes_) {
-      client_.put(key, std::string(kValueSize, 'x'),
-                  [this](const client::WriteOutcome& outcome) { ended(outcome.status); });
+      client_.call(client::Put{key, std::string(kValueSize, 'x')},
+                   [this](const client::WriteOutcome& outcome) { ended(outcome.status); });
     } else {
-      client_.get(key, [this](const client::ReadOutcome& outcome) { ended(outcome.status); });
+      client_.call(client::Get{key},
+                   [this](const client::ReadOutcome& outcome) { ended(outcome.status); });
     }
   }
   void stop() { is_stopping_ = true; }

@@ -72,7 +72,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
   void asks_for_a_session_with_the_first_write_only() {
     FakeReplica replica(1);
     replica.set_first_sequence(7 * kEpoch + 1);
-    Client client({replica.address()}, kPatient);
+    Client client(over_tcp({replica.address()}), kPatient);
     assert_code(StatusCode::kNotFound, client.get("k"));
     CPPUNIT_ASSERT_EQUAL(std::size_t{0}, replica.questions("session"));
     assert_ok(client.put("k", "v"));
@@ -92,7 +92,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
       FakeReplica second(2);
       first.expect({reaction});
       second.expect({reaction});
-      Client client({first.address(), second.address()}, kPatient);
+      Client client(over_tcp({first.address(), second.address()}), kPatient);
       assert_ok(client.put("k", "v"));
       std::vector<SeenCall> calls = first.calls();
       for (const SeenCall& each : second.calls()) calls.push_back(each);
@@ -105,20 +105,20 @@ class AsyncClientTest : public CppUnit::TestFixture {
     FakeReplica replica(1);
     replica.expect({{Kind::kHold, 0, {}}});
     net::EventLoop loop;
-    AsyncClient client(loop, {replica.address()}, kPatient);
+    AsyncClient client(loop, over_tcp({replica.address()}), kPatient);
     int ended = 0;
     const auto count = [&ended](const WriteOutcome& outcome) {
       assert_ok(outcome);
       ++ended;
     };
-    client.put("a", "1", count);
-    client.put("b", "2", count);
+    client.call(Put{"a", "1"}, count);
+    client.call(Put{"b", "2"}, count);
     loop.run_until([&] { return ended == 1; }, kDeadline);
-    client.put("c", "3", count);
+    client.call(Put{"c", "3"}, count);
     loop.run_until([&] { return ended == 2; }, kDeadline);
     replica.release();
     loop.run_until([&] { return ended == 3; }, kDeadline);
-    client.put("d", "4", count);
+    client.call(Put{"d", "4"}, count);
     loop.run_until([&] { return ended == 4; }, kDeadline);
     const std::vector<SeenCall> calls = replica.calls();
     for (std::size_t i = 0; i < 3; ++i) {
@@ -157,7 +157,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
 
   void sends_an_expired_write_again_if_there_was_one_copy() {
     FakeReplica replica(1);
-    Client client({replica.address()}, kPatient);
+    Client client(over_tcp({replica.address()}), kPatient);
     assert_ok(client.put("k", "v"));
     replica.expect({failing(kExpiredOnWire)});
     replica.set_first_sequence(3 * kEpoch + 1);
@@ -172,7 +172,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
   void an_expired_write_of_two_copies_is_expired() {
     FakeReplica replica(1);
     replica.expect({{Kind::kServeSilently, 0, {}}, failing(kExpiredOnWire)});
-    Client client({replica.address()}, kPatient);
+    Client client(over_tcp({replica.address()}), kPatient);
     const WriteOutcome outcome = client.put("k", "v");
     assert_code(StatusCode::kExpired, outcome);
     CPPUNIT_ASSERT(contains(outcome.status.to_string(), "outcome unknown"));
@@ -183,7 +183,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
   void an_expired_write_after_a_copy_that_came_to_nothing_is_sent_again() {
     FakeReplica replica(1);
     replica.expect({failing(kBusyOnWire), failing(kExpiredOnWire)});
-    Client client({replica.address()}, kPatient);
+    Client client(over_tcp({replica.address()}), kPatient);
     assert_ok(client.put("k", "v"));
     CPPUNIT_ASSERT_EQUAL(std::size_t{3}, replica.calls().size());
   }
@@ -191,7 +191,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
   void a_write_is_unknown_only_at_its_deadline() {
     FakeReplica replica(1);
     replica.always({Kind::kServeSilently, 0, {}});
-    Client client({replica.address()}, kImpatient);
+    Client client(over_tcp({replica.address()}), kImpatient);
     const TimePoint begun = net::EventLoop::read_clock();
     const WriteOutcome outcome = client.put("k", "v");
     assert_code(StatusCode::kUnknown, outcome);
@@ -204,7 +204,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
   void a_refusal_says_nothing_of_an_earlier_copy() {
     FakeReplica replica(1);
     replica.expect({{Kind::kServeSilently, 0, {}}, failing(kDeniedOnWire)});
-    Client client({replica.address()}, kPatient);
+    Client client(over_tcp({replica.address()}), kPatient);
     assert_code(StatusCode::kUnknown, client.put("k", "v"));
     replica.expect({failing(kDeniedOnWire)});
     const WriteOutcome outcome = client.put("k", "v");
@@ -221,7 +221,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
     first.set_replication("forward");
     second.set_replication("forward");
     first.expect({{Kind::kServeSilently, 0, {}}});
-    Client client({first.address(), second.address()}, kPatient);
+    Client client(over_tcp({first.address(), second.address()}), kPatient);
     assert_code(StatusCode::kUnknown, client.put("k", "v"));
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, first.calls().size());
     CPPUNIT_ASSERT(second.calls().empty());
@@ -232,7 +232,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
     FakeReplica replica(1);
     replica.set_replication("forward");
     replica.expect({failing(kBusyOnWire)});
-    Client client({replica.address()}, kPatient);
+    Client client(over_tcp({replica.address()}), kPatient);
     assert_ok(client.put("k", "v"));
   }
 
@@ -242,7 +242,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
     FakeReplica second(2);
     FakeReplica third(3);
     net::EventLoop loop;
-    AsyncClient client(loop, {address, second.address(), third.address()}, kPatient);
+    AsyncClient client(loop, over_tcp({address, second.address(), third.address()}), kPatient);
     CPPUNIT_ASSERT_EQUAL(second.address().name(), get(loop, client).server);
     dead.reset();
     FakeReplica first(1, address.port);
@@ -261,10 +261,10 @@ class AsyncClientTest : public CppUnit::TestFixture {
     FakeReplica second(2);
     first->set_replicas({replica_at(1, {"elsewhere.invalid", 1}), replica_at(2, second.address())});
     net::EventLoop loop;
-    AsyncClient client(loop, {first->address()}, kPatient);
+    AsyncClient client(loop, over_tcp({first->address()}), kPatient);
     assert_code(StatusCode::kNotFound, get(loop, client));
-    loop.run_until([&client] { return client.servers().size() == 2; }, kDeadline);
-    CPPUNIT_ASSERT(client.servers()[1] == second.address());
+    loop.run_until([&client] { return client.target().servers().size() == 2; }, kDeadline);
+    CPPUNIT_ASSERT(client.target().servers()[1] == second.address());
     CPPUNIT_ASSERT(get(loop, client).replica == ReplicaId{1});
     first.reset();
     const ReadOutcome outcome = get(loop, client);
@@ -277,7 +277,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
     FakeReplica second(2);
     first.always(failing(kBusyOnWire));
     second.always(failing(kBusyOnWire));
-    Client client({first.address(), second.address()}, kImpatient);
+    Client client(over_tcp({first.address(), second.address()}), kImpatient);
     const WriteOutcome outcome = client.put("k", "v");
     assert_code(StatusCode::kBusy, outcome);
     CPPUNIT_ASSERT(contains(outcome.status.reason(), "; nothing happened"));
@@ -293,7 +293,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
     FakeReplica second(2);
     first->set_position(41);
     second.set_position(11);
-    Client client({first->address(), second.address()}, kPatient);
+    Client client(over_tcp({first->address(), second.address()}), kPatient);
     CPPUNIT_ASSERT_EQUAL(Position{42}, client.put("k", "v").position);
     CPPUNIT_ASSERT_EQUAL(Position{42}, client.seen());
     first.reset();
@@ -316,7 +316,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
          {Consistency::kLinearizable, Consistency::kSequential, Consistency::kEventual}) {
       FakeReplica replica(1);
       replica.set_position(9);
-      Client client({replica.address()}, kPatient);
+      Client client(over_tcp({replica.address()}), kPatient);
       CallOptions options;
       options.consistency = consistency;
       assert_code(StatusCode::kNotFound, client.get("k", options));
@@ -324,7 +324,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
     }
     FakeReplica replica(1);
     replica.set_position(9);
-    Client client({replica.address()}, kPatient);
+    Client client(over_tcp({replica.address()}), kPatient);
     const WriteOutcome outcome = client.del("k");
     assert_code(StatusCode::kNotFound, outcome);
     CPPUNIT_ASSERT_EQUAL(Position{10}, outcome.position);
@@ -338,18 +338,18 @@ class AsyncClientTest : public CppUnit::TestFixture {
     ClientOptions options = kPatient;
     options.operations_max = 2;
     options.bytes_max = 10;
-    AsyncClient client(loop, {replica.address()}, options);
+    AsyncClient client(loop, over_tcp({replica.address()}), options);
     int ended = 0;
     std::vector<Status> refused;
     const auto take = [&](const WriteOutcome& outcome) {
       ++ended;
       if (!outcome.status.ok()) refused.push_back(outcome.status);
     };
-    client.put("a", "12345", take);
-    client.put("b", "12345", take);
-    client.put("c", "", take);
-    client.put("d", "", take);
-    client.put("", "", take);
+    client.call(Put{"a", "12345"}, take);
+    client.call(Put{"b", "12345"}, take);
+    client.call(Put{"c", ""}, take);
+    client.call(Put{"d", ""}, take);
+    client.call(Put{"", ""}, take);
     CPPUNIT_ASSERT_EQUAL(0, ended);  // never from within the call
     CPPUNIT_ASSERT_EQUAL(std::size_t{2}, client.operations_under_way());
     loop.run_until([&] { return ended == 3; }, kDeadline);
@@ -370,14 +370,14 @@ class AsyncClientTest : public CppUnit::TestFixture {
     net::EventLoop loop;
     std::vector<StatusCode> codes;
     {
-      AsyncClient client(loop, {replica.address()}, kPatient);
+      AsyncClient client(loop, over_tcp({replica.address()}), kPatient);
       const auto take = [&codes](const Outcome& outcome) {
         codes.push_back(outcome.status.code());
       };
-      client.put("a", "1", take);
+      client.call(Put{"a", "1"}, take);
       loop.run_until([&replica] { return !replica.calls().empty(); }, kDeadline);
-      client.get("a", take);
-      client.put("", "", take);
+      client.call(Get{"a"}, take);
+      client.call(Put{"", ""}, take);
     }
     std::sort(codes.begin(), codes.end());
     const std::vector<StatusCode> expected = {StatusCode::kInvalid, StatusCode::kUnavailable,
@@ -390,7 +390,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
   void counts_with_an_increment_that_is_retried() {
     FakeReplica replica(1);
     replica.expect({failing(kUnavailableOnWire), {Kind::kCrash, 0, {}}});
-    Client client({replica.address()}, kPatient);
+    Client client(over_tcp({replica.address()}), kPatient);
     const WriteOutcome outcome = client.incr("n", 1);
     assert_ok(outcome);
     CPPUNIT_ASSERT_EQUAL(std::int64_t{1}, outcome.number);
@@ -403,7 +403,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
 
   void gets_many_keys_in_one_transaction_if_they_fit() {
     FakeReplica replica(1);
-    Client client({replica.address()}, kPatient);
+    Client client(over_tcp({replica.address()}), kPatient);
     assert_ok(client.put("k", "v"));
     const ReadManyOutcome few = client.get_many({"k", "k"});
     CPPUNIT_ASSERT(few.status.ok() && few.at_once && few.entries.size() == 2);
@@ -417,7 +417,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
 
   void lists_over_pages() {
     FakeReplica replica(1);
-    Client client({replica.address()}, kPatient);
+    Client client(over_tcp({replica.address()}), kPatient);
     for (int i = 0; i < 7; ++i) assert_ok(client.put(fmt::format("k{}", i), fmt::format("v{}", i)));
     for (const std::size_t page : {0, 1, 3, 7}) {
       replica.set_page(page);
@@ -440,7 +440,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
   // So that the server keeps nothing for more.
   void a_listing_of_one_page_says_so() {
     FakeReplica replica(1);
-    Client client({replica.address()}, kPatient);
+    Client client(over_tcp({replica.address()}), kPatient);
     for (int i = 0; i < 3; ++i) assert_ok(client.put(fmt::format("k{}", i), "v"));
     const auto list = [&](std::uint64_t limit) {
       const std::size_t before = replica.calls().size();
@@ -473,7 +473,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
 
   void a_range_that_was_removed_in_part_is_in_doubt() {
     FakeReplica replica(1);
-    Client client({replica.address()}, kImpatient);
+    Client client(over_tcp({replica.address()}), kImpatient);
     for (int i = 0; i < 3; ++i) assert_ok(client.put(fmt::format("k{}", i), "v"));
     replica.set_page(1);
     replica.expect({{}, {}, failing(kInvalidOnWire)});
@@ -490,18 +490,18 @@ class AsyncClientTest : public CppUnit::TestFixture {
     DeadServer dead;
     FakeReplica replica(1);
     replica.always(failing(kUnavailableOnWire));
-    Client client({replica.address(), dead.address()}, kImpatient);
+    Client client(over_tcp({replica.address(), dead.address()}), kImpatient);
     const ReadOutcome outcome = client.get("k");
     assert_code(StatusCode::kUnavailable, outcome);
     CPPUNIT_ASSERT_MESSAGE(outcome.status.reason(),
                            contains(outcome.status.reason(), "no server did it: "));
-    Client other({dead.address(), dead.address()}, kImpatient);
+    Client other(over_tcp({dead.address(), dead.address()}), kImpatient);
     CPPUNIT_ASSERT(!contains(other.get("k").status.reason(), "no server did it"));
   }
 
   void stops_listing_when_the_revision_is_gone() {
     FakeReplica replica(1);
-    Client client({replica.address()}, kPatient);
+    Client client(over_tcp({replica.address()}), kPatient);
     for (int i = 0; i < 3; ++i) assert_ok(client.put(fmt::format("k{}", i), "v"));
     replica.set_page(1);
     replica.expect({{}, failing(kRevisionGoneOnWire)});
@@ -523,16 +523,16 @@ class AsyncClientTest : public CppUnit::TestFixture {
  private:
   // Asks for a page with a token of one server, which is not the first one, and never that.
   static void list_on_at(const FakeReplica& server, const FakeReplica& first) {
-    Client client({first.address(), server.address()}, kPatient);
+    Client client(over_tcp({first.address(), server.address()}), kPatient);
     RangeQuery query;
     query.token = "k5";
     query.server = server.address().name();
-    assert_ok(client.range(query));
+    assert_ok(client.call(ReadPage{query}));
     CPPUNIT_ASSERT(first.calls().empty());
   }
   static ReadOutcome get(net::EventLoop& loop, AsyncClient& client) {
     std::optional<ReadOutcome> outcome;
-    client.get("k", [&outcome](ReadOutcome told) { outcome = std::move(told); });
+    client.call(Get{"k"}, [&outcome](ReadOutcome told) { outcome = std::move(told); });
     loop.run_until([&outcome] { return outcome.has_value(); }, kDeadline);
     return *outcome;
   }

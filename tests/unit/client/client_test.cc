@@ -15,8 +15,6 @@ namespace {
 
 using Kind = Reaction::Kind;
 
-const ClientOptions kOverUdp = {seconds(20), net::Transport::kUdp};
-
 void assert_status(StatusCode code, const std::string& part, const Status& status) {
   CPPUNIT_ASSERT_MESSAGE(status.to_string(), status.code() == code);
   CPPUNIT_ASSERT_MESSAGE(status.to_string(), contains(status.reason(), part));
@@ -55,21 +53,20 @@ class ClientTest : public CppUnit::TestFixture {
  public:
   void does_everything_over_udp() {
     FakeReplica replica(1);
-    Client client({replica.address()}, kOverUdp);
+    Client client(over_udp({replica.address()}), kPatient);
     CPPUNIT_ASSERT_EQUAL(std::uint64_t{1}, client.put("k", "v").key_version);
     CPPUNIT_ASSERT_EQUAL(std::string("v"), client.get("k").entry.value);
     CPPUNIT_ASSERT(client.del("k").status.ok());
     CPPUNIT_ASSERT(client.get("k").status.code() == StatusCode::kNotFound);
-    CPPUNIT_ASSERT(client.replicas().ok());
-    const auto answers =
-        ask_status({replica.address()}, false, kOverUdp.timeout, {net::Transport::kUdp});
+    CPPUNIT_ASSERT(client.call(AskReplicas()).ok());
+    const auto answers = ask_each(client.target(), AskStatus(), kPatient.timeout);
     CPPUNIT_ASSERT(answers.at(0).ok());
   }
 
   void over_udp_says_what_is_too_long() {
     FakeReplica replica(1);
     FakeReplica other(2);
-    Client client({replica.address(), other.address()}, kOverUdp);
+    Client client(over_udp({replica.address(), other.address()}), kPatient);
     assert_status(StatusCode::kOverLimit, "UDP carries 1232 at most; use TCP (rkv -t tcp)",
                   client.put("k", std::string(1232, 'v')).status);
     CPPUNIT_ASSERT(replica.calls().empty() && other.calls().empty());
@@ -81,14 +78,14 @@ class ClientTest : public CppUnit::TestFixture {
   void over_udp_goes_on_when_a_server_is_not_there() {
     const DeadServer dead;
     FakeReplica replica(1);
-    Client client({dead.address(), replica.address()}, kOverUdp);
+    Client client(over_udp({dead.address(), replica.address()}), kPatient);
     CPPUNIT_ASSERT(client.put("k", "v").status.ok());
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, replica.calls().size());
   }
 
   void puts_gets_and_removes() {
     FakeReplica replica(1);
-    Client client({replica.address()}, kPatient);
+    Client client(over_tcp({replica.address()}), kPatient);
     CPPUNIT_ASSERT_EQUAL(std::uint64_t{1}, client.put("k", "v").key_version);
     const WriteOutcome second = client.put("k", "w");
     CPPUNIT_ASSERT(second.status.ok());
@@ -106,7 +103,7 @@ class ClientTest : public CppUnit::TestFixture {
 
   void carries_any_bytes() {
     FakeReplica replica(1);
-    Client client({replica.address()}, kPatient);
+    Client client(over_tcp({replica.address()}), kPatient);
     const std::string key("\0\xff\n\t", 4);
     for (const std::string& value :
          {std::string(), std::string("\0", 1), std::string(kValueSizeMax, '\xfe')}) {
@@ -119,7 +116,7 @@ class ClientTest : public CppUnit::TestFixture {
 
   void refuses_what_is_over_a_limit_without_a_call() {
     FakeReplica replica(1);
-    Client client({replica.address()}, kPatient);
+    Client client(over_tcp({replica.address()}), kPatient);
     assert_status(StatusCode::kOverLimit, "1048577 bytes, the limit is 1048576",
                   client.put("k", std::string(kValueSizeMax + 1, 'v')).status);
     const std::string key(kKeySizeMax + 1, 'k');
@@ -135,7 +132,7 @@ class ClientTest : public CppUnit::TestFixture {
   void says_who_failed() {
     FakeReplica replica(4);
     replica.always({Kind::kFail, kUnavailableOnWire, "replica 2 is down"});
-    Client client({replica.address()}, kImpatient);
+    Client client(over_tcp({replica.address()}), kImpatient);
     const WriteOutcome outcome = client.put("k", "v");
     assert_status(StatusCode::kUnavailable,
                   "replica 2 is down (replica 4, " + replica.address().name() + ")",
@@ -146,7 +143,7 @@ class ClientTest : public CppUnit::TestFixture {
   void goes_on_when_a_server_cannot_be_reached() {
     DeadServer dead;
     FakeReplica replica(2);
-    Client client({dead.address(), replica.address()}, kPatient);
+    Client client(over_tcp({dead.address(), replica.address()}), kPatient);
     const WriteOutcome outcome = client.put("k", "v");
     CPPUNIT_ASSERT_MESSAGE(outcome.status.to_string(), outcome.status.ok());
     CPPUNIT_ASSERT_EQUAL(replica.address().name(), outcome.server);
@@ -156,16 +153,16 @@ class ClientTest : public CppUnit::TestFixture {
   void goes_on_when_a_server_offers_no_such_program() {
     const std::unique_ptr<FakeReplica> other = FakeReplica::without_program();
     FakeReplica replica(2);
-    Client client({other->address(), replica.address()}, kPatient);
+    Client client(over_tcp({other->address(), replica.address()}), kPatient);
     CPPUNIT_ASSERT(client.put("k", "v").status.ok());
-    Client alone({other->address()}, kImpatient);
+    Client alone(over_tcp({other->address()}), kImpatient);
     assert_status(StatusCode::kUnavailable, other->address().name(), alone.put("k", "v").status);
   }
 
   void names_every_server_when_none_can_be_reached() {
     DeadServer first;
     DeadServer second;
-    Client client({first.address(), second.address()}, kImpatient);
+    Client client(over_tcp({first.address(), second.address()}), kImpatient);
     const Status status = client.put("k", "v").status;
     assert_status(StatusCode::kUnavailable, first.address().name(), status);
     assert_status(StatusCode::kUnavailable, second.address().name(), status);
@@ -176,7 +173,7 @@ class ClientTest : public CppUnit::TestFixture {
     FakeReplica silent(1);
     FakeReplica other(2);
     silent.always({Kind::kHold, 0, {}});
-    Client client({silent.address(), other.address()}, {seconds(2)});
+    Client client(over_tcp({silent.address(), other.address()}), {seconds(2)});
     const WriteOutcome outcome = client.put("k", "v");
     CPPUNIT_ASSERT_MESSAGE(outcome.status.to_string(), outcome.status.ok());
     CPPUNIT_ASSERT_EQUAL(other.address().name(), outcome.server);
@@ -190,7 +187,7 @@ class ClientTest : public CppUnit::TestFixture {
     FakeReplica second(2);
     first.always({Kind::kCrash, 0, {}});
     second.always({Kind::kCrash, 0, {}});
-    Client client({first.address(), second.address()}, kImpatient);
+    Client client(over_tcp({first.address(), second.address()}), kImpatient);
     const WriteOutcome outcome = client.put("k", "v");
     assert_status(StatusCode::kUnknown, first.address().name(), outcome.status);
     assert_status(StatusCode::kUnknown, second.address().name(), outcome.status);
@@ -207,9 +204,9 @@ class ClientTest : public CppUnit::TestFixture {
     FakeReplica other(3);
     silent.always({Kind::kHold, 0, {}});
     crashing.always({Kind::kCrash, 0, {}});
-    Client writer({other.address()}, kPatient);
+    Client writer(over_tcp({other.address()}), kPatient);
     CPPUNIT_ASSERT(writer.put("k", "v").status.ok());
-    Client client({silent.address(), crashing.address(), other.address()}, {seconds(2)});
+    Client client(over_tcp({silent.address(), crashing.address(), other.address()}), {seconds(2)});
     const ReadOutcome outcome = client.get("k");
     CPPUNIT_ASSERT_MESSAGE(outcome.status.to_string(), outcome.status.ok());
     CPPUNIT_ASSERT_EQUAL(std::string("v"), outcome.entry.value);
@@ -219,7 +216,7 @@ class ClientTest : public CppUnit::TestFixture {
   void read_without_any_answer_is_unavailable() {
     FakeReplica silent(1);
     silent.always({Kind::kHold, 0, {}});
-    Client client({silent.address()}, kImpatient);
+    Client client(over_tcp({silent.address()}), kImpatient);
     const Status status = client.get("k").status;
     assert_status(StatusCode::kUnavailable, silent.address().name(), status);
     CPPUNIT_ASSERT_MESSAGE(status.reason(), !contains(status.reason(), "may have been done"));
@@ -229,7 +226,7 @@ class ClientTest : public CppUnit::TestFixture {
     FakeReplica first(1);
     FakeReplica second(2);
     first.always({Kind::kFail, kUnavailableOnWire, "not now"});
-    Client client({first.address(), second.address()}, kPatient);
+    Client client(over_tcp({first.address(), second.address()}), kPatient);
     CPPUNIT_ASSERT(client.put("k", "v").status.ok());
     CPPUNIT_ASSERT_EQUAL(std::string("v"), client.get("k").entry.value);
     CPPUNIT_ASSERT(first.calls()[0].operation == second.calls()[0].operation);
@@ -244,7 +241,7 @@ class ClientTest : public CppUnit::TestFixture {
     FakeReplica replica(1);
     const Reaction busy = {Kind::kFail, kBusyOnWire, "too many calls"};
     replica.expect({busy, busy});
-    Client client({replica.address()}, kPatient);
+    Client client(over_tcp({replica.address()}), kPatient);
     CPPUNIT_ASSERT(client.put("k", "v").status.ok());
     const std::vector<SeenCall> calls = replica.calls();
     CPPUNIT_ASSERT_EQUAL(std::size_t{3}, calls.size());
@@ -254,7 +251,7 @@ class ClientTest : public CppUnit::TestFixture {
   void gives_up_on_a_server_that_stays_busy() {
     FakeReplica replica(1);
     replica.always({Kind::kFail, kBusyOnWire, "too many calls"});
-    Client client({replica.address()}, kImpatient);
+    Client client(over_tcp({replica.address()}), kImpatient);
     assert_status(StatusCode::kBusy, "too many calls", client.put("k", "v").status);
   }
 
@@ -263,7 +260,7 @@ class ClientTest : public CppUnit::TestFixture {
     for (const std::string reason : {"but perhaps not at replica 3; replica 5", ""}) {
       FakeReplica replica(1);
       replica.always({Kind::kPartly, 0, reason});
-      Client client({replica.address()}, kPatient);
+      Client client(over_tcp({replica.address()}), kPatient);
       for (const WriteOutcome& outcome : {client.put("k", "v"), client.del("k")}) {
         const std::string expected =
             reason.empty() ? "perhaps not applied at replica 3, 5" : reason;
@@ -276,7 +273,7 @@ class ClientTest : public CppUnit::TestFixture {
   void takes_a_status_it_does_not_know_as_an_error() {
     FakeReplica replica(1);
     replica.always({Kind::kFail, 77, {}});
-    Client client({replica.address()}, kPatient);
+    Client client(over_tcp({replica.address()}), kPatient);
     assert_status(StatusCode::kInternal, "status 77", client.get("k").status);
     assert_status(StatusCode::kInternal, "status 77", client.put("k", "v").status);
   }
@@ -284,17 +281,17 @@ class ClientTest : public CppUnit::TestFixture {
   void makes_reasons_one_line() {
     FakeReplica replica(1);
     replica.always({Kind::kFail, kUnavailableOnWire, "a\nb\x1b[2J\xff"});
-    Client client({replica.address()}, {milliseconds(200)});
+    Client client(over_tcp({replica.address()}), {milliseconds(200)});
     assert_status(StatusCode::kUnavailable, "a\\x0ab\\x1b[2J\\xff (replica 1",
                   client.get("k").status);
   }
 
   void numbers_its_writes() {
     FakeReplica replica(1);
-    Client client({replica.address()}, kPatient);
+    Client client(over_tcp({replica.address()}), kPatient);
     CPPUNIT_ASSERT(client.put("k", "v").status.ok());
     CPPUNIT_ASSERT(client.del("k").status.ok());
-    Client another({replica.address()}, kPatient);
+    Client another(over_tcp({replica.address()}), kPatient);
     CPPUNIT_ASSERT(another.put("k", "v").status.ok());
     const std::vector<SeenCall> calls = replica.calls();
     const std::uint64_t id = calls[0].operation.client;
@@ -308,7 +305,7 @@ class ClientTest : public CppUnit::TestFixture {
     FakeReplica first(1);
     FakeReplica second(2);
     first.always({Kind::kCrash, 0, {}});
-    Client client({first.address(), second.address()}, kPatient);
+    Client client(over_tcp({first.address(), second.address()}), kPatient);
     assert_status(StatusCode::kNotFound, "", client.get("k").status);
     CPPUNIT_ASSERT(client.put("k", "v").status.ok());
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, first.calls().size());
@@ -321,8 +318,8 @@ class ClientTest : public CppUnit::TestFixture {
                                                   {ReplicaId{2}, "b.example", 65535, 1}};
     replica.set_replicas(replicas);
     DeadServer dead;
-    Client client({dead.address(), replica.address()}, kPatient);
-    const Result<ReplicaList> list = client.replicas();
+    Client client(over_tcp({dead.address(), replica.address()}), kPatient);
+    const Result<ReplicaList> list = client.call(AskReplicas());
     CPPUNIT_ASSERT_MESSAGE(list.status().to_string(), list.ok());
     CPPUNIT_ASSERT(list.value().self == ReplicaId{2});
     CPPUNIT_ASSERT(list.value().replicas == replicas);
@@ -335,8 +332,9 @@ class ClientTest : public CppUnit::TestFixture {
     DeadServer dead;
     FakeReplica last(4);
     silent.always({Kind::kHold, 0, {}});
-    const std::vector<Result<ReplicaStatus>> answers = ask_status(
-        {first.address(), silent.address(), dead.address(), last.address()}, true, seconds(1));
+    const std::vector<Result<ReplicaStatus>> answers =
+        ask_each(over_tcp({first.address(), silent.address(), dead.address(), last.address()}),
+                 AskStatus{true}, seconds(1));
     CPPUNIT_ASSERT_EQUAL(std::size_t{4}, answers.size());
     assert_status(StatusCode::kUnavailable, silent.address().name(), answers[1].status());
     assert_status(StatusCode::kUnavailable, dead.address().name(), answers[2].status());

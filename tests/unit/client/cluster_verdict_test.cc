@@ -20,6 +20,8 @@ class WriteVerdictTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_replica_that_is_down_counts_where_a_write_needs_all);
   CPPUNIT_TEST(a_lost_link_outdates_a_success_where_a_write_needs_all);
   CPPUNIT_TEST(a_leader_needs_a_majority);
+  CPPUNIT_TEST(a_member_without_a_vote_does_not_count);
+  CPPUNIT_TEST(a_trial_decides_what_the_reports_leave_unclear);
   CPPUNIT_TEST_SUITE_END();
 
  public:
@@ -89,6 +91,37 @@ class WriteVerdictTest : public CppUnit::TestFixture {
     expect(kWorks);
     at(1).peers[1].up = false;
     expect("reads work, writes do not: replica 1 leads, but 2 of 3 replicas are down");
+  }
+
+  void a_member_without_a_vote_does_not_count() {
+    make("paxos");
+    saw(1, seconds(1));
+    for (PeerStatus& peer : at(1).peers) peer.up = false;
+    const std::vector<ReplicaId> without_vote{ReplicaId{2}, ReplicaId{3}};
+    CPPUNIT_ASSERT_EQUAL(std::string(kWorks), judge_cluster(rows_, Status(), without_vote).words);
+  }
+
+  void a_trial_decides_what_the_reports_leave_unclear() {
+    make("paxos");
+    saw(3, seconds(6), seconds(3));
+    at(3).problem = "a write failed";
+    const Verdict reported = judge_cluster(rows_, Status());
+    CPPUNIT_ASSERT((reported.try_at == std::vector{ReplicaId{1}, ReplicaId{3}}));
+    const auto after = [&reported](const Result<HealthTrial>& first,
+                                   const Result<HealthTrial>& third) {
+      return judge_trials(reported, {{ReplicaId{1}, first}, {ReplicaId{3}, third}}).words;
+    };
+    const HealthTrial worked{true};
+    const Status failed = Status::unavailable("no leader");
+    CPPUNIT_ASSERT_EQUAL(std::string(kWorks), after(worked, worked));
+    CPPUNIT_ASSERT_EQUAL(
+        std::string("reads work, and writes at replica 1, but not at replica 3: no leader"),
+        after(worked, failed));
+    CPPUNIT_ASSERT_EQUAL(reported.words, after(failed, failed));
+    CPPUNIT_ASSERT_EQUAL(reported.words, after(worked, HealthTrial()));
+    CPPUNIT_ASSERT_EQUAL(reported.words, after(worked, Status(StatusCode::kDenied, "no right")));
+    saw(3, seconds(1));
+    CPPUNIT_ASSERT(judge_cluster(rows_, Status()).try_at.empty());
   }
 
  private:

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "client/operations.h"
+#include "client/procedures.h"
 #include "dead_server.h"
 #include "fake_operation.h"
 #include "fake_replica.h"
@@ -51,7 +51,7 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
   }
 
   void awaits_the_answer_of_a_single_server_to_the_end() {
-    Delivery delivery(loop_, {first_.address()}, options(), ids_, *this);
+    Delivery delivery(loop_, over_tcp({first_.address()}), options(), ids_, *this);
     FakeOperation read(Effect::kReads);
     send(delivery, read);
     CPPUNIT_ASSERT(read.copies().at(0).until == read.deadline);
@@ -112,9 +112,7 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
   }
 
   void an_expired_write_over_udp_has_ended() {
-    ClientOptions over_udp = options();
-    over_udp.transport = net::Transport::kUdp;
-    Delivery delivery(loop_, both(), over_udp, ids_, *this);
+    Delivery delivery(loop_, over_udp(both().servers()), options(), ids_, *this);
     FakeOperation write(Effect::kWrites);
     send(delivery, write);
     write.answer(failing(StatusCode::kExpired));
@@ -124,7 +122,7 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
   void does_not_retry_a_refused_change_just_before_its_deadline() {
     FakeOperation write(Effect::kWrites);
     write.sequence = ids_.begin();
-    const std::unique_ptr<Operation> change = make_change_members({}, {}, {});
+    const std::unique_ptr<Operation> change = Call<ChangeMembers>::make({}, {}, {});
     Delivery delivery(loop_, both(), options(), ids_, *this);
     for (Operation* operation : std::vector<Operation*>{&write, change.get()}) {
       operation->deadline = net::EventLoop::read_clock() + seconds(1);
@@ -154,7 +152,7 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
     if (operation.effect == Effect::kWrites) operation.sequence = ids_.begin();
     delivery.send(operation);
   }
-  std::vector<Server> both() const { return {first_.address(), second_.address()}; }
+  Target both() const { return over_tcp({first_.address(), second_.address()}); }
   static Names servers_of(const FakeOperation& operation) {
     Names servers;
     servers.reserve(operation.copies().size());

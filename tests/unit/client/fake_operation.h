@@ -20,7 +20,7 @@ class FakeOperation final : public Operation {
   // `endings`, if not null, gets the status with which the operation ends.
   explicit FakeOperation(Effect what, std::size_t bytes = 0, std::vector<Status>* endings = nullptr,
                          const CallOptions& how = {})
-      : Operation(what, bytes, how), endings_(endings) {}
+      : Operation({.effect = what, .size = bytes}, how), endings_(endings) {}
 
   void send(rpc::CallChannel& channel, const OperationId& id, Position, TimePoint until,
             CopyDone done) override {

@@ -4,12 +4,14 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
 #include "base/time.h"
 #include "client/client_options.h"
 #include "client/server.h"
+#include "client/target.h"
 
 namespace rkv::client {
 
@@ -23,6 +25,13 @@ inline constexpr int kUseTcpOnWire = 13;
 inline constexpr int kExpiredOnWire = 14;
 inline constexpr int kRevisionGoneOnWire = 15;
 inline constexpr int kSequentialOnWire = 1;
+
+inline Target over_tcp(std::vector<Server> servers) {
+  return {std::move(servers), net::Transport::kTcp, nullptr};
+}
+inline Target over_udp(std::vector<Server> servers) {
+  return {std::move(servers), net::Transport::kUdp, nullptr};
+}
 
 // Long enough for any call that is answered; and short, for those that are not.
 inline const ClientOptions kPatient = {seconds(20)};

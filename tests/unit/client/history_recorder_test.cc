@@ -212,7 +212,7 @@ class HistoryRecorderTest : public CppUnit::TestFixture {
       ClientOptions options;
       options.recorder = recorder_.get();
       options.process = 17;
-      Client client({replica.address()}, options);
+      Client client(over_tcp({replica.address()}), options);
       CPPUNIT_ASSERT(client.put("k", "v").status.ok());
       CPPUNIT_ASSERT(client.get("k").status.ok());
       CPPUNIT_ASSERT(client.incr("n", 1).status.ok());

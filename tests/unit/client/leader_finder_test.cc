@@ -91,7 +91,7 @@ class LeaderFinderTest : public CppUnit::TestFixture {
   void connect(const std::vector<Server>& servers) {
     ClientOptions options = kPatient;
     options.prefers_leader = true;
-    client_ = std::make_unique<Client>(servers, options);
+    client_ = std::make_unique<Client>(over_tcp(servers), options);
   }
   void put_until(const std::function<bool()>& condition) {
     const TimePoint deadline = net::EventLoop::read_clock() + kPatient.timeout;

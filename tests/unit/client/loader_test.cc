@@ -85,7 +85,7 @@ class LoaderTest : public CppUnit::TestFixture {
     loader->put("k", "first");
     loader->put("k", "second");
     loader->drain();
-    Client client({replica.address()});
+    Client client(over_tcp({replica.address()}));
     CPPUNIT_ASSERT_EQUAL(std::string("second"), client.get("k").entry.value);
     CPPUNIT_ASSERT_EQUAL(std::uint64_t{2}, loader->totals().stored);
   }
@@ -98,7 +98,7 @@ class LoaderTest : public CppUnit::TestFixture {
     for (std::uint64_t i = 1; i <= kCount; ++i) loader->put("k", fmt::format("{:4}", i));
     loader->put("k", std::string(kValueSizeMax + 1, 'v'));
     loader->drain();
-    Client client({replica.address()});
+    Client client(over_tcp({replica.address()}));
     CPPUNIT_ASSERT_EQUAL(std::string("3000"), client.get("k").entry.value);
     CPPUNIT_ASSERT_EQUAL(kCount, loader->totals().stored);
     CPPUNIT_ASSERT_EQUAL(kCount * 4, loader->totals().value_bytes);
@@ -203,7 +203,7 @@ class LoaderTest : public CppUnit::TestFixture {
   std::unique_ptr<Loader> make_loader(const std::vector<Server>& servers,
                                       const LoaderOptions& options) {
     return std::make_unique<Loader>(
-        servers, options,
+        Client(over_tcp(servers)), options,
         [this](const std::string& key, const Status& status) { failures_[key] = status; });
   }
 

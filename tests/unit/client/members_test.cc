@@ -37,8 +37,8 @@ class MembersTest : public CppUnit::TestFixture {
     FakeReplica replica(2);
     replica.set_position(17);
     replica.set_replicas({{ReplicaId{2}, "kv2", 7411, 7412}, {ReplicaId{4}, "::1", 7421, 0}});
-    Client client({replica.address()}, kPatient);
-    const Result<Members> members = client.members();
+    Client client(over_tcp({replica.address()}), kPatient);
+    const Result<Members> members = client.call(AskMembers());
     CPPUNIT_ASSERT_MESSAGE(members.status().to_string(), members.ok());
     CPPUNIT_ASSERT_EQUAL(Position{17}, members.value().slot);
     CPPUNIT_ASSERT(members.value().finished);
@@ -61,10 +61,11 @@ class MembersTest : public CppUnit::TestFixture {
     old.set_position(16);
     present.set_position(17);
     const Result<Members> members =
-        ask_members({dead.address(), old.address(), present.address()}, seconds(5));
+        ask_members(over_tcp({dead.address(), old.address(), present.address()}), seconds(5));
     CPPUNIT_ASSERT_MESSAGE(members.status().to_string(), members.ok());
     CPPUNIT_ASSERT_EQUAL(Position{17}, members.value().slot);
-    const Status none = ask_members({dead.address(), dead.address()}, seconds(5)).status();
+    const Status none =
+        ask_members(over_tcp({dead.address(), dead.address()}), seconds(5)).status();
     CPPUNIT_ASSERT(none.code() == StatusCode::kUnavailable);
     CPPUNIT_ASSERT(none.reason().find(dead.address().name()) != std::string::npos);
   }
@@ -72,13 +73,14 @@ class MembersTest : public CppUnit::TestFixture {
   void sends_a_change() {
     FakeReplica replica(1);
     replica.set_position(20);
-    Client client({replica.address()}, kPatient);
-    const Result<ChangedMembers> changed = client.change_members(adding("kv4"));
+    Client client(over_tcp({replica.address()}), kPatient);
+    const Result<ChangedMembers> changed = client.call(ChangeMembers{adding("kv4")});
     CPPUNIT_ASSERT_MESSAGE(changed.status().to_string(), changed.ok());
     CPPUNIT_ASSERT(changed.value().id == ReplicaId{9});
     CPPUNIT_ASSERT_EQUAL(Position{21}, changed.value().slot);
-    CPPUNIT_ASSERT(client.change_members({MemberChange::Kind::kRemove, ReplicaId{2}, {}}).ok());
-    CPPUNIT_ASSERT(client.change_members({MemberChange::Kind::kMove, ReplicaId{2}, {}}).ok());
+    CPPUNIT_ASSERT(
+        client.call(ChangeMembers{{MemberChange::Kind::kRemove, ReplicaId{2}, {}}}).ok());
+    CPPUNIT_ASSERT(client.call(ChangeMembers{{MemberChange::Kind::kMove, ReplicaId{2}, {}}}).ok());
     const std::vector<SeenCall> calls = replica.calls();
     CPPUNIT_ASSERT_EQUAL(std::string("1 3"), calls[0].key);
     CPPUNIT_ASSERT_EQUAL(std::string("kv4:7421:7422"), calls[0].value);
@@ -90,21 +92,21 @@ class MembersTest : public CppUnit::TestFixture {
     FakeReplica replica(1);
     const Reaction not_yet = {Kind::kFail, kUnavailableOnWire, "try again in a moment"};
     replica.expect({not_yet, {Kind::kCrash, 0, {}}, not_yet});
-    Client client({replica.address()}, kPatient);
-    CPPUNIT_ASSERT(client.change_members(adding("kv4")).ok());
+    Client client(over_tcp({replica.address()}), kPatient);
+    CPPUNIT_ASSERT(client.call(ChangeMembers{adding("kv4")}).ok());
     CPPUNIT_ASSERT_EQUAL(std::size_t{4}, replica.calls().size());
     replica.expect({{Kind::kFail, kInvalidOnWire, "replica 3 is not a member"}});
-    CPPUNIT_ASSERT(code_of(client.change_members(adding("kv4"))) == StatusCode::kInvalid);
+    CPPUNIT_ASSERT(code_of(client.call(ChangeMembers{adding("kv4")})) == StatusCode::kInvalid);
     CPPUNIT_ASSERT_EQUAL(std::size_t{5}, replica.calls().size());
   }
 
   void a_change_without_an_answer_is_unknown() {
     FakeReplica replica(1);
-    Client client({replica.address()}, {seconds(2)});
+    Client client(over_tcp({replica.address()}), {seconds(2)});
     replica.always({Kind::kFail, kUnavailableOnWire, "no majority"});
-    CPPUNIT_ASSERT(code_of(client.change_members(adding("kv4"))) == StatusCode::kUnavailable);
+    CPPUNIT_ASSERT(code_of(client.call(ChangeMembers{adding("kv4")})) == StatusCode::kUnavailable);
     replica.always({Kind::kHold, 0, {}});
-    CPPUNIT_ASSERT(code_of(client.change_members(adding("kv4"))) == StatusCode::kUnknown);
+    CPPUNIT_ASSERT(code_of(client.call(ChangeMembers{adding("kv4")})) == StatusCode::kUnknown);
   }
 };
 

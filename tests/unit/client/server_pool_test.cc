@@ -15,7 +15,7 @@ namespace {
 
 std::string get(net::EventLoop& loop, AsyncClient& client) {
   std::string server;
-  client.get("k", [&server](const ReadOutcome& outcome) { server = outcome.server; });
+  client.call(Get{"k"}, [&server](const ReadOutcome& outcome) { server = outcome.server; });
   loop.run_until([&server] { return !server.empty(); }, kNever);
   return server;
 }
@@ -35,14 +35,15 @@ class ServerPoolTest : public CppUnit::TestFixture {
   void a_client_goes_on_when_every_replica_has_been_replaced() {
     auto present = std::make_unique<FakeReplica>(1);
     net::EventLoop loop;
-    AsyncClient client(loop, {present->address()}, {seconds(20)});
+    AsyncClient client(loop, over_tcp({present->address()}), {seconds(20)});
     for (std::uint32_t id = 2; id <= 4; ++id) {
       auto next = std::make_unique<FakeReplica>(id);
       present->set_replicas(
           {replica_at(id - 1, present->address()), replica_at(id, next->address())});
       next->set_replicas({replica_at(id, next->address())});
       const auto knows_next = [&] {
-        for (const Server& server : client.servers()) {
+        const Target target = client.target();
+        for (const Server& server : target.servers()) {
           if (server == next->address()) return true;
         }
         return false;
@@ -59,12 +60,12 @@ class ServerPoolTest : public CppUnit::TestFixture {
     FakeReplica replica(1);
     ServerPoolOptions options;
     options.ask_again = milliseconds(1);
-    ServerPool pool(loop_, {replica.address()}, options);
+    ServerPool pool(loop_, over_tcp({replica.address()}), options);
     for (std::size_t i = 1; i <= 3; ++i) {
       while (replica.questions("replicas") < i) use(pool, 0);
     }
     options.ask_again = seconds(1000);
-    ServerPool other(loop_, {replica.address()}, options);
+    ServerPool other(loop_, over_tcp({replica.address()}), options);
     const std::size_t before = replica.questions("replicas");
     while (replica.questions("replicas") == before) use(other, 0);
     for (int i = 0; i < 20; ++i) use(other, 0);
@@ -73,7 +74,7 @@ class ServerPoolTest : public CppUnit::TestFixture {
 
   void a_server_that_left_comes_last() {
     FakeReplica replica(1);
-    ServerPool pool(loop_, {replica.address()}, asking_often());
+    ServerPool pool(loop_, over_tcp({replica.address()}), asking_often());
     const Server second{"127.0.0.1", 2};
     const Server third{"127.0.0.1", 3};
     learn(pool, replica, {replica_at(2, second)}, 2);
@@ -89,7 +90,7 @@ class ServerPoolTest : public CppUnit::TestFixture {
 
   void a_replica_that_moved_is_found() {
     FakeReplica replica(1);
-    ServerPool pool(loop_, {replica.address()}, asking_often());
+    ServerPool pool(loop_, over_tcp({replica.address()}), asking_often());
     learn(pool, replica, {replica_at(2, {"127.0.0.1", 2})}, 2);
     learn(pool, replica, {replica_at(2, {"127.0.0.1", 3})}, 3);
     CPPUNIT_ASSERT_EQUAL(ServerPool::Index{2}, *pool.choose({0}));
@@ -98,7 +99,7 @@ class ServerPoolTest : public CppUnit::TestFixture {
 
   void servers_that_left_make_room() {
     FakeReplica replica(1);
-    ServerPool pool(loop_, {replica.address()}, asking_often());
+    ServerPool pool(loop_, over_tcp({replica.address()}), asking_often());
     Server last;
     for (std::uint16_t i = 1; i <= ServerPool::kLearntMax + 3; ++i) {
       last = {"127.0.0.1", i};

@@ -1,11 +1,11 @@
-#include "client/client_wire.h"
-
 #include <cppunit/extensions/HelperMacros.h>
 #include <kv.h>
 
 #include <array>
 #include <cstring>
 #include <string>
+
+#include "client/procedures.h"
 
 namespace rkv::client {
 namespace {
@@ -24,6 +24,15 @@ kv_status_result status_result() {
   return result;
 }
 
+Result<ReplicaStatus> status_in(kv_status_result result) {
+  std::array<char, 1024> bytes{};
+  XDR stream;
+  xdrmem_create(&stream, bytes.data(), bytes.size(), XDR_ENCODE);
+  CPPUNIT_ASSERT(xdr_kv_status_result(&stream, &result));
+  return Call<AskStatus>::decode({bytes.data(), xdr_getpos(&stream)}, "server:7411")
+      .value_or(Status::invalid("it does not decode"));
+}
+
 class WireTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(WireTest);
   CPPUNIT_TEST(reads_what_a_replica_of_2pc_says);
@@ -40,7 +49,7 @@ class WireTest : public CppUnit::TestFixture {
     kv_protocol_status& protocol = result.kv_status_result_u.ok.protocol;
     protocol.replication = KV_REPLICATION_2PC;
     protocol.kv_protocol_status_u.twopc = {2, 10, 11, 12, 13, 14, {2, in_doubt.data()}, 15, 16, 17};
-    const Result<ReplicaStatus> status = status_of(result, "server:7411");
+    const Result<ReplicaStatus> status = status_in(result);
     CPPUNIT_ASSERT(status.ok() && status.value().twopc && !status.value().paxos);
     const TwoPcStatus& twopc = *status.value().twopc;
     CPPUNIT_ASSERT(twopc.coordinator == ReplicaId{2});
@@ -66,7 +75,7 @@ class WireTest : public CppUnit::TestFixture {
     kv_protocol_status& protocol = result.kv_status_result_u.ok.protocol;
     const int later = 99;
     std::memcpy(&protocol.replication, &later, sizeof protocol.replication);
-    const Result<ReplicaStatus> status = status_of(result, "server:7411");
+    const Result<ReplicaStatus> status = status_in(result);
     CPPUNIT_ASSERT(status.ok() && !status.value().twopc && !status.value().paxos);
   }
 };

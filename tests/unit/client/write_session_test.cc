@@ -96,7 +96,7 @@ class WriteSessionTest : public CppUnit::TestFixture, private Delivery::Listener
   net::EventLoop loop_;
   OperationTable operations_{loop_, options_};
   WriteIds ids_{1};
-  Delivery delivery_{loop_, {replica_.address()}, options_, ids_, *this};
+  Delivery delivery_{loop_, over_tcp({replica_.address()}), options_, ids_, *this};
   WriteSession session_{loop_, options_, operations_, ids_, delivery_, *this};
   std::vector<const Operation*> given_up_;
 };

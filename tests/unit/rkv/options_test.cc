@@ -202,10 +202,11 @@ class RkvOptionsTest : public CppUnit::TestFixture {
     Options options;
     Result<Cluster> cluster = find_cluster(options);
     CPPUNIT_ASSERT(cluster.ok() && cluster.value().replicas.empty());
-    CPPUNIT_ASSERT_EQUAL(std::string("127.0.0.1:7411"), cluster.value().servers.at(0).name());
+    CPPUNIT_ASSERT_EQUAL(std::string("127.0.0.1:7411"),
+                         cluster.value().target.servers().at(0).name());
     options.servers_text = "a:1,b";
     cluster = find_cluster(options);
-    CPPUNIT_ASSERT_EQUAL(std::string("b:7411"), cluster.value().servers.at(1).name());
+    CPPUNIT_ASSERT_EQUAL(std::string("b:7411"), cluster.value().target.servers().at(1).name());
     options.replicas_file = "/nonexistent/file";
     CPPUNIT_ASSERT_EQUAL(std::string("/nonexistent/file: No such file or directory"),
                          find_cluster(options).status().reason());

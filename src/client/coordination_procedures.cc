@@ -1,0 +1,171 @@
+// The procedures of watches and leases. Release 0.1.0 lacks them.
+
+#include <kv.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+
+#include "client/description.h"
+#include "kv/command.h"
+
+namespace rkv::client {
+namespace {
+
+std::optional<Entry> entry_on_lease(const kv_entry_if_there& wire, LeaseId lease) {
+  if (wire.present == 0) return std::nullopt;
+  Entry entry = entry_of(wire.kv_entry_if_there_u.entry);
+  entry.lease = lease;
+  return entry;
+}
+
+// What the procedures with a kv_number_result share.
+template <Effect kEffect>
+struct NumberDescription {
+  static Traits traits(const auto& /*request*/, const CallOptions& /*options*/) {
+    return {.effect = kEffect, .needs_features = true};
+  }
+  static void read(const kv_number_ok& ok, NumberOutcome& outcome) {
+    outcome.number = ok.number;
+    outcome.position = ok.position;
+  }
+};
+
+}  // namespace
+
+template <>
+struct Description<Watch> {
+  static constexpr auto kProcedure = procedure(WATCH, xdr_kv_watch_args, xdr_kv_watch_result);
+  static Status check(const Watch& watch) {
+    const Range& range = watch.query.range;
+    return range.is_one_key() ? kv::validate_key(range.first) : check_bounds(range);
+  }
+  static Traits traits(const Watch& watch, const CallOptions& /*options*/) {
+    const Duration wait = std::clamp(watch.wait, Duration(), kv::kWatchWaitMax);
+    return {.reads_history = true,
+            .needs_features = true,
+            .wait = watch.query.from == 0 ? Duration() : wait};
+  }
+  static kv_watch_args args(const Watch& watch, const Copy& copy) {
+    const EventQuery& query = watch.query;
+    const bool is_one_key = query.range.is_one_key();
+    return {refer<kv_bound>(query.range.first),
+            is_one_key ? kv_bound{} : refer<kv_bound>(query.range.end),
+            is_one_key ? TRUE : FALSE,
+            query.from,
+            query.skip,
+            static_cast<u_int>((copy.wait + microseconds(999)).ms()),
+            static_cast<u_int>(std::min(query.size_max, kPageSizeMax)),
+            query.wants_previous ? TRUE : FALSE,
+            query.wants_puts ? FALSE : TRUE,
+            query.wants_dels ? FALSE : TRUE,
+            {}};
+  }
+  static void read(const kv_watch_ok& ok, EventsOutcome& outcome) {
+    outcome.position = ok.position;
+    outcome.next = ok.next;
+    outcome.next_skip = ok.next_skip;
+    outcome.events.reserve(ok.events.events_len);
+    for (const kv_event& each : items_of(ok.events)) {
+      outcome.events.push_back({each.revision, bytes_of(each.key),
+                                entry_on_lease(each.entry, each.lease),
+                                entry_on_lease(each.previous, each.previous_lease)});
+    }
+  }
+  static bool fits(const Watch& watch, const EventsOutcome& outcome) {
+    return outcome.next >= std::max<Position>(watch.query.from, 1);
+  }
+};
+template struct Call<Watch>;
+
+template <>
+struct Description<Grant> : NumberDescription<Effect::kWrites> {
+  static constexpr auto kProcedure =
+      procedure(LEASE_GRANT, xdr_kv_lease_grant_args, xdr_kv_number_result);
+  static Status check(const Grant& grant) {
+    return kv::validate_ttl(static_cast<std::uint64_t>(grant.ttl.ms()));
+  }
+  static kv_lease_grant_args args(const Grant& grant, const Copy& copy) {
+    return {wire_operation(copy.id), grant.id, static_cast<std::uint64_t>(grant.ttl.ms()), {}};
+  }
+};
+template struct Call<Grant>;
+
+// It may be sent any number of times, as a read may.
+template <>
+struct Description<Renew> {
+  static constexpr auto kProcedure =
+      procedure(LEASE_RENEW, xdr_kv_lease_renew_args, xdr_kv_lease_renew_result);
+  static Status check(const Renew& renew) {
+    return kv::validate_lease_order(kv::Command::Kind::kRenew, {renew.ids});
+  }
+  static Traits traits(const Renew& /*renew*/, const CallOptions& /*options*/) {
+    return {.needs_features = true};
+  }
+  static kv_lease_renew_args args(const Renew& renew, const Copy& /*copy*/) {
+    return {{static_cast<u_int>(renew.ids.size()), const_cast<LeaseId*>(renew.ids.data())}, {}};
+  }
+  static void read(const kv_lease_renew_ok& ok, RenewOutcome& outcome) {
+    outcome.position = ok.position;
+    for (const auto ttl_ms : items_of(ok.ttls_ms)) outcome.ttls.push_back(duration_of_ms(ttl_ms));
+  }
+  static bool fits(const Renew& renew, const RenewOutcome& outcome) {
+    return outcome.ttls.size() == renew.ids.size();
+  }
+};
+template struct Call<Renew>;
+
+template <>
+struct Description<Revoke> : NumberDescription<Effect::kWrites> {
+  static constexpr auto kProcedure =
+      procedure(LEASE_REVOKE, xdr_kv_lease_revoke_args, xdr_kv_number_result);
+  static kv_lease_revoke_args args(const Revoke& revoke, const Copy& copy) {
+    return {wire_operation(copy.id), revoke.id, {}};
+  }
+};
+template struct Call<Revoke>;
+
+template <>
+struct Description<ReadLeases> {
+  static constexpr auto kProcedure =
+      procedure(LEASE_READ, xdr_kv_lease_read_args, xdr_kv_lease_read_result);
+  static Traits traits(const ReadLeases& /*request*/, const CallOptions& /*options*/) {
+    return {.needs_features = true};
+  }
+  static kv_lease_read_args args(const ReadLeases& request, const Copy& copy) {
+    const LeaseQuery& query = request.query;
+    return {query.id,
+            query.all ? TRUE : FALSE,
+            query.wants_keys ? TRUE : FALSE,
+            refer<kv_bound>(query.keys_after),
+            wire_read_options(copy.read),
+            {}};
+  }
+  static void read(const kv_lease_read_ok& ok, LeasesOutcome& outcome) {
+    outcome.position = ok.position;
+    for (const kv_lease& each : items_of(ok.leases)) {
+      outcome.page.leases.push_back(
+          {each.id, duration_of_ms(each.ttl_ms), duration_of_ms(each.left_ms), each.keys});
+    }
+    for (const kv_key& key : items_of(ok.keys)) outcome.page.keys.push_back(bytes_of(key));
+    outcome.page.more = ok.more != FALSE;
+  }
+  static bool fits(const ReadLeases& request, const LeasesOutcome& outcome) {
+    const kv::LeasePage& page = outcome.page;
+    return request.query.all ? !page.more || !page.leases.empty()
+                             : page.leases.size() == 1 && (!page.more || !page.keys.empty());
+  }
+};
+template struct Call<ReadLeases>;
+
+// A second copy changes nothing, so it is sent as a read is.
+template <>
+struct Description<Compact> : NumberDescription<Effect::kReads> {
+  static constexpr auto kProcedure = procedure(COMPACT, xdr_kv_compact_args, xdr_kv_number_result);
+  static kv_compact_args args(const Compact& compact, const Copy& /*copy*/) {
+    return {compact.revision, {}};
+  }
+};
+template struct Call<Compact>;
+
+}  // namespace rkv::client
