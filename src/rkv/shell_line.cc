@@ -43,7 +43,7 @@ Result<Options> parse_shell_line(std::string_view line, const Options& shell_opt
     return Status::invalid(fmt::format("{}; {}", split.status().reason(), kHowToQuote));
   }
   for (const GivenOption& given : split.value().options) {
-    if (option_spec(given.id).in_shell) continue;
+    if (given.spec->in_shell) continue;
     return Status::invalid(
         fmt::format("{} is for the shell as a whole, not for one line of it", given.shown));
   }

@@ -99,10 +99,6 @@ struct Options {
 // exists, has these options, and has the right arguments.
 Result<Options> parse_options(int argc, const char* const* argv);
 
-// These read an option or an argument, which the reason calls `name`.
-Result<Duration> parse_ttl(std::string_view name, const std::string& text);
-Result<kv::LeaseId> parse_lease(std::string_view name, const std::string& text);
-
 // Adds the given options to `options`. kInvalid with a reason for the user if a value is wrong.
 Status apply_options(std::vector<GivenOption> given, Options* options);
 

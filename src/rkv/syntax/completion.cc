@@ -81,8 +81,7 @@ Typed look_at(const std::vector<std::string>& words, bool in_shell) {
 }
 
 Choices choices_of(const OptionSpec& option, const std::string& typed, bool in_shell) {
-  const bool is_bound =
-      option.id == OptionId::kPrefix || option.id == OptionId::kFrom || option.id == OptionId::kTo;
+  const bool is_bound = option.name == "prefix" || option.name == "from" || option.name == "to";
   return choices_of(is_bound ? "KEY" : option.value, typed, in_shell);
 }
 

@@ -3,16 +3,255 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <cmath>
+#include <cstdint>
 #include <optional>
+#include <type_traits>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/limits.h"
+#include "base/parse_number.h"
 #include "client/target.h"
+#include "rkv/syntax/command_options.h"
 #include "rkv/syntax/command_table.h"
 
 namespace rkv::cli {
 namespace {
+
+using client::Consistency;
+
+constexpr int kSecondsOfDay = 86400;
+
+Status must_be(std::string_view name, const std::string& text, std::string_view what) {
+  return Status::invalid(fmt::format("{} is {}, but must be {}", name,
+                                     text.empty() ? "empty" : printable(text), what));
+}
+
+// For an option whose value is one of several words: "a|b|c" in its row becomes "a, b or c".
+Status must_be_a_choice(const GivenOption& given) {
+  std::string words(given.spec->value);
+  words.replace(words.rfind('|'), 1, " or ");
+  for (std::size_t i = 0; (i = words.find('|')) != words.npos;) words.replace(i, 1, ", ");
+  return must_be(given.shown, given.value, words);
+}
+
+template <typename T, typename Owner>
+T& field_of(Options* options, T Owner::*field) {
+  if constexpr (std::is_same_v<Owner, BenchOptions>) {
+    return options->bench.*field;
+  } else {
+    return options->*field;
+  }
+}
+
+// The setters of the rows. `Field` points to a member of Options or of BenchOptions.
+
+template <auto Field>
+Status take_flag(const GivenOption&, Options* options) {
+  field_of(options, Field) = true;
+  return Status();
+}
+
+template <auto Field>
+Status take_text(const GivenOption& given, Options* options) {
+  field_of(options, Field) = given.value;
+  return Status();
+}
+
+template <auto Field, std::uint64_t Min, std::uint64_t Max = UINT64_MAX>
+Status take_number(const GivenOption& given, Options* options) {
+  const std::optional<std::uint64_t> number = parse_number(given.value, Min, Max);
+  if (!number) {
+    return must_be(given.shown, given.value,
+                   Max == UINT64_MAX ? fmt::format("a number from {}", Min)
+                                     : fmt::format("a number from {} to {}", Min, Max));
+  }
+  field_of(options, Field) = *number;
+  return Status();
+}
+
+template <auto Field, int Max>
+Status take_seconds(const GivenOption& given, Options* options) {
+  const std::optional<double> number = parse_number(given.value, 0.001, double{Max});
+  if (!number)
+    return must_be(given.shown, given.value, fmt::format("seconds from 0.001 to {}", Max));
+  field_of(options, Field) = Duration{static_cast<std::int64_t>(*number * 1e9)};
+  return Status();
+}
+
+// `Values` has one value for each word of the row's "a|b|c", in the same order.
+template <auto Field, auto... Values>
+Status take_choice(const GivenOption& given, Options* options) {
+  std::string_view words = given.spec->value;
+  for (const auto value : {Values...}) {
+    const std::string_view word = words.substr(0, words.find('|'));
+    if (word == given.value) {
+      field_of(options, Field) = value;
+      return Status();
+    }
+    words.remove_prefix(std::min(word.size() + 1, words.size()));
+  }
+  return must_be_a_choice(given);
+}
+
+template <auto Field, auto Parse>
+Status take_parsed(const GivenOption& given, Options* options) {
+  const auto parsed = Parse(given.shown, given.value);
+  if (parsed.ok()) field_of(options, Field) = parsed.value();
+  return parsed.status();
+}
+
+// An unset variable of a script must not switch TLS off.
+template <net::TlsFile net::TlsFiles::*File>
+Status take_tls_file(const GivenOption& given, Options* options) {
+  if (given.value.empty()) return must_be(given.shown, given.value, "a file");
+  options->tls.*File = {given.value, given.shown};
+  return Status();
+}
+
+Status take_load_format(const GivenOption& given, Options* options) {
+  for (const auto& [name, format] : kLoadFormats) {
+    if (given.value != name) continue;
+    options->load_format = format;
+    return Status();
+  }
+  return must_be_a_choice(given);
+}
+
+constexpr std::string_view kReadCommands = "get ls txn dump shell";
+constexpr std::string_view kRangeCommands = "get del dump watch";
+constexpr std::string_view kListCommands = "get ls";
+
+constexpr auto kOptionTable = std::to_array<OptionSpec>({
+    {"servers", 's', "HOST[:PORT],...", "RKV_SERVERS", "", false, take_text<&Options::servers_text>,
+     "servers to ask in this order; default 127.0.0.1:7411"},
+    {"replicas", 'f', "FILE", "RKV_REPLICAS", "", false, take_text<&Options::replicas_file>,
+     "take the servers from a replicas file"},
+    {"output", 'w', "simple|table|json", "RKV_OUTPUT", "", true,
+     take_choice<&Options::format, OutputFormat::kSimple, OutputFormat::kTable,
+                 OutputFormat::kJson>,
+     "for people (default), with drawn tables, for programs"},
+    {"transport", 't', "tcp|udp", "RKV_TRANSPORT", "", false,
+     take_choice<&Options::transport, net::Transport::kTcp, net::Transport::kUdp>,
+     "tcp is the default; udp takes about 1,100 bytes"},
+    {"timeout", '\0', "SECONDS", "RKV_TIMEOUT", "", true,
+     take_seconds<&Options::timeout, kSecondsOfDay>,
+     "for each operation as a whole; the default is 10"},
+    {"consistency", '\0', "linearizable|sequential|eventual", "RKV_CONSISTENCY", kReadCommands,
+     true,
+     take_choice<&Options::consistency, Consistency::kLinearizable, Consistency::kSequential,
+                 Consistency::kEventual>,
+     "reads see every acknowledged write (default), every write seen by this client, or the "
+     "state of one replica"},
+    {"max-staleness", '\0', "SECONDS", "RKV_MAX_STALENESS", kReadCommands, true,
+     take_seconds<&Options::max_staleness, kSecondsOfDay>,
+     "eventual reads miss no write older than this"},
+    {"history", '\0', "FILE", "RKV_HISTORY", "", false, take_text<&Options::history_file>,
+     "append a line to FILE for every call"},
+    {"ca", '\0', "FILE", client::kCaVariable, "", false, take_tls_file<&net::TlsFiles::ca>,
+     "require TLS; FILE has the roots of the servers' certificates"},
+    {"cert", '\0', "FILE", client::kCertVariable, "", false, take_tls_file<&net::TlsFiles::cert>,
+     "the certificate of this client; access rules go by its names"},
+    {"key", '\0', "FILE", client::kKeyVariable, "", false, take_tls_file<&net::TlsFiles::key>,
+     "the key of that certificate"},
+    {"help", 'h', "", "", "", true, take_flag<&Options::help>, "explain the command"},
+    {"version", '\0', "", "", "", false, take_flag<&Options::version>,
+     "print the version of this program"},
+    {"state-hash", '\0', "", "", "status", true, take_flag<&Options::state_hash>,
+     "also show a hash of all data of each replica; equal hashes, equal data"},
+    {"write", '\0', "", "", "health", true, take_flag<&Options::write>,
+     "also try a write; it changes no key"},
+    {"if-absent", '\0', "", "", "put", true, take_flag<&Options::if_absent>,
+     "only if there is no such key"},
+    {"if-version", '\0', "N", "", "put del", true, take_number<&Options::if_version, 0>,
+     "only if the key has this version; 0: if there is no such key"},
+    {"if-value", '\0', "VALUE", "", "put del", true, take_text<&Options::if_value>,
+     "only if the key has this value"},
+    {"prev", '\0', "", "", "put del watch", true, take_flag<&Options::prev>,
+     "also print the previous version and value"},
+    {"ttl", '\0', "SECONDS", "", "put lock", true, take_parsed<&Options::ttl, parse_ttl>,
+     "of a new lease, from 1; the default of a lock is 10"},
+    {"lease", '\0', "ID", "", "put", true, take_parsed<&Options::lease, parse_lease>,
+     "the key is removed when this lease ends"},
+    {"at", '\0', "REVISION", "", kListCommands, true, take_number<&Options::at, 1>,
+     "as it was then, if the history still has it"},
+    {"from-revision", '\0', "R", "", "watch", false, take_number<&Options::from_revision, 1>,
+     "begin with the changes of R, not with the next one"},
+    {"initial", '\0', "", "", "watch", false, take_flag<&Options::initial>,
+     "begin with a put for each present key"},
+    {"count", '\0', "N", "", "watch", false, take_number<&Options::count, 1>,
+     "end after N changes"},
+    {"keep", '\0', "", "", "lease", false, take_flag<&Options::keep>,
+     "renew: go on until the lease or rkv is ended"},
+    {"prefix", '\0', "P", "", kRangeCommands, true, take_text<&Options::prefix>,
+     "every key that begins with P"},
+    {"from", '\0', "A", "", kRangeCommands, true, take_text<&Options::from>,
+     "the keys from A on, in bytewise order"},
+    {"to", '\0', "B", "", kRangeCommands, true, take_text<&Options::to>, "the keys before B"},
+    {"limit", '\0', "N", "", kListCommands, true, take_number<&Options::limit, 1>,
+     "the first N keys only"},
+    {"keys-only", '\0', "", "", "get", true, take_flag<&Options::keys_only>, "without the values"},
+    {"count-only", '\0', "", "", kListCommands, true, take_flag<&Options::count_only>,
+     "only how many keys there are"},
+    {"reverse", '\0', "", "", kListCommands, true, take_flag<&Options::reverse>,
+     "from the last key to the first"},
+    {"null", '0', "", "", "ls", true, take_flag<&Options::null_ends_keys>,
+     "each key as it is, and a NUL byte behind it"},
+    {"resume", '\0', "", "", "dump load", true, take_flag<&Options::resume>,
+     "continue where an earlier run with it was interrupted"},
+    {"all", '\0', "", "", "del status", true, take_flag<&Options::all>,
+     "del: every key; status: every column"},
+    {"format", '\0', "tsv|csv|env|properties|json|get|consul|etcd", "", "load", true,
+     take_load_format, "of the file, if neither its name nor its content tells it"},
+    {"header", '\0', "yes|no", "", "load", true, take_choice<&Options::header, true, false>,
+     "whether CSV begins with one; default: if it says key, value"},
+    {"skip-hidden", '\0', "", "", "load", true, take_flag<&Options::skip_hidden>,
+     "of a DIR, leave out names that begin with a dot"},
+    {"comments", '\0', "", "", "load", true, take_flag<&Options::comments>,
+     "as in /etc: # begins a comment, a key may end at a blank"},
+    {"ignore-hash", '\0', "", "", "load", true, take_flag<&Options::ignore_hash>,
+     "take an edited dump; its first and last line may be missing"},
+    {"replace", '\0', "", "", "load", true, take_flag<&Options::replace>,
+     "also remove keys that the dump FILE does not have"},
+    {"offline", '\0', "", "", "replicas", false, take_flag<&Options::offline>,
+     "print the replicas file of -f, without asking a server"},
+    {"no-wait", '\0', "", "", "member lock", true, take_flag<&Options::no_wait>,
+     "do not wait for the change, or for the lock"},
+    {"lost", '\0', "", "", "member", true, take_flag<&Options::lost>,
+     "remove, replace: the replica is off, and never comes back"},
+    {"init", '\0', "FILE", "", "shell", false, take_text<&Options::init_file>,
+     "first run the commands of FILE"},
+    {"timed", '\0', "", "", "shell", false, take_flag<&Options::timed>,
+     "print a log: each command with its time and its result"},
+    {"reads", '\0', "PERCENT", "", "bench", false,
+     take_number<&BenchOptions::reads_percent, 0, 100>,
+     "share of gets in a mix; the default is 50"},
+    {"value-size", '\0', "BYTES", "", "bench", false,
+     take_number<&BenchOptions::value_size, 0, kValueSizeMax>, "of each value; 128"},
+    {"keys", '\0', "N", "", "bench", false,
+     take_number<&BenchOptions::keys, 1, BenchOptions::kKeysMax>, "different keys; 10000"},
+    {"in-flight", '\0', "N", "", "bench", false,
+     take_number<&BenchOptions::in_flight, 1, BenchOptions::kInFlightMax>,
+     "operations under way at once; 64"},
+    {"connections", '\0', "N", "", "bench", false,
+     take_number<&BenchOptions::connections, 1, BenchOptions::kConnectionsMax>,
+     "spread evenly over the servers; 8"},
+    {"rate", '\0', "N", "", "bench", false,
+     take_number<&BenchOptions::rate, 1, BenchOptions::kRateMax>,
+     "operations per second; without it as many as possible"},
+    {"duration", '\0', "SECONDS", "", "bench", false,
+     take_seconds<&BenchOptions::duration, 7 * kSecondsOfDay>,
+     "the default is 10, or as long as --operations takes"},
+    {"operations", '\0', "N", "", "bench", false, take_number<&BenchOptions::operations, 1>,
+     "end after N operations"},
+    {"key-prefix", '\0', "P", "", "bench", false, take_text<&BenchOptions::key_prefix>,
+     "of its keys; the default is a random one"},
+    {"plot", '\0', "FILE", "", "bench", false, take_text<&BenchOptions::plot_file>,
+     "draw throughput and latency over time, as SVG"},
+});
 
 // A word that looks like an option.
 struct Written {
@@ -41,9 +280,8 @@ bool is_null_option(const Word& word, std::string_view command) {
 
 template <typename Matches>
 const OptionSpec* find_spec(Matches matches) {
-  const std::vector<OptionSpec>& table = option_table();
-  const auto found = std::find_if(table.begin(), table.end(), matches);
-  return found == table.end() ? nullptr : &*found;
+  const auto found = std::ranges::find_if(kOptionTable, matches);
+  return found == kOptionTable.end() ? nullptr : &*found;
 }
 
 Written read_option(const std::string& text) {
@@ -62,111 +300,11 @@ Written read_option(const std::string& text) {
 
 }  // namespace
 
-const std::vector<OptionSpec>& option_table() {
-  using enum OptionId;
-  constexpr std::string_view kReads = "get ls txn dump shell";
-  constexpr std::string_view kRanges = "get del dump watch";
-  constexpr std::string_view kListings = "get ls";
-  static const std::vector<OptionSpec> kTable = {
-      {kServers, "servers", 's', "HOST[:PORT],...", "RKV_SERVERS", "", false,
-       "servers to ask in this order; default 127.0.0.1:7411"},
-      {kReplicas, "replicas", 'f', "FILE", "RKV_REPLICAS", "", false,
-       "take the servers from a replicas file"},
-      {kOutput, "output", 'w', "simple|table|json", "RKV_OUTPUT", "", true,
-       "for people (default), with drawn tables, for programs"},
-      {kTransport, "transport", 't', "tcp|udp", "RKV_TRANSPORT", "", false,
-       "tcp is the default; udp takes about 1,100 bytes"},
-      {kTimeout, "timeout", '\0', "SECONDS", "RKV_TIMEOUT", "", true,
-       "for each operation as a whole; the default is 10"},
-      {kConsistency, "consistency", '\0', "linearizable|sequential|eventual", "RKV_CONSISTENCY",
-       kReads, true,
-       "reads see every acknowledged write (default), every write seen by this client, or the "
-       "state "
-       "of one replica"},
-      {kMaxStaleness, "max-staleness", '\0', "SECONDS", "RKV_MAX_STALENESS", kReads, true,
-       "eventual reads miss no write older than this"},
-      {kHistory, "history", '\0', "FILE", "RKV_HISTORY", "", false,
-       "append a line to FILE for every call"},
-      {kCa, "ca", '\0', "FILE", client::kCaVariable, "", false,
-       "require TLS; FILE has the roots of the servers' certificates"},
-      {kCert, "cert", '\0', "FILE", client::kCertVariable, "", false,
-       "the certificate of this client; access rules go by its names"},
-      {kKey, "key", '\0', "FILE", client::kKeyVariable, "", false, "the key of that certificate"},
-      {kHelp, "help", 'h', "", "", "", true, "explain the command"},
-      {kVersion, "version", '\0', "", "", "", false, "print the version of this program"},
-      {kStateHash, "state-hash", '\0', "", "", "status", true,
-       "also show a hash of all data of each replica; equal hashes, equal data"},
-      {kWrite, "write", '\0', "", "", "health", true, "also try a write; it changes no key"},
-      {kIfAbsent, "if-absent", '\0', "", "", "put", true, "only if there is no such key"},
-      {kIfVersion, "if-version", '\0', "N", "", "put del", true,
-       "only if the key has this version; 0: if there is no such key"},
-      {kIfValue, "if-value", '\0', "VALUE", "", "put del", true, "only if the key has this value"},
-      {kPrev, "prev", '\0', "", "", "put del watch", true,
-       "also print the previous version and value"},
-      {kTtl, "ttl", '\0', "SECONDS", "", "put lock", true,
-       "of a new lease, from 1; the default of a lock is 10"},
-      {kLease, "lease", '\0', "ID", "", "put", true, "the key is removed when this lease ends"},
-      {kAt, "at", '\0', "REVISION", "", kListings, true,
-       "as it was then, if the history still has it"},
-      {kFromRevision, "from-revision", '\0', "R", "", "watch", false,
-       "begin with the changes of R, not with the next one"},
-      {kInitial, "initial", '\0', "", "", "watch", false, "begin with a put for each present key"},
-      {kCount, "count", '\0', "N", "", "watch", false, "end after N changes"},
-      {kKeep, "keep", '\0', "", "", "lease", false, "renew: go on until the lease or rkv is ended"},
-      {kPrefix, "prefix", '\0', "P", "", kRanges, true, "every key that begins with P"},
-      {kFrom, "from", '\0', "A", "", kRanges, true, "the keys from A on, in bytewise order"},
-      {kTo, "to", '\0', "B", "", kRanges, true, "the keys before B"},
-      {kLimit, "limit", '\0', "N", "", kListings, true, "the first N keys only"},
-      {kKeysOnly, "keys-only", '\0', "", "", "get", true, "without the values"},
-      {kCountOnly, "count-only", '\0', "", "", kListings, true, "only how many keys there are"},
-      {kReverse, "reverse", '\0', "", "", kListings, true, "from the last key to the first"},
-      {kNull, "null", '0', "", "", "ls", true, "each key as it is, and a NUL byte behind it"},
-      {kResume, "resume", '\0', "", "", "dump load", true,
-       "continue where an earlier run with it was interrupted"},
-      {kAll, "all", '\0', "", "", "del status", true, "del: every key; status: every column"},
-      {kFormat, "format", '\0', "tsv|csv|env|properties|json|get|consul|etcd", "", "load", true,
-       "of the file, if neither its name nor its content tells it"},
-      {kHeader, "header", '\0', "yes|no", "", "load", true,
-       "whether CSV begins with one; default: if it says key, value"},
-      {kSkipHidden, "skip-hidden", '\0', "", "", "load", true,
-       "of a DIR, leave out names that begin with a dot"},
-      {kComments, "comments", '\0', "", "", "load", true,
-       "as in /etc: # begins a comment, a key may end at a blank"},
-      {kIgnoreHash, "ignore-hash", '\0', "", "", "load", true,
-       "take an edited dump; its first and last line may be missing"},
-      {kReplace, "replace", '\0', "", "", "load", true,
-       "also remove keys that the dump FILE does not have"},
-      {kOffline, "offline", '\0', "", "", "replicas", false,
-       "print the replicas file of -f, without asking a server"},
-      {kNoWait, "no-wait", '\0', "", "", "member lock", true,
-       "do not wait for the change, or for the lock"},
-      {kLost, "lost", '\0', "", "", "member", true,
-       "remove, replace: the replica is off, and never comes back"},
-      {kInit, "init", '\0', "FILE", "", "shell", false, "first run the commands of FILE"},
-      {kTimed, "timed", '\0', "", "", "shell", false,
-       "print a log: each command with its time and its result"},
-      {kReadsPercent, "reads", '\0', "PERCENT", "", "bench", false,
-       "share of gets in a mix; the default is 50"},
-      {kValueSize, "value-size", '\0', "BYTES", "", "bench", false, "of each value; 128"},
-      {kKeys, "keys", '\0', "N", "", "bench", false, "different keys; 10000"},
-      {kInFlight, "in-flight", '\0', "N", "", "bench", false, "operations under way at once; 64"},
-      {kConnections, "connections", '\0', "N", "", "bench", false,
-       "spread evenly over the servers; 8"},
-      {kRate, "rate", '\0', "N", "", "bench", false,
-       "operations per second; without it as many as possible"},
-      {kDuration, "duration", '\0', "SECONDS", "", "bench", false,
-       "the default is 10, or as long as --operations takes"},
-      {kOperations, "operations", '\0', "N", "", "bench", false, "end after N operations"},
-      {kKeyPrefix, "key-prefix", '\0', "P", "", "bench", false,
-       "of its keys; the default is a random one"},
-      {kPlot, "plot", '\0', "FILE", "", "bench", false,
-       "draw throughput and latency over time, as SVG"},
-  };
-  return kTable;
-}
+std::span<const OptionSpec> option_table() { return kOptionTable; }
 
-const OptionSpec& option_spec(OptionId id) {
-  const OptionSpec* const spec = find_spec([&](const OptionSpec& each) { return each.id == id; });
+const OptionSpec& option_spec(std::string_view name) {
+  const OptionSpec* const spec =
+      find_spec([&](const OptionSpec& each) { return each.name == name; });
   RKV_CHECK(spec != nullptr, "an option that is not in the table");
   return *spec;
 }
@@ -184,6 +322,25 @@ bool has_option(const OptionSpec& spec, std::string_view command) {
   bool is_found = spec.commands.empty();
   for_each_word(spec.commands, [&](std::string_view each) { is_found |= each == command; });
   return is_found;
+}
+
+bool is_given(const std::vector<GivenOption>& given, std::string_view name) {
+  const OptionSpec* const spec = &option_spec(name);
+  return std::ranges::any_of(given, [spec](const GivenOption& each) { return each.spec == spec; });
+}
+
+Result<Duration> parse_ttl(std::string_view name, const std::string& text) {
+  constexpr double kMsPerSecond = 1000;
+  const std::optional<double> ttl_s =
+      parse_number(text, kv::kTtlMsMin / kMsPerSecond, kv::kTtlMsMax / kMsPerSecond);
+  if (ttl_s) return milliseconds(std::llround(*ttl_s * kMsPerSecond));
+  return must_be(name, text, "a number of seconds, from 1 to ten years");
+}
+
+Result<kv::LeaseId> parse_lease(std::string_view name, const std::string& text) {
+  const std::optional<kv::LeaseId> id = kv::parse_lease_name(text);
+  if (id) return *id;
+  return must_be(name, text, "the id that 'rkv lease grant' has printed");
 }
 
 Result<SplitWords> split_options(std::vector<Word> words, std::string_view command) {
@@ -216,13 +373,10 @@ Result<SplitWords> split_options(std::vector<Word> words, std::string_view comma
       }
       written.value = std::move(words[++i].text);
     }
-    const OptionId id = written.spec->id;
-    const bool is_given = std::any_of(split.options.begin(), split.options.end(),
-                                      [&](const GivenOption& each) { return each.id == id; });
-    if (is_given) {
+    if (is_given(split.options, written.spec->name)) {
       return Status::invalid(fmt::format("option '{}' cannot be given more than once", shown));
     }
-    split.options.push_back({id, written.name, std::move(written.value).value_or("")});
+    split.options.push_back({written.spec, written.name, std::move(written.value).value_or("")});
   }
   return split;
 }

@@ -1,91 +1,40 @@
 #pragma once
 
 #include <cstddef>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/status.h"
+#include "base/time.h"
+#include "kv/lease.h"
 #include "rkv/syntax/words.h"
 
 namespace rkv::cli {
 
-enum class OptionId {
-  kServers,
-  kReplicas,
-  kOutput,
-  kTransport,
-  kTimeout,
-  kConsistency,
-  kMaxStaleness,
-  kHistory,
-  kCa,
-  kCert,
-  kKey,
-  kHelp,
-  kVersion,
-  kStateHash,
-  kWrite,
-  kIfAbsent,
-  kIfVersion,
-  kIfValue,
-  kPrev,
-  kTtl,
-  kLease,
-  kAt,
-  kFromRevision,
-  kInitial,
-  kCount,
-  kKeep,
-  kPrefix,
-  kFrom,
-  kTo,
-  kLimit,
-  kKeysOnly,
-  kCountOnly,
-  kReverse,
-  kNull,
-  kResume,
-  kAll,
-  kFormat,
-  kHeader,
-  kSkipHidden,
-  kComments,
-  kIgnoreHash,
-  kReplace,
-  kOffline,
-  kNoWait,
-  kLost,
-  kInit,
-  kTimed,
-  kReadsPercent,
-  kValueSize,
-  kKeys,
-  kInFlight,
-  kConnections,
-  kRate,
-  kDuration,
-  kOperations,
-  kKeyPrefix,
-  kPlot,
-};
+struct GivenOption;
+struct Options;
 
-// An option of rkv: its names, where it may be used, and its help.
+// An option of rkv: its names, where it may be used, its effect on Options, and its help.
 struct OptionSpec {
-  OptionId id;
-  std::string_view name;      // as the help names it: "N", "FILE", "tcp|udp"; empty: the option has
-                              // no value
+  std::string_view name;      // of its long form, without the dashes
   char letter;                // of its short form; NUL: it has none
   std::string_view value;     // as the help names it: "N", "FILE", "tcp|udp"; empty: it takes none
   std::string_view variable;  // environment variable that is used if the option is not given;
                               // empty: none
   std::string_view commands;  // the commands that have it, separated by blanks; empty: all
   bool in_shell;              // whether a line of the shell may have it
-  std::string_view help;      // its effect
+  // Sets the option's field. kInvalid with a reason for the user if the value is wrong.
+  Status (*take)(const GivenOption& given, Options* options);
+  std::string_view help;
 };
 
-const std::vector<OptionSpec>& option_table();
-const OptionSpec& option_spec(OptionId id);
+// All options, in the order of the help. They exist until the program ends.
+std::span<const OptionSpec> option_table();
+
+// The option with this name, which must be in the table. Words of users go to find_option().
+const OptionSpec& option_spec(std::string_view name);
 
 // The option that a word such as -w, -wjson, --output or --output=json names; none if there is no
 // such option.
@@ -96,10 +45,20 @@ bool has_option(const OptionSpec& spec, std::string_view command);
 
 // An option as it was given.
 struct GivenOption {
-  OptionId id;
-  std::string shown;  // as it was written: "-w", "--output"
+  const OptionSpec* spec;  // never null
+  std::string shown;       // as it was written: "-w", "--output", "RKV_OUTPUT"
   std::string value;
+
+  // `name` must be in the table: "output".
+  bool is(std::string_view name) const { return spec == &option_spec(name); }
 };
+
+// Whether one of the options has this name, which must be in the table.
+bool is_given(const std::vector<GivenOption>& given, std::string_view name);
+
+// These read an option or an argument, which the reason calls `name`.
+Result<Duration> parse_ttl(std::string_view name, const std::string& text);
+Result<kv::LeaseId> parse_lease(std::string_view name, const std::string& text);
 
 struct SplitWords {
   std::vector<GivenOption> options;  // each at most once

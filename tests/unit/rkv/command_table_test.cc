@@ -45,6 +45,7 @@ class CommandTableTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(CommandTableTest);
   CPPUNIT_TEST(finds_commands_by_aliases_and_in_either_case);
   CPPUNIT_TEST(finds_the_nearest_command);
+  CPPUNIT_TEST(options_have_names_of_their_own_and_real_commands);
   CPPUNIT_TEST(help_fits_a_terminal);
   CPPUNIT_TEST(the_manual_has_every_command_and_option);
   CPPUNIT_TEST(completes_a_command_line);
@@ -74,6 +75,20 @@ class CommandTableTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(std::string("replicas"), nearest("replcias"));
     for (const char* other : {"", "frob", "observe", "x", "exit"}) {
       CPPUNIT_ASSERT_EQUAL_MESSAGE(other, std::string(), nearest(other));
+    }
+  }
+
+  void options_have_names_of_their_own_and_real_commands() {
+    for (const OptionSpec& option : option_table()) {
+      const std::string name = "--" + std::string(option.name);
+      CPPUNIT_ASSERT_MESSAGE(name, find_option(name) == &option);
+      if (option.letter != '\0') {
+        CPPUNIT_ASSERT_MESSAGE(name, find_option(std::string{'-', option.letter}) == &option);
+      }
+      for_each_word(option.commands, [&](std::string_view each) {
+        const CommandSpec* const command = find_command(each, false);
+        CPPUNIT_ASSERT_MESSAGE(name, command != nullptr && command->name == each);
+      });
     }
   }
 

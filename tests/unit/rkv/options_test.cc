@@ -2,12 +2,14 @@
 
 #include <cppunit/extensions/HelperMacros.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "rkv/shell_line.h"
+#include "rkv/syntax/command_table.h"
 
 namespace rkv::cli {
 namespace {
@@ -31,6 +33,8 @@ class RkvOptionsTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(says_what_is_wrong);
   CPPUNIT_TEST(takes_the_environment_where_there_is_no_option);
   CPPUNIT_TEST(takes_the_options_of_commands);
+  CPPUNIT_TEST(each_word_of_a_choice_has_its_value);
+  CPPUNIT_TEST(takes_the_options_of_bench);
   CPPUNIT_TEST(refuses_options_that_a_command_does_not_have);
   CPPUNIT_TEST(takes_a_consistency);
   CPPUNIT_TEST(a_shell_hands_on_what_it_does_not_use);
@@ -132,6 +136,34 @@ class RkvOptionsTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(get.prefix == "" && get.from == "a" && get.to == "b" && get.limit == 7);
     CPPUNIT_ASSERT(get.keys_only && get.reverse && get.count_only && get.arguments.empty());
     CPPUNIT_ASSERT(parse_words({"load", "f", "--resume"}).value().resume);
+  }
+
+  void each_word_of_a_choice_has_its_value() {
+    CPPUNIT_ASSERT(parse_words({"--header=yes"}).value().header == true);
+    CPPUNIT_ASSERT(parse_words({"--header=no"}).value().header == false);
+    CPPUNIT_ASSERT_EQUAL(std::string("--header is yes|no, but must be yes or no"),
+                         why_refused({"--header=yes|no"}));
+    // A row with more words than values refuses a word. One with fewer takes the empty word.
+    for (const OptionSpec& spec : option_table()) {
+      std::string words(spec.value);
+      if (words.find('|') == words.npos) continue;
+      std::ranges::replace(words, '|', ' ');
+      Options options;
+      for_each_word(words, [&](std::string_view word) {
+        CPPUNIT_ASSERT_MESSAGE(words, spec.take({&spec, "", std::string(word)}, &options).ok());
+      });
+      CPPUNIT_ASSERT_MESSAGE(words, !spec.take({&spec, "", ""}, &options).ok());
+    }
+  }
+
+  void takes_the_options_of_bench() {
+    const BenchOptions bench =
+        parse_words({"bench", "--keys=7", "--duration=2", "--plot=p"}).value().bench;
+    CPPUNIT_ASSERT(bench.keys == 7 && bench.duration == seconds(2) && bench.plot_file == "p");
+    CPPUNIT_ASSERT_EQUAL(std::string("--reads is 101, but must be a number from 0 to 100"),
+                         why_refused({"--reads=101"}));
+    CPPUNIT_ASSERT_EQUAL(std::string("--duration is 0, but must be seconds from 0.001 to 604800"),
+                         why_refused({"--duration=0"}));
   }
 
   void refuses_options_that_a_command_does_not_have() {
