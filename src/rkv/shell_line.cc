@@ -17,26 +17,13 @@ namespace {
 
 constexpr std::string_view kHowToQuote = "quote an argument that begins with -, or put it after --";
 
-// The options of the shell, without those of the command that started it.
-Options for_one_line(const Options& shell) {
-  Options options;
-  options.format = shell.format;
-  options.timeout = shell.timeout;
-  options.transport = shell.transport;
-  options.consistency = shell.consistency;
-  options.max_staleness = shell.max_staleness;
-  options.history_file = shell.history_file;
-  options.servers_text = shell.servers_text;
-  options.replicas_file = shell.replicas_file;
-  return options;
-}
-
 }  // namespace
 
-Result<Options> parse_shell_line(std::string_view line, const Options& shell_options) {
+Result<Options> parse_shell_line(std::string_view line, const CommonOptions& shell_options) {
   Result<std::vector<Word>> words = split_words(line);
   if (!words.ok()) return words.status();
-  Options options = for_one_line(shell_options);
+  Options options;
+  static_cast<CommonOptions&>(options) = shell_options;
   if (words.value().empty()) return options;
   Result<SplitWords> split = split_options(std::move(words).value());
   if (!split.ok()) {

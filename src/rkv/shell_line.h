@@ -12,7 +12,7 @@ namespace rkv::cli {
 // typed, and is empty for an empty line or a comment. kInvalid with a reason for the user if the
 // line is wrong. Does not check whether the command exists, has these options, and has the right
 // arguments.
-Result<Options> parse_shell_line(std::string_view line, const Options& shell_options);
+Result<Options> parse_shell_line(std::string_view line, const CommonOptions& shell_options);
 
 // Whether a line that parse_shell_line() refuses was meant to begin a transaction on the following
 // lines: a `txn` without a FILE. In doubt the answer is yes, for example if a word may be a FILE or

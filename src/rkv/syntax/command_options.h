@@ -24,22 +24,33 @@ namespace rkv::cli {
 // kTable: drawn tables for commands that print tables; for others the same as kSimple.
 enum class OutputFormat { kSimple, kTable, kJson };
 
-// The options and arguments of the command line and the environment.
-struct Options {
-  std::string command;                     // empty: none was given
-  std::vector<std::string> arguments;      // of the command
-  std::size_t arguments_after_dashes = 0;  // this many of them follow "--"
+// The options that each line of a shell inherits from the shell.
+struct CommonOptions {
   OutputFormat format = OutputFormat::kSimple;
   Duration timeout = seconds(10);
   net::Transport transport = net::Transport::kTcp;
   // From the command line, the environment or the shell, even if the command does not use them;
-  // call() returns the options that apply. max_staleness: for kEventual; 0: no bound.
+  // Options::call() returns the options that apply. max_staleness: for kEventual; 0: no bound.
   client::Consistency consistency = client::Consistency::kLinearizable;
   Duration max_staleness;
   std::optional<std::string> history_file;  // every call is recorded there
   net::TlsFiles tls = {{"", "--ca"}, {"", "--cert"}, {"", "--key"}};
-  bool help = false;     // --help
-  bool version = false;  // --version
+
+  // Where servers are named: the text of -s or RKV_SERVERS, and the file of -f or RKV_REPLICAS.
+  // One, both or neither may be set. If either option is on the command line, both variables are
+  // ignored.
+  std::optional<std::string> servers_text;
+  std::optional<std::string> replicas_file;
+};
+
+// The options and arguments of the command line and the environment. option_table() has a row for
+// each option.
+struct Options : CommonOptions {
+  std::string command;                     // empty: none was given
+  std::vector<std::string> arguments;      // of the command
+  std::size_t arguments_after_dashes = 0;  // this many of them follow "--"
+  bool help = false;                       // --help
+  bool version = false;                    // --version
   // The last argument is a literal value or file name: "-" and "@" have no special meaning. Set by
   // the shell for quoted arguments.
   bool literal_value = false;
@@ -82,12 +93,6 @@ struct Options {
   std::optional<std::string> init_file;  // shell: its commands run first
   BenchOptions bench;
   std::vector<GivenOption> given;  // the options that were given explicitly, for check_options()
-
-  // Where servers are named: the text of -s or RKV_SERVERS, and the file of -f or RKV_REPLICAS.
-  // One, both or neither may be set. If either option is on the command line, both variables are
-  // ignored.
-  std::optional<std::string> servers_text;
-  std::optional<std::string> replicas_file;
 
   // The options for the operations of the command. Linearizable if the command does not have
   // --consistency; the bound is set only for eventual reads.

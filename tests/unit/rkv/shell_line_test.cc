@@ -47,9 +47,12 @@ class ShellLineTest : public CppUnit::TestFixture {
     shell.format = OutputFormat::kTable;
     shell.timeout = seconds(3);
     shell.servers_text = "a";
+    shell.tls.ca = {"ca.pem", "--ca"};
+    shell.timed = true;
     const Options plain = parse_line("status", shell);
     CPPUNIT_ASSERT(plain.format == OutputFormat::kTable && plain.timeout == seconds(3));
     CPPUNIT_ASSERT(plain.servers_text == "a" && !plain.state_hash);
+    CPPUNIT_ASSERT(plain.tls.ca.path == "ca.pem" && !plain.timed);
     for (const char* line : {"-w json status", "status -wjson", "status --output json",
                              "--output=json status", "status -w 'json'"}) {
       const Options options = parse_line(line, shell);
