@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
@@ -10,37 +11,15 @@
 #include "base/check.h"
 #include "base/json.h"
 #include "base/version.h"
-#include "rkv/admin/cluster_commands.h"
-#include "rkv/admin/member_command.h"
-#include "rkv/admin/whoami_command.h"
-#include "rkv/bench/bench_command.h"
-#include "rkv/bulk/dump_command.h"
-#include "rkv/bulk/load_command.h"
-#include "rkv/completion_command.h"
-#include "rkv/coordination/lease_command.h"
-#include "rkv/coordination/lock_command.h"
-#include "rkv/coordination/watch_command.h"
+#include "rkv/handlers.h"
 #include "rkv/io/output.h"
-#include "rkv/keys/demo_command.h"
-#include "rkv/keys/read_commands.h"
 #include "rkv/keys/txn_command.h"
-#include "rkv/keys/write_commands.h"
-#include "rkv/shell_command.h"
 #include "rkv/syntax/command_table.h"
 #include "rkv/syntax/help.h"
 #include "rkv/syntax/manual.h"
 
 namespace rkv::cli {
 namespace {
-
-ExitStatus run_version(const Options& options, Session&) {
-  if (options.format == OutputFormat::kJson) {
-    write_output(to_text(Json{{"version", kSoftwareVersion}}));
-  } else {
-    write_output(fmt::format("rkv {}\n", kSoftwareVersion));
-  }
-  return kExitOk;
-}
 
 // `command`: the command whose help has more; empty: the general help.
 ExitStatus usage_error(const std::string& what, const Session& session,
@@ -57,74 +36,10 @@ std::string no_such_command(const std::string& typed, const Session& session) {
   return text;
 }
 
-ExitStatus run_help(const Options& options, Session& session) {
-  if (options.arguments.empty()) {
-    write_output(general_help(session.in_shell()));
-    return kExitOk;
-  }
-  const std::string& topic = options.arguments[0];
-  // "man" is for the build, which makes the man page from it.
-  const std::string text =
-      topic == "man" ? manual_sections() : topic_help(topic, session.in_shell());
-  if (text.empty()) {
-    return usage_error("help: " + no_such_command(topic, session), session);
-  }
-  write_output(text);
-  return kExitOk;
-}
-
-ExitStatus run(CommandId id, const Options& options, Session& session) {
-  switch (id) {
-    case CommandId::kPut:
-      return run_put(options, session);
-    case CommandId::kGet:
-      return run_get(options, session);
-    case CommandId::kList:
-      return run_list(options, session);
-    case CommandId::kDel:
-      return run_del(options, session);
-    case CommandId::kIncr:
-      return run_incr(options, session);
-    case CommandId::kAppend:
-      return run_append(options, session);
-    case CommandId::kTxn:
-      return run_txn(options, session);
-    case CommandId::kWatch:
-      return run_watch(options, session);
-    case CommandId::kLease:
-      return run_lease(options, session);
-    case CommandId::kLock:
-      return run_lock(options, session);
-    case CommandId::kLoad:
-      return run_load(options, session);
-    case CommandId::kDump:
-      return run_dump(options, session);
-    case CommandId::kStatus:
-      return run_status(options, session);
-    case CommandId::kHealth:
-      return run_health(options, session);
-    case CommandId::kWhoami:
-      return run_whoami(options, session);
-    case CommandId::kReplicas:
-      return run_replicas(options, session);
-    case CommandId::kMember:
-      return run_member(options, session);
-    case CommandId::kShell:
-      return run_shell(options, session);
-    case CommandId::kBench:
-      return run_bench(options, session);
-    case CommandId::kDemo:
-      return run_demo(options, session);
-    case CommandId::kCompletion:
-      return run_completion(options, session);
-    case CommandId::kVersion:
-      return run_version(options, session);
-    case CommandId::kHelp:
-      return run_help(options, session);
-    case CommandId::kExit:
-      break;  // the shell handles it
-  }
-  RKV_CHECK(false, "a command that nothing runs");
+ExitStatus run_handler(const CommandSpec& command, const Options& options, Session& session) {
+  const auto handler = std::ranges::find(kCommandHandlers, command.name, &CommandHandler::command);
+  RKV_CHECK(handler != kCommandHandlers.end(), "a command that nothing runs");
+  return handler->run(options, session);
 }
 
 // kInvalid with a reason for the user if the command does not have these arguments and options.
@@ -149,7 +64,7 @@ Status check_command(const CommandSpec& command, const Options& options, bool in
 
 ExitStatus run_checked(const CommandSpec& command, const Options& options, Session& session) {
   const Status checked = check_command(command, options, session.in_shell());
-  if (checked.ok()) return run(command.id, options, session);
+  if (checked.ok()) return run_handler(command, options, session);
   const bool has_lines = session.in_shell() && has_lines_of_its_own(options);
   const ExitStatus status = usage_error(
       fmt::format("{}: {}{}", command.name, checked.reason(), has_lines ? kLinesAreDropped : ""),
@@ -159,6 +74,31 @@ ExitStatus run_checked(const CommandSpec& command, const Options& options, Sessi
 }
 
 }  // namespace
+
+ExitStatus run_version(const Options& options, Session&) {
+  if (options.format == OutputFormat::kJson) {
+    write_output(to_text(Json{{"version", kSoftwareVersion}}));
+  } else {
+    write_output(fmt::format("rkv {}\n", kSoftwareVersion));
+  }
+  return kExitOk;
+}
+
+ExitStatus run_help(const Options& options, Session& session) {
+  if (options.arguments.empty()) {
+    write_output(general_help(session.in_shell()));
+    return kExitOk;
+  }
+  const std::string& topic = options.arguments[0];
+  // "man" is for the build, which makes the man page from it.
+  const std::string text =
+      topic == "man" ? manual_sections() : topic_help(topic, session.in_shell());
+  if (text.empty()) {
+    return usage_error("help: " + no_such_command(topic, session), session);
+  }
+  write_output(text);
+  return kExitOk;
+}
 
 ExitStatus run_command(const Options& given, Session& session) {
   if (given.version) return run_version(given, session);

@@ -1,5 +1,3 @@
-#include "rkv/completion_command.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -14,6 +12,7 @@
 #include "base/bytes.h"
 #include "client/client.h"
 #include "client/listing.h"
+#include "rkv/handlers.h"
 #include "rkv/io/output.h"
 #include "rkv/syntax/completion.h"
 #include "rkv/syntax/shell_quoting.h"

@@ -1,5 +1,3 @@
-#include "rkv/shell_command.h"
-
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -14,6 +12,7 @@
 
 #include "base/version.h"
 #include "rkv/commands.h"
+#include "rkv/handlers.h"
 #include "rkv/io/command_log.h"
 #include "rkv/io/history_file.h"
 #include "rkv/io/line_editor.h"

@@ -2,16 +2,10 @@
 
 #include <string_view>
 
-#include "rkv/io/exit_status.h"
 #include "rkv/io/line_source.h"
-#include "rkv/io/session.h"
 #include "rkv/syntax/command_options.h"
 
 namespace rkv::cli {
-
-// txn [FILE|-]: a transaction from a file, from standard input, typed at a terminal, or from the
-// next lines of a shell. kExitOk if every condition held, kExitNotFound if one did not.
-ExitStatus run_txn(const Options& options, Session& session);
 
 // Whether a line of the shell with these options begins a transaction on the following lines. If
 // the line is refused, the following lines are not commands either: the error ends with

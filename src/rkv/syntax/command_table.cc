@@ -12,7 +12,7 @@ constexpr std::size_t kKeysMax = 1000;
 constexpr std::size_t kCommandWordsMax = 100'000;
 
 constexpr std::array kCommands = {
-    CommandSpec{CommandId::kPut, Place::kEverywhere, "put", "set", "KEY VALUE|-|@FILE", 2, 2, true,
+    CommandSpec{Place::kEverywhere, "put", "set", "KEY VALUE|-|@FILE", 2, 2, true,
                 "set a key to a value",
                 R"(The value is the argument itself, standard input (-) or the content of a file
 (@FILE). A value that is - or begins with @ must come from standard input.
@@ -27,8 +27,8 @@ printf %s @alice | rkv put owner -
 rkv put --ttl 60 session/7 alice
 rkv put -- -key -value
 )"},
-    CommandSpec{CommandId::kGet, Place::kEverywhere, "get", "", "KEY... or a range", 0, kKeysMax,
-                false, "print values",
+    CommandSpec{Place::kEverywhere, "get", "", "KEY... or a range", 0, kKeysMax, false,
+                "print values",
                 R"(The value of one key goes to a file or a pipe byte for byte. A terminal shows
 control characters and bytes that are not text as \xNN. For several keys and for
 a range there is a line KEY<TAB>VALUE each. -w json adds versions and revisions.
@@ -39,7 +39,7 @@ rkv get photo >photo.jpg
 rkv get --prefix user/ --limit 10
 rkv get --at 1041 color
 )"},
-    CommandSpec{CommandId::kList, Place::kEverywhere, "ls", "list keys", "[PREFIX]", 0, 1, false,
+    CommandSpec{Place::kEverywhere, "ls", "list keys", "[PREFIX]", 0, 1, false,
                 "list keys: all, or those that begin with PREFIX",
                 R"(PREFIX is not a pattern: a * in it matches only a *. `rkv get --prefix PREFIX`
 prints the values too. With -0 the keys are not escaped, as xargs -0 needs them.
@@ -50,8 +50,8 @@ rkv ls user/
 rkv ls --count-only
 rkv ls -0 old/ | xargs -0 -r -n 1000 rkv del --
 )"},
-    CommandSpec{CommandId::kDel, Place::kEverywhere, "del", "delete rm remove", "KEY... or a range",
-                0, kKeysMax, false, "remove keys",
+    CommandSpec{Place::kEverywhere, "del", "delete rm remove", "KEY... or a range", 0, kKeysMax,
+                false, "remove keys",
                 R"(Prints ok, and for several keys or a range the number of removed keys. The exit
 status is 1 if a key does not exist or a condition does not hold. Conditions and
 --prev are for one key. A range needs replication paxos; its keys are removed in
@@ -61,8 +61,7 @@ groups of 10,000, each at one moment. An empty P, A or B is refused.
 rkv del --if-value red color
 rkv del --prefix session/
 )"},
-    CommandSpec{CommandId::kIncr, Place::kEverywhere, "incr", "", "KEY [N]", 1, 2, false,
-                "add to a number",
+    CommandSpec{Place::kEverywhere, "incr", "", "KEY [N]", 1, 2, false, "add to a number",
                 R"(Adds N, or 1, to the decimal number in the key's value, and prints the new
 number. A missing key counts as 0. Numbers are signed and have 64 bits; a sum
 that does not fit is refused. Not under replication forward.
@@ -70,14 +69,14 @@ that does not fit is refused. Not under replication forward.
                 R"(rkv incr visits
 rkv incr stock -5
 )"},
-    CommandSpec{CommandId::kAppend, Place::kEverywhere, "append", "", "KEY VALUE|-|@FILE", 2, 2,
-                true, "add to the end of a value",
+    CommandSpec{Place::kEverywhere, "append", "", "KEY VALUE|-|@FILE", 2, 2, true,
+                "add to the end of a value",
                 R"(Takes the value as put does. A missing key is created. Prints the key's version
 and the new size of its value in bytes. Not under replication forward.
 )",
                 R"(date | rkv append log -
 )"},
-    CommandSpec{CommandId::kTxn, Place::kEverywhere, "txn", "", "[FILE|-]", 0, 1, true,
+    CommandSpec{Place::kEverywhere, "txn", "", "[FILE|-]", 0, 1, true,
                 "compare and change several keys at once",
                 R"(All steps take effect at one moment, or none does. Not under replication
 forward.
@@ -97,8 +96,8 @@ the branch that ran and a line for each step. Exit status: 0 `then` ran, 1
                 R"(rkv txn transfer.txn
 printf 'if absent lock\nthen\nput lock me\n' | rkv txn -
 )"},
-    CommandSpec{CommandId::kWatch, Place::kCommandLine, "watch", "", "KEY or a range [-- COMMAND]",
-                0, kCommandWordsMax, false, "print changes as they happen",
+    CommandSpec{Place::kCommandLine, "watch", "", "KEY or a range [-- COMMAND]", 0,
+                kCommandWordsMax, false, "print changes as they happen",
                 R"(Prints a line for each change, once and in order: the revision, put or del, the
 key and the value, with tabs between them. It goes on at another replica if its
 own fails. If no replica has the history any more, the exit status is 3; with
@@ -111,9 +110,8 @@ fails, the watch goes on. docs/coordination.txt has recipes.
                 R"(rkv watch --prefix service/ --initial
 rkv watch motd --initial -- sh -c 'cat >motd.new && mv motd.new motd'
 )"},
-    CommandSpec{CommandId::kLease, Place::kEverywhere, "lease", "",
-                "grant|renew|revoke|show|list [SECONDS|ID]", 1, 2, false,
-                "let keys expire unless they are renewed",
+    CommandSpec{Place::kEverywhere, "lease", "", "grant|renew|revoke|show|list [SECONDS|ID]", 1, 2,
+                false, "let keys expire unless they are renewed",
                 R"(A lease ends when nobody has renewed it for its time to live, or when it is
 revoked. Then all keys that were put with --lease ID are removed at once. It
 never ends early, and may end late. grant prints the ID. The exit status is 1 if
@@ -123,8 +121,8 @@ there is no such lease. Needs replication paxos.
 rkv put --lease "$id" service/web1 192.0.2.7
 rkv lease renew --keep "$id"
 )"},
-    CommandSpec{CommandId::kLock, Place::kCommandLine, "lock", "", "NAME -- COMMAND", 2,
-                kCommandWordsMax, false, "run a command while holding a lock",
+    CommandSpec{Place::kCommandLine, "lock", "", "NAME -- COMMAND", 2, kCommandWordsMax, false,
+                "run a command while holding a lock",
                 R"(Waits for its turn, runs COMMAND, and ends with its exit status. COMMAND gets
 RKV_FENCE, which is higher for each holder, and RKV_LOCK_KEY. rkv passes signals
 on. If it cannot renew the lock in time, it ends the process group of COMMAND,
@@ -134,8 +132,7 @@ Needs replication paxos. docs/coordination.txt says what a lock cannot promise.
                 R"(rkv lock backup -- ./backup.sh
 rkv lock --no-wait --ttl 30 cron/report -- ./report.sh
 )"},
-    CommandSpec{CommandId::kLoad, Place::kEverywhere, "load", "", "DIR|FILE|-", 1, 1, true,
-                "put many keys, fast",
+    CommandSpec{Place::kEverywhere, "load", "", "DIR|FILE|-", 1, 1, true, "put many keys, fast",
                 R"(Loads the files under a DIR, with their paths as keys. A FILE, or standard input
 (-), may be a dump, lines KEY<TAB>VALUE, or a JSON export of Consul, etcd or
 get. Others need --format, or an ending: .csv, .env, .properties, .json. Each
@@ -146,7 +143,7 @@ stays. The exit status is that of the worst error.
 rkv load --replace monday.dump
 consul kv export | rkv load -
 )"},
-    CommandSpec{CommandId::kDump, Place::kEverywhere, "dump", "backup", "[FILE|-]", 0, 1, false,
+    CommandSpec{Place::kEverywhere, "dump", "backup", "[FILE|-]", 0, 1, false,
                 "write all keys, or a range, for load",
                 R"(`rkv backup` is another name for it. Without a range, a dump is a backup of the
 whole state: `rkvd --restore FILE` starts a new cluster from it. Under paxos, it
@@ -158,7 +155,7 @@ about a minute. Only its owner may read a new FILE; an old one keeps its mode.
                 R"(rkv backup monday.dump
 rkv dump --prefix user/ | gzip >users.dump.gz
 )"},
-    CommandSpec{CommandId::kStatus, Place::kEverywhere, "status", "", "", 0, 0, false,
+    CommandSpec{Place::kEverywhere, "status", "", "", 0, 0, false,
                 "show the state of every replica",
                 R"(The first line says whether a read works now, and how the writes of the last
 10 s have ended. The list of replicas comes from -f, or from the first server
@@ -168,7 +165,7 @@ replica answers reads. rkv(1) explains the columns.
                 R"(rkv status
 rkv -f replicas.conf -w json status --state-hash
 )"},
-    CommandSpec{CommandId::kHealth, Place::kEverywhere, "health", "", "", 0, 0, false,
+    CommandSpec{Place::kEverywhere, "health", "", "", 0, 0, false,
                 "tell scripts whether the cluster serves",
                 R"(Tries a read. With --write it also tries a write that changes no key, and fails
 whenever a put would. It needs no right on a key. Prints ok, or says on standard
@@ -178,21 +175,20 @@ refuse the call. Each call has 3 s, or --timeout if that is less.
                 R"(rkv -f replicas.conf health || logger 'rkv does not serve'
 rkv -f replicas.conf health --write
 )"},
-    CommandSpec{CommandId::kWhoami, Place::kEverywhere, "whoami", "", "", 0, 0, false,
-                "show what this client may do",
+    CommandSpec{Place::kEverywhere, "whoami", "", "", 0, 0, false, "show what this client may do",
                 R"(Prints the address and the names by which the first server that answers knows
 this client, and the rights that its access rules grant. It needs no right.
 )",
                 R"(rkv --ca ca.pem --cert billing.pem --key billing.key whoami
 )"},
-    CommandSpec{CommandId::kReplicas, Place::kEverywhere, "replicas", "", "", 0, 0, false,
+    CommandSpec{Place::kEverywhere, "replicas", "", "", 0, 0, false,
                 "list the replicas of the cluster",
                 R"(Prints a replicas file, as the first server that answers knows it: id, host,
 client port and peer port of each replica.
 )",
                 R"(rkv -s kv1.example.org replicas >replicas.conf
 )"},
-    CommandSpec{CommandId::kMember, Place::kEverywhere, "member", "",
+    CommandSpec{Place::kEverywhere, "member", "",
                 "list|add|remove|replace|move|move-leader [ID] [HOST]", 1, 3, false,
                 "add, remove, replace and move replicas",
                 R"(HOST is HOST[:PORT[:PEER_PORT]]. add and replace print the id of the new
@@ -208,7 +204,7 @@ rkv member remove 2
 rkv member move 1 kv1.example.org:7421
 rkv member move-leader 2
 )"},
-    CommandSpec{CommandId::kShell, Place::kCommandLine, "shell", "", "", 0, 0, false,
+    CommandSpec{Place::kCommandLine, "shell", "", "", 0, 0, false,
                 "run commands from the terminal or a script",
                 R"(All lines share one client and its connections. A script goes on after a
 failure, and ends with the worst exit status: 8, 4, 7, 3, 5, 6, 2, then 1.
@@ -227,7 +223,7 @@ drops the line, and ^D leaves.
                 R"(rkv shell
 printf 'put a 1\nget a\n' | rkv shell
 )"},
-    CommandSpec{CommandId::kBench, Place::kCommandLine, "bench", "", "[put|get|mix]", 0, 1, false,
+    CommandSpec{Place::kCommandLine, "bench", "", "[put|get|mix]", 0, 1, false,
                 "measure the speed, with keys of its own",
                 R"(First puts every key once. At the end removes them all, also after Ctrl-C. With
 --rate, latency counts from when an operation was due. docs/performance.txt
@@ -236,26 +232,25 @@ explains what it prints. The exit status is that of the worst failure.
                 R"(rkv -f replicas.conf bench --connections 30
 rkv bench mix --reads 95 --rate 5000 --duration 60 --plot bench.svg
 )"},
-    CommandSpec{CommandId::kDemo, Place::kEverywhere, "demo", "", "", 0, 0, false,
+    CommandSpec{Place::kEverywhere, "demo", "", "", 0, 0, false,
                 "show five puts, five gets and five deletes",
                 R"(Its keys begin with rkv-demo- and random digits. It removes them at the end,
 also when it fails or is interrupted, and names those that it could not remove.
 )",
                 ""},
-    CommandSpec{CommandId::kCompletion, Place::kCommandLine, "completion", "", "bash|zsh|fish", 1,
-                3, false, "print a script that completes rkv in your shell",
+    CommandSpec{Place::kCommandLine, "completion", "", "bash|zsh|fish", 1, 3, false,
+                "print a script that completes rkv in your shell",
                 R"(The tab key then completes commands, options, and keys, for which it asks the
 servers. `make install` puts these scripts where the shells find them.
 )",
                 R"(source <(rkv completion bash)
 rkv completion fish >~/.config/fish/completions/rkv.fish
 )"},
-    CommandSpec{CommandId::kVersion, Place::kEverywhere, "version", "", "", 0, 0, false,
+    CommandSpec{Place::kEverywhere, "version", "", "", 0, 0, false,
                 "print the version of this program", "", ""},
-    CommandSpec{CommandId::kHelp, Place::kEverywhere, "help", "", "[COMMAND|options]", 0, 1, false,
+    CommandSpec{Place::kEverywhere, "help", "", "[COMMAND|options]", 0, 1, false,
                 "explain a command, or the common options", "", ""},
-    CommandSpec{CommandId::kExit, Place::kShell, "exit", "quit", "", 0, 0, false, "leave the shell",
-                "", ""},
+    CommandSpec{Place::kShell, "exit", "quit", "", 0, 0, false, "leave the shell", "", ""},
 };
 
 char to_lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }

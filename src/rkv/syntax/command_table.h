@@ -8,39 +8,11 @@
 
 namespace rkv::cli {
 
-enum class CommandId {
-  kPut,
-  kGet,
-  kList,
-  kDel,
-  kIncr,
-  kAppend,
-  kTxn,
-  kWatch,
-  kLease,
-  kLock,
-  kLoad,
-  kDump,
-  kStatus,
-  kHealth,
-  kWhoami,
-  kReplicas,
-  kMember,
-  kShell,
-  kBench,
-  kDemo,
-  kCompletion,
-  kVersion,
-  kHelp,
-  kExit,
-};
-
 enum class Place { kEverywhere, kCommandLine, kShell };
 
 // A command of rkv: its arguments, where it may be used, and its help. Its options are those of
-// option_table() that have its name.
+// option_table() that have its name. rkv/handlers.h names the function that runs it.
 struct CommandSpec {
-  CommandId id;
   Place place;
   std::string_view name;
   std::string_view aliases;    // separated by blanks

@@ -92,7 +92,7 @@ std::string general_help(bool in_shell) {
       in_shell ? "" : "Usage: rkv [-s HOST[:PORT],... | -f FILE] [options] COMMAND [arguments]\n";
   for (const CommandSpec& command : command_table()) {
     if (find_command(command.name, in_shell) == nullptr) continue;
-    if (!in_shell && command.id == CommandId::kHelp) continue;  // the last line has it
+    if (!in_shell && command.name == "help") continue;  // the last line has it
     std::string usage = usage_of(command);
     // One line for each command: its own help has all arguments.
     if (usage.size() + 2 > kCommandWidth) usage = fmt::format("{} ...", command.name);

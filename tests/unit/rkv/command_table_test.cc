@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "rkv/handlers.h"
 #include "rkv/syntax/completion.h"
 #include "rkv/syntax/help.h"
 #include "rkv/syntax/manual.h"
@@ -46,6 +47,7 @@ class CommandTableTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(finds_commands_by_aliases_and_in_either_case);
   CPPUNIT_TEST(finds_the_nearest_command);
   CPPUNIT_TEST(options_have_names_of_their_own_and_real_commands);
+  CPPUNIT_TEST(each_command_has_one_handler);
   CPPUNIT_TEST(help_fits_a_terminal);
   CPPUNIT_TEST(the_manual_has_every_command_and_option);
   CPPUNIT_TEST(completes_a_command_line);
@@ -90,6 +92,15 @@ class CommandTableTest : public CppUnit::TestFixture {
         CPPUNIT_ASSERT_MESSAGE(name, command != nullptr && command->name == each);
       });
     }
+  }
+
+  void each_command_has_one_handler() {
+    for (const CommandSpec& command : command_table()) {
+      const auto count =
+          std::ranges::count(kCommandHandlers, command.name, &CommandHandler::command);
+      CPPUNIT_ASSERT_MESSAGE(std::string(command.name), count == (command.name == "exit" ? 0 : 1));
+    }
+    CPPUNIT_ASSERT_EQUAL(command_table().size() - 1, kCommandHandlers.size());
   }
 
   void help_fits_a_terminal() {
