@@ -54,8 +54,8 @@ rkv ls -0 old/ | xargs -0 -r -n 1000 rkv del --
                 false, "remove keys",
                 R"(Prints ok, and for several keys or a range the number of removed keys. The exit
 status is 1 if a key does not exist or a condition does not hold. Conditions and
---prev are for one key. A range needs replication paxos; its keys are removed in
-groups of 10,000, each at one moment. An empty P, A or B is refused.
+--prev are for one key. A range needs replication paxos or redis. Its keys are
+removed in groups of 10,000, each at one moment. An empty P, A or B is refused.
 )",
                 R"(rkv del color size
 rkv del --if-value red color
@@ -85,7 +85,7 @@ forward.
   if value KEY = "some text"  also: created, modified, lease
   then                        if all conditions hold; needed after conditions
     put KEY VALUE|@FILE       or append; also: get KEY, incr KEY [N]
-    del KEY                   or one range, under paxos
+    del KEY                   or one range, under paxos or redis
   else                        otherwise
     get KEY
   end                         at a terminal and in the shell only
@@ -160,7 +160,7 @@ rkv dump --prefix user/ | gzip >users.dump.gz
                 R"(The first line says whether a read works now, and how the writes of the last
 10 s have ended. The list of replicas comes from -f, or from the first server
 that answers. The exit status is 3 if a replica does not answer, or if no
-replica answers reads. rkv(1) explains the columns.
+replica answers reads. docs/monitoring.txt explains the columns.
 )",
                 R"(rkv status
 rkv -f replicas.conf -w json status --state-hash
