@@ -1,5 +1,3 @@
-#include "rkv/admin/cluster_commands.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,6 +11,7 @@
 #include "client/status_query.h"
 #include "kv/transaction.h"
 #include "rkv/admin/status_report.h"
+#include "rkv/handlers.h"
 #include "rkv/io/output.h"
 
 namespace rkv::cli {

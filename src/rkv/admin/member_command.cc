@@ -1,5 +1,3 @@
-#include "rkv/admin/member_command.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -19,6 +17,7 @@
 #include "net/event_loop.h"
 #include "rkv/admin/member_change.h"
 #include "rkv/admin/status_report.h"
+#include "rkv/handlers.h"
 #include "rkv/io/output.h"
 #include "rkv/syntax/shell_quoting.h"
 
@@ -241,10 +240,7 @@ void print_accepted(const MemberChange& change, const client::ChangedMembers& ch
 // Until when to wait for the change. A new replica is started by a person meanwhile.
 TimePoint deadline_of(const MemberChange& change, const Options& options) {
   const TimePoint now = net::EventLoop::read_clock();
-  const bool is_limited =
-      std::any_of(options.given.begin(), options.given.end(),
-                  [](const GivenOption& each) { return each.id == OptionId::kTimeout; });
-  if (is_limited) return now + options.timeout;
+  if (is_given(options.given, "timeout")) return now + options.timeout;
   return change.kind == MemberChange::Kind::kAdd ? kNever : now + kWaitingTime;
 }
 

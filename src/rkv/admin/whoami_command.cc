@@ -1,5 +1,3 @@
-#include "rkv/admin/whoami_command.h"
-
 #include <fmt/format.h>
 
 #include <nlohmann/json.hpp>
@@ -10,6 +8,7 @@
 #include "base/json.h"
 #include "base/limits.h"
 #include "client/client.h"
+#include "rkv/handlers.h"
 #include "rkv/io/output.h"
 
 namespace rkv::cli {

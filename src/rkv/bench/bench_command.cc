@@ -1,5 +1,3 @@
-#include "rkv/bench/bench_command.h"
-
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -21,6 +19,7 @@
 #include "rkv/bench/bench_load.h"
 #include "rkv/bench/bench_plot.h"
 #include "rkv/bench/bench_report.h"
+#include "rkv/handlers.h"
 #include "rkv/io/output.h"
 #include "rkv/io/progress.h"
 #include "rkv/io/stop_signals.h"
@@ -43,7 +42,7 @@ constexpr std::size_t kOtherDescriptors = 32;
 std::string removing_command(const Options& options, const std::string& prefix, bool has_ranges) {
   std::string rkv = "rkv";
   for (const GivenOption& given : options.given) {
-    if (given.id != OptionId::kServers && given.id != OptionId::kReplicas) continue;
+    if (!given.is("servers") && !given.is("replicas")) continue;
     rkv += fmt::format(" {} {}", given.shown, shell_word(given.value));
   }
   const std::string word = shell_word(prefix);

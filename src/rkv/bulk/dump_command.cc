@@ -1,5 +1,3 @@
-#include "rkv/bulk/dump_command.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -18,6 +16,7 @@
 #include "client/client.h"
 #include "rkv/bulk/dump_file.h"
 #include "rkv/bulk/dump_leases.h"
+#include "rkv/handlers.h"
 #include "rkv/io/output.h"
 #include "rkv/io/progress.h"
 #include "rkv/syntax/selection.h"

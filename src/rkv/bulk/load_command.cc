@@ -1,5 +1,3 @@
-#include "rkv/bulk/load_command.h"
-
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -23,6 +21,7 @@
 #include "rkv/bulk/load_checkpoint.h"
 #include "rkv/bulk/load_source.h"
 #include "rkv/bulk/replace_command.h"
+#include "rkv/handlers.h"
 #include "rkv/io/output.h"
 #include "rkv/io/progress.h"
 

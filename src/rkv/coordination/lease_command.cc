@@ -1,5 +1,3 @@
-#include "rkv/coordination/lease_command.h"
-
 #include <fmt/format.h>
 
 #include <chrono>
@@ -16,6 +14,7 @@
 #include "client/lease_holder.h"
 #include "kv/lease.h"
 #include "net/event_loop.h"
+#include "rkv/handlers.h"
 #include "rkv/io/output.h"
 
 namespace rkv::cli {

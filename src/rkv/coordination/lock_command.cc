@@ -1,5 +1,3 @@
-#include "rkv/coordination/lock_command.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -14,6 +12,7 @@
 #include "client/lock.h"
 #include "net/event_loop.h"
 #include "rkv/coordination/guarded_group.h"
+#include "rkv/handlers.h"
 #include "rkv/io/output.h"
 
 namespace rkv::cli {

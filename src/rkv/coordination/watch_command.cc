@@ -1,5 +1,3 @@
-#include "rkv/coordination/watch_command.h"
-
 #include <fmt/format.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -20,6 +18,7 @@
 #include "client/watcher.h"
 #include "kv/command.h"
 #include "rkv/coordination/child.h"
+#include "rkv/handlers.h"
 #include "rkv/io/output.h"
 #include "rkv/keys/entry_output.h"
 #include "rkv/syntax/selection.h"

@@ -1,5 +1,3 @@
-#include "rkv/keys/demo_command.h"
-
 #include <fmt/format.h>
 
 #include <array>
@@ -12,6 +10,7 @@
 #include "base/json.h"
 #include "client/client.h"
 #include "client/client_id.h"
+#include "rkv/handlers.h"
 #include "rkv/io/output.h"
 #include "rkv/io/stop_signals.h"
 

@@ -1,5 +1,3 @@
-#include "rkv/keys/read_commands.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -12,6 +10,7 @@
 #include "base/json.h"
 #include "client/client.h"
 #include "client/listing.h"
+#include "rkv/handlers.h"
 #include "rkv/io/output.h"
 #include "rkv/keys/entry_output.h"
 #include "rkv/syntax/selection.h"
@@ -166,8 +165,7 @@ ExitStatus run_list(const Options& given, Session& session) {
   options.keys_only = !given.count_only;
   options.arguments.clear();
   if (options.null_ends_keys) {
-    const bool has_format = std::ranges::any_of(
-        given.given, [](const GivenOption& each) { return each.id == OptionId::kOutput; });
+    const bool has_format = is_given(given.given, "output");
     if (given.count_only || (has_format && given.format != OutputFormat::kSimple)) {
       return report("ls",
                     Status::invalid("-0 goes with neither --count-only, -w table nor -w json"));

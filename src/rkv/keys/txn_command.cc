@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -13,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "client/client.h"
+#include "rkv/handlers.h"
 #include "rkv/io/line_editor.h"
 #include "rkv/io/line_source.h"
 #include "rkv/io/output.h"
@@ -97,11 +97,6 @@ Read read_asked_for(const Options& options, Session& session) {
   return read_from_file(name);
 }
 
-bool is_given(const Options& options, OptionId id) {
-  return std::any_of(options.given.begin(), options.given.end(),
-                     [&](const GivenOption& each) { return each.id == id; });
-}
-
 }  // namespace
 
 bool has_lines_of_its_own(const Options& options) {
@@ -136,7 +131,7 @@ ExitStatus run_txn(const Options& options, Session& session) {
   }
   const client::Transaction& transaction = *read.value();
   const bool reads = kv::only_reads(transaction);
-  if (!reads && is_given(options, OptionId::kConsistency)) {
+  if (!reads && is_given(options.given, "consistency")) {
     return report_not_tried("txn",
                             Status::invalid("--consistency is for a transaction that only reads"));
   }

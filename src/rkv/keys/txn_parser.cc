@@ -87,10 +87,10 @@ Result<StepWords> split_step(const std::string& name, Words words) {
   Result<SplitWords> split = split_options(std::move(words), name);
   if (!split.ok()) return split.status();
   for (const GivenOption& given : split.value().options) {
-    const bool is_range = given.id == OptionId::kPrefix || given.id == OptionId::kFrom ||
-                          given.id == OptionId::kTo || given.id == OptionId::kAll;
-    if ((given.id == OptionId::kPrev && (name == "put" || name == "del")) ||
-        (given.id == OptionId::kLease && name == "put") || (is_range && name == "del")) {
+    const bool is_range =
+        given.is("prefix") || given.is("from") || given.is("to") || given.is("all");
+    if ((given.is("prev") && (name == "put" || name == "del")) ||
+        (given.is("lease") && name == "put") || (is_range && name == "del")) {
       continue;
     }
     return Status::invalid(fmt::format("{} is not an option of {} here", given.shown, name));

@@ -1,5 +1,3 @@
-#include "rkv/keys/write_commands.h"
-
 #include <fmt/format.h>
 
 #include <cstdint>
@@ -13,6 +11,7 @@
 #include "client/client.h"
 #include "kv/command.h"
 #include "kv/lease.h"
+#include "rkv/handlers.h"
 #include "rkv/io/output.h"
 #include "rkv/keys/entry_output.h"
 #include "rkv/syntax/selection.h"
