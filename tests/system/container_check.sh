@@ -109,7 +109,7 @@ for transport in TCP UDP; do
 done
 
 step 'a gateway for the clients of etcd'
-recipe=$(sed -n '/^    docker run -d --name rkv-etcd/,/^$/p' "$top/docs/install.txt")
+recipe=$(sed -n '/^    docker run -d --name rkv-etcd/,/^$/p' "$top/docs/etcd.txt")
 expect_status 0 bash -ec "$recipe"
 etcd_reads() { [[ $(there etcdctl get "$1" --print-value-only 2>&1) == "$2" ]]; }   # key, value
 wait_until "$deadline" etcd_reads by UDP || fail "the gateway: $(docker logs rkv-etcd 2>&1)"

@@ -30,7 +30,7 @@ expect_match 'the output' "$output" 'features of all: features, state-changes'
 
 step 'the manual has every counter'
 for name in $(counters_at 1 | grep -oE '"[a-z_]+":[0-9]' | cut -d '"' -f 2); do
-  grep -qE "^    $name  " "$repository/docs/monitoring.txt" ||
+  grep -qE "^    rkv_$name(_total)? +[ST] | \\[$name]\$" "$repository/docs/monitoring.txt" ||
     fail "docs/monitoring.txt lacks $name"
 done
 

@@ -132,9 +132,9 @@ class Case(tls.Case):
         wait_until(port.is_ready, gateway.log)
         return gateway
 
-    def metrics_of_all_kinds(self):
-        """Returns (kind, whether it has TLS and access rules, its /metrics) for real servers."""
-        rules = tls.write('rules', 'name admin admin\n')
+    def servers_of_all_kinds(self):
+        """Returns (kind, whether it has TLS and access rules, the server) for real servers."""
+        rules = tls.write('rules', f'name admin admin\nnet {LOCAL} read ""\n')
         secure = [*tls.tls_options('offer'), *tls.peer_options('offer'), '--access', rules]
         pair = self.cluster(2)
         etcd = self.etcd_gateway(pair[0])
@@ -154,7 +154,12 @@ class Case(tls.Case):
                                                    '--access', rules)))
         servers.append(('rkv-etcd', True, self.etcd_gateway(
             pair[0], *tls.identity(tls.server_certificate(), '--tls-'), context=https())))
-        return [(kind, is_secure, each.http.page('/metrics')) for kind, is_secure, each in servers]
+        return servers
+
+    def metrics_of_all_kinds(self):
+        """The same, with the page /metrics in place of each server."""
+        return [(kind, is_secure, each.http.page('/metrics'))
+                for kind, is_secure, each in self.servers_of_all_kinds()]
 
     def connect(self, port, source=LOCAL, receive_bytes=None):
         connection = socket.socket()

@@ -37,13 +37,18 @@ for page in messages "$doc"/{readme.txt,docs/*.txt,docs/examples/*} "$prefix"/sh
   while read -r place path; do
     [[ ! -e $doc/$path ]] || continue
     # These pages describe the code. They abbreviate its names.
-    [[ $path == docs/* || ! ${page##*/} =~ ^(architecture|developing|paths|words)\.txt$ ]] ||
+    [[ $path == docs/* || ! ${page##*/} =~ ^(architecture|developing)\.txt$ ]] ||
       continue
     [[ $place == source && ($path == build/* || -e $repository/$path) ]] ||
       missing+=" ${page##*/}:$path"
   done < <(paths_in "$page")
 done
 expect_equal 'what is not there' "$missing" ''
+
+step 'the index has every page'
+for page in "$doc"/docs/*.txt; do
+  grep -q "^    docs/${page##*/}  " "$doc/readme.txt" || fail "the readme lacks ${page##*/}"
+done
 
 step 'the units'
 for unit in rkvd.service rkvd@.service; do

@@ -209,11 +209,41 @@ class Faults(Case):
             self.assertNotIn(SECRET, first.http.page(path))
 
 
-def table_of(pages):
-    """The metrics, under headings that say which servers have them."""
+def words_of(name):
+    """What a counter of STATUS and its metric have in common."""
+    return frozenset(name.replace('_ms', '_seconds').split('_')) - {'rkv', 'total'}
+
+
+def counters_of(servers):
+    """The counters of STATUS by their words: the name, and S, or T if only TCP has it."""
+    found = {}
+    for mark, udp in ('T', False), ('S', True):
+        for kind, _, server in servers:
+            if kind != 'rkv-etcd':
+                found |= {words_of(name): (name, mark)
+                          for name in server.client(udp=udp).status().counters}
+    return found
+
+
+def row_of(family, labels, counters):
+    """The lines of one metric. Takes its counter out of `counters`."""
+    name, kind, meaning = family
+    endings = {'_total': 'counter', '_duration_seconds': 'histogram'}
+    assert kind == next((endings[end] for end in endings if name.endswith(end)), 'gauge'), name
+    counter, mark = counters.pop(words_of(name), ('', ''))
+    meaning += f'. Labels: {", ".join(labels)}' if labels else ''
+    if counter and name not in (f'rkv_{counter}', f'rkv_{counter}_total'):
+        meaning += f' [{counter}]'
+    return textwrap.wrap(meaning, 100, initial_indent=f'    {name:33} {mark:1} ',
+                         subsequent_indent=' ' * 40, break_on_hyphens=False)
+
+
+def table_of(servers):
+    """The metrics and counters, under headings that say which servers have them."""
+    counters = counters_of(servers)
     kinds, plain, labels = collections.defaultdict(set), set(), {}
-    for kind, is_secure, text in pages:
-        for family, names in families_in(text).items():
+    for kind, is_secure, server in servers:
+        for family, names in families_in(server.http.page('/metrics')).items():
             kinds[family].add(kind)
             labels[family] = labels.get(family) or names
             if not is_secure:
@@ -231,10 +261,8 @@ def table_of(pages):
             heading += '; with TLS' if heading == 'rkv-etcd' else '; with TLS or --access'
         lines += ['', f'  {heading}']
         for family in families:
-            name, kind, meaning = family
-            meaning += f'. Labels: {", ".join(labels[family])}' if labels[family] else ''
-            lines += textwrap.wrap(meaning, 100, initial_indent=f'    {name:36} {kind:9} ',
-                                   subsequent_indent=' ' * 51, break_on_hyphens=False)
+            lines += row_of(family, labels[family], counters)
+    assert not counters, f'these counters of STATUS are no metrics: {counters}'
     return '\n'.join(lines) + '\n'
 
 
@@ -242,7 +270,7 @@ class Manual(Case):
     maxDiff = None
 
     def test_it_has_the_metrics_and_alerts(self):
-        table = table_of(self.metrics_of_all_kinds())
+        table = table_of(self.servers_of_all_kinds())
         text, head, old = tls.read(MANUAL).decode().partition('\nAll metrics\n-----------\n')
         if os.environ.get('UPDATE') == '1':
             tls.write(MANUAL, text + head + table)

@@ -1,4 +1,4 @@
-"""What the calls of a round may show, by "What it promises" in docs/replication.txt.
+"""What the calls of a round may show, by "redis: what it promises" in docs/replication.txt.
 
 Each check raises a Violation. load.py describes the keys.
 """
