@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "service/client_call.h"
-#include "service/data_procedures.h"
+#include "service/procedures.h"
 
 namespace rkv::service {
 

@@ -10,7 +10,7 @@
 #include "kv/command.h"
 #include "kv/lease.h"
 #include "service/client_call.h"
-#include "service/data_procedures.h"
+#include "service/procedures.h"
 
 namespace rkv::service {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "service/client_call.h"
-#include "service/data_procedures.h"
+#include "service/procedures.h"
 #include "wire/range_codec.h"
 
 namespace rkv::service {

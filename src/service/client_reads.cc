@@ -5,7 +5,7 @@
 
 #include "kv/entry.h"
 #include "service/client_call.h"
-#include "service/data_procedures.h"
+#include "service/procedures.h"
 
 namespace rkv::service {
 namespace {

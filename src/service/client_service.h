@@ -16,8 +16,8 @@
 
 namespace rkv::service {
 
-// KV_PROG: the program that clients call, as a front end of api::Requests. client_service.cc has
-// its procedures under the names that rpcgen's dispatcher calls. For the loop's thread.
+// KV_PROG: the program that clients call, as a front end of api::Requests. procedures.h has the
+// table of its procedures. For the loop's thread.
 class ClientService {
  public:
   static constexpr std::uint32_t kProgram = KV_PROG;

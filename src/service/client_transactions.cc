@@ -10,7 +10,7 @@
 #include "rpc/datagram.h"
 #include "rpc/rpc_header.h"
 #include "service/client_call.h"
-#include "service/data_procedures.h"
+#include "service/procedures.h"
 #include "wire/transaction_codec.h"
 
 namespace rkv::service {

@@ -9,7 +9,7 @@
 #include "base/limits.h"
 #include "kv/event.h"
 #include "service/client_call.h"
-#include "service/data_procedures.h"
+#include "service/procedures.h"
 
 namespace rkv::service {
 namespace {

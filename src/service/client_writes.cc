@@ -9,7 +9,7 @@
 #include "kv/command.h"
 #include "kv/session_table.h"
 #include "service/client_call.h"
-#include "service/data_procedures.h"
+#include "service/procedures.h"
 
 namespace rkv::service {
 namespace {

@@ -6,28 +6,20 @@
 
 namespace rkv::service {
 
-// The rights that each call of KV_PROG needs; docs/security.txt has them as a table. Every
-// procedure is served through this function, so a procedure without an entry does not compile. The
-// result refers to the arguments.
+// The terms in which procedures.h states the rights that a call needs. The results refer to the
+// arguments. Only needs_admin() sets Needs::procedure.
 
-api::Needs needs_of(const kv_put_args& args);
-api::Needs needs_of(const kv_get_args& args);
-api::Needs needs_of(const kv_del_args& args);
-api::Needs needs_of(const kv_transact_args& args);
-api::Needs needs_of(const kv_range_args& args);
-api::Needs needs_of(const kv_watch_args& args);
-api::Needs needs_of(const kv_lease_grant_args& args);
-api::Needs needs_of(const kv_lease_renew_args& args);
-api::Needs needs_of(const kv_lease_revoke_args& args);
-api::Needs needs_of(const kv_lease_read_args& args);
-api::Needs needs_of(const kv_compact_args& args);
-api::Needs needs_of(const kv_session_args& args);
-api::Needs needs_of(const kv_replicas_args& args);
-api::Needs needs_of(const kv_status_args& args);
-api::Needs needs_of(const kv_members_args& args);
-api::Needs needs_of(const kv_change_members_args& args);
-api::Needs needs_of(const kv_join_args& args);
-api::Needs needs_of(const kv_whoami_args& args);
-api::Needs needs_of(const kv_health_args& args);
+using api::Right;
+using Standing = api::Needs::Standing;
+
+api::Needs needs_standing(Standing standing);
+// For a form of a call that only an admin may use. `form` names it in a refusal.
+api::Needs needs_admin(const char* form);
+api::Needs needs_key(Right right, const kv_key& key);
+// The whole range, also for a later page: a token is no permission. `is_one`: only the key `first`.
+api::Needs needs_range(Right right, const kv_bound& first, const kv_bound& end,
+                       bool is_one = false);
+// The keys of both branches: which one runs would tell something of the state.
+api::Needs needs_keys_of(const kv_transaction& transaction);
 
 }  // namespace rkv::service
