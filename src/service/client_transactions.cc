@@ -33,20 +33,18 @@ void send_steps(rpc::Reply<kv_transact_result>& reply, const kv::Applied& applie
                 bool wants_leases, ReplicaId self) {
   // If a client uses the operation id of another write again, it gets the reply to that write. A
   // PUT or DEL has no steps in its reply.
-  const Result<kv::StepsResult> steps =
-      kv::decode_result(applied.result == nullptr ? std::string_view() : *applied.result);
+  wire::OutgoingSteps steps(applied.result == nullptr ? std::string_view() : *applied.result);
   if (!steps.ok()) {
     send_failure(reply, kTransactArms,
                  Status::invalid("the operation id is that of an earlier PUT or DEL"), self);
     return;
   }
-  const wire::OutgoingSteps outgoing(steps.value());
   kv_transact_result result{};
   result.status = KV_OK;
-  result.kv_transact_result_u.ok.steps = outgoing.wire();
+  result.kv_transact_result_u.ok.steps = steps.wire();
   result.kv_transact_result_u.ok.position = applied.position;
   std::vector<kv_lease_id> leases;
-  if (wants_leases) leases = kv::leases_of(steps.value().results);
+  if (wants_leases) leases = steps.leases();
   if (!leases.empty()) {
     kv_transact_ok_extension& extension = result.kv_transact_result_u.ok.extension;
     extension.revision = 1;

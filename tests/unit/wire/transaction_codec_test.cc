@@ -45,7 +45,8 @@ void decode(const std::string& bytes, rpc::Decoded<kv_transaction>& wire) {
 }
 
 std::string encoded(const StepsResult& steps) {
-  const OutgoingSteps outgoing(steps);
+  OutgoingSteps outgoing(kv::encode_result(steps));
+  CPPUNIT_ASSERT(outgoing.ok());
   std::string bytes(2 * kStepsResultSizeMax, '\0');
   XDR xdr;
   xdrmem_create(&xdr, bytes.data(), static_cast<u_int>(bytes.size()), XDR_ENCODE);
@@ -72,7 +73,10 @@ class TransactionCodecTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(TransactionCodecTest);
   CPPUNIT_TEST(a_transaction_comes_in_as_it_was_sent);
   CPPUNIT_TEST(unknown_kinds_are_refused);
+  CPPUNIT_TEST(a_put_with_the_lease_0_is_refused);
   CPPUNIT_TEST(results_go_out_as_they_are);
+  CPPUNIT_TEST(leases_go_out_beside_the_results);
+  CPPUNIT_TEST(other_bytes_are_no_results);
   CPPUNIT_TEST(no_result_is_longer_than_was_said);
   CPPUNIT_TEST_SUITE_END();
 
@@ -112,6 +116,19 @@ class TransactionCodecTest : public CppUnit::TestFixture {
     }
   }
 
+  void a_put_with_the_lease_0_is_refused() {
+    kv::Transaction transaction;
+    transaction.then = {Step::put("a", "v")};
+    transaction.then[0].lease = 7;
+    rpc::Decoded<kv_transaction> wire(xdr_kv_transaction);
+    decode(xdr::encode(transaction), wire);
+    CPPUNIT_ASSERT(transaction_from_wire(*wire).value() == transaction);
+    wire->then.then_val[0].kv_step_u.put_leased.lease = 0;
+    const Status status = transaction_from_wire(*wire).status();
+    CPPUNIT_ASSERT(status.code() == StatusCode::kInvalid);
+    CPPUNIT_ASSERT_EQUAL(std::string("a put with a lease has the lease 0"), status.reason());
+  }
+
   void results_go_out_as_they_are() {
     StepsResult steps;
     steps.succeeded = true;
@@ -130,6 +147,22 @@ class TransactionCodecTest : public CppUnit::TestFixture {
     const Result<StepsResult> back = kv::decode_result(encoded(steps));
     CPPUNIT_ASSERT(back.ok() && back.value() == steps);
     CPPUNIT_ASSERT(encoded({}) == kv::encode_result({}));
+  }
+
+  void leases_go_out_beside_the_results() {
+    StepsResult steps{true, {longest_of(Step::put("a", "v")), longest_of(Step::get("a"))}};
+    CPPUNIT_ASSERT(OutgoingSteps(kv::encode_result(steps)).leases().empty());
+    steps.results[1].entry->lease = 7;
+    CPPUNIT_ASSERT(OutgoingSteps(kv::encode_result(steps)).leases() ==
+                   (std::vector<kv::LeaseId>{0, 7}));
+    CPPUNIT_ASSERT(encoded(steps) == xdr::encode(steps));
+  }
+
+  void other_bytes_are_no_results() {
+    const std::string bytes = kv::encode_result({true, {longest_of(Step::get("a"))}});
+    CPPUNIT_ASSERT(!OutgoingSteps(std::string_view()).ok());
+    CPPUNIT_ASSERT(!OutgoingSteps(bytes.substr(0, bytes.size() - 4)).ok());
+    CPPUNIT_ASSERT(!OutgoingSteps(bytes + "more").ok());
   }
 
   // Else a transaction that was run could not be answered over UDP.
