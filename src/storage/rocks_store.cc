@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "storage/format.h"
-#include "storage/metadata_writer.h"
 #include "storage/rocks_hasher.h"
 #include "storage/rocks_writer.h"
 
@@ -74,7 +73,6 @@ RocksStore::RocksStore(const Options& options, std::unique_ptr<RocksDatabase> da
   };
   hasher_ = std::make_unique<RocksHasher>(*database_, hashed);
   const auto fail = [this](const Status& failure) { writer_->fail(failure); };
-  metadata_writer_ = std::make_unique<MetadataWriter>(*database_, fail);
   pinned_ = std::make_unique<PinnedStates>(table_, database_->snapshots(),
                                            PinnedStates::Callbacks{post_, fail});
   database_->set_failure_handler(fail);
@@ -85,7 +83,7 @@ RocksStore::RocksStore(const Options& options, std::unique_ptr<RocksDatabase> da
 RocksStore::~RocksStore() {
   pinned_.reset();
   hasher_.reset();
-  metadata_writer_.reset();
+  metadata_writer_.drain();
   database_->set_failure_handler(nullptr);
   writer_.reset();
 }
@@ -99,12 +97,18 @@ Status RocksStore::put_metadata(std::string_view name, std::string_view value) {
 }
 
 void RocksStore::put_metadata(std::string name, std::string value, std::function<void()> done) {
-  metadata_writer_->put({std::move(name), std::move(value),
-                         [this, alive = std::weak_ptr<bool>(alive_), done = std::move(done)] {
-                           post_([alive, done] {
-                             if (!alive.expired()) done();
-                           });
-                         }});
+  metadata_writer_.run([this, alive = std::weak_ptr<bool>(alive_), name = std::move(name),
+                        value = std::move(value), done = std::move(done)] {
+    if (has_metadata_failed_) return;
+    const Status written = database_->put_metadata(name, value);
+    if (!written.ok()) {
+      has_metadata_failed_ = true;
+      return writer_->fail(written);
+    }
+    post_([alive, done] {
+      if (!alive.expired()) done();
+    });
+  });
 }
 
 void RocksStore::get(std::string_view key, GetDone done) {

@@ -18,6 +18,7 @@
 #include "storage/pinned_states.h"
 #include "storage/rocks_database.h"
 #include "storage/table.h"
+#include "storage/task_thread.h"
 
 namespace rocksdb {
 class Env;
@@ -25,7 +26,6 @@ class Env;
 
 namespace rkv::storage {
 
-class MetadataWriter;
 class RocksHasher;
 class RocksWriter;
 
@@ -135,8 +135,9 @@ class RocksStore final : public kv::Store {
   const std::unique_ptr<RocksDatabase> database_;
   std::unique_ptr<RocksWriter> writer_;
   std::unique_ptr<RocksHasher> hasher_;
-  std::unique_ptr<MetadataWriter> metadata_writer_;
   std::unique_ptr<PinnedStates> pinned_;
+  bool has_metadata_failed_ = false;  // only metadata_writer_ uses it
+  TaskThread metadata_writer_;        // each write of metadata waits for the disk
 };
 
 }  // namespace rkv::storage

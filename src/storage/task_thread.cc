@@ -1,5 +1,7 @@
 #include "storage/task_thread.h"
 
+#include <future>
+#include <memory>
 #include <utility>
 
 namespace rkv::storage {
@@ -19,6 +21,13 @@ void TaskThread::run(std::function<void()> task) {
     tasks_.push_back(std::move(task));
   }
   changed_.notify_one();
+}
+
+void TaskThread::drain() {
+  const auto reached = std::make_shared<std::promise<void>>();
+  const std::future<void> future = reached->get_future();
+  run([reached] { reached->set_value(); });
+  future.wait();
 }
 
 void TaskThread::work() {

@@ -19,6 +19,8 @@ class TaskThread {
 
   // May be called from any thread.
   void run(std::function<void()> task);
+  // Waits until all tasks that were given before have run. A task must not call this.
+  void drain();
 
  private:
   void work();
