@@ -11,7 +11,7 @@
 
 #include "base/ids.h"
 #include "base/status.h"
-#include "kv/memory_store.h"
+#include "kv/changes.h"
 #include "kv/store.h"
 #include "storage/disk_space.h"
 #include "storage/reclaimer.h"
@@ -86,7 +86,7 @@ class RocksDatabase {
   struct Content {
     explicit Content(std::uint64_t table_seed) : table(table_seed) {}
     Table table;
-    kv::MemoryStore::ReplyTable replies;
+    std::map<kv::ReplyId, kv::Reply> replies;
     std::uint64_t epoch = 0;
     MembersAt members;
     kv::LeaseTable leases;

@@ -2,6 +2,7 @@
 
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,7 +12,7 @@
 
 #include "base/ids.h"
 #include "base/status.h"
-#include "kv/memory_store.h"
+#include "kv/changes.h"
 #include "kv/scan.h"
 #include "kv/store.h"
 #include "storage/change_parts.h"
@@ -116,7 +117,7 @@ class RocksStore final : public kv::Store {
   const std::function<void(std::function<void()>)> post_;
   Table table_;
   kv::Entry spare_entry_;  // whose memory get() uses again
-  kv::MemoryStore::ReplyTable replies_;
+  std::map<kv::ReplyId, kv::Reply> replies_;
   std::uint64_t epoch_;
   MembersAt members_;
   kv::Coordination coordination_;

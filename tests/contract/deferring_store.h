@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "kv/memory_store.h"
 #include "kv/store.h"
+#include "sim/memory_store.h"
 
 namespace rkv::contract {
 

@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/random.h"
 #include "deferring_store.h"
-#include "kv/memory_store.h"
+#include "sim/memory_store.h"
 #include "storage/rocks_store.h"
 #include "task_loop.h"
 #include "temporary_directory.h"

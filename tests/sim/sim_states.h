@@ -9,7 +9,7 @@
 #include "base/random.h"
 #include "env/state_files.h"
 #include "env/timers.h"
-#include "kv/memory_store.h"
+#include "sim/memory_store.h"
 #include "sim/sim_store.h"
 
 namespace rkv::sim {

@@ -10,8 +10,8 @@
 
 #include "base/ids.h"
 #include "base/random.h"
-#include "kv/memory_store.h"
 #include "sim/host.h"
+#include "sim/memory_store.h"
 #include "sim/scheduler.h"
 
 namespace rkv::sim {

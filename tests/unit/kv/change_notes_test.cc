@@ -7,8 +7,8 @@
 #include <string>
 
 #include "base/random.h"
-#include "kv/memory_store.h"
 #include "kv/state_machine.h"
+#include "sim/memory_store.h"
 
 namespace rkv::kv {
 namespace {

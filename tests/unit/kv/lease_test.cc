@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "kv/lease_evaluation.h"
-#include "kv/memory_store.h"
 #include "kv/state_machine.h"
+#include "sim/memory_store.h"
 
 namespace rkv::kv {
 namespace {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/random.h"
-#include "kv/memory_store.h"
+#include "sim/memory_store.h"
 
 namespace rkv::kv {
 namespace {

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "kv/memory_store.h"
+#include "sim/memory_store.h"
 
 namespace rkv::kv {
 namespace {

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <string>
 
-#include "kv/memory_store.h"
+#include "sim/memory_store.h"
 
 namespace rkv::replica {
 namespace {

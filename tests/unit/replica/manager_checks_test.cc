@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "contract/deferring_store.h"
-#include "kv/memory_store.h"
 #include "replica/manager.h"
 #include "scripted_protocol.h"
+#include "sim/memory_store.h"
 
 namespace rkv::replica {
 namespace {

@@ -8,10 +8,10 @@
 #include <utility>
 #include <vector>
 
-#include "kv/memory_store.h"
 #include "kv/transaction.h"
 #include "replica/manager.h"
 #include "scripted_manager.h"
+#include "sim/memory_store.h"
 
 namespace rkv::replica {
 namespace {

@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "kv/memory_store.h"
 #include "paxos/paxos.h"
 #include "replica/manager.h"
 #include "scripted_protocol.h"
+#include "sim/memory_store.h"
 
 namespace rkv::replica {
 namespace {

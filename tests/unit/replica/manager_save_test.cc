@@ -9,9 +9,9 @@
 #include <variant>
 #include <vector>
 
-#include "kv/memory_store.h"
 #include "replica/manager.h"
 #include "scripted_protocol.h"
+#include "sim/memory_store.h"
 
 namespace rkv::replica {
 namespace {

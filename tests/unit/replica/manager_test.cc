@@ -9,8 +9,8 @@
 
 #include "forward/forward.h"
 #include "forward/forward_messages.h"
-#include "kv/memory_store.h"
 #include "scripted_protocol.h"
+#include "sim/memory_store.h"
 
 namespace rkv::replica {
 namespace {

@@ -9,9 +9,9 @@
 #include "base/ids.h"
 #include "base/time.h"
 #include "kv/command.h"
-#include "kv/memory_store.h"
 #include "replica/manager.h"
 #include "scripted_protocol.h"
+#include "sim/memory_store.h"
 
 namespace rkv::replica {
 

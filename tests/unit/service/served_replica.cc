@@ -14,7 +14,6 @@
 #include "base/log.h"
 #include "env/log_device.h"
 #include "forward/forward.h"
-#include "kv/memory_store.h"
 #include "kv/transaction.h"
 #include "net/event_loop.h"
 #include "net/resolver.h"
@@ -24,6 +23,7 @@
 #include "replica/manager.h"
 #include "rpc/xdr_stream.h"
 #include "service/client_service.h"
+#include "sim/memory_store.h"
 #include "twopc/twopc.h"
 #include "wire/wire.h"
 

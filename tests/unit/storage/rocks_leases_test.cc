@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "kv/memory_store.h"
+#include "sim/memory_store.h"
 #include "store_fixture.h"
 
 namespace rkv::storage {

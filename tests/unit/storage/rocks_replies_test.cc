@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "base/random.h"
 #include "kv/state_machine.h"
+#include "sim/memory_store.h"
 #include "storage/format.h"
 #include "storage/rocks_open.h"
 #include "store_fixture.h"

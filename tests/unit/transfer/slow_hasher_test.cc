@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "kv/memory_store.h"
+#include "sim/memory_store.h"
 
 namespace rkv::transfer {
 namespace {

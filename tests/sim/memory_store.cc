@@ -1,4 +1,4 @@
-#include "kv/memory_store.h"
+#include "sim/memory_store.h"
 
 #include <utility>
 

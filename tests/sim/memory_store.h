@@ -16,7 +16,7 @@ namespace rkv::kv {
 class MemoryStore : public Store {
  public:
   using ReplyTable = std::map<ReplyId, Reply>;
-  // Applies changes to a table of replies. Other stores use it too.
+  // Applies changes to a table of replies. Tests use it too.
   static void change(ReplyTable& table, const std::vector<ReplyChange>& changes);
 
   MemoryStore() = default;
