@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "base/bytes.h"
+#include "kv/lease_evaluation.h"
 #include "kv/session_table.h"
 
 namespace rkv::api {
@@ -213,7 +214,7 @@ WriteWatch::Kind Requests::kind_of(const kv::Command& command) const {
     using enum kv::Step::Kind;
     return step.kind == kPut || step.kind == kIncr || step.kind == kAppend;
   };
-  if (command.kind >= kv::Command::Kind::kLevel && command.kind != kv::Command::Kind::kGrant) {
+  if (kv::is_lease_command(command) && command.kind != kv::Command::Kind::kGrant) {
     return WriteWatch::Kind::kOnlyRemoves;
   }
   const kv::Transaction* const transaction = command.transaction.get();

@@ -20,6 +20,11 @@ struct LeaseEvaluation {
 // differs so much from its neighbours that a mistyped id hits no other lease.
 LeaseId new_lease_id(const LeaseTable& leases, Position position);
 
+// Whether the command is about leases or marks. Such a command names no key.
+inline bool is_lease_command(const Command& command) {
+  return command.kind >= Command::Kind::kLevel;
+}
+
 // Evaluates a command from Command::Kind::kLevel on. `store` has everything before its position.
 LeaseEvaluation evaluate_lease_command(const Command& command, const Store& store,
                                        Position position);

@@ -267,7 +267,7 @@ void StateMachine::begin_first() {
     }
   }
   busy_ = true;
-  if (first.command.kind >= Command::Kind::kLevel) {
+  if (is_lease_command(first.command)) {
     LeaseEvaluation result = evaluate_lease_command(first.command, store_, first.position);
     finish(result.applied, std::move(result.changes), std::move(result.others));
     return;
