@@ -37,10 +37,11 @@ HOUSE = {
     'librkv': 'client',
     'posix': 'env',
     'monitor': 'service client http',
-    'rkvd': 'monitor redis',
+    'config': 'net',
+    'rkvd': 'monitor redis config',
     'rkv': 'client posix',
     'http': 'net',
-    'etcd': 'client posix http',
+    'etcd': 'client posix http config',
 }
 
 # These know no operating system, no time, no chance and no threads.

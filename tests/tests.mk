@@ -217,7 +217,7 @@ FUZZ_SANITIZE := -fsanitize=address,undefined -fno-sanitize=function -fno-saniti
 FUZZ_FLAGS := -O1 -g $(INCLUDE) $(FUZZ_SANITIZE) -fsanitize=fuzzer-no-link -pthread
 FUZZ_LIBRARY := $(wildcard src/base/*.cc src/net/*.cc src/rpc/*.cc) \
                 tests/unit/rpc/ledger_service.cc src/kv/command.cc \
-                src/kv/lease.cc src/kv/transaction.cc src/kv/range.cc src/rkvd/options_text.cc \
+                src/kv/lease.cc src/kv/transaction.cc src/kv/range.cc src/config/options_text.cc \
                 $(addprefix src/rkv/,io/line_source.cc keys/txn_parser.cc syntax/selection.cc \
                   syntax/value_argument.cc) \
                 src/client/wire_coordination.cc src/client/channels.cc src/api/access_file.cc \

@@ -6,19 +6,17 @@
 #include <array>
 #include <boost/program_options.hpp>
 #include <cstdint>
-#include <cstdlib>
+#include <cstring>
 #include <map>
-#include <optional>
+#include <set>
 #include <sstream>
-#include <string_view>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/parse_number.h"
-#include "base/replicas_config.h"
-#include "base/version.h"
+#include "config/reader.h"
 #include "http/probes.h"
-#include "posix/system.h"
+#include "net/files.h"
 
 namespace rkv::etcd {
 namespace {
@@ -26,7 +24,11 @@ namespace {
 namespace po = boost::program_options;
 
 constexpr std::uint16_t kEtcdPort = 2379;
-constexpr std::size_t kReplicasFileSizeMax = 1 << 20;
+constexpr const char* kGatewayUsage =
+    "Usage: rkv-etcd [-s HOST[:PORT],... | -f FILE] [--listen HOST:PORT]\n\n"
+    "Serves etcd's v3 API, as gRPC and as JSON, from a cluster of rkv with\n"
+    "replication paxos. It keeps no data, so any number of them may run. Each\n"
+    "option is also a variable, such as RKV_ETCD_LISTEN. See docs/etcd.txt.\n\n";
 
 struct OptionText {
   const char* names;
@@ -65,7 +67,7 @@ constexpr std::array<OptionText, 18> kGatewayOptions = {{
     {"log-level", "LEVEL", "error, warning or info (default)"},
 }};
 
-using Given = std::map<std::string, std::string>;  // by the long name; no value is empty
+using Given = std::map<std::string, std::string>;  // by the long name; empty: not given
 
 po::options_description describe_gateway_options() {
   constexpr unsigned kWidth = 80;
@@ -80,35 +82,24 @@ po::options_description describe_gateway_options() {
   return all;
 }
 
-std::string gateway_help() {
-  std::ostringstream text;
-  text << "Usage: rkv-etcd [-s HOST[:PORT],... | -f FILE] [--listen HOST:PORT]\n\n"
-          "Serves etcd's v3 API, as gRPC and as JSON, from a cluster of rkv with\n"
-          "replication paxos. It keeps no data, so any number of them may run. Each\n"
-          "option is also a variable, such as RKV_ETCD_LISTEN. See docs/etcd.txt.\n\n"
-       << describe_gateway_options();
-  return text.str();
-}
-
+// The command line has precedence over the variables, also over those of an option's other name.
 // Servers on the command line replace those of both variables.
-Result<Given> given_options(const po::variables_map& line) {
-  const bool has_servers = line.count("servers") + line.count("replicas") > 0;
+Result<Given> given_options(const config::Given& read) {
+  const std::set<std::string>& line = read.on_command_line;
+  const bool has_servers = line.contains("servers") || line.contains("replicas");
   Given given;
   for (const OptionText& each : kGatewayOptions) {
-    const std::string_view names = each.names;
-    const std::string name(names.substr(0, names.find(',')));
-    std::string variable = "RKV_ETCD_" + name;
-    for (char& c : variable) c = c == '-' ? '_' : c >= 'a' ? static_cast<char>(c - 'a' + 'A') : c;
-    const char* const value = std::getenv(variable.c_str());
+    const std::string name(each.names, std::strcspn(each.names, ","));
+    if (!read.values.contains(name)) continue;
+    const auto& value = read.values[name].as<std::string>();
     const std::string usual = each.same_as == nullptr ? name : each.same_as;
-    if (line.count(name) != 0) {
-      if (usual != name && line.count(usual) != 0) {
+    if (line.contains(name)) {
+      if (usual != name && line.contains(usual)) {
         return Status::invalid(fmt::format("give --{} or --{}, not both", usual, name));
       }
-      given[usual] = line[name].as<std::string>();
-      if (given[usual].empty()) return Status::invalid("--" + name + " is empty");
-    } else if (value != nullptr && *value != '\0' &&
-               !(has_servers && (name == "servers" || name == "replicas"))) {
+      if (value.empty()) return Status::invalid("--" + name + " is empty");
+      given[usual] = value;
+    } else if (!has_servers || (name != "servers" && name != "replicas")) {
       given.emplace(usual, value);
     }
   }
@@ -129,9 +120,7 @@ Status read_servers(Given& given, GatewayOptions& options) {
     return {};
   }
   if (!servers.empty()) return Status::invalid("give --servers or --replicas, not both");
-  const Result<std::string> bytes = posix::read_file(file, kReplicasFileSizeMax);
-  if (!bytes.ok()) return bytes.status();
-  const Result<std::vector<ReplicaAddress>> replicas = parse_replicas(bytes.value(), file);
+  const Result<std::vector<ReplicaAddress>> replicas = net::read_replicas_file(file);
   if (replicas.ok()) options.servers = client::servers_of(replicas.value());
   return replicas.status();
 }
@@ -184,14 +173,18 @@ Status check_tls_options(Given& given) {
 }
 
 // Reads the files of the options PREFIXca, PREFIXcert and PREFIXkey.
-Status read_tls_side(Given& given, const std::string& prefix, TlsSide& side) {
+Status read_tls_side(Given& given, const std::string& prefix, net::TlsContexts& side) {
   const auto file = [&given, &prefix](const char* name) {
     return net::TlsFile{given[prefix + name], "--" + prefix + name};
   };
-  Result<TlsSide> loaded = TlsSide::load({file("ca"), file("cert"), file("key")});
-  if (!loaded.ok()) return loaded.status();
-  side = std::move(loaded).value();
-  return {};
+  const net::TlsFiles files = {file("ca"), file("cert"), file("key")};
+  const bool has_ca = !files.ca.path.empty();
+  const bool has_cert = !files.cert.path.empty();
+  if (!has_ca && !has_cert && files.key.path.empty()) return {};
+  side = net::TlsContexts(has_ca && has_cert ? files.ca.option + " and " + files.cert.option
+                                             : (has_ca ? files.ca : files.cert).option);
+  const Status status = side.add(files);
+  return status.ok() ? side.check_dates() : status;
 }
 
 // Keeps `number` if the option is not given.
@@ -213,26 +206,16 @@ Status read_log_level(const std::string& text, LogLevel& level) {
 
 }  // namespace
 
-Result<GatewayOptions> read_gateway_options(int argument_count, const char* const* arguments) {
-  const po::options_description description = describe_gateway_options();
-  const po::positional_options_description none;
-  po::variables_map line;
-  try {
-    po::store(
-        po::command_line_parser(argument_count, arguments)
-            .options(description)
-            .positional(none)
-            .style(po::command_line_style::unix_style ^ po::command_line_style::allow_guessing)
-            .run(),
-        line);
-  } catch (const po::error& error) {
-    return Status::invalid(printable(error.what(), 300) + "; see rkv-etcd --help");
-  }
+Result<GatewayOptions> read_gateway_options(int argument_count, const char* const* arguments,
+                                            const char* const* environment) {
+  const config::Syntax syntax = {"rkv-etcd", kGatewayUsage, describe_gateway_options(),
+                                 "; see rkv-etcd --help"};
+  const Result<config::Given> all = config::read(syntax, argument_count, arguments, environment);
+  if (!all.ok()) return all.status();
   GatewayOptions options;
-  if (line.count("version") != 0) options.text = fmt::format("rkv-etcd {}\n", kSoftwareVersion);
-  if (line.count("help") != 0) options.text = gateway_help();
+  options.text = all.value().text;
   if (!options.text.empty()) return options;
-  Result<Given> read = given_options(line);
+  Result<Given> read = given_options(all.value());
   if (!read.ok()) return read.status();
   Given& given = read.value();
   for (const Status& status :

@@ -7,9 +7,9 @@
 #include "base/status.h"
 #include "client/server.h"
 #include "etcd/cluster_calls.h"
-#include "etcd/gateway_tls.h"
 #include "etcd/server.h"
 #include "net/listen_address.h"
+#include "net/tls_contexts.h"
 
 namespace rkv::etcd {
 
@@ -21,13 +21,14 @@ struct GatewayOptions {
   Advertised advertised;
   Server::Limits limits;
   std::vector<net::ListenAddress> http;  // empty: there is no such port
-  TlsSide client_tls;                    // towards the clients
-  TlsSide rkvd_tls;
+  net::TlsContexts client_tls;           // towards the clients; one context, or none
+  net::TlsContexts rkvd_tls;             // towards rkvd; the same
   LogLevel log_level = LogLevel::kInfo;
 };
 
 // Reads the command line, then the variables RKV_ETCD_NAME, the replicas file and the certificates.
 // Looks up the host to listen at. A failure has a reason that names the option.
-Result<GatewayOptions> read_gateway_options(int argument_count, const char* const* arguments);
+Result<GatewayOptions> read_gateway_options(int argument_count, const char* const* arguments,
+                                            const char* const* environment);
 
 }  // namespace rkv::etcd

@@ -11,7 +11,6 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "base/metrics.h"
 #include "base/security_counters.h"
@@ -53,7 +52,7 @@ class Program final : public net::EventLoop::Handler {
         server_(loop, *logger_, gateway_, options.limits, options.client_tls.context()) {
     loop_.watch(signals_, EPOLLIN, this);
     warn_of_open_port();
-    warn_of_expiry();
+    check_certificates();
   }
   ~Program() override {
     loop_.cancel_timer(expiry_timer_);
@@ -88,8 +87,9 @@ class Program final : public net::EventLoop::Handler {
     const int signal = posix::read_signal(signals_);
     is_told_to_stop_ |= signal == SIGTERM || signal == SIGINT;
     if (signal != SIGHUP) return;
-    options_.client_tls.reload(*logger_);
-    options_.rkvd_tls.reload(*logger_);
+    for (net::TlsContexts* const side : {&options_.client_tls, &options_.rkvd_tls}) {
+      if (side->reload(*logger_)) warn_of_expiry(*side);
+    }
   }
 
  private:
@@ -116,13 +116,11 @@ class Program final : public net::EventLoop::Handler {
                        [this] { return memory_.bytes; });
     metrics_.add_gauge("cluster_answers", "1 if the last question to the cluster was answered",
                        [this] { return attempt_ == StatusCode::kOk ? 1 : 0; });
-    const auto sides = {options_.client_tls.context(), options_.rkvd_tls.context()};
-    std::vector<std::shared_ptr<const net::TlsContext>> used(sides);
-    std::erase(used, nullptr);
-    if (used.empty()) return;
+    if (!options_.client_tls.context() && !options_.rkvd_tls.context()) return;
     metrics_.add_gauge(
-        kCertificateCounter, "seconds until a certificate or a root expires",
-        [used] { return std::min(used.front()->seconds_left(), used.back()->seconds_left()); });
+        kCertificateCounter, "seconds until a certificate or a root expires", [this] {
+          return std::min(options_.client_tls.seconds_left(), options_.rkvd_tls.seconds_left());
+        });
   }
 
   void try_to_serve(http::Probes::TrialDone done) {
@@ -149,11 +147,18 @@ class Program final : public net::EventLoop::Handler {
     logger_->warning("without --tls-ca, whoever reaches this gateway has its rights at rkvd");
   }
 
-  void warn_of_expiry() {
-    options_.client_tls.warn_of_expiry(*logger_);
-    options_.rkvd_tls.warn_of_expiry(*logger_);
+  void warn_of_expiry(const net::TlsContexts& side) {
+    const std::optional<std::string> left = side.short_time_left();
+    if (!left) return;
+    logger_->warning("a certificate of {} has {}; replace it, and send SIGHUP", side.owner(),
+                     side.seconds_left() == 0 ? "expired" : *left);
+  }
+
+  void check_certificates() {
+    warn_of_expiry(options_.client_tls);
+    warn_of_expiry(options_.rkvd_tls);
     expiry_timer_ =
-        loop_.add_timer(loop_.now() + kExpiryWarningInterval, [this] { warn_of_expiry(); });
+        loop_.add_timer(loop_.now() + kExpiryWarningInterval, [this] { check_certificates(); });
   }
 
   void take_attempt(const Status& status) {
@@ -184,8 +189,8 @@ class Program final : public net::EventLoop::Handler {
   std::optional<http::Probes> probes_;
 };
 
-int run_gateway(int argument_count, const char* const* arguments) {
-  Result<GatewayOptions> options = read_gateway_options(argument_count, arguments);
+int run_gateway(int argument_count, const char* const* arguments, const char* const* environment) {
+  Result<GatewayOptions> options = read_gateway_options(argument_count, arguments, environment);
   if (!options.ok()) return refuse(options.status(), kExitUsage);
   if (!options.value().text.empty()) {
     return std::fputs(options.value().text.c_str(), stdout) < 0 ? kExitFailure : 0;
@@ -203,6 +208,6 @@ int run_gateway(int argument_count, const char* const* arguments) {
 }  // namespace
 }  // namespace rkv::etcd
 
-int main(int argument_count, char** arguments) {
-  return rkv::etcd::run_gateway(argument_count, arguments);
+int main(int argument_count, char** arguments, char** environment) {
+  return rkv::etcd::run_gateway(argument_count, arguments, environment);
 }

@@ -37,6 +37,7 @@ class Server::Connection final : public net::EventLoop::Handler {
     server_.loop_.cancel_timer(read_timer_);
     server_.loop_.unwatch(stream_->descriptor());
     server_.bytes_ -= bytes_;
+    server_.port_.leave(host_);
   }
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -95,9 +96,9 @@ class Server::Connection final : public net::EventLoop::Handler {
     if (session_ != nullptr) return session_->take(bytes, server_.loop_.now());
     beginning_ += bytes;
     if (beginning_.size() < kGrpcBeginning.size()) return;
-    if (beginning_.starts_with(kTlsBeginning) && server_.tls_ == nullptr) {
+    if (beginning_.starts_with(kTlsBeginning) && !server_.port_.has_tls()) {
       is_lost_ = true;
-      return server_.warn(host_ + " has begun TLS, but the gateway has no --tls-cert");
+      return server_.port_.warn(host_ + " has begun TLS, but the gateway has no --tls-cert");
     }
     const auto make =
         beginning_.starts_with(kGrpcBeginning) ? make_grpc_session : make_json_session;
@@ -171,19 +172,19 @@ class Server::Connection final : public net::EventLoop::Handler {
 };
 
 Server::Server(net::EventLoop& loop, Logger& logger, Service& service, const Limits& limits,
-               std::shared_ptr<const net::TlsContext> tls)
+               const std::shared_ptr<const net::TlsContext>& tls)
     : loop_(loop),
-      logger_(logger),
       service_(service),
       limits_(limits),
-      tls_(std::move(tls)),
+      port_(loop, logger, "clients of etcd", {limits.connections_max},
+            std::bind_front(&Server::add, this)),
       buffer_(kReadSize, '\0'),
       hook_(loop.add_turn_hook(net::EventLoop::TurnPhase::kFlush, [this] { flush(); })) {
-  if (tls_ != nullptr) {
-    handshakes_.emplace(loop, logger, "clients of etcd", tls_, net::HandshakeLimits(),
-                        [this](std::unique_ptr<net::ByteStream> stream, const net::Address& from) {
-                          add(std::move(stream), from);
-                        });
+  if (tls != nullptr) {
+    // Clients of gRPC offer only h2. One that offers both, such as curl, wants JSON.
+    using enum net::TlsTerms::ClientCertificate;
+    port_.require_tls(tls, net::HandshakeLimits(),
+                      {{net::kHttpProtocol, "h2"}, tls->has_roots() ? kRequired : kNotAsked});
   }
   tick();
 }
@@ -195,17 +196,7 @@ Server::~Server() {
 }
 
 Status Server::listen(const std::vector<net::ListenAddress>& addresses) {
-  for (const net::ListenAddress& each : addresses) {
-    Result<std::unique_ptr<net::Listener>> listener = net::Listener::open(
-        loop_, logger_, "clients of etcd", each.address,
-        [this](int descriptor, const net::Address& from) { accept(descriptor, from); });
-    if (listener.ok()) {
-      listeners_.push_back(std::move(listener).value());
-    } else if (!each.optional) {
-      return listener.status();
-    }
-  }
-  return {};
+  return port_.listen(addresses).status();
 }
 
 void Server::add_to(Metrics& metrics) const {
@@ -213,34 +204,29 @@ void Server::add_to(Metrics& metrics) const {
                     [this] { return connections_.size(); });
   metrics.add_gauge("connection_bytes", "bytes of unread replies and unfinished requests",
                     [this] { return bytes_; });
-  if (!handshakes_) return;
+  if (!port_.has_tls()) return;
   metrics.add_counter("handshakes_failed",
                       "TLS handshakes of clients that failed, or were over a limit",
-                      [this] { return handshakes_->failures(); });
+                      [this] { return port_.handshakes_failed(); });
 }
 
 void Server::stop() {
-  listeners_.clear();
-  if (handshakes_) handshakes_->cancel_all();
+  port_.stop_listening();
+  port_.cancel_handshakes();
   for (const auto& [number, connection] : connections_) connection->stop();
 }
 
-// A watch may be silent for ever, so TCP has to notice a host that is gone.
-void Server::accept(int descriptor, const net::Address& from) {
-  const int on = 1;
-  setsockopt(descriptor, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-  if (!handshakes_) return add(net::make_tcp_stream(descriptor), from);
-  // Clients of gRPC offer only h2. One that offers both, such as curl, wants JSON.
-  using enum net::TlsTerms::ClientCertificate;
-  handshakes_->begin(net::make_tcp_stream(descriptor), from,
-                     {{net::kHttpProtocol, "h2"}, tls_->has_roots() ? kRequired : kNotAsked});
-}
-
 void Server::add(std::unique_ptr<net::ByteStream> stream, const net::Address& from) {
+  const std::string host = from.host();
+  if (port_.enter(host) != net::Port::Entry::kCounted) {
+    return warn_of_close(host, "--connections-max is reached");
+  }
+  // A watch may be silent for ever, so TCP has to notice a host that is gone.
+  const int on = 1;
+  setsockopt(stream->descriptor(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
   const Number number = ++last_number_;
   connections_.emplace(number,
-                       std::make_unique<Connection>(*this, number, std::move(stream), from.host()));
-  if (connections_.size() > limits_.connections_max) close(number, "--connections-max is reached");
+                       std::make_unique<Connection>(*this, number, std::move(stream), host));
 }
 
 void Server::flush() {
@@ -269,12 +255,11 @@ void Server::tick() {
 
 void Server::close(Number number, std::string_view why) {
   const auto closed = connections_.extract(number);
-  if (!why.empty())
-    warn(fmt::format("a connection of {} is closed: {}", closed.mapped()->host(), why));
+  if (!why.empty()) warn_of_close(closed.mapped()->host(), why);
 }
 
-void Server::warn(const std::string& line) {
-  if (const auto taken = warnings_.take(line, loop_.now())) logger_.warning("{}", *taken);
+void Server::warn_of_close(const std::string& host, std::string_view why) {
+  port_.warn(fmt::format("a connection of {} is closed: {}", host, why));
 }
 
 }  // namespace rkv::etcd

@@ -4,21 +4,18 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/log.h"
 #include "base/metrics.h"
-#include "base/repeated_lines.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "etcd/call.h"
 #include "net/byte_stream.h"
 #include "net/event_loop.h"
 #include "net/listen_address.h"
-#include "net/listener.h"
-#include "net/tls_acceptor.h"
+#include "net/port.h"
 #include "net/tls_context.h"
 
 namespace rkv::etcd {
@@ -39,7 +36,7 @@ class Server {
   // All references must outlive the object. With `tls`, every connection must have TLS. If it has
   // roots, every client must show a certificate from them.
   Server(net::EventLoop& loop, Logger& logger, Service& service, const Limits& limits,
-         std::shared_ptr<const net::TlsContext> tls);
+         const std::shared_ptr<const net::TlsContext>& tls);
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
@@ -55,27 +52,22 @@ class Server {
   class Connection;
   using Number = std::uint64_t;
 
-  void accept(int descriptor, const net::Address& from);
   void add(std::unique_ptr<net::ByteStream> stream, const net::Address& from);
   void flush();
   void tick();
   // `why`: for the log; empty if it is no trouble.
   void close(Number number, std::string_view why);
-  void warn(const std::string& line);
+  void warn_of_close(const std::string& host, std::string_view why);
 
   net::EventLoop& loop_;
-  Logger& logger_;
   Service& service_;
   const Limits limits_;
-  const std::shared_ptr<const net::TlsContext> tls_;
-  std::optional<net::TlsAcceptor> handshakes_;
-  std::vector<std::unique_ptr<net::Listener>> listeners_;
+  net::Port port_;
   std::map<Number, std::unique_ptr<Connection>> connections_;
   Number last_number_ = 0;
   std::vector<Number> woken_;  // have work at the end of the turn
   std::size_t bytes_ = 0;      // of all connections
   std::string buffer_;         // for reads
-  RepeatedLines warnings_;
   net::EventLoop::HookId hook_;
   net::EventLoop::TimerId timer_ = 0;
 };

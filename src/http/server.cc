@@ -38,12 +38,11 @@ class Server::Connection final : public net::EventLoop::Handler,
   Connection(Server& server, Number number, std::unique_ptr<net::ByteStream> stream,
              std::string host)
       : server_(server), number_(number), stream_(std::move(stream)), host_(std::move(host)) {
-    ++server_.per_host_[host_];
     enter(State::kIdle, server_.limits_.idle_timeout);
   }
   ~Connection() override {
     server_.loop_.unwatch(stream_->descriptor());
-    if (--server_.per_host_[host_] == 0) server_.per_host_.erase(host_);
+    server_.port_.leave(host_);
   }
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -165,15 +164,11 @@ class Server::Connection final : public net::EventLoop::Handler,
 Server::Server(net::EventLoop& loop, Logger& logger, const Limits& limits,
                const std::shared_ptr<const net::TlsContext>& tls)
     : loop_(loop),
-      logger_(logger),
       limits_(limits),
-      hook_(loop.add_turn_hook(net::EventLoop::TurnPhase::kStep, [this] { run_ready(); })) {
-  if (tls != nullptr) {
-    handshakes_.emplace(loop, logger, kHttpName, tls, limits.handshakes,
-                        [this](std::unique_ptr<net::ByteStream> stream, const net::Address& from) {
-                          take(std::move(stream), from);
-                        });
-  }
+      hook_(loop.add_turn_hook(net::EventLoop::TurnPhase::kStep, [this] { run_ready(); })),
+      port_(loop, logger, kHttpName, {limits.connections_max, limits.connections_per_host_max},
+            std::bind_front(&Server::take, this)) {
+  if (tls != nullptr) port_.require_tls(tls, limits.handshakes, {{net::kHttpProtocol}});
   sweep();
 }
 
@@ -184,35 +179,18 @@ Server::~Server() {
 }
 
 Result<std::string> Server::listen(const std::vector<net::ListenAddress>& addresses) {
-  for (const net::ListenAddress& each : addresses) {
-    Result<std::unique_ptr<net::Listener>> listener = net::Listener::open(
-        loop_, logger_, kHttpName, each.address,
-        [this](int descriptor, const net::Address& from) { accept(descriptor, from); });
-    if (listener.ok()) {
-      listeners_.push_back(std::move(listener).value());
-    } else if (!each.optional) {
-      return listener.status();
-    }
-  }
-  if (listeners_.empty()) return Status::unavailable("there is no address to listen at");
-  return (handshakes_ ? "https://" : "http://") + listeners_.front()->address().to_string() + "/";
-}
-
-void Server::accept(int descriptor, const net::Address& from) {
-  if (!handshakes_) return take(net::make_tcp_stream(descriptor), from);
-  handshakes_->begin(net::make_tcp_stream(descriptor), from, {{net::kHttpProtocol}});
+  const Result<net::Address> first = port_.listen(addresses);
+  if (!first.ok()) return first.status();
+  return (port_.has_tls() ? "https://" : "http://") + first.value().to_string() + "/";
 }
 
 void Server::take(std::unique_ptr<net::ByteStream> stream, const net::Address& from) {
   const std::string host = from.host();
-  const auto known = per_host_.find(host);
-  const bool is_full = connections_.size() >= limits_.connections_max;
-  if (is_full || (known != per_host_.end() && known->second >= limits_.connections_per_host_max)) {
-    const std::string line =
-        fmt::format("{}: closed a connection from {}: too many are open (limit {})", kHttpName,
-                    host, is_full ? "connections_max" : "connections_per_host_max");
-    if (const auto due = refusals_.take(line, loop_.now())) logger_.warning("{}", *due);
-    return;
+  if (const net::Port::Entry entry = port_.enter(host); entry != net::Port::Entry::kCounted) {
+    const bool is_full = entry == net::Port::Entry::kPortIsFull;
+    return port_.warn(fmt::format("{}: closed a connection from {}: too many are open (limit {})",
+                                  kHttpName, host,
+                                  is_full ? "connections_max" : "connections_per_host_max"));
   }
   const Number number = ++last_number_;
   connections_[number] = std::make_shared<Connection>(*this, number, std::move(stream), host);

@@ -6,22 +6,19 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/log.h"
-#include "base/repeated_lines.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "net/address.h"
 #include "net/byte_stream.h"
 #include "net/event_loop.h"
 #include "net/listen_address.h"
-#include "net/listener.h"
-#include "net/tls_acceptor.h"
+#include "net/port.h"
 
 namespace rkv::http {
 
@@ -66,25 +63,20 @@ class Server {
   class Connection;
   using Number = std::uint64_t;
 
-  void accept(int descriptor, const net::Address& from);
   void take(std::unique_ptr<net::ByteStream> stream, const net::Address& from);
   void enqueue(Number number);
   void run_ready();
   void sweep();
 
   net::EventLoop& loop_;
-  Logger& logger_;
   const Limits limits_;
   const net::EventLoop::HookId hook_;
-  std::optional<net::TlsAcceptor> handshakes_;
+  net::Port port_;
   std::map<std::string, Handler> handlers_;
-  std::vector<std::unique_ptr<net::Listener>> listeners_;
-  std::map<std::string, std::size_t> per_host_;
   std::map<Number, std::shared_ptr<Connection>> connections_;  // a Respond holds its own weakly
   std::deque<Number> ready_;                                   // they can go on
   Number last_number_ = 0;
   net::EventLoop::TimerId timer_ = 0;
-  RepeatedLines refusals_;
 };
 
 }  // namespace rkv::http

@@ -8,8 +8,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
-#include <cstdio>
 #include <cstring>
 #include <ctime>
 #include <string_view>
@@ -18,6 +16,7 @@
 #include "base/bytes.h"
 #include "base/plain_text.h"
 #include "net/byte_stream.h"
+#include "net/files.h"
 
 namespace rkv::net {
 namespace {
@@ -42,13 +41,11 @@ std::string aligned_pem(std::string_view text) {
 
 // `convert`: the command of openssl that reads this kind of file.
 Result<std::string> read_pem(const TlsFile& file, std::string_view convert) {
-  const std::unique_ptr<std::FILE, FreedBy<std::fclose>> opened(
-      std::fopen(file.path.c_str(), "rbe"));
-  if (opened == nullptr) return wrong_file(file, std::strerror(errno));
-  std::string bytes(kPemSizeMax + 1, '\0');
-  bytes.resize(std::fread(bytes.data(), 1, bytes.size(), opened.get()));
-  if (std::ferror(opened.get()) != 0) return wrong_file(file, std::strerror(errno));
-  if (bytes.size() > kPemSizeMax) return wrong_file(file, "it is larger than 1 MiB");
+  Result<std::string> content = read_file(file.path, kPemSizeMax);
+  const Status status = content.status();
+  if (status.code() == StatusCode::kOverLimit) return wrong_file(file, "it is larger than 1 MiB");
+  if (!status.ok()) return Status::invalid(file.option + " " + status.reason());
+  std::string& bytes = content.value();
   const bool is_der = bytes.size() > 1 && bytes[0] == '0' && (bytes[1] & 0x80) != 0;
   if (is_der || bytes.starts_with("0w\x02")) {
     return wrong_file(

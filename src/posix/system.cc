@@ -4,45 +4,13 @@
 #include <sys/random.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
-#include <array>
-#include <cerrno>
 #include <csignal>
-#include <cstring>
 
 #include "base/check.h"
 
 namespace rkv::posix {
-
-Result<std::string> read_file(const std::string& path, std::size_t size_max) {
-  const int descriptor = open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (descriptor < 0) return Status::invalid(path + ": " + std::strerror(errno));
-  std::string content;
-  struct stat about {};
-  if (fstat(descriptor, &about) == 0 && about.st_size > 0) {
-    content.reserve(std::min(static_cast<std::size_t>(about.st_size), size_max));
-  }
-  std::array<char, 64 * 1024> block{};
-  while (true) {
-    const ssize_t size = read(descriptor, block.data(), block.size());
-    if (size < 0 && errno == EINTR) continue;
-    if (size <= 0) {
-      const int error = size < 0 ? errno : 0;
-      close(descriptor);
-      if (error != 0) return Status::invalid(path + ": " + std::strerror(error));
-      return content;
-    }
-    content.append(block.data(), static_cast<std::size_t>(size));
-    if (content.size() > size_max) {
-      close(descriptor);
-      return Status(StatusCode::kOverLimit,
-                    path + ": larger than " + std::to_string(size_max) + " bytes");
-    }
-  }
-}
 
 void fill_random(void* bytes, std::size_t size) {
   RKV_CHECK(size <= 256, "getrandom() gives this many bytes in one piece");

@@ -2,14 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
-
-#include "base/status.h"
 
 namespace rkv::posix {
-
-// The whole content of a file of at most `size_max` bytes; the reason names the file.
-Result<std::string> read_file(const std::string& path, std::size_t size_max);
 
 // Fills memory with random bytes from the kernel, good enough for identities and secrets.
 void fill_random(void* bytes, std::size_t size);

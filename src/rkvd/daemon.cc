@@ -10,6 +10,7 @@
 #include "base/failpoint.h"
 #include "base/security_counters.h"
 #include "datadir/open.h"
+#include "net/files.h"
 #include "posix/system.h"
 #include "rkvd/daemon_redis_options.h"
 #include "rkvd/gateway_node.h"
@@ -18,7 +19,6 @@
 namespace rkv::daemon {
 namespace {
 
-constexpr std::size_t kReplicasFileSizeMax = 1 << 20;
 constexpr const char* kSingleHost = "localhost";
 constexpr Duration kClosingTime = milliseconds(200);
 constexpr Duration kSilence = milliseconds(100);
@@ -27,9 +27,7 @@ Result<std::vector<ReplicaAddress>> replicas_of(const Options& options) {
   if (options.replicas_file.empty()) {
     return std::vector<ReplicaAddress>{{ReplicaId{options.id.value_or(1)}, kSingleHost}};
   }
-  const Result<std::string> text = posix::read_file(options.replicas_file, kReplicasFileSizeMax);
-  if (!text.ok()) return text.status();
-  return parse_replicas(text.value(), options.replicas_file);
+  return net::read_replicas_file(options.replicas_file);
 }
 
 Status check_own_id(const Options& options, const std::vector<ReplicaAddress>& replicas) {

@@ -3,6 +3,7 @@
 #include <string_view>
 #include <utility>
 
+#include "config/values.h"
 #include "net/address.h"
 
 namespace po = boost::program_options;
@@ -60,29 +61,26 @@ Result<std::vector<net::HostPort>> servers_in(const std::string& option, std::st
 
 }  // namespace
 
-po::options_description redis_options(RedisOptionTexts& texts) {
+po::options_description redis_options(redis::Options& options) {
   po::options_description group("Redis (--replication redis)");
-  const auto text = [](std::string* target, const char* name) {
-    return po::value<std::string>(target)->value_name(name);
-  };
   group.add_options()(
-      "redis", text(&texts.servers, "HOST:PORT,..."),
+      "redis", config::text(nullptr, "HOST:PORT,..."),
       "the Redis servers that keep the data: the primary and its replicas, in any order. A "
       "failover of Redis may lose acknowledged writes; clients that have seen them are told")(
-      "redis-cluster", text(&texts.cluster, "HOST:PORT,..."),
+      "redis-cluster", config::text(nullptr, "HOST:PORT,..."),
       "instead of --redis: some servers of a Redis Cluster, which spreads the keys over many")(
-      "redis-sentinel", text(&texts.sentinel, "NAME"),
+      "redis-sentinel", config::text(&options.sentinel_name, "NAME"),
       "the servers of --redis are Sentinels, and know the primary by this name")(
-      "redis-user", text(&texts.login.user, "NAME"),
+      "redis-user", config::text(&options.login.user, "NAME"),
       "the user of the password, if not the default one")(
-      "redis-password", text(&texts.login.password, "PASSWORD"),
+      "redis-password", config::text(&options.login.password, "PASSWORD"),
       "better given in the environment or in --config FILE: others can see a command line")(
-      "redis-sentinel-user", text(&texts.sentinel_login.user, "NAME"),
+      "redis-sentinel-user", config::text(&options.sentinel_login.user, "NAME"),
       "the user of --redis-sentinel-password, if not the default one")(
-      "redis-sentinel-password", text(&texts.sentinel_login.password, "PASSWORD"),
+      "redis-sentinel-password", config::text(&options.sentinel_login.password, "PASSWORD"),
       "for Sentinels that ask for one. Without this option they get the user and password of "
       "Redis")(
-      "redis-allow-eviction", po::bool_switch(&texts.allows_eviction),
+      "redis-allow-eviction", po::bool_switch(&options.allows_eviction),
       "write to a Redis that evicts keys (maxmemory-policy allkeys-*), although it loses data")(
       "redis-copies", po::value<std::uint32_t>()->value_name("N"),
       "a write waits until so many replicas of Redis have it; without that, it is partly applied "
@@ -111,28 +109,27 @@ Status check_redis_options_apply(const po::variables_map& values, const Options&
   return {};
 }
 
-Status take_redis_options(const po::variables_map& values, const RedisOptionTexts& texts,
-                          Options& options) {
+Status take_redis_options(const po::variables_map& values, Options& options) {
   if (!uses_redis(options)) return {};
-  const bool has_sentinels = !texts.sentinel.empty();
-  const bool is_cluster = !texts.cluster.empty();
-  if (is_cluster && (has_sentinels || !texts.servers.empty())) {
+  redis::Options& redis = options.redis;
+  const auto text = [&values](const char* name) {
+    return values.contains(name) ? values[name].as<std::string>() : "";
+  };
+  const bool has_sentinels = !redis.sentinel_name.empty();
+  const bool is_cluster = !text("redis-cluster").empty();
+  if (is_cluster && (has_sentinels || !text("redis").empty())) {
     return Status::invalid("--redis-cluster goes without --redis and --redis-sentinel");
   }
   Result<std::vector<net::HostPort>> servers =
-      is_cluster ? servers_in("--redis-cluster", texts.cluster, kRedisPort)
-                 : servers_in("--redis", texts.servers, has_sentinels ? kSentinelPort : kRedisPort);
+      is_cluster ? servers_in("--redis-cluster", text("redis-cluster"), kRedisPort)
+                 : servers_in("--redis", text("redis"), has_sentinels ? kSentinelPort : kRedisPort);
   if (!servers.ok()) return servers.status();
-  redis::Options& redis = options.redis;
   redis.servers = std::move(servers).value();
   if (redis.servers.empty()) {
     return Status::invalid("--redis HOST:PORT is missing: the servers that keep the data");
   }
   redis.is_cluster = is_cluster;
-  redis.sentinel_name = texts.sentinel;
-  redis.login = texts.login;
-  redis.sentinel_login = texts.sentinel_login.password.empty() ? texts.login : texts.sentinel_login;
-  redis.allows_eviction = texts.allows_eviction;
+  if (redis.sentinel_login.password.empty()) redis.sentinel_login = redis.login;
   redis.copies = is_cluster || has_sentinels || redis.servers.size() > 1 ? 1 : 0;
   if (values.contains("redis-copies")) redis.copies = values["redis-copies"].as<std::uint32_t>();
   if (redis.copies > kCopiesMax) {

@@ -1,24 +1,13 @@
 #pragma once
 
 #include <boost/program_options.hpp>
-#include <cstdint>
-#include <string>
 
 #include "base/status.h"
 #include "rkvd/daemon_options.h"
 
 namespace rkv::daemon {
 
-// The options of replication redis as they are given.
-struct RedisOptionTexts {
-  std::string servers;
-  std::string cluster;
-  std::string sentinel;
-  redis::Login login;
-  redis::Login sentinel_login;
-  bool allows_eviction = false;
-};
-boost::program_options::options_description redis_options(RedisOptionTexts& texts);
+boost::program_options::options_description redis_options(redis::Options& options);
 
 // Whether a gateway to Redis is wanted. `options` has the replication.
 inline bool uses_redis(const Options& options) { return options.replication == "redis"; }
@@ -27,8 +16,7 @@ inline bool uses_redis(const Options& options) { return options.replication == "
 Status check_redis_options_apply(const boost::program_options::variables_map& values,
                                  const Options& options);
 
-// Fills in Options::redis. kInvalid, with a reason, if an option cannot be read.
-Status take_redis_options(const boost::program_options::variables_map& values,
-                          const RedisOptionTexts& texts, Options& options);
+// Completes Options::redis. kInvalid, with a reason, if an option cannot be read.
+Status take_redis_options(const boost::program_options::variables_map& values, Options& options);
 
 }  // namespace rkv::daemon

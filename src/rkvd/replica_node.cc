@@ -229,8 +229,9 @@ void ReplicaNode::members_changed(const members::Membership::View& view) {
   if (view.has_just_left) environment_.client_server.hang_up();
 }
 
-// Without a log the position counts. That of a new replica goes back if it takes the state of
-// another member, and its directory would then look like an old copy.
+// A replica without a log reports the position of its state as its number of batches. A new member
+// reports 0 until it has its vote, because its position goes back if it takes the state of another
+// member. The others would then take its directory for an old copy.
 std::uint64_t ReplicaNode::batches() const {
   const Member* const self = changes_.in_force().list.find(environment_.cluster.self);
   const bool is_new = self != nullptr && !self->votes;

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,7 +10,7 @@
 #include "base/metrics.h"
 #include "base/status.h"
 #include "net/event_loop.h"
-#include "net/tls_context.h"
+#include "net/tls_contexts.h"
 #include "rkvd/security_options.h"
 #include "rpc/channel.h"
 #include "rpc/server.h"
@@ -44,28 +43,23 @@ class Security {
   rpc::ChannelTls to_client_ports() const;
   // Null unless the client port requires TLS.
   std::shared_ptr<const net::TlsContext> for_https() const {
-    return options_.tls == net::TlsMode::kRequire ? contexts_.client_port : nullptr;
+    return options_.tls == net::TlsMode::kRequire ? client_port_ : nullptr;
   }
   service::JoinProof join_proof() const;
 
  private:
-  // Each is null where TLS is off.
-  struct Contexts {
-    std::shared_ptr<net::TlsContext> client_port;  // it also takes peer certificates, for JOIN
-    std::shared_ptr<net::TlsContext> peers;
-    std::shared_ptr<net::TlsContext> caller;  // shows the peer certificate at a client port
-  };
-
   Security(SecurityOptions options, Logger& logger)
       : options_(std::move(options)), logger_(logger) {}
-  Result<Contexts> read_certificates() const;
+  Status read_certificates();
   Result<api::AccessRules> read_rules() const;
-  Status reload_certificates();
-  std::uint64_t seconds_left() const;
 
   const SecurityOptions options_;
   Logger& logger_;
-  Contexts contexts_;
+  net::TlsContexts certificates_;
+  // Those of certificates_. Each is null where TLS is off.
+  std::shared_ptr<const net::TlsContext> client_port_;  // it also takes peer certificates, for JOIN
+  std::shared_ptr<const net::TlsContext> peers_;
+  std::shared_ptr<const net::TlsContext> caller_;  // shows the peer certificate at a client port
   std::optional<api::AccessRules> access_;
 };
 

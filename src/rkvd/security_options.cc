@@ -6,8 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "base/bytes.h"
-#include "base/plain_text.h"
+#include "config/values.h"
 #include "rkvd/daemon_options.h"
 #include "rkvd/daemon_redis_options.h"
 
@@ -16,15 +15,12 @@ namespace po = boost::program_options;
 namespace rkv::daemon {
 namespace {
 
-// Nothing if the option is not given.
-Result<std::optional<net::TlsMode>> tls_mode_of(const po::variables_map& values, const char* name) {
-  if (!values.contains(name)) return std::optional<net::TlsMode>();
-  const auto& given = values[name].as<std::string>();
-  const std::string text = in_lower_case(given);
-  if (text == "off") return std::optional(net::TlsMode::kOff);
-  if (text == "offer") return std::optional(net::TlsMode::kOffer);
-  if (text == "require") return std::optional(net::TlsMode::kRequire);
-  return Status::invalid(fmt::format("--{} {}: off, offer or require", name, printable(given)));
+template <typename Mode>
+po::value_semantic* tls_mode(Mode* target) {
+  using net::TlsMode;
+  return config::word(
+      target, "MODE", "off, offer or require",
+      {{"off", TlsMode::kOff}, {"offer", TlsMode::kOffer}, {"require", TlsMode::kRequire}});
 }
 
 // Whoever names a certificate and forgets the mode believes that the port is protected.
@@ -57,56 +53,44 @@ Status SecurityOptions::check_for_cluster() const {
 }
 
 po::options_description security_options(SecurityOptions& options) {
-  const auto file = [](std::string* target) {
-    return po::value<std::string>(target)->value_name("FILE");
-  };
-  const auto mode = [] { return po::value<std::string>()->value_name("MODE"); };
-  const auto limit = [](std::size_t* target) {
-    return po::value<std::size_t>(target)->default_value(*target)->value_name("N");
-  };
   const auto timeout_s = static_cast<std::uint32_t>(options.handshakes.timeout.ms() / 1000);
   po::options_description group("TLS and access rules (SIGHUP reads the files again)");
   po::options_description_easy_init add = group.add_options();
-  add("tls", mode(), "at the client port: off (the default), offer, or require, which closes UDP");
-  add("cert", file(&options.files.cert.path),
+  add("tls", tls_mode(&options.tls),
+      "at the client port: off (the default), offer, or require, which closes UDP");
+  add("cert", config::path(&options.files.cert.path),
       "its certificate; it names the hosts that clients call");
-  add("key", file(&options.files.key.path), "the key of that certificate");
-  add("ca", file(&options.files.ca.path), "the roots of the clients' certificates");
-  add("peer-tls", mode(), "between replicas: off, offer or require");
-  add("peer-cert", file(&options.peer_files.cert.path),
+  add("key", config::path(&options.files.key.path), "the key of that certificate");
+  add("ca", config::path(&options.files.ca.path), "the roots of the clients' certificates");
+  add("peer-tls", tls_mode(&options.peer_tls), "between replicas: off, offer or require");
+  add("peer-cert", config::path(&options.peer_files.cert.path),
       "this replica's certificate for that; it names its host in the member list");
-  add("peer-key", file(&options.peer_files.key.path), "the key of that certificate");
-  add("peer-ca", file(&options.peer_files.ca.path),
+  add("peer-key", config::path(&options.peer_files.key.path), "the key of that certificate");
+  add("peer-ca", config::path(&options.peer_files.ca.path),
       "the roots of the replicas' certificates; others than those of --ca");
-  add("access", file(&options.access_file),
+  add("access", config::path(&options.access_file),
       "allow only what the rules in this file grant; without it, everything is allowed");
-  add("handshakes-max", limit(&options.handshakes.under_way_max),
+  add("handshakes-max", config::number(&options.handshakes.under_way_max),
       "TLS handshakes under way at a port; further connections are closed");
-  add("handshakes-per-host-max", limit(&options.handshakes.per_host_max),
+  add("handshakes-per-host-max", config::number(&options.handshakes.per_host_max),
       "the same from one address");
-  add("handshake-timeout-s", po::value<std::uint32_t>()->default_value(timeout_s)->value_name("N"),
+  add("handshake-timeout-s", config::units(&options.handshakes.timeout, seconds(1), {timeout_s}),
       "a connection is closed if its handshake takes longer");
   return group;
 }
 
 Status take_security_options(const po::variables_map& values, Options& options) {
-  SecurityOptions& security = options.security;
-  const Result<std::optional<net::TlsMode>> tls = tls_mode_of(values, "tls");
-  if (!tls.ok()) return tls.status();
-  const Result<std::optional<net::TlsMode>> peer_tls = tls_mode_of(values, "peer-tls");
-  if (!peer_tls.ok()) return peer_tls.status();
-  security.tls = tls.value().value_or(net::TlsMode::kOff);
-  security.peer_tls = peer_tls.value();
+  const SecurityOptions& security = options.security;
+  const auto tls = values.contains("tls") ? std::optional(security.tls) : std::nullopt;
   if (uses_redis(options) && security.peer_mode() != net::TlsMode::kOff) {
     return Status::invalid("--peer-tls is not for --replication redis: gateways have no peer port");
   }
-  Status status = check_tls_files("--tls", tls.value(), security.files, !options.join.empty());
+  Status status = check_tls_files("--tls", tls, security.files, !options.join.empty());
   if (status.ok())
-    status = check_tls_files("--peer-tls", peer_tls.value(), security.peer_files, true);
+    status = check_tls_files("--peer-tls", security.peer_tls, security.peer_files, true);
   if (status.ok() && !options.join.empty()) status = security.check_for_cluster();
   if (!status.ok()) return status;
-  net::HandshakeLimits& limits = security.handshakes;
-  limits.timeout = seconds(values["handshake-timeout-s"].as<std::uint32_t>());
+  const net::HandshakeLimits& limits = security.handshakes;
   if (limits.under_way_max == 0 || limits.per_host_max == 0 || limits.timeout.ns == 0) {
     return Status::invalid("a limit of 0 would let no handshake through");
   }

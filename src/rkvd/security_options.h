@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/status.h"
-#include "net/tls_acceptor.h"
+#include "net/port.h"
 #include "net/tls_context.h"
 
 namespace boost::program_options {
@@ -32,7 +32,7 @@ struct Options;
 
 boost::program_options::options_description security_options(SecurityOptions& options);
 
-// Completes Options::security, and closes UDP if TLS is required. kInvalid, with a reason, if the
+// Checks Options::security, and closes UDP if TLS is required. kInvalid, with a reason, if the
 // options do not go together. It reads no file.
 Status take_security_options(const boost::program_options::variables_map& values, Options& options);
 

@@ -216,15 +216,16 @@ void Connection::take_record(std::string_view record) {
 
 // A program such as stunnel begins TLS without asking first.
 void Connection::take_client_hello(std::string_view bytes) {
-  if (server_.handshakes_ == nullptr) return close_malformed("a TLS handshake, but TLS is off");
+  if (!server_.tcp_port_.has_tls()) return close_malformed("a TLS handshake, but TLS is off");
   tls_start_ = std::make_unique<net::TlsTerms>(
       net::TlsTerms{{kTlsProtocol}, server_.client_certificate_, false, std::string(bytes)});
   close();
 }
 
 auth_stat Connection::start_tls(const CallHeader& header) {
-  if (server_.handshakes_ == nullptr) {
-    server_.log_refusal(fmt::format("{}: {} asks for TLS, but TLS is off", server_.name_, host_));
+  if (!server_.tcp_port_.has_tls()) {
+    server_.tcp_port_.warn(
+        fmt::format("{}: {} asks for TLS, but TLS is off", server_.name_, host_));
     return AUTH_REJECTEDCRED;
   }
   const bool is_idle = calls_waiting_ == 0 && parked_.empty() && output_size() == 0;
@@ -251,7 +252,7 @@ std::pair<std::unique_ptr<net::ByteStream>, net::TlsTerms> Connection::take_tls_
 bool Connection::is_secure_enough() {
   if (tls_peer_ != nullptr) return true;
   if (server_.requires_tls_) {
-    server_.log_refusal(fmt::format(
+    server_.tcp_port_.warn(fmt::format(
         "{}: refused a call from {} without TLS: this port requires TLS", server_.name_, host_));
     return false;
   }
@@ -379,7 +380,7 @@ void Connection::close_if_done() {
 void Connection::check_deadlines(TimePoint now) {
   if (closed_) return;
   if (!stream_->is_trusted()) {
-    server_.log_refusal(fmt::format(
+    server_.tcp_port_.warn(fmt::format(
         "{}: closed a connection from {}: its root is not trusted any more", server_.name_, host_));
     return close();
   }

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "net/listener.h"
 #include "rpc/connection.h"
 #include "rpc/datagram.h"
 #include "rpc/datagram_port.h"
@@ -32,7 +31,9 @@ Server::Server(net::EventLoop& loop, Logger& logger, std::string name, const Ser
       duplicates_({.calls_max = limits.duplicates_max,
                    .bytes_max = limits.duplicate_bytes_max,
                    .answer_max = kDatagramSizeMax,
-                   .age_max = limits.duplicate_age_max}) {
+                   .age_max = limits.duplicate_age_max}),
+      tcp_port_(loop, logger, name_, {limits.connections_max, limits.connections_per_host_max},
+                std::bind_front(&Server::take_connection, this)) {
   read_hook_ = loop_.add_turn_hook(net::EventLoop::TurnPhase::kStep, [this] { read_left_over(); });
   flush_hook_ = loop_.add_turn_hook(net::EventLoop::TurnPhase::kFlush, [this] { flush(); });
   sweep_timer_ = loop_.add_timer(loop_.now() + kSweepInterval, [this] { sweep(); });
@@ -87,21 +88,14 @@ void Server::use_tls(net::TlsMode mode, std::shared_ptr<const net::TlsContext> c
   if (mode == net::TlsMode::kOff) return;
   requires_tls_ = mode == net::TlsMode::kRequire;
   client_certificate_ = client_certificate;
-  handshakes_ = std::make_unique<net::TlsAcceptor>(
-      loop_, logger_, name_, std::move(context), limits,
-      [this](std::unique_ptr<net::ByteStream> stream, const net::Address& from) {
-        add_connection(std::move(stream), from);
-      });
+  tcp_port_.offer_tls(std::move(context), limits, std::bind_front(&Server::add_connection, this));
 }
 
 Result<net::Address> Server::listen(const net::Address& address, net::Transport transport) {
   if (transport == net::Transport::kUdp) {
     return add(DatagramPort::open(*this, next_port(), address));
   }
-  return add(net::Listener::open(loop_, logger_, name_, address,
-                                 [this](int accepted, const net::Address& from) {
-                                   take_connection(net::make_tcp_stream(accepted), from);
-                                 }));
+  return add(tcp_port_.listen(address));
 }
 
 Result<net::Address> Server::listen_on(int descriptor) {
@@ -110,17 +104,12 @@ Result<net::Address> Server::listen_on(int descriptor) {
   if (getsockopt(descriptor, SOL_SOCKET, SO_TYPE, &type, &size) == 0 && type == SOCK_DGRAM) {
     return add(DatagramPort::adopt(*this, next_port(), descriptor));
   }
-  return add(net::Listener::adopt(loop_, logger_, name_, descriptor,
-                                  [this](int accepted, const net::Address& from) {
-                                    take_connection(net::make_tcp_stream(accepted), from);
-                                  }));
+  return add(tcp_port_.listen_on(descriptor));
 }
 
-Result<net::Address> Server::add(Result<std::unique_ptr<net::Listener>> listener) {
-  if (!listener.ok()) return listener.status();
-  listeners_.push_back(std::move(listener).value());
-  endpoints_.push_back({net::Transport::kTcp, listeners_.back()->address()});
-  return endpoints_.back().address;
+Result<net::Address> Server::add(Result<net::Address> bound) {
+  if (bound.ok()) endpoints_.push_back({net::Transport::kTcp, bound.value()});
+  return bound;
 }
 
 Result<net::Address> Server::add(Result<std::unique_ptr<DatagramPort>> port) {
@@ -138,7 +127,7 @@ std::uint32_t Server::next_port() const {
 std::vector<net::Endpoint> Server::endpoints() const { return endpoints_; }
 
 void Server::stop_taking_calls() {
-  listeners_.clear();
+  tcp_port_.stop_listening();
   endpoints_.clear();
   refusing_ = true;
   for (Slot& slot : slots_) {
@@ -153,7 +142,7 @@ void Server::end_waiting_calls() {
 }
 
 void Server::hang_up() {
-  if (handshakes_ != nullptr) handshakes_->cancel_all();
+  tcp_port_.cancel_handshakes();
   for (Slot& slot : slots_) {
     if (slot.connection != nullptr) slot.connection->finish();
   }
@@ -166,17 +155,11 @@ void Server::close_connections() {
 
 bool Server::quiet() const { return counters_.calls_waiting == 0 && counters_.output_bytes == 0; }
 
-void Server::log_refusal(const std::string& line) {
-  if (const std::optional<std::string> due = refusals_.take(line, loop_.now())) {
-    logger_.warning("{}", *due);
-  }
-}
-
 void Server::take_connection(std::unique_ptr<net::ByteStream> stream, const net::Address& from) {
   if (accept_filter_ && !accept_filter_(from)) {
     ++counters_.refused;
-    log_refusal(fmt::format("{}: refused a connection from {}: not an address of this cluster",
-                            name_, from.host()));
+    tcp_port_.warn(fmt::format("{}: refused a connection from {}: not an address of this cluster",
+                               name_, from.host()));
     return;
   }
   if (add_connection(std::move(stream), from)) ++counters_.accepted;
@@ -184,13 +167,10 @@ void Server::take_connection(std::unique_ptr<net::ByteStream> stream, const net:
 
 bool Server::add_connection(std::unique_ptr<net::ByteStream> stream, const net::Address& from) {
   const std::string host = from.host();
-  const auto known = connections_per_host_.find(host);
-  const std::size_t of_host = known == connections_per_host_.end() ? 0 : known->second;
-  if (counters_.connections >= limits_.connections_max ||
-      of_host >= limits_.connections_per_host_max) {
+  if (const net::Port::Entry entry = tcp_port_.enter(host); entry != net::Port::Entry::kCounted) {
     ++counters_.refused;
-    const bool is_full = counters_.connections >= limits_.connections_max;
-    log_refusal(fmt::format(
+    const bool is_full = entry == net::Port::Entry::kPortIsFull;
+    tcp_port_.warn(fmt::format(
         "{}: closed a connection from {}: {} are open{}", name_, host,
         is_full ? limits_.connections_max : limits_.connections_per_host_max,
         is_full ? " (limit connections_max)" : " from there (limit connections_per_host_max)"));
@@ -204,7 +184,6 @@ bool Server::add_connection(std::unique_ptr<net::ByteStream> stream, const net::
   free_slots_.pop_back();
   Slot& slot = slots_[index];
   ++slot.generation;
-  ++connections_per_host_[host];
   ++counters_.connections;
   slot.connection =
       std::make_unique<Connection>(*this, index, slot.generation, std::move(stream), from);
@@ -218,15 +197,14 @@ void Server::close_connection(std::uint32_t slot) { closed_.push_back(slot); }
 void Server::destroy_closed() {
   for (const std::uint32_t index : std::exchange(closed_, {})) {
     Slot& slot = slots_[index];
-    const auto host = connections_per_host_.find(slot.connection->host());
-    if (--host->second == 0) connections_per_host_.erase(host);
+    tcp_port_.leave(slot.connection->host());
     --counters_.connections;
     auto [stream, terms] = slot.connection->take_tls_start();
     const net::Address from = slot.connection->address();
     slot.connection.reset();
     free_slots_.push_back(index);
     if (stream != nullptr && !refusing_) {
-      handshakes_->begin(std::move(stream), from, std::move(terms));
+      tcp_port_.begin_tls(std::move(stream), from, std::move(terms));
     }
   }
 }

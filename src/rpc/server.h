@@ -13,15 +13,13 @@
 
 #include "base/function_ref.h"
 #include "base/log.h"
-#include "base/repeated_lines.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "net/address.h"
 #include "net/byte_stream.h"
 #include "net/endpoint.h"
 #include "net/event_loop.h"
-#include "net/listener.h"
-#include "net/tls_acceptor.h"
+#include "net/port.h"
 #include "rpc/caller.h"
 #include "rpc/duplicate_cache.h"
 #include "rpc/record.h"
@@ -154,7 +152,7 @@ class Server {
   void use_tls(net::TlsMode mode, std::shared_ptr<const net::TlsContext> context,
                net::TlsTerms::ClientCertificate client_certificate,
                const net::HandshakeLimits& limits);
-  std::uint64_t handshakes_failed() const { return handshakes_ ? handshakes_->failures() : 0; }
+  std::uint64_t handshakes_failed() const { return tcp_port_.handshakes_failed(); }
   // Is told the end of each call that has a ReplyToken, or gets the overload reply. `results` are
   // those of the procedure, if it is answered.
   enum class CallEnd { kAnswered, kOverloaded, kFailed };
@@ -173,9 +171,6 @@ class Server {
   // Takes calls on one more socket: a TCP socket that listens already, or a UDP socket that is
   // bound. The server owns it, also on failure. Returns the address it is bound to.
   Result<net::Address> listen_on(int descriptor);
-  // Logs a warning about a refused connection. The same line is logged again only at growing
-  // intervals.
-  void log_refusal(const std::string& line);
   // Serves a connection that was made elsewhere, as if a listener had accepted it: the accept
   // filter and the limits apply.
   void take_connection(std::unique_ptr<net::ByteStream> stream, const net::Address& from);
@@ -225,7 +220,7 @@ class Server {
   };
 
   // Connections.
-  Result<net::Address> add(Result<std::unique_ptr<net::Listener>> listener);
+  Result<net::Address> add(Result<net::Address> bound);
   Result<net::Address> add(Result<std::unique_ptr<DatagramPort>> port);
   std::uint32_t next_port() const;
   bool add_connection(std::unique_ptr<net::ByteStream> stream, const net::Address& from);
@@ -268,8 +263,6 @@ class Server {
   bool refusing_ = false;        // new calls get the overload reply: the server shuts down
   AcceptFilter accept_filter_;
   Observer* observer_ = nullptr;
-  RepeatedLines refusals_;
-  std::unique_ptr<net::TlsAcceptor> handshakes_;  // null: TLS is off
   bool requires_tls_ = false;
   net::TlsTerms::ClientCertificate client_certificate_ = {};
   std::map<std::pair<std::uint32_t, std::uint32_t>, Program> programs_;
@@ -280,7 +273,7 @@ class Server {
   DuplicateCache duplicates_;
   ReadScratch scratch_;
 
-  std::vector<std::unique_ptr<net::Listener>> listeners_;
+  net::Port tcp_port_;
   std::vector<std::unique_ptr<DatagramPort>> datagram_ports_;
   std::vector<net::Endpoint> endpoints_;
   net::EventLoop::TimerId sweep_timer_ = 0;
@@ -289,7 +282,6 @@ class Server {
 
   std::vector<Slot> slots_;
   std::vector<std::uint32_t> free_slots_;
-  std::unordered_map<std::string, std::size_t> connections_per_host_;
   std::unordered_map<std::string, std::size_t> parked_per_host_;
   std::vector<std::uint32_t> unread_;     // slots with records left for the next turn
   std::vector<std::uint32_t> unwritten_;  // slots with new output

@@ -19,13 +19,13 @@
 #include "base/limits.h"
 #include "base/replicas_config.h"
 #include "client/server.h"
+#include "config/options_text.h"
 #include "fuzz.h"
 #include "rkv/io/line_source.h"
 #include "rkv/keys/txn_parser.h"
 #include "rkv/shell_line.h"
 #include "rkv/syntax/files.h"
 #include "rkv/syntax/words.h"
-#include "rkvd/options_text.h"
 
 namespace rkv::fuzz {
 namespace {
@@ -89,15 +89,15 @@ void check_shell_script(std::string_view bytes) {
 }
 
 void check_config_file(std::string_view bytes) {
-  const Result<std::vector<daemon::ConfigLine>> lines = daemon::parse_config(bytes, "file");
+  const Result<std::vector<config::ConfigLine>> lines = config::parse_config(bytes, "file");
   check_refusal(lines.status());
   if (!lines.ok()) return;
   std::size_t last = 0;
-  for (const daemon::ConfigLine& line : lines.value()) {
+  for (const config::ConfigLine& line : lines.value()) {
     RKV_CHECK(line.number > last, "the numbers of lines grow");
     last = line.number;
     RKV_CHECK((line.key + line.value).find('\n') == std::string::npos, "an option is on one line");
-    RKV_CHECK(daemon::without_quotes(line.written).size() <= line.written.size(),
+    RKV_CHECK(config::without_quotes(line.written).size() <= line.written.size(),
               "nothing is added");
   }
 }

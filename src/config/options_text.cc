@@ -1,4 +1,4 @@
-#include "rkvd/options_text.h"
+#include "config/options_text.h"
 
 #include <algorithm>
 #include <array>
@@ -12,7 +12,7 @@
 #include "base/bytes.h"
 #include "base/plain_text.h"
 
-namespace rkv::daemon {
+namespace rkv::config {
 namespace {
 
 // Text that was copied from a web page or a letter may have no-break spaces and curved quotes.
@@ -154,4 +154,4 @@ Result<std::string> path_meant(const std::string& written, const std::string& va
   return path;
 }
 
-}  // namespace rkv::daemon
+}  // namespace rkv::config

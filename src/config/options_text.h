@@ -7,7 +7,7 @@
 
 #include "base/status.h"
 
-namespace rkv::daemon {
+namespace rkv::config {
 
 // A line `key = value` of a configuration file.
 struct ConfigLine {
@@ -33,4 +33,4 @@ std::string without_quotes(std::string_view value);
 // release has made it.
 Result<std::string> path_meant(const std::string& written, const std::string& value);
 
-}  // namespace rkv::daemon
+}  // namespace rkv::config

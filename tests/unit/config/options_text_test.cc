@@ -1,4 +1,4 @@
-#include "rkvd/options_text.h"
+#include "config/options_text.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 #include <unistd.h>
@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <string>
 
-namespace rkv::daemon {
+namespace rkv::config {
 namespace {
 
 // "key=value|key=value", or the reason.
@@ -115,4 +115,4 @@ class OptionsTextTest : public CppUnit::TestFixture {
 CPPUNIT_TEST_SUITE_REGISTRATION(OptionsTextTest);
 
 }  // namespace
-}  // namespace rkv::daemon
+}  // namespace rkv::config

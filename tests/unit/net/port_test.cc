@@ -1,4 +1,4 @@
-#include "net/listener.h"
+#include "net/port.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 #include <sys/resource.h>
@@ -9,6 +9,7 @@
 #include <ctime>
 #include <deque>
 #include <string>
+#include <vector>
 
 #include "unit/rpc/ledger_server.h"
 #include "unit/rpc/raw_client.h"
@@ -82,11 +83,13 @@ void run_out_of_descriptors(bool has_reserve) {
 
 }  // namespace
 
-// What accept() does right is tested with the server; this is about running out of descriptors.
-class ListenerTest : public CppUnit::TestFixture {
-  CPPUNIT_TEST_SUITE(ListenerTest);
+// The tests of the servers cover ordinary connections and TLS.
+class PortTest : public CppUnit::TestFixture {
+  CPPUNIT_TEST_SUITE(PortTest);
   CPPUNIT_TEST(does_not_spin_without_descriptors);
   CPPUNIT_TEST(does_not_spin_without_a_reserve);
+  CPPUNIT_TEST(counts_connections_within_both_limits);
+  CPPUNIT_TEST(only_an_optional_address_may_fail);
   CPPUNIT_TEST_SUITE_END();
 
  public:
@@ -97,6 +100,32 @@ class ListenerTest : public CppUnit::TestFixture {
     expect_child([] { run_out_of_descriptors(false); });
   }
 
+  void counts_connections_within_both_limits() {
+    EventLoop loop;
+    NullLogger logger;
+    Port port(loop, logger, "port", {3, 2}, {});
+    CPPUNIT_ASSERT(port.enter("a") == Port::Entry::kCounted);
+    CPPUNIT_ASSERT(port.enter("a") == Port::Entry::kCounted);
+    CPPUNIT_ASSERT(port.enter("a") == Port::Entry::kHostIsFull);
+    CPPUNIT_ASSERT(port.enter("b") == Port::Entry::kCounted);
+    CPPUNIT_ASSERT(port.enter("c") == Port::Entry::kPortIsFull);
+    port.leave("a");
+    CPPUNIT_ASSERT(port.enter("a") == Port::Entry::kCounted);
+  }
+
+  void only_an_optional_address_may_fail() {
+    EventLoop loop;
+    NullLogger logger;
+    Port port(loop, logger, "port", {1}, {});
+    const Address any = Address::parse("127.0.0.1", 0).value();
+    const Address taken = port.listen(any).value();
+    using Addresses = std::vector<ListenAddress>;
+    const Result<Address> first = port.listen(Addresses{{taken, true}, {any, false}});
+    CPPUNIT_ASSERT(first.ok() && first.value().port() != taken.port());
+    CPPUNIT_ASSERT(!port.listen(Addresses{{any, false}, {taken, false}}).ok());
+    CPPUNIT_ASSERT(!port.listen(Addresses{{taken, true}}).ok());
+  }
+
  private:
   static void expect_child(const std::function<void()>& body) {
     std::string errors;
@@ -104,6 +133,6 @@ class ListenerTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_MESSAGE(errors, WIFEXITED(status) && WEXITSTATUS(status) == 0);
   }
 };
-CPPUNIT_TEST_SUITE_REGISTRATION(ListenerTest);
+CPPUNIT_TEST_SUITE_REGISTRATION(PortTest);
 
 }  // namespace rkv::net

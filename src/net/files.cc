@@ -1,0 +1,28 @@
+#include "net/files.h"
+
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+
+namespace rkv::net {
+
+Result<std::string> read_file(const std::string& path, std::size_t size_max) {
+  std::FILE* const file = std::fopen(path.c_str(), "re");
+  if (file == nullptr) return Status::invalid(path + ": " + std::strerror(errno));
+  std::string bytes(size_max + 1, '\0');
+  bytes.resize(std::fread(bytes.data(), 1, bytes.size(), file));
+  const int error = std::ferror(file) != 0 ? errno : 0;
+  static_cast<void>(std::fclose(file));
+  if (error != 0) return Status::invalid(path + ": " + std::strerror(error));
+  if (bytes.size() <= size_max) return bytes;
+  return Status(StatusCode::kOverLimit,
+                path + ": larger than " + std::to_string(size_max) + " bytes");
+}
+
+Result<std::vector<ReplicaAddress>> read_replicas_file(const std::string& path) {
+  constexpr std::size_t kFileSizeMax = 1 << 20;
+  const Result<std::string> bytes = read_file(path, kFileSizeMax);
+  return bytes.ok() ? parse_replicas(bytes.value(), path) : bytes.status();
+}
+
+}  // namespace rkv::net
