@@ -2,8 +2,8 @@
 #   make etcd             build/rkv-etcd, after sh scripts/deps.sh build etcd
 #   make check            the include rules and all tests; warnings are errors
 #   make lint             the format, scripts, and all warnings and clang-tidy for the sources that
-#                         have changed (tests/lint.py). ONLY="src/rkv src/net" checks these paths;
-#                         RECORD=--record has clones begin with the current commit
+#                         differ from the last release (tests/lint.py). ONLY="src/rkv src/net" looks
+#                         only at these paths
 #   make format           rewrites the sources as clang-format wants them
 #   make clean
 #   make help             these targets, those of scripts/install.mk (install, packages), and those
@@ -302,7 +302,7 @@ check: $(RELEASED_PROGRAMS) $(if $(UNITY),$(UNITS_BY_SIZE:%=$(BUILD)/unity/%.o))
 
 lint: $(TEST_HEADERS)
 	CXX='$(CXX)' CLANG_FORMAT='$(CLANG_FORMAT)' CLANG_TIDY='$(CLANG_TIDY)' \
-	  python3 -B tests/lint.py $(RECORD) --only='$(ONLY)' --generated=$(GEN) \
+	  python3 -B tests/lint.py --base=$(RELEASED) --only='$(ONLY)' \
 	  --includes='$(INCLUDE) -isystem src/librkv' --warnings='$(WARNINGS) -pthread' \
 	  --precompile='$(PRECOMPILED)'
 format:

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Plants faults in a small repository and sees that lint.py finds them."""
 
-import glob
 import os
 import shutil
 import subprocess
@@ -13,6 +12,7 @@ TOP = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 TOOLS = ('git', 'g++', 'clang-tidy', 'clang-format', 'shellcheck', 'flake8', 'mypy')
 MISSING = [tool for tool in TOOLS if not shutil.which(tool)]
 RULES = ('.clang-tidy', '.clang-format', '.shellcheckrc', '.flake8', '.mypy.ini', '.gitignore')
+QUICK = {'CXX': 'true', 'CLANG_TIDY': 'true'}
 
 GOOD = 'int answer() {\n  int value = 1;\n  return value;\n}\n'
 NULL_DEREFERENCE = 'int answer() {\n  int* value = nullptr;\n  return *value;\n}\n'
@@ -22,21 +22,20 @@ SHADOW = ('int answer(int value) {\n  if (value > 0) {\n    int value = 2;\n    
 
 @unittest.skipIf(MISSING, f'needs {" ".join(MISSING)}: sh scripts/deps.sh lint')
 class LintTest(unittest.TestCase):
-    """Each test has a repository of its own, with one good source."""
+    """Each test has a cache and a repository of its own. Its release has one good source."""
 
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.addCleanup(os.chdir, os.getcwd())
-        os.chdir(folder.name)
-        os.makedirs('tests')
-        os.makedirs('.ci')
-        for name in RULES:
+        self.home = folder.name
+        os.makedirs(f'{self.home}/tree/tests')
+        os.chdir(f'{self.home}/tree')
+        for name in (*RULES, 'tests/lint.py'):
             shutil.copy(f'{TOP}/{name}', name)
-        programs = [shutil.copy(path, 'tests') for path in glob.glob(f'{TOP}/tests/lint*.py')]
-        self.write('tests/lint_older_scripts.txt', '\n'.join([*programs, 'older.sh']))
+        self.write('tests/lint_older_scripts.txt', 'tests/lint.py\nolder.sh\n')
         self.git('init', '-q')
-        self.commit('src/one.cc', GOOD)
+        self.base = self.commit('src/one.cc', GOOD)
 
     @staticmethod
     def write(path, text):
@@ -59,80 +58,76 @@ class LintTest(unittest.TestCase):
     def lint(self, status, expected, *arguments, **tools):
         """Runs the lint, which must end with this status and print this text."""
         run = subprocess.run([sys.executable, '-B', 'tests/lint.py', '--warnings=-Wall -Wshadow',
-                              *arguments], env={'PATH': os.environ['PATH'], **tools}, text=True,
+                              f'--base={self.base}', *arguments], text=True,
+                             env={'PATH': os.environ['PATH'], 'HOME': self.home, **tools},
                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         self.assertIn(expected, run.stdout)
         self.assertEqual(run.returncode, status, run.stdout)
         return run.stdout
 
-    def record(self):
-        """Records HEAD and removes the stamps, as in a new clone. Returns the hash of the tools."""
-        self.lint(0, '0 failed', '--record')
-        shutil.rmtree('build')
-        with open('.ci/linted', encoding='utf-8') as file:
-            commit, tools = file.read().split()
-        self.assertEqual(commit, self.git('rev-parse', 'HEAD'))
-        return tools
-
-    def test_a_null_dereference_fails_whatever_the_record_says(self):
-        tools = self.record()
-        commit = self.commit('src/one.cc', NULL_DEREFERENCE)
-        self.lint(1, 'NullDereference')
-        foreign = self.git('commit-tree', '-m', 'foreign', 'HEAD^{tree}')
-        for name, reason in (('HEAD', 'full id'), (self.git('branch', '--show-current'), 'full id'),
-                             (commit[:12], 'full id'), (foreign, 'no ancestor'),
-                             ('1' * 40, 'not in this clone'), (commit, '1 of the others')):
-            with self.subTest(name):
-                self.write('.ci/linted', f'{name}\n{tools}\n')
-                self.assertIn('NullDereference', self.lint(1, reason))
-
-    def test_a_shallow_clone_checks_everything(self):
-        self.record()
-        self.commit('readme.txt', 'text\n')
-        self.git('clone', '-q', '--depth', '1', f'file://{os.getcwd()}', 'shallow')
-        os.chdir('shallow')
-        self.assertIn('checking 1 new ones', self.lint(0, 'not in this clone'))
-
-    def test_a_twentieth_of_the_recorded_sources_is_checked(self):
+    def release_with_40_sources(self):
         for number in range(39):
-            self.write(f'src/more_{number}.cc', '')
-        self.commit('readme.txt', 'text\n')
-        quick = {'CXX': 'true', 'CLANG_TIDY': 'true'}
-        self.lint(0, 'checking 40 new ones', '--record', **quick)
-        shutil.rmtree('build')
-        self.lint(0, 'checking 0 new ones and 2 of the others', **quick)
+            self.write(f'src/more_{number}.cc', '#include "two.h"\n' * (number > 30))
+        self.write('src/two.cc', '#include "two.h"\n\n#include "three.h"\n')
+        self.write('src/three.h', '')
+        self.git('rm', '-q', 'src/one.cc')
+        self.base = self.commit('src/two.h', '')
 
-    def test_a_shadowed_variable_fails_and_the_others_get_their_stamps(self):
-        self.write('src/bad.cc', SHADOW)
-        self.lint(1, 'shadow')
-        self.lint(1, '1 sources checked, 1 failed')
-        self.lint(0, '0 sources checked', '--only=src/one')
+    def test_what_differs_from_the_release_is_checked_and_a_twentieth_of_the_rest(self):
+        self.release_with_40_sources()
+        self.lint(0, '0 sources for what has changed, and 2 of 40 others', **QUICK)
+        self.commit('src/more_1.cc', NULL_DEREFERENCE)
+        self.write('src/more_2.cc', SHADOW)
+        self.write('src/new.cc', SHADOW)
+        said = self.lint(1, '3 failed')
+        self.assertRegex(said, 'more_1.cc.*NullDereference')
+        self.assertRegex(said, 'new.cc.*shadow')
 
-    def test_stamps_and_records_hold_only_for_the_same_tools_and_flags(self):
-        self.commit('src/one.cc', NULL_DEREFERENCE)
-        self.lint(0, '1 sources checked', '--record', CLANG_TIDY='true')
-        self.assertIn('NullDereference', self.lint(1, 'other tools or flags'))
+    def test_a_changed_header_is_checked_through_one_source(self):
+        self.release_with_40_sources()
+        self.write('src/two.h', f'inline {SHADOW}')
+        self.assertIn('shadow', self.lint(1, 'FAILED src/two.cc', '--only=src/two.h'))
+        self.write('src/more_1.cc', '#include "two.h"\n')
+        self.lint(0, '1 sources for what has changed', **QUICK)
+
+    def test_without_history_a_twentieth_and_what_is_not_committed_are_checked(self):
         self.commit('src/one.cc', SHADOW)
-        self.lint(0, '1 sources checked', '--record', '--warnings=-Wall')
-        self.assertIn('shadow', self.lint(1, 'other tools or flags'))
+        self.git('clone', '-q', '--depth', '1', f'file://{os.getcwd()}', '../shallow')
+        os.chdir('../shallow')
+        self.write('src/new.cc', SHADOW)
+        self.assertIn('2 failed', self.lint(1, 'does not have the commit'))
+        shutil.rmtree('.git')
+        self.assertIn('1 failed', self.lint(1, 'does not have the commit'))
 
-    def test_a_changed_header_has_its_sources_checked_again(self):
-        self.write('src/one.h', '')
-        self.write('src/one.cc', '#include "one.h"\n')
-        self.lint(0, '1 sources checked')
-        self.write('src/one.h', f'inline {SHADOW}')
+    def test_a_pass_is_cached_for_other_clones_and_a_failure_is_not(self):
+        self.commit('src/bad.cc', SHADOW)
+        self.lint(1, '2 sources checked, 1 failed')
+        self.git('clone', '-q', '.', '../other')
+        os.chdir('../other')
+        self.lint(1, '1 sources checked, 1 failed')
+        self.lint(1, '2 sources checked', XDG_CACHE_HOME=f'{self.home}/elsewhere')
+
+    def test_a_pass_holds_only_for_the_same_tools_flags_rules_and_headers(self):
+        self.write('src/one.cc', NULL_DEREFERENCE)
+        self.lint(0, '1 sources checked', CLANG_TIDY='true')
+        self.lint(1, 'NullDereference')
+        self.write('src/one.cc', SHADOW)
+        self.lint(0, '1 sources checked', '--warnings=-Wall')
         self.lint(1, 'shadow')
+        self.write('src/one.cc', '#include "one.h"\n')
+        for path in 'src/one.h', 'src/one.h', '.clang-tidy':
+            self.write(path, '' if os.path.exists(path) else '#pragma once\n')
+            self.lint(0, '1 sources checked', **QUICK)
+            self.lint(0, '0 sources checked', **QUICK)
 
-    def test_a_source_that_is_edited_during_its_check_gets_no_stamp(self):
-        self.write('build/edit', 'touch src/one.cc\n')
+    def test_a_source_that_is_edited_during_its_check_is_not_cached(self):
+        self.write('build/edit', '[ "$1" = --version ] || touch src/one.cc\n')
         for _ in range(2):
             self.lint(0, 'edited meanwhile', CLANG_TIDY='sh build/edit')
 
-    def test_the_format_of_recorded_files_is_checked(self):
-        tools = self.record()
-        commit = self.commit('src/one.h', 'int   answer( );\n')
-        self.write('.ci/linted', f'{commit}\n{tools}\n')
-        self.lint(1, 'make format')
+    def test_the_format_of_released_files_is_checked(self):
+        self.base = self.commit('src/one.h', 'int   answer( );\n')
+        self.lint(1, 'make format', **QUICK)
 
     def test_only_new_shell_scripts_are_checked(self):
         for path, status, expected in (('older.sh', 0, '0 scripts checked'),
