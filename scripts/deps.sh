@@ -20,10 +20,9 @@ etcd_packages='libnghttp2-dev libprotobuf-dev protobuf-compiler'
 check_packages='libcppunit-dev pkg-config rpcbind strace python3 tshark openssh-client
   openssh-server iproute2 patch e2fsprogs mount zsh fish redis-server etcd-server etcd-client
   openssl gnutls-bin stunnel4 curl'
-lint_packages='clang-format clang-tidy git liburing-dev python3 shellcheck flake8 mypy'
+lint_packages='clang-format clang-tidy git python3 shellcheck flake8 mypy'
 fuzz_packages='clang libclang-rt-dev'
-bench_packages='etcd-server libzookeeper-java default-jre-headless redis-server liburing-dev
-  openssl'
+bench_packages='etcd-server libzookeeper-java default-jre-headless redis-server openssl'
 monitoring_packages='prometheus chromium chromium-driver fonts-dejavu-core'
 deb_packages="debhelper build-essential $etcd_packages"
 bare_hosts_packages="$deb_packages mmdebstrap iproute2 procps etcd-client openssl"

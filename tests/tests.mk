@@ -16,15 +16,14 @@
 #   make check-packages   make deb, and the packages on bare hosts with systemd, as root
 #   make check-containers make deb, and scripts/docker with a real engine, as root
 #   make failover         how long nobody can write after the leader is gone: KILLS=100
-#   make attacks          attacks rkvd and libtirpc's svc_run(): writes the end of docs/security.txt
+#   make attacks          attacks rkvd and libtirpc's svc_run(): a table of docs/performance.txt
 #   make fuzz             the libFuzzer targets of tests/fuzz, with clang, into build/fuzz
 #   make fuzz-run         runs them: SECONDS=n or RUNS=n for each, TARGETS="..." for some of them
 #   make fuzz-merge       makes tests/fuzz/corpus anew, with what runs have found
-#   make bench            rkv beside etcd, ZooKeeper and Redis, which it installs: writes the end of
+#   make bench            rkv beside etcd, ZooKeeper and Redis, which it installs: writes tables of
 #                         docs/performance.txt; also BENCH_OPTIONS="--runs 5 ...". With
 #                         "--sections watches", "etcd" or "tls": only that part, in two minutes
-#   make bench-rpc        src/rpc beside libtirpc's svc_run(), and what io_uring would save: calls
-#                         per second, about five minutes, after sh scripts/deps.sh bench
+#   make bench-rpc        src/rpc beside libtirpc's svc_run(): calls per second, in three minutes
 #   make bench-replicated clusters of rkvd (paxos, 2pc) beside etcd, about 22 minutes; also
 #                         BENCH_OPTIONS="--replication forward ..."
 
@@ -34,7 +33,7 @@
 # and clients in C, on rpcgen's stubs alone.
 TEST_FOLDERS := tests tests/unit tests/unit/* tests/contract tests/sim tests/sim/* tests/fuzz \
                 tests/system/*
-TEST_SOURCES := $(sort $(wildcard $(TEST_FOLDERS:%=%/*.cc) tests/unit/*/*.c))
+TEST_SOURCES := $(sort $(wildcard $(TEST_FOLDERS:%=%/*.cc) tests/unit/*/*.c) tests/bench/page.cc)
 TEST_SOURCES := $(filter-out %/attacks/stock_server.cc %/mutants/main.cc,$(TEST_SOURCES))
 TEST_STUBS := $(GEN)/ledger_xdr.c $(GEN)/ledger_svc.c $(GEN)/ledger_clnt.c
 # A source that is named alone defines the same names as another source of the other unit.
@@ -42,7 +41,7 @@ $(call share_unit,tests/core,tests/contract tests/system/exactly_once/main.cc \
   $(addprefix tests/unit/,admission forward history kv paxos posix replica sim storage twopc \
     wire/twopc_messages_test.cc))
 $(call share_unit,tests/programs,tests tests/fuzz tests/sim/scenario $(wildcard tests/system/*) \
-  tests/unit $(addprefix tests/unit/,api base client datadir http members monitor net peers \
+  tests/bench tests/unit $(addprefix tests/unit/,api base client datadir http members monitor net peers \
     redis rkv rkvd rpc service transfer wire sim/invariants_txn_test.cc))
 $(call share_unit,tests/unit/etcd,tests/fuzz/etcd_session.cc)
 $(call share_unit,tests/simulator,tests/sim tests/sim/history)
@@ -81,7 +80,7 @@ $(SIM_OBJECTS): $(BUILD)/src.h
 $(BUILD)/obj/tests/%.o: tests/%.cc $(BUILD)/src.h | $(BUILD)/src.h.gch $(GEN)/kv.h
 	$(COMPILE)
 
-$(TEST_STUBS:%.c=%.o): %.o: %.c
+$(TEST_STUBS:%.c=%.o) $(GEN)/kv_refusals.o: %.o: %.c
 	$(call SAY,C)
 	$(COMPILE_C) -MD -MP -c -o $@ $< $(KEEP_WARNINGS)
 $(GEN)/ledger.x: tests/unit/rpc/ledger.x | $(BUILD)/packages
@@ -90,6 +89,14 @@ $(GEN)/ledger.x: tests/unit/rpc/ledger.x | $(BUILD)/packages
 # Every type of kv.x, by the routines that rpcgen declares: none can be forgotten.
 $(GEN)/kv_types.inc: $(GEN)/kv.h
 	grep -o 'xdr_kv_[a-z0-9_]*' $< | sort -u | sed 's/^xdr_\(.*\)/KV_TYPE(\1)/' >$@
+# rpcgen's dispatcher names every procedure of kv.x. A server of the tests defines those that it
+# serves, and these weak functions refuse the others.
+$(GEN)/kv_refusals.c: $(GEN)/kv.h
+	printf '%s\n' '#include <kv.h>' '#include <string.h>' \
+	  '#define REFUSE(name, Args, Result) __attribute__((weak)) \' \
+	  '  bool_t name(Args args, Result result, struct svc_req* request) { \' \
+	  '    memset(result, 0, sizeof *result); svcerr_noproc(request->rq_xprt); return FALSE; }' >$@
+	sed -n 's/^extern *bool_t \(.*_svc\)(\(.*\), struct svc_req \*);/REFUSE(\1, \2)/p' $< >>$@
 
 CHECK_PROGRAMS := $(addprefix $(BUILD)/,tests failpoints/rkvd stock_client stock_threads \
                   stock_server service_launcher attacks_stock_server)
@@ -126,8 +133,7 @@ $(BUILD)/service_launcher: tests/system/service_launcher.c | $(BUILD)/packages
 	$(COMPILE_C) $(LDFLAGS) -o $@ $< $(KEEP_WARNINGS)
 
 $(BUILD)/attacks_stock_server: $(BUILD)/obj/tests/system/attacks/stock_server.o \
-                               $(BUILD)/obj/tests/bench/other_procedures.o \
-                               $(GEN)/kv_svc.o $(GEN)/kv_xdr.o
+                               $(GEN)/kv_refusals.o $(GEN)/kv_svc.o $(GEN)/kv_xdr.o
 	$(call SAY,link)
 	$(LINK) -o $@ $^ -ltirpc
 
@@ -188,7 +194,7 @@ redis-nemesis: all $(BUILD)/tests
 
 # Stock libtirpc fails most of them: that is what the table says, and no error here.
 attacks: all $(CHECK_PROGRAMS)
-	-$(BUILD)/tests attacks --target rkvd --target stock --table docs/security.txt
+	-$(BUILD)/tests attacks --target rkvd --target stock --table docs/performance.txt
 
 # ---- etcd's clients; monitoring; packages and containers, after sh scripts/deps.sh build deb -----
 
@@ -264,26 +270,22 @@ fuzz-merge: $(TARGETS:%=$(FUZZ)/%) $(BUILD)/tests
 # They have procedures of their own under kv.x, so their servers take src/rpc without the service.
 BENCH := $(BUILD)/bench
 BENCH_OBJ := $(BUILD)/obj/tests/bench
-BENCH_SERVER_OBJECTS := $(BENCH_OBJ)/server_process.o $(BENCH_OBJ)/workload.o $(GEN)/kv_xdr.o
+BENCH_SERVER_OBJECTS := $(BENCH_OBJ)/workload.o $(addprefix $(GEN)/,kv_refusals.o kv_svc.o kv_xdr.o)
+BENCH_CLIENT_OBJECTS := $(addprefix $(BENCH_OBJ)/,loopback.o workload.o) \
+                        $(addprefix $(BUILD)/obj/tests/system/launch/,cluster.o process.o)
 BENCH_RPC_OBJECTS := $(call objects,$(filter src/base/% src/net/% src/rpc/%,$(LIBRARY_SOURCES)))
 
-$(BENCH)/bench: $(addprefix $(BENCH_OBJ)/,main.o child.o load.o loopback.o workload.o) \
-                $(GEN)/kv_xdr.o
-$(BENCH)/runtime_server: $(BENCH_OBJ)/runtime_server.o $(BENCH_OBJ)/other_procedures.o \
-                         $(GEN)/kv_svc.o $(BENCH_SERVER_OBJECTS) $(BENCH_RPC_OBJECTS)
-$(BENCH)/stock_server: $(BENCH_OBJ)/stock_server.o $(BENCH_OBJ)/other_procedures.o \
-                       $(GEN)/kv_svc.o $(BENCH_SERVER_OBJECTS)
-$(BENCH)/echo_server: $(BENCH_OBJ)/echo_server.o $(BENCH_SERVER_OBJECTS)
-$(BENCH)/io_uring_server: $(BENCH_OBJ)/io_uring_server.o $(BENCH_SERVER_OBJECTS)
-$(BENCH)/io_uring_server: BENCH_LIBS := -luring
+$(BENCH)/bench: $(BENCH_OBJ)/main.o $(BENCH_OBJ)/load.o $(BENCH_CLIENT_OBJECTS) $(GEN)/kv_xdr.o
+$(BENCH)/runtime_server: $(BENCH_OBJ)/runtime_server.o $(BENCH_SERVER_OBJECTS) $(BENCH_RPC_OBJECTS)
+$(BENCH)/stock_server: $(BENCH_OBJ)/stock_server.o $(BENCH_OBJ)/loopback.o $(BENCH_SERVER_OBJECTS)
 $(BENCH)/%:
 	@mkdir -p $(@D)
 	$(call SAY,link)
-	$(LINK) -o $@ $^ -ltirpc -lssl -lcrypto -lfmt -lxxhash -lssl -lcrypto $(BENCH_LIBS)
+	$(LINK) -o $@ $^ -ltirpc -lssl -lcrypto -lfmt -lxxhash
 
 BENCH_REPLICATED_SOURCES := $(sort $(wildcard tests/bench/replicated/*.cc))
 $(BENCH)/bench_replicated: $(BENCH_REPLICATED_SOURCES:%.cc=$(BUILD)/obj/%.o) \
-                           $(BENCH_OBJ)/loopback.o $(BENCH_OBJ)/workload.o $(BUILD)/src.a
+                           $(BENCH_OBJ)/page.o $(BENCH_CLIENT_OBJECTS) $(BUILD)/src.a
 	@mkdir -p $(@D)
 	$(call SAY,link)
 	$(LINK) -o $@ $^ $(LIBS)
@@ -292,7 +294,7 @@ bench:
 	sh scripts/deps.sh bench
 	$(MAKE) $(BENCH)/bench_replicated $(BUILD)/rkvd $(BUILD)/rkv-etcd
 	$(BENCH)/bench_replicated --table docs/performance.txt $(BENCH_OPTIONS)
-bench-rpc: $(addprefix $(BENCH)/,bench runtime_server stock_server echo_server io_uring_server)
+bench-rpc: $(addprefix $(BENCH)/,bench runtime_server stock_server)
 	$<
 bench-replicated: $(BENCH)/bench_replicated $(BUILD)/rkvd
 	$< $(BENCH_OPTIONS)

@@ -60,23 +60,14 @@ int connect_to(std::uint16_t port) {
   return descriptor;
 }
 
-std::vector<std::uint16_t> free_ports(std::size_t count) {
-  std::vector<int> sockets;
-  std::vector<std::uint16_t> ports;
-  sockets.reserve(count);
-  ports.reserve(count);
-  for (std::size_t i = 0; i < count; ++i) {
-    sockets.push_back(new_socket());
-    sockaddr_in address = loopback_address(0);
-    socklen_t size = sizeof address;
-    if (bind(sockets.back(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
-        getsockname(sockets.back(), reinterpret_cast<sockaddr*>(&address), &size) != 0) {
-      fail_errno("no free port");
-    }
-    ports.push_back(ntohs(address.sin_port));
+int listen_at(std::uint16_t port) {
+  const int descriptor = new_socket();
+  const sockaddr_in address = loopback_address(port);
+  if (bind(descriptor, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
+      listen(descriptor, SOMAXCONN) != 0) {
+    fail_errno("cannot listen");
   }
-  for (const int descriptor : sockets) close(descriptor);
-  return ports;
+  return descriptor;
 }
 
 }  // namespace rkv::bench

@@ -1,8 +1,6 @@
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
-#include <vector>
 
 namespace rkv::bench {
 
@@ -17,7 +15,7 @@ int try_connect_to(std::uint16_t port);
 // The same; where nobody takes connections the bench ends.
 int connect_to(std::uint16_t port);
 
-// So many different ports of 127.0.0.1 that nobody listens on at this moment.
-std::vector<std::uint16_t> free_ports(std::size_t count);
+// A blocking socket that listens at this port of 127.0.0.1.
+int listen_at(std::uint16_t port);
 
 }  // namespace rkv::bench

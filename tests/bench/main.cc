@@ -1,6 +1,5 @@
-// make bench-rpc: our runtime beside libtirpc's svc_run() and beside a bare echo of the same
-// records, in one run on one machine. One process calls, over loopback; each server is a process of
-// one thread.
+// make bench-rpc: our runtime beside libtirpc's svc_run(), in one run on one machine. One process
+// calls, over loopback; each server is a process of one thread.
 //
 //   bench [--seconds S] [--runs N] [--in-flight N]
 //
@@ -17,15 +16,17 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <string>
+#include <thread>
 #include <vector>
 
-#include "child.h"
 #include "fail.h"
 #include "load.h"
 #include "loopback.h"
+#include "system/launch/cluster.h"
 #include "workload.h"
 
 namespace rkv::bench {
@@ -46,9 +47,33 @@ struct Depth {
 constexpr std::array kDepths = {Depth{1, 1},    Depth{8, 1},    Depth{64, 1},   Depth{256, 1},
                                 Depth{1024, 1}, Depth{256, 16}, Depth{256, 256}};
 constexpr Depth kIdleDepth = {256, 1};
-constexpr Depth kManyConnections = {1000, 1000};
 constexpr std::size_t kIdleConnections = 10'000;
 constexpr std::size_t kDescriptorsBeside = 100;  // of this process and of a server
+constexpr int kStartTries = 1000;
+constexpr std::chrono::milliseconds kStartPause{10};
+
+// A server of the bench. It takes connections when the constructor returns.
+class Child {
+ public:
+  explicit Child(const std::string& path)
+      : process_({{path, std::to_string(port_)}, path + ".log"}) {
+    for (int i = 0; i < kStartTries && process_.running(); ++i) {
+      if (const int descriptor = try_connect_to(port_); descriptor >= 0) {
+        close(descriptor);
+        return;
+      }
+      std::this_thread::sleep_for(kStartPause);
+    }
+    fail((path + " does not start: " + process_.log_end()).c_str());
+  }
+
+  std::uint16_t port() const { return port_; }
+  std::size_t memory() const { return process_.usage().memory; }
+
+ private:
+  const std::uint16_t port_ = launch::free_ports(1).front();
+  launch::Process process_;
+};
 
 // The median of every figure by itself.
 LoadResult median(std::vector<LoadResult> results) {
@@ -77,31 +102,22 @@ std::vector<LoadResult> measure(const Options& options, const std::vector<const 
   return medians;
 }
 
-// More than everything here should take: a guard for processes, not a limit to come near.
-unsigned guard_seconds(const Options& options) {
-  const double runs = static_cast<double>(options.runs * (kDepths.size() + 3) * 9);
-  return static_cast<unsigned>(runs * options.seconds * 3) + 120;
-}
-
 void print_speed(const Options& options) {
-  const unsigned guard = guard_seconds(options);
-  const Child ours(options.folder + "/runtime_server", guard);
-  const Child stock(options.folder + "/stock_server", guard);
-  const Child echo(options.folder + "/echo_server", guard);
+  const Child ours(options.folder + "/runtime_server");
+  const Child stock(options.folder + "/stock_server");
   std::printf("calls per second; latencies in microseconds\n\n");
-  std::printf("%-5s %6s %6s %10s %10s %6s %10s %6s  %8s %8s  %8s %8s\n", "", "in", "conn-", "", "",
-              "ours/", "", "ours/", "ours", "ours", "svc_run", "svc_run");
-  std::printf("%-5s %6s %6s %10s %10s %6s %10s %6s  %8s %8s  %8s %8s\n", "call", "flight",
-              "ections", "ours", "svc_run", "stock", "echo", "echo", "p50", "p99", "p50", "p99");
+  std::printf("%-5s %6s %7s %9s %10s %6s  %8s %8s  %8s %8s\n", "", "in", "conn-", "", "", "ours/",
+              "ours", "ours", "svc_run", "svc_run");
+  std::printf("%-5s %6s %7s %9s %10s %6s  %8s %8s  %8s %8s\n", "call", "flight", "ections", "ours",
+              "svc_run", "stock", "p50", "p99", "p50", "p99");
   for (const Procedure procedure : kProcedures) {
     for (const Depth& depth : kDepths) {
       if (options.in_flight != 0 && depth.in_flight != options.in_flight) continue;
-      const auto results = measure(options, {&ours, &stock, &echo}, procedure, depth);
+      const auto results = measure(options, {&ours, &stock}, procedure, depth);
       const double speed = results[0].calls_per_second;
-      std::printf("%-5s %6zu %7zu %9.0f %10.0f %6.2f %10.0f %6.2f  %8.1f %8.1f  %8.1f %8.1f\n",
+      std::printf("%-5s %6zu %7zu %9.0f %10.0f %6.2f  %8.1f %8.1f  %8.1f %8.1f\n",
                   to_string(procedure), depth.in_flight, depth.connections, speed,
                   results[1].calls_per_second, speed / results[1].calls_per_second,
-                  results[2].calls_per_second, speed / results[2].calls_per_second,
                   results[0].p50_us, results[0].p99_us, results[1].p50_us, results[1].p99_us);
       std::fflush(stdout);
     }
@@ -122,9 +138,8 @@ std::size_t idle_connections_possible() {
 // svc_run is not in this one: it takes no descriptor above 1,023 well.
 void print_idle(const Options& options) {
   const std::size_t count = idle_connections_possible();
-  const unsigned guard = guard_seconds(options);
-  const Child alone(options.folder + "/runtime_server", guard);
-  const Child crowded(options.folder + "/runtime_server", guard);
+  const Child alone(options.folder + "/runtime_server");
+  const Child crowded(options.folder + "/runtime_server");
   std::vector<int> idle;
   const std::size_t memory_before = crowded.memory();
   for (std::size_t i = 0; i < count; ++i) idle.push_back(connect_to(crowded.port()));
@@ -146,24 +161,6 @@ void print_idle(const Options& options) {
     std::fflush(stdout);
   }
   for (const int descriptor : idle) close(descriptor);
-}
-
-void print_io_uring(const Options& options) {
-  const unsigned guard = guard_seconds(options);
-  const Child ours(options.folder + "/runtime_server", guard);
-  const Child epoll(options.folder + "/echo_server", guard);
-  const Child batched(options.folder + "/io_uring_server", guard);
-  std::printf("\n%zu connections with a call on each; the echo also with io_uring\n\n",
-              kManyConnections.connections);
-  std::printf("%-5s %12s %12s %12s %6s\n", "call", "ours", "echo", "io_uring", "ratio");
-  for (const Procedure procedure : kProcedures) {
-    const auto results = measure(options, {&ours, &epoll, &batched}, procedure, kManyConnections);
-    std::printf("%-5s %12.0f %12.0f %12.0f %6.2f\n", to_string(procedure),
-                results[0].calls_per_second, results[1].calls_per_second,
-                results[2].calls_per_second,
-                results[2].calls_per_second / results[1].calls_per_second);
-    std::fflush(stdout);
-  }
 }
 
 Options parse_options(int argc, char** argv) {
@@ -198,5 +195,4 @@ int main(int argc, char** argv) {
   const rkv::bench::Options options = rkv::bench::parse_options(argc, argv);
   rkv::bench::print_speed(options);
   rkv::bench::print_idle(options);
-  rkv::bench::print_io_uring(options);
 }

@@ -14,26 +14,16 @@
 namespace rkv::bench {
 
 // Cuts what comes on a socket into records, each of one fragment. Knows no attack and no limit: it
-// is the least that has to be done, for the generator and for the echo.
+// is the least that has to be done for the generator.
 class RecordStream {
  public:
   // Reads once and hands each whole record, its mark included, to `take`. False: the stream ended.
   template <typename Take>
   bool read(int descriptor, Take take) {
-    const ssize_t count = recv(descriptor, space(), room(), 0);
+    const ssize_t count = recv(descriptor, bytes_.get() + filled_, kSize - filled_, 0);
     if (count == 0) return false;
     if (count < 0) return errno == EAGAIN || errno == EINTR;
-    received(static_cast<std::size_t>(count), take);
-    return true;
-  }
-
-  // For a caller that reads by itself: up to room() bytes go to space(), and then received() hands
-  // over the records that are whole.
-  char* space() { return bytes_.get() + filled_; }
-  std::size_t room() const { return kSize - filled_; }
-  template <typename Take>
-  void received(std::size_t count, Take take) {
-    filled_ += count;
+    filled_ += static_cast<std::size_t>(count);
     std::size_t taken = 0;
     while (filled_ - taken >= kMarkSize) {
       const std::uint32_t mark = read_word(bytes_.get() + taken);
@@ -46,6 +36,7 @@ class RecordStream {
     }
     filled_ -= taken;
     if (taken > 0) std::memmove(bytes_.get(), bytes_.get() + taken, filled_);
+    return true;
   }
 
  private:

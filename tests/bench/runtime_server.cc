@@ -1,14 +1,17 @@
 // The bench's procedures on our runtime: rpcgen's dispatcher under rpc::Server, each answer through
 // a Reply, as a replica does it.
+//
+//   runtime_server PORT
 
 #include <kv.h>
+
+#include <string>
 
 #include "base/log.h"
 #include "fail.h"
 #include "net/event_loop.h"
 #include "rpc/reply.h"
 #include "rpc/server.h"
-#include "server_process.h"
 #include "store.h"
 
 using rkv::bench::Store;
@@ -43,16 +46,16 @@ int kv_prog_1_freeresult(SVCXPRT* /*transport*/, xdrproc_t /*routine*/, caddr_t 
 }  // extern "C"
 
 int main(int argc, char** argv) {
-  rkv::bench::guard_server(argc, argv);
+  if (argc != 2) rkv::bench::fail("usage: runtime_server PORT");
   Store store;
   rkv::NullLogger logger;
   rkv::net::EventLoop loop;
   rkv::rpc::Server server(loop, logger, "bench", rkv::rpc::ServerLimits());
   server.add_program(KV_PROG, KV_V1, kv_prog_1, &store);
-  const auto wanted = rkv::net::Address::parse("127.0.0.1", 0);
+  const auto wanted =
+      rkv::net::Address::parse("127.0.0.1", static_cast<std::uint16_t>(std::stoul(argv[1])));
   if (!wanted.ok()) rkv::bench::fail("127.0.0.1 is not an address");
   const auto address = server.listen(wanted.value());
   if (!address.ok()) rkv::bench::fail(address.status().reason().c_str());
-  rkv::bench::announce_port(address.value().port());
   loop.run();
 }

@@ -1,10 +1,14 @@
 // The bench's procedures as a user of rpcgen has them today: the same dispatcher under libtirpc's
 // svc_run(). Without rpcbind, so that the bench leaves nothing behind in it.
+//
+//   stock_server PORT
 
 #include <kv.h>
 
+#include <string>
+
 #include "fail.h"
-#include "server_process.h"
+#include "loopback.h"
 #include "store.h"
 
 using rkv::bench::Store;
@@ -42,14 +46,13 @@ int kv_prog_1_freeresult(SVCXPRT* /*transport*/, xdrproc_t /*routine*/, caddr_t 
 }  // extern "C"
 
 int main(int argc, char** argv) {
-  rkv::bench::guard_server(argc, argv);
-  const int descriptor = rkv::bench::listen_on_loopback();
+  if (argc != 2) rkv::bench::fail("usage: stock_server PORT");
+  const int descriptor = rkv::bench::listen_at(static_cast<std::uint16_t>(std::stoul(argv[1])));
   SVCXPRT* const transport = svc_vc_create(descriptor, 0, 0);
   if (transport == nullptr || !svc_reg(transport, KV_PROG, KV_V1, kv_prog_1, nullptr)) {
     rkv::bench::fail("libtirpc does not take the socket");
   }
   store();
-  rkv::bench::announce_port_of(descriptor);
   svc_run();
   rkv::bench::fail("svc_run() returned");
 }

@@ -209,7 +209,7 @@ bool EtcdStore::installed() {
 }
 
 EtcdStore::EtcdStore(const std::string& folder, std::size_t replicas) {
-  const std::vector<std::uint16_t> ports = free_ports(2 * replicas);
+  const std::vector<std::uint16_t> ports = launch::free_ports(2 * replicas);
   ports_.assign(ports.begin(), ports.begin() + static_cast<std::ptrdiff_t>(replicas));
   std::string members;
   for (std::size_t i = 0; i < replicas; ++i) {
@@ -240,8 +240,8 @@ EtcdStore::EtcdStore(const std::string& folder, std::size_t replicas) {
 GatewayStore::GatewayStore(const std::string& rkvd, const std::string& gateway,
                            const std::string& folder, std::size_t replicas)
     : cluster_(rkvd, "paxos", folder, replicas) {
-  cluster_.leader();  // from now on the ports of the replicas are not free
-  ports_ = free_ports(replicas);
+  cluster_.leader();  // the gateways find a cluster that serves
+  ports_ = launch::free_ports(replicas);
   for (std::size_t i = 0; i < replicas; ++i) {
     std::string servers = address(cluster_.port(i));
     for (std::size_t next = 1; next < replicas; ++next) {

@@ -8,31 +8,30 @@
 // takes is counted apart.
 
 #include <fmt/core.h>
+#include <unistd.h>
 
 #include <cstdio>
+#include <exception>
 #include <filesystem>
 #include <fstream>
+#include <list>
 #include <memory>
 
 #include "../fail.h"
 #include "../loopback.h"
 #include "closed_loop.h"
 #include "etcd_store.h"
-#include "gateway_table.h"
 #include "options.h"
 #include "posix/system.h"
 #include "report.h"
 #include "rkv_store.h"
 #include "systems.h"
 #include "table.h"
-#include "tls_table.h"
-#include "watch_table.h"
 #include "workspace.h"
 
 namespace rkv::bench {
 namespace {
 
-constexpr std::size_t kKeys = 10'000;
 constexpr LoadPlan kPopulate = {{"populate", 0, true}, 64, 1, 0};
 
 std::string new_folder(const std::string& parent, const std::string& name) {
@@ -95,7 +94,7 @@ class Comparison {
 
   const Options& options_;
   const std::string folder_;
-  const DataSet data_{kKeys};
+  const DataSet data_{kFewKeys};
   std::vector<std::unique_ptr<Store>> stores_;
   RkvStore* rkv_ = nullptr;  // the first of them, for the floor
 };
@@ -109,32 +108,44 @@ void check_installed(const std::vector<std::string>& systems) {
 }
 
 void make_tables(const Options& options, const std::string& folder) {
-  Options of_two = options;  // the other systems have only rates
-  std::erase_if(of_two.systems, [](const auto& name) { return name != "rkv" && name != "etcd"; });
+  std::vector<std::string> two = options.systems;  // the other systems have only rates
+  std::erase_if(two, [](const auto& name) { return name != "rkv" && name != "etcd"; });
   // What is missing is refused now, not after all runs.
   if (options.rates || options.watches || options.gateway) {
-    check_installed(options.rates ? options.systems : of_two.systems);
+    check_installed(options.rates ? options.systems : two);
   }
-  if (options.tls) check_has_section(options.table, kTlsSection);
-  if (options.watches) check_has_section(options.table, kWatchesSection);
-  if (options.gateway) {
-    check_has_section(options.table, kGatewaySection);
-    check_has_gateway(options);
+  if (options.gateway && access(options.gateway_program.c_str(), X_OK) != 0) {
+    fail(("make bench builds the missing program " + options.gateway_program).c_str());
   }
+  struct Section {
+    Table table;
+    void (*measure)(Table&, const std::string& folder);
+  };
+  std::list<Section> sections;
   if (options.rates) {
-    check_has_section(options.table, kRatesSection);
-    write_section(options.table, kRatesSection, options, measure_table(options, folder));
+    sections.push_back(
+        {{options, "Beside etcd, ZooKeeper and Redis", options.systems}, measure_rates});
   }
-  if (options.watches) {
-    write_section(options.table, kWatchesSection, of_two, measure_watches(of_two, folder));
-  }
-  if (options.gateway) {
-    write_section(options.table, kGatewaySection, of_two, measure_gateway(of_two, folder));
-  }
+  if (options.watches) sections.push_back({{options, "Watches and leases", two}, measure_watches});
+  if (options.gateway) sections.push_back({{options, "Through etcd's API", two}, measure_gateway});
   if (options.tls) {
-    Options of_rkv = options;
-    of_rkv.systems = tls_columns();
-    write_section(options.table, kTlsSection, of_rkv, measure_tls(options, folder));
+    sections.push_back({{options, "With TLS and access rules", {"rkv", "plain"}}, measure_tls});
+  }
+  for (Section& section : sections) {
+    section.measure(section.table, folder);
+    section.table.finish();
+  }
+}
+
+void compare(const Options& options, const std::string& folder) {
+  if (options.etcd && !EtcdStore::installed()) {
+    fmt::print("etcd is not installed (sh scripts/deps.sh bench): it is left out\n\n");
+  }
+  for (const std::size_t replicas : options.replicas) {
+    Comparison comparison(options, folder, replicas);
+    Report report(replicas);
+    comparison.run(&report);
+    report.print_floor();
   }
 }
 
@@ -147,15 +158,11 @@ int main(int argc, char** argv) {
   rkv::bench::enter_own_network();
   rkv::posix::raise_descriptor_limit();  // for 1,000 connections; the servers inherit it
   return rkv::bench::run_in_workspace(options.folder, [&options](const std::string& folder) {
-    if (!options.table.empty()) return rkv::bench::make_tables(options, folder);
-    if (options.etcd && !rkv::bench::EtcdStore::installed()) {
-      fmt::print("etcd is not installed (sh scripts/deps.sh bench): it is left out\n\n");
-    }
-    for (const std::size_t replicas : options.replicas) {
-      rkv::bench::Comparison comparison(options, folder, replicas);
-      rkv::bench::Report report(replicas);
-      comparison.run(&report);
-      report.print_goals();
+    try {
+      if (options.table.empty()) return rkv::bench::compare(options, folder);
+      rkv::bench::make_tables(options, folder);
+    } catch (const std::exception& error) {
+      rkv::bench::fail(error.what());
     }
   });
 }

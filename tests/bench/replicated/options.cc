@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <sstream>
 
 #include "systems.h"
@@ -194,6 +195,7 @@ Options parse_options(int argc, char** argv) {
   while ((letter = getopt_long(argc, argv, "", kLong, nullptr)) != -1) {
     set_option(letter, letter == '?' ? "" : optarg, &options, &systems);
   }
+  options.gateway_program = std::filesystem::path(options.rkvd).replace_filename("rkv-etcd");
   options.etcd = systems.has("etcd");
   if (!systems.names.empty()) options.systems = systems.names;
   if (!systems.replications.empty()) options.replications = systems.replications;

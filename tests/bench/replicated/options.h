@@ -26,10 +26,11 @@ struct Options {
   std::size_t connections = 12;
   std::vector<std::string> replications = {"paxos", "2pc"};  // a cluster of rkvd for each
   bool etcd = true;
-  std::string rkvd;    // the program
-  std::string folder;  // where the clusters have their data
-  std::string json;    // file; empty: none
-  std::string table;   // the page whose table is to be written; empty: none
+  std::string rkvd;             // the program
+  std::string gateway_program;  // rkv-etcd, in the folder of rkvd
+  std::string folder;           // where the clusters have their data
+  std::string json;             // file; empty: none
+  std::string table;            // the page whose table is to be written; empty: none
   std::vector<std::string> systems = {"rkv", "etcd", "zookeeper", "redis"};  // of the table
   bool rates = true;  // the sections of that page
   bool watches = true;

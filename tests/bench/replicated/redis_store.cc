@@ -137,7 +137,7 @@ std::size_t count_online(std::uint16_t port) {
 bool RedisStore::installed() { return access(kProgram, X_OK) == 0; }
 
 RedisStore::RedisStore(const std::string& folder, std::size_t replicas)
-    : ports_(free_ports(replicas)) {
+    : ports_(launch::free_ports(replicas)) {
   for (std::size_t i = 0; i < replicas; ++i) {
     const std::string data = fmt::format("{}/{}", folder, i + 1);
     std::filesystem::create_directory(data);

@@ -7,22 +7,6 @@
 namespace rkv::bench {
 namespace {
 
-// At kGoalDepth in flight: so many times etcd's operations per second.
-constexpr std::size_t kGoalDepth = 256;
-struct RatioGoal {
-  const char* system;
-  const char* workload;
-  double goal;
-};
-constexpr RatioGoal kRatioGoals[] = {{"paxos", "write", 4},
-                                     {"paxos", "write-leader", 4},
-                                     {"paxos", "read", 15},
-                                     {"paxos", "read-leader", 15},
-                                     {"2pc", "write", 2.5}};
-// With one in flight, paxos: so many times what cannot be done without.
-constexpr double kWriteFloorGoal = 1.4;
-constexpr double kReadFloorGoal = 1.3;
-
 // The median of a figure by itself.
 template <typename T>
 double median(const std::vector<T>& runs, double T::*figure) {
@@ -44,11 +28,9 @@ LoadResult medians_of(const std::vector<LoadResult>& runs) {
   return result;
 }
 
-const char* verdict(bool is_reached) { return is_reached ? "reached" : "MISSED"; }
-
 }  // namespace
 
-Report::Report(std::size_t replicas) : replicas_(replicas) {
+Report::Report(std::size_t replicas) {
   fmt::print("{} replicas: latencies in microseconds, CPU in milliseconds for 1,000 operations\n\n",
              replicas);
   fmt::print("{:12} {:>6} {:6} {:>10} {:>8} {:>9} {:>9} {:>9} {:>7} {:>7}\n", "workload", "flight",
@@ -58,50 +40,16 @@ Report::Report(std::size_t replicas) : replicas_(replicas) {
 void Report::add(const std::string& system, const LoadPlan& plan,
                  const std::vector<LoadResult>& runs) {
   const LoadResult result = medians_of(runs);
-  medians_[{system, plan.workload.name, plan.in_flight}] = result;
   fmt::print("{:12} {:>6} {:6} {:>10.0f} {:>8.0f} {:>9.0f} {:>9.2f} {:>9.2f} {:>7.0f} {:>7.0f}\n",
              plan.workload.name, plan.in_flight, system, result.operations_per_second,
              result.p50_us, result.p99_us, result.server_cpu_us, result.generator_cpu_us,
              result.peak_memory_mib, result.errors);
 }
 
-const LoadResult* Report::find(const std::string& system, const char* workload,
-                               std::size_t in_flight) const {
-  const auto found = medians_.find({system, workload, in_flight});
-  return found == medians_.end() ? nullptr : &found->second;
-}
-
-void Report::print_ratio_goal(const char* system, const char* workload, double goal) const {
-  const LoadResult* const ours = find(system, workload, kGoalDepth);
-  const LoadResult* const theirs = find("etcd", workload, kGoalDepth);
-  if (ours == nullptr || theirs == nullptr) return;
-  const double ratio = ours->operations_per_second / theirs->operations_per_second;
-  fmt::print("{:6} {:12} {:>4}: {:5.2f} times etcd's operations per second; goal {:g}: {}\n",
-             system, workload, kGoalDepth, ratio, goal, verdict(ratio >= goal));
-}
-
-void Report::print_floor_goal(const char* workload, const std::string& floor_text, double floor_us,
-                              double goal) const {
-  const LoadResult* const ours = find("paxos", workload, 1);
-  if (ours == nullptr) return;
-  const double ratio = ours->p50_us / floor_us;
-  fmt::print("{:6} {:12} {:>4}: {:5.2f} times {} ({:.0f} us); goal {:g}: {}\n", "paxos", workload,
-             1, ratio, floor_text, floor_us, goal, verdict(ratio <= goal));
-}
-
-void Report::print_goals() const {
-  fmt::print("\nGoals, {} replicas:\n", replicas_);
-  for (const RatioGoal& each : kRatioGoals) {
-    print_ratio_goal(each.system, each.workload, each.goal);
-  }
+void Report::print_floor() const {
   if (!floors_.empty()) {
-    const double round_trip = median(floors_, &Floor::round_trip_us);
-    const double sync = median(floors_, &Floor::sync_us);
-    print_floor_goal(
-        "write-leader",
-        fmt::format("two round trips ({:.0f} us) + a sync ({:.0f} us)", round_trip, sync),
-        2 * round_trip + sync, kWriteFloorGoal);
-    print_floor_goal("read-leader", "a round trip", round_trip, kReadFloorGoal);
+    fmt::print("{:26} {:>19.0f}\n", "floor: a round trip", median(floors_, &Floor::round_trip_us));
+    fmt::print("{:26} {:>19.0f}\n", "floor: a sync", median(floors_, &Floor::sync_us));
   }
   fmt::print("\n");
 }

@@ -1,12 +1,10 @@
 #include "rkv_store.h"
 
-#include <fmt/core.h>
 #include <kv.h>
 #include <poll.h>
 
 #include <algorithm>
 #include <array>
-#include <fstream>
 #include <random>
 #include <utility>
 
@@ -21,7 +19,6 @@ namespace rkv::bench {
 namespace {
 
 constexpr const char* kHost = "127.0.0.1";
-constexpr const char* kClusterId = "0123456789abcdef0123456789abcdef";
 constexpr Duration kStatusTimeout = seconds(1);
 constexpr int kHandshakeStepMs = 10'000;
 constexpr u_int kPollMs = 5000;  // as in the client library
@@ -236,22 +233,11 @@ class RkvWatchConnection final : public WatchConnection, private RpcConnection {
 RkvStore::RkvStore(const std::string& rkvd, const std::string& replication,
                    const std::string& folder, std::size_t replicas, const Security& security)
     : replication_(replication), tls_(security.client) {
-  const std::vector<std::uint16_t> ports = free_ports(2 * replicas);
-  ports_.assign(ports.begin(), ports.begin() + static_cast<std::ptrdiff_t>(replicas));
-  const std::string list = folder + "/replicas.conf";
-  std::ofstream file(list);
-  for (std::size_t i = 0; i < replicas; ++i) {
-    file << i + 1 << ' ' << kHost << ' ' << ports[i] << ' ' << ports[replicas + i] << '\n';
-  }
-  file.close();
-  for (std::size_t i = 0; i < replicas; ++i) {
-    const std::string id = std::to_string(i + 1);
-    const std::string data = fmt::format("{}/{}", folder, id);
-    std::vector<std::string> command = {rkvd, "--id", id, "--replicas", list, "--data-dir", data};
-    command.insert(command.end(),
-                   {"--replication", replication, "--rpcbind", "off", "--log-level", "error"});
-    command.insert(command.end(), security.options.begin(), security.options.end());
-    start_server(command, data + ".log", {"--create", "--cluster-id", kClusterId});
+  std::vector<std::string> options = {"--replication", replication, "--log-level", "error"};
+  options.insert(options.end(), security.options.begin(), security.options.end());
+  for (launch::Member& member : launch::start_cluster({rkvd, folder, replicas, options})) {
+    ports_.push_back(member.port);
+    add_server(std::move(member.process));
   }
 }
 

@@ -28,7 +28,9 @@ void StoreConnection::update(std::size_t, std::string_view, std::string_view, st
 std::size_t Store::leader() {
   const TimePoint deadline = net::EventLoop::read_clock() + kLeaderPatience;
   while (net::EventLoop::read_clock() < deadline) {
-    for (const auto& server : servers_) server->check_runs();
+    for (const auto& server : servers_) {
+      if (!server->running()) fail(("a server has ended:\n" + server->log_end()).c_str());
+    }
     const std::size_t leader = find_leader();
     if (leader < replicas()) return leader;
     std::this_thread::sleep_for(kPollPause);
@@ -49,12 +51,12 @@ double Store::cpu_seconds() const {
 
 std::size_t Store::peak_memory() const {
   std::size_t most = 0;
-  for (const auto& server : servers_) most = std::max(most, server->peak_memory());
+  for (const auto& server : servers_) most = std::max(most, server->usage().memory_peak);
   return most;
 }
 
 void Store::forget_peak_memory() {
-  for (const auto& server : servers_) server->forget_peak_memory();
+  for (const auto& server : servers_) server->reset_memory_peak();
 }
 
 void Store::wait_until_quiet() const {
@@ -66,18 +68,6 @@ void Store::wait_until_quiet() const {
     if (now - before < kQuietShare * std::chrono::duration<double>(kQuietSpan).count()) return;
     before = now;
   }
-}
-
-void Store::start_again(std::size_t replica) {
-  servers_[replica] = std::make_unique<Server>(starts_[replica].command, starts_[replica].log);
-}
-
-void Store::start_server(const std::vector<std::string>& command, const std::string& log,
-                         const std::vector<std::string>& first_options) {
-  std::vector<std::string> first = command;
-  first.insert(first.end(), first_options.begin(), first_options.end());
-  servers_.push_back(std::make_unique<Server>(first, log));
-  starts_.push_back({command, log});
 }
 
 }  // namespace rkv::bench

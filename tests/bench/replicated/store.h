@@ -5,10 +5,11 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
-#include "server.h"
 #include "socket_connection.h"
+#include "system/launch/cluster.h"
 
 namespace rkv::bench {
 
@@ -92,8 +93,8 @@ class Store {
   virtual bool reads_at_primary() const { return false; }
 
   // Kills a replica (SIGKILL); start_again() starts it with the data that it had.
-  void kill(std::size_t replica) { servers_[replica].reset(); }
-  void start_again(std::size_t replica);
+  void kill(std::size_t replica) { servers_[replica]->kill(); }
+  void start_again(std::size_t replica) { servers_[replica]->start_again(); }
   // Returns when the replicas have next to nothing to do, or after a while.
   void wait_until_quiet() const;
 
@@ -105,23 +106,21 @@ class Store {
   std::size_t peak_memory() const;
   void forget_peak_memory();
   // Bytes that the replica has resident now.
-  std::size_t memory(std::size_t replica) const { return servers_[replica]->memory(); }
+  std::size_t memory(std::size_t replica) const { return servers_[replica]->usage().memory; }
 
  protected:
   Store() = default;
-  // `first_options`: follow the command at the first start only.
-  void start_server(const std::vector<std::string>& command, const std::string& log,
-                    const std::vector<std::string>& first_options = {});
+  void add_server(std::unique_ptr<launch::Process> server) {
+    servers_.push_back(std::move(server));
+  }
+  void start_server(const std::vector<std::string>& command, const std::string& log) {
+    add_server(std::make_unique<launch::Process>(launch::Command{command, log}));
+  }
   // As leader(), without waiting: replicas() if nobody says that it leads.
   virtual std::size_t find_leader() = 0;
 
  private:
-  struct Start {
-    std::vector<std::string> command;
-    std::string log;
-  };
-  std::vector<Start> starts_;  // of the servers, in their order
-  std::vector<std::unique_ptr<Server>> servers_;
+  std::vector<std::unique_ptr<launch::Process>> servers_;
 };
 
 }  // namespace rkv::bench

@@ -1,45 +1,19 @@
-#include "watch_table.h"
-
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <functional>
-#include <map>
 #include <memory>
 #include <utility>
 
 #include "../fail.h"
-#include "closed_loop.h"
 #include "mass_expiry.h"
 #include "systems.h"
+#include "table.h"
 
 namespace rkv::bench {
 namespace {
 
-constexpr const char* kPreface =
-    R"(`make bench` writes this section. This command writes it alone, in about two minutes:
-
-    make bench BENCH_OPTIONS='--sections watches'
-
-Each system has three replicas, and keys and values are as above. The last column says how many
-times as good rkv is. Both systems get the same kind of client: one thread that writes their wire
-formats itself.
-
-    event        from sending a put to the leader until a watcher at the leader, or at a follower,
-                 has its event. There is one put at a time, and a pause of 1 ms after each
-    watchers     10,000, each of one key that nobody writes, on 30 connections to all replicas. 256
-                 writes are in flight. A watcher of rkv polls again every 5 s, so these runs are
-                 2.5 times as long as the others
-    expiry       10,000 leases with a key each are renewed together, and then no more. The time
-                 counts from when they are due, a twelfth after their TTL. A client puts one key
-                 after the other meanwhile. The longest put and the elections are of all runs
-
-)";
-
-constexpr std::size_t kReplicas = 3;
-constexpr std::size_t kConnections = 30;
 constexpr std::size_t kWatchers = 10'000;
-constexpr Workload kWrites = {"write", 0, false};
 // So many times as long as a run. With the default of 2 s, each watcher of rkv polls once in it.
 constexpr double kRateRun = 2.5;
 constexpr Duration kPatience = seconds(30);
@@ -112,111 +86,67 @@ class IdleWatchers final : private EventSink {
   std::vector<std::unique_ptr<WatchConnection>> connections_;
 };
 
-// The clusters run at the same time and take turns, run by run.
-class WatchTable {
- public:
-  WatchTable(const Options& options, const std::string& folder) : options_(options) {
-    for (const std::string& system : options.systems) {
-      Store& store = *(stores_[system] = start_store(system, options, folder, kReplicas));
-      ClosedLoop(store, data_, store.leader(), {kWrites, 64, kConnections}).populate();
-    }
-    fmt::print("{}", table_head(options.systems));
-  }
+void add_event_times(Table& table, const char* where, std::size_t behind_leader) {
+  Runs p50;
+  Runs p99;
+  table.take_turns([&](const std::string& system, Store& store) {
+    const Histogram times_ns = EventTimes().measure(store, behind_leader, table.options().seconds);
+    p50[system].push_back(static_cast<double>(times_ns.quantile(0.50)) / 1e6);
+    p99[system].push_back(static_cast<double>(times_ns.quantile(0.99)) / 1e6);
+  });
+  table.add_row(fmt::format("event at {}, median, ms", where), Better::kLess, p50);
+  table.add_row(fmt::format("event at {}, p99, ms", where), Better::kLess, p99);
+}
 
-  void add_event_times(const char* where, std::size_t behind_leader) {
-    Runs p50;
-    Runs p99;
-    take_turns([&](const std::string& system, Store& store) {
-      const Histogram times_ns = EventTimes().measure(store, behind_leader, options_.seconds);
-      p50[system].push_back(static_cast<double>(times_ns.quantile(0.50)) / 1e6);
-      p99[system].push_back(static_cast<double>(times_ns.quantile(0.99)) / 1e6);
-    });
-    add(fmt::format("event at {}, median, ms", where), false, p50);
-    add(fmt::format("event at {}, p99, ms", where), false, p99);
-  }
+double write_rate(const Table& table, Store& store, bool has_watchers) {
+  ClosedLoop load(store, table.data(), store.leader(),
+                  {kWrites, kInFlight, kConnections, kRateRun * table.options().seconds});
+  const auto watchers =
+      has_watchers ? std::make_unique<IdleWatchers>(store, load.flusher()) : nullptr;
+  return load.run().operations_per_second;
+}
 
-  void add_rates() {
-    Runs without;
-    Runs with;
-    Runs share;
-    take_turns([&](const std::string& system, Store& store) {
-      without[system].push_back(write_rate(store, false));
-      store.wait_until_quiet();
-      with[system].push_back(write_rate(store, true));
-      share[system].push_back(with[system].back() / without[system].back());
-    });
-    add("writes a second, no watchers", true, without);
-    add("writes a second, with watchers", true, with);
-    add("the part that is left with them", true, share);
-  }
+void add_rates(Table& table) {
+  Runs without;
+  Runs with;
+  Runs share;
+  table.take_turns([&](const std::string& system, Store& store) {
+    without[system].push_back(write_rate(table, store, false));
+    store.wait_until_quiet();
+    with[system].push_back(write_rate(table, store, true));
+    share[system].push_back(with[system].back() / without[system].back());
+  });
+  table.add_row("writes a second, no watchers", Better::kMore, without);
+  table.add_row("writes a second, with watchers", Better::kMore, with);
+  table.add_row("the part that is left with them", Better::kMore, share);
+}
 
-  void add_expiry() {
-    std::vector<double> times_ms;
-    double longest_put_ms = 0;
-    double elections = 0;
-    for (std::size_t run = 0; run < options_.runs; ++run) {
-      wait_until_quiet();
-      const ExpiryResult result = measure_mass_expiry(*stores_.at("rkv"));
-      times_ms.push_back(static_cast<double>(result.until_gone.ns) / 1e6);
-      longest_put_ms = std::max(longest_put_ms, static_cast<double>(result.longest_put.ns) / 1e6);
-      elections += static_cast<double>(result.elections);
-    }
-    add("expiry: until all are gone, ms", false, {{"rkv", times_ms}});
-    add("expiry: the longest put, ms", false, {{"rkv", {longest_put_ms}}});
-    add("expiry: elections", false, {{"rkv", {elections}}});
-  }
-
-  const std::vector<TableLine>& lines() const { return lines_; }
-
- private:
-  using Runs = std::map<std::string, std::vector<double>>;  // by system
-
-  // What a cluster still does in the background must not count.
-  void wait_until_quiet() const {
-    for (const auto& [system, store] : stores_) store->wait_until_quiet();
-  }
-
-  void take_turns(const std::function<void(const std::string& system, Store& store)>& measure) {
-    for (std::size_t run = 0; run < options_.runs; ++run) {
-      for (const auto& [system, store] : stores_) {
-        wait_until_quiet();
-        measure(system, *store);
-      }
-    }
-  }
-
-  double write_rate(Store& store, bool has_watchers) const {
-    ClosedLoop load(store, data_, store.leader(),
-                    {kWrites, 256, kConnections, kRateRun * options_.seconds});
-    const auto watchers =
-        has_watchers ? std::make_unique<IdleWatchers>(store, load.flusher()) : nullptr;
-    return load.run().operations_per_second;
-  }
-
-  void add(std::string name, bool is_more_better, const Runs& runs) {
-    TableLine line{std::move(name), is_more_better, {}};
-    for (const auto& [system, values] : runs) line.figures[system] = median(values);
-    fmt::print("{}", table_row(line, options_.systems));
-    lines_.push_back(std::move(line));
-  }
-
-  const Options& options_;
-  const DataSet data_{kFewKeys};
-  std::map<std::string, std::unique_ptr<Store>> stores_;
-  std::vector<TableLine> lines_;
-};
+void add_expiry(Table& table) {
+  std::vector<double> times_ms;
+  double longest_put_ms = 0;
+  double elections = 0;
+  table.take_turns([&](const std::string& system, Store& store) {
+    if (system != "rkv") return;
+    const ExpiryResult result = measure_mass_expiry(store);
+    times_ms.push_back(static_cast<double>(result.until_gone.ns) / 1e6);
+    longest_put_ms = std::max(longest_put_ms, static_cast<double>(result.longest_put.ns) / 1e6);
+    elections += static_cast<double>(result.elections);
+  });
+  table.add_row("expiry: until all are gone, ms", Better::kLess, {{"rkv", times_ms}});
+  table.add_row("expiry: the longest put, ms", Better::kLess, {{"rkv", {longest_put_ms}}});
+  table.add_row("expiry: elections", Better::kLess, {{"rkv", {elections}}});
+}
 
 }  // namespace
 
-const Section kWatchesSection = {"Watches and leases", kPreface};
-
-std::vector<TableLine> measure_watches(const Options& options, const std::string& folder) {
-  WatchTable table(options, folder);
-  table.add_event_times("the leader", 0);
-  table.add_event_times("a follower", 1);
-  table.add_rates();
-  table.add_expiry();
-  return table.lines();
+void measure_watches(Table& table, const std::string& folder) {
+  for (const std::string& system : table.columns()) {
+    table.add_cluster(system, start_store(system, table.options(), folder, kReplicas));
+  }
+  add_event_times(table, "the leader", 0);
+  add_event_times(table, "a follower", 1);
+  add_rates(table);
+  add_expiry(table);
 }
 
 }  // namespace rkv::bench

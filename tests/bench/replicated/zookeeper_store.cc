@@ -160,7 +160,7 @@ std::string ask_state(std::uint16_t port) {
 bool ZookeeperStore::installed() { return access(kJava, X_OK) == 0 && access(kLibrary, R_OK) == 0; }
 
 ZookeeperStore::ZookeeperStore(const std::string& folder, std::size_t replicas) {
-  const std::vector<std::uint16_t> ports = free_ports(3 * replicas);
+  const std::vector<std::uint16_t> ports = launch::free_ports(3 * replicas);
   ports_.assign(ports.begin(), ports.begin() + static_cast<std::ptrdiff_t>(replicas));
   std::string members;
   for (std::size_t i = 0; i < replicas; ++i) {

@@ -72,7 +72,7 @@ bool read_options(int argc, char** argv, Options* options) {
       "unbounded", po::bool_switch(&options->unbounded),
       "for a server with a sanitizer: memory and CPU are not judged, and calls may take longer")(
       "table", po::value(&options->table)->value_name("FILE"),
-      "replace the section \"Attacks\" at the end of this page")("list", "names the attacks")(
+      "replace the table under the heading \"Attacks\" of this page")("list", "names the attacks")(
       "help", "this text");
   po::variables_map values;
   po::store(po::parse_command_line(argc, argv, known), values);
@@ -119,7 +119,7 @@ bool applies(const Attack& attack, Kind kind, bool udp) {
 
 int run(const Options& options) {
   // A page without a place for the table is refused now, not after all attacks.
-  if (!options.table.empty()) text_above_table(options.table);
+  if (!options.table.empty()) check_has_table(options.table);
   const std::vector<Attack> attacks = chosen(options);
   std::vector<Line> lines;
   std::size_t passed = 0;

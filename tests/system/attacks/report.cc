@@ -4,43 +4,13 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <fstream>
-#include <stdexcept>
 #include <string_view>
 #include <thread>
 
+#include "bench/page.h"
+
 namespace rkv::attacks {
 namespace {
-
-constexpr const char* kHeading = "Attacks";
-
-// The text above the table; at most 100 columns.
-constexpr const char* kPreface =
-    R"(-------
-
-`make attacks` attacks rkvd and, for comparison, a server that rpcgen makes from the same kv.x and
-that runs on svc_run() of libtirpc. It prints all figures and writes this section. Each attack has a
-new server on the same machine. Meanwhile a well-behaved client calls NULL, PUT and GET, one call at
-a time, every fourth one on a new connection, and checks each answer. The sources of the attacks are
-in tests/system/attacks of the source tree.
-
-    ms          the longest call of the well-behaved client while rkvd was attacked
-    MiB         the largest growth of the memory of rkvd
-    CPU         the processor time of rkvd during the attack, in percent of one core
-    libtirpc    its verdict, see below. rkvd has figures if it passed, and else a verdict
-    *           libtirpc is known to fail. `make check` tests some of these, and all attacks on rkvd
-
-    passed      Each call of the well-behaved client was answered within 2,000 ms. Memory and
-                processor time stayed in bounds: 8 MiB and 75 %, unless the source of the attack has
-                others. The attacker was answered as RFC 5531 says, or disconnected at its deadline
-    wrong       an answer was wrong
-    held        the attacker was not disconnected
-    grew        too much memory was used
-    spins       too much processor time was used
-    stalled     the well-behaved client had a wrong answer, or none in time
-    died        the process ended: the main() that rpcgen makes does not ignore SIGPIPE
-
-)";
 
 const Outcome* outcome_at(const Line& line, Kind kind) {
   const auto found = std::find_if(line.outcomes.begin(), line.outcomes.end(),
@@ -69,6 +39,11 @@ std::string table_row(std::string_view attack, std::string_view rkvd, std::strin
   return fmt::format("{:<19} {:>13} {:>8} {}\n", attack, rkvd, stock, what);
 }
 
+bench::TablePlace place_in(const std::string& path) {
+  return {path, "Attacks",
+          table_row("attack", "ms  MiB CPU", "libtirpc", "what the attacker does")};
+}
+
 }  // namespace
 
 void print_outcome(const Attack& attack, Kind kind, const Outcome& outcome) {
@@ -83,28 +58,17 @@ void print_outcome(const Attack& attack, Kind kind, const Outcome& outcome) {
   std::fflush(stdout);
 }
 
-std::string text_above_table(const std::string& path) {
-  std::ifstream page(path);
-  std::string above;
-  for (std::string line; std::getline(page, line);) {
-    if (line == kHeading) return above;
-    above += line + '\n';
-  }
-  throw std::runtime_error(path + " has no line \"" + kHeading + "\", where the table begins");
-}
+void check_has_table(const std::string& path) { bench::check_has_table(place_in(path)); }
 
 void write_table(const std::string& path, const std::vector<Line>& lines) {
-  const std::string above = text_above_table(path);
-  std::ofstream page(path);
-  page << above << kHeading << '\n' << kPreface;
-  page << table_row("attack", "ms  MiB CPU", "libtirpc", "what the attacker does");
+  std::string rows;
   for (const Line& line : lines) {
-    page << table_row(std::string(line.attack->name) + (line.attack->stock_fails ? "*" : ""),
+    rows += table_row(std::string(line.attack->name) + (line.attack->stock_fails ? "*" : ""),
                       rkvd_cells(line), verdict_at(line, Kind::kStock), line.attack->what);
   }
-  page << fmt::format("\nMeasured on a machine with {} cores.\n",
-                      std::thread::hardware_concurrency());
-  if (!page.flush()) throw std::runtime_error("cannot write " + path);
+  bench::replace_table(
+      place_in(path), rows,
+      fmt::format("Measured on a machine with {} cores.", std::thread::hardware_concurrency()));
 }
 
 }  // namespace rkv::attacks

@@ -19,12 +19,10 @@ struct Line {
 // Prints one line with the verdict, the figures, and the problem.
 void print_outcome(const Attack& attack, Kind kind, const Outcome& outcome);
 
-// The part of a page that write_table() keeps: everything above its line "Attacks". Throws
-// std::runtime_error if there is no such line.
-std::string text_above_table(const std::string& path);
+// Throws std::runtime_error unless the page has a table under the heading "Attacks".
+void check_has_table(const std::string& path);
 
-// Replaces the last section of a page, from the line "Attacks" on, by one line for every attack and
-// an explanation of the columns. Throws std::runtime_error as above, or if the file cannot be
+// Replaces that table by one line for every attack. Throws as above, or if the file cannot be
 // written.
 void write_table(const std::string& path, const std::vector<Line>& lines);
 

@@ -71,12 +71,12 @@ void Scene::hold_while(const std::function<void()>& step) {
 double Scene::cpu_share_while(const std::function<void()>& step) {
   const Deadline end(kWindow);
   const Clock::time_point start = Clock::now();
-  const Usage before = target_.process().usage();
+  const launch::Usage before = target_.process().usage();
   do {
     step();
     check_interrupted();
   } while (!end.passed());
-  const Usage after = target_.process().usage();
+  const launch::Usage after = target_.process().usage();
   const double waited = after.waited_seconds - before.waited_seconds;
   const double could_run = std::max(seconds_since(start) - waited, kShareTimeMin);
   return (after.cpu_seconds - before.cpu_seconds) / could_run;
@@ -109,7 +109,7 @@ Outcome Scene::judge() {
   Outcome outcome;
   outcome.others = others_.treatment();
   outcome.cpu_share = cpu_share_;
-  const Usage usage = target_.process().usage();
+  const launch::Usage usage = target_.process().usage();
   outcome.descriptors = usage.descriptors;
   outcome.memory_growth = usage.memory_peak - std::min(usage.memory_peak, memory_before_);
   if (outcome.memory_growth > attack_.bounds.memory_growth_max) {

@@ -1,17 +1,11 @@
 #include "target.h"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <array>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
-#include <random>
+#include <memory>
 #include <stdexcept>
 
 #include "deadline.h"
@@ -22,33 +16,6 @@ namespace {
 
 constexpr Duration kStartLimit{20'000};
 constexpr Duration kStartPause{10};
-constexpr int kPortTries = 1000;
-constexpr std::size_t kLogEndSize = 4000;
-constexpr const char* kClusterId = "00112233445566778899aabbccddeeff";
-
-bool can_bind(int type, std::uint16_t port) {
-  const int descriptor = socket(AF_INET, type | SOCK_CLOEXEC, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  const bool bound =
-      bind(descriptor, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
-  close(descriptor);
-  return bound;
-}
-
-// Below the ports that the kernel gives to clients, so that no connection of the attack takes it.
-// Counts upwards from a random port, so that none is returned twice.
-std::uint16_t free_port() {
-  constexpr unsigned kFirst = 20'000;
-  constexpr unsigned kCount = 12'000;
-  static unsigned last = std::random_device{}();
-  for (int i = 0; i < kPortTries; ++i) {
-    const auto port = static_cast<std::uint16_t>(kFirst + ++last % kCount);
-    if (can_bind(SOCK_STREAM, port) && can_bind(SOCK_DGRAM, port)) return port;
-  }
-  throw std::runtime_error("no free port");
-}
 
 std::string make_directory() {
   std::string path = (std::filesystem::temp_directory_path() / "rkv-attacks.XXXXXX").string();
@@ -61,17 +28,8 @@ std::string make_directory() {
 const char* to_string(Kind kind) { return kind == Kind::kRkvd ? "rkvd" : "stock"; }
 
 Target::Target(Kind kind, const std::string& programs, const Setup& setup)
-    : kind_(kind), has_tls_(setup.tls), directory_(make_directory()), replicas_(setup.replicas) {
-  for (Replica& replica : replicas_) {
-    replica.port = free_port();
-    replica.peer_port = free_port();
-  }
-  write_replicas_file();
-  if (has_tls_) make_certificate();
-  for (std::size_t i = 0; i < replicas_.size(); ++i) {
-    replicas_[i].process = std::make_unique<Process>(command(programs, setup, i),
-                                                     directory_ + "/log", setup.descriptors_max);
-  }
+    : kind_(kind), has_tls_(setup.tls), directory_(make_directory()) {
+  start(programs, setup);
   for (std::size_t i = 0; i < replicas_.size(); ++i) wait_until_answering(i);
 }
 
@@ -88,55 +46,37 @@ Socket Target::connect(std::size_t replica, int receive_size) const {
 }
 
 bool Target::running() {
-  for (Replica& replica : replicas_) {
-    if (!replica.process->running()) return false;
-  }
-  return true;
+  return std::ranges::all_of(replicas_, [](const auto& each) { return each.process->running(); });
 }
 
 std::string Target::log_end() const {
-  std::ifstream file(directory_ + "/log");
-  const std::string log(std::istreambuf_iterator<char>(file), {});
-  return log.substr(log.size() - std::min(log.size(), kLogEndSize));
+  std::string ends;
+  for (const launch::Member& replica : replicas_) ends += replica.process->log_end();
+  return ends;
 }
 
-std::vector<std::string> Target::command(const std::string& programs, const Setup& setup,
-                                         std::size_t replica) const {
-  const std::string port = std::to_string(replicas_[replica].port);
-  if (kind_ == Kind::kStock) return {programs + "/attacks_stock_server", port};
-  std::vector<std::string> words = {programs + "/rkvd", "--data-dir",
-                                    directory_ + "/" + std::to_string(replica + 1)};
-  if (replicas_.size() == 1) {
-    words.insert(words.end(), {"--listen", "127.0.0.1:" + port});
-  } else {
-    words.insert(words.end(),
-                 {"--replicas", directory_ + "/replicas.conf", "--id", std::to_string(replica + 1),
-                  "--create", "--cluster-id", kClusterId});
+void Target::start(const std::string& programs, const Setup& setup) {
+  if (kind_ == Kind::kStock) {
+    launch::Member& server = replicas_.emplace_back();
+    server.port = launch::free_ports(1).front();
+    server.process = std::make_unique<launch::Process>(
+        launch::Command{.words = {programs + "/attacks_stock_server", std::to_string(server.port)},
+                        .log = directory_ + "/stock.log",
+                        .descriptors_max = setup.descriptors_max});
+    return;
   }
+  std::vector<std::string> options = setup.options;
   if (has_tls_) {
-    words.insert(words.end(), {"--tls", "require", "--cert", directory_ + "/cert.pem", "--key",
-                               directory_ + "/key.pem"});
+    const std::string certificate = directory_ + "/cert.pem";
+    const std::string key = directory_ + "/key.pem";
+    launch::run_to_end({{"openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+                         "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=target", "-addext",
+                         "subjectAltName=IP:127.0.0.1", "-out", certificate, "-keyout", key},
+                        directory_ + "/openssl.log"});
+    options.insert(options.end(), {"--tls", "require", "--cert", certificate, "--key", key});
   }
-  words.insert(words.end(), setup.options.begin(), setup.options.end());
-  return words;
-}
-
-void Target::write_replicas_file() const {
-  std::ofstream file(directory_ + "/replicas.conf");
-  for (std::size_t i = 0; i < replicas_.size(); ++i) {
-    file << i + 1 << " 127.0.0.1 " << replicas_[i].port << ' ' << replicas_[i].peer_port << '\n';
-  }
-}
-
-// If that fails, rkvd does not start, and the log says why.
-void Target::make_certificate() const {
-  Process openssl({"/usr/bin/env", "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
-                   "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=target", "-addext",
-                   "subjectAltName=IP:127.0.0.1", "-out", directory_ + "/cert.pem", "-keyout",
-                   directory_ + "/key.pem"},
-                  directory_ + "/log", 0);
-  const Deadline deadline(kStartLimit);
-  while (openssl.running() && !deadline.passed()) pause_for(kStartPause);
+  replicas_ = launch::start_cluster(
+      {programs + "/rkvd", directory_, setup.replicas, options, setup.descriptors_max});
 }
 
 // Waits for a PUT that every replica accepts: then the replicas of a cluster are connected.

@@ -1,12 +1,11 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <vector>
 
-#include "process.h"
 #include "socket.h"
+#include "system/launch/cluster.h"
 
 namespace rkv::attacks {
 
@@ -41,28 +40,20 @@ class Target {
   // A connection to the client port, with TLS if that is required. `receive_size`: as in Socket.
   Socket connect(std::size_t replica = 0, int receive_size = 0) const;
   // The attacked process: the first one.
-  Process& process() { return *replicas_.front().process; }
+  launch::Process& process() { return *replicas_.front().process; }
   // Whether every process still runs.
   bool running();
   // The end of the processes' logs, which shows why one has ended.
   std::string log_end() const;
 
  private:
-  struct Replica {
-    std::uint16_t port = 0;
-    std::uint16_t peer_port = 0;
-    std::unique_ptr<Process> process;
-  };
-  std::vector<std::string> command(const std::string& programs, const Setup& setup,
-                                   std::size_t replica) const;
-  void write_replicas_file() const;
-  void make_certificate() const;
+  void start(const std::string& programs, const Setup& setup);
   void wait_until_answering(std::size_t replica);
 
   const Kind kind_;
   const bool has_tls_;
   std::string directory_;
-  std::vector<Replica> replicas_;
+  std::vector<launch::Member> replicas_;
 };
 
 // Whether the server serves UDP: older versions of rkvd do not.

@@ -6,21 +6,25 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstring>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <sstream>
 #include <stdexcept>
+#include <utility>
 
-namespace rkv::attacks {
+namespace rkv::launch {
 namespace {
 
 constexpr int kFailedToStart = 127;
+constexpr std::size_t kLogEndBytes = 4000;
 
-// Runs in the child between fork() and exec(). The process that forked has only one thread.
+// Runs in the child between fork() and exec().
 [[noreturn]] void become(const std::vector<char*>& arguments, const char* log, pid_t parent,
                          std::size_t descriptors_max) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -35,7 +39,7 @@ constexpr int kFailedToStart = 127;
     const rlimit limit{descriptors_max, descriptors_max};
     setrlimit(RLIMIT_NOFILE, &limit);
   }
-  execv(arguments.front(), arguments.data());
+  execvp(arguments.front(), arguments.data());
   _exit(kFailedToStart);
 }
 
@@ -51,27 +55,47 @@ std::string read_all(const std::string& path) {
 
 }  // namespace
 
-Process::Process(const std::vector<std::string>& arguments, const std::string& log,
-                 std::size_t descriptors_max) {
+Process::Process(Command command) : command_(std::move(command)) { start(command_.first_words); }
+
+void Process::start(const std::vector<std::string>& more_words) {
   std::vector<char*> words;
-  words.reserve(arguments.size() + 1);
-  for (const std::string& word : arguments) words.push_back(const_cast<char*>(word.c_str()));
+  for (const auto* part : {&command_.words, &more_words}) {
+    for (const std::string& word : *part) words.push_back(const_cast<char*>(word.c_str()));
+  }
   words.push_back(nullptr);
   const pid_t parent = getpid();
   pid_ = fork();
   if (pid_ < 0) throw std::runtime_error(std::string("fork: ") + std::strerror(errno));
-  if (pid_ == 0) become(words, log.c_str(), parent, descriptors_max);
+  if (pid_ == 0) become(words, command_.log.c_str(), parent, command_.descriptors_max);
+  ended_ = false;
 }
 
-Process::~Process() {
-  if (ended_) return;
-  kill(pid_, SIGKILL);
+void Process::kill() {
+  if (std::exchange(ended_, true)) return;
+  ::kill(pid_, SIGKILL);
   waitpid(pid_, nullptr, 0);
+}
+
+void Process::start_again() {
+  kill();
+  start({});
 }
 
 bool Process::running() {
   if (!ended_ && waitpid(pid_, nullptr, WNOHANG) == pid_) ended_ = true;
   return !ended_;
+}
+
+std::string Process::log_end() const {
+  const std::string log = read_all(command_.log);
+  return log.substr(log.size() - std::min(log.size(), kLogEndBytes));
+}
+
+double Process::cpu_seconds() const {
+  clockid_t clock{};
+  timespec used{};
+  if (clock_getcpuclockid(pid_, &clock) != 0 || clock_gettime(clock, &used) != 0) return 0;
+  return static_cast<double>(used.tv_sec) + static_cast<double>(used.tv_nsec) / 1e9;
 }
 
 std::string Process::proc(const char* file) const {
@@ -83,16 +107,7 @@ Usage Process::usage() const {
   const std::string status = read_all(proc("status"));
   usage.memory = kibibytes_of(status, "VmRSS");
   usage.memory_peak = kibibytes_of(status, "VmHWM");
-  // The program's name may contain any characters and ends with the last parenthesis; user and
-  // system time are the 12th and 13th field after it.
-  const std::string stat = read_all(proc("stat"));
-  std::istringstream fields(stat.substr(std::min(stat.size(), stat.rfind(')') + 1)));
-  std::string skipped;
-  for (int i = 0; i < 11; ++i) fields >> skipped;
-  double user_ticks = 0;
-  double system_ticks = 0;
-  fields >> user_ticks >> system_ticks;
-  usage.cpu_seconds = (user_ticks + system_ticks) / static_cast<double>(sysconf(_SC_CLK_TCK));
+  usage.cpu_seconds = cpu_seconds();
   std::error_code gone;
   for (const auto& task : std::filesystem::directory_iterator(proc("task"), gone)) {
     // Nanoseconds on a processor, then nanoseconds of waiting for one.
@@ -109,4 +124,13 @@ Usage Process::usage() const {
 
 void Process::reset_memory_peak() const { std::ofstream(proc("clear_refs")) << "5"; }
 
-}  // namespace rkv::attacks
+void run_to_end(Command command) {
+  Process process(std::move(command));
+  int status = 0;
+  process.ended_ = waitpid(process.pid_, &status, 0) == process.pid_;
+  if (!process.ended_ || status != 0) {
+    throw std::runtime_error(process.command_.words.front() + " has failed: " + process.log_end());
+  }
+}
+
+}  // namespace rkv::launch
