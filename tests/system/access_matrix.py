@@ -10,8 +10,8 @@ from typing import NamedTuple
 
 import access_calls as calls
 from access_calls import ask
-from tls_harness import (HERE, LOCAL, Case, Replica, as_client, certificate, free_port, listens,
-                         main, peer_options, read, tls_options, wait_until, write)
+from tls_harness import (HERE, LOCAL, Case, as_client, certificate, free_port, main, peer_options,
+                         read, tls_options, write)
 
 RULES = '''
 net  127.0.1.0/30  read,write  a/
@@ -150,12 +150,7 @@ class Matrix(Case):
         self.check_cluster('forward', DATA_CALLS)
 
     def test_redis(self):
-        port = free_port()
-        self.spawn(['redis-server', '--bind', LOCAL, '--port', str(port), '--save', ''], 'redis')
-        wait_until(lambda: listens(LOCAL, port), 'Redis starts')
-        gateway = Replica(self)
-        gateway.base = ['--replication', 'redis', '--redis', f'{LOCAL}:{port}',
-                        '--listen', gateway.address]
+        gateway, _ = self.gateway_to_redis()
         gateway.start('--access', write('rules', RULES), *tls_options('offer'))
         self.check(gateway, callers(), DATA_CALLS)
 

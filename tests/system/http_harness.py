@@ -8,7 +8,7 @@ import re
 import socket
 
 import tls_harness as tls
-from tls_harness import DEADLINE_S, LOCAL, free_port, listens, wait_until
+from tls_harness import DEADLINE_S, LOCAL, free_port, wait_until
 
 REPOSITORY = os.path.dirname(os.path.dirname(tls.HERE))
 PAGES = ('/', '/status.json', '/metrics', '/livez', '/readyz')
@@ -108,15 +108,7 @@ class Case(tls.Case):
 
     def redis_gateway(self, option='--redis'):
         """Returns the gateway, and the process of its Redis. A Redis Cluster has no slots."""
-        port = free_port()
-        as_cluster = ['--cluster-enabled', 'yes', '--cluster-port', str(free_port())]
-        redis = self.spawn(['redis-server', '--port', str(port), '--bind', LOCAL, '--save', '',
-                            *(as_cluster if option == '--redis-cluster' else [])],
-                           f'redis-{port}.log')
-        wait_until(lambda: listens(LOCAL, port), 'Redis listens')
-        gateway = tls.Replica(self)
-        gateway.base = ['--replication', 'redis', option, f'{LOCAL}:{port}',
-                        '--listen', gateway.address]
+        gateway, redis = self.gateway_to_redis(option)
         return self.serve(gateway), redis
 
     def launch_etcd_gateway(self, replica, *options):

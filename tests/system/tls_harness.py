@@ -4,25 +4,20 @@ A test runs in an empty directory (lib.sh). Certificates are in its folder pki, 
 they are first named. Each test case has a folder of its own for its replicas.
 """
 
-import itertools
 import os
-import random
-import re
 import signal
 import socket
 import ssl
 import subprocess
-import time
 import unittest
 
 import kv_client
+import launcher
+from launcher import DEADLINE_S, FACTOR, LOCAL, free_port, listens, wait_until  # noqa: F401
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 TOP = os.getcwd()
-FACTOR = int(os.environ.get('TIMEOUT_FACTOR', '1'))
-DEADLINE_S = 20 * FACTOR  # generous, because it is reached only after an error
 CLUSTER_ID = '00112233445566778899aabbccddeeff'
-LOCAL = '127.0.0.1'
 
 # ---- certificates --------------------------------------------------------------------------------
 
@@ -99,35 +94,6 @@ def write(path, content):
     return os.path.abspath(path)
 
 
-def wait_until(condition, describe):
-    """Returns the first true result. `describe` is a text, or a function that makes one."""
-    end = time.monotonic() + DEADLINE_S
-    while not (result := condition()):
-        if time.monotonic() > end:
-            raise AssertionError(f'in vain: {describe() if callable(describe) else describe}')
-        time.sleep(0.02)
-    return result
-
-
-PORTS = itertools.count(random.randrange(20000, 30000))  # below those that clients are given
-
-
-def free_port():
-    for port in PORTS:
-        with socket.socket() as probe:
-            try:
-                probe.bind(('', port))
-            except OSError:
-                continue
-        return port
-
-
-def listens(host, port):
-    """Whether a port is open. Does not connect, so no log has a line of it."""
-    address = f'{socket.inet_aton(host)[::-1].hex()}:{port:04x} 00000000:0000 0a'
-    return address in read('/proc/net/tcp').decode().lower()
-
-
 def rest_of(connection):
     """All that arrives until the other side closes. Fails if it does not close."""
     received = b''
@@ -183,43 +149,14 @@ def connect(host, port, context=None, source=None, udp=False):
     return kv_client.KvClient(host, port, open_transport)
 
 
-class Replica:
-    """An rkvd with its ports, its data and its log. `base` are the options of every start."""
+class Replica(launcher.Server):
+    """An rkvd that ends with its test case. Unless `base` is changed, it is a single replica."""
 
     def __init__(self, case, host=LOCAL):
-        self.case, self.host, self.port, self.peer_port = case, host, free_port(), free_port()
-        self.address = f'{host}:{self.port}'
-        self.data = os.path.abspath(f'replica-{self.port}')
+        super().__init__('replica', os.environ['RKVD'], host, starter=case.spawn)
+        self.case, self.peer_port = case, free_port()
         self.base = ['--data-dir', self.data, '--listen', self.address,
                      '--peer-listen', f'{host}:{self.peer_port}']
-        self.first = []  # the options of the first start alone
-        self.process = None
-
-    def launch(self, *options, program=None, env=None):
-        command = [program or os.environ['RKVD'], *self.base, *self.first, *options]
-        self.first = []
-        self.process = self.case.spawn(command, f'{self.data}.log', env)
-        return self
-
-    def start(self, *options, **how):
-        self.launch(*options, **how)
-        wait_until(lambda: listens(self.host, self.port) or self.process.poll() is not None,
-                   self.log)
-        assert self.process.poll() is None, f'rkvd does not start: {self.log()}'
-        return self
-
-    def stop(self):
-        self.process.terminate()
-        assert self.process.wait(DEADLINE_S) == 0, self.log()
-
-    def log(self):
-        """Since the last start."""
-        return read(f'{self.data}.log').decode(errors='replace')
-
-    def wait_for_log(self, pattern, since=0):
-        """The first line that matches, after `since` characters."""
-        return wait_until(lambda: re.search(f'^.*(?:{pattern}).*$', self.log()[since:], re.M),
-                          lambda: f'no line has "{pattern}" in:\n{self.log()[since:]}')[0]
 
     def reload(self, outcome='reloaded'):
         since = len(self.log())
@@ -243,9 +180,7 @@ class Case(unittest.TestCase):
         os.chdir(folder)
 
     def spawn(self, command, log, env=None):
-        with open(log, 'wb') as output:
-            process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output,
-                                       stderr=output, env={**os.environ, **(env or {})})
+        process = launcher.spawn(command, log, env)
         self.addCleanup(self.end, process, log)
         return process
 
@@ -269,6 +204,17 @@ class Case(unittest.TestCase):
                          *options]
             each.first = ['--create', '--cluster-id', CLUSTER_ID]
         return replicas
+
+    def gateway_to_redis(self, option='--redis'):
+        """Starts a Redis server. Returns a gateway to it, not yet started, and its process."""
+        redis = launcher.Server('redis', 'redis-server', starter=self.spawn)
+        as_cluster = ['--cluster-enabled', 'yes', '--cluster-port', free_port()]
+        redis.start('--port', redis.port, '--bind', LOCAL, '--save', '',
+                    *(as_cluster if option == '--redis-cluster' else []))
+        gateway = Replica(self)
+        gateway.base = ['--replication', 'redis', option, redis.address,
+                        '--listen', gateway.address]
+        return gateway, redis.process
 
     def secure_cluster(self, count, *options):
         """A cluster that requires TLS at all ports, and serves."""

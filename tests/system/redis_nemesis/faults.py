@@ -8,7 +8,7 @@ import time
 from typing import Callable, NamedTuple
 
 from load import LOADED_SLOTS
-from processes import DEADLINE, HOST, Redis, Violation, wait_until
+from processes import DEADLINE, LOCAL, Redis, Violation, wait_until
 from setups import REQUEST_TIMEOUT_MS, SLOTS
 
 KEYS_AT_ONCE = 10  # as in redis-cli
@@ -45,7 +45,7 @@ def kill_gateway(setup, chance):
     gateway.kill()
     primary.resume()
     time.sleep(chance.uniform(0.1, 0.6))
-    gateway.start()
+    gateway.launch()
 
 
 def kill_primary(setup, chance):
@@ -84,7 +84,7 @@ def move_slot(setup, slot, target, seconds_between):
     target.call('CLUSTER', 'SETSLOT', slot, 'IMPORTING', source_id)
     source.call('CLUSTER', 'SETSLOT', slot, 'MIGRATING', target_id)
     while keys := source.call('CLUSTER', 'GETKEYSINSLOT', slot, KEYS_AT_ONCE):
-        source.call('MIGRATE', HOST, target.port, '', 0, DEADLINE * 1000, 'KEYS', *keys)
+        source.call('MIGRATE', LOCAL, target.port, '', 0, DEADLINE * 1000, 'KEYS', *keys)
         time.sleep(seconds_between)
     others = [member for member in setup.members()
               if member.is_primary() and member not in (source, target)]
@@ -153,7 +153,7 @@ def join_and_leave(setup, chance):
 def follow(servers, primary):
     for server in servers:
         if server is not primary:
-            server.call('REPLICAOF', HOST, primary.port)
+            server.call('REPLICAOF', LOCAL, primary.port)
 
 
 def promote(setup, chance):
@@ -187,7 +187,7 @@ def by_hand_in_pause(setup, chance):
 def by_hand_on_command(setup, chance):
     former = setup.primary()
     successor = chance.choice(setup.replicas_of(former))
-    former.call('FAILOVER', 'TO', HOST, successor.port)
+    former.call('FAILOVER', 'TO', LOCAL, successor.port)
     wait_until(lambda: successor.is_primary() and
                former.info()['master_failover_state'] == 'no-failover', 'FAILOVER does not end')
     follow(setup.servers, successor)

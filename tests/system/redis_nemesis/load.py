@@ -16,7 +16,7 @@ import subprocess
 import threading
 import time
 
-from processes import DEADLINE, SLOWNESS, Violation, wait_until
+from processes import DEADLINE, FACTOR, Violation, wait_until
 from setups import tag_of
 
 LOADED_SLOTS = (0, 1, 2)
@@ -51,7 +51,7 @@ class Shell:
         self.calls = []
         self.child = subprocess.Popen(
             [setup.programs.rkv, '-s', ','.join(gateway.address for gateway in gateways),
-             '--timeout', str(5 * SLOWNESS), '--history', path, 'shell'], stdin=subprocess.PIPE,
+             '--timeout', str(5 * FACTOR), '--history', path, 'shell'], stdin=subprocess.PIPE,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors='replace')
 
     def __enter__(self):

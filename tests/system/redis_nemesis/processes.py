@@ -1,117 +1,53 @@
-"""The processes of a run: Redis servers and gateways, their ports, and waiting for them."""
+"""The processes of a run: Redis servers and gateways."""
 
+import functools
 import os
-import random
+import pathlib
 import signal
 import socket
-import subprocess
-import time
+import sys
 
-HOST = '127.0.0.1'
-SLOWNESS = int(os.environ.get('TIMEOUT_FACTOR', '1'))
+sys.path.append(str(pathlib.Path(__file__).absolute().parent.parent))
+import launcher  # noqa: E402
+from launcher import FACTOR, LOCAL, Violation, free_port  # noqa: E402, F401
+
 # Seconds. A Sentinel that has had no processor for two seconds does nothing for thirty.
-DEADLINE = 60 * SLOWNESS
-
-
-class Violation(Exception):
-    """Something has happened that must not, or something has not happened in time."""
+DEADLINE = 60 * FACTOR
 
 
 class RedisError(Exception):
     """A Redis server has refused a command, or has not answered."""
 
 
-def wait_until(condition, complaint):
-    """Returns the first true result of the condition. A RedisError counts as false."""
-    end = time.monotonic() + DEADLINE
-    pause, reason = 0.02, ''
-    while True:
-        is_last = time.monotonic() > end
-        try:
-            if result := condition():
-                return result
-        except RedisError as error:
-            reason = f' ({error})'
-        if is_last:
-            raise Violation(f'after {DEADLINE} s: {complaint}{reason}')
-        time.sleep(pause)
-        pause = min(pause * 1.5, 0.2)
+wait_until = functools.partial(launcher.wait_until, deadline_s=DEADLINE, tolerated=RedisError)
 
 
-class Ports:
-    """A block of free ports. Its first one stays bound, so other runs take another block.
+class Process(launcher.Server):
+    """A server that runs in a folder and a process group of its own."""
 
-    The blocks lie below the ports that the system hands out to outgoing connections. So the port
-    of a killed server is still free when the server comes back.
-    """
-
-    SIZE = 20
-
-    def __init__(self):
-        firsts = range(11000, 16000, self.SIZE)
-        for first in random.SystemRandom().sample(firsts, len(firsts)):
-            try:
-                for port in range(first + 1, first + self.SIZE):
-                    socket.create_server((HOST, port)).close()
-                self.claim = socket.create_server((HOST, first))
-            except OSError:
-                continue
-            self.free = iter(range(first + 1, first + self.SIZE))
-            return
-        raise Violation('no block of ports is free')
-
-    def take(self):
-        return next(self.free)
-
-    def close(self):
-        self.claim.close()
-
-
-class Process:
-    """A server that can be killed, paused and started again. It has a folder with its log."""
-
-    def __init__(self, kind, port, parent, command):
-        self.name = f'{kind}.{port}'
-        self.port = port
-        self.address = f'{HOST}:{port}'
-        self.folder = parent / self.name
+    def __init__(self, kind, program, parent):
+        super().__init__(kind, program, folder=parent)
+        self.folder = pathlib.Path(self.data)
         self.folder.mkdir()
-        self.log = self.folder / 'log'
-        self.command = [str(word) for word in command]
-        self.child = None
-
-    def start(self, *options):
-        with self.log.open('a') as log:
-            self.child = subprocess.Popen(
-                self.command + [str(word) for word in options], cwd=self.folder, stdout=log,
-                stderr=log, stdin=subprocess.DEVNULL, start_new_session=True)
+        self.starter = functools.partial(launcher.spawn, cwd=self.folder, start_new_session=True)
 
     def kill(self):
         """kill -9, also of the children that a Redis server forks."""
-        if self.child and self.child.poll() is None:
-            os.killpg(self.child.pid, signal.SIGKILL)
-            self.child.wait()
-            self.child = None
-
-    def pause(self):
-        self.child.send_signal(signal.SIGSTOP)
-
-    def resume(self):
-        self.child.send_signal(signal.SIGCONT)
+        if self.process and self.process.poll() is None:
+            os.killpg(self.process.pid, signal.SIGKILL)
+            self.process.wait()
+            self.process = None
 
     def check_alive(self):
-        if self.child and self.child.poll() is not None:
-            last_lines = self.log.read_text(errors='replace').splitlines()[-3:]
-            raise Violation('\n'.join(
-                [f'{self.name} has ended by itself, with status {self.child.returncode}',
-                 *last_lines]))
+        if self.process:
+            super().check_alive()
 
 
 class Redis(Process):
     """A Redis server or a Sentinel."""
 
     def start(self, *options):
-        super().start(*options)
+        self.launch(*options)
         wait_until(lambda: self.check_alive() or self.call('PING'), f'{self.name} does not answer')
 
     def call(self, *words):
@@ -120,7 +56,7 @@ class Redis(Process):
         request = b'*%d\r\n' % len(encoded) + b''.join(
             b'$%d\r\n%s\r\n' % (len(word), word) for word in encoded)
         try:
-            with socket.create_connection((HOST, self.port), DEADLINE / 3) as connection, \
+            with socket.create_connection((LOCAL, self.port), DEADLINE / 3) as connection, \
                     connection.makefile('rb') as replies:
                 connection.sendall(request)
                 return read_reply(replies)

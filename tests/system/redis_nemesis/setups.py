@@ -4,12 +4,12 @@ import binascii
 import itertools
 import re
 
-from processes import HOST, SLOWNESS, Ports, Process, Redis, Violation, wait_until
+from processes import FACTOR, LOCAL, Process, Redis, Violation, free_port, wait_until
 
 # After this time a gateway takes a server as down.
-REQUEST_TIMEOUT_MS = 1000 * SLOWNESS
+REQUEST_TIMEOUT_MS = 1000 * FACTOR
 # After this time Sentinels or a cluster begin a failover. Pauses without one are shorter.
-FAILOVER_TIMEOUT_MS = 3000 * SLOWNESS
+FAILOVER_TIMEOUT_MS = 3000 * FACTOR
 PROMOTION = re.compile('(?:MASTER|PRIMARY) MODE enabled|Failover election won|Taking over the')
 SLOTS = 16384
 
@@ -29,7 +29,6 @@ class Setup:
     def __init__(self, programs, folder):
         self.programs = programs
         self.folder = folder
-        self.ports = Ports()
         self.processes = []
         self.servers = []  # those that keep the data
         self.gateways = []
@@ -37,30 +36,27 @@ class Setup:
     def add_redis(self, *options):
         # Redis writes to its file before it answers, and the page cache outlives kill -9. With
         # "everysec" it may put off that write while a sync is under way.
-        port = self.ports.take()
-        server = Redis('redis', port, self.folder, [
-            self.programs.redis, '--port', port, '--bind', HOST, '--save', '',
-            '--appendonly', 'yes', '--appendfsync', 'no', '--repl-diskless-sync-delay', 0,
-            *options])
+        server = Redis('redis', self.programs.redis, self.folder)
+        server.base = ['--port', server.port, '--bind', LOCAL, '--save', '', '--appendonly', 'yes',
+                       '--appendfsync', 'no', '--repl-diskless-sync-delay', 0, *options]
         self.processes.append(server)
         return server
 
     def start_gateways(self, option, servers, *options):
         for _ in range(2):
-            port = self.ports.take()
-            gateway = Process('gateway', port, self.folder, [
-                self.programs.rkvd, '--replication', 'redis', '--listen', f'{HOST}:{port}',
+            gateway = Process('gateway', self.programs.rkvd, self.folder)
+            gateway.base = [
+                '--replication', 'redis', '--listen', gateway.address,
                 '--rpcbind', 'off', '--request-timeout-ms', REQUEST_TIMEOUT_MS,
                 '--answer-timeout-ms', REQUEST_TIMEOUT_MS // 2,
-                option, ','.join(server.address for server in servers), *options])
+                option, ','.join(server.address for server in servers), *options]
             self.processes.append(gateway)
             self.gateways.append(gateway)
-            gateway.start()
+            gateway.launch()
 
     def close(self):
         for process in self.processes:
             process.kill()
-        self.ports.close()
 
     def check_alive(self):
         for process in self.processes:
@@ -71,7 +67,7 @@ class Setup:
 
     def promotions(self):
         """How often a replica has become a primary. The logs also show one that did not last."""
-        return sum(len(PROMOTION.findall(server.log.read_text(errors='replace')))
+        return sum(len(PROMOTION.findall(server.log_file.read_text(errors='replace')))
                    for server in self.servers)
 
     def primary(self):
@@ -80,11 +76,11 @@ class Setup:
 
     def replicas_of(self, primary):
         return [server for server in self.servers
-                if server.call('ROLE')[:3] == ['slave', HOST, primary.port]]
+                if server.call('ROLE')[:3] == ['slave', LOCAL, primary.port]]
 
     def restart(self, server, primary=None):
         """Starts a killed server, as a replica if a primary is given."""
-        server.start(*['--replicaof', HOST, primary.port] if primary else [])
+        server.start(*['--replicaof', LOCAL, primary.port] if primary else [])
 
     def is_whole(self):
         """Whether each replica follows a primary, and each server has its data in its file."""
@@ -145,12 +141,11 @@ class WithSentinels(ByHand):
         self.start_gateways('--redis', self.sentinels, '--redis-sentinel', self.SERVICE)
 
     def start_sentinel(self):
-        port = self.ports.take()
-        sentinel = Redis('sentinel', port, self.folder,
-                         [self.programs.redis, 'sentinel.conf', '--sentinel'])
+        sentinel = Redis('sentinel', self.programs.redis, self.folder)
+        sentinel.base = ['sentinel.conf', '--sentinel']
         (sentinel.folder / 'sentinel.conf').write_text(
-            f'port {port}\nbind {HOST}\n'
-            f'sentinel monitor {self.SERVICE} {HOST} {self.servers[0].port} 2\n'
+            f'port {sentinel.port}\nbind {LOCAL}\n'
+            f'sentinel monitor {self.SERVICE} {LOCAL} {self.servers[0].port} 2\n'
             f'sentinel down-after-milliseconds {self.SERVICE} {FAILOVER_TIMEOUT_MS}\n'
             f'sentinel failover-timeout {self.SERVICE} {2 * FAILOVER_TIMEOUT_MS}\n'
             f'sentinel parallel-syncs {self.SERVICE} 2\n')
@@ -200,7 +195,7 @@ class Cluster(Setup):
         self.start_gateways('--redis-cluster', self.servers[:3])
 
     def start_node(self):
-        bus_port = self.ports.take()
+        bus_port = free_port()
         server = self.add_redis(
             '--cluster-enabled', 'yes', '--cluster-port', bus_port,
             '--cluster-node-timeout', FAILOVER_TIMEOUT_MS, '--cluster-replica-validity-factor', 0,
@@ -210,7 +205,7 @@ class Cluster(Setup):
         return server
 
     def meet(self, one, other):
-        one.call('CLUSTER', 'MEET', HOST, other.port, self.bus_ports[other])
+        one.call('CLUSTER', 'MEET', LOCAL, other.port, self.bus_ports[other])
 
     def members(self):
         return self.servers + [self.guest] * self.has_guest
