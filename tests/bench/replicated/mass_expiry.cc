@@ -29,19 +29,19 @@ void check(const Status& status, const std::string& what) {
 }
 
 // From the leader on.
-std::vector<client::Server> servers_of(Store& store) {
+client::Target target_of(Store& store) {
   const std::size_t leader = store.leader();
   std::vector<client::Server> servers;
   servers.reserve(store.replicas());
   for (std::size_t i = 0; i < store.replicas(); ++i) {
     servers.push_back({"127.0.0.1", store.port((leader + i) % store.replicas())});
   }
-  return servers;
+  return {std::move(servers), net::Transport::kTcp, nullptr};
 }
 
 class MassExpiry {
  public:
-  explicit MassExpiry(Store& store) : servers_(servers_of(store)), client_(loop_, servers_) {}
+  explicit MassExpiry(Store& store) : client_(loop_, target_of(store)) {}
 
   ExpiryResult measure() {
     for (std::size_t i = 0; i < kGrantsInFlight; ++i) grant_next();
@@ -66,7 +66,8 @@ class MassExpiry {
   // As the replica counts that has seen the most.
   std::uint64_t elections() const {
     std::uint64_t most = 0;
-    for (const auto& status : client::ask_status(servers_, false, kStatusTimeout)) {
+    for (const auto& status :
+         client::ask_each(client_.target(), client::AskStatus{}, kStatusTimeout)) {
       if (!status.ok()) fail("a replica does not tell its status");
       most = std::max(most, status.value().paxos.value_or(client::PaxosStatus()).elections);
     }
@@ -76,7 +77,7 @@ class MassExpiry {
   void grant_next() {
     if (grants_begun_ == kLeases) return;
     ++grants_begun_;
-    client_.grant(kTtl, 0, [this](const client::NumberOutcome& granted) {
+    client_.call(client::Grant{kTtl}, [this](const client::NumberOutcome& granted) {
       check(granted.status, "a grant");
       put_on(granted.number);
     });
@@ -85,19 +86,20 @@ class MassExpiry {
   void put_on(kv::LeaseId lease) {
     client::Step step = client::Step::put(kLeasedPrefix + kv::lease_name(lease), value());
     step.lease = lease;
-    client_.transact({{}, {std::move(step)}, {}},
-                     [this, lease](const client::TransactOutcome& put) {
-                       check(put.status, "a put on a lease");
-                       leases_.push_back(lease);
-                       grant_next();
-                     });
+    client_.call(client::Transact{{{}, {std::move(step)}, {}}},
+                 [this, lease](const client::TransactOutcome& put) {
+                   check(put.status, "a put on a lease");
+                   leases_.push_back(lease);
+                   grant_next();
+                 });
   }
 
   // So all leases are due at the same time.
   void renew_all() {
     while (!leases_.empty()) {
       const auto count = static_cast<std::ptrdiff_t>(std::min(leases_.size(), kv::kRenewMax));
-      client_.renew({leases_.end() - count, leases_.end()}, [](const client::RenewOutcome& done) {
+      client::Renew renew{{leases_.end() - count, leases_.end()}};
+      client_.call(std::move(renew), [](const client::RenewOutcome& done) {
         check(done.status, "a renewal");
         if (std::ranges::count(done.ttls, Duration()) > 0) {
           fail("a lease has ended before all were granted: the machine is too busy");
@@ -111,7 +113,7 @@ class MassExpiry {
     is_putting_ = gone_at_ == kNever;
     if (!is_putting_) return;
     const TimePoint sent_at = net::EventLoop::read_clock();
-    client_.put(key_of(0), value(), [this, sent_at](const client::WriteOutcome& put) {
+    client_.call(client::Put{key_of(0), value()}, [this, sent_at](const client::WriteOutcome& put) {
       check(put.status, "a put during the expiry");
       longest_put_ = std::max(longest_put_, net::EventLoop::read_clock() - sent_at);
       put_until_gone();
@@ -123,7 +125,7 @@ class MassExpiry {
     query.range = kv::Range::of_prefix(kLeasedPrefix);
     query.limit = 1;
     query.one_page = true;
-    client_.range(std::move(query), [this](const client::PageOutcome& page) {
+    client_.call(client::ReadPage{std::move(query)}, [this](const client::PageOutcome& page) {
       check(page.status, "a read during the expiry");
       if (page.entries.empty()) {
         gone_at_ = net::EventLoop::read_clock();
@@ -133,7 +135,6 @@ class MassExpiry {
     });
   }
 
-  const std::vector<client::Server> servers_;
   net::EventLoop loop_;
   client::AsyncClient client_;
   std::size_t grants_begun_ = 0;

@@ -11,7 +11,7 @@
 #include "../fail.h"
 #include "../loopback.h"
 #include "../workload.h"
-#include "client/client_wire.h"
+#include "client/procedures.h"
 #include "client/status_query.h"
 #include "net/tls_stream.h"
 
@@ -212,15 +212,9 @@ class RkvWatchConnection final : public WatchConnection, private RpcConnection {
   }
 
   static client::EventsOutcome decode(std::string_view bytes) {
-    XDR xdr;
-    xdrmem_create(&xdr, const_cast<char*>(bytes.data()), static_cast<u_int>(bytes.size()),
-                  XDR_DECODE);
-    kv_watch_result result{};
-    if (xdr_kv_watch_result(&xdr, &result) == FALSE) fail("an answer of rkvd cannot be decoded");
-    client::EventsOutcome outcome = client::outcome_of(result, kHost);
-    xdr.x_op = XDR_FREE;
-    xdr_kv_watch_result(&xdr, &result);
-    return outcome;
+    auto outcome = client::Call<client::Watch>::decode(bytes, kHost);
+    if (!outcome) fail("an answer of rkvd cannot be decoded");
+    return std::move(*outcome);
   }
 
   EventSink& sink_;
@@ -273,7 +267,8 @@ std::size_t RkvStore::find_leader() {
   std::vector<client::Server> servers;
   servers.reserve(ports_.size());
   for (const std::uint16_t port : ports_) servers.push_back({kHost, port});
-  const auto statuses = client::ask_status(servers, false, kStatusTimeout, {.tls = tls_});
+  const client::Target target(std::move(servers), net::Transport::kTcp, tls_);
+  const auto statuses = client::ask_each(target, client::AskStatus{}, kStatusTimeout);
   for (const auto& status : statuses) {
     if (!status.ok()) return replicas();
     const auto& peers = status.value().peers;
