@@ -222,18 +222,11 @@ FUZZ := build/fuzz
 FUZZ_SANITIZE := -fsanitize=address,undefined -fno-sanitize=function -fno-sanitize-recover=all \
                  -fno-omit-frame-pointer
 FUZZ_FLAGS := -O1 -g $(INCLUDE) $(FUZZ_SANITIZE) -fsanitize=fuzzer-no-link -pthread
-FUZZ_LIBRARY := $(wildcard src/base/*.cc src/net/*.cc src/rpc/*.cc) \
-                tests/unit/rpc/ledger_service.cc src/kv/command.cc \
-                src/kv/lease.cc src/kv/transaction.cc src/kv/range.cc src/config/options_text.cc \
-                $(addprefix src/rkv/,io/line_source.cc keys/txn_parser.cc syntax/selection.cc \
-                  syntax/value_argument.cc) \
-                src/client/wire_coordination.cc src/client/channels.cc src/api/access_file.cc \
-                src/client/server.cc src/client/client_wire.cc src/client/wire_transaction.cc \
-                src/paxos/paxos_messages.cc src/twopc/twopc_messages.cc \
-                src/peers/peer_checks.cc src/rkv/shell_line.cc \
-                $(addprefix src/wire/,peer_messages.cc transaction_codec.cc wire.cc) \
-                $(addprefix src/rkv/syntax/,words.cc command_options.cc option_table.cc \
-                  command_table.cc files.cc) \
+# An archive: each target takes from it what it needs.
+FUZZ_LIBRARY := $(wildcard $(patsubst %,src/%/*.cc,base net rpc kv client wire rkv/syntax)) \
+                tests/unit/rpc/ledger_service.cc src/config/options_text.cc src/api/access_file.cc \
+                $(addprefix src/rkv/,io/line_source.cc keys/txn_parser.cc shell_line.cc) \
+                src/paxos/paxos_messages.cc src/twopc/twopc_messages.cc src/peers/peer_checks.cc \
                 $(addprefix src/rkv/bulk/,load_source.cc load_choice.cc json_events.cc) \
                 $(wildcard src/rkv/bulk/load_*_form.cc) \
                 $(addprefix src/rkv/io/,text_input.cc unpacked_input.cc) src/http/http1.cc \
