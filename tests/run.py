@@ -18,6 +18,8 @@ The first lines of a test say what it is about:
                               leave
     # on disk                 its directory is on a disk. Other tests get one in memory, unless
                               TMPDIR is set or /dev/shm is too small.
+    # also with TLS           it runs a second time, as NAME_test+tls, with WITH_TLS=1. Its replicas
+                              then require TLS and have access rules (tests/system/lib.sh).
 
 TIMEOUT_FACTOR=4 gives every test four times as long: for sanitizers and slow machines. A test fails
 when the sanitizer of any program that it ran has something to report.
@@ -133,19 +135,24 @@ class Test:
         return None
 
 
-def read_test(path):
-    """A test of tests/system, with what its first lines say."""
+def read_tests(path):
+    """The runs of a script in tests/system, with what its first lines say."""
     with open(path, encoding='utf-8') as file:
         head = [next(file, '') for _ in range(20)]
     needs = ' '.join(line[9:] for line in head if line.startswith('# needs: ')).split()
     timeouts = [int(line[11:]) for line in head if line.startswith('# timeout: ')]
-    return Test(os.path.basename(path)[:-3], ['bash', path], *timeouts[:1] or [DEFAULT_TIMEOUT],
-                needs, '# only computes\n' in head, '# on disk\n' in head)
+    name, timeout = os.path.basename(path)[:-3], timeouts[0] if timeouts else DEFAULT_TIMEOUT
+    traits = '# only computes\n' in head, '# on disk\n' in head
+    yield Test(name, ['bash', path], timeout, needs, *traits)
+    if '# also with TLS\n' in head:
+        yield Test(f'{name}+tls', ['env', 'WITH_TLS=1', 'bash', path], timeout,
+                   [*needs, 'openssl'], *traits)
 
 
 def all_tests(unit_parts):
     """Every test, those that may take longest first."""
-    tests = [read_test(path) for path in glob.glob(f'{TOP}/tests/system/*_test.sh')]
+    tests = [test for path in glob.glob(f'{TOP}/tests/system/*_test.sh')
+             for test in read_tests(path)]
     for part in range(1, unit_parts + 1):
         tests.append(Test(f'unit_{part}_of_{unit_parts}',
                           [f'{os.environ["BUILD"]}/tests', 'unit', '--part',
@@ -161,7 +168,8 @@ def choose(tests, names):
     chosen = []
     for name in names:
         name = os.path.basename(name).removesuffix('.sh').removesuffix('_test')
-        found = [test for test in tests if test.name in (name, f'{name}_test') or
+        found = [test for test in tests
+                 if test.name in (name, f'{name}_test', f'{name}_test+tls') or
                  name == 'unit' and test.name.startswith('unit_')]
         if not found:
             sys.exit(f'run.py: there is no test {name}')
@@ -302,7 +310,7 @@ class Runner:
                 self.passed += result == 'ok'
                 self.failed += result == 'FAILED'
             sys.stdout.writelines(f'    {line.rstrip()}\n' for line in lines)
-            print(f'{result:8} {test.name:24} {more}', flush=True)
+            print(f'{result:8} {test.name:30} {more}', flush=True)
             if result == 'FAILED':
                 self.failures.append(f'== {test.name} has failed: {more.partition(";")[0]}')
                 self.failures += (f'    {line}' for line in excerpt(lines))

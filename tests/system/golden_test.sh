@@ -2,8 +2,11 @@
 # The golden tests: compare the output of rkv, word for word, for every command, format and failure.
 # See tests/system/golden/readme.txt; UPDATE=1 replaces the expected output.
 # timeout: 240
+# also with TLS
 # shellcheck disable=SC2154 # variables of lib.sh
+unset "${!RKV_@}"
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+[[ ${UPDATE:-} != 1 ]] || ! with_tls || exit 0   # the run without TLS writes the files
 
 golden=$repository/tests/system/golden
 passed=0 failed=0
@@ -33,6 +36,8 @@ normalized() {
     [[ -z ${peer_port_of_replica[id]:-} ]] ||
       names+=(-e "s/\b${peer_port_of_replica[id]}\b/PEER$id/g")
   done
+  # A paused replica does not finish the handshake, so the call is never sent.
+  ! with_tls || names+=(-e 's/not sent (within M ms): there is no connection yet/no answer \1/')
   sed -E -e 's/in [0-9]+\.[0-9]{3} s/in T s/' -e 's/\([0-9]+ keys\/s\)/(R keys\/s)/' \
     -e 's/within [0-9]+ ms/within M ms/g' -e 's/of revision [0-9]+/of revision P/' \
     -e 's/"(created|modified|position|revision)": ?[0-9]+/"\1": P/g' \
@@ -96,7 +101,6 @@ run_folder() {
   cd "$test_directory" || exit 1
 }
 
-unset "${!RKV_@}"
 export LC_ALL=C.UTF-8
 declare -a peer_port_of_replica=()
 

@@ -123,6 +123,36 @@ end_all() {
 trap end_all EXIT
 trap 'exit 1' INT TERM HUP
 
+# ---- TLS and access rules -----------------------------------------------------------------------
+
+# With WITH_TLS=1, every rkvd of a test requires TLS at both ports, and knows clients only by their
+# certificates. Every client is the operator. The settings are in the environment, so they also hold
+# for replicas that kv_r.sh or a recipe starts.
+with_tls() {
+  [[ ${WITH_TLS:-} == 1 ]]
+}
+
+# Has ca.pem, and NAME.pem and NAME.key for the clients that the rules name.
+tls_directory=$test_directory/.tls
+
+require_tls() {
+  local tls=$tls_directory name
+  # shellcheck source=tests/system/tls_lib.sh
+  . "$repository/tests/system/tls_lib.sh"
+  mkdir "$tls"
+  make_root "$tls/ca"
+  make_root "$tls/peer-ca"
+  make_certificate "$tls/server" "$tls/ca" IP:127.0.0.1,DNS:localhost
+  make_certificate "$tls/peer" "$tls/peer-ca" IP:127.0.0.1,DNS:localhost
+  for name in operator app; do make_certificate "$tls/$name" "$tls/ca" "DNS:$name"; done
+  printf '%s\n' 'name operator admin' 'name app read,write app/' >"$tls/access"
+  export RKVD_TLS=require RKVD_CA=$tls/ca.pem RKVD_CERT=$tls/server.pem RKVD_KEY=$tls/server.key \
+    RKVD_PEER_TLS=require RKVD_PEER_CA=$tls/peer-ca.pem RKVD_PEER_CERT=$tls/peer.pem \
+    RKVD_PEER_KEY=$tls/peer.key RKVD_ACCESS=$tls/access \
+    RKV_TLS_CA=$tls/ca.pem RKV_TLS_CERT=$tls/operator.pem RKV_TLS_KEY=$tls/operator.key
+}
+! with_tls || require_tls
+
 # ---- clusters -----------------------------------------------------------------------------------
 
 kv_r() {

@@ -1,8 +1,9 @@
 #!/bin/bash
 # What make install installs is enough to build programs elsewhere: in C++ with librkv, and in C
 # with kv.x alone. They work, also while replicas are killed. make uninstall removes everything.
-# needs: pkg-config rpcgen g++ gcc openssl
+# needs: pkg-config rpcgen g++ gcc
 # timeout: 240
+# also with TLS
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -36,7 +37,9 @@ client=$repository/tests/system/library_client.cc
 compile g++ -std=c++17 "${strict[@]}" -o library_client "$client" "${flags[@]}"
 read -ra static < <(pkg-config --cflags --libs --static librkv)
 compile g++ -std=c++20 -o static_client "$client" "${static[@]/#-lrkv/$prefix/lib/librkv.a}"
-for name in features process coordination tls; do
+names=(features process coordination)
+! with_tls || names+=(tls)
+for name in "${names[@]}"; do
   compile g++ -std=c++17 "${strict[@]}" -o "$name" "${client/_client/_$name}" "${flags[@]}"
 done
 cp "$examples/hello.c" "$prefix/include/rpcsvc/kv.x" .
@@ -48,7 +51,7 @@ exported=$(nm -DC --defined-only "$prefix/lib/librkv.so" | cut -d' ' -f3- |
   grep -vE '^(librkv::|LIBRKV_0)')
 expect_equal 'what else is exported' "$exported" ''
 
-step 'every function, over TCP and UDP'
+step 'every function'
 start_cluster 3
 servers=$(IFS=,; echo "${address_of_replica[*]:1}")
 expect_status 0 ./library_client "$servers"
@@ -75,12 +78,16 @@ step 'the static library'
 "$RKV" -s "$servers" del --all >/dev/null || fail 'the keys cannot be removed'
 unset LD_LIBRARY_PATH
 expect_status 0 ./static_client "${address_of_replica[3]}"
-"$RKV" -s "$servers" del --all >/dev/null || fail 'the keys cannot be removed'
-expect_status 0 ./static_client "${address_of_replica[2]}" udp
 
-step 'a C program with stubs of rpcgen'
-expect_status 0 ./hello 127.0.0.1 "${port_of_replica[1]}" 127.0.0.1 "${port_of_replica[2]}"
-expect_equal 'what it has put' "$(rkv_at 3 get hello)" world
+if ! with_tls; then   # neither UDP nor libtirpc has TLS
+  step 'UDP'
+  "$RKV" -s "$servers" del --all >/dev/null || fail 'the keys cannot be removed'
+  expect_status 0 ./static_client "${address_of_replica[2]}" udp
+
+  step 'a C program with stubs of rpcgen'
+  expect_status 0 ./hello 127.0.0.1 "${port_of_replica[1]}" 127.0.0.1 "${port_of_replica[2]}"
+  expect_equal 'what it has put' "$(rkv_at 3 get hello)" world
+fi
 
 step 'visits are counted once each, while every replica is killed'
 # Runs the program again and again until there is a file "stop", and checks the sum after each run.
@@ -107,18 +114,12 @@ touch stop
 wait_for_end "$visits"
 ((ended_with == 0)) || fail "the visits: $(<visits.log)"
 
-step 'TLS, access rules, and the way to the leader'
-kv_r stop >/dev/null || fail 'stop'
-kv_r clean >/dev/null || fail 'clean'
-keys=$test_directory/cluster/tls
-expect_status 0 kv_r start --tls --election-ms 1000
-expect_status 0 kv_r certificate app
-echo 'name app read,write app/' >>"$keys/access"
-expect_status 0 kv_r reload
-expect_status 0 "$RKV" -f replicas.conf --ca "$keys/ca.pem" --cert "$keys/clients/operator.pem" \
-  --key "$keys/clients/operator.key" member move-leader 2
-LD_LIBRARY_PATH=$prefix/lib expect_status 0 ./tls "${address_of_replica[@]:1:2}" "$keys/ca.pem" \
-  "$keys/clients/app."{pem,key}
+if with_tls; then
+  step 'files that the program names: access rules, the way to the leader, and renewals'
+  expect_status 0 "$RKV" -s "$servers" member move-leader 2
+  expect_status 0 env -u RKV_TLS_CA -u RKV_TLS_CERT -u RKV_TLS_KEY LD_LIBRARY_PATH="$prefix/lib" \
+    ./tls "${address_of_replica[@]:1:2}" "$tls_directory/"{ca.pem,app.pem,app.key}
+fi
 
 step 'make uninstall'
 make_there uninstall

@@ -2,6 +2,7 @@
 // client that may write below app/, and says what was not as it should be.
 
 #include <librkv.h>
+#include <librkv_coordination.h>
 
 #include <chrono>
 #include <cstdlib>
@@ -38,6 +39,26 @@ void check_way_to_leader(librkv::Client& client, const std::string& leader) {
   expect(server == leader, "puts go to the leader, " + leader + ", and not to " + server);
 }
 
+// The renewals have a connection of their own, which needs the files of the client too.
+void check_renewals(librkv::Client& client) {
+  constexpr std::chrono::seconds kTtl{4};
+  librkv::Lease lease(client, kTtl);
+  expect(lease.grant(), Code::kOk, "a grant");
+  librkv::WriteOptions on_lease;
+  on_lease.lease = lease.id();
+  expect(client.put("app/leased", "v", on_lease), Code::kOk, "a put on the lease");
+  librkv::Lock lock(client, "app/lock", kTtl);
+  expect(lock.acquire({}), Code::kOk, "an acquire");
+
+  librkv::Watcher watcher(client, librkv::Range::of_prefix("app/"));
+  expect(watcher.next({}), Code::kOk, "the beginning of a watch");
+  const librkv::WatchResult changes = watcher.next(2 * kTtl);
+  expect(changes.ok() && changes.events.empty(), "no key ends within twice the time to live");
+  expect(!lease.has_ended() && client.get("app/leased").ok(), "the lease is renewed");
+  expect(lock.safe_for().count() > 0, "the lock is renewed");
+  expect(lock.release(), Code::kOk, "a release");
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -47,6 +68,7 @@ int main(int argc, char** argv) {
   expect(client.put("app/k", "v"), Code::kOk, "a put with the right");
   expect(client.put("other", "v"), Code::kDenied, "a put without the right");
   check_way_to_leader(client, argv[2]);
+  check_renewals(client);
   check_refusals(argv[1], files);
   check_environment(argv[1], files);
   return failures == 0 ? 0 : 1;

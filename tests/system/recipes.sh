@@ -17,21 +17,41 @@ ln -s "$RKVD" bin/rkvd
 ln -s "$repository/scripts/kv_r.sh" bin/kv_r.sh
 export PATH=$test_directory/bin:$PATH KV_R_DIR=$test_directory/cluster
 
-indented_commands() {   # page...
-  sed -nE "s/^ {4,}($recipe_programs( [^ ]+)+).*/\1/p" "$@"
+# Prints a page from one heading on, and up to another one. An empty heading stands for the
+# beginning or the end of the page. Fails if the page lacks a heading.
+part_of_page() {   # name of a page in docs/, first heading, heading after the part
+  awk -v first="$2" -v after="$3" '
+    BEGIN { has_begun = first == "" }
+    /^(-+|=+)$/ && previous ~ "^(" first ")$" { has_begun = 1 }
+    /^(-+|=+)$/ && after != "" && previous ~ "^(" after ")$" { has_ended = 1; exit }
+    has_begun { print }
+    { previous = $0 }
+    END { exit !has_begun || after != "" && !has_ended }' "$repository/docs/$1"
 }
 
-quoted_commands() {   # page
-  tr -s '\n ' ' ' <"$1" | tr '`' '\n' | sed -n '2~2p' | grep -E "^$recipe_programs "
+# The parts of the manual whose recipes are tested, by page.
+declare -A tested_part=()
+tested_part[operating.txt]=$(part_of_page operating.txt 'Members|Adding, removing.*' '') ||
+  fail 'docs/operating.txt has no heading "Members"'
+tested_part[recovery.txt]=$(part_of_page recovery.txt '' 'Damaged data') ||
+  fail 'docs/recovery.txt has no heading "Damaged data"'
+
+indented_commands() {   # text...
+  printf '%s\n' "$@" | sed -nE "s/^ {4,}($recipe_programs( [^ ]+)+).*/\1/p"
 }
 
+quoted_commands() {   # text
+  tr -s '\n ' ' ' <<<"$1" | tr '`' '\n' | sed -n '2~2p' | grep -E "^$recipe_programs "
+}
+
+# Sets $recipes to those in the tested part of a page.
 read_recipes() {   # name of a page in docs/
   local quoted indented
   page=$repository/docs/$1
-  indented=$(indented_commands "$repository"/docs/{operating,recovery}.txt)
+  indented=$(indented_commands "${tested_part[@]}")
   mapfile -t recipes < <({
-    indented_commands "$page"
-    quoted_commands "$page" | while read -r quoted; do
+    indented_commands "${tested_part[$1]}"
+    quoted_commands "${tested_part[$1]}" | while read -r quoted; do
       grep -qE "^${quoted// /( .*)? }( |\$)" <<<"$indented" || echo "$quoted"
     done
   } | sort -u)
@@ -118,10 +138,13 @@ lose_disk() {   # id
   rm -r "cluster/$1/data"
 }
 
-# Starts the new replica with the command that rkv has printed.
+# Starts the new replica with the command that rkv has printed. Its further lines name the options of
+# TLS, which come from the environment.
 join_as_told() {
   local words
-  read -ra words < <(grep -o 'rkvd --join .*' change.log)
+  read -ra words < <(grep -o 'rkvd --join .*DIR[^\\]*' change.log)
+  ! with_tls || wait_until "$deadline" grep -q -e '--access FILE' change.log ||
+    fail "the advice lacks the options of TLS: $(<change.log)"
   start_process joined.log "${words[@]/#DIR/joined/${words[4]}}"
 }
 

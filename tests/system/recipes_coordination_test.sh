@@ -2,6 +2,7 @@
 # Each recipe of docs/coordination.txt works as the page prints it, and so does its watcher in C.
 # needs: rpcgen gcc
 # timeout: 240
+# also with TLS
 # shellcheck disable=SC2154,SC2016 # variables of lib.sh, and of the commands that rkv runs
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/chaos/lib.sh"
@@ -93,6 +94,7 @@ print(min(json.load(sys.stdin)["entries"], key=lambda entry: entry["created"])["
 wait_for_end "$first"
 eventually value_is scheduler/leader b
 
+! with_tls || exit 0   # libtirpc has no TLS
 step 'the watcher in C'
 cp "$repository/kv.x" "$repository/docs/examples/watch.c" .
 rpcgen -M kv.x || fail rpcgen

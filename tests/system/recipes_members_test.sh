@@ -1,7 +1,8 @@
 #!/bin/bash
-# Each recipe of docs/operating.txt works as the page prints it.
+# Each recipe of docs/operating.txt, from "Members" on, works as the page prints it.
 # needs: openssl
 # timeout: 180
+# also with TLS
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/recipes.sh"

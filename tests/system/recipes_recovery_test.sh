@@ -1,6 +1,7 @@
 #!/bin/bash
-# Each recipe of docs/recovery.txt works as the page prints it.
+# Each recipe of docs/recovery.txt, up to "Damaged data", works as the page prints it.
 # timeout: 180
+# also with TLS
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/recipes.sh"
