@@ -61,9 +61,8 @@ expect_status 2 "$RKV" load --replace first
 expect_match 'stderr' "$error" 'first: line 1: .*nothing happened$'
 
 step 'a new cluster begins with the backup'
-kv_r stop >/dev/null || fail 'stop'
-kv_r clean --yes >/dev/null || fail 'clean'
 start_cluster 3 --restore "$PWD/quiet.dump"
+rkvd_options=()   # --restore is for the creation alone
 export RKV_SERVERS=${address_of_replica[2]}
 expect_equal_hashes
 expect_status 0 "$RKV" dump --prefix key/ again.dump
@@ -73,32 +72,26 @@ cmp <(grep '^{"key":"key/' quiet.dump) <(sed -e 1d -e '$d' again.dump) || fail '
 
 step 'it goes on after restarts'
 for id in 1 2 3; do
-  kv_r kill "$id" >/dev/null || fail 'kill'
-  kv_r restart "$id" >/dev/null || fail "replica $id does not come back"
+  kill_replicas "$id"
+  start_replicas "$id"
 done
 expect_status 0 "$RKV" put after restart
 expect_equal_hashes
 
 step 'a replica without the backup, or with another one, stays out'
-kv_r stop >/dev/null || fail 'stop'
-kv_r clean --yes >/dev/null || fail 'clean'
-cluster=$(od -An -N16 -tx1 /dev/urandom | tr -d ' \n')
-for id in 1 2 3; do
-  restore=(--restore quiet.dump)
-  ((id != 3)) || restore=()
-  start_process "mixed-$id.log" "$RKVD" --id "$id" --replicas replicas.conf --data-dir "mixed/$id" \
-    --create --cluster-id "$cluster" "${restore[@]}"
-  mixed[id]=$pid
-done
+stop_cluster
+rm -r replicas
+make_replicas 3 --restore quiet.dump
+launch 1
+launch 2
+rkvd_options=()
+launch 3
 are_refused() {
   "$RKV" -s "${address_of_replica[1]}" --timeout 1 get key/000001 >mixed.out 2>&1
   grep -q 'cluster' mixed.out
 }
 wait_until "$deadline" are_refused || fail "there is no refusal: $(<mixed.out)"
-for id in 1 2 3; do
-  kill "${mixed[id]}"
-  wait_for_end "${mixed[id]}"
-done
+stop_cluster
 
 step 'a single replica; a restore that is killed begins anew'
 alone=127.0.0.1:$(free_ports 1)

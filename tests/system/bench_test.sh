@@ -157,9 +157,9 @@ step 'latency counts from when an operation was due'
 start_process paused.json "$RKV" -s "${address_of_replica[1]}" -w json bench get --keys 8 \
   --in-flight 1 --rate 100 --operations 500 --key-prefix slow/
 wait_until "$deadline" has_keys slow/ || fail 'no key was put'
-for id in 1 2 3; do kv_r pause "$id" >/dev/null || fail "pause $id"; done
+for id in 1 2 3; do pause_replica "$id"; done
 sleep 2   # the length of the pause
-for id in 1 2 3; do kv_r resume "$id" >/dev/null || fail "resume $id"; done
+for id in 1 2 3; do resume_replica "$id"; done
 wait_for_end "$pid"
 output=$(<paused.json)
 expect_equal 'the exit status' "$ended_with" 0
@@ -170,8 +170,7 @@ step 'a cluster without a leader'
 start_process lost.log "$RKV" "${replicas[@]}" --timeout 2 bench put --duration 600 --keys 5 \
   --key-prefix 'lost keys/'
 wait_until "$deadline" has_keys 'lost keys/' || fail 'no key was put'
-kv_r kill 2 >/dev/null || fail 'kill 2'
-kv_r kill 3 >/dev/null || fail 'kill 3'
+kill_replicas 2 3
 has_no_leader() {
   ! "$RKV" "${replicas[@]}" --timeout 1 get other/1 >/dev/null 2>&1
 }
@@ -186,7 +185,7 @@ expect_match 'the command' "$command" "^-f .*replicas.conf del --prefix 'lost ke
 expect_status 3 "$RKV" "${replicas[@]}" --timeout 1 bench
 expect_one_line 'the reason' "$error"
 expect_match 'the reason' "$error" '^rkv: bench: not available: '
-kv_r start >/dev/null || fail 'start'
+start_replicas 2 3
 wait_until "$deadline" all_connected || fail 'the replicas do not find one another'
 eval "'$RKV' $command" >/dev/null || fail "this does not remove the keys: $command"
 expect_no_keys
@@ -197,8 +196,6 @@ are_keys_removed() {
 }
 for replication in 2pc forward; do
   step "$replication"
-  kv_r stop >/dev/null || fail 'stop'
-  rm -rf "${test_directory:?}/cluster"
   start_cluster 3 --replication "$replication"
   expect_status 0 "$RKV" "${replicas[@]}" -w json bench --operations 100 --keys 10
   expect_result "r['operations'] == 100 and r['keys_left'] == 0"

@@ -72,8 +72,8 @@ compare_at_all 2 3 4 5
 expect_equal_hashes
 
 step 'kill -9 and restart replica 4'
-kv_r kill 4 || fail 'kill 4'
-kv_r restart 4 || fail 'restart 4'
+kill_replicas 4
+start_replicas 4
 wait_until "$deadline" all_connected || fail 'the replicas do not find one another again'
 compare_at_all 4
 expect_equal_hashes
@@ -95,10 +95,10 @@ for id in 1 2 3; do
 done
 wait_until 60 has_lines $((30 + RANDOM % 100)) || fail 'the writers do not get on'
 for id in 4 2 5 1 3; do
-  kv_r kill "$id" || fail "kill $id"
+  kill_replicas "$id"
 done
 wait "${writers[@]}"
-kv_r start || fail 'start after all were killed'
+start_replicas 1 2 3 4 5
 wait_until "$deadline" all_connected || fail 'the replicas do not find one another again'
 for id in 1 2 3 4 5; do expect_values_at "$id" acknowledged; done
 echo "  $(wc -l <acknowledged) acknowledged writes are there"

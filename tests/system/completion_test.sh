@@ -83,6 +83,6 @@ expect_status 0 "$RKV" completion bash-words "rkv get \$'' 'a" a
 expect_equal 'the keys' "$output" ''
 
 step 'no server'
-kv_r stop >/dev/null || fail 'stop'
+stop_cluster
 expect_status 0 "$RKV" completion words 'rkv get col'
 expect_equal 'the keys' "$output" ''

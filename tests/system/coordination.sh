@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # what tests use; what the other libraries set
-# For tests of watches, leases and locks. To be sourced after tests/system/chaos/lib.sh.
+# For tests of watches, leases and locks. To be sourced after tests/system/lib.sh.
 
 mkdir bin
 ln -s "$RKV" bin/rkv

@@ -92,8 +92,8 @@ expect_equal 'the files' "$(echo killed.dump*)" killed.dump
 
 step 'a dump of a revision that is gone'
 kill_after_checkpoint gone.dump.part.place dump --prefix many/ gone.dump
-kv_r kill 1 >/dev/null || fail 'kill'
-kv_r restart 1 >/dev/null || fail 'restart'
+kill_replicas 1
+start_replicas 1
 wait_until "$deadline" all_connected || fail 'the replicas do not find one another'
 expect_status 3 "$RKV" dump --prefix many/ --resume gone.dump
 expect_match 'stderr' "$(tail -n 1 <<<"$error")" \

@@ -3,7 +3,6 @@
 # needs: etcdctl
 # shellcheck disable=SC2154 # variables of the libraries
 . "$(dirname "$0")/lib.sh"
-. "$(dirname "$0")/chaos/lib.sh"
 . "$(dirname "$0")/coordination.sh"
 . "$(dirname "$0")/etcd_lib.sh"
 

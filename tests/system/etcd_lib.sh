@@ -32,18 +32,9 @@ is_unhealthy() {   # address
 
 # Starts a gateway without waiting. It keeps its address when it is started again.
 launch_gateway() {   # id, options...
-  : "${address_of_gateway[$1]:=127.0.0.1:$(unused_port)}"
+  : "${address_of_gateway[$1]:=127.0.0.1:$(free_ports 1)}"
   start_process "gateway-$1.log" "$RKV_ETCD" --listen "${address_of_gateway[$1]}" "${@:2}"
   pid_of_gateway[$1]=$pid
-}
-
-# A free port that is not that of a replica or gateway which is down for now.
-unused_port() {
-  local port
-  for port in $(free_ports 20); do
-    grep -qsw "$port" replicas.conf - <<<"${address_of_gateway[*]}" || break
-  done
-  echo "$port"
 }
 
 wait_for_gateway() {   # id

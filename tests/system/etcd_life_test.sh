@@ -3,7 +3,6 @@
 # needs: etcdctl python3
 # shellcheck disable=SC2154 # variables of the libraries
 . "$(dirname "$0")/lib.sh"
-. "$(dirname "$0")/chaos/lib.sh"
 . "$(dirname "$0")/coordination.sh"
 . "$(dirname "$0")/etcd_lib.sh"
 
@@ -13,7 +12,7 @@ expect_refusal() {   # exit status, a pattern of the reason, arguments...
 }
 
 make_replicas 3 --replication paxos
-listen=(--listen "127.0.0.1:$(unused_port)")
+listen=(--listen "127.0.0.1:$(free_ports 1)")
 
 step 'options and their mistakes'
 expect_status 0 "$RKV_ETCD" --help
@@ -95,6 +94,6 @@ make_replicas 1 --replication 2pc
 launch_gateway 4 -s "$servers"
 eventually is_unhealthy "${address_of_gateway[4]}"
 launch_all
-expect_refusal 2 paxos -s "$servers" --listen "127.0.0.1:$(unused_port)"
+expect_refusal 2 paxos -s "$servers" --listen "127.0.0.1:$(free_ports 1)"
 wait_for_end "${pid_of_gateway[4]}"
 expect_match 'the end of the gateway' "$ended_with $(<gateway-4.log)" '^2 .*paxos'

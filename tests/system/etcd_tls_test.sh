@@ -3,7 +3,6 @@
 # needs: etcdctl curl openssl python3
 # shellcheck disable=SC2154 # variables of the libraries
 . "$(dirname "$0")/lib.sh"
-. "$(dirname "$0")/chaos/lib.sh"
 . "$(dirname "$0")/coordination.sh"
 . "$(dirname "$0")/etcd_lib.sh"
 . "$(dirname "$0")/tls_lib.sh"
@@ -24,7 +23,7 @@ export RKV_TLS_CA=ca.pem RKV_TLS_CERT=admin.pem RKV_TLS_KEY=admin.key
 export ETCDCTL_CACERT=ca.pem ETCDCTL_CERT=app.pem ETCDCTL_KEY=app.key
 
 expect_refusal() {   # a pattern of the reason, arguments...
-  expect_status 2 timeout "$deadline" "$RKV_ETCD" --listen "127.0.0.1:$(unused_port)" "${@:2}"
+  expect_status 2 timeout "$deadline" "$RKV_ETCD" --listen "127.0.0.1:$(free_ports 1)" "${@:2}"
   expect_match "the error of ${*:2}" "$error" "$1"
 }
 

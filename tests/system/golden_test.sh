@@ -16,11 +16,11 @@ rkv() {
 }
 
 pause() {   # id of a replica
-  kv_r pause "$1" >/dev/null || fail "pause $1"
+  pause_replica "$1"
 }
 
 resume() {   # id of a replica
-  kv_r resume "$1" >/dev/null || fail "resume $1"
+  resume_replica "$1"
 }
 
 # Replaces everything that differs between runs by the names of tests/system/golden/readme.txt. The
@@ -117,8 +117,6 @@ for replication in paxos 2pc forward; do
   mapfile -t peer_port_of_replica < <(echo; awk '$1 ~ /^[0-9]+$/ {print $4}' replicas.conf)
   export RKV_SERVERS=${address_of_replica[1]}
   run_folder "$replication"
-  kv_r stop >/dev/null || fail 'stop'
-  rm -rf "${test_directory:?}/cluster"
 done
 
 echo "$passed passed, $failed failed"

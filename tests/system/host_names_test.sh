@@ -6,7 +6,6 @@
 # shellcheck disable=SC2154 # variables of lib.sh
 [[ -n ${HOST_NAMES_INSIDE:-} ]] || HOST_NAMES_INSIDE=1 exec unshare --mount bash "$0"
 . "$(dirname "$0")/lib.sh"
-. "$(dirname "$0")/chaos/lib.sh"
 
 soon=$((15 * ${TIMEOUT_FACTOR:-1}))   # names are looked up every 30 s without a reason
 

@@ -12,7 +12,8 @@ new_address() {
   free_ports 2 | paste -sd: | sed 's/^/127.0.0.1:/'
 }
 
-start_cluster 3
+prepare_cluster 3
+expect_status 0 kv_r start
 
 step 'the file from before the add stands for the new one'
 expect_status 0 kv_r add "$(new_address)"
@@ -34,7 +35,8 @@ expect_status 0 kv_r clean --yes
 [[ ! -e cluster ]] || fail "clean has left $(ls -A cluster)"
 
 step 'a replica that does not join'
-start_cluster 3
+prepare_cluster 3
+expect_status 0 kv_r start
 # It asks a port at which nobody listens, instead of the member that kv_r.sh names.
 mkdir stray
 cat >stray/rkvd <<END

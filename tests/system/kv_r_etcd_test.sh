@@ -6,7 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 
 export RKV_ETCD=$BUILD/rkv-etcd
-first=$((10000 + RANDOM % 9000))   # below those of free_ports
+first=$(free_ports 10 | sed -n 1p)   # the gateways count up from it
 
 column_of() {   # id, number
   kv_r status 2>/dev/null | awk -v id="$1" -v column="$2" '$1 == id { print $column }'

@@ -6,7 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 
 export RKV_ETCD=$BUILD/rkv-etcd
-first=$((10000 + RANDOM % 9000))   # below those of free_ports
+first=$(free_ports 44 | sed -n 1p)   # all ports of this test count up from it
 
 urls() {
   kv_r status 2>/dev/null | grep -o 'http:.*' | paste -sd' '

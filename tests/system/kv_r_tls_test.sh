@@ -110,7 +110,7 @@ expect_status 0 as operator get before
 expect_status 5 "$RKV" -s "localhost:${ports[0]}" get before
 
 step 'the gateways take only the clients of their own root'
-first=$((10000 + RANDOM % 9000))   # below those of free_ports
+first=$(free_ports 10 | sed -n 1p)   # the gateways count up from it
 expect_status 0 kv_r start --etcd-port "$first"
 expect_match 'start' "$output" "etcd endpoints: https://127.0.0.1:$first,"
 expect_status 1 grep 'TLS with' "$test_directory"/cluster/E?/log   # kv_r.sh has checked the ports

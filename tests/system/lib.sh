@@ -27,7 +27,17 @@ step() {
 }
 
 fail() {
+  local id ended
   echo "FAILED: $*"
+  for id in "${!pid_of_replica[@]}"; do
+    ended=''
+    if process_ended "${pid_of_replica[id]}"; then
+      wait "${pid_of_replica[id]}" 2>/dev/null
+      ended=", which ended with status $?"
+    fi
+    echo "== the end of the log of replica $id$ended"
+    tail -n 12 "$test_directory/replicas/$id/log"
+  done
   if [[ -d $test_directory/cluster ]]; then
     kv_r logs
   fi
@@ -111,9 +121,13 @@ end_processes() {   # pid...
   true
 }
 
+# Whether the replicas get SIGTERM after a success, so that a sanitizer can report leaks.
+stops_at_end=0
+
 end_all() {
   local status=$? process
   trap '' INT TERM HUP
+  ((status != 0 || !stops_at_end)) || stop_cluster
   for process in $(jobs -pr); do end_processes "$process"; done
   if [[ -d $test_directory/cluster ]]; then
     kv_r stop >/dev/null || ((status)) || status=1
@@ -153,18 +167,21 @@ require_tls() {
 }
 ! with_tls || require_tls
 
-# ---- clusters -----------------------------------------------------------------------------------
+# ---- the launcher of clusters -------------------------------------------------------------------
+# Replicas are children of the test. The data and the log of replica ID are in replicas/ID.
 
-kv_r() {
-  bash "$repository/scripts/kv_r.sh" -f "$test_directory/replicas.conf" \
-    -d "$test_directory/cluster" "$@"
-}
+declare -a pid_of_replica=()
+declare -a rkvd_options=()   # of each later launch
+declare -a rkvd_prefix=()    # a command that runs rkvd
+declare -a host_process=()   # by id: a process in the network of the replica, if it has its own
+paused=''                    # id of the paused replica
+cluster_id=$(od -An -N16 -tx1 /dev/urandom | tr -d ' \n')
 
 # The ports of the next cluster, those for clients first; by default free ones. For tests that run
 # several clusters at once, because a free port may be taken before it is used.
 cluster_ports=()
 
-# Sets $address_of_replica and $port_of_replica by id, and writes replicas.conf.
+# Sets $address_of_replica and $port_of_replica by id, and $servers. Writes replicas.conf.
 prepare_cluster() {   # count
   local id ports=("${cluster_ports[@]}")
   ((${#ports[@]} > 0)) || mapfile -t ports < <(free_ports $((2 * $1)))
@@ -175,20 +192,141 @@ prepare_cluster() {   # count
     address_of_replica[id]=127.0.0.1:${ports[id - 1]}
   done
   cluster_size=$1
+  servers=$(IFS=,; echo "${address_of_replica[*]:1}")
 }
 
-start_cluster() {   # count, rkvd options...
+# Prepares this many replicas on 127.0.0.1, without starting them.
+make_replicas() {   # count, rkvd options...
   prepare_cluster "$1"
-  shift
-  kv_r start "$@" || fail 'the cluster does not start'
-  wait_until "$deadline" all_connected || fail 'the replicas do not find one another'
+  rkvd_options=("${@:2}")
+  pid_of_replica=()
 }
+
+all_ids() {
+  seq 1 "$cluster_size"
+}
+
+# Starts a replica without waiting, and creates it if it has no data. Sets $pid.
+launch() {   # id
+  local id=$1 folder=$test_directory/replicas/$1 create=() enter=()
+  mkdir -p "$folder/data"
+  [[ -n $(ls -A "$folder/data") ]] || create=(--create --cluster-id "$cluster_id")
+  [[ -z ${host_process[id]:-} ]] || enter=(nsenter -t "${host_process[id]}" --net)
+  start_process "$folder/log" "${enter[@]}" "${rkvd_prefix[@]}" "$RKVD" --id "$id" \
+    --replicas "$test_directory/replicas.conf" --data-dir "$folder/data" \
+    "${create[@]}" "${rkvd_options[@]}"
+  pid_of_replica[id]=$pid
+}
+
+launch_all() {
+  local id
+  for id in $(all_ids); do launch "$id"; done
+  wait_for_cluster
+}
+
+# Starts replicas, and waits until each answers reads. They write no key, and $pid stays.
+start_replicas() {   # id...
+  local id pid
+  for id; do launch "$id"; done
+  for id; do
+    wait_until "$deadline" is_serving "$id" || fail "replica $id does not serve: $(statuses)"
+  done
+}
+
+# Starts a new cluster in place of the present one, and waits until all replicas are connected.
+start_cluster() {   # count, rkvd options...
+  stop_cluster
+  rm -rf "${test_directory:?}/replicas"
+  cluster_id=$(od -An -N16 -tx1 /dev/urandom | tr -d ' \n')
+  make_replicas "$@"
+  # shellcheck disable=SC2046 # its words
+  start_replicas $(all_ids)
+  wait_until "$deadline" all_connected || fail 'the replicas do not find one another'
+  stops_at_end=1
+}
+
+# Ends the replicas that run with SIGTERM. Their data stays.
+stop_cluster() {
+  local process running=()
+  for process in "${pid_of_replica[@]}"; do
+    process_ended "$process" || running+=("$process")
+  done
+  ((${#running[@]} > 0)) || return 0
+  kill -CONT "${running[@]}"
+  kill -TERM "${running[@]}"
+  paused=''
+  wait_until "$deadline" have_ended "${running[@]}" || {
+    end_processes "${running[@]}"
+    fail 'a replica does not end after SIGTERM'
+  }
+  wait "${running[@]}" 2>/dev/null
+}
+
+have_ended() {   # pid...
+  local process
+  for process; do process_ended "$process" || return 1; done
+}
+
+# Ends several replicas at once with kill -9.
+kill_replicas() {   # id...
+  local id pids=() ended=()
+  for id; do
+    pids+=("${pid_of_replica[id]}")
+    ! process_ended "${pid_of_replica[id]}" || ended+=("$id")
+  done
+  ((${#ended[@]} == 0)) || fail "ended by themselves: replicas ${ended[*]}"
+  end_processes "${pids[@]}"
+}
+
+pause_replica() {   # id
+  local process=${pid_of_replica[$1]}
+  kill -STOP "$process" || fail "replica $1 has ended by itself"
+  wait_until "$deadline" grep -q '^State:[[:space:]]*[Tt]' "/proc/$process/status" ||
+    fail "replica $1 does not pause"
+  paused=$1
+}
+
+resume_replica() {   # id
+  kill -CONT "${pid_of_replica[$1]}" || fail "replica $1 has ended by itself"
+  paused=''
+}
+
+# For tests of kv_r.sh itself, after prepare_cluster. Its replicas are in cluster/ID.
+kv_r() {
+  bash "$repository/scripts/kv_r.sh" -f "$test_directory/replicas.conf" \
+    -d "$test_directory/cluster" "$@"
+}
+
+# ---- calls to a cluster -------------------------------------------------------------------------
 
 # Runs rkv against one replica.
 rkv_at() {   # id, arguments...
   local id=$1
   shift
   "$RKV" -s "${address_of_replica[id]}" "$@"
+}
+
+# The status of every replica that is not paused, as JSON objects, one on each line.
+statuses() {
+  "$RKV" -f <(awk -v paused="$paused" '$1 != paused' "$test_directory/replicas.conf") \
+    --timeout 1 -w json status "$@" 2>/dev/null | json_objects
+}
+
+is_serving() {   # id
+  rkv_at "$1" --timeout 1 health >/dev/null 2>&1
+}
+
+accepts_probe() {   # id
+  rkv_at "$1" --timeout 2 put probe "$1" >/dev/null 2>&1
+}
+
+# Waits until every replica has accepted a write. They need not do so at one moment: under 2pc a
+# write needs all roles of all replicas, and a test may have them fail all the time.
+wait_for_cluster() {
+  local id
+  for id in $(all_ids); do
+    wait_until "$deadline" accepts_probe "$id" || fail "replica $id takes no write: $(statuses)"
+  done
 }
 
 # Whether every replica accepts a write and is connected to all others. A write alone does not show

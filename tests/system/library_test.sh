@@ -53,7 +53,6 @@ expect_equal 'what else is exported' "$exported" ''
 
 step 'every function'
 start_cluster 3
-servers=$(IFS=,; echo "${address_of_replica[*]:1}")
 expect_status 0 ./library_client "$servers"
 "$RKV" -s "$servers" del --all >/dev/null || fail 'the keys cannot be removed'
 expect_status 0 ./features "$servers" replicas.conf
@@ -107,8 +106,8 @@ visits_exceed() {   # number
 }
 for id in 1 2 3; do
   wait_until "$deadline" visits_exceed $((id * 100)) "$id" || fail "no visits: $(<visits.log)"
-  kv_r kill "$id" >/dev/null || fail "kill $id"
-  kv_r restart "$id" >/dev/null || fail "restart $id"
+  kill_replicas "$id"
+  start_replicas "$id"
 done
 touch stop
 wait_for_end "$visits"

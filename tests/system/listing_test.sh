@@ -3,7 +3,6 @@
 # must need far less memory for it than a copy of the state.
 # timeout: 300
 . "$(dirname "$0")/lib.sh"
-. "$(dirname "$0")/chaos/lib.sh"
 
 keys=${LISTING_KEYS:-300000}
 

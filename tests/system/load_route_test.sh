@@ -5,7 +5,6 @@
 # shellcheck disable=SC2154 # variables of lib.sh
 WITH_TLS=1
 . "$(dirname "$0")/lib.sh"
-. "$(dirname "$0")/chaos/lib.sh"
 
 key_count=30000
 

@@ -43,7 +43,7 @@ PYTHON
 
 step 'writes without replica 1, until the others are killed too'
 start_cluster 3 --request-timeout-ms 1000
-expect_status 0 kv_r kill 1
+kill_replicas 1
 wait_until "$deadline" takes_a_put 3 || fail 'replicas 2 and 3 take no writes'
 : >acknowledged
 write_until_it_fails() {
@@ -58,18 +58,18 @@ write_until_it_fails &
 writer=$!
 wait_until "$deadline" has_lines || fail 'the writer does not get on'
 for id in 2 3; do
-  kv_r kill "$id" || fail "kill $id"
+  kill_replicas "$id"
 done
 wait "$writer"
 
 step 'a bit of the log of replica 2 is flipped'
-expect_status 0 flip_a_bit cluster/2/data/log
+expect_status 0 flip_a_bit replicas/2/data/log
 echo "  $output"
-expect_status 0 kv_r restart 2
-grep -qE 'the log is damaged: log segment [0-9]{16}.log: damaged sectors: 1' cluster/2/log ||
-  fail "it does not say so: $(tail -n 5 cluster/2/log)"
-grep -q 'are lost, with records of slots up to [1-9].*; what it held is fetched from the other' \
-  cluster/2/log || fail "it does not say what is lost: $(tail -n 5 cluster/2/log)"
+launch 2
+for line in 'the log is damaged: log segment [0-9]{16}.log: damaged sectors: 1' \
+  'are lost, with records of slots up to [1-9].*; what it held is fetched from the other'; do
+  wait_until "$deadline" grep -qE "$line" replicas/2/log || fail "it does not say '$line'"
+done
 damaged='the log is damaged; this replica does not vote until it has fetched what it lost'
 reports_damage() { [[ $(trouble_of 2) == "$damaged"* ]]; }  # first it asks the others about itself
 wait_until "$deadline" reports_damage || fail "its trouble is '$(trouble_of 2)'"
@@ -77,9 +77,7 @@ wait_until "$deadline" reports_damage || fail "its trouble is '$(trouble_of 2)'"
 # Replica 1 and the damaged one would be a majority, but replica 1 does not know the acknowledged
 # writes.
 step 'with replica 1, which has none of it: it does not vote'
-KV_R_TIMEOUT=3 expect_status 1 kv_r restart 1
-expect_match 'stderr of the restart' "$error" \
-  'not all serve after 3 s: there is no leader'
+launch 1
 sees_the_other() {   # id, other
   local json
   json=$(rkv_at "$1" -w json status 2>/dev/null)   # status 3: replica 3 does not answer
@@ -95,7 +93,7 @@ done
 wait_until "$deadline" reports_damage || fail "its trouble is '$(trouble_of 2)'"
 
 step 'with replica 3, it learns what it lost'
-expect_status 0 kv_r restart 3
+start_replicas 3
 wait_until "$deadline" all_connected || fail 'the replicas do not find one another'
 is_whole() { [[ -z $(trouble_of 2) ]]; }
 wait_until "$deadline" is_whole || fail "replica 2 has a problem: $(trouble_of 2)"
@@ -107,35 +105,34 @@ done <acknowledged
 echo "  $(wc -l <acknowledged) acknowledged writes are there"
 
 step 'now it votes: with replica 1 alone, it is a majority'
-expect_status 0 kv_r kill 3
+kill_replicas 3
 takes_a_put_of_two() { takes_a_put 1 && takes_a_put 2; }
 wait_until "$deadline" takes_a_put_of_two || fail 'replicas 1 and 2 take no writes'
 
 step 'and after another start, with the damage still in its log'
-expect_status 0 kv_r kill 2
-expect_status 0 kv_r restart 2
-expect_status 0 kv_r restart 3
+kill_replicas 2
+start_replicas 2 3
 wait_until "$deadline" all_connected || fail 'the replicas do not find one another'
 wait_until "$deadline" is_whole || fail "replica 2 has a problem: $(trouble_of 2)"
 expect_equal_hashes
 
 step 'under 2pc a replica whose log has lost something does not start, until it is as it was'
-expect_status 0 kv_r stop
-expect_status 0 kv_r clean
-expect_status 0 kv_r start --replication 2pc
+start_cluster 3 --replication 2pc
 for i in 1 2 3 4 5 6 7 8; do
   expect_status 0 rkv_at 1 put "key-$i" "value $i"
 done
-expect_status 0 kv_r kill 2
-expect_status 0 flip_a_bit cluster/2/data/log
+kill_replicas 2
+expect_status 0 flip_a_bit replicas/2/data/log
 echo "  $output"
 for _ in 1 2; do
-  expect_status 1 kv_r restart 2
-  expect_one_line 'stderr of the restart' "$error"
-  expect_match 'stderr of the restart' "$error" \
+  launch 2
+  wait_for_end "$pid"
+  ((ended_with != 0)) || fail 'the refusal has the exit status 0'
+  expect_match 'the last line of its log' "$(tail -n 1 replicas/2/log)" \
     '2/data: its log has lost votes or decisions of two-phase commit .*put the file back as it was'
 done
-expect_status 0 flip_a_bit cluster/2/data/log
-expect_status 0 kv_r restart 2
+expect_status 0 flip_a_bit replicas/2/data/log
+start_replicas 2
+wait_for_cluster
 expect_status 0 rkv_at 2 put key-1 'another value'
 expect_equal_hashes

@@ -5,7 +5,6 @@
 # timeout: 420
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
-. "$(dirname "$0")/chaos/lib.sh"
 . "$(dirname "$0")/chaos/members.sh"
 
 # The lists of these members; one that is new, or was removed, does not tell.

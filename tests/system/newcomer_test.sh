@@ -4,7 +4,6 @@
 # timeout: 300
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
-. "$(dirname "$0")/chaos/lib.sh"
 . "$(dirname "$0")/chaos/members.sh"
 
 log_says() {   # id, extended regular expression

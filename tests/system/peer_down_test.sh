@@ -26,27 +26,26 @@ expect_service_without() {   # replica
 
 for id in 1 2 3; do
   step "replica $id is killed: the two others serve"
-  kv_r kill "$id" || fail "kill $id"
+  kill_replicas "$id"
   expect_service_without "$id"
   expect_status 3 rkv_at "$id" --timeout 5 get key
-  kv_r restart "$id" || fail "restart $id"
+  start_replicas "$id"
   wait_until "$deadline" all_connected || fail "replica $id is not found again"
 done
 expect_equal_hashes
 
 for id in 1 2 3; do
   step "replica $id hangs: the two others serve"
-  kv_r pause "$id" || fail "pause $id"
+  pause_replica "$id"
   expect_service_without "$id"
-  kv_r resume "$id" || fail "resume $id"
+  resume_replica "$id"
   wait_until "$deadline" all_connected || fail "replica $id is not found again"
 done
 expect_equal_hashes
 
 step 'replicas 2 and 3 are killed: replica 1 alone serves nothing, and says why'
 expect_status 0 rkv_at 1 put key before
-kv_r kill 2 || fail 'kill 2'
-kv_r kill 3 || fail 'kill 3'
+kill_replicas 2 3
 began=$SECONDS
 timeout 30 "$RKV" -s "${address_of_replica[1]}" --timeout 5 put key alone >put.out 2>put.err
 status=$?
@@ -64,20 +63,17 @@ done
 ((SECONDS - began <= 15)) || fail "three calls took $((SECONDS - began)) s"
 
 step 'replica 3 is back: two are a majority'
-kv_r restart 3 || fail 'restart 3'
+start_replicas 3
 expect_status 0 rkv_at 1 --timeout 10 get key
 expect_match 'the value' "$output" '^(before|alone)$'
 expect_service_without 2
-kv_r restart 2 || fail 'restart 2'
+start_replicas 2
 wait_until "$deadline" all_connected || fail 'replica 2 is not found again'
 expect_equal_hashes
-kv_r stop || fail 'stop'
-kv_r clean || fail 'clean'
 
 # ---- forward -------------------------------------------------------------------------------------
 
-kv_r start --replication forward || fail 'the cluster does not start'
-wait_until "$deadline" all_connected || fail 'the replicas do not find one another'
+start_cluster 3 --replication forward
 expect_status 0 rkv_at 1 put key before
 
 # Runs a put at a replica that must fail; its exit status is in $status.
@@ -96,7 +92,7 @@ put_is_refused() {
 }
 
 step 'replica 2 is killed'
-kv_r kill 2 || fail 'kill 2'
+kill_replicas 2
 for id in 1 3; do
   expect_status 0 rkv_at "$id" get key
   wait_until "$deadline" put_is_refused "$id" 2 || fail "a put without replica 2 ended with $status"
@@ -116,7 +112,7 @@ step 'another replica is tried when one does not answer'
 expect_status 0 "$RKV" -s "${address_of_replica[2]},${address_of_replica[1]}" --timeout 10 get key
 
 step 'replica 2 is back'
-kv_r restart 2 || fail 'restart 2'
+start_replicas 2
 wait_until "$deadline" all_connected || fail 'writes do not go on with replica 2'
 expect_status 0 rkv_at 1 put key after
 for id in 1 2 3; do
@@ -125,11 +121,11 @@ for id in 1 2 3; do
 done
 
 step 'replica 3 hangs'
-kv_r pause 3 || fail 'pause 3'
+pause_replica 3
 put_names 1 3
 ((status == 8 || status == 3)) || fail "a put while replica 3 hangs ended with $status"
 expect_status 0 rkv_at 2 get key
-kv_r resume 3 || fail 'resume 3'
+resume_replica 3
 wait_until "$deadline" all_connected || fail 'writes do not go on with replica 3'
 expect_status 0 rkv_at 3 put key last
 for id in 1 2 3; do

@@ -5,7 +5,6 @@
 # also with TLS
 # shellcheck disable=SC2154,SC2016 # variables of lib.sh, and of the commands that rkv runs
 . "$(dirname "$0")/lib.sh"
-. "$(dirname "$0")/chaos/lib.sh"
 . "$(dirname "$0")/coordination.sh"
 
 page=$repository/docs/coordination.txt

@@ -5,7 +5,6 @@
 # timeout: 180
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
-. "$(dirname "$0")/chaos/lib.sh"
 . "$(dirname "$0")/chaos/members.sh"
 . "$(dirname "$0")/running_clients.sh"
 

@@ -6,7 +6,6 @@
 # on disk
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
-. "$(dirname "$0")/chaos/lib.sh"
 . "$(dirname "$0")/chaos/members.sh"
 . "$(dirname "$0")/redis_lib.sh"
 . "$(dirname "$0")/released/keys.sh"

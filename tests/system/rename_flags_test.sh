@@ -3,7 +3,6 @@
 # needs: strace
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
-. "$(dirname "$0")/chaos/lib.sh"
 
 # The leak check of the address sanitizer does not work under strace.
 export ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}detect_leaks=0

@@ -22,8 +22,9 @@ restore_cluster() {   # dump, replication
   expect_that_clients_go_on "$2" a value
 }
 
-start_cluster 3 --epoch-s 1
-start_clients "$(IFS=,; echo "${address_of_replica[*]:1}")"
+prepare_cluster 3
+expect_status 0 kv_r start --epoch-s 1
+start_clients "$servers"
 expect_status 0 rkv_at 1 put a value
 expect_status 0 rkv_at 1 backup first.dump
 age_clients 1

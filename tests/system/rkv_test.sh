@@ -424,8 +424,8 @@ third=$(connections)
 expect_equal 'the number of connections of a shell' $((third - second - (second - first))) 1
 echo 'put kept 1' >&9
 wait_until "$deadline" answers_are 'ok version 1' || fail "the first answer: $(<answers)"
-kv_r kill 1 >/dev/null || fail 'kill'
-kv_r restart 1 >/dev/null || fail 'restart'
+kill_replicas 1
+start_replicas 1 9>&-
 wait_until "$deadline" all_connected || fail 'the replicas do not find one another'
 echo 'put kept 2' >&9
 exec 9>&-
@@ -433,7 +433,7 @@ wait "$shell_pid" || fail "a put after a restart: $(<answers)"
 expect_equal 'the answers' "$(<answers)" $'ok version 1\nok version 2'
 
 step 'a replica that is down'
-kv_r kill 3 >/dev/null || fail 'kill'
+kill_replicas 3
 # The others may have to elect a leader first.
 wait_until "$deadline" takes_a_put 1 || fail 'no put is taken although only replica 3 is down'
 check 0 'ok version 1' '' put two-of-three v
@@ -459,7 +459,7 @@ check_match 3 '"id": 3,
     "role": null,' 'did not answer' -w json status
 
 step 'no majority'
-kv_r kill 2 >/dev/null || fail 'kill'
+kill_replicas 2
 has_no_leader() {
   local object
   object=$("$RKV" -w json status 2>/dev/null | json_objects | sed -n 1p)
@@ -481,10 +481,9 @@ expect_match 'stderr of rkv demo' "$error" \
   "^rkv: demo: put rkv-demo-[0-9a-f]{16}/apple red: not available: $reason"
 
 step 'a replica that does not answer'
-kv_r restart 2 >/dev/null || fail 'restart'
-kv_r restart 3 >/dev/null || fail 'restart'
+start_replicas 2 3
 wait_until "$deadline" takes_a_put 1 || fail 'no put is taken although all replicas are back'
-kv_r pause 1 >/dev/null || fail 'pause'
+pause_replica 1
 # Only SESSION was asked, so nothing was written.
 check_match 3 '^$' '^rkv: put: not available: ADDRESS1: .*; nothing happened$' --timeout 0.5 put k v
 check 3 '' 'rkv: get: not available: ADDRESS1: no answer within N ms' --timeout 0.5 get link
@@ -496,6 +495,6 @@ check_match 0 '^ok version [0-9]+$' '^$' \
 check_match 3 '
 1   ADDRESS1  unreachable  ADDRESS1: no answer within N ms' \
   'rkv: status: 1 of 3 replicas did not answer$' -f replicas.conf --timeout 0.5 status
-kv_r resume 1 >/dev/null || fail 'resume'
+resume_replica 1
 
 step 'done'

@@ -260,13 +260,13 @@ wait_until "$deadline" one_holds || fail "nobody holds the entry: $(entries)"
 first=$(holder)
 says_held() {   # how many replicas
   (($(grep -l "is held by 127.0.0.1:${port_of_replica[first]}; clients must name" \
-    cluster/*/log | wc -l) >= $1))
+    replicas/*/log | wc -l) >= $1))
 }
 wait_until "$deadline" says_held 4 || fail 'the others do not say who holds the entry'
-kv_r kill "$first" || fail "kv_r.sh kill $first"
+kill_replicas "$first"
 another_holds() { one_holds && [[ $(holder) != "$first" ]]; }
 wait_until "$deadline" another_holds || fail "nobody has taken the entry over: $(entries)"
-kv_r stop >/dev/null || fail 'kv_r.sh stop'
+stop_cluster
 expect_equal 'the entries' "$(entries)" ''
 
 # ---- an rpcbind that hangs ----------------------------------------------------------------------

@@ -94,8 +94,8 @@ cmp before after || fail 'the terminal is left in another state'
 step 'the progress bar'
 seq 5000 | sed 's/.*/k&\tv&/' >lines
 # A load that ends within 0.1 s has no bar. Slow syncs make this one longer on any machine.
-kv_r stop >/dev/null || fail 'stop'
-RKVD=$BUILD/failpoints/rkvd RKVD_FAILPOINTS=disk_before_sync=delay:30 kv_r start || fail 'start'
+stop_cluster
+RKVD=$BUILD/failpoints/rkvd RKVD_FAILPOINTS=disk_before_sync=delay:30 start_replicas 1
 start_on_terminal "$RKV load lines"
 leave 0
 expect_match 'the terminal' "$(<"$screen")" $'\r''\[#*\.*\] +[0-9]+%  [0-9]+ keys, [0-9]+ keys/s'

@@ -26,6 +26,6 @@ done
 expect_status 0 "$RKV" -f replicas.conf load values
 expect_match 'the result' "$output$error" 'loaded 20 keys, 0 errors'
 expect_equal 'the number of elections' "$(elections)" "$elections"
-if kv_r logs | grep -E 'is down: .*no answer within'; then
+if grep -E 'is down: .*no answer within' replicas/*/log; then
   fail 'a replica was taken for dead'
 fi

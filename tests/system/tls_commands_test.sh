@@ -7,7 +7,6 @@
 # shellcheck disable=SC2154,SC2016 # variables of lib.sh, and of the commands that rkv runs
 WITH_TLS=1
 . "$(dirname "$0")/lib.sh"
-. "$(dirname "$0")/chaos/lib.sh"
 . "$(dirname "$0")/chaos/members.sh"
 . "$(dirname "$0")/coordination.sh"
 

@@ -67,7 +67,7 @@ wait_until "$deadline" mark_the_end || fail "dumpcap does not write: $(<dumpcap.
 kill -TERM "$dumpcap"
 wait_for_end "$dumpcap"
 grep -q 'received/dropped.*/0 (pcap' dumpcap.log || fail "packets are missing: $(<dumpcap.log)"
-expect_status 0 kv_r stop
+stop_cluster
 
 # ---- messages as tshark reads them --------------------------------------------------------------
 

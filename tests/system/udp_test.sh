@@ -73,14 +73,15 @@ expect_status 2 rkv_at 1 -t sctp get a
 expect_one_line 'stderr' "$error"
 
 step 'nobody there'
-kv_r kill 3 || fail 'kv_r.sh kill'
+kill_replicas 3
 expect_status 3 over_udp 3 get key-2
 expect_match 'stderr' "$error" 'connection refused'
 expect_status 0 "$RKV" -t udp -s "${address_of_replica[3]},${address_of_replica[1]}" get key-2
 
 step '--udp off'
-kv_r stop || fail 'kv_r.sh stop'
-kv_r start --udp off || fail 'the cluster does not start without UDP'
+stop_cluster
+rkvd_options=(--udp off)
+start_replicas 1 2 3
 wait_until "$deadline" all_connected || fail 'the replicas do not find one another'
 expect_status 0 rkv_at 1 get key-2
 expect_status 3 over_udp 1 get key-2

@@ -1,29 +1,11 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # what tests use; what tests/system/lib.sh sets
-# A cluster with faults: replicas that the test starts itself, with kill -9, pauses and cut links,
-# under a load of build/chaos_load. To be sourced after tests/system/lib.sh. The data and the log of
-# replica ID are in replicas/ID.
+# For tests with faults: loads of build/tests, checks of their results, and hosts whose links can be
+# cut. To be sourced after tests/system/lib.sh, which starts, kills and pauses the replicas.
 #
 # CHAOS_ROUNDS (1) makes a test longer: it is the number of rounds. make chaos sets it.
 
 rounds=${CHAOS_ROUNDS:-1}
 [[ $rounds =~ ^[1-9][0-9]{0,5}$ ]] || { echo "CHAOS_ROUNDS=$rounds is no number"; exit 2; }
-declare -a pid_of_replica=() host_process=() rkvd_options=()
-cluster_id=$(od -An -N16 -tx1 /dev/urandom | tr -d ' \n')
-
-fail() {
-  local id ended
-  echo "FAILED: $*"
-  for id in "${!pid_of_replica[@]}"; do
-    ended=''
-    if process_ended "${pid_of_replica[id]}"; then
-      wait "${pid_of_replica[id]}" 2>/dev/null
-      ended=", which ended with status $?"
-    fi
-    echo "== the end of the log of replica $id$ended"
-    tail -n 12 "$test_directory/replicas/$id/log"
-  done
-  exit 1
-}
 
 random_below() {   # number
   echo $((SRANDOM % $1))
@@ -36,79 +18,7 @@ random_moment() {   # milliseconds
   sleep "$((moment / 1000)).$(printf %03d $((moment % 1000)))"
 }
 
-# ---- replicas -----------------------------------------------------------------------------------
-
-# Prepares this many replicas on 127.0.0.1, without starting them.
-make_replicas() {   # count, rkvd options...
-  prepare_cluster "$1"
-  rkvd_options=("${@:2}")
-  pid_of_replica=()
-  servers=$(IFS=,; echo "${address_of_replica[*]:1}")
-}
-
-# Runs a command on the host of a replica.
-at_replica() {   # id, command...
-  local id=$1
-  shift
-  if [[ -n ${host_process[id]:-} ]]; then
-    nsenter -t "${host_process[id]}" --net "$@"
-  else
-    "$@"
-  fi
-}
-
-# Starts a replica without waiting. The command line begins with $rkvd_prefix.
-launch() {   # id
-  local id=$1 create=() enter=()
-  mkdir -p "replicas/$id/data"
-  [[ -n $(ls -A "replicas/$id/data") ]] || create=(--create --cluster-id "$cluster_id")
-  [[ -z ${host_process[id]:-} ]] || enter=(nsenter -t "${host_process[id]}" --net)
-  start_process "replicas/$id/log" "${enter[@]}" "${rkvd_prefix[@]}" "$RKVD" --id "$id" \
-    --replicas "$test_directory/replicas.conf" --data-dir "$test_directory/replicas/$id/data" \
-    "${create[@]}" "${rkvd_options[@]}"
-  pid_of_replica[id]=$pid
-}
-declare -a rkvd_prefix=()
-
-all_ids() {
-  seq 1 "$cluster_size"
-}
-
-launch_all() {
-  local id
-  for id in $(all_ids); do launch "$id"; done
-  wait_for_cluster
-}
-
-# Ends several replicas at once with kill -9.
-kill_replicas() {   # id...
-  local id pids=() ended=()
-  for id; do
-    pids+=("${pid_of_replica[id]}")
-    ! process_ended "${pid_of_replica[id]}" || ended+=("$id")
-  done
-  ((${#ended[@]} == 0)) || fail "ended by themselves: replicas ${ended[*]}"
-  end_processes "${pids[@]}"
-}
-
-pause_replica() {   # id
-  kill -STOP "${pid_of_replica[$1]}" || fail "replica $1 has ended by itself"
-  paused=$1
-}
-
-resume_replica() {   # id
-  kill -CONT "${pid_of_replica[$1]}" || fail "replica $1 has ended by itself"
-  paused=''
-}
-paused=''   # id of the paused replica
-
 # ---- status of the replicas ---------------------------------------------------------------------
-
-# The status of every replica that is not paused, as JSON objects, one on each line.
-statuses() {
-  "$RKV" -f <(awk -v paused="$paused" '$1 != paused' "$test_directory/replicas.conf") \
-    --timeout 1 -w json status "$@" 2>/dev/null | json_objects
-}
 
 # The leader according to most of the replicas that answer; nothing if they name none.
 leader_of() {   # statuses
@@ -134,19 +44,6 @@ answer() {   # id...
   local id
   for id; do
     rkv_at "$id" --timeout 1 get absent >/dev/null 2>&1 || (($? == 1)) || return 1
-  done
-}
-
-accepts_probe() {   # id
-  rkv_at "$1" --timeout 2 put probe "$1" >/dev/null 2>&1
-}
-
-# Waits until every replica has accepted a write. They need not do so at one moment: under 2pc a
-# write needs all roles of all replicas, and a test may have them fail all the time.
-wait_for_cluster() {
-  local id
-  for id in $(all_ids); do
-    wait_until "$deadline" accepts_probe "$id" || fail "replica $id takes no write: $(statuses)"
   done
 }
 
@@ -205,6 +102,17 @@ expect_linearizable() {   # file
 # ---- hosts and links ----------------------------------------------------------------------------
 
 network=10.78.0   # used by this test only, because it is in namespaces
+
+# Runs a command on the host of a replica.
+at_replica() {   # id, command...
+  local id=$1
+  shift
+  if [[ -n ${host_process[id]:-} ]]; then
+    nsenter -t "${host_process[id]}" --net "$@"
+  else
+    "$@"
+  fi
+}
 
 mac_of() {   # host number
   printf '02:00:00:00:00:%02x' "$1"

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # what tests use; what the other libraries set
-# Replicas that join, replace others and leave. To be sourced after tests/system/chaos/lib.sh.
+# Replicas that join, replace others and leave. To be sourced after tests/system/lib.sh.
 
 declare -a peer_port_of_replica=()
 
