@@ -92,20 +92,22 @@ void check_fork(const std::string& servers, bool is_used_before) {
 void check_descriptors(const std::string& servers) {
   const rlimit limit{64, 64};
   setrlimit(RLIMIT_NOFILE, &limit);
+  std::optional<librkv::Client> client;
+  if (std::getenv("RKV_TLS_CA") != nullptr) client.emplace(servers);  // it reads its files now
   std::vector<int> taken;
   for (int file = 0; (file = open("/dev/null", O_RDONLY)) >= 0;) taken.push_back(file);
-  librkv::Client client(servers);
+  if (!client) client.emplace(servers);
   librkv::WriteOptions brief;
   brief.timeout = std::chrono::milliseconds(50);
   for (int spare = 0; spare < 3; ++spare) {  // the client needs two, and one for a socket
-    const librkv::WriteResult put = client.put("a", "b", brief);
+    const librkv::WriteResult put = client->put("a", "b", brief);
     expect(put, Code::kUnavailable, "a put without descriptors");
     expect(put.reason.find("oo many open files") != std::string::npos, "it says so: " + put.reason);
     close(taken.back());
     taken.pop_back();
   }
   for (const int file : taken) close(file);
-  expect(client.put("a", "b"), Code::kOk, "a put when there are descriptors again");
+  expect(client->put("a", "b"), Code::kOk, "a put when there are descriptors again");
 }
 
 // Memory ends at each allocation of the call in turn.

@@ -9,7 +9,7 @@ WITH_TLS=1
 key_count=30000
 
 writes_at() {   # id
-  json_field "$(statuses | grep "^{\"id\":$1,")" writes
+  json_field "$(statuses --all | grep "^{\"id\":$1,")" writes
 }
 
 # Most puts of a load must go to the leader, although a follower is named first.

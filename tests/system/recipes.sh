@@ -138,8 +138,8 @@ lose_disk() {   # id
   rm -r "cluster/$1/data"
 }
 
-# Starts the new replica with the command that rkv has printed. Its further lines name the options of
-# TLS, which come from the environment.
+# Starts the new replica with the command that rkv has printed. Its further lines name the options
+# of TLS, which come from the environment.
 join_as_told() {
   local words
   read -ra words < <(grep -o 'rkvd --join .*DIR[^\\]*' change.log)

@@ -57,7 +57,7 @@ address_for_member() {   # id
   echo "${address_of_replica[$1]}:${peer_port_of_replica[$1]}"
 }
 
-begin_replicas
+begin_replicas --replication paxos
 unset "${!RKV_TLS_@}"
 call_as app
 
@@ -116,8 +116,10 @@ expect_works version
 
 step 'completion asks the cluster for keys'
 for shell in bash zsh fish; do expect_works completion "$shell"; done
-expect_status 0 rkv completion -- bash-words "rkv ${files[*]} get app/c" app/c
-expect_match 'the completion' "$output" '^app/c ?$'
+completes_key() {   # it waits only briefly for an answer
+  [[ $(rkv completion -- words "rkv ${files[*]} get app/a") == app/a ]]
+}
+eventually completes_key
 
 step 'what needs more rights'
 expect_status 5 rkv "${files[@]}" member move-leader 2
@@ -128,6 +130,7 @@ expect_needs_files lease list
 expect_needs_files member move-leader 2
 
 step 'members'
+RKV_SERVERS=${address_of_replica[1]}   # a server that is down would hide a refusal
 give_ports 3 4 5
 kill_replicas 3
 expect_needs_files member move 3 "$(address_for_member 3)"
