@@ -77,7 +77,7 @@ def has_slow_networks():
 
 def has_history():
     """Whether git has the commits of releases: upgrade_test uses their programs."""
-    return runs('git', '-C', TOP, 'cat-file', '-e', os.environ.get('RELEASED', '02d8c1b'))
+    return runs('git', '-C', TOP, 'cat-file', '-e', os.environ.get('RELEASED', 'e38404c7'))
 
 
 def has_lint_tools():

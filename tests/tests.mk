@@ -102,12 +102,12 @@ $(GEN)/kv_refusals.c: $(GEN)/kv.h
 CHECK_PROGRAMS := $(addprefix $(BUILD)/,tests failpoints/rkvd stock_client stock_threads \
                   stock_server service_launcher attacks_stock_server)
 # Programs of a release, for tests of upgrades; a clone without history does without them.
-# This is the second 0.1.0. make check RELEASED=59fe9ec upgrades from the first one.
-RELEASED := 02d8c1b
+# This is 0.2.0. make check RELEASED=02d8c1b upgrades from the second 0.1.0, 59fe9ec from the first.
+RELEASED := e38404c7
 RELEASED_PROGRAMS := $(if $(shell git cat-file -e $(RELEASED) 2>&1 || echo none),, \
                        build/released/$(RELEASED)/rkv)
 CHECK_PROGRAMS += $(RELEASED_PROGRAMS)
-build/released/%/rkv: tests/system/released/build.sh tests/system/released/%.names
+build/released/%/rkv: tests/system/released/build.sh $(wildcard tests/system/released/*.names)
 	$(call SAY,old)
 	bash $< $* $(@D)
 

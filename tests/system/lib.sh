@@ -10,6 +10,9 @@ repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 export BUILD=${BUILD:-$repository/build}
 export RKVD=${RKVD:-$BUILD/rkvd} RKV=${RKV:-$BUILD/rkv}
 export RKVD_RPCBIND=off   # replicas of tests are not registered with this machine's rpcbind
+# The release of the upgrade tests. make check builds its rkv and rkvd, if git has its commit.
+released_commit=${RELEASED:-e38404c7}
+released_build=$repository/build/released/$released_commit
 test_directory=$PWD
 last_port_file=$PWD/.last-port   # for free_ports
 [[ -z $(ls -A) ]] || { echo 'a system test runs in an empty directory; see tests/run.py'; exit 1; }
@@ -27,15 +30,15 @@ step() {
 }
 
 fail() {
-  local id ended
+  local id how
   echo "FAILED: $*"
   for id in "${!pid_of_replica[@]}"; do
-    ended=''
+    how=''
     if process_ended "${pid_of_replica[id]}"; then
       wait "${pid_of_replica[id]}" 2>/dev/null
-      ended=", which ended with status $?"
+      how=", which ended with status $?"
     fi
-    echo "== the end of the log of replica $id$ended"
+    echo "== the end of the log of replica $id$how"
     tail -n 12 "$test_directory/replicas/$id/log"
   done
   if [[ -d $test_directory/cluster ]]; then
@@ -269,13 +272,13 @@ have_ended() {   # pid...
 
 # Ends several replicas at once with kill -9.
 kill_replicas() {   # id...
-  local id pids=() ended=()
+  local id processes=() ended=()
   for id; do
-    pids+=("${pid_of_replica[id]}")
+    processes+=("${pid_of_replica[id]}")
     ! process_ended "${pid_of_replica[id]}" || ended+=("$id")
   done
   ((${#ended[@]} == 0)) || fail "ended by themselves: replicas ${ended[*]}"
-  end_processes "${pids[@]}"
+  end_processes "${processes[@]}"
 }
 
 pause_replica() {   # id
@@ -307,7 +310,8 @@ rkv_at() {   # id, arguments...
 }
 
 # The status of every replica that is not paused, as JSON objects, one on each line.
-statuses() {
+# shellcheck disable=SC2120 # most callers have no options
+statuses() {   # options of rkv status...
   "$RKV" -f <(awk -v paused="$paused" '$1 != paused' "$test_directory/replicas.conf") \
     --timeout 1 -w json status "$@" 2>/dev/null | json_objects
 }

@@ -73,6 +73,19 @@ if git -C "$repository" show 02d8c1b:src/librkv/librkv.h >released/librkv.h 2>/d
   expect_status 0 ./released_client "$servers"
 fi
 
+if ! with_tls && git -C "$repository" cat-file -e e38404c7 2>/dev/null; then
+  step 'programs that were compiled with the headers of release 0.2.0'
+  for header in librkv.h librkv_coordination.h; do
+    git -C "$repository" show "e38404c7:src/librkv/$header" >"released/$header"
+  done
+  for name in features coordination; do
+    compile g++ -std=c++17 -Ireleased -o "released_$name" "${client/_client/_$name}" "${flags[@]}"
+  done
+  "$RKV" -s "$servers" del --all >/dev/null || fail 'the keys cannot be removed'
+  expect_status 0 ./released_features "$servers" replicas.conf
+  expect_status 0 ./released_coordination "$servers"
+fi
+
 step 'the static library'
 "$RKV" -s "$servers" del --all >/dev/null || fail 'the keys cannot be removed'
 unset LD_LIBRARY_PATH

@@ -87,9 +87,10 @@ for replication in 2pc forward; do
   a_damaged_sender_is_left
 done
 
-old_rkvd=$repository/build/released/02d8c1b/rkvd
+old_rkvd=$released_build/rkvd
 [[ -x $old_rkvd ]] || exit 0   # a clone without history
-step 'a new replica joins members of 0.1.0, and one of 0.1.0 joins'
+[[ $released_commit != 59fe9ec ]] || exit 0   # the first 0.1.0 has no --join
+step "a new replica joins members of $released_commit, and one of that release joins"
 RKVD=$old_rkvd new_cluster 2pc
 name_member 3 1 add
 RKVD=$BUILD/failpoints/rkvd RKVD_FAILPOINTS=newcomer_after_origin=kill launch_new 3 1

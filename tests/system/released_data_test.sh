@@ -44,36 +44,40 @@ check_directories() {   # commit, replication
     wait_until "$deadline" accepts_probe "$id" || fail "replica $id takes no write: $(statuses)"
     expect_keys "$2" "${address_of_replica[id]}"
   done
+  ! has_leases "$1" "$2" || expect_leases "${address_of_replica[1]}"
   kill_replicas "${!pid_of_replica[@]}"
 }
 
 # The dump of the sample that was unpacked last.
-check_dump() {   # replication
+check_dump() {   # commit, replication
   rm -rf replicas/[0-9]
   make_replicas 1
   launch_all
   expect_status 0 rkv_at 1 load replicas/dump
-  expect_keys "$1" "${address_of_replica[1]}"
+  expect_keys "$2" "${address_of_replica[1]}"
+  ! has_leases "$1" "$2" || expect_leases "${address_of_replica[1]}"
   kill_replicas 1
 }
 
-# The first and the second 0.1.0.
-for released in 59fe9ec 02d8c1b; do
+# The first and the second 0.1.0, and 0.2.0.
+for released in 59fe9ec 02d8c1b e38404c7; do
   for replication in paxos 2pc forward; do
     step "the data directories and the dump of $released, $replication"
     check_directories "$released" "$replication"
-    check_dump "$replication"
+    check_dump "$released" "$replication"
   done
 done
 
-step 'the keys of 02d8c1b in Redis'
 pid_of_replica=()
-read -rd '' redis_port gateway_port < <(free_ports 2)
-mkdir "redis.$redis_port"
-cp "$kept/02d8c1b-redis.rdb" "redis.$redis_port/dump.rdb"
-start_redis "$redis_port" --appendonly no
-start_gateway "$gateway_port" "127.0.0.1:$redis_port"
-serves "$gateway_port"
-expect_keys redis "127.0.0.1:$gateway_port"
-expect_status 0 at "$gateway_port" -w json get kept/1
-expect_match 'a key that was put twice' "$output" '"version": *2[^0-9]'
+for released in 02d8c1b e38404c7; do
+  step "the keys of $released in Redis"
+  read -rd '' redis_port gateway_port < <(free_ports 2)
+  mkdir "redis.$redis_port"
+  cp "$kept/$released-redis.rdb" "redis.$redis_port/dump.rdb"
+  start_redis "$redis_port" --appendonly no
+  start_gateway "$gateway_port" "127.0.0.1:$redis_port"
+  serves "$gateway_port"
+  expect_keys redis "127.0.0.1:$gateway_port"
+  expect_status 0 at "$gateway_port" -w json get kept/1
+  expect_match 'a key that was put twice' "$output" '"version": *2[^0-9]'
+done

@@ -8,7 +8,7 @@ start_clients() {   # servers
   local name program input
   for name in present released; do
     program=$RKV
-    [[ $name == present ]] || program=$repository/build/released/${RELEASED:-02d8c1b}/rkv
+    [[ $name == present ]] || program=$released_build/rkv
     rm -f "$name.in"
     mkfifo "$name.in"
     exec {input}<>"$name.in"

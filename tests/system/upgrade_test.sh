@@ -1,18 +1,23 @@
 #!/bin/bash
 # A released cluster is upgraded replica by replica under load: paxos loses no operation, and 2pc
 # refuses writes meanwhile but applies none partly. Clients of both versions use it all the time.
-# One replica goes back to the release first. Leases are refused until the last one is upgraded.
+# A replica goes back to the release in between. If the release has leases, a lease, a lock and a
+# watch last through it all. Otherwise leases are refused until the last replica is upgraded.
 # The released programs are built from the history of the repository (make check does it).
 # timeout: 400
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/chaos/lib.sh"
 . "$(dirname "$0")/chaos/members.sh"
+. "$(dirname "$0")/coordination.sh"
 
-released=${RELEASED:-02d8c1b}
-old=$repository/build/released/$released
-old_rkvd=$old/rkvd old_rkv=$old/rkv
+old_rkvd=$released_build/rkvd old_rkv=$released_build/rkv
 present_rkvd=$RKVD
+declare -A rkv_of=([released]=$old_rkv [present]=$RKV)
+
+is_from_0_1() {
+  [[ $("$old_rkvd" --version) == *' 0.1.0'* ]]
+}
 
 # Stops a replica and starts it with another rkvd. The released rkv must be served there.
 restart_with() {   # id, rkvd
@@ -23,6 +28,7 @@ restart_with() {   # id, rkvd
   wait_for_cluster
   expect_equal "get of the released rkv at replica $1" \
     "$("$old_rkv" -s "${address_of_replica[$1]}" get probe)" "$cluster_size"
+  ! is_holding || expect_still_held "$1"
 }
 
 # Sets $features and $cluster_features to these counters of a replica. Fails if it has not both.
@@ -39,6 +45,72 @@ read_features() {   # id
 cluster_has_own_features() {   # id
   read_features "$1" && [[ $features =~ ^[1-9][0-9]*$ && $cluster_features == "$features" ]]
 }
+
+# ---- from a release with leases -----------------------------------------------------------------
+
+ttl_s=$((6 * ${TIMEOUT_FACTOR:-1}))
+declare -A holder=()   # pids, by the name of their output
+changes=0
+
+is_holding() {
+  ((${#holder[@]} > 0))
+}
+
+start_holder() {   # version, name, arguments of rkv...
+  "${rkv_of[$1]}" -s "$servers" "${@:3}" </dev/null >"$1-$2" 2>"$1-$2.err" &
+  holder[$1-$2]=$!
+}
+
+# The rkv of each version keeps a lease, holds a lock and watches a key.
+begin_holding() {
+  local version lease
+  expect_status 0 rkv_at 1 put watched 0
+  for version in released present; do
+    expect_status 0 "${rkv_of[$version]}" -s "$servers" lease grant "$ttl_s"
+    lease=$output
+    start_holder "$version" lease lease renew --keep "$lease"
+    expect_status 0 rkv_at 1 put --lease "$lease" "leased/$version" x
+    start_holder "$version" lock lock --ttl "$ttl_s" "lock/$version" -- \
+      sh -c 'echo held; until [ -e release ]; do sleep 0.2; done'
+    start_holder "$version" watch watch watched --initial
+    eventually has_content "$version-lock" held
+    eventually has_lines "$version-watch" 1
+  done
+}
+
+has_seen_each_change_once() {   # version
+  [[ $(awk '{ print $NF }' "$1-watch") == "$(seq 0 "$changes")" ]]
+}
+
+expect_still_held() {   # id of the replica to ask
+  local version name
+  expect_status 0 rkv_at "$1" put watched $((++changes))
+  for version in released present; do
+    eventually has_seen_each_change_once "$version"
+    expect_status 0 rkv_at "$1" get "leased/$version"
+    expect_status 1 rkv_at "$1" lock --no-wait "lock/$version" -- true
+  done
+  for name in "${!holder[@]}"; do
+    ! process_ended "${holder[$name]}" || fail "$name has ended: $(<"$name.err")"
+  done
+}
+
+# A lease that nobody renews must end, and the kept ones must outlive it.
+end_holding() {
+  local version
+  expect_status 0 rkv_at 1 put --ttl "$ttl_s" unrenewed x
+  RKV_SERVERS=$servers eventually key_count_is unrenewed 0
+  expect_still_held 1
+  touch release
+  for version in released present; do
+    expect_end "${holder[$version-lock]}" 0 "$version-lock"
+    expect_status 0 rkv_at 1 lock --no-wait "lock/$version" -- true
+  done
+  end_processes "${holder[@]}"
+  holder=()
+}
+
+# ---- from 0.1.0 ---------------------------------------------------------------------------------
 
 # Replica 1 is upgraded, and replica 3 is not.
 expect_no_leases_yet() {
@@ -62,19 +134,25 @@ expect_leases() {
   wait_for_cluster
 }
 
-# Replaces the released rkvd by the present one, at one replica after another. The cluster has no
-# features until the last one has them.
+# The cluster has no features until the last replica has them.
+expect_no_features_yet() {   # id of the last upgraded replica
+  local id
+  for id in $(seq 1 "$1"); do
+    wait_until "$deadline" read_features "$id" ||
+      fail "replica $id names no features: $(statuses --all)"
+    expect_equal "cluster_features at replica $id of a mixed cluster" "$cluster_features" 0
+  done
+  [[ $replication != paxos ]] || expect_no_leases_yet
+}
+
+# ---- the upgrade --------------------------------------------------------------------------------
+
+# Replaces the released rkvd by the present one, at one replica after another.
 upgrade_all() {
-  local id upgraded
+  local id
   for id in $(all_ids); do
     restart_with "$id" "$present_rkvd"
-    ((id < cluster_size)) || break
-    for upgraded in $(seq 1 "$id"); do
-      wait_until "$deadline" read_features "$upgraded" ||
-        fail "replica $upgraded names no features: $(statuses --all)"
-      expect_equal "cluster_features at replica $upgraded of a mixed cluster" "$cluster_features" 0
-    done
-    [[ $replication != paxos ]] || expect_no_leases_yet
+    if is_from_0_1 && ((id < cluster_size)); then expect_no_features_yet "$id"; fi
   done
   for id in $(all_ids); do
     wait_until "$deadline" cluster_has_own_features "$id" ||
@@ -84,7 +162,7 @@ upgrade_all() {
 
 # Clients of the present version retry each increment of the load until it succeeds.
 for replication in paxos 2pc; do
-  step "a cluster of $released is upgraded under load, $replication"
+  step "a cluster of $released_commit is upgraded under load, $replication"
   rm -rf replicas counters.log
   make_replicas 3 --replication "$replication"
   RKVD=$old_rkvd
@@ -92,10 +170,17 @@ for replication in paxos 2pc; do
   start_process counters.log "$BUILD/tests" exactly-once counters --servers "$servers" \
     --clients 8 --seconds 86400 --timeout $((60 * ${TIMEOUT_FACTOR:-1})) --to-the-end
   counters=$pid
+  [[ $replication != paxos ]] || is_from_0_1 || begin_holding
   restart_with 1 "$present_rkvd"
   restart_with 1 "$old_rkvd"
   upgrade_all
-  [[ $replication != paxos ]] || expect_leases
+  if is_from_0_1; then
+    [[ $replication != paxos ]] || expect_leases
+  else
+    restart_with 2 "$old_rkvd"   # the upgrade alone does not close the way back
+    restart_with 2 "$present_rkvd"
+    ! is_holding || end_holding
+  fi
   kill -TERM "$counters" || fail "the counters have ended by themselves: $(<counters.log)"
   wait_for_end "$counters"
   ((ended_with == 0)) || fail "the counters ended with status $ended_with: $(<counters.log)"

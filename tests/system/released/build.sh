@@ -1,7 +1,7 @@
 #!/bin/bash
 # Builds rkvd and rkv of a released version from the history of this repository, for tests of
 # upgrades: DIRECTORY/rkvd and DIRECTORY/rkv. Every clean run of the tests does this, so it must be
-# quick: all sources make one unit, which is not optimized.
+# quick: the sources are compiled in large units, which are not optimized.
 #
 #   build.sh COMMIT DIRECTORY
 set -euo pipefail
@@ -14,6 +14,22 @@ names=$PWD/$commit.names
 git -C ../../.. archive "$commit" Makefile kv.x src scripts tests | tar x -C "$directory/source"
 cd "$directory/source"
 
+# clang comes with the packages of the lint, and is quicker. The format strings of a release need no
+# check by the compiler.
+compiler=g++
+! command -v clang++-14 >/dev/null || compiler=clang++-14
+quick=(-O0 -w -DFMT_CONSTEVAL=)
+
+# From 0.2.0 on, the Makefile of a release makes the units. It must not get the caller's variables.
+if [[ ! -f $names ]]; then
+  env -u MAKEFLAGS -u MFLAGS make -s build/rkvd build/rkv UNITY=1 SAN= WERROR=0 CXX=$compiler \
+    CXXFLAGS="${quick[*]}" CFLAGS=-O0 >log 2>&1 || { cat log; exit 1; }
+  mv build/rkvd build/rkv "$directory"
+  rm -rf "$directory/source"
+  exit
+fi
+
+# All sources of an older release make one unit.
 rm -rf src/librkv
 stubs=(build/gen/kv_{xdr,svc,clnt}.o)
 CFLAGS=-O0 make -s "${stubs[@]}" OPTIMIZE=-O0 BUILD=build SAN= >log 2>&1 || { cat log; exit 1; }
@@ -33,11 +49,7 @@ include() {   # path below src
   for source in src/*/*.cc; do include "${source#src/}"; done
 } >all.cc
 
-# clang comes with the packages of the lint, and is quicker. The format strings of a release need no
-# check by the compiler.
-compiler=g++
-! command -v clang++-14 >/dev/null || compiler=clang++-14
-$compiler -std=c++20 -O0 -w -pthread -DSPDLOG_COMPILED_LIB -DFMT_CONSTEVAL= -iquote src \
+$compiler -std=c++20 "${quick[@]}" -pthread -DSPDLOG_COMPILED_LIB -iquote src \
   -isystem build/gen -isystem /usr/include/tirpc -c all.cc
 
 link() {   # program, further libraries...

@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # what tests/system/lib.sh sets
 # The keys in the samples of releases: how they are written, and what must be read. To be sourced
 # after tests/system/lib.sh. `kind` is the replication that the sample was written with.
 
@@ -15,6 +15,43 @@ write_keys() {   # kind, address
   "${rkv[@]}" incr kept/counter 5
   "${rkv[@]}" append kept/log 'a line'
   "${rkv[@]}" txn - <<<$'if exists kept/1\nthen\n  put kept/txn yes\nelse\n  put kept/txn no'
+}
+
+# Whether the sample of a release has leases.
+has_leases() {   # commit, kind
+  [[ $2 == paxos && $1 != 59fe9ec && $1 != 02d8c1b ]]
+}
+
+# A lease with two keys below leased/NAME/, and a revoked one. A replica begins the time to live
+# anew at its start, so the sample does not expire.
+write_leases() {   # name, address
+  local rkv=(expect_status 0 "$RKV" -s "$2") lease
+  "${rkv[@]}" lease grant 3600
+  lease=$output
+  "${rkv[@]}" put --lease "$lease" "leased/$1/a" "$1"
+  "${rkv[@]}" put --lease "$lease" "leased/$1/b" "$1"
+  "${rkv[@]}" lease grant 3600
+  lease=$output
+  "${rkv[@]}" put --lease "$lease" "leased/$1/revoked" "$1"
+  "${rkv[@]}" lease revoke "$lease"
+}
+
+# Fails unless the leases "state" and "log" are there, each with its time to live and its two keys.
+# It revokes them.
+expect_leases() {   # address
+  local rkv=(expect_status 0 "$RKV" -s "$1") name lease
+  "${rkv[@]}" -w json lease list
+  expect_equal 'the number of leases' "$(grep -cE '"ttl": 3600(\.0)?,' <<<"$output")" 2
+  for name in state log; do
+    "${rkv[@]}" get --prefix "leased/$name/"
+    expect_equal 'the leased keys' "$output" "$(printf "leased/$name/%s\t$name\n" a b)"
+    "${rkv[@]}" -w json get "leased/$name/a"
+    lease=$(json_field "$(tr -d ' \n' <<<"$output")" lease) || fail "no lease in $output"
+    "${rkv[@]}" lease renew "$lease"
+    "${rkv[@]}" lease revoke "$lease"
+    "${rkv[@]}" get --prefix "leased/$name/" --count-only
+    expect_equal 'the number of keys after the end of their lease' "$output" 0
+  done
 }
 
 # What `rkv get --prefix kept/` prints for them, without the two values that are not text.

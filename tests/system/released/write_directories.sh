@@ -4,7 +4,8 @@
 #
 #   COMMIT-REPLICATION.tar.xz   the data of three replicas, their replicas.conf, a dump of their
 #                               state, and its hash. The members have changed, and large values
-#                               have files of their own. Under paxos, a log has a reused file
+#                               have files of their own. Under paxos, a log has a reused file.
+#                               From 0.2.0 on it has leases: one in the state, one only in the log
 #   COMMIT-redis.rdb            the data of a Redis server that a gateway has written to
 #
 #   write_directories.sh COMMIT DIRECTORY     DIRECTORY as given to build.sh
@@ -74,6 +75,7 @@ for replication in paxos 2pc forward; do
   launch_all
   [[ $replication != paxos ]] || fill_log
   write_keys "$replication" "${address_of_replica[1]}"
+  ! has_leases "$commit" "$replication" || write_leases state "${address_of_replica[1]}"
   # A replica that sends its state to a new one writes its large values to files first.
   give_ports 2 3 4
   add_member 2 1 add
@@ -82,6 +84,7 @@ for replication in paxos 2pc forward; do
   forget_member 2
   cluster_size=3
   for id in 1 3 4; do restart "$id"; done
+  ! has_leases "$commit" "$replication" || write_leases log "${address_of_replica[1]}"
   expect_equal_states
   json_field "$(statuses --state-hash | head -n 1)" state_hash >replicas/state_hash
   consistency=linearizable
