@@ -59,7 +59,7 @@ for shell in 'bash --noprofile --rcfile bashrc -i' 'zsh -i' 'fish -i'; do
   expect_typed 'rkv get dir/\\$\t' 6
   expect_typed 'rkv get "two w\t' 2
   expect_typed 'rkv get --prefix col\t--count-only' 1
-  expect_typed 'rkv -f repl\tget color' blue
+  expect_typed 'rkv -f replicas.\tget color' blue
   expect_typed 'rkv put file @val\t' 'ok version 1'
   expect_equal 'the value from a file' "$("$RKV" get file)" 'from a file'
   "$RKV" del file >/dev/null || fail 'del file'
