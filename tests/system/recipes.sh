@@ -22,8 +22,8 @@ export PATH=$test_directory/bin:$PATH KV_R_DIR=$test_directory/cluster
 part_of_page() {   # name of a page in docs/, first heading, heading after the part
   awk -v first="$2" -v after="$3" '
     BEGIN { has_begun = first == "" }
-    /^(-+|=+)$/ && previous ~ "^(" first ")$" { has_begun = 1 }
-    /^(-+|=+)$/ && after != "" && previous ~ "^(" after ")$" { has_ended = 1; exit }
+    /^(-+|=+)$/ && previous == first { has_begun = 1 }
+    /^(-+|=+)$/ && after != "" && previous == after { has_ended = 1; exit }
     has_begun { print }
     { previous = $0 }
     END { exit !has_begun || after != "" && !has_ended }' "$repository/docs/$1"
@@ -31,7 +31,7 @@ part_of_page() {   # name of a page in docs/, first heading, heading after the p
 
 # The parts of the manual whose recipes are tested, by page.
 declare -A tested_part=()
-tested_part[operating.txt]=$(part_of_page operating.txt 'Members|Adding, removing.*' '') ||
+tested_part[operating.txt]=$(part_of_page operating.txt Members '') ||
   fail 'docs/operating.txt has no heading "Members"'
 tested_part[recovery.txt]=$(part_of_page recovery.txt '' 'Damaged data') ||
   fail 'docs/recovery.txt has no heading "Damaged data"'
