@@ -47,6 +47,8 @@ class Requests {
   std::string_view why_closed() const { return why_closed_(); }
   // How the writes that passed this door have ended.
   const WriteWatch& writes() const { return writes_; }
+  // Writes that failed without this leader, or under the one before, are no trouble now.
+  void note_new_leader() { writes_.forget_failures(); }
 
   // How long the reads and writes have taken that reached the backend. A page is a read.
   const LatencyMeter& latency() const { return latency_; }

@@ -26,6 +26,9 @@ class WriteWatch {
   void begin(TimePoint now);
   void end(Kind kind, const Status& status, TimePoint now);
 
+  // The failures so far say nothing about the present any more.
+  void forget_failures() { failures_ = 0; }
+
   // The number of writes that have worked, and the time since the last of them; 0 if there is none.
   std::uint64_t worked() const { return worked_; }
   Duration worked_age(TimePoint now) const { return worked_ == 0 ? Duration() : now - worked_at_; }

@@ -34,7 +34,5 @@ constexpr std::size_t kBatchBytesMax = 2 * kCommandSizeMax;  // bytes of command
 // Free bytes that the disk of a log needs for writes. Deletes, which make room, are accepted down
 // to half of this.
 constexpr std::uint64_t kDiskReserve = std::uint64_t{64} << 20;
-constexpr const char* kDiskIsNearlyFull =
-    "the disk has less than 64 MiB free: only deletes are taken, and below 32 MiB nothing";
 
 }  // namespace rkv

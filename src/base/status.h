@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -37,11 +38,22 @@ Certainty certainty_of(StatusCode code);
 // The readable name of the code: "not found", "outcome unknown", ...
 std::string_view to_string(StatusCode code);
 
+// Why an operation has failed, for a program that acts on more than the code. The words of
+// a reason are for people. reasons.h has the few that stand for a cause on the wire.
+enum class Cause : std::uint8_t {
+  kOther,
+  kDiskFull,          // too few replicas have room on their disks for a put
+  kRedisTakesNoPuts,  // its memory is full, or its settings forbid them
+  kNeedsTls,          // the server requires TLS, and this side does not use it
+  kLogDamaged,        // the log of this replica has lost its last promise
+};
+
 // Success, or an expected failure with a reason a person can act on.
 class [[nodiscard]] Status {
  public:
   Status() = default;  // success
-  Status(StatusCode code, std::string reason) : code_(code), reason_(std::move(reason)) {
+  Status(StatusCode code, std::string reason, Cause cause = Cause::kOther)
+      : code_(code), cause_(cause), reason_(std::move(reason)) {
     RKV_CHECK(code != StatusCode::kOk, "success has no reason");
   }
 
@@ -54,13 +66,17 @@ class [[nodiscard]] Status {
 
   bool ok() const { return code_ == StatusCode::kOk; }
   StatusCode code() const { return code_; }
+  Cause cause() const { return cause_; }
   const std::string& reason() const { return reason_; }
+  // The same failure in other words.
+  Status with_reason(std::string reason) const { return {code_, std::move(reason), cause_}; }
 
   // "ok", or the code's name and the reason.
   std::string to_string() const;
 
  private:
   StatusCode code_ = StatusCode::kOk;
+  Cause cause_ = Cause::kOther;
   std::string reason_;
 };
 

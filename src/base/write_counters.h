@@ -10,9 +10,6 @@ inline constexpr const char* kWritesWorkedCounter = "writes_worked";
 inline constexpr const char* kWriteWorkedAgeCounter = "write_worked_age_ms";
 inline constexpr const char* kWriteTroubleAgeCounter = "write_trouble_age_ms";
 
-// A gateway's problem in STATUS has these words while a Redis primary cannot take puts.
-inline constexpr const char* kRedisTakesNoPuts = "Redis takes no puts";
-
 // A write that ended longer ago says nothing about the present.
 inline constexpr Duration kWriteAgeMax = seconds(10);
 

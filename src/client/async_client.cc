@@ -14,33 +14,6 @@
 #include "client/write_session.h"
 
 namespace rkv::client {
-namespace {
-
-// Adds to the reason whether the write happened.
-Status with_certainty(const Status& status) {
-  switch (status.code()) {
-    case StatusCode::kOk:
-    case StatusCode::kNotFound:
-    case StatusCode::kPartlyApplied:
-    case StatusCode::kUnknown:  // the names of these say it
-    case StatusCode::kExpired:
-      return status;
-    default:
-      break;
-  }
-  const bool nothing = certainty_of(status.code()) == Certainty::kNothingHappened;
-  return {status.code(),
-          fmt::format("{}; {}", status.reason(), nothing ? "nothing happened" : "outcome unknown")};
-}
-
-Status final_status(const Operation& operation, const Status& status) {
-  if (operation.effect == Effect::kWrites) return with_certainty(status);
-  const bool is_in_doubt = operation.is_repeatable_change && operation.may_have_run &&
-                           certainty_of(status.code()) == Certainty::kNothingHappened;
-  return is_in_doubt ? Status::unknown(status.reason()) : status;
-}
-
-}  // namespace
 
 // The way of an operation through the client: the table accepts it, a write gets its id from the
 // session, the delivery sends it until it ends, and ended() takes it out of the table.
@@ -110,9 +83,11 @@ void AsyncClient::State::gave_up(Operation& operation) {
 Status AsyncClient::State::failure_so_far(const Operation& operation) const {
   std::string text;
   bool was_answered = false;
+  Cause cause = Cause::kOther;
   for (const Operation::Reason& reason : operation.reasons) {
     text += (text.empty() ? "" : "; ") + reason.text;
     was_answered |= reason.was_answered;
+    if (reason.cause != Cause::kOther) cause = reason.cause;
   }
   if (operation.reasons.size() > 1 && !operation.is_refused_by_tls()) {
     text = (was_answered ? "no server did it: " : "no server answered: ") + text;
@@ -125,16 +100,15 @@ Status AsyncClient::State::failure_so_far(const Operation& operation) const {
     text = fmt::format("{}: not sent within its time", target().servers().front().name());
   }
   if (operation.effect == Effect::kWrites && operation.may_have_run) return Status::unknown(text);
-  if (operation.is_refused_by_tls()) return {StatusCode::kDenied, text};
-  if (operation.was_busy) return {StatusCode::kBusy, text};
-  return Status::unavailable(text);
+  if (operation.is_refused_by_tls()) return {StatusCode::kDenied, text, cause};
+  return {operation.was_busy ? StatusCode::kBusy : StatusCode::kUnavailable, text, cause};
 }
 
 void AsyncClient::State::ended(Operation& operation, const Status& status) {
   const std::unique_ptr<Operation> removed = operations_.remove(operation);
   if (removed->effect == Effect::kWrites) ids_.end(removed->sequence);
   const std::optional<Session>& cluster = session_.cluster();
-  operations_.end(*removed, final_status(*removed, status), cluster && cluster->has_total_order);
+  operations_.end(*removed, status, cluster && cluster->has_total_order);
   session_.go_on();
 }
 

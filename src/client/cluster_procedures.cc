@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/reasons.h"
 #include "client/description.h"
 
 namespace rkv::client {
@@ -126,6 +127,7 @@ struct Description<AskStatus> {
     if (number_of(replication) == KV_REPLICATION_PAXOS) status.paxos = paxos_of(of_protocol.paxos);
     if (number_of(replication) == KV_REPLICATION_2PC) status.twopc = twopc_of(of_protocol.twopc);
     status.problem = one_line(ok.trouble);
+    status.problem_cause = cause_of_problem(status.problem);
     status.keys = ok.keys;
     status.software = one_line(ok.software);
     status.uptime = duration_of_ms(ok.uptime_ms);

@@ -8,7 +8,7 @@
 #include <optional>
 #include <utility>
 
-#include "base/limits.h"
+#include "base/reasons.h"
 #include "base/write_counters.h"
 
 namespace rkv::client {
@@ -99,7 +99,7 @@ std::vector<ReplicaId> replicas_to_try(const Answers& answers) {
 // All gateways use the same Redis, so the report of one is enough.
 std::string why_not_redis(const Answers& answers) {
   for (const ReplicaStatus* status : answers) {
-    if (status->problem.find(kRedisTakesNoPuts) != std::string::npos) {
+    if (status->problem_cause == Cause::kRedisTakesNoPuts) {
       return problem_with_name(*status);
     }
   }
@@ -175,7 +175,7 @@ std::optional<std::uint64_t> counter_of(const ReplicaStatus& status, std::string
 std::string why_no_room(const std::vector<StatusRow>& rows) {
   std::size_t full = 0;
   for (const ReplicaStatus* status : answers_in(rows)) {
-    if (status->problem.find(kDiskIsNearlyFull) == std::string::npos) continue;
+    if (status->problem_cause != Cause::kDiskFull) continue;
     ++full;
     if (write_needs_all(*status) || 2 * full >= status->peers.size() + 1) {
       return fmt::format("replica {}: {}", status->replica.value, kDiskIsNearlyFull);

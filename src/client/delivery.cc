@@ -170,8 +170,9 @@ void Delivery::copy_ended(Operation& operation, ServerPool::Index server,
     reason = pool_->name(server) + " runs an older version without watches and leases: upgrade it";
   std::erase_if(operation.reasons, [server](const auto& each) { return each.server == server; });
   if (!reason.empty()) {
-    operation.reasons.push_back(
-        {server, std::move(reason), outcome.answered(), outcome.error.re_status == RPC_AUTHERROR});
+    operation.reasons.push_back({server, std::move(reason), outcome.answered(),
+                                 outcome.error.re_status == RPC_AUTHERROR,
+                                 outcome.answered() ? answer.status.cause() : cause_of(outcome)});
   }
   if (lacks_features) {
     operation.answerer = {};

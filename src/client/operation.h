@@ -50,6 +50,7 @@ class Operation : public Traits {
     std::string text;
     bool was_answered = false;
     bool is_of_tls = false;  // one side has refused the other's TLS, or the lack of it
+    Cause cause = Cause::kOther;
   };
   // The answer to a copy.
   struct Answer {

@@ -8,6 +8,33 @@
 #include "client/history_recorder.h"
 
 namespace rkv::client {
+namespace {
+
+// Adds to the reason whether the write happened.
+Status with_certainty(const Status& status) {
+  switch (status.code()) {
+    case StatusCode::kOk:
+    case StatusCode::kNotFound:
+    case StatusCode::kPartlyApplied:
+    case StatusCode::kUnknown:  // the names of these say it
+    case StatusCode::kExpired:
+      return status;
+    default:
+      break;
+  }
+  const bool nothing = certainty_of(status.code()) == Certainty::kNothingHappened;
+  return status.with_reason(
+      fmt::format("{}; {}", status.reason(), nothing ? "nothing happened" : "outcome unknown"));
+}
+
+Status final_status(const Operation& operation, const Status& status) {
+  if (!operation.can_end_in_doubt()) return status;
+  const bool is_in_doubt = operation.is_repeatable_change && operation.may_have_run &&
+                           certainty_of(status.code()) == Certainty::kNothingHappened;
+  return is_in_doubt ? Status::unknown(status.reason()) : with_certainty(status);
+}
+
+}  // namespace
 
 OperationTable::OperationTable(net::EventLoop& loop, const ClientOptions& options)
     : loop_(loop), options_(options) {}
@@ -60,7 +87,8 @@ std::unique_ptr<Operation> OperationTable::remove(Operation& operation) {
   return removed;
 }
 
-void OperationTable::end(Operation& operation, const Status& status, bool has_slots) const {
+void OperationTable::end(Operation& operation, const Status& ending, bool has_slots) const {
+  const Status status = final_status(operation, ending);
   if (options_.recorder != nullptr) {
     operation.record(*options_.recorder, {operation.begun, status, operation.answerer.replica,
                                           options_.process, has_slots});

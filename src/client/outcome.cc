@@ -34,12 +34,17 @@ bool may_try_elsewhere(const rpc::CallOutcome& outcome, Effect effect) {
     case Kind::kNotSent:
       return !is_too_long(outcome);
     case Kind::kRefused:
-      return is_not_offered(outcome) ||
-             (outcome.error.re_status == RPC_AUTHERROR && outcome.error.re_why == AUTH_TOOWEAK);
+      return is_not_offered(outcome) || cause_of(outcome) == Cause::kNeedsTls;
     case Kind::kUnknown:
       return effect == Effect::kReads;
   }
   RKV_CHECK(false, "kind of outcome out of range");
+}
+
+Cause cause_of(const rpc::CallOutcome& outcome) {
+  const bool is_too_weak =
+      outcome.error.re_status == RPC_AUTHERROR && outcome.error.re_why == AUTH_TOOWEAK;
+  return is_too_weak ? Cause::kNeedsTls : Cause::kOther;
 }
 
 Status failure_of(const rpc::CallOutcome& outcome, Effect effect) {
@@ -52,7 +57,7 @@ Status failure_of(const rpc::CallOutcome& outcome, Effect effect) {
     return {StatusCode::kOverLimit, outcome.reason + std::string(kUseTcp)};
   }
   if (outcome.error.re_status == RPC_AUTHERROR) {
-    return {StatusCode::kDenied, outcome.reason};
+    return {StatusCode::kDenied, outcome.reason, cause_of(outcome)};
   }
   if (outcome.kind == Kind::kRefused && outcome.error.re_status == RPC_CANTDECODEARGS) {
     return Status::invalid(outcome.reason);

@@ -18,6 +18,9 @@ constexpr std::string_view kUseTcp = "; use TCP (rkv -t tcp)";
 // execute it. False if it was answered.
 bool may_try_elsewhere(const rpc::CallOutcome& outcome, Effect effect);
 
+// kNeedsTls, or kOther.
+Cause cause_of(const rpc::CallOutcome& outcome);
+
 // The reason why there is no answer: kUnavailable, kDenied, kInvalid or kOverLimit if nothing
 // happened, else kUnknown. `outcome` must not be kAnswered.
 Status failure_of(const rpc::CallOutcome& outcome, Effect effect);

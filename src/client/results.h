@@ -217,6 +217,7 @@ struct ReplicaStatus {
   std::optional<PaxosStatus> paxos;  // of replication paxos
   std::optional<TwoPcStatus> twopc;  // of replication 2pc
   std::string problem;               // a problem that needs an operator, or empty
+  Cause problem_cause = Cause::kOther;
   std::uint64_t keys = 0;
   std::string software;
   Duration uptime;

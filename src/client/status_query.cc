@@ -51,7 +51,7 @@ Result<Members> ask_members(const Target& target, Duration timeout) {
   for (Result<Members>& each : ask_each(target, AskMembers(), timeout)) {
     if (!each.ok()) {
       reasons += (reasons.empty() ? "" : "; ") + each.status().reason();
-      if (!newest.ok()) newest = Status(each.status().code(), reasons);
+      if (!newest.ok()) newest = each.status().with_reason(reasons);
       continue;
     }
     // One replica may know before another one that a list is known to a majority.

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/limits.h"
+#include "base/reasons.h"
 #include "client/outcome.h"
 
 namespace rkv::client {
@@ -93,7 +94,8 @@ Status failure_of_answer(int status, const kv_failure& failure, const std::strin
   const std::string where =
       failure.replica == 0 ? server : fmt::format("replica {}, {}", failure.replica, server);
   const std::string_view advice = status == KV_USE_TCP ? kUseTcp : std::string_view();
-  return {code_of(status), fmt::format("{} ({}){}", reason, where, advice)};
+  return {code_of(status), fmt::format("{} ({}){}", reason, where, advice),
+          cause_of_refusal(reason)};
 }
 
 void take_failure(int status, const kv_failure& failure, Outcome& outcome) {

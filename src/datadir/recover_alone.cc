@@ -89,8 +89,7 @@ Result<RecoveredLog> read_what_is_left(const posix::DataDirectory& directory, Su
       *disk.value(), {identity.log_cluster.value_or(identity.cluster), identity.replica});
   if (!log.ok()) {
     if (log.status().code() != StatusCode::kInternal) return log.status();
-    // The advice after the first sentence is for a replica that stays in its cluster.
-    survivor.log_damage = log.status().reason().substr(0, log.status().reason().find(". "));
+    survivor.log_damage = log.status().reason();
     return RecoveredLog();
   }
   if (log.value().sequence == 0) survivor.log_damage = "it is gone";

@@ -1,17 +1,6 @@
 #include "etcd/errors.h"
 
-#include <string>
-
 namespace rkv::etcd {
-namespace {
-
-// kv.x has no status of its own for this.
-bool tells_of_full_disk(const std::string& reason) {
-  return reason.find("is nearly full") != std::string::npos ||
-         reason.find("has room for writes") != std::string::npos;
-}
-
-}  // namespace
 
 Error error_of(const Status& status) {
   switch (status.code()) {
@@ -25,7 +14,7 @@ Error error_of(const Status& status) {
       return kTooLarge;
     case StatusCode::kUnavailable:
     case StatusCode::kBusy:
-      if (tells_of_full_disk(status.reason())) return kNoSpace;
+      if (status.cause() == Cause::kDiskFull) return kNoSpace;
       return status.code() == StatusCode::kBusy ? kTooManyRequests : kNoLeader;
     case StatusCode::kDenied:
       return kNoPermission;

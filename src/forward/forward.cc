@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "base/reasons.h"
 
 namespace rkv::forward {
 
@@ -46,7 +47,7 @@ std::string Forward::why_no_room(std::string_view command) const {
   if (!room_.has_room) full = options_.self;
   if (!full) return {};
   if (room_.has_room_to_free && options_.frees_space && options_.frees_space(command)) return {};
-  return "the disk of replica " + std::to_string(full->value) + " is nearly full";
+  return full_disk_of(*full);
 }
 
 protocol::Role Forward::role() const {

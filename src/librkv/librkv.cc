@@ -1,9 +1,6 @@
 #include "librkv/librkv.h"
 
-#include <cerrno>
-#include <cstdio>
 #include <cstdlib>
-#include <system_error>
 #include <utility>
 
 #include "base/limits.h"
@@ -17,6 +14,7 @@
 #include "client/target.h"
 #include "librkv/client_state.h"
 #include "librkv/convert.h"
+#include "net/files.h"
 
 namespace librkv {
 namespace {
@@ -26,22 +24,9 @@ using rkv::library::conditions_of;
 using rkv::library::result_of;
 using rkv::library::take_status;
 
-constexpr std::size_t kReplicasFileSizeMax = 64 * 1024;
-
 Servers servers_of_file(const std::string& path) {
-  const auto failure = [&path](const std::string& why) {
-    return rkv::Status::invalid(path + ": " + why);
-  };
-  std::string text(kReplicasFileSizeMax + 1, '\0');
-  std::FILE* file = std::fopen(path.c_str(), "re");
-  if (file == nullptr) return failure(std::generic_category().message(errno));
-  text.resize(std::fread(text.data(), 1, text.size(), file));
-  const int error = std::ferror(file) != 0 ? errno : 0;
-  static_cast<void>(std::fclose(file));
-  if (error != 0) return failure(std::generic_category().message(error));
-  if (text.size() > kReplicasFileSizeMax) return failure("a replicas file has 64 KiB at most");
-  const auto replicas = rkv::parse_replicas(text, path);
-  if (!replicas.ok()) return replicas.status();
+  const auto replicas = rkv::net::read_replicas_file(path);
+  if (!replicas.ok()) return rkv::Status::invalid(replicas.status().reason());
   return rkv::client::servers_of(replicas.value());
 }
 

@@ -1,5 +1,6 @@
 #include "net/files.h"
 
+#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -9,8 +10,12 @@ namespace rkv::net {
 Result<std::string> read_file(const std::string& path, std::size_t size_max) {
   std::FILE* const file = std::fopen(path.c_str(), "re");
   if (file == nullptr) return Status::invalid(path + ": " + std::strerror(errno));
-  std::string bytes(size_max + 1, '\0');
-  bytes.resize(std::fread(bytes.data(), 1, bytes.size(), file));
+  std::string bytes;
+  std::array<char, 4096> block{};
+  for (std::size_t size = 1; size > 0 && bytes.size() <= size_max;) {
+    size = std::fread(block.data(), 1, block.size(), file);
+    bytes.append(block.data(), size);
+  }
   const int error = std::ferror(file) != 0 ? errno : 0;
   static_cast<void>(std::fclose(file));
   if (error != 0) return Status::invalid(path + ": " + std::strerror(error));

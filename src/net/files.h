@@ -13,7 +13,7 @@ namespace rkv::net {
 // A failure is kOverLimit for a file that is too large, and else kInvalid. Its reason begins with
 // the path.
 
-// The whole content of a file of at most `size_max` bytes. It allocates that many.
+// The whole content of a file of at most `size_max` bytes.
 Result<std::string> read_file(const std::string& path, std::size_t size_max);
 
 // The replicas in a file of at most 1 MiB. parse_replicas() describes the format.

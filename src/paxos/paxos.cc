@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/check.h"
+#include "base/reasons.h"
 #include "paxos/paxos_recovery.h"
 
 namespace rkv::paxos {

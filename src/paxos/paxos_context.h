@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/reasons.h"
 #include "base/time.h"
 #include "paxos/acceptor.h"
 #include "paxos/ballot.h"
@@ -81,12 +82,12 @@ class Context {
   // Why this replica, as a leader, should take no more writes; empty: it may take them.
   std::string overload_reason() const {
     const auto self = [this] { return "replica " + std::to_string(options.self.value); };
-    if (!log_has_room) return "the disk of " + self() + " is nearly full";
+    if (!log_has_room) return full_disk_of(options.self);
     if (is_unsaved_full()) {
       return self() + " has too many writes that are not saved in its state yet";
     }
     if (is_unwritten_full()) return self() + " cannot log chosen values";
-    if (!majority_has_room()) return "no majority of the replicas has room for writes";
+    if (!majority_has_room()) return kNoMajorityHasRoom;
     return {};
   }
   // Whether a leader may propose a client's value, even if overload_reason() is not empty.

@@ -5,7 +5,7 @@
 #include <charconv>
 
 #include "base/bytes.h"
-#include "base/write_counters.h"
+#include "base/reasons.h"
 
 namespace rkv::redis {
 namespace {

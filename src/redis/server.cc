@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "base/write_counters.h"
+#include "base/reasons.h"
 #include "redis/codec.h"
 #include "redis/scripts.h"
 

@@ -294,8 +294,10 @@ void ReplicaNode::turn() {
   membership_.follow(environment_.loop.now());
   const protocol::Role role = manager_.role();
   role_log_.log_problem(role);
-  if (protocol_.paxos != nullptr)
+  if (protocol_.paxos != nullptr && role.leader != role_log_.leader()) {
     role_log_.log_leader(role, *protocol_.paxos, environment_.cluster.self);
+    if (role.leader != ReplicaId{}) requests_.note_new_leader();
+  }
   if (state_transfer_ != nullptr) state_transfer_->role_changed(role);
   const TimePoint next = manager_.next_turn();
   if (next != turn_timer_at_) {

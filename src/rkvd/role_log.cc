@@ -13,7 +13,6 @@ void RoleLog::log_problem(const protocol::Role& role) {
 }
 
 void RoleLog::log_leader(const protocol::Role& role, const paxos::Paxos& paxos, ReplicaId self) {
-  if (role.leader == leader_) return;
   const paxos::Paxos::View view = paxos.view();
   const bool led = leader_ == self;
   const bool is_planned = led && (view.stepped_down_because == paxos::kMembersHaveChanged ||

@@ -18,6 +18,8 @@ class RoleLog {
   void log_problem(const protocol::Role& role);
   // A new leader, and why `self` does not lead any more. `role` is the present role of `paxos`.
   void log_leader(const protocol::Role& role, const paxos::Paxos& paxos, ReplicaId self);
+  // The one that was logged last.
+  ReplicaId leader() const { return leader_; }
 
  private:
   Logger& logger_;

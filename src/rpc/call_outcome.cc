@@ -46,7 +46,7 @@ std::string refusal(const PendingCall& call, const rpc_err& error) {
       return fmt::format("no version 2 of RPC itself there, but {} to {}", error.re_vers.low,
                          error.re_vers.high);
     case RPC_AUTHERROR:
-      if (error.re_why == AUTH_TOOWEAK) return kRequiresTls;
+      if (error.re_why == AUTH_TOOWEAK) return "it requires TLS, and this side does not use it";
       return "the credential was refused: " + auth_failure(error.re_why);
     default:
       return {};

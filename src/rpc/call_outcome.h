@@ -11,9 +11,6 @@ namespace rkv::rpc {
 
 // Builds the outcomes of a channel's calls, with their texts. `server` is the channel's name.
 
-// Part of the reason if a server refuses a call for the lack of TLS.
-constexpr const char* kRequiresTls = "it requires TLS, and this side does not use it";
-
 // The operating system's text for an errno, to end a line with: "connection refused".
 std::string describe_errno(int error);
 

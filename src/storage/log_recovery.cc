@@ -17,10 +17,10 @@ namespace {
 
 // The error that refuses a start with this log.
 Status refusal(SegmentNumber segment, std::size_t sector, const std::string& what) {
-  return Status::internal(fmt::format(
-      "log segment {}, offset {}: {}. The last promise of this replica is unknown, so it must not "
-      "vote again: restore exactly this file if you have it, or go on without this replica",
-      segment_name(segment), sector * kSectorSize, what));
+  return {StatusCode::kInternal,
+          fmt::format("log segment {}, offset {}: {}", segment_name(segment), sector * kSectorSize,
+                      what),
+          Cause::kLogDamaged};
 }
 
 // Files that are decoded while the next one is read: each has up to 16 MiB.

@@ -21,6 +21,14 @@ std::size_t records_size_max(std::size_t segment_size) {
   return sectors * kSectorPayloadSize - kBatchHeadSize;
 }
 
+Status with_advice(const Status& failure) {
+  if (failure.cause() != Cause::kLogDamaged) return failure;
+  return failure.with_reason(
+      failure.reason() +
+      ". The last promise of this replica is unknown, so it must not "
+      "vote again: restore exactly this file if you have it, or go on without this replica");
+}
+
 }  // namespace
 
 Result<std::unique_ptr<SegmentedLog>> SegmentedLog::open(env::Disk& disk, const Options& options) {
@@ -31,7 +39,7 @@ Result<std::unique_ptr<SegmentedLog>> SegmentedLog::open(env::Disk& disk, const 
         ", from " + std::to_string(kSegmentSizeMin) + " to " + std::to_string(kSegmentSizeMax));
   }
   Result<LogRecovery> recovery = recover_log(disk, options.identity);
-  if (!recovery.ok()) return recovery.status();
+  if (!recovery.ok()) return with_advice(recovery.status());
   RKV_FAILPOINT(log_after_recovery);
   return std::unique_ptr<SegmentedLog>(
       new SegmentedLog(disk, options, std::move(recovery).value()));
@@ -103,7 +111,7 @@ void SegmentedLog::read_if_due() {
 
 void SegmentedLog::finish_reading(Result<LogRecovery> recovery) {
   is_reading_ = false;
-  if (!recovery.ok()) return fail(recovery.status());
+  if (!recovery.ok()) return fail(with_advice(recovery.status()));
   if (recovery.value().sequence != sequence_) {
     return fail(Status::internal(
         "the log lost its end while it was open: the last promise of this replica is unknown"));

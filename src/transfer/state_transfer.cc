@@ -76,9 +76,8 @@ std::string StateTransfer::progress() const {
 void StateTransfer::stop_serving(const std::string& reason) {
   const std::string line = "this replica does not serve, because its state is damaged: ";
   environment_.logger.error("{}", line + reason);
-  // Clients without a right on a key see this line too.
-  const bool may_name_key = reason.find("key ") != std::string::npos;
-  environment_.peers.refuse_clients(line + (may_name_key ? "its log has the cause" : reason));
+  // The reason may name a key, and clients without a right on that key see this line too.
+  environment_.peers.refuse_clients(line + "its log has the cause");
   comparer_.stop("its state is damaged");
 }
 

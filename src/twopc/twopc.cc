@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/check.h"
+#include "base/reasons.h"
 #include "twopc/coordinator.h"
 #include "twopc/participant.h"
 #include "twopc/submitter.h"

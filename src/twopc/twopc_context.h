@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "base/ids.h"
+#include "base/reasons.h"
 #include "base/time.h"
 #include "protocol/effect.h"
 #include "twopc/ledger.h"
@@ -108,7 +109,7 @@ class Context {
   std::string overload_reason(std::string_view command) const {
     const bool has_room = log_has_room || (log_has_room_to_free && options.frees_space &&
                                            options.frees_space(command));
-    return has_room ? std::string() : "the disk of " + own_name() + " is nearly full";
+    return has_room ? std::string() : full_disk_of(options.self);
   }
 
   // Lamport clock: not lower than any clock received.

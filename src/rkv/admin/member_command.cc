@@ -264,7 +264,7 @@ ExitStatus run_change(const std::string& name, const MemberChange& change, const
   // Unlike that of the session, this client goes on while an earlier change is not finished.
   client::Client client(watch.target(), {.timeout = options.timeout, .discover = false});
   const Result<client::ChangedMembers> changed = client.call(client::ChangeMembers{change});
-  if (!changed.ok()) return report_write(name, changed.status());
+  if (!changed.ok()) return report(name, changed.status());
   print_accepted(change, changed.value(), before.value(), shared, options.format);
   if (options.no_wait) return kExitOk;
   const Status finished = wait_for_change(change, changed.value(), watch);

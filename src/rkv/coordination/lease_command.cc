@@ -46,7 +46,7 @@ ExitStatus grant_lease(const Options& options, client::Client& client) {
   const Result<Duration> ttl = parse_ttl("the time to live", options.arguments[1]);
   if (!ttl.ok()) return report_not_tried("lease grant", ttl.status());
   const client::NumberOutcome granted = client.call(client::Grant{ttl.value()}, options.call());
-  if (!granted.status.ok()) return report_write("lease grant", granted.status);
+  if (!granted.status.ok()) return report("lease grant", granted.status);
   return show_done(options, granted.number, granted, kv::lease_name(granted.number),
                    {{"ttl", lease_seconds(ttl.value())}});
 }
@@ -78,7 +78,7 @@ ExitStatus renew_lease(const Options& options, kv::LeaseId id, client::Client& c
 
 ExitStatus revoke_lease(const Options& options, kv::LeaseId id, client::Client& client) {
   const client::NumberOutcome revoked = client.call(client::Revoke{id}, options.call());
-  if (!revoked.status.ok()) return report_write("lease revoke", revoked.status);
+  if (!revoked.status.ok()) return report("lease revoke", revoked.status);
   return show_done(options, id, revoked,
                    fmt::format("ok, {} removed", counted(revoked.number, "key")),
                    {{"removed", revoked.number}});

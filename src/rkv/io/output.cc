@@ -10,7 +10,6 @@
 #include <cstring>
 
 #include "base/bytes.h"
-#include "rpc/call_outcome.h"
 
 namespace rkv::cli {
 namespace {
@@ -138,30 +137,14 @@ void write_error(std::string_view line) {
 
 ExitStatus report(std::string_view what, const Status& status) {
   write_error(fmt::format("{}: {}", what, status.to_string()));
-  if (status.code() == StatusCode::kDenied &&
-      status.reason().find(rpc::kRequiresTls) != std::string::npos) {
+  if (status.cause() == Cause::kNeedsTls) {
     write_error("give the root of the servers' certificates with --ca FILE; see 'rkv help tls'");
   }
   return exit_status_of(status.code());
 }
 
-ExitStatus report_write(std::string_view what, const Status& status) {
-  constexpr std::string_view kNothing = "; nothing happened";
-  constexpr std::string_view kUnknown = "; outcome unknown";
-  const std::string& reason = status.reason();
-  // These codes say by themselves whether something happened.
-  const bool says_it =
-      status.code() == StatusCode::kNotFound || status.code() == StatusCode::kPartlyApplied ||
-      status.code() == StatusCode::kUnknown || status.code() == StatusCode::kExpired ||
-      reason.ends_with(kNothing) || reason.ends_with(kUnknown);
-  if (says_it) return report(what, status);
-  const bool is_nothing = certainty_of(status.code()) == Certainty::kNothingHappened;
-  return report(
-      what, Status(status.code(), fmt::format("{}{}", reason, is_nothing ? kNothing : kUnknown)));
-}
-
 ExitStatus report_not_tried(std::string_view what, const Status& status) {
-  return report(what, Status(status.code(), status.reason() + "; nothing happened"));
+  return report(what, status.with_reason(status.reason() + "; nothing happened"));
 }
 
 std::string on_one_line(std::string_view bytes) {

@@ -43,10 +43,6 @@ void write_error(std::string_view line);
 // status.
 ExitStatus report(std::string_view what, const Status& status);
 
-// The same for an operation that may have changed something. The line also says whether nothing
-// happened or the outcome is unknown, as certainty_of() decides, unless the reason says so already.
-ExitStatus report_write(std::string_view what, const Status& status);
-
 // The same for a failure before any server was asked. The line also says that nothing happened.
 ExitStatus report_not_tried(std::string_view what, const Status& status);
 

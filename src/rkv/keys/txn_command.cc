@@ -140,7 +140,7 @@ ExitStatus run_txn(const Options& options, Session& session) {
   const client::TransactOutcome outcome =
       client.value()->call(client::Transact{transaction}, options.call());
   if (!outcome.status.ok()) {
-    return reads ? report("txn", outcome.status) : report_write("txn", outcome.status);
+    return report("txn", outcome.status);
   }
   const std::string text = txn_text(transaction, outcome, options.format);
   reads ? write_output(text) : write_done(text);

@@ -79,7 +79,7 @@ ExitStatus report_not_done(const Options& options, const client::WriteOutcome& o
 // Reports the result of a put or del.
 ExitStatus show_outcome(const Options& options, const client::WriteOutcome& outcome,
                         const std::string& line) {
-  if (!outcome.status.ok()) return report_write(options.command, outcome.status);
+  if (!outcome.status.ok()) return report(options.command, outcome.status);
   if (!outcome.condition_held) return report_not_done(options, outcome);
   if (options.format == OutputFormat::kJson) {
     Json object = write_json(options.arguments[0], outcome);
@@ -96,7 +96,7 @@ ExitStatus show_outcome(const Options& options, const client::WriteOutcome& outc
 ExitStatus remove_range(const Options& options, const client::Range& range,
                         client::Client& client) {
   const client::RemoveRangeOutcome outcome = client.delete_range(range, options.call());
-  if (!outcome.status.ok()) return report_write("del", outcome.status);
+  if (!outcome.status.ok()) return report("del", outcome.status);
   if (options.format != OutputFormat::kJson) {
     write_done(fmt::format("ok, {} removed\n", counted(outcome.removed, "key")));
     return kExitOk;
@@ -124,11 +124,11 @@ ExitStatus remove_several(const Options& options, client::Client& client) {
       missing.push_back(std::move(absent));
       write_error(fmt::format("del: not found: {}", on_one_line(key)));
     } else if (removed == 0) {
-      return report_write("del", outcome.status);
+      return report("del", outcome.status);
     } else {
-      return report_write(
-          "del", Status::unknown(fmt::format("{} removed; then {}: {}", counted(removed, "key"),
-                                             on_one_line(key), outcome.status.to_string())));
+      return report("del",
+                    Status::unknown(fmt::format("{} removed; then {}: {}", counted(removed, "key"),
+                                                on_one_line(key), outcome.status.to_string())));
     }
   }
   const ExitStatus status = missing.empty() ? kExitOk : kExitNotFound;
@@ -169,7 +169,7 @@ ExitStatus put_with_ttl(Options options, const std::string& value, client::Clien
   if (certainty_of(granted.status.code()) == Certainty::kUnknown) {
     return report_not_tried("put", Status::unavailable("no lease was granted in time"));
   }
-  if (!granted.status.ok()) return report_write("put", granted.status);
+  if (!granted.status.ok()) return report("put", granted.status);
   options.lease = granted.number;
   const client::WriteOutcome outcome =
       client.put(options.arguments[0], value, conditions_of(options), options.call());
@@ -225,7 +225,7 @@ ExitStatus run_incr(const Options& options, Session& session) {
   if (!client.ok()) return report_not_tried("incr", client.status());
   const client::WriteOutcome outcome =
       client.value()->incr(options.arguments[0], *amount, options.call());
-  if (!outcome.status.ok()) return report_write("incr", outcome.status);
+  if (!outcome.status.ok()) return report("incr", outcome.status);
   if (options.format != OutputFormat::kJson) {
     write_done(fmt::format("{}\n", outcome.number));
     return kExitOk;
@@ -243,7 +243,7 @@ ExitStatus run_append(const Options& options, Session& session) {
   if (!value.ok()) return report_not_tried("append", value.status());
   const client::WriteOutcome outcome =
       client.value()->append(options.arguments[0], value.value(), options.call());
-  if (!outcome.status.ok()) return report_write("append", outcome.status);
+  if (!outcome.status.ok()) return report("append", outcome.status);
   if (options.format != OutputFormat::kJson) {
     write_done(fmt::format("ok version {}, {} bytes\n", outcome.key_version, outcome.size));
     return kExitOk;

@@ -7,13 +7,11 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "rkv/syntax/files.h"
+#include "net/files.h"
 #include "rkv/syntax/words.h"
 
 namespace rkv::cli {
 namespace {
-
-constexpr std::size_t kReplicasFileSizeMax = 64 * 1024;
 
 // The options whose variables are set, except those that the command line has or hides.
 std::vector<GivenOption> from_environment(const std::vector<GivenOption>& given) {
@@ -91,11 +89,8 @@ Status check_options(const Options& options) {
 Result<Cluster> find_cluster(const Options& options) {
   std::vector<ReplicaAddress> listed;
   if (options.replicas_file) {
-    const Result<std::string> text = read_file(*options.replicas_file, kReplicasFileSizeMax);
-    if (!text.ok()) return Status::invalid(text.status().reason());
-    Result<std::vector<ReplicaAddress>> replicas =
-        parse_replicas(text.value(), *options.replicas_file);
-    if (!replicas.ok()) return replicas.status();
+    Result<std::vector<ReplicaAddress>> replicas = net::read_replicas_file(*options.replicas_file);
+    if (!replicas.ok()) return Status::invalid(replicas.status().reason());
     listed = std::move(replicas).value();
   }
   std::vector<client::Server> asked = client::servers_of(listed);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "base/reasons.h"
 #include "base/write_counters.h"
 
 namespace rkv::client {
@@ -54,10 +55,10 @@ class WriteVerdictTest : public CppUnit::TestFixture {
     for (const std::string replication : {"2pc", "forward", "paxos"}) {
       make(replication);
       saw(1, seconds(1));
-      at(3).problem = kDiskIsNearlyFull;
+      at(3).problem_cause = Cause::kDiskFull;
       expect(replication == "paxos" ? kWorks : refused);
     }
-    at(2).problem = kDiskIsNearlyFull;
+    at(2).problem_cause = Cause::kDiskFull;
     expect(refused);
   }
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "base/reasons.h"
 
 namespace rkv::forward {
 namespace {

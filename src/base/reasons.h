@@ -1,0 +1,42 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/ids.h"
+#include "base/status.h"
+
+namespace rkv {
+
+// kv.x carries a reason, but no cause. So a client learns these causes from the words of a server,
+// in a refusal or in the problem of STATUS. Released programs send these words and look for them:
+// they must not change.
+
+constexpr const char* kIsNearlyFull = "is nearly full";
+constexpr const char* kNoMajorityHasRoom = "no majority of the replicas has room for writes";
+// The problem of a replica that has less than kDiskReserve.
+constexpr const char* kDiskIsNearlyFull =
+    "the disk has less than 64 MiB free: only deletes are taken, and below 32 MiB nothing";
+constexpr const char* kRedisTakesNoPuts = "Redis takes no puts";
+
+// Why a write is refused.
+inline std::string full_disk_of(ReplicaId replica) {
+  return "the disk of replica " + std::to_string(replica.value) + " " + kIsNearlyFull;
+}
+
+// The cause of a refusal by a server.
+inline Cause cause_of_refusal(std::string_view reason) {
+  const bool is_full = reason.find(kIsNearlyFull) != std::string_view::npos ||
+                       reason.find(kNoMajorityHasRoom) != std::string_view::npos;
+  return is_full ? Cause::kDiskFull : Cause::kOther;
+}
+
+// The cause of the problem that a server reports of itself. The problem may also quote the refusal
+// of a past write, which says nothing about the present.
+inline Cause cause_of_problem(std::string_view problem) {
+  if (problem.find(kDiskIsNearlyFull) != std::string_view::npos) return Cause::kDiskFull;
+  const bool is_redis = problem.find(kRedisTakesNoPuts) != std::string_view::npos;
+  return is_redis ? Cause::kRedisTakesNoPuts : Cause::kOther;
+}
+
+}  // namespace rkv
