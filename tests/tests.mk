@@ -42,7 +42,7 @@ $(call share_unit,tests/core,tests/contract tests/system/exactly_once/main.cc \
     wire/twopc_messages_test.cc))
 $(call share_unit,tests/programs,tests tests/fuzz tests/sim/scenario $(wildcard tests/system/*) \
   tests/bench \
-  tests/unit $(addprefix tests/unit/,api base client datadir http members monitor net peers \
+  tests/unit $(addprefix tests/unit/,api base client config datadir http members monitor net peers \
     redis rkv rkvd rpc service transfer wire sim/invariants_txn_test.cc))
 $(call share_unit,tests/unit/etcd,tests/fuzz/etcd_session.cc)
 $(call share_unit,tests/simulator,tests/sim tests/sim/history)

@@ -37,12 +37,12 @@ done
 step 'the debug line of a request names its caller'
 expect_status 0 rkv_at 1 put color blue
 expect_status 0 rkv_at 1 --transport udp get color
-log=$(kv_r logs 1)
+log=$(<replicas/1/log)
 expect_match 'the log' "$log" 'put color: ok in [0-9]+ us, from 127\.0\.0\.1:[0-9]+ over tcp'
 expect_match 'the log' "$log" 'get color: ok in [0-9]+ us, from 127\.0\.0\.1:[0-9]+ over udp'
 
 step 'a replica that is down names no features'
-kv_r kill 3 || fail 'replica 3 cannot be killed'
+kill_replicas 3
 wait_until "$deadline" has_cluster_features 1 0 || fail "$(counters_at 1)"
 expect_status 3 "$RKV" -f replicas.conf status --all
 expect_match 'the output' "$output" 'features of all: none'
