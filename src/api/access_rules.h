@@ -19,11 +19,12 @@ enum class Right { kRead, kWrite };
 
 // What a caller must have been granted for a call. It refers to the call's arguments.
 struct Needs {
+  // What a call needs if it names no keys.
   enum class Standing {
     kNone,
-    kAnyLine,   // or a peer certificate
-    kOwnLine,   // a line of any kind
-    kAnyWrite,  // `write` on some keys
+    kAnyLine,   // a line of the access file names the caller, or it has a peer certificate
+    kOwnLine,   // a line names the caller, whatever right it grants; over UDP it must grant `read`
+    kAnyWrite,  // the caller has `write` on some keys
     kTrial,     // as kAnyLine, but not over UDP
     kAdmin,
   };

@@ -222,10 +222,10 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
   const std::int32_t id_;
   const Method* method_ = nullptr;
   std::shared_ptr<Stream> stream_;
-  std::string input_;  // that is not used yet
+  std::string input_;  // received bytes that are not parsed yet
   std::string output_;
   std::size_t sent_ = 0;       // bytes of output_
-  std::size_t accounted_ = 0;  // in GrpcLink::bytes
+  std::size_t accounted_ = 0;  // the bytes that this call has added to GrpcLink::bytes
   Error error_;
   bool has_input_ended_ = false;
   bool has_short_reply_ = false;

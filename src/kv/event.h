@@ -49,8 +49,10 @@ struct EventPage {
   Position next = 0;
   std::uint32_t next_skip = 0;
   Position position = 0;  // the last one that was applied
-  Position oldest = 0;    // not 0: the history begins here, after `from`; the page has nothing else
-  std::size_t work = 0;   // the bytes of memory that were read to make the page, roughly
+  // 0, unless the history no longer reaches back to the query's `from`. Then this is the first
+  // position of the history, and the page has no events.
+  Position oldest = 0;
+  std::size_t work = 0;  // the bytes of memory that were read to make the page, roughly
 };
 
 }  // namespace rkv::kv

@@ -25,7 +25,8 @@ inline bool is_lease_command(const Command& command) {
   return command.kind >= Command::Kind::kLevel;
 }
 
-// Evaluates a command from Command::Kind::kLevel on. `store` has everything before its position.
+// Evaluates a command for which is_lease_command() is true. `store` must have applied all commands
+// before `position`.
 LeaseEvaluation evaluate_lease_command(const Command& command, const Store& store,
                                        Position position);
 

@@ -114,9 +114,9 @@ struct ListRecord {
   }
 };
 
-// The record of a replica that has `record`, and hears that this later list is in force. It may
-// have missed lists that keep the voters. It has prepared every list that changes them, so a list
-// with the prepared voters shows that the prepared list was decided, together with its outcomes.
+// Returns the new record of a replica that learns that the later `list` is in force. A replica can
+// miss a list that keeps the voters, but it prepares every list that changes them. So if `list` has
+// the voters of the prepared list, the prepared list was decided, and its outcomes apply.
 inline ListRecord with_decided(const ListRecord& record, const MembersAt& list) {
   const bool is_expected = record.change != 0 && list.slot >= record.next.slot &&
                            list.list.voters() == record.next.list.voters();

@@ -32,8 +32,9 @@ std::uint64_t table_bytes(rocksdb::DB& database) {
   return number_of(database, rocksdb::DB::Properties::kLiveSstFilesSize);
 }
 
-// The bytes of all records, less the garbage that merges have found among large values. A copy
-// frees that garbage. If it counted, the copy would hide as many bytes of later deletes.
+// The bytes of all records, without the garbage that merges have found among large values. Copying
+// a file of values frees that garbage. If the garbage counted here, the copy would lower this
+// number, and as many bytes of later deletes would go unnoticed.
 std::uint64_t held_bytes(rocksdb::DB& database) {
   std::uint64_t bytes = table_bytes(database) + unflushed_bytes(database);
   for (const ValueFile& file : value_files(database)) bytes += file.live;
