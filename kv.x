@@ -1069,7 +1069,11 @@ default:
  * may end late: its time does not run while the cluster has no leader.
  *
  * Under access rules a lease belongs to the caller that was granted it. It is KV_DENIED for others,
- * except admins, to renew, revoke or read it, or to put a key on it.
+ * except admins, to renew, revoke or read it, or to put a key on it. A revoke also needs write on
+ * all keys of the lease, and a list of them needs read.
+ *
+ * A lease and a revision mean something only in the cluster that gave them out. STATUS names it. A
+ * client that runs long should ask that on each new connection.
  *
  * The first LEASE_GRANT, COMPACT or writing TXN with KV_COMPARE_LEASE raises the level of the
  * cluster: from then on release 0.1.0 cannot be a member. That call is KV_UNAVAILABLE unless all
@@ -1078,7 +1082,7 @@ default:
 
 struct kv_lease_grant_args {
     kv_operation_id operation;
-    kv_lease_id id;                 /* 0: the cluster chooses one below 2^63. KV_INVALID if it
+    kv_lease_id id;                 /* 0: the replica draws one below 2^63. KV_INVALID if it
                                        exists */
     unsigned hyper ttl_ms;          /* from a second to ten years */
     kv_extension extension;
@@ -2001,9 +2005,10 @@ default:
  *
  * RAISE_LEVEL (KV_FEATURE_LEASES) has the same types. The level of a cluster is the set of features
  * whose commands may be in its log. A replica that wants to raise it checks that all members have
- * named these features. It then calls this at each of them. A member answers when its data
- * directory says, durably, that only programs with these features may open it. Then the replica
- * proposes KV_COMMAND_LEVEL.
+ * named these features. It calls this at each of them, first with no feature, as a probe. If all
+ * answer, it calls again with the features. A member answers when its data directory says, durably,
+ * that only programs with these features may open it. That mark is never taken back. Then the
+ * replica proposes KV_COMMAND_LEVEL.
  */
 
 struct kv_features_args {

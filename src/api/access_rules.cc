@@ -19,6 +19,8 @@ namespace {
 // The address of a datagram can be forged.
 bool only_reads(const Caller& caller) { return caller.transport == net::Transport::kUdp; }
 
+const char* name_of(Right right) { return right == Right::kRead ? "read" : "write"; }
+
 std::string describe_keys(const Needs::Keys& keys) {
   const std::string first = '"' + printable(keys.first) + '"';
   if (keys.is_one) return "the key " + first;
@@ -116,8 +118,8 @@ bool AccessRules::covers(const Caller& caller, const Needs::Keys& keys) const {
 Status AccessRules::check(const Caller& caller, const Needs& needs) const {
   for (const Needs::Keys& keys : needs.keys) {
     if (covers(caller, keys)) continue;
-    const char* const right = keys.right == Right::kRead ? "read" : "write";
-    return lacks(caller, fmt::format("the right {} on {}", right, describe_keys(keys)), needs);
+    return lacks(
+        caller, fmt::format("the right {} on {}", name_of(keys.right), describe_keys(keys)), needs);
   }
   // Whoever has a right on keys has a line.
   if (!needs.keys.empty() || has_standing(caller, needs.standing)) return {};
@@ -127,6 +129,18 @@ Status AccessRules::check(const Caller& caller, const Needs& needs) const {
   if (needs.standing == kAdmin) return lacks(caller, "the right admin", needs);
   if (needs.standing == kAnyWrite) return lacks(caller, "the right write on some keys", needs);
   return lacks(caller, "the right read, write or admin", needs);
+}
+
+Status AccessRules::check(const Caller& caller, const char* procedure, Right right, kv::LeaseId id,
+                          const std::set<std::string, std::less<>>& keys) const {
+  const auto is_covered = [&](const std::string& key) {
+    return covers(caller, {right, key, {}, true});
+  };
+  if (std::ranges::all_of(keys, is_covered)) return {};
+  return lacks(
+      caller,
+      fmt::format("the right {} on every key of lease {}", name_of(right), kv::lease_name(id)),
+      {procedure});
 }
 
 Rights AccessRules::rights_of(const Caller& caller) const {

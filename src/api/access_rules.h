@@ -58,6 +58,9 @@ class AccessRules {
 
   // kDenied, with a reason that names the missing right and the caller.
   Status check(const Caller& caller, const Needs& needs) const;
+  // The same for a call that reaches all keys of a lease. The reason names none of them.
+  Status check(const Caller& caller, const char* procedure, Right right, kv::LeaseId id,
+               const std::set<std::string, std::less<>>& keys) const;
   bool is_admin(const Caller& caller) const;
   Rights rights_of(const Caller& caller) const;
 

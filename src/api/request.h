@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -30,6 +31,22 @@ struct Caller {
   std::span<const std::string> names() const {
     return tls == nullptr || is_replica() ? std::span<const std::string>() : tls->names;
   }
+};
+
+// A caller for a check that comes after its call has returned.
+class KeptCaller {
+ public:
+  explicit KeptCaller(const Caller& caller)
+      : address_(caller.address), transport_(caller.transport) {
+    if (caller.tls != nullptr) tls_ = *caller.tls;
+  }
+  // Valid while this object stays where it is.
+  Caller get() const { return {address_, transport_, tls_ ? &*tls_ : nullptr}; }
+
+ private:
+  net::Address address_;
+  net::Transport transport_;
+  std::optional<net::TlsPeer> tls_;
 };
 
 // The requests of clients, as they were sent: Requests checks them. So a consistency may have a

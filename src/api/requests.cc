@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <random>
 
 #include "base/bytes.h"
 #include "kv/lease_evaluation.h"
@@ -27,6 +28,11 @@ const char* name_of_coordination(kv::Command::Kind kind) {
   }
 }
 
+std::uint64_t draw_seed() {
+  std::random_device device;
+  return std::uint64_t{device()} << 32U | device();
+}
+
 }  // namespace
 
 Requests::Requests(const Cluster& cluster, Backend& backend, WhyClosed why_closed,
@@ -36,7 +42,8 @@ Requests::Requests(const Cluster& cluster, Backend& backend, WhyClosed why_close
       rules_(cluster, backend),
       why_closed_(std::move(why_closed)),
       loop_(loop),
-      logger_(logger) {}
+      logger_(logger),
+      lease_ids_(draw_seed()) {}
 
 Status Requests::authorize(const Caller& caller, const Needs& needs) {
   Status status = access_->check(caller, needs);
@@ -122,14 +129,48 @@ void Requests::coordinate(const Caller& caller, kv::Command command, Coordinated
     valid = kv::fits_command(*command.transaction, command.caller);
   }
   if (!valid.ok()) return done(valid, {});
-  // Before the level is raised there is no lease, so a call that names one need not raise it.
   const kv::LeaseId named = command.transaction != nullptr
                                 ? kv::first_lease_of(*command.transaction)
                             : command.lease != nullptr ? command.lease->ids.front()
                                                        : 0;
+  // The state would derive an id from the position, and so the same one in every cluster. A drawn
+  // id has 16 digits, and fits a signed number.
+  if (command.kind == kGrant && named == 0) {
+    const kv::LeaseId drawn = lease_ids_.next() >> 2U | kv::LeaseId{1} << 62U;
+    command.lease =
+        std::make_shared<const kv::LeaseOrder>(kv::LeaseOrder{{drawn}, command.lease->ttl_ms});
+  }
+  TracePtr trace = begin_trace(caller, name_of_coordination(command.kind), kv::lease_name(named));
+  if (command.kind != kRevoke || is_admin(caller)) {
+    return pass_gate(std::move(command), named, std::move(trace), std::move(done));
+  }
+  manager_->when_readable(
+      {}, [this, kept = KeptCaller(caller), named, command = std::move(command),
+           trace = std::move(trace), done = std::move(done)](const Status& current) mutable {
+        const Status status =
+            current.ok() ? check_lease(kept.get(), "LEASE_REVOKE", Right::kWrite, named) : current;
+        if (status.ok())
+          return pass_gate(std::move(command), named, std::move(trace), std::move(done));
+        end_trace(trace, status);
+        done(status, {});
+      });
+}
+
+Status Requests::check_lease(const Caller& caller, const char* procedure,
+                             std::optional<Right> right, kv::LeaseId id) {
+  const auto* const row = manager_->store().coordination().leases().find(id);
+  if (row == nullptr || is_admin(caller)) return {};
+  const std::string user = owner_name_of(caller);
+  Status status = row->lease.is_open_to(user) ? Status() : kv::lease_of_another(id, user);
+  if (status.ok() && right) status = access_->check(caller, procedure, *right, id, row->keys);
+  return status.ok() ? status : denied(caller.address, std::move(status));
+}
+
+// Before the level is raised there is no lease, so a call that names one need not raise it.
+void Requests::pass_gate(kv::Command command, kv::LeaseId named, TracePtr trace, Coordinated done) {
+  using enum kv::Command::Kind;
   const bool may_raise =
       command.kind != kRenew && command.kind != kRevoke && (command.kind == kGrant || named == 0);
-  TracePtr trace = begin_trace(caller, name_of_coordination(command.kind), kv::lease_name(named));
   gate_->pass(may_raise, [this, named, command = std::move(command), trace = std::move(trace),
                           done = std::move(done)](const Status& passed) mutable {
     if (!passed.ok()) {
@@ -151,14 +192,15 @@ void Requests::read_leases(const Caller& caller, ReadLeases request, LeasesRead 
   TracePtr trace = begin_trace(caller, "lease read", kv::lease_name(request.query.id));
   manager_->when_readable(
       used_options(request.options),
-      [this, query = std::move(request.query), user = lease_user_of(caller),
-       trace = std::move(trace), done = std::move(done)](const Status& current) mutable {
+      [this, query = std::move(request.query), kept = KeptCaller(caller), trace = std::move(trace),
+       done = std::move(done)](const Status& current) mutable {
         const kv::LeasePage page = current.ok() ? manager_->leases(query) : kv::LeasePage();
         const bool is_missing = current.ok() && !query.all && page.leases.empty();
         Status status = is_missing ? kv::no_such_lease(query.id) : current;
-        const auto* const row = manager_->store().coordination().leases().find(query.id);
-        if (status.ok() && !query.all && row != nullptr && !row->lease.is_open_to(user)) {
-          status = denied({}, kv::lease_of_another(query.id, user));
+        if (status.ok() && !query.all) {
+          const std::optional<Right> right =
+              query.wants_keys ? std::optional(Right::kRead) : std::nullopt;
+          status = check_lease(kept.get(), "LEASE_READ", right, query.id);
         }
         end_trace(trace, status);
         done(status, page, manager_->store().applied());

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,6 +19,7 @@
 #include "base/cluster.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "base/random.h"
 #include "base/repeated_lines.h"
 #include "base/status.h"
 #include "base/time.h"
@@ -121,6 +123,11 @@ class Requests {
   Status check_coordination(std::string_view what) const;
   // See kv::Lease::is_open_to().
   std::string lease_user_of(const Caller& caller) const;
+  // kDenied unless the lease is open to the caller, and the caller has `right`, if one is given, on
+  // all its keys. Success if there is no such lease. Call it after a linearizable read.
+  Status check_lease(const Caller& caller, const char* procedure, std::optional<Right> right,
+                     kv::LeaseId id);
+  void pass_gate(kv::Command command, kv::LeaseId named, TracePtr trace, Coordinated done);
   void note_write(WriteWatch::Kind kind, const Status& status);
   WriteWatch::Kind kind_of(const kv::Command& command) const;
 
@@ -138,6 +145,7 @@ class Requests {
   replica::Manager* manager_ = nullptr;  // both are null unless coordination is served
   LevelGate* gate_ = nullptr;
   const AccessRules* access_ = nullptr;
+  Random lease_ids_;
   std::uint64_t calls_denied_ = 0;
   std::uint64_t trials_ = 0;  // of writes
   // By the caller's address, so that the many lines of one do not crowd out those of the others.

@@ -25,6 +25,9 @@ constexpr Features kOwnFeatures = kFeatureFeatures | kFeatureStateChanges | kFea
 constexpr const char* kFeaturesCounter = "features";
 constexpr const char* kClusterFeaturesCounter = "cluster_features";
 
+// The counter with the features that a program needs to open the directory of a paxos replica.
+constexpr const char* kLevelCounter = "level";
+
 // The names with ", " between them, or "none". A feature of a later release reads "bit 7".
 std::string names_of_features(Features features);
 

@@ -46,6 +46,7 @@ enum class Cause : std::uint8_t {
   kRedisTakesNoPuts,  // its memory is full, or its settings forbid them
   kNeedsTls,          // the server requires TLS, and this side does not use it
   kLogDamaged,        // the log of this replica has lost its last promise
+  kOtherCluster,      // a revision or a lease is from a cluster that no longer answers here
 };
 
 // Success, or an expected failure with a reason a person can act on.

@@ -34,6 +34,7 @@ class AsyncClient::State final : private Delivery::Listener {
   std::size_t bytes() const { return operations_.bytes(); }
   Position seen() const { return delivery_.seen(); }
   void saw(Position position) { delivery_.saw(position); }
+  void forget_seen() { delivery_.forget_seen(); }
   Target target() const { return delivery_.target(); }
   const ClientOptions& options() const { return options_; }
 
@@ -125,6 +126,7 @@ std::size_t AsyncClient::operations_under_way() const { return state_->count(); 
 std::size_t AsyncClient::bytes_under_way() const { return state_->bytes(); }
 Position AsyncClient::seen() const { return state_->seen(); }
 void AsyncClient::saw(Position position) { state_->saw(position); }
+void AsyncClient::forget_seen() { state_->forget_seen(); }
 Target AsyncClient::target() const { return state_->target(); }
 const ClientOptions& AsyncClient::options() const { return state_->options(); }
 

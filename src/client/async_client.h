@@ -61,6 +61,8 @@ class AsyncClient {
   Position seen() const;
   // Raises seen() to a position from another client, or from an earlier run of the program.
   void saw(Position position);
+  // For when another cluster answers. seen() becomes 0, and operations under way do not raise it.
+  void forget_seen();
 
   // For a further client. Its servers are those in use: those given, then those discovered.
   Target target() const;

@@ -26,6 +26,8 @@ struct CallOptions {
   bool wants_revisions = false;
   // get, transactions and ranges: return the leases of the entries too. get then returns revisions.
   bool wants_leases = false;
+  // Over TCP, set Outcome::cluster. That takes one STATUS on each new connection.
+  bool wants_cluster = false;
 };
 
 // How a client works. Where it connects to, and how, is its Target.

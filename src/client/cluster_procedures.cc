@@ -113,8 +113,9 @@ struct Description<AskStatus> {
   static kv_status_args args(const AskStatus& request, const Copy& /*copy*/) {
     return {request.state_hash ? TRUE : FALSE, {}};
   }
-  static ReplicaStatus read(const kv_status_ok& ok, const std::string& /*server*/) {
+  static ReplicaStatus read(const kv_status_ok& ok, const std::string& server) {
     ReplicaStatus status;
+    status.server = server;
     std::memcpy(status.cluster.bytes.data(), ok.cluster, status.cluster.bytes.size());
     status.replica = ReplicaId{ok.replica};
     status.incarnation = ok.incarnation;
@@ -152,8 +153,8 @@ struct Description<TryHealth> {
   static kv_health_args args(const TryHealth& request, const Copy& /*copy*/) {
     return {request.writes ? TRUE : FALSE, {}};
   }
-  static HealthTrial read(const kv_health_ok& ok, const std::string& /*server*/) {
-    return {true, ok.only_removes != FALSE};
+  static HealthTrial read(const kv_health_ok& ok, const std::string& server) {
+    return {true, ok.only_removes != FALSE, server};
   }
   static HealthTrial of_older_server(const std::string& /*server*/) { return {}; }
 };

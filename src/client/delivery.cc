@@ -81,7 +81,9 @@ void Delivery::send(Operation& operation) {
   const bool is_sequential = operation.effect == Effect::kReads &&
                              operation.options.consistency == Consistency::kSequential;
   const Position seen = is_sequential || ids_.tell_seen() ? seen_ : 0;
-  operation.send(pool_->channel(*server), id, seen, answer_deadline(operation),
+  const TimePoint until = answer_deadline(operation);
+  if (operation.options.wants_cluster) pool_->identify(*server, until);
+  operation.send(pool_->channel(*server), id, seen, until,
                  [this, seen, &operation, index = *server](const rpc::CallOutcome& outcome,
                                                            const Operation::Answer& answer) {
                    // Redis has lost what this client has seen. It goes on from the store's
@@ -219,11 +221,18 @@ void Delivery::go_on_in_doubt(Operation& operation) {
 void Delivery::answered(Operation& operation, ServerPool::Index server,
                         const Operation::Answer& answer) {
   const StatusCode code = answer.status.code();
-  operation.answerer = {pool_->name(server), pool_->replica(server)};
-  operation.was_busy = code == StatusCode::kBusy;
+  operation.answerer = {pool_->name(server), pool_->replica(server), pool_->cluster(server)};
+  // Events of an unknown cluster are of no use, so the call is repeated as after kBusy.
+  const bool lacks_cluster = operation.options.wants_cluster && operation.reads_history &&
+                             operation.answerer.cluster == ClusterId() &&
+                             (code == StatusCode::kOk || code == StatusCode::kRevisionGone);
+  if (lacks_cluster) {
+    operation.reasons.push_back({server, pool_->name(server) + " has not named its cluster", true});
+  }
+  operation.was_busy = code == StatusCode::kBusy || lacks_cluster;
   operation.was_unavailable |= operation.was_busy || code == StatusCode::kUnavailable;
   pool_->answered(server);
-  if (code == StatusCode::kBusy) {
+  if (operation.was_busy) {
     busy(operation, server);
     return;
   }
@@ -234,7 +243,7 @@ void Delivery::answered(Operation& operation, ServerPool::Index server,
     return;
   }
   pool_->served(server);
-  saw(answer.position);
+  if (operation.begun > forgot_at_) saw(answer.position);
   const bool is_write = operation.effect == Effect::kWrites;
   if (code == StatusCode::kUnknown) {
     operation.may_have_run |= is_write;

@@ -50,6 +50,10 @@ class Delivery {
   void saw(Position position) {
     if (position > seen_) seen_ = position;
   }
+  void forget_seen() {
+    seen_ = 0;
+    forgot_at_ = net::EventLoop::read_clock();
+  }
   // With the servers that were learnt.
   Target target() const { return pool_ ? target_.with_servers(pool_->servers()) : target_; }
   // See ServerPool.
@@ -78,6 +82,7 @@ class Delivery {
   std::optional<LeaderFinder> finder_;  // with ClientOptions::prefers_leader; outlives the pool
   std::optional<ServerPool> pool_;      // until close()
   Position seen_ = 0;
+  TimePoint forgot_at_ = kLongAgo;
 };
 
 }  // namespace rkv::client

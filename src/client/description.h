@@ -138,6 +138,7 @@ class DescribedOperation final : public Operation {
       answer_.status = status;
       answer_.server = from.server;
       answer_.replica = from.replica;
+      answer_.cluster = from.cluster;
       if constexpr (requires { answer_.reads_only; }) answer_.reads_only = effect == Effect::kReads;
     } else if (!status.ok()) {
       answer_ = status;

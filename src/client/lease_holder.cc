@@ -28,28 +28,34 @@ Target target_for_holder(Client& client) {
 
 }  // namespace
 
-LeaseHolder::LeaseHolder(LeaseId id, Duration ttl, TimePoint sent)
-    : id_(id), ttl_(ttl), state_{sent + by_slow_clock(ttl), {}, {}} {}
+LeaseHolder::LeaseHolder(LeaseId id, Duration ttl, TimePoint sent, const Outcome& first)
+    : id_(id),
+      ttl_(ttl),
+      state_{sent + by_slow_clock(ttl), {}, {}},
+      cluster_(first.cluster),
+      renewed_at_(first.position) {}
 
 Result<std::unique_ptr<LeaseHolder>> LeaseHolder::grant(Client& client, Duration ttl,
                                                         const CallOptions& options) {
   const TimePoint sent = net::EventLoop::read_clock();
-  const NumberOutcome granted = client.call(Grant{ttl}, options);
+  const NumberOutcome granted =
+      client.call(Grant{ttl}, {.timeout = options.timeout, .wants_cluster = true});
   if (!granted.status.ok()) return granted.status;
-  return start(client, granted.number, milliseconds(ttl.ms()), sent);
+  return start(client, granted.number, milliseconds(ttl.ms()), sent, granted);
 }
 
 Result<std::unique_ptr<LeaseHolder>> LeaseHolder::take_over(Client& client, LeaseId id,
                                                             const CallOptions& options) {
   const TimePoint sent = net::EventLoop::read_clock();
-  const RenewOutcome renewed = client.renew(id, options);
+  const RenewOutcome renewed =
+      client.renew(id, {.timeout = options.timeout, .wants_cluster = true});
   if (!renewed.status.ok()) return renewed.status;
-  return start(client, id, renewed.ttls.front(), sent);
+  return start(client, id, renewed.ttls.front(), sent, renewed);
 }
 
 Result<std::unique_ptr<LeaseHolder>> LeaseHolder::start(Client& client, LeaseId id, Duration ttl,
-                                                        TimePoint sent) {
-  std::unique_ptr<LeaseHolder> holder(new LeaseHolder(id, ttl, sent));
+                                                        TimePoint sent, const Outcome& first) {
+  std::unique_ptr<LeaseHolder> holder(new LeaseHolder(id, ttl, sent, first));
   Status status = holder->loop_.status();
   if (!status.ok()) return status;
   Target target = target_for_holder(client);
@@ -103,6 +109,11 @@ bool LeaseHolder::has_ended() const {
   return !state_.ended.ok();
 }
 
+bool LeaseHolder::is_of_gone_cluster() const {
+  const std::lock_guard lock(mutex_);
+  return state_.ended.cause() == Cause::kOtherCluster;
+}
+
 void LeaseHolder::end(Status why) {
   is_stopping_ = true;
   const std::lock_guard lock(mutex_);
@@ -119,12 +130,22 @@ void LeaseHolder::renew_at(TimePoint when) {
                   [this, sent = net::EventLoop::read_clock()](const RenewOutcome& outcome) {
                     if (!is_stopping_) renewed(sent, outcome);
                   },
-                  {.timeout = std::min(timeout, kRenewalTimeoutMax)});
+                  {.timeout = std::min(timeout, kRenewalTimeoutMax), .wants_cluster = true});
   });
+}
+
+bool LeaseHolder::notices_other_cluster(const Outcome& outcome, bool is_current) {
+  if (cluster_ == ClusterId()) cluster_ = outcome.cluster;
+  if (!outcome.is_of_other_cluster(cluster_) && (!is_current || outcome.position >= renewed_at_))
+    return false;
+  end({StatusCode::kNotFound, "another cluster answers now", Cause::kOtherCluster});
+  return true;
 }
 
 void LeaseHolder::renewed(TimePoint sent, const RenewOutcome& outcome) {
   const bool has_worked = outcome.status.ok();
+  if (notices_other_cluster(outcome, has_worked)) return;
+  if (has_worked) renewed_at_ = outcome.position;
   // With another TTL it is another lease, to which a client has given the same id.
   if (has_worked && outcome.ttls.front() != ttl_) return end(kv::no_such_lease(id_));
   failures_ = has_worked ? 0 : std::min<int>(failures_ + 1, kRenewalsPerTtl);
@@ -144,15 +165,16 @@ void LeaseHolder::guard(std::string key, Position created, Position since) {
 
 void LeaseHolder::watch_key(Position from) {
   if (is_stopping_) return;
-  client_->call(
-      Watch{{Range::of_key(key_), from}, Watcher::kPollMax}, [this](const EventsOutcome& outcome) {
-        if (is_stopping_) return;
-        if (outcome.status.ok() && outcome.events.empty()) return watch_key(outcome.next);
-        const bool is_removed =
-            std::ranges::any_of(outcome.events, [](const Event& each) { return !each.entry; });
-        if (is_removed) return end({StatusCode::kNotFound, "its key was removed"});
-        loop_.add_timer(loop_.now() + kHolderPause, [this] { read_key(); });
-      });
+  client_->call(Watch{{Range::of_key(key_), from}, Watcher::kPollMax},
+                [this](const EventsOutcome& outcome) {
+                  if (is_stopping_ || notices_other_cluster(outcome, false)) return;
+                  if (outcome.status.ok() && outcome.events.empty()) return watch_key(outcome.next);
+                  const bool is_removed = std::ranges::any_of(
+                      outcome.events, [](const Event& each) { return !each.entry; });
+                  if (is_removed) return end({StatusCode::kNotFound, "its key was removed"});
+                  loop_.add_timer(loop_.now() + kHolderPause, [this] { read_key(); });
+                },
+                {.wants_cluster = true});
 }
 
 // After a put or a failure, the key itself tells.

@@ -43,6 +43,8 @@ class LeaseHolder {
   // Parts of it, which need no memory. 0: it has ended, or may have.
   Duration safe_for() const;
   bool has_ended() const;
+  // Another cluster answers. The id may be that of another lease there, so it must not be revoked.
+  bool is_of_gone_cluster() const;
 
   // From now on it also counts as ended when this key is removed, or is taken off the lease.
   // `created`: the key's revision of that name. `since`: a revision at which it was on the lease.
@@ -50,12 +52,15 @@ class LeaseHolder {
   void guard(std::string key, Position created, Position since);
 
  private:
-  LeaseHolder(LeaseId id, Duration ttl, TimePoint sent);
+  // `first`: of the grant, or of the first renewal.
+  LeaseHolder(LeaseId id, Duration ttl, TimePoint sent, const Outcome& first);
   static Result<std::unique_ptr<LeaseHolder>> start(Client& client, LeaseId id, Duration ttl,
-                                                    TimePoint sent);
+                                                    TimePoint sent, const Outcome& first);
   void run(const Target& target);
   void renew_at(TimePoint when);
   void renewed(TimePoint sent, const RenewOutcome& outcome);
+  // Ends the lease if another cluster has answered. `is_current`: the answer is linearizable.
+  bool notices_other_cluster(const Outcome& outcome, bool is_current);
   void watch_key(Position from);
   void read_key();
   void end(Status why);
@@ -67,6 +72,8 @@ class LeaseHolder {
   // The rest belongs to the thread.
   net::EventLoop loop_;
   std::optional<AsyncClient> client_;
+  ClusterId cluster_;    // of the lease; all 0: not known yet
+  Position renewed_at_;  // the revision of its last renewal
   bool is_stopping_ = false;
   int failures_ = 0;  // of renewals, in a row
   std::string key_;

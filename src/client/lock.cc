@@ -12,6 +12,8 @@ namespace rkv::client {
 namespace {
 
 constexpr std::size_t kLockSuffixSizeMax = 1 + 16;  // a slash and a lease
+// Nearly every lease that a cluster draws is at least this. A date or a time in digits is less.
+constexpr LeaseId kDrawnLeaseMin = LeaseId{1} << 56U;
 
 }  // namespace
 
@@ -61,6 +63,20 @@ Status Lock::join_queue(Client& client) {
   return outcome.status;
 }
 
+// The key of a waiter is named after its own lease. A restore or a load gives it another lease. It
+// must still count, because its holder may work until a TTL has passed. It is then known by its
+// long name and its empty value.
+Result<bool> Lock::is_waiter(Client& client, const RangeEntry& found) const {
+  const std::string_view name = std::string_view(found.key).substr(prefix_.size());
+  const LeaseId named = kv::parse_lease_name(name).value_or(0);
+  if (found.entry.lease == 0 || name != kv::lease_name(named)) return false;
+  if (named == found.entry.lease || named < kDrawnLeaseMin) return named == found.entry.lease;
+  const ReadOutcome read = client.get(found.key, options_);
+  if (read.status.code() == StatusCode::kNotFound) return false;
+  if (!read.status.ok()) return read.status;
+  return read.entry.value.empty();
+}
+
 // The own key is checked each time: its lease may have ended during the wait.
 Status Lock::look(Client& client) {
   ListingOptions options;
@@ -71,8 +87,9 @@ Status Lock::look(Client& client) {
   RangeEntry before;
   while (listing.next()) {
     const auto& [key, entry] = listing.entry();
-    if (entry.lease == 0 || !kv::parse_lease_name(std::string_view(key).substr(prefix_.size())))
-      continue;
+    const Result<bool> counts = is_waiter(client, listing.entry());
+    if (!counts.ok()) return counts.status();
+    if (!counts.value()) continue;
     has_own |= key == key_ && entry.created == created_ && entry.lease == holder_.id();
     if (entry.created < created_ && (before.key.empty() || entry.created > before.entry.created)) {
       before = listing.entry();

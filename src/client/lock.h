@@ -41,6 +41,7 @@ class Lock {
   Status join_queue(Client& client);
   // Finds the waiter before this one.
   Status look(Client& client);
+  Result<bool> is_waiter(Client& client, const RangeEntry& found) const;
   // True: that one may be gone.
   Result<bool> await_release(Client& client, Duration wait);
 

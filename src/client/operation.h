@@ -59,10 +59,11 @@ class Operation : public Traits {
   };
   // `answer` is set if the outcome is kAnswered.
   using CopyDone = std::function<void(const rpc::CallOutcome& outcome, const Answer& answer)>;
-  // The server whose answer ends the operation; both fields are empty if there was no answer.
+  // The server whose answer ends the operation; all fields are empty if there was no answer.
   struct Answerer {
     std::string server;
     ReplicaId replica;
+    ClusterId cluster = {};
   };
 
   Operation(Traits traits, const CallOptions& how) : Traits(std::move(traits)), options(how) {}

@@ -43,7 +43,14 @@ struct Outcome {
   // everything applied; under the other protocols a count of the replica that answered. Also set if
   // a get or del found no key.
   Position position = 0;
+  // With CallOptions::wants_cluster: the cluster of this answer. All 0: not known. A success or
+  // kRevisionGone of a watch always has it.
+  ClusterId cluster = {};
 
+  // Whether the answer is known to be of another cluster than this one, which may be all 0.
+  bool is_of_other_cluster(const ClusterId& known) const {
+    return known != ClusterId() && cluster != ClusterId() && cluster != known;
+  }
   // Whether the operation happened. Outcomes of reads define their own.
   Certainty certainty() const { return certainty_of(status.code()); }
 };
@@ -224,12 +231,14 @@ struct ReplicaStatus {
   std::vector<PeerStatus> peers;
   std::vector<std::pair<std::string, std::uint64_t>> counters;
   std::optional<StateHash> state_hash;  // if it was asked for
+  std::string server;                   // that has answered
 };
 
 // A trial of HEALTH that has not failed.
 struct HealthTrial {
   bool was_made = false;      // false: the server is of release 0.1.0, which has no HEALTH
   bool only_removes = false;  // see kv_health_ok in kv.x
+  std::string server = {};    // that has answered
 };
 
 // A client as a server sees it; kv_whoami_ok in kv.x.

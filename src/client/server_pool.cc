@@ -82,7 +82,10 @@ std::optional<ServerPool::Index> ServerPool::find(const ReplicaAddress& replica,
 }
 
 // The callbacks of the calls may open a new channel.
-void ServerPool::hang_up(Index index) { std::exchange(entries_[index]->channel, nullptr).reset(); }
+void ServerPool::hang_up(Index index) {
+  entries_[index]->cluster = {};
+  std::exchange(entries_[index]->channel, nullptr).reset();
+}
 
 rpc::CallChannel& ServerPool::channel(Index index) {
   Entry& entry = *entries_[index];
@@ -91,6 +94,28 @@ rpc::CallChannel& ServerPool::channel(Index index) {
         target_.open_channel(entry.server, options_.connect_timeout, loop_, resolver_, logger_);
   }
   return *entry.channel;
+}
+
+void ServerPool::identify(Index index, TimePoint until) {
+  if (target_.transport() == net::Transport::kUdp || cluster(index) != ClusterId() ||
+      std::exchange(entries_[index]->is_identifying, true)) {
+    return;
+  }
+  Call<AskStatus>::send(
+      channel(index), {}, {}, until,
+      [this, index](const rpc::CallOutcome& /*outcome*/, const Result<ReplicaStatus>& status) {
+        Entry& entry = *entries_[index];
+        entry.is_identifying = false;
+        if (!status.ok()) return;
+        entry.cluster = status.value().cluster;
+        entry.cluster_known_at = entry.channel->connections_lost();
+      });
+}
+
+ClusterId ServerPool::cluster(Index index) const {
+  const Entry& entry = *entries_[index];
+  const bool is_same = entry.channel && entry.channel->connections_lost() == entry.cluster_known_at;
+  return is_same ? entry.cluster : ClusterId();
 }
 
 void ServerPool::answered(Index index) {

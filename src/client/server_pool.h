@@ -68,6 +68,12 @@ class ServerPool {
   // 0: not known.
   ReplicaId replica(Index index) const { return entries_[index]->replica; }
 
+  // Asks a server for its cluster, unless that is known for the present connection. A call that is
+  // sent right after this is answered after it. Does nothing over UDP.
+  void identify(Index index, TimePoint until);
+  // The cluster at the other end of the present connection; all 0: not known.
+  ClusterId cluster(Index index) const;
+
   // These three report the result of a call. answered(): the server answered, with any status. A
   // little later it is asked for its replicas, unless it was asked lately and no server has failed
   // since. The delay spares that question to programs that make a single call.
@@ -86,6 +92,9 @@ class ServerPool {
     std::string name;
     std::unique_ptr<rpc::CallChannel> channel;  // null until it is first needed
     ReplicaId replica;
+    ClusterId cluster;
+    std::uint64_t cluster_known_at = 0;  // CallChannel::connections_lost() when it was named
+    bool is_identifying = false;
     bool is_listed = true;   // it was given, or the newest answer names it
     bool is_asking = false;  // it is being asked for its replicas, or will be in a moment
     TimePoint ask_after;     // it need not be asked before

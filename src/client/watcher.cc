@@ -30,11 +30,32 @@ ChangesOutcome Watcher::next(Client& client, Duration wait) {
   }
 }
 
+// A replica answers below `from`, or a call with `from` 0, only after a linearizable read. So such
+// an answer is never behind an earlier one of the same cluster.
+EventsOutcome Watcher::ask(Client& client, const EventQuery& query, Duration wait) {
+  EventsOutcome page =
+      client.call(Watch{query, wait}, {.timeout = options_.timeout, .wants_cluster = true});
+  const bool is_current = page.status.ok() && (query.from == 0 || page.position < query.from);
+  if (page.is_of_other_cluster(cluster_) || (is_current && page.position < highest_)) {
+    is_cluster_gone_ = true;
+    highest_ = 0;
+    for (auto& [key, modified] : known_) modified = 0;
+  }
+  if (page.cluster != ClusterId()) cluster_ = page.cluster;
+  if (page.status.ok()) highest_ = std::max(highest_, page.position);
+  return page;
+}
+
 ChangesOutcome Watcher::poll(Client& client, Duration wait) {
-  EventsOutcome page = client.call(Watch{query_, wait}, {.timeout = options_.timeout});
+  EventsOutcome page = is_cluster_gone_ ? EventsOutcome() : ask(client, query_, wait);
   ChangesOutcome outcome;
   static_cast<Outcome&>(outcome) = page;
-  if (!page.status.ok()) return outcome;
+  if (is_cluster_gone_) {
+    outcome.status = {StatusCode::kRevisionGone,
+                      "another cluster answers now, and it has revisions of its own",
+                      Cause::kOtherCluster};
+  }
+  if (!outcome.status.ok()) return outcome;
   std::move(page.events.begin(), page.events.end(), std::back_inserter(held_));
   query_.from = page.next;
   query_.skip = page.next_skip;
@@ -55,8 +76,7 @@ ChangesOutcome Watcher::poll(Client& client, Duration wait) {
 ChangesOutcome Watcher::list(Client& client) {
   ChangesOutcome outcome;
   // A cluster without watches says so before anything is reported.
-  static_cast<Outcome&>(outcome) =
-      client.call(Watch{{query_.range}}, {.timeout = options_.timeout});
+  static_cast<Outcome&>(outcome) = ask(client, {query_.range}, {});
   if (!outcome.status.ok()) return outcome;
   ListingOptions options;
   options.call = {.timeout = options_.timeout, .wants_leases = true};
@@ -89,6 +109,8 @@ ChangesOutcome Watcher::list(Client& client) {
   query_.from = listing.revision() + 1;
   query_.skip = 0;
   must_list_ = false;
+  is_cluster_gone_ = false;
+  highest_ = std::max(highest_, listing.revision());
   return outcome;
 }
 

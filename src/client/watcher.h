@@ -14,7 +14,8 @@ namespace rkv::client {
 struct WatchOptions {
   Position from = 0;  // the first revision; 0: the one after the present
   // Begin with a put for each present key, at the revision that changed it last. If the history is
-  // ever gone, list again and report the differences. Not with `from`.
+  // ever gone, list again and report the differences. If another cluster answers, report all its
+  // keys, and the removal of the others. Not with `from`.
   bool initial = false;
   bool wants_previous = false;  // the events of a listing have no previous entries
   Duration timeout{};           // of each call, after its wait; 0: that of the client
@@ -36,13 +37,15 @@ class Watcher {
 
   // Waits up to `wait` for changes; the result may be empty. The first call fixes where the watch
   // begins. After a failure the next call goes on at the same place, so nothing is missed.
-  // kRevisionGone, only without `initial`: the next changes are lost. The client may be another one
-  // each time.
+  // kRevisionGone, only without `initial`: the next changes are lost, or another cluster answers.
+  // The client may be another one each time.
   ChangesOutcome next(Client& client, Duration wait);
   // All changes up to this revision have been returned; 0 before the watch has begun.
   Position revision() const { return query_.from == 0 ? 0 : query_.from - 1; }
 
  private:
+  // One call. Notes whether another cluster has answered.
+  EventsOutcome ask(Client& client, const EventQuery& query, Duration wait);
   ChangesOutcome poll(Client& client, Duration wait);
   ChangesOutcome list(Client& client);
 
@@ -50,6 +53,9 @@ class Watcher {
   EventQuery query_;
   std::vector<Event> held_;  // of the revision query_.from, which has more
   bool must_list_;
+  ClusterId cluster_;     // that has given out the revisions so far
+  Position highest_ = 0;  // of its answers
+  bool is_cluster_gone_ = false;
   // With `initial`: the keys that the caller has been told of, each with its revision.
   std::map<std::string, Position> known_;
 };

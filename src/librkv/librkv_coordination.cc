@@ -121,8 +121,9 @@ Result Lease::grant() {
 
 Result Lease::revoke() {
   const std::uint64_t lease = id();
+  const bool is_of_gone_cluster = lease != 0 && state_->holder()->is_of_gone_cluster();
   state_->drop();
-  if (lease == 0) return {};
+  if (lease == 0 || is_of_gone_cluster) return {};
   return Client::State::run(client_.state_, [lease](Caller& client) {
     const rkv::Status status = client.call(rkv::client::Revoke{lease}).status;
     return result_with(status.code() == rkv::StatusCode::kNotFound ? rkv::Status() : status);

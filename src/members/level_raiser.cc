@@ -67,26 +67,34 @@ std::set<ReplicaId> LevelRaiser::other_members() const {
   return ids;
 }
 
+// A mark is never taken back. So a first round marks nothing, and only shows that every member
+// answers and can write its disk.
 void LevelRaiser::raise() {
-  const std::set<ReplicaId> others = other_members();
-  for (const ReplicaId id : others) {
+  others_ = other_members();
+  for (const ReplicaId id : others_) {
     const Status status = environment_.peers.check_features(id, kFeatureLeases);
     if (!status.ok()) return finish(status);
   }
   members_slot_ = environment_.manager.store().members().slot;
-  failure_ = Status();
-  unmarked_ = others.size() + 1;
-  for (const ReplicaId id : others) {
-    environment_.peers.call(wire::kRaiseLevel, id, {kFeatureLeases},
-                            [this](const auto& called) { marked(called.status); });
-  }
-  mark_directory(kFeatureLeases, [this] { marked(Status()); });
+  call_all(0, [this] { call_all(kFeatureLeases, [this] { propose(); }); });
 }
 
-void LevelRaiser::marked(const Status& status) {
-  if (failure_.ok()) failure_ = status;
-  if (--unmarked_ > 0) return;
-  if (!failure_.ok()) return finish(failure_);
+void LevelRaiser::call_all(Features features, const std::function<void()>& next) {
+  failure_ = Status();
+  unanswered_ = others_.size() + 1;
+  const auto answered = [this, next](const Status& status) {
+    if (failure_.ok()) failure_ = status;
+    if (--unanswered_ > 0) return;
+    failure_.ok() ? next() : finish(failure_);
+  };
+  for (const ReplicaId id : others_) {
+    environment_.peers.call(wire::kRaiseLevel, id, {features},
+                            [answered](const auto& called) { answered(called.status); });
+  }
+  mark_directory(features, [answered] { answered(Status()); });
+}
+
+void LevelRaiser::propose() {
   kv::Command command;
   command.kind = kv::Command::Kind::kLevel;
   command.features = kFeatureLeases;

@@ -42,14 +42,17 @@ class LevelRaiser final : public api::LevelGate {
   void mark_directory(Features features, std::function<void()> done);
   std::set<ReplicaId> other_members() const;
   void raise();
-  void marked(const Status& status);
+  // Calls RAISE_LEVEL at all members, and then `next` if all have answered.
+  void call_all(Features features, const std::function<void()>& next);
+  void propose();
   void finish(const Status& status);
 
   const Environment environment_;
   // Of the attempt under way:
   std::vector<Passed> waiting_;  // bounded by the calls that the server takes
   Position members_slot_ = 0;
-  std::size_t unmarked_ = 0;  // members that have not answered
+  std::set<ReplicaId> others_;
+  std::size_t unanswered_ = 0;
   Status failure_;
 };
 

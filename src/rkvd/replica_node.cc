@@ -180,6 +180,9 @@ void ReplicaNode::serve_coordination() {
   level_raiser_.emplace(members::LevelRaiser::Environment{
       environment_.cluster, *data_, manager_, peers_, peer_service_, environment_.logger});
   requests_.serve_coordination(manager_, *level_raiser_);
+  environment_.metrics.add_gauge(
+      kLevelCounter, "the features that a program needs to open this directory, as bits",
+      [this] { return level_raiser_->level(); }, Metric::Shown::kOverTcp);
   service::add_coordination_metrics(manager_, environment_.metrics);
 }
 

@@ -66,6 +66,9 @@ class CallChannel {
             std::function<void(const CallOutcome&, Results&)> done);
 
   virtual std::size_t calls_outstanding() const = 0;
+  // While this number stays, all answers come over one connection, and so from one process. Over
+  // UDP it is always 0, and says nothing.
+  virtual std::uint64_t connections_lost() const { return 0; }
   // "host:port", as in the reasons.
   virtual const std::string& name() const = 0;
 

@@ -192,6 +192,7 @@ bool Channel::Connection::was_useful() const {
 }
 
 void Channel::Connection::lose(std::string_view what, int error) {
+  ++connections_lost_;
   const bool useful = was_useful();
   drop_stream();
   for (PendingCall& call : calls_.take_before(output_.written())) {

@@ -39,6 +39,7 @@ class Channel::Connection final : public net::EventLoop::Handler {
   void close();
 
   void connect_now();
+  std::uint64_t connections_lost() const { return connections_lost_; }
   void set_state_listener(StateListener listener) { listener_ = std::move(listener); }
   bool connected() const { return state_ == State::kConnected; }
   std::size_t calls_outstanding() const { return calls_.size() + ended_.size(); }
@@ -91,6 +92,7 @@ class Channel::Connection final : public net::EventLoop::Handler {
   Connector connector_;
   Random random_;
   StateListener listener_;
+  std::uint64_t connections_lost_ = 0;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // posted tasks hold it weakly
 
   State state_ = State::kIdle;

@@ -241,7 +241,9 @@ ExitStatus run_status(const Options& options, Session& session) {
   }
   if (options.format != OutputFormat::kJson)
     write_output(describe_security(rows, cluster.target.tls()));
-  if (options.all && options.format != OutputFormat::kJson) write_output(describe_features(rows));
+  if (options.all && options.format != OutputFormat::kJson) {
+    write_output(describe_features(rows) + describe_way_back(rows));
+  }
   const auto failed = std::count_if(rows.begin(), rows.end(),
                                     [](const StatusRow& row) { return !row.status.ok(); });
   if (failed == 0) return read.ok() ? kExitOk : kExitUnavailable;

@@ -433,6 +433,23 @@ std::string describe_features(const std::vector<StatusRow>& rows) {
   return releases.empty() ? text : text + "features of all: " + names_of_features(common) + "\n";
 }
 
+std::string describe_way_back(const std::vector<StatusRow>& rows) {
+  std::map<Features, std::vector<std::uint32_t>> levels;
+  for (const StatusRow& row : rows) {
+    const auto level =
+        row.status.ok() ? counter_of(row.status.value(), kLevelCounter) : std::nullopt;
+    if (level) levels[*level].push_back(row.replica.id.value);
+  }
+  std::string text;
+  for (const auto& [level, ids] : levels) {
+    text += fmt::format("way back of replica{} {}: {}\n", ids.size() == 1 ? "" : "s",
+                        fmt::join(ids, ", "),
+                        level == 0 ? "open to 0.2.0 and to the second 0.1.0"
+                                   : "open to 0.2.0; closed to 0.1.0 by a lease or a compaction");
+  }
+  return text;
+}
+
 Json status_json(const std::vector<StatusRow>& rows, bool with_hash) {
   const Position chosen = highest_chosen(rows);
   Json list = Json::array();

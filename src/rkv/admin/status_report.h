@@ -29,5 +29,7 @@ Json status_json(const std::vector<StatusRow>& rows, bool with_hash);
 // A line for each release that the replicas run, with its features, and one with the features that
 // the cluster can use.
 std::string describe_features(const std::vector<StatusRow>& rows);
+// To which releases the replicas can go back; empty if none tells.
+std::string describe_way_back(const std::vector<StatusRow>& rows);
 
 }  // namespace rkv::cli
