@@ -228,6 +228,30 @@ class Leases(RulesCase):
         self.restart(*self.options)
         self.expect_owner(lease, self.named('team'), [])
 
+    def expect_out_of_reach(self, lease, key, client):
+        for call in (calls.read_lease(lease), calls.revoke(lease)):
+            self.assertNotIn(key, self.expect('DENIED', client, call).result.data)
+        self.expect('OK', self.admin, calls.get(key))
+
+    def test_a_lease_without_an_owner_gives_no_right_on_its_keys(self):
+        self.replica.stop()
+        self.restart(*tls_options('offer'))
+        lease = self.grant(self.admin)
+        for key in ('a/held', 'b/held'):
+            self.expect('OK', self.admin, calls.txn(then=[calls.put_leased_step(key, lease)]))
+        self.replica.stop()
+        self.restart(*self.options)
+        self.expect_out_of_reach(lease, b'b/held', self.named('ann'))
+        self.admin.delete(b'b/held')
+        self.expect('DENIED', self.named('writer'), calls.read_lease(lease))
+        self.expect('OK', self.named('writer'), calls.revoke(lease))
+
+    def test_an_own_lease_does_not_outlast_the_right_on_its_keys(self):
+        lease = self.grant(self.ann)
+        self.expect('OK', self.ann, calls.txn(then=[calls.put_leased_step('a/held', lease)]))
+        self.change_rules('ann.test     read,write  a/', 'ann.test     read,write  c/')
+        self.expect_out_of_reach(lease, b'a/held', self.ann)
+
     def crash(self):
         self.replica.process.kill()
         self.replica.process.wait()
