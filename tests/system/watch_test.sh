@@ -126,6 +126,16 @@ flush_history
 expect_status 0 rkv put quiet/1 x
 expect_end "$pid" 0 seen
 
+step 'a signal goes to the command, and rkv waits for it'
+# shellcheck disable=SC2016 # a variable of the command
+start_rkv seen watch quiet/1 --initial -- sh -c 'trap "kill \$!; sleep 0.2; echo done; exit" TERM
+  sleep 600 & echo ready; wait'
+eventually has_lines seen 1
+kill -TERM "$pid"
+expect_end "$pid" 143 seen
+expect_equal 'what the command says' "$(xargs <seen)" 'ready done'
+eventually sum_is watches 0
+
 step 'waiting calls have a limit of their own'
 watchers=()
 for number in $(seq 10); do

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <csignal>
 #include <cstdint>
 #include <cstring>
 #include <memory>
@@ -18,6 +19,7 @@
 #include "client/watcher.h"
 #include "kv/command.h"
 #include "rkv/coordination/child.h"
+#include "rkv/coordination/passed_signals.h"
 #include "rkv/handlers.h"
 #include "rkv/io/output.h"
 #include "rkv/keys/entry_output.h"
@@ -25,6 +27,9 @@
 
 namespace rkv::cli {
 namespace {
+
+// The end of the command cuts this wait short.
+constexpr Duration kCommandLookStep = milliseconds(500);
 
 struct Watched {
   client::Range range;
@@ -77,6 +82,25 @@ std::string event_line(const client::Event& event, const Options& options) {
   return line + "\n";
 }
 
+// Returns the exit status of the command. A signal is passed on, and ends rkv after the command.
+Result<int> run_to_end(const ChildCommand& command) {
+  const PassedSignals signals;
+  const Result<pid_t> child = start_child(command);
+  int status = 0;
+  int received = 0;
+  while (child.ok() && waitpid(child.value(), &status, WNOHANG) == 0) {
+    const PassedSignals::Taken taken = signals.take(kCommandLookStep);
+    if (taken.number == 0) continue;
+    received = taken.number;
+    // The command is in rkv's process group, so it has a typed signal already.
+    if (!taken.is_typed) kill(child.value(), taken.number);
+  }
+  if (received != 0) die_by(received);
+  signals.unblock();
+  if (!child.ok()) return child.status();
+  return shell_status_of(status);
+}
+
 // Returns the exit status of the command. The value is in a file in memory, so a command that does
 // not read it blocks nothing.
 Result<int> run_for_event(const std::vector<std::string>& words, const client::Event& event) {
@@ -84,20 +108,16 @@ Result<int> run_for_event(const std::vector<std::string>& words, const client::E
   const int input = memfd_create("value", MFD_CLOEXEC);
   const bool is_written =
       input >= 0 && pwrite(input, value.data(), value.size(), 0) == std::ssize(value);
-  const Result<pid_t> child =
+  Result<int> status =
       is_written
-          ? start_child({words,
-                         {{"RKV_EVENT", kind_of(event)},
-                          {"RKV_EVENT_KEY", event.key},
-                          {"RKV_EVENT_REVISION", std::to_string(event.position)}},
-                         input})
+          ? run_to_end({words,
+                        {{"RKV_EVENT", kind_of(event)},
+                         {"RKV_EVENT_KEY", event.key},
+                         {"RKV_EVENT_REVISION", std::to_string(event.position)}},
+                        input})
           : Status::internal(std::string("cannot pass the value on: ") + std::strerror(errno));
   if (input >= 0) close(input);
-  if (!child.ok()) return child.status();
-  int status = 0;
-  while (waitpid(child.value(), &status, 0) < 0 && errno == EINTR) {
-  }
-  return shell_status_of(status);
+  return status;
 }
 
 // Hands the changes to the user, and remembers how that went.
@@ -171,7 +191,8 @@ ExitStatus run_watch(const Options& options, Session& session) {
     if (!changes.status.ok()) return report("watch", changes.status);
     if (std::exchange(is_failing, false)) write_error("watch: it goes on");
     if (std::exchange(has_begun, true) && changes.is_listing) {
-      write_error("watch: the history is gone, so the keys were listed again");
+      write_error(
+          "watch: the history is gone or another cluster answers, so the keys were listed again");
     }
     if (!consumer.take(changes.events)) return consumer.exit_status();
   }

@@ -90,6 +90,10 @@ struct Options : CommonOptions {
   bool skip_hidden = false;    // load: leave out names that begin with a dot
   bool timed = false;          // shell: print a log of the commands
 
+  std::optional<Duration> wait;   // lock: the longest wait for it; nothing: no limit
+  Duration linger = seconds(10);  // lock: for the processes that outlive the command
+  std::optional<std::uint64_t> not_locked_status;  // lock: the exit status if it is not obtained
+
   std::optional<std::string> init_file;  // shell: its commands run first
   BenchOptions bench;
   std::vector<GivenOption> given;  // the options that were given explicitly, for check_options()

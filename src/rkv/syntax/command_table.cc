@@ -105,7 +105,8 @@ own fails. If no replica has the history any more, the exit status is 3; with
 
 A COMMAND runs once for each change, in place of the line. It gets RKV_EVENT,
 RKV_EVENT_KEY and RKV_EVENT_REVISION, and the value on standard input. If it
-fails, the watch goes on. docs/coordination.txt has recipes.
+fails, the watch goes on. rkv passes a signal on, waits for COMMAND, and ends.
+docs/coordination.txt has recipes.
 )",
                 R"(rkv watch --prefix service/ --initial
 rkv watch motd --initial -- sh -c 'cat >motd.new && mv motd.new motd'
@@ -125,12 +126,17 @@ rkv lease renew --keep "$id"
                 "run a command while holding a lock",
                 R"(Waits for its turn, runs COMMAND, and ends with its exit status. COMMAND gets
 RKV_FENCE, which is higher for each holder, and RKV_LOCK_KEY. rkv passes signals
-on. If it cannot renew the lock in time, it ends the process group of COMMAND,
-and the exit status is 4. That group also ends with COMMAND, and with rkv.
+on. The lock is held until all that COMMAND has started has ended. What outlives
+COMMAND gets SIGTERM after --linger, and SIGKILL 5 s later. All of it dies with
+rkv. It is also ended if rkv cannot renew the lock; the exit status is then 4.
+
+If another one still holds the lock after --wait, the exit status is 1. Options
+end at the first word of COMMAND. --timeout bounds each call, not the wait.
 Needs replication paxos. docs/coordination.txt says what a lock cannot promise.
 )",
                 R"(rkv lock backup -- ./backup.sh
 rkv lock --no-wait --ttl 30 cron/report -- ./report.sh
+rkv lock --wait 60 -E 75 deploy -- ./deploy.sh
 )"},
     CommandSpec{Place::kEverywhere, "load", "", "DIR|FILE|-", 1, 1, true, "put many keys, fast",
                 R"(Loads the files under a DIR, with their paths as keys. A FILE, or standard input

@@ -40,6 +40,12 @@ std::string to_command_name(std::string_view given, bool in_shell);
 // The command whose name or alias is most similar to the typed word; none if none is similar.
 const CommandSpec* nearest_command(std::string_view typed, bool in_shell);
 
+// Whether the argument with this index, from 0, names a program. The words behind it are that
+// program's, even without "--".
+constexpr bool begins_program(std::string_view command, std::size_t index) {
+  return command == "lock" && index == 1;
+}
+
 // "put KEY VALUE|-|@FILE"
 std::string usage_of(const CommandSpec& command);
 

@@ -61,6 +61,7 @@ struct Typed {
   std::string command;  // empty: none yet
   std::size_t arguments = 0;
   const OptionSpec* option = nullptr;  // the option whose value comes next
+  bool is_in_program = false;          // the words are no longer those of rkv
 };
 
 Typed look_at(const std::vector<std::string>& words, bool in_shell) {
@@ -73,6 +74,8 @@ Typed look_at(const std::vector<std::string>& words, bool in_shell) {
       if (!option->value.empty() && !has_value) typed.option = option;
     } else if (typed.command.empty()) {
       typed.command = to_command_name(word, in_shell);
+    } else if (begins_program(typed.command, typed.arguments)) {
+      typed.is_in_program = true;
     } else {
       ++typed.arguments;
     }
@@ -98,6 +101,7 @@ Choices option_names(const std::string& command, bool in_shell) {
 Choices all_choices(const std::vector<std::string>& before, const std::string& part,
                     bool in_shell) {
   const Typed typed = look_at(before, in_shell);
+  if (typed.is_in_program) return {};
   if (typed.option != nullptr) return choices_of(*typed.option, part, in_shell);
   const std::size_t equals = part.find('=');
   if (part.starts_with("--") && equals != part.npos) {

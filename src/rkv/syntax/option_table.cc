@@ -73,11 +73,12 @@ Status take_number(const GivenOption& given, Options* options) {
   return Status();
 }
 
-template <auto Field, int Max>
+template <auto Field, int Max, bool MayBeZero = false>
 Status take_seconds(const GivenOption& given, Options* options) {
-  const std::optional<double> number = parse_number(given.value, 0.001, double{Max});
+  constexpr double kMin = MayBeZero ? 0 : 0.001;
+  const std::optional<double> number = parse_number(given.value, kMin, double{Max});
   if (!number)
-    return must_be(given.shown, given.value, fmt::format("seconds from 0.001 to {}", Max));
+    return must_be(given.shown, given.value, fmt::format("seconds from {:g} to {}", kMin, Max));
   field_of(options, Field) = Duration{static_cast<std::int64_t>(*number * 1e9)};
   return Status();
 }
@@ -220,6 +221,15 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
      "print the replicas file of -f, without asking a server"},
     {"no-wait", '\0', "", "", "member lock", true, take_flag<&Options::no_wait>,
      "do not wait for the change, or for the lock"},
+    {"wait", '\0', "SECONDS", "", "lock", false,
+     take_seconds<&Options::wait, 365 * kSecondsOfDay, true>,
+     "give up after this time; the default is to wait for ever"},
+    {"not-locked-status", 'E', "N", "", "lock", false,
+     take_number<&Options::not_locked_status, 0, 255>,
+     "the exit status if rkv does not get the lock"},
+    {"linger", '\0', "SECONDS", "", "lock", false,
+     take_seconds<&Options::linger, 365 * kSecondsOfDay, true>,
+     "for processes that outlive COMMAND; the default is 10"},
     {"lost", '\0', "", "", "member", true, take_flag<&Options::lost>,
      "remove, replace: the replica is off, and never comes back"},
     {"init", '\0', "FILE", "", "shell", false, take_text<&Options::init_file>,
@@ -355,6 +365,12 @@ Result<SplitWords> split_options(std::vector<Word> words, std::string_view comma
     const std::string_view name =
         command.empty() && !split.rest.empty() ? split.rest.front().text : command;
     if (!looks_like_option(words[i]) && !is_null_option(words[i], name)) {
+      if (command.empty() && !split.rest.empty() &&
+          begins_program(to_command_name(name, false), split.rest.size() - 1)) {
+        std::move(words.begin() + static_cast<std::ptrdiff_t>(i), words.end(),
+                  std::back_inserter(split.rest));
+        break;
+      }
       split.rest.push_back(std::move(words[i]));
       continue;
     }

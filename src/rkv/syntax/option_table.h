@@ -71,7 +71,7 @@ struct SplitWords {
 // begin like a negative number are not options. Options cannot be abbreviated, so that a new option
 // never makes an old command ambiguous. A wrong option is kInvalid with a reason for the user.
 // -0 is an option of ls only, and a number elsewhere. `command`: that of the words, if they lack
-// it.
+// it. The options of lock also end at the first word of its COMMAND.
 Result<SplitWords> split_options(std::vector<Word> words, std::string_view command = {});
 
 }  // namespace rkv::cli

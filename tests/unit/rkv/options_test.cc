@@ -30,6 +30,7 @@ class RkvOptionsTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(RkvOptionsTest);
   CPPUNIT_TEST(takes_options_before_and_after_the_command);
   CPPUNIT_TEST(keeps_arguments_as_they_are);
+  CPPUNIT_TEST(the_options_of_lock_end_at_its_command);
   CPPUNIT_TEST(says_what_is_wrong);
   CPPUNIT_TEST(takes_the_environment_where_there_is_no_option);
   CPPUNIT_TEST(takes_the_options_of_commands);
@@ -70,6 +71,18 @@ class RkvOptionsTest : public CppUnit::TestFixture {
       CPPUNIT_ASSERT_MESSAGE(number, negative.ok());
       CPPUNIT_ASSERT_EQUAL(std::string(number), negative.value().arguments.back());
     }
+  }
+
+  void the_options_of_lock_end_at_its_command() {
+    const Result<Options> parsed = parse_words(
+        {"LOCK", "--wait", "0", "job", "-E75", "--linger=2", "echo", "--ttl", "5", "--", "-x"});
+    CPPUNIT_ASSERT_MESSAGE(parsed.status().to_string(), parsed.ok());
+    const Options& options = parsed.value();
+    const std::vector<std::string> expected = {"job", "echo", "--ttl", "5", "--", "-x"};
+    CPPUNIT_ASSERT(options.arguments == expected && !options.ttl);
+    CPPUNIT_ASSERT(options.wait == Duration() && options.linger == seconds(2));
+    CPPUNIT_ASSERT(options.not_locked_status == 75U);
+    CPPUNIT_ASSERT(!parse_words({"lock", "-E", "256", "job", "true"}).ok());
   }
 
   void says_what_is_wrong() {
