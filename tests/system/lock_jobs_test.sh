@@ -20,8 +20,9 @@ declare -A job_of=(
 ends=(good TERM INT HUP QUIT USR1 USR2 KILL)
 printf '%s\n' '#!/bin/dash' 'echo $$ >worker; read -r _ <>gate; seq 50' >bin/work
 printf '%s\n' '#!/bin/dash' '[ "$END" = good ] || read -r _ <>gate' >bin/stay
-# Unlike bash, dash dies by each of these signals at once.
-printf '%s\n' '#!/bin/dash' 'echo $$ >first; bash -c "$1"; exit 7' >bin/job
+# The first process dies by each of these signals at once: dash does so while it is in `wait`.
+printf '%s\n' '#!/bin/dash' 'echo $$ >first' 'env --default-signal bash -c "$1" & wait; exit 7' \
+  >bin/job
 chmod +x bin/work bin/stay bin/job
 ulimit -c 0
 
@@ -30,7 +31,7 @@ run_case() {   # tool, job, end
   local lock=(flock -E 75) name=lock once=-n holder
   [[ $1 == flock ]] || lock=(rkv lock -E 75 --linger 600) name=$2.$3 once=--no-wait
   [[ $1.$3 != rkv.KILL ]] || lock+=(--ttl $((3 * ${TIMEOUT_FACTOR:-1})))
-  mkdir "$1.$2.$3" && cd "$1.$2.$3" && mkfifo gate && exec 8<>gate || exit 1
+  mkdir "$1.$2.$3" && cd "$1.$2.$3" && touch log && mkfifo gate && exec 8<>gate || exit 1
   END=$3 setsid env --default-signal "${lock[@]}" "$name" job "${job_of[$2]}" </dev/null 8>&- &
   holder=$!
   trap 'printf "\n\n" >&8; end_processes "$holder"' EXIT

@@ -21,7 +21,7 @@ hold() {   # trap of the command for SIGTERM, options of rkv lock...
 }
 
 children_of() {   # pid
-  grep -ls "^PPid:.$1\$" /proc/[0-9]*/status | cut -d / -f 3
+  grep -ls "^PPid:.$1\$" /proc/[0-9]*/status | awk -F / '{ print $3 }'
 }
 
 # Prints a process and its descendants.
