@@ -6,6 +6,7 @@
 #include <optional>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 #include "client/async_client.h"
 #include "kv/command.h"
@@ -37,9 +38,15 @@ ClientOptions client_options(const Client& first, const LoaderOptions& options) 
 struct Value {
   std::string bytes;
   LeaseId lease = 0;
+  std::vector<Compare> conditions;
   std::uint64_t puts = 1;                 // number of these puts
   std::uint64_t size_all = bytes.size();  // bytes of their values
 };
+
+bool was_skipped(const WriteOutcome& /*of_plain_put*/) { return false; }
+bool was_skipped(const TransactOutcome& outcome) {
+  return outcome.status.ok() && !outcome.succeeded;
+}
 
 }  // namespace
 
@@ -54,7 +61,7 @@ class Loader::State {
   State& operator=(const State&) = delete;
 
   Status start();
-  void put(const std::string& key, std::string value, LeaseId lease);
+  void put(const std::string& key, Value value);
   void drain() {
     loop_.run_until([this] { return keys_.empty(); }, kNever);
   }
@@ -69,7 +76,7 @@ class Loader::State {
   void begin(const std::string& key, Value value);
   void hold_back(const std::string& key, Value value, std::optional<Value>* next);
   void ended(const std::string& key, const Value& value, std::size_t size, TimePoint begun,
-             const Status& status);
+             const Status& status, bool is_skipped);
   void go_on(const std::string& key);
   void fail(const std::string& key, std::uint64_t puts, const Status& status);
 
@@ -114,10 +121,10 @@ void Loader::State::adapt_window(std::size_t size, TimePoint begun) {
   }
 }
 
-void Loader::State::put(const std::string& key, std::string value, LeaseId lease) {
+void Loader::State::put(const std::string& key, Value value) {
   Status status = kv::validate_key(key);
-  if (status.ok()) status = kv::validate_value(value);
-  const std::size_t size = key.size() + value.size();
+  if (status.ok()) status = kv::validate_value(value.bytes);
+  const std::size_t size = key.size() + value.bytes.size();
   if (status.ok() && !given_up_) {
     loop_.run_until([&] { return given_up_ || has_room(size); }, kNever);
   }
@@ -129,9 +136,9 @@ void Loader::State::put(const std::string& key, std::string value, LeaseId lease
   bytes_ += size;
   const auto [place, is_new] = keys_.try_emplace(key);
   if (is_new) {
-    begin(key, {std::move(value), lease});
+    begin(key, std::move(value));
   } else {
-    hold_back(key, {std::move(value), lease}, &place->second);
+    hold_back(key, std::move(value), &place->second);
   }
   ++bunch_calls_;
   bunch_bytes_ += size;
@@ -141,13 +148,16 @@ void Loader::State::put(const std::string& key, std::string value, LeaseId lease
 void Loader::State::begin(const std::string& key, Value value) {
   const std::size_t size = key.size() + value.bytes.size();
   std::string bytes = std::exchange(value.bytes, {});
-  auto done = [this, key, value, size,
-               begun = net::EventLoop::read_clock()](const Outcome& outcome) {
+  std::vector<Compare> conditions = std::exchange(value.conditions, {});
+  auto done = [this, key, value, size, begun = net::EventLoop::read_clock()](const auto& outcome) {
+    if (stopping_) return;
     const bool has_expired = outcome.status.code() == StatusCode::kNotFound;
-    if (!stopping_) ended(key, value, size, begun, has_expired ? Status() : outcome.status);
+    ended(key, value, size, begun, has_expired ? Status() : outcome.status, was_skipped(outcome));
   };
-  if (value.lease == 0) return client_.call(Put{key, std::move(bytes)}, std::move(done));
-  Transaction transaction{{}, {Step::put(key, std::move(bytes))}, {}};
+  if (value.lease == 0 && conditions.empty()) {
+    return client_.call(Put{key, std::move(bytes)}, std::move(done));
+  }
+  Transaction transaction{std::move(conditions), {Step::put(key, std::move(bytes))}, {}};
   transaction.then.front().lease = value.lease;
   client_.call(Transact{std::move(transaction)}, std::move(done));
 }
@@ -175,13 +185,13 @@ void Loader::State::run_one_turn() {
 // gives up. A put that is known to have had no effect ends before its deadline, see
 // would_end_in_doubt(); hence three quarters.
 void Loader::State::ended(const std::string& key, const Value& value, std::size_t size,
-                          TimePoint begun, const Status& status) {
+                          TimePoint begun, const Status& status, bool is_skipped) {
   bytes_ -= size;
   adapt_window(size, begun);
   if (status.ok()) {
     stored_at_ = net::EventLoop::read_clock();
-    totals_.stored += value.puts;
-    totals_.value_bytes += value.size_all;
+    (is_skipped ? totals_.skipped : totals_.stored) += value.puts;
+    if (!is_skipped) totals_.value_bytes += value.size_all;
   } else {
     if (!given_up_ && stored_at_ < begun &&
         net::EventLoop::read_clock() >= begun + options_.timeout * 3 / 4) {
@@ -215,8 +225,11 @@ Loader::Loader(const Client& first, const LoaderOptions& options, OnFailure on_f
 Loader::~Loader() = default;
 
 Status Loader::start() { return state_->start(); }
-void Loader::put(const std::string& key, std::string value, LeaseId lease) {
-  state_->put(key, std::move(value), lease);
+void Loader::put(const std::string& key, std::string value, LeaseId lease,
+                 std::optional<Compare> condition) {
+  Value next{std::move(value), lease, {}};
+  if (condition) next.conditions.push_back(*std::move(condition));
+  state_->put(key, std::move(next));
 }
 void Loader::drain() { state_->drain(); }
 bool Loader::gave_up() const { return state_->gave_up(); }

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/ids.h"
@@ -26,6 +27,7 @@ struct LoaderTotals {
   std::uint64_t stored = 0;       // acknowledged puts, and puts whose value a later put replaced
                                   // before it was sent
   std::uint64_t value_bytes = 0;  // bytes of their values
+  std::uint64_t skipped = 0;      // puts whose condition did not hold
   std::uint64_t failed = 0;       // puts that ended in any other way
 };
 
@@ -57,7 +59,9 @@ class Loader {
 
   // Begins a put; waits while the window is full. A key or value over its limit fails at once.
   // If its lease has ended, the put counts as stored: the key would be gone by now.
-  void put(const std::string& key, std::string value, LeaseId lease = 0);
+  // `condition` is checked in one transaction with the put, which then needs the right to read.
+  void put(const std::string& key, std::string value, LeaseId lease = 0,
+           std::optional<Compare> condition = std::nullopt);
 
   // Waits until every put has ended.
   void drain();

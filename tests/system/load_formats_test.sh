@@ -31,6 +31,15 @@ expect_keys '7=a;b;' --header yes users.csv
 echo '{"port": 8080, "stage": "prod"}' >app.json
 expect_keys 'port=8080;stage=prod;' app.json
 
+printf 'host:\tdb1\nport\t= 8080\n' >tabs.properties
+expect_keys 'host=db1;port=8080;' tabs.properties
+
+step 'what may be misread gets a warning'
+printf 'a=1\ncity=K\366ln\n' >latin.properties
+expect_message 0 '1 line with bytes that are not text in UTF-8.*line 2' latin.properties
+expect_message 0 'does not continue the line.*line 1' --format env - <<<$'OPTS=-a \\\n-Dx=1'
+expect_message 0 'looks like a header.*line 1' --format csv - <<<$'Setting,Value\nhost,db1'
+
 step 'what get prints comes back the same'
 "$RKV" put $'a\tb' $'C:\\dir\n\377' >/dev/null
 "$RKV" get --prefix '' >got

@@ -2,10 +2,14 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <string>
+#include <string_view>
 
 #include "base/dump_format.h"
 #include "base/status.h"
 #include "client/client.h"
+#include "client/loader.h"
 
 namespace rkv::cli {
 
@@ -27,19 +31,45 @@ class DumpedLeases {
   std::map<client::LeaseId, std::uint64_t> ttls_ms_;
 };
 
-// Grants a new lease for each lease of a dump that is loaded, so that no old holder can renew it.
-class LoadedLeases {
- public:
-  // `client` must outlive the object.
-  LoadedLeases(client::Client& client, Duration timeout) : client_(client), timeout_(timeout) {}
+// Whether a key on this lease is the key of a lock or an election: NAME/<the lease in hexadecimal>.
+bool is_key_of_lock(std::string_view key, client::LeaseId lease);
 
-  // 0 for a key without a lease. After a failure, no further lease is tried.
-  Result<client::LeaseId> id_for(const DumpLease& dumped);
+// The end of the summary of a load; empty for no keys.
+std::string left_alone_text(std::uint64_t keys);
+
+// Loads the keys of one dump that have a lease. Each dumped lease gets a new one, which no old
+// holder can renew. A key that moved there would end while its holder still relies on it. So these
+// keys are left alone:
+// - With a dump of this cluster, or of an unknown one: a key that is on a lease now, and the key of
+//   a lock. A released lock stays released, because its holder could take the loaded key for its
+//   own.
+// - With a dump of another cluster, whose leases mean nothing here: the key of a lock of this one.
+// The put itself checks the key's lease, so a holder that comes during the load is safe too.
+class LeasedKeys {
+ public:
+  // `client` and `loader` must outlive the object.
+  LeasedKeys(client::Client& client, client::Loader& loader, Duration timeout)
+      : client_(client), loader_(loader), options_{.timeout = timeout, .wants_leases = true} {}
+
+  // Hands an entry of `dump` to the loader, or leaves its key alone. `was_on_lease`: the caller has
+  // seen the key on a lease during this load, which saves a read. After a failure other than a
+  // denied read, all further calls fail.
+  Status put(const DumpReader& dump, DumpReader::Entry entry, bool was_on_lease = false);
+
+  // The number of keys; complete once the loader is drained.
+  std::uint64_t left_alone() const { return left_alone_ + loader_.totals().skipped; }
 
  private:
+  Status find_origin(const DumpReader& dump);
+  Result<bool> stays(const DumpReader::Entry& entry, bool was_on_lease);
+  Result<client::LeaseId> id_for(const DumpLease& dumped);
+
   client::Client& client_;
-  const Duration timeout_;
+  client::Loader& loader_;
+  const client::CallOptions options_;
+  std::optional<bool> is_foreign_;  // whether the dump names another cluster
   std::map<std::uint64_t, client::LeaseId> ids_;
+  std::uint64_t left_alone_ = 0;  // without a put
   Status failure_;
 };
 

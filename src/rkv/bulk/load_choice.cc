@@ -14,20 +14,17 @@
 namespace rkv::cli {
 namespace {
 
-using ChosenForm = LoadChoice::Form;
-
 // A form that the end of a name tells.
 struct Ending {
   std::string_view format;  // the ending without its dot, and the word for --format
-  ChosenForm form;
-  std::string_view separators;  // one of them follows the key
+  LoadChoice form;
 };
 
 const Ending* ending_of(std::string_view path) {
-  static constexpr std::array<Ending, 4> kEndings = {{{"env", ChosenForm::kEnv, "="},
-                                                      {"properties", ChosenForm::kProperties, "="},
-                                                      {"csv", ChosenForm::kCsv, ",;"},
-                                                      {"json", ChosenForm::kJson, "{["}}};
+  static constexpr std::array<Ending, 4> kEndings = {{{"env", LoadChoice::kEnv},
+                                                      {"properties", LoadChoice::kProperties},
+                                                      {"csv", LoadChoice::kCsv},
+                                                      {"json", LoadChoice::kJson}}};
   std::string name = in_lower_case(path.substr(path.rfind('/') + 1));
   if (name.ends_with(".gz") || name.ends_with(".zst")) name.erase(name.rfind('.'));
   for (const Ending& ending : kEndings) {
@@ -124,44 +121,56 @@ bool begins_edited_dump(std::string_view line, const LoadRules& rules) {
   return has_key && has_value && rules.format == LoadFormat::kNotGiven;
 }
 
-ChosenForm form_of(LoadFormat format, std::string_view line, const LoadRules& rules) {
+LoadChoice form_of(LoadFormat format, std::string_view line, const LoadRules& rules) {
   switch (format) {
     case LoadFormat::kCsv:
-      return ChosenForm::kCsv;
+      return LoadChoice::kCsv;
     case LoadFormat::kEnv:
-      return ChosenForm::kEnv;
+      return LoadChoice::kEnv;
     case LoadFormat::kProperties:
-      return ChosenForm::kProperties;
+      return LoadChoice::kProperties;
     case LoadFormat::kGet:
-      return begins_json(line, false) ? ChosenForm::kExport : ChosenForm::kGet;
+      return begins_json(line, false) ? LoadChoice::kExport : LoadChoice::kGet;
     case LoadFormat::kJson:
-      return begins_edited_dump(line, rules) ? ChosenForm::kDump : ChosenForm::kJson;
+      return begins_edited_dump(line, rules) ? LoadChoice::kDump : LoadChoice::kJson;
     case LoadFormat::kConsul:
     case LoadFormat::kEtcd:
-      return ChosenForm::kExport;
+      return LoadChoice::kExport;
     default:
-      return ChosenForm::kLines;
+      return LoadChoice::kLines;
   }
 }
 
-// Lines of keys and values stay that, whatever the name of their file is.
+// Whether a line with tabs has what only CSV explains: a field in quotes, or the line of Excel.
+bool has_csv_syntax(std::string_view line) {
+  return line.starts_with('"') || line.find("\t\"") != line.npos || line.starts_with("sep=");
+}
+
+// The ending decides. The exception is a file of lines KEY<TAB>VALUE without the syntax that its
+// name promises, which that format would refuse or read the same.
 LoadChoice choose_by_ending(const Ending& ending, const FirstLines& first, const LoadRules& rules) {
-  if (first.lines.empty()) return {first.has_tab ? ChosenForm::kLines : ending.form, {}};
+  if (first.lines.empty()) {
+    const bool has_comments =
+        ending.form == LoadChoice::kEnv || ending.form == LoadChoice::kProperties;
+    return first.has_tab && !has_comments ? LoadChoice::kLines : ending.form;
+  }
   const std::string_view line = first.lines.front();
   const std::size_t key_end = has_key_and_tab(line) ? line.find('\t')
                               : rules.comments      ? line.find(' ')
                                                     : line.npos;
-  if (key_end == line.npos) return {ending.form, {}};
-  const bool fits_ending = line.find_first_of(ending.separators) < key_end ||
-                           (ending.separators == "=" && is_assignment(line));
-  if (!fits_ending) return {ChosenForm::kLines, {}};
-  if (!std::all_of(first.lines.begin(), first.lines.end(), has_key_and_tab)) {
-    return {ending.form, {}};
+  if (key_end == line.npos) return ending.form;
+  const std::string_view key = line.substr(0, key_end);
+  bool fits = true;  // each line is one of .properties
+  if (ending.form == LoadChoice::kEnv) {
+    fits = key.find('=') != key.npos || is_assignment(line);
+  } else if (ending.form == LoadChoice::kJson) {
+    fits = without_indent(line).find_first_of("{[") == 0;
+  } else if (ending.form == LoadChoice::kCsv) {
+    fits = key.find_first_of(",;") != key.npos || rules.header.has_value() ||
+           (line[key_end] == '\t' && names_keys(key) && names_values(line.substr(key_end + 1))) ||
+           std::ranges::any_of(first.lines, has_csv_syntax);
   }
-  return {ChosenForm::kLines,
-          fmt::format("the lines have tabs, so they are read as KEY<TAB>VALUE; --format {} reads "
-                      "the file as its name says",
-                      ending.format)};
+  return fits ? ending.form : LoadChoice::kLines;
 }
 
 // Why a file without tabs that begins with this line is refused; empty if it is not.
@@ -178,10 +187,10 @@ Result<std::optional<LoadChoice>> choose_load_form(std::string_view name,
                                                    std::string_view beginning, bool is_all,
                                                    const LoadRules& rules) {
   const std::optional<LoadChoice> not_yet;
-  const auto chosen = [](ChosenForm form) { return std::optional(LoadChoice{form, {}}); };
+  const auto chosen = [](LoadChoice form) { return std::optional(form); };
   const bool is_final = is_all || beginning.size() >= kLoadBeginningMax;
   beginning = beginning.substr(0, kLoadBeginningMax);
-  if (beginning.starts_with(kDumpBeginning)) return chosen(ChosenForm::kDump);
+  if (beginning.starts_with(kDumpBeginning)) return chosen(LoadChoice::kDump);
   const FirstLines first(beginning, is_final);
   if (first.lines.empty() && !first.has_tab && !is_final) return not_yet;
   const std::string_view line = first.lines.empty() ? "" : first.lines.front();
@@ -192,25 +201,25 @@ Result<std::optional<LoadChoice>> choose_load_form(std::string_view name,
     // Blanks can be a key only in lines with tabs. The form of .env files skips them.
     const bool has_lines =
         rules.format == LoadFormat::kNotGiven || rules.format == LoadFormat::kTsv;
-    if (rules.header) return chosen(ChosenForm::kCsv);
-    return chosen(has_lines ? ChosenForm::kLines : ChosenForm::kEnv);
+    if (rules.header) return chosen(LoadChoice::kCsv);
+    return chosen(has_lines ? LoadChoice::kLines : LoadChoice::kEnv);
   }
   if (rules.format != LoadFormat::kNotGiven) return chosen(form_of(rules.format, line, rules));
 
   const Ending* const ending = ending_of(name);
-  const bool is_named_json = ending != nullptr && ending->form == ChosenForm::kJson;
+  const bool is_named_json = ending != nullptr && ending->form == LoadChoice::kJson;
   if (begins_json(line, line.data() == beginning.data() && ending == nullptr)) {
     if (first.has_comment_first) {
       return Status::invalid("this is JSON after a comment, and JSON has none: remove the comment");
     }
-    if (begins_edited_dump(line, rules)) return chosen(ChosenForm::kDump);
-    return chosen(is_named_json ? ChosenForm::kJson : ChosenForm::kExport);
+    if (begins_edited_dump(line, rules)) return chosen(LoadChoice::kDump);
+    return chosen(is_named_json ? LoadChoice::kJson : LoadChoice::kExport);
   }
   if (ending != nullptr) {
     return is_final ? std::optional(choose_by_ending(*ending, first, rules)) : not_yet;
   }
   const std::string_view other_form = first.has_tab ? "" : other_form_of(line, rules);
-  if (other_form.empty()) return chosen(ChosenForm::kLines);
+  if (other_form.empty()) return chosen(LoadChoice::kLines);
   if (!is_final) return not_yet;
   return Status::invalid(std::string(other_form));
 }

@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <optional>
-#include <string>
 #include <string_view>
 
 #include "base/status.h"
@@ -10,17 +9,14 @@
 
 namespace rkv::cli {
 
-// Chooses the form of a file by --format, by its first lines and by its name, in this order.
+// Chooses the form of a file by --format, its name and its first lines. docs/load.txt has the
+// order.
 
 // No more bytes of a file than these take part in the choice.
 constexpr std::size_t kLoadBeginningMax = 16 * 1024;
 
-struct LoadChoice {
-  // kExport is JSON with the fields of a known program. kJson may also be a plain object.
-  enum class Form { kLines, kDump, kExport, kJson, kCsv, kEnv, kProperties, kGet };
-  Form form = Form::kLines;
-  std::string doubt;  // a warning, if the name of the file tells another form
-};
+// kExport is JSON with the fields of a known program. kJson may also be a plain object.
+enum class LoadChoice { kLines, kDump, kExport, kJson, kCsv, kEnv, kProperties, kGet };
 
 // `beginning`: the unpacked text so far; `is_all` if the file ends there. Returns nothing if the
 // choice needs more text, which is never so for all of a file or for kLoadBeginningMax bytes.

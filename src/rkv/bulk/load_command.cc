@@ -120,12 +120,14 @@ Status load_source(const std::string& source, InputFile* file, const LoadRules& 
 }
 
 void write_totals(const client::LoaderTotals& totals, const Failures& failures,
-                  std::uint64_t repeated, double elapsed_s, OutputFormat format) {
+                  std::uint64_t repeated, std::uint64_t left_alone, double elapsed_s,
+                  OutputFormat format) {
   const double rate = elapsed_s > 0 ? static_cast<double>(totals.stored) / elapsed_s : 0;
   if (format != OutputFormat::kJson) {
-    write_done(fmt::format("loaded {}, {}, {} in {:.3f} s ({:.0f} keys/s)\n",
+    write_done(fmt::format("loaded {}, {}, {} in {:.3f} s ({:.0f} keys/s){}\n",
                            counted(totals.stored, "key"), counted(failures.count(), "error"),
-                           counted(totals.value_bytes, "byte"), elapsed_s, rate));
+                           counted(totals.value_bytes, "byte"), elapsed_s, rate,
+                           left_alone_text(left_alone)));
     if (repeated > 0) {
       write_error(fmt::format("load: {} came more than once, and the last value was stored",
                               counted(repeated, "key")));
@@ -139,6 +141,7 @@ void write_totals(const client::LoaderTotals& totals, const Failures& failures,
   object["seconds"] = elapsed_s;
   object["keys_per_second"] = rate;
   object["repeated_keys"] = repeated;
+  object["left_alone"] = left_alone;
   object["errors_by_kind"] = Json::object();
   for (const auto& [code, count] : failures.by_code()) {
     object["errors_by_kind"][std::string(to_string(code))] = count;
@@ -168,11 +171,11 @@ class Load {
         rules_{options.comments, options.ignore_hash, options.load_format, options.header,
                options.skip_hidden},
         client_(client),
-        leases_(client, options.timeout),
         failures_(progress_),
         loader_(
             client, {.timeout = options.timeout},
-            [this](const std::string& key, const Status& status) { failures_.add(key, status); }) {}
+            [this](const std::string& key, const Status& status) { failures_.add(key, status); }),
+        leased_(client, loader_, options.timeout) {}
 
   // The position of the stored keys, for a sequential read after the load.
   Position seen() const { return loader_.seen(); }
@@ -199,7 +202,8 @@ class Load {
     if (!status.ok()) return report_not_tried("load", status);
     const std::chrono::duration<double> elapsed = std::chrono::steady_clock::now() - started;
     finish();
-    write_totals(loader_.totals(), failures_, repeated_.count(), elapsed.count(), options_.format);
+    write_totals(loader_.totals(), failures_, repeated_.count(), leased_.left_alone(),
+                 elapsed.count(), options_.format);
     return failures_.worst();
   }
 
@@ -255,7 +259,7 @@ class Load {
 
   LoadSink sink() {
     return {
-        [this](const std::string& key, std::string value) { put(key, std::move(value), {}); },
+        [this](const std::string& key, std::string value) { put(key, std::move(value)); },
         [this](const std::string& name, const Status& status) { failures_.add(name, status); },
         [this](const std::string& text) {
           progress_.erase();
@@ -266,19 +270,35 @@ class Load {
         [this](std::uint64_t done, std::uint64_t total) {
           progress_.show(done, total, loader_.totals().stored);
         },
-        [this](const std::string& key, std::string value, const DumpLease& lease) {
-          put(key, std::move(value), lease);
+        [this](const DumpReader& dump, DumpReader::Entry entry) {
+          put_leased(dump, std::move(entry));
         },
     };
   }
 
-  void put(const std::string& key, std::string value, const DumpLease& dumped) {
+  void put(const std::string& key, std::string value) {
+    if (!begin_key(key)) return;
+    loader_.put(key, std::move(value));
+    end_key();
+  }
+
+  void put_leased(const DumpReader& dump, DumpReader::Entry entry) {
+    const std::string key = entry.key;
+    if (!begin_key(key)) return;
+    if (const Status status = leased_.put(dump, std::move(entry)); !status.ok()) {
+      failures_.add(key, status);
+    }
+    end_key();
+  }
+
+  // Counts the key. Returns false if the load that is resumed has stored it.
+  bool begin_key(const std::string& key) {
     ++keys_;
     repeated_.add(key);
-    if (checkpoint_ && keys_ <= checkpoint_->keys()) return;
-    const Result<client::LeaseId> lease = leases_.id_for(dumped);
-    if (!lease.ok()) return failures_.add(key, lease.status());
-    loader_.put(key, std::move(value), lease.value());
+    return !checkpoint_ || keys_ > checkpoint_->keys();
+  }
+
+  void end_key() {
     if (checkpoint_ && keys_ % kKeysBetweenNotes == 0) save_checkpoint();
   }
 
@@ -300,10 +320,10 @@ class Load {
   const Options& options_;
   const LoadRules rules_;
   client::Client& client_;
-  LoadedLeases leases_;
   Progress progress_;
   Failures failures_;
   client::Loader loader_;
+  LeasedKeys leased_;
   std::unique_ptr<InputFile> file_;  // the source; null if it is not a regular file
   FileStamp stamp_;                  // of the source
   std::optional<LoadCheckpoint> checkpoint_;

@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/bytes.h"
 #include "base/check.h"
 #include "base/counted.h"
 #include "base/plain_text.h"
@@ -30,10 +29,15 @@ std::string csv_separators_in(std::string_view line) {
   return found;
 }
 
-// Whether the text is UTF-8. Unlike is_text(), it takes the CR of a line break.
-bool is_csv_text(std::string text) {
-  std::erase(text, '\r');
-  return is_text(text);
+bool has_csv_controls(std::string_view text) {
+  return std::ranges::any_of(text, [](char c) {
+    return c == '\x7f' ||
+           (static_cast<unsigned char>(c) < ' ' && c != '\t' && c != '\n' && c != '\r');
+  });
+}
+
+bool is_in_single_quotes(std::string_view text) {
+  return text.size() > 1 && text.starts_with('\'') && text.ends_with('\'');
 }
 
 class CsvForm : public TextForm {
@@ -62,8 +66,10 @@ class CsvForm : public TextForm {
 
   void take_end(bool is_open) override {
     if (is_open) return refuse("a quote is not closed: \"");
-    for (const Remark* each : {&two_separators_, &comments_, &blanks_, &other_bytes_})
+    for (const Remark* each :
+         {&header_, &two_separators_, &comments_, &blanks_, &quotes_, &controls_}) {
       each->tell(sink());
+    }
   }
 
   // Returns whether the line is a row too.
@@ -112,7 +118,8 @@ class CsvForm : public TextForm {
     const std::size_t written = row.size();
     while (!row.empty() && row.back().empty()) row.pop_back();
     if (row.empty() || !goes_on()) return;
-    if (std::exchange(is_first_row_, false) && take_header(row)) return;
+    const bool is_first = std::exchange(is_first_row_, false);
+    if (is_first && take_header(row)) return;
     if (written < columns_ || row.size() > columns_) {
       return refuse_columns(written < columns_ ? written : row.size());
     }
@@ -126,7 +133,10 @@ class CsvForm : public TextForm {
     }
     if (!rules_.comments && key.starts_with('#')) remark(comments_);
     if (without_blanks(key) != key || value.starts_with(' ')) remark(blanks_);
-    if (!is_csv_text(key) || !is_csv_text(value)) remark(other_bytes_);
+    if (is_first && !rules_.header && looks_like_header(key, value)) remark(header_);
+    if (is_in_single_quotes(key)) remark(quotes_);
+    if (has_csv_controls(key) || has_csv_controls(value)) remark(controls_);
+    check_encoding(key, value);
     put(std::move(key), std::move(value));
   }
 
@@ -173,7 +183,9 @@ class CsvForm : public TextForm {
       "line such as sep=;"};
   Remark comments_{"with # before the key, which only --comments takes for a comment"};
   Remark blanks_{"with a blank beside the key or before the value, which is stored with it"};
-  Remark other_bytes_{"with bytes that are not text in UTF-8, which are stored as they are"};
+  Remark header_{"that looks like a header, and is stored unless you give --header yes"};
+  Remark quotes_{"with single quotes around the key, which are stored with it"};
+  Remark controls_{"with control characters, which are stored as they are"};
 };
 
 }  // namespace

@@ -46,7 +46,8 @@ class DumpForm : public LoadForm {
     if (!entry.ok()) return refuse(entry.status());
     if (!entry.value()) return;
     auto& [key, value, lease] = *entry.value();
-    if (lease.id != 0 && sink_.put_leased) return sink_.put_leased(key, std::move(value), lease);
+    if (lease.id != 0 && sink_.put_leased)
+      return sink_.put_leased(reader_, std::move(*entry.value()));
     sink_.put(std::move(key), std::move(value));
   }
 

@@ -31,8 +31,7 @@ struct LoadSink {
   std::function<void(std::uint64_t done, std::uint64_t total)> reached = [](std::uint64_t,
                                                                             std::uint64_t) {};
   // For a key of a dump that has a lease. If it is empty, put() gets such keys too.
-  std::function<void(const std::string& key, std::string value, const DumpLease& lease)>
-      put_leased = {};
+  std::function<void(const DumpReader& dump, DumpReader::Entry entry)> put_leased = {};
 };
 
 // Options of the user.

@@ -32,6 +32,7 @@ class GetForm : public TextForm {
           "get prints no second tab, and a backslash only as \\\\ or \\xNN; --format tsv stores "
           "lines as they are");
     }
+    check_encoding(line.substr(0, tab), line.substr(tab + 1));
     put(*std::move(key), *std::move(value));
   }
 };

@@ -58,9 +58,14 @@ class LinesForm : public LoadForm {
       end_line();
     }
     if (!guesses() || is_refused_) return;
-    if (has_header_)
-      sink_.note("line 1 looks like a header, and is stored; --format csv leaves it out");
-    for (const Remark* each : {&quotes_, &tabs_, &controls_, &colons_}) each->tell(sink_);
+    if (header_line_ != 0) {
+      sink_.note(fmt::format(
+          "line {} looks like a header, and is stored; --format csv --header yes leaves it out",
+          header_line_));
+    }
+    for (const Remark* each : {&quotes_, &tabs_, &controls_, &colons_, &comments_})
+      each->tell(sink_);
+    if (!is_binary_) encoding_.tell(sink_);
     if (!has_other_backslash_) escapes_.tell(sink_);
   }
 
@@ -146,7 +151,11 @@ class LinesForm : public LoadForm {
     };
     if (is_odd(key) || is_odd(value)) quotes_.add(number_);
     if (!rules_.comments && value.find('\t', 1) != value.npos) tabs_.add(number_);
-    if (number_ == 1 && names_keys(key) && names_values(value)) has_header_ = true;
+    if (std::exchange(is_first_entry_, false) && looks_like_header(key, value))
+      header_line_ = number_;
+    if (key == "#" || key.starts_with("# ")) comments_.add(number_);
+    is_binary_ = is_binary_ || value.find('\0') != value.npos;
+    if (guesses() && !is_binary_) encoding_.look_at(key, value, number_);
     if (has_controls(key)) controls_.add(number_);
     if (has_other_backslash_ || line_.find('\\') == std::string::npos) return;
     has_other_backslash_ = !without_get_escapes(line_);
@@ -166,11 +175,15 @@ class LinesForm : public LoadForm {
   bool is_last_ = false;                  // a line without a newline, which does not count as
                                           // another line end
   bool is_refused_ = false;
-  bool has_header_ = false;
+  bool is_first_entry_ = true;
+  bool is_binary_ = false;         // a value has a NUL, so the values are not text in any encoding
+  std::uint64_t header_line_ = 0;  // 0: none
+  EncodingRemarks encoding_;
   bool has_other_backslash_ = false;  // one that get does not print
   Remark quotes_{"with a quote or a blank before the key or the value, which is stored with it"};
   Remark tabs_{"with a third column or a tab at the end, which is stored as a part of the value"};
   Remark controls_{"with bytes in the key that are not text, as in a binary file"};
+  Remark comments_{"with # before the key, which only --comments takes for a comment"};
   Remark colons_{
       "with a colon after the key, which is stored with it unless --format is properties"};
   Remark escapes_{

@@ -67,6 +67,7 @@ class PropertiesForm : public TextForm {
     if (!goes_on()) return;
     lone_keys_.tell(sink());
     quotes_.tell(sink());
+    dialects_.tell(sink());
   }
 
   void end_entry() {
@@ -75,16 +76,27 @@ class PropertiesForm : public TextForm {
     std::string_view rest = entry;
     std::optional<std::string> key = take_property_text(&rest, "=: \t");
     rest = without_indent(rest);
-    if (rest.empty()) remark(lone_keys_);
+    if (rest.empty() && !entry.ends_with('\t')) remark(lone_keys_);
+    const bool is_export = key == "export" && is_assignment(rest) && is_assignment(entry);
+    const bool is_section = !rest.empty() && entry.starts_with('[') && entry.ends_with(']') &&
+                            entry.find_first_of("=:") == entry.npos;
+    if (is_export || is_section || rest.starts_with(":=") || rest.starts_with("+=") ||
+        has_foreign_syntax(key.value_or(""))) {
+      remark(dialects_);
+    }
     if (rest.find_first_of("=:") == 0) rest = without_indent(rest.substr(1));
     if (rest.find_first_of("\"'") == 0) remark(quotes_);
     std::optional<std::string> value = take_property_text(&rest, "");
     if (!key || !value) return refuse("\\u needs the four hexadecimal digits of a character");
+    check_encoding(*key, *value);
     put(*std::move(key), *std::move(value));
   }
 
   std::string entry_;  // its lines so far, joined
   Remark quotes_{"with a quote before the value, which is stored with it unless --format is env"};
+  Remark dialects_{
+      "with syntax of another format (export, [section], ;, //, += or :=), which is stored as "
+      "data"};
   Remark lone_keys_{"with a key alone, which gets an empty value"};
 };
 

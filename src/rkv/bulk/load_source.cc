@@ -97,20 +97,19 @@ LoadSink checking_sink(Status* refusal) {
 }
 
 // Null for JSON, whose parser asks for its input.
-std::unique_ptr<LoadForm> make_form(LoadChoice::Form form, const LoadSink& sink,
-                                    const LoadRules& rules) {
+std::unique_ptr<LoadForm> make_form(LoadChoice form, const LoadSink& sink, const LoadRules& rules) {
   switch (form) {
-    case LoadChoice::Form::kLines:
+    case LoadChoice::kLines:
       return load_lines_form(sink, rules);
-    case LoadChoice::Form::kDump:
+    case LoadChoice::kDump:
       return load_dump_form(sink, rules);
-    case LoadChoice::Form::kCsv:
+    case LoadChoice::kCsv:
       return load_csv_form(sink, rules);
-    case LoadChoice::Form::kEnv:
+    case LoadChoice::kEnv:
       return load_env_form(sink);
-    case LoadChoice::Form::kProperties:
+    case LoadChoice::kProperties:
       return load_properties_form(sink);
-    case LoadChoice::Form::kGet:
+    case LoadChoice::kGet:
       return load_get_form(sink);
     default:
       return nullptr;
@@ -175,19 +174,18 @@ class InputLoad {
     }
   }
 
-  Status load(const LoadChoice& choice) {
-    if (rules_.header && choice.form != LoadChoice::Form::kCsv) {
+  Status load(LoadChoice choice) {
+    if (rules_.header && choice != LoadChoice::kCsv) {
       return Status::invalid("--header goes with CSV only; --format csv also takes tabs");
     }
-    if (!choice.doubt.empty()) sink_.note(fmt::format("{}: {}", name(), choice.doubt));
-    const std::unique_ptr<LoadForm> form = make_form(choice.form, of_form_, rules_);
+    const std::unique_ptr<LoadForm> form = make_form(choice, of_form_, rules_);
     if (form == nullptr) {
-      const bool takes_object = choice.form == LoadChoice::Form::kJson;
+      const bool takes_object = choice == LoadChoice::kJson;
       return load_json([this] { return next(); }, rules_, takes_object, of_form_);
     }
     // A binary file may have some lines that look valid. None of them must be stored.
     const LoadSink checking = checking_sink(&refusal_);
-    make_form(choice.form, checking, rules_)->take(beginning_);
+    make_form(choice, checking, rules_)->take(beginning_);
     while (refusal_.ok()) {
       const Result<std::string_view> bytes = next();
       if (!bytes.ok()) return bytes.status();
@@ -196,7 +194,7 @@ class InputLoad {
     }
     if (refusal_.ok()) form->finish();
     // A failed export leaves an empty file. A dump without keys says so itself.
-    if (refusal_.ok() && is_empty_ && has_ended_ && choice.form != LoadChoice::Form::kDump) {
+    if (refusal_.ok() && is_empty_ && has_ended_ && choice != LoadChoice::kDump) {
       sink_.note(fmt::format(
           "{} {}", name(),
           beginning_.empty() ? "is empty; has the program that wrote it failed?" : "has no keys"));

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <span>
 #include <utility>
 
 #include "base/bytes.h"
@@ -18,6 +20,36 @@ bool is_header_word(std::string_view text, std::string_view word) {
   return text.size() == word.size() && in_lower_case(text) == word;
 }
 
+// Names of columns that are seldom data: above keys, and above values.
+constexpr auto kKeyTitles =
+    std::to_array<std::string_view>({"key", "keys", "setting", "parameter", "property", "variable",
+                                     "option", "field", "attribute", "id"});
+constexpr auto kValueTitles =
+    std::to_array<std::string_view>({"value", "values", "val", "wert", "valeur", "valor"});
+// Names of columns that may as well be data.
+constexpr auto kOtherTitles = std::to_array<std::string_view>(
+    {"name",  "code",   "description", "label",    "title",   "text", "data",  "content",
+     "email", "mail",   "address",     "url",      "country", "city", "count", "amount",
+     "price", "number", "translation", "username", "k",       "v"});
+
+bool is_title(std::string_view text, std::span<const std::string_view> titles) {
+  return std::ranges::any_of(
+      titles, [text](std::string_view title) { return is_header_word(text, title); });
+}
+
+// The last word counts, as in "Country Name" and "user_id".
+bool ends_with_title(std::string_view text) {
+  text = without_blanks(text);
+  text.remove_prefix(text.find_last_of(" _") + 1);
+  return is_title(text, kKeyTitles) || is_title(text, kValueTitles) || is_title(text, kOtherTitles);
+}
+
+bool is_capitalized_phrase(std::string_view text) {
+  text = without_blanks(text);
+  return !text.empty() && text.front() >= 'A' && text.front() <= 'Z' &&
+         in_lower_case(text).find_first_not_of("abcdefghijklmnopqrstuvwxyz _") == text.npos;
+}
+
 }  // namespace
 
 std::string_view without_indent(std::string_view text) {
@@ -30,9 +62,11 @@ std::string_view without_blanks(std::string_view text) {
 }
 
 bool is_assignment(std::string_view line) {
-  constexpr std::string_view kExport = "export ";
+  constexpr std::string_view kExport = "export";
   line = without_indent(line);
-  if (line.starts_with(kExport)) line = without_indent(line.substr(kExport.size()));
+  if (line.starts_with(kExport) && line.find_first_of(kBlanks) == kExport.size()) {
+    line = without_indent(line.substr(kExport.size()));
+  }
   const std::size_t end = line.find_first_of(" \t=,;");
   return end != 0 && end != line.npos && without_indent(line.substr(end)).starts_with('=');
 }
@@ -42,6 +76,27 @@ bool names_keys(std::string_view word) {
 }
 
 bool names_values(std::string_view word) { return is_header_word(word, "value"); }
+
+bool looks_like_header(std::string_view key, std::string_view value) {
+  return is_title(value, kValueTitles) || (ends_with_title(key) && ends_with_title(value)) ||
+         (is_title(key, kKeyTitles) && is_capitalized_phrase(key) && is_capitalized_phrase(value));
+}
+
+bool has_foreign_syntax(std::string_view key) {
+  // A key may be an address, such as //host/path, or end as "c++" does.
+  return key.starts_with(';') || (key.starts_with("//") && key.find('/', 2) == key.npos) ||
+         (key.ends_with('+') && !key.ends_with("++"));
+}
+
+bool has_other_encoding(std::string_view text) {
+  const auto is_ascii = [](char c) { return static_cast<unsigned char>(c) < 0x80; };
+  for (auto rest = text.begin(); rest != text.end();) {
+    const auto first = std::find_if_not(rest, text.end(), is_ascii);
+    rest = std::find_if(first, text.end(), is_ascii);
+    if (!is_text(std::string_view(first, rest))) return true;
+  }
+  return false;
+}
 
 std::optional<std::string> without_get_escapes(std::string_view text) {
   std::string bytes;
@@ -69,6 +124,16 @@ void Remark::tell(const LoadSink& sink) const {
       fmt::format("{} {}; the first is line {}", counted(count_, "line"), what_, first_line_));
 }
 
+void EncodingRemarks::look_at(std::string_view key, std::string_view value, std::uint64_t line) {
+  if (has_other_encoding(key) || has_other_encoding(value)) other_bytes_.add(line);
+  if (key.starts_with("\xef\xbb\xbf")) marks_.add(line);
+}
+
+void EncodingRemarks::tell(const LoadSink& sink) const {
+  other_bytes_.tell(sink);
+  marks_.tell(sink);
+}
+
 void TextForm::take(std::string_view bytes) {
   while (!bytes.empty() && goes_on()) {
     const std::string_view part = bytes.substr(0, bytes.find('\n'));
@@ -92,6 +157,7 @@ void TextForm::take(std::string_view bytes) {
 void TextForm::finish() {
   if (goes_on() && !line_.empty()) end_line();
   if (goes_on()) take_end(is_open_);
+  if (goes_on()) encoding_.tell(sink_);
 }
 
 void TextForm::end_line() {

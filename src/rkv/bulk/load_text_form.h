@@ -24,6 +24,15 @@ bool is_assignment(std::string_view line);
 bool names_keys(std::string_view word);
 bool names_values(std::string_view word);
 
+// Whether a first row looks like the names of two columns. "name,Ada" does not.
+bool looks_like_header(std::string_view key, std::string_view value);
+
+// Whether the key has the syntax of a related format: the ; or // of a comment, or the + of +=.
+bool has_foreign_syntax(std::string_view key);
+
+// Whether the bytes above ASCII are not text in UTF-8, as in a file in Latin-1.
+bool has_other_encoding(std::string_view text);
+
 // Undoes the escapes that `rkv get` prints. Nothing if the text has another backslash.
 std::optional<std::string> without_get_escapes(std::string_view text);
 
@@ -43,6 +52,21 @@ class Remark {
   const std::string_view what_;
   std::uint64_t count_ = 0;
   std::uint64_t first_line_ = 0;
+};
+
+// The warnings about encodings that all forms share.
+class EncodingRemarks {
+ public:
+  // `key` and `value`: as the file has them, or after escapes that give UTF-8.
+  void look_at(std::string_view key, std::string_view value, std::uint64_t line);
+  void tell(const LoadSink& sink) const;
+
+ private:
+  Remark other_bytes_{
+      "with bytes that are not text in UTF-8, which are stored as they are (iconv converts Latin-1 "
+      "and other encodings)"};
+  Remark marks_{
+      "with a byte order mark before the key, as in joined files, which is stored with it"};
 };
 
 // A form with a syntax, whose records have one or more lines. The file is refused from its first
@@ -66,6 +90,9 @@ class TextForm : public LoadForm {
 
   // Each of these is about the present record, and names its first line.
   void put(std::string key, std::string value);
+  void check_encoding(std::string_view key, std::string_view value) {
+    encoding_.look_at(key, value, record_line_);
+  }
   void refuse(std::string_view why, StatusCode code = StatusCode::kInvalid);
   void remark(Remark& remark) const { remark.add(record_line_); }
 
@@ -76,6 +103,7 @@ class TextForm : public LoadForm {
   void end_line();
 
   const LoadSink& sink_;
+  EncodingRemarks encoding_;
   std::string line_;
   std::uint64_t lines_ = 0;        // that have ended
   std::uint64_t record_line_ = 1;  // where the present record begins

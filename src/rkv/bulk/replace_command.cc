@@ -73,11 +73,11 @@ class Replacement {
   Replacement(const Options& options, client::Client& client)
       : options_(options),
         client_(client),
-        leases_(client, options.timeout),
         loader_(client, {.timeout = options.timeout},
                 [this](const std::string&, const Status& status) {
                   if (failure_.ok()) failure_ = status;
-                }) {}
+                }),
+        leased_(client, loader_, options.timeout) {}
 
   Status run(InputFile& file, const client::Range& range) {
     Status status = loader_.start();
@@ -91,6 +91,7 @@ class Replacement {
   std::uint64_t put() const { return loader_.totals().stored; }
   std::uint64_t removed() const { return removed_; }
   std::uint64_t unchanged() const { return unchanged_; }
+  std::uint64_t left_alone() const { return leased_.left_alone() + kept_locks_; }
   Progress& progress() { return progress_; }
 
  private:
@@ -110,15 +111,10 @@ class Replacement {
       const int order = !is_there         ? 1
                         : !wanted.value() ? -1
                                           : listing.entry().key.compare(wanted.value()->key);
-      if (order < 0) {
-        if (Status status = remove(listing.entry().key); !status.ok()) return status;
-      } else if (order == 0 && is_same(listing.entry().entry, *wanted.value())) {
-        ++unchanged_;
-      } else {
-        const Result<client::LeaseId> lease = leases_.id_for(wanted.value()->lease);
-        if (!lease.ok()) return lease.status();
-        loader_.put(wanted.value()->key, std::move(wanted.value()->value), lease.value());
-      }
+      const client::Entry* const present = order == 0 ? &listing.entry().entry : nullptr;
+      Status status = order < 0 ? remove(listing.entry())
+                                : restore(dump.reader(), std::move(*wanted.value()), present);
+      if (!status.ok()) return status;
       if (order <= 0) is_there = listing.next();
       if (order >= 0) wanted = dump.next();
       progress_.show(size - file.size(), size, ++keys);
@@ -126,13 +122,25 @@ class Replacement {
     return wanted.ok() ? listing.status() : wanted.status();
   }
 
-  // A key with a lease is always put: the lease of a dump is a new one.
-  static bool is_same(const client::Entry& present, const DumpReader::Entry& wanted) {
-    return present.value == wanted.value && present.lease == 0 && wanted.lease.id == 0;
+  // `present`: null if the cluster lacks the key.
+  Status restore(const DumpReader& dump, DumpReader::Entry wanted, const client::Entry* present) {
+    const bool is_on_lease = present != nullptr && present->lease != 0;
+    if (wanted.lease.id != 0) return leased_.put(dump, std::move(wanted), is_on_lease);
+    if (present != nullptr && !is_on_lease && present->value == wanted.value) {
+      ++unchanged_;
+    } else {
+      loader_.put(wanted.key, std::move(wanted.value));
+    }
+    return Status();
   }
 
-  Status remove(const std::string& key) {
-    gathered_.then.push_back(client::Step::del(key));
+  // The key of a lock stays, or the next waiter would run beside its holder.
+  Status remove(const client::RangeEntry& present) {
+    if (is_key_of_lock(present.key, present.entry.lease)) {
+      ++kept_locks_;
+      return Status();
+    }
+    gathered_.then.push_back(client::Step::del(present.key));
     return gathered_.then.size() < kStepsMax ? Status() : remove_gathered();
   }
 
@@ -146,13 +154,14 @@ class Replacement {
 
   const Options& options_;
   client::Client& client_;
-  LoadedLeases leases_;
   Progress progress_;
   Status failure_;  // the first one of a put
   client::Loader loader_;
+  LeasedKeys leased_;
   client::Transaction gathered_;  // removals that have not been sent
   std::uint64_t removed_ = 0;
   std::uint64_t unchanged_ = 0;
+  std::uint64_t kept_locks_ = 0;  // keys of locks that the dump lacks
 };
 
 Result<std::unique_ptr<InputFile>> open_dump(const Options& options) {
@@ -183,15 +192,16 @@ Status check_cluster(client::Client& client, const Options& options) {
 
 void write_totals(const Replacement& done, double elapsed_s, OutputFormat format) {
   if (format != OutputFormat::kJson) {
-    write_done(fmt::format("put {}, removed {}, left {} as they were, in {:.3f} s\n",
-                           counted(done.put(), "key"), done.removed(), done.unchanged(),
-                           elapsed_s));
+    write_done(fmt::format("put {}, removed {}, left {} as they were, in {:.3f} s{}\n",
+                           counted(done.put(), "key"), done.removed(), done.unchanged(), elapsed_s,
+                           left_alone_text(done.left_alone())));
     return;
   }
   Json object;
   object["put"] = done.put();
   object["removed"] = done.removed();
   object["unchanged"] = done.unchanged();
+  object["left_alone"] = done.left_alone();
   object["seconds"] = elapsed_s;
   write_done(to_text(object));
 }

@@ -44,6 +44,10 @@ class RepeatingInput : public Input {
 class LoadFormatsTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(LoadFormatsTest);
   CPPUNIT_TEST(keeps_known_forms_under_any_name);
+  CPPUNIT_TEST(follows_the_ending);
+  CPPUNIT_TEST(warns_of_other_encodings);
+  CPPUNIT_TEST(warns_of_other_dialects);
+  CPPUNIT_TEST(warns_of_headers);
   CPPUNIT_TEST(names_the_form_that_it_refuses);
   CPPUNIT_TEST(warns_of_lines_that_look_different);
   CPPUNIT_TEST(warns_of_empty_input);
@@ -62,14 +66,74 @@ class LoadFormatsTest : public CppUnit::TestFixture {
  public:
   void keeps_known_forms_under_any_name() {
     for (const char* name : {"f", "f.csv", "f.env", "f.json", "f.properties"}) {
-      expect(name, "a\tx=1,2\nb\t\"\n", "a=x=1,2;b=\";", "with a quote");
-      expect(name, "a\t1\nwrong\n", "a=1;line 2;");
       expect(name, "\n [{\"key\":\"a\",\"flags\":0,\"value\":\"MQ==\"}]", "a=1;");
       expect(name, R"({"header":{},"kvs":[{"key":"YQ==","value":"MQ=="}]})", "a=1;");
       expect_refused(name, "{\"rkv_dump\":1}\n", "the dump has no end");
     }
-    expect("f.env", "A=1\t# one\n", "A=1=# one;", "--format env reads");
-    expect("f.env", "A=1\t# one\nB=2\n", "A=1;B=2;");
+    for (const char* name : {"f", "f.csv", "f.env", "f.json"}) {
+      expect(name, "a[0]\tx=1,2\nb\t5\" disk\n", "a[0]=x=1,2;b=5\" disk;");
+      expect(name, "a\t1\nwrong\n", "a=1;line 2;");
+    }
+  }
+
+  void follows_the_ending() {
+    expect("f.properties", "host:\tdb1\nport\t= 1\n", "host=db1;port=1;");
+    expect("f.properties", "a\t\\u00fc\\\\\nb\t\n", "a=\xc3\xbc\\;b=;");
+    expect("f.properties", "#\tnothing\n", "", "has no keys");
+    expect("f.env", "A=1\t# one\n", "A=1;");
+    expect("f.env", "export\tA=1\n", "A=1;");
+    expect("f.json", "{\"a\":\t1}\n", "a=1;");
+    expect("f.csv", "a,\"1\t2\"\n", "a=1\t2;");
+    expect("f.csv", "key\tvalue\na\t1\n", "a=1;");
+    expect("f.csv", "a\t1\nb\t\"2\"\n", "a=1;b=2;");
+  }
+
+  void warns_of_other_encodings() {
+    const auto check = [this](const char* name, char separator) {
+      expect(name, fmt::format("a{}\xc3\xb6\n", separator), "a=\xc3\xb6;");
+      expect(name, fmt::format("a{0}1\nb{0}\xf6\n", separator), "a=1;b=\xf6;", "is line 2");
+      expect(name, fmt::format("\xf6{}1\n", separator), "\xf6=1;", "UTF-8");
+      expect(name, fmt::format("a{0}1\n\xef\xbb\xbfz{0}2\n", separator), "a=1;\xef\xbb\xbfz=2;",
+             "byte order mark");
+    };
+    check("f", '\t');
+    check("f.csv", ',');
+    check("f.env", '=');
+    check("f.properties", '=');
+    expect("f.properties", "# \xf6\na=1\n", "a=1;");
+    rules_.format = LoadFormat::kGet;
+    check("f", '\t');
+    expect("f", "a\t\\xf6\n", "a=\xf6;");
+    rules_.format = LoadFormat::kTsv;
+    expect("f", "a\t\xf6\n", "a=\xf6;");
+  }
+
+  void warns_of_other_dialects() {
+    expect(".env", "A=`x y`\n", "A=`x y`;", "backticks");
+    expect(".env", "A=x\\ y\n", "A=x\\ y;", "an escape");
+    expect(".env", "A=-a \\\n-Dx=1\n", "A=-a \\;-Dx=1;", "does not continue");
+    expect(".env", "A=\"x\\\ny\"\n", "A=x\\\ny;", "does not continue");
+    expect(".env", ";old=1\n", ";old=1;", "part of the key");
+    expect(".env", "A+=1\n", "A+=1;", "part of the key");
+    expect(".env", "A=C:\\dir\\\nB=x`y\nC='`x`'\n//h/p=a;b\n",
+           "A=C:\\dir\\;B=x`y;C=`x`;//h/p=a;b;");
+    expect("f.properties", "export A=1\n", "export=A=1;", "another format");
+    expect("f.properties", "[my part]\n", "[my=part];", "another format");
+    expect("f.properties", ";old=1\n", ";old=1;", "another format");
+    expect("f.properties", "export=A=1\n[0]=[1]\n", "export=A=1;[0]=[1];");
+    expect("f.csv", "'a','1'\n", "'a'='1';", "single quotes");
+    expect("f", "# a\tb\n", "# a=b;", "--comments");
+    expect("f", "#fff\twhite\n", "#fff=white;");
+  }
+
+  void warns_of_headers() {
+    expect("f.csv", "Setting,Value\n", "Setting=Value;", "a header");
+    expect("f.csv", "Name,Code\n", "Name=Code;", "a header");
+    expect("f.csv", "Key,English\n", "Key=English;", "a header");
+    expect("f", "\nuser_id\temail\n", "user_id=email;", "line 2 looks like a header");
+    expect("f.csv", "name,Ada\nid,code\n", "name=Ada;id=code;");
+    rules_.header = false;
+    expect("f.csv", "Name,Code\n", "Name=Code;");
   }
 
   void names_the_form_that_it_refuses() {
