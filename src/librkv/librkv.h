@@ -54,7 +54,7 @@ enum class Code {
   kPartlyApplied = 9,    // replication forward: done, but perhaps not at all replicas
   kBusy = 10,            // too much to do; nothing happened
   kExpired = 11,         // not done now; it is not known whether an earlier try did it
-  kRevisionGone = 12,    // a listing took too long, or the history is gone
+  kRevisionGone = 12,    // a listing took too long, or the history or its cluster is gone
 };
 // The name of a code: "not found", "outcome unknown", ...
 std::string_view to_string(Code code);

@@ -135,6 +135,7 @@ expect_status 0 rkv lease revoke "$other"
 expect_status 0 rkv load leased.dump
 expect_restored
 expect_status 0 rkv put b/1 x
+expect_status 0 rkv put b/2 y
 expect_status 0 rkv load --replace leased.dump
 expect_restored
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A load of a backup leaves the keys of live leases and of locks alone.
 # timeout: 120
+# also with TLS
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 

@@ -41,7 +41,7 @@ check() {   # cluster id of the new cluster, its puts
   eventually sum_is watches 3
   replace_cluster "$1" "$2"
 
-  expect_end "$plain" 9 plain
+  expect_end "$plain" 3 plain
   expect_match 'the reason' "$(<plain.err)" 'another cluster answers now'
   expect_equal 'the changes' "$(<plain)" ''
   eventually has_lines initial 4

@@ -184,6 +184,7 @@ ExitStatus report_not_run(const Options& options, const Status& status) {
 
 // If this fails, the next holder only has to wait for the end of the lease.
 void release(client::Client& client, const client::LeaseHolder& holder, Duration timeout) {
+  if (holder.is_of_gone_cluster()) return;
   const Duration left = holder.safe_for();
   const Status status =
       client
