@@ -17,6 +17,16 @@
 namespace rkv::kv {
 namespace {
 
+// The cost of a key beside its bytes: its row, and the time to find it.
+constexpr std::size_t kChangeOverhead = 32;
+constexpr std::size_t kWorkOfKey = 512;
+
+std::size_t work_of(const ReadSet& read_set) {
+  const std::size_t keys =
+      read_set.entries.size() + read_set.then_range.size() + read_set.otherwise_range.size();
+  return keys * kWorkOfKey + std::min(read_set.values_size, kTxnValuesSizeMax);
+}
+
 // The only key that a transaction names; null if it has several, or removes a range.
 const std::string* only_key_of(const Transaction& transaction) {
   const std::string* key = nullptr;
@@ -124,11 +134,21 @@ void StateMachine::load_sessions() {
 
 StateMachine::~StateMachine() = default;
 
-void StateMachine::apply(Position position, Command command, ApplyDone done) {
-  add({position, false, std::move(command), std::move(done), {}});
+void StateMachine::apply(Position position, Command command, ApplyDone done, std::size_t size) {
+  add({position, false, std::move(command), std::move(done), {}}, size);
 }
 
-void StateMachine::skip(Position position) { add({position, true, {}, nullptr, {}}); }
+void StateMachine::skip(Position position) { add({position, true, {}, nullptr, {}}, 0); }
+
+void StateMachine::allow(const Costs& limits) {
+  limits_ = limits;
+  run();
+}
+
+bool StateMachine::would_go_on(const Costs& limits) const {
+  if (busy_ || waiting_.empty() || costs_.work >= limits.work) return false;
+  return waiting_.front().position == 0 || costs_.changes < limits.changes;
+}
 
 void StateMachine::catch_up(StateChanges changes) {
   RKV_CHECK(waiting_.empty() && changes.reached > last_position_,
@@ -140,15 +160,27 @@ void StateMachine::catch_up(StateChanges changes) {
 }
 
 void StateMachine::store(Position position, std::vector<Change> changes, OtherChanges others) {
+  std::size_t bytes = others.leases.size() * kChangeOverhead;
+  for (const Change& each : changes) {
+    bytes += kChangeOverhead + each.key.size() + (each.entry ? each.entry->value.size() : 0);
+  }
+  for (const ReplyChange& each : others.replies) {
+    if (each.reply && each.reply->applied.result != nullptr)
+      bytes += each.reply->applied.result->size();
+  }
+  costs_.changes += bytes;
+  costs_.work += bytes + changes.size() * kWorkOfKey;
   if (watcher_) watcher_(position, changes, others.replies);
   if (observer_) observer_(position, changes, others.leases);
   store_.apply(position, std::move(changes), std::move(others));
+  if (on_progress_) on_progress_();
 }
 
-void StateMachine::add(Waiting waiting) {
+void StateMachine::add(Waiting waiting, std::size_t size) {
   RKV_CHECK(waiting.position == last_position_ + 1,
             "commands are applied in the order of their positions");
   last_position_ = waiting.position;
+  waiting.added_before = std::exchange(added_bytes_, added_bytes_ + size);
   waiting_.push_back(std::move(waiting));
   run();
 }
@@ -156,15 +188,16 @@ void StateMachine::add(Waiting waiting) {
 // Once a read has begun, no apply has to wait for it: the store answers from the state at the time
 // of the call.
 void StateMachine::after_applies(UniqueFunction<void()> task) {
-  if (waiting_.empty()) {
+  if (may_read_now()) {
     task();
     return;
   }
-  waiting_.push_back({0, false, {}, nullptr, std::move(task)});
+  waiting_.push_back({0, false, {}, nullptr, std::move(task), added_bytes_});
+  run();
 }
 
 void StateMachine::read(std::string_view key, Store::GetDone done) {
-  if (waiting_.empty()) {
+  if (may_read_now()) {
     read_now(key, std::move(done));
     return;
   }
@@ -202,10 +235,12 @@ void StateMachine::look_up(const OperationId& operation, LookUpDone done) {
 }
 
 void StateMachine::read_now(std::string_view key, Store::GetDone done) {
-  store_.get(key,
-             [alive = std::weak_ptr<bool>(alive_), done = std::move(done)](const Entry* entry) {
-               if (!alive.expired()) done(entry);
-             });
+  store_.get(
+      key, [this, alive = std::weak_ptr<bool>(alive_), done = std::move(done)](const Entry* entry) {
+        if (alive.expired()) return;
+        if (entry != nullptr) costs_.work += entry->value.size();
+        done(entry);
+      });
 }
 
 void StateMachine::gather(const std::shared_ptr<const Transaction>& transaction,
@@ -220,10 +255,15 @@ void StateMachine::gather(const std::shared_ptr<const Transaction>& transaction,
           read_set.leases = &store_.coordination().leases();
           std::optional<Entry>& found = read_set.entries[*key];
           if (entry != nullptr) found = *entry;
+          if (entry != nullptr) costs_.work += entry->value.size();
           (*shared)(read_set);
         });
   }
-  std::make_shared<ReadSetLoader>(store_, std::weak_ptr<bool>(alive_), transaction, std::move(done))
+  std::make_shared<ReadSetLoader>(store_, std::weak_ptr<bool>(alive_), transaction,
+                                  [this, done = std::move(done)](const ReadSet& read_set) mutable {
+                                    costs_.work += work_of(read_set);
+                                    done(read_set);
+                                  })
       ->run();
 }
 
@@ -232,8 +272,9 @@ void StateMachine::gather(const std::shared_ptr<const Transaction>& transaction,
 void StateMachine::run() {
   if (running_) return;
   running_ = true;
-  while (!busy_ && !waiting_.empty()) begin_first();
+  while (would_go_on(limits_)) begin_first();
   running_ = false;
+  if (!busy_ && !waiting_.empty() && on_progress_) on_progress_();
 }
 
 void StateMachine::begin_first() {

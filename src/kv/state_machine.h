@@ -51,10 +51,28 @@ class StateMachine {
 
   using ApplyDone = std::function<void(const Applied& applied)>;
   // Applies a command at a position, which must be the last one plus 1. `done` runs when the change
-  // is in the store (not yet durable), possibly before this returns. It may be empty.
-  void apply(Position position, Command command, ApplyDone done);
+  // is in the store (not yet durable), possibly before this returns. It may be empty. `size`: the
+  // bytes of the encoded command, for waiting_bytes().
+  void apply(Position position, Command command, ApplyDone done, std::size_t size = 0);
   // The same for a position that changes nothing.
   void skip(Position position);
+
+  // What commands and reads have caused so far, in bytes. A short command can cause much of both.
+  struct Costs {
+    std::uint64_t work = 0;     // keys and values that were read or written: a measure of time
+    std::uint64_t changes = 0;  // keys, values and results that the store keeps until it saves them
+  };
+  const Costs& costs() const { return costs_; }
+  // Goes on with all that waits. From now on no command begins while either cost is at its limit,
+  // and no read while the work is. So one of them at most exceeds a limit. At first there is none.
+  void allow(const Costs& limits);
+  // Whether something waits that would begin under these limits.
+  bool would_go_on(const Costs& limits) const;
+  // `listener` runs after each position, before the next one begins; and when a limit holds
+  // something back.
+  void set_progress_listener(std::function<void()> listener) { on_progress_ = std::move(listener); }
+  // The position of the last apply() or skip(). The store is behind it while commands wait.
+  Position last_position() const { return last_position_; }
 
   // `watcher` sees the changes of each position before the store gets them; empty: none does.
   using Watcher = std::function<void(Position position, const std::vector<Change>& changes,
@@ -89,8 +107,11 @@ class StateMachine {
   // The replies remembered for retries, at the position of the store.
   const SessionTable& sessions() const { return sessions_; }
 
-  // How many applies wait for the store, with the reads after them.
+  // How many applies wait for the store or for a limit, with the reads after them.
   std::size_t waiting() const { return waiting_.size(); }
+  std::uint64_t waiting_bytes() const {
+    return waiting_.empty() ? 0 : added_bytes_ - waiting_.front().added_before;
+  }
 
  private:
   // An apply, or a task (position 0) that came while applies were waiting.
@@ -100,6 +121,7 @@ class StateMachine {
     Command command;
     ApplyDone apply_done;
     UniqueFunction<void()> task;
+    std::uint64_t added_before = 0;  // added_bytes_ when it came
   };
   class ReadSetLoader;
 
@@ -107,7 +129,8 @@ class StateMachine {
   void run();
   void begin_first();
   void begin_transaction(const std::shared_ptr<const Transaction>& transaction, Position position);
-  void add(Waiting waiting);
+  void add(Waiting waiting, std::size_t size);
+  bool may_read_now() const { return waiting_.empty() && costs_.work < limits_.work; }
   bool has_session(const Command& command) const;
   void gather(const std::shared_ptr<const Transaction>& transaction,
               UniqueFunction<void(const ReadSet&)> done);
@@ -124,10 +147,14 @@ class StateMachine {
   SessionTable sessions_;
   Watcher watcher_;
   Observer observer_;
-  Position last_position_;       // of the last apply()
-  std::deque<Waiting> waiting_;  // the first one may be in progress
-  bool busy_ = false;            // a read for the first one is in progress
-  bool running_ = false;         // run() is on the stack
+  std::function<void()> on_progress_;
+  Costs costs_;
+  Costs limits_{UINT64_MAX, UINT64_MAX};
+  std::uint64_t added_bytes_ = 0;  // of all commands so far
+  Position last_position_;         // of the last apply()
+  std::deque<Waiting> waiting_;    // the first one may be in progress
+  bool busy_ = false;              // a read for the first one is in progress
+  bool running_ = false;           // run() is on the stack
   // Callbacks given to the store hold this weakly: none runs after the state machine is destroyed.
   std::shared_ptr<bool> alive_;
 };

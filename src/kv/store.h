@@ -35,6 +35,8 @@ class Store {
 
   // The same for a caller that does not need the value, which may then be empty.
   virtual void get_head(std::string_view key, GetDone done) { get(key, std::move(done)); }
+  // The bytes of a key's value, for an estimate of costs; 0 if the store cannot tell at once.
+  virtual std::size_t value_size(std::string_view /*key*/) const { return 0; }
 
   // Reads a page of a range: of the present state, as get() does, or of a state that pin() has
   // kept. Takes at most about as long as Scan::entries_max calls of get().

@@ -117,7 +117,7 @@ protocol::ListAnswer ListKeeper::pause(ReplicaId from, const protocol::ListReque
   settle();
   const protocol::Protocol& protocol = environment_.manager.protocol();
   protocol::ListAnswer answer;
-  answer.is_done = !request.pauses || protocol.is_quiet(request.lost);
+  answer.is_done = !request.pauses || environment_.manager.is_quiet(request.lost);
   answer.position = record_.change == 0 ? 0 : record_.next.slot;
   if (request.lost == ReplicaId{}) return answer;
   for (protocol::InDoubt& each : protocol.in_doubt_of(request.lost)) {
@@ -142,7 +142,7 @@ std::string ListKeeper::why_not_quiet(std::uint64_t change, ReplicaId lost) cons
   if (pause_.change != change || environment_.timers.now() >= pause_.until) {
     return "the change has taken too long";
   }
-  if (pause_.pauses && !environment_.manager.protocol().is_quiet(lost)) {
+  if (pause_.pauses && !environment_.manager.is_quiet(lost)) {
     return "a write is under way again at " + name_of(environment_.cluster.self);
   }
   return {};

@@ -243,7 +243,7 @@ void Leadership::propose_waiting() {
   // A change of members is finished when an entry above the list is chosen.
   const Slot list = context_.members.slot;
   if (list != 0 && proposer_->next() == list + 1) propose(Value());
-  bool took = !must_wait_for_slow();
+  bool took = !must_wait_for_slow() && !context_.has_backlog();
   while (took) {
     took = false;
     // The same list would be void, and end this ballot too.

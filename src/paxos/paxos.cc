@@ -285,6 +285,8 @@ void Paxos::on(const protocol::KeepMore& more) { learner_.keep_more(more.until, 
 void Paxos::on(const protocol::LogRoom& room) {
   context_.log_has_room = room.has_room;
   context_.log_has_room_to_free = room.has_room_to_free;
+  context_.backlog_since =
+      room.has_backlog ? std::min(context_.backlog_since, context_.now) : kNever;
 }
 
 void Paxos::on(const protocol::Request& request) {

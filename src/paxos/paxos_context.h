@@ -58,6 +58,7 @@ class Context {
   protocol::Effects* effects = nullptr;
   bool log_has_room = true;
   bool log_has_room_to_free = true;
+  TimePoint backlog_since = kNever;         // see protocol::LogRoom::has_backlog
   std::map<ReplicaId, bool> peer_has_room;  // for writes, as those that are in it have reported
   // A leader that has no room for writes does not step down before this time, because all the
   // others may have none either.
@@ -114,8 +115,12 @@ class Context {
         [this](const auto& peer) { return !peer.second && quorum.contains(peer.first); });
     return quorum.size() - static_cast<std::size_t>(full) >= quorum.majority();
   }
-  // Whether the replica keeps too many values that the saved state does not have yet.
+  // A leader lets writes wait during a backlog, and a follower fetches nothing.
+  bool has_backlog() const { return backlog_since != kNever; }
+  // Whether the replica keeps too many values that the saved state does not have yet. A backlog
+  // that lasts means that the state is not being saved.
   bool is_unsaved_full() const {
+    if (has_backlog() && now - backlog_since >= options.backlog_patience) return true;
     return learner.kept_bytes() > learner.kept_bytes_max(now) + options.unsaved_bytes_max;
   }
   // Whether too many values wait in chosen_records.

@@ -89,6 +89,8 @@ struct Options {
   // Chosen values beyond those, kept because the state on disk does not have them yet. A leader
   // with more takes no writes.
   std::size_t unsaved_bytes_max = 256 << 20;
+  // A backlog of commands that are not applied counts as that after this time.
+  Duration backlog_patience = seconds(2);
   // Chosen values that cannot be logged yet because the acceptor is stopped, and its log with it.
   // With more than this, the replica fetches nothing, and takes no writes as a leader.
   std::size_t unwritten_slots_max = 65536;

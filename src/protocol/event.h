@@ -113,6 +113,8 @@ struct StateSaved {
 struct LogRoom {
   bool has_room = true;
   bool has_room_to_free = true;  // for writes that free space elsewhere: deletes
+  // So many commands wait to be applied that the protocol should take no further ones for now.
+  bool has_backlog = false;
   bool operator==(const LogRoom&) const = default;
 };
 

@@ -41,18 +41,18 @@ Manager::Manager(std::unique_ptr<protocol::Protocol> protocol, const Environment
       store_(environment.store),
       transport_(environment.transport),
       log_(environment.log),
-      reads_waiting_max_(limits.reads_waiting_max),
+      limits_(limits),
       state_machine_(environment.store,
                      {.sessions = sessions_of(guarantees_), .limits = limits.sessions}),
       queue_(environment.first_number, std::move(wanted)),
       gate_(store_, log_),
-      writes_({environment.self, own_client_of(environment)}, guarantees_, limits, sessions(),
-              queue_),
+      writes_({environment.self, own_client_of(environment)}, guarantees_, limits, store_,
+              sessions(), queue_),
       reads_(state_machine_, store_, guarantees_, limits, gate_, queue_),
       pages_(state_machine_, store_, gate_, queue_, limits, !guarantees_.durable_log),
       watches_(state_machine_, store_, reads_, queue_),
       lease_timer_(environment.self, store_, writes_, environment.lease_times),
-      saver_(store_, log_, *protocol_, limits, queue_),
+      saver_(store_, state_machine_, log_, *protocol_, limits, queue_),
       role_switch_(*protocol_, log_, environment.incarnation, queue_) {
   RKV_CHECK(guarantees_.durable_log == (log_ != nullptr), "a protocol that needs a log has one");
   if (guarantees_.total_order) {
@@ -62,6 +62,14 @@ Manager::Manager(std::unique_ptr<protocol::Protocol> protocol, const Environment
       lease_timer_.changed(leases);
     });
   }
+  state_machine_.set_progress_listener([this] {
+    look_at_position();
+    if (queue_.is_in_turn()) return;
+    has_applied_late_ = true;
+    queue_.want_turn();
+  });
+  // The log is replayed under the limits too, but in as few turns as they allow.
+  state_machine_.allow({UINT64_MAX, saver_.changes_max()});
   protocol::Recovery recovery{
       store_.applied(),         environment.incarnation, {},
       environment.first_number, environment.received,    environment.is_state_lost};
@@ -100,7 +108,7 @@ void Manager::write(const kv::Command& command, WriteDone done) {
 }
 
 Status Manager::check_room_for_read() const {
-  if (reads_waiting() < reads_waiting_max_) return {};
+  if (reads_waiting() < limits_.reads_waiting_max) return {};
   return {StatusCode::kBusy, "too many reads are waiting at this replica"};
 }
 
@@ -189,6 +197,8 @@ void Manager::look_at_log_room() {
   if (log_ != nullptr && !log_->has_room()) {
     room = {false, room.has_room_to_free && log_->has_room_to_free()};
   }
+  room.has_backlog = state_machine_.last_position() - store_.applied() >= limits_.backlog_max ||
+                     state_machine_.waiting_bytes() >= limits_.backlog_bytes_max;
   if (room != room_) queue_.add(room_ = room);
 }
 
@@ -198,13 +208,15 @@ void Manager::turn(TimePoint now) {
   if (!has_work() && now < next_turn()) return queue_.end(false);
   queue_.begin();
   ++turns_;
+  has_applied_late_ = false;
+  state_machine_.allow(allowance());
   saver_.begin_turn();
   reads_.begin_turn(now);
   const ReplicaId leader = protocol_->role().leader;
   writes_.keep_epoch(leader, now);
   lease_timer_.begin_turn(now, leader);
   protocol::Effects effects;
-  role_switch_.turn(store_.applied(), now, effects);
+  role_switch_.turn(state_machine_.last_position(), now, effects);
   for (protocol::Event& event : queue_.take()) protocol_->step(std::move(event), now, effects);
   if (tick_is_due) protocol_->tick(now, effects);
   protocol_->flush(now, effects);
@@ -214,6 +226,7 @@ void Manager::turn(TimePoint now) {
   watches_.end_turn(now, leader != ReplicaId{});
   saver_.end_turn(now);
   if (now - noted_at_ >= kHistoryAgeStep) applied_at_.add(store_.applied(), (noted_at_ = now).ns);
+  if (room_.has_backlog) look_at_log_room();
   queue_.end(has_work());
 }
 
@@ -267,7 +280,6 @@ void Manager::look_at_position() {
 void Manager::execute(protocol::Effects& effects) {
   for (protocol::Effect& effect : effects) {
     std::visit([this](auto& it) { execute(std::move(it)); }, effect);
-    look_at_position();
   }
 }
 
@@ -297,7 +309,8 @@ void Manager::execute(protocol::Apply&& apply) {
     };
   }
   RKV_FAILPOINT(replica_before_apply);
-  state_machine_.apply(apply.position, std::move(command).value(), std::move(done));
+  state_machine_.apply(apply.position, std::move(command).value(), std::move(done),
+                       apply.command->size());
   RKV_FAILPOINT(replica_after_apply);
 }
 

@@ -161,6 +161,10 @@ class Manager {
   // effect in the next turn. See protocol::Pause, SetMembers, and Protocol::is_quiet().
   void pause(bool is_paused) { queue_.add(protocol::Pause{is_paused}); }
   void set_members(protocol::SetMembers members) { queue_.add(std::move(members)); }
+  // Protocol::is_quiet(), and the store has every write.
+  bool is_quiet(ReplicaId lost) const {
+    return protocol_->is_quiet(lost) && store_.applied() == state_machine_.last_position();
+  }
   const protocol::Protocol& protocol() const { return *protocol_; }
   // For a new replica under such a protocol, and for the member whose state it copies. See
   // kv::StateMachine. catch_up() also begins to save the state.
@@ -202,7 +206,12 @@ class Manager {
  private:
   bool has_work() const {
     return !queue_.empty() || role_switch_.has_work() || reads_.has_work() || saver_.has_work() ||
-           pages_.has_work() || watches_.has_work();
+           pages_.has_work() || watches_.has_work() || has_applied_late_ ||
+           state_machine_.would_go_on(allowance());
+  }
+  // What the state machine may do in a turn that begins now.
+  kv::StateMachine::Costs allowance() const {
+    return {state_machine_.costs().work + limits_.work_per_turn_max, saver_.changes_max()};
   }
   std::size_t reads_waiting() const { return reads_.size() + pages_.size(); }
   // The reason to refuse another read, if too many wait.
@@ -226,7 +235,7 @@ class Manager {
   kv::Store& store_;
   Transport& transport_;
   env::LogDevice* const log_;
-  const std::size_t reads_waiting_max_;
+  const Limits limits_;
   kv::StateMachine state_machine_;
   TurnQueue queue_;
   SyncGate gate_;
@@ -242,7 +251,8 @@ class Manager {
   // Requests of other replicas without an answer yet. Not iterated: looked up by number only.
   std::unordered_map<protocol::CallId, Answer> requests_;
   protocol::LogRoom room_;
-  Position awaited_ = 0;  // see when_at()
+  bool has_applied_late_ = false;  // since the last turn; reads and saves may wait for that
+  Position awaited_ = 0;           // see when_at()
   std::function<void()> reached_;
   std::uint64_t peer_requests_ = 0;
   std::uint64_t turns_ = 0;

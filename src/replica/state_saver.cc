@@ -1,12 +1,14 @@
 #include "replica/state_saver.h"
 
+#include <algorithm>
 #include "base/failpoint.h"
 
 namespace rkv::replica {
 
-StateSaver::StateSaver(kv::Store& store, env::LogDevice* log, const protocol::Protocol& protocol,
-                       const Limits& limits, TurnQueue& queue)
+StateSaver::StateSaver(kv::Store& store, const kv::StateMachine& state_machine, env::LogDevice* log,
+                       const protocol::Protocol& protocol, const Limits& limits, TurnQueue& queue)
     : store_(store),
+      state_machine_(state_machine),
       log_(log),
       protocol_(protocol),
       limits_(limits),
@@ -39,8 +41,10 @@ void StateSaver::begin_save(TimePoint now) {
   // A member list is saved at once: a start may need it to find the other replicas.
   const bool is_urgent =
       is_wanted_ || !hashes_.empty() || store_.wants_write() || store_.members().slot > saving_;
+  const std::uint64_t changes = state_machine_.costs().changes;
   if (!is_urgent && unsaved < limits_.applied_unsaved_max &&
-      unsaved_bytes_ < limits_.unsaved_bytes_max &&
+      std::max<std::uint64_t>(unsaved_bytes_, changes - saving_changes_) <
+          limits_.unsaved_bytes_max &&
       now < unsaved_since_ + limits_.unsaved_age_max) {
     save_at_ = unsaved_since_ + limits_.unsaved_age_max;
     return;
@@ -49,6 +53,7 @@ void StateSaver::begin_save(TimePoint now) {
   if (!save_after_) return;  // a turn starts when it can be logged
   store_.freeze();
   saving_ = store_.applied();
+  saving_changes_ = changes;
   unsaved_bytes_ = 0;
   unsaved_since_ = kNever;
 }

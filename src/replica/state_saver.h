@@ -8,6 +8,7 @@
 
 #include "base/time.h"
 #include "env/log_device.h"
+#include "kv/state_machine.h"
 #include "kv/store.h"
 #include "protocol/protocol.h"
 #include "replica/manager_limits.h"
@@ -21,12 +22,16 @@ namespace rkv::replica {
 class StateSaver {
  public:
   // All arguments must outlive the object; `log` may be null.
-  StateSaver(kv::Store& store, env::LogDevice* log, const protocol::Protocol& protocol,
-             const Limits& limits, TurnQueue& queue);
+  StateSaver(kv::Store& store, const kv::StateMachine& state_machine, env::LogDevice* log,
+             const protocol::Protocol& protocol, const Limits& limits, TurnQueue& queue);
 
   // A command of this many bytes is applied.
   void applied(std::size_t size) { unsaved_bytes_ += size; }
 
+  // The limit of kv::StateMachine::Costs::changes until the next save begins.
+  std::uint64_t changes_max() const {
+    return log_ == nullptr ? UINT64_MAX : saving_changes_ + 2 * limits_.unsaved_bytes_max;
+  }
   // Saves what is applied in the next turn, or as soon as the present save has ended.
   void save_soon();
 
@@ -48,11 +53,13 @@ class StateSaver {
   void begin_save(TimePoint now);
 
   kv::Store& store_;
+  const kv::StateMachine& state_machine_;
   env::LogDevice* const log_;
   const protocol::Protocol& protocol_;
   const Limits limits_;
   TurnQueue& queue_;
-  Position saving_;  // the last position of the present or latest save
+  Position saving_;                   // the last position of the present or latest save
+  std::uint64_t saving_changes_ = 0;  // kv::StateMachine::Costs::changes at that position
   std::optional<protocol::SyncPoint> save_after_;     // when to start it; nothing: it has started
   std::size_t unsaved_bytes_ = 0;                     // of commands applied since
   TimePoint unsaved_since_ = kNever;                  // when the first of them was applied

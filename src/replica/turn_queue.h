@@ -28,6 +28,7 @@ class TurnQueue {
   void want_turn() {
     if (!in_turn_ && !std::exchange(is_wanted_, true)) wanted_();
   }
+  bool is_in_turn() const { return in_turn_; }
   bool empty() const { return events_.empty(); }
   // The number of the turn in which the protocol steps through an event that is added now.
   std::uint64_t turn() const { return turn_; }

@@ -13,14 +13,18 @@ namespace {
 
 // Renewals may wait beyond the limit of writes: a lease must not end because others write much.
 constexpr std::size_t kRenewalsExtra = 1024;
+// The keys of a range are not counted beforehand.
+constexpr std::size_t kCostOfRange = std::size_t{256} << 10;
 
 }  // namespace
 
 WriteQueue::WriteQueue(const Self& self, const protocol::Guarantees& guarantees,
-                       const Limits& limits, const kv::SessionTable& sessions, TurnQueue& queue)
+                       const Limits& limits, const kv::Store& store,
+                       const kv::SessionTable& sessions, TurnQueue& queue)
     : self_(self),
       guarantees_(guarantees),
-      waiting_max_(limits.writes_waiting_max),
+      limits_(limits),
+      store_(store),
       sessions_(sessions),
       queue_(queue),
       epoch_keeper_(limits.epoch_age_max) {}
@@ -30,14 +34,24 @@ WriteQueue::WriteQueue(const Self& self, const protocol::Guarantees& guarantees,
 // A renewal needs none, and so a full table of sessions cannot refuse it.
 void WriteQueue::begin(const kv::Command& command, Done done) {
   const bool is_renewal = command.kind == kv::Command::Kind::kRenew;
-  if (writes_.size() >= waiting_max_ + (is_renewal ? kRenewalsExtra : 0)) {
+  if (writes_.size() >= limits_.writes_waiting_max + (is_renewal ? kRenewalsExtra : 0)) {
     const Status busy(StatusCode::kBusy, "too many writes are waiting at this replica");
+    done(WriteResult{busy, {}, {}});
+    return;
+  }
+  const std::size_t cost = command.transaction == nullptr ? 0 : cost_of(*command.transaction);
+  if (cost > 0 && costly_bytes_ >= limits_.costly_writes_bytes_max) {
+    const Status busy(
+        StatusCode::kBusy,
+        "too many writes that read long values or ranges are under way at this replica");
     done(WriteResult{busy, {}, {}});
     return;
   }
   const protocol::ProposalId id = queue_.next_number();
   Write& write = writes_[id];
   write.done = std::move(done);
+  write.cost = cost;
+  costly_bytes_ += cost;
   ++begun_;
   if (guarantees_.total_order && command.operation.client == 0 && !is_renewal) {
     kv::Command named = command;
@@ -47,6 +61,22 @@ void WriteQueue::begin(const kv::Command& command, Done done) {
   } else {
     propose(id, command);
   }
+}
+
+std::size_t WriteQueue::cost_of(const kv::Transaction& transaction) const {
+  std::size_t cost = 0;
+  for (const kv::Compare& each : transaction.compares) {
+    if (each.target == kv::Compare::Target::kValue) cost += store_.value_size(each.key);
+  }
+  for (const std::vector<kv::Step>* steps : {&transaction.then, &transaction.otherwise}) {
+    for (const kv::Step& each : *steps) {
+      using enum kv::Step::Kind;
+      if (each.kind == kDelRange) cost += kCostOfRange;
+      if (each.wants_entry || each.kind == kAppend || each.kind == kIncr)
+        cost += store_.value_size(each.key);
+    }
+  }
+  return cost > limits_.cheap_write_bytes ? cost : 0;
 }
 
 void WriteQueue::propose(protocol::ProposalId id, const kv::Command& command) {
@@ -112,6 +142,7 @@ void WriteQueue::known(protocol::ProposalId proposal, const kv::Applied& applied
 void WriteQueue::end(Writes::iterator found, Status status, std::vector<ReplicaId> missing) {
   Write write = std::move(found->second);
   writes_.erase(found);
+  costly_bytes_ -= write.cost;
   if (write.own_sequence != 0) {
     own_outstanding_.erase(write.own_sequence);
     // The client sent no id that could be too old, and another copy of the write may have been

@@ -11,6 +11,7 @@
 #include "base/unique_function.h"
 #include "kv/command.h"
 #include "kv/session_table.h"
+#include "kv/store.h"
 #include "protocol/protocol.h"
 #include "replica/epoch_keeper.h"
 #include "replica/manager_limits.h"
@@ -33,9 +34,9 @@ class WriteQueue {
     // The client id for writes without an operation id: another one for each start of each replica.
     std::uint64_t client = 0;
   };
-  // `sessions` and `queue` must outlive the object.
+  // `store`, `sessions` and `queue` must outlive the object.
   WriteQueue(const Self& self, const protocol::Guarantees& guarantees, const Limits& limits,
-             const kv::SessionTable& sessions, TurnQueue& queue);
+             const kv::Store& store, const kv::SessionTable& sessions, TurnQueue& queue);
 
   using Done = UniqueFunction<void(const WriteResult& result)>;
   // Proposes a client's write. Refuses it at once if too many wait.
@@ -66,22 +67,27 @@ class WriteQueue {
     Done done;
     std::optional<kv::Applied> applied;
     std::uint64_t own_sequence = 0;  // of the operation id given here; 0: it came with one
+    std::size_t cost = 0;            // its part of costly_bytes_
     bool is_of_client = true;        // if not, it came by begin_own()
     bool is_finished = false;        // successfully; only the result of its apply is missing
   };
   using Writes = std::unordered_map<protocol::ProposalId, Write>;
 
+  // About how many bytes of the state a transaction reads; 0 if they are few.
+  std::size_t cost_of(const kv::Transaction& transaction) const;
   void propose(protocol::ProposalId id, const kv::Command& command);
   OperationId next_own_operation();
   void end(Writes::iterator found, Status status, std::vector<ReplicaId> missing);
 
   const Self self_;
   const protocol::Guarantees guarantees_;
-  const std::size_t waiting_max_;
+  const Limits limits_;
+  const kv::Store& store_;
   const kv::SessionTable& sessions_;
   TurnQueue& queue_;
   EpochKeeper epoch_keeper_;
-  Writes writes_;  // not iterated: looked up by number only
+  Writes writes_;                 // not iterated: looked up by number only
+  std::size_t costly_bytes_ = 0;  // of the writes under way
   std::uint64_t begun_ = 0;
   std::uint64_t failed_ = 0;
   // The operation ids that this replica gives to writes without one.

@@ -124,6 +124,11 @@ void RocksStore::get_head(std::string_view key, GetDone done) {
   done(&head);
 }
 
+std::size_t RocksStore::value_size(std::string_view key) const {
+  const std::optional<kv::EntryInRange> view = table_.find(key);
+  return view ? view->value.size() : 0;
+}
+
 void RocksStore::scan(const kv::Scan& scan, ScanDone done) {
   if (scan.as_of != 0) return done(table_.scan(coordination_, scan));
   pinned_->scan(scan, applied_, std::move(done));

@@ -75,6 +75,7 @@ class RocksStore final : public kv::Store {
 
   void get(std::string_view key, GetDone done) override;
   void get_head(std::string_view key, GetDone done) override;
+  std::size_t value_size(std::string_view key) const override;
   void scan(const kv::Scan& scan, ScanDone done) override;
   Position pin() override;
   void unpin(Position at) override { pinned_->unpin(at); }

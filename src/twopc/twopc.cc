@@ -48,6 +48,7 @@ class TwoPc::Parts {
   void on(const protocol::LogRoom& room) {
     context.log_has_room = room.has_room;
     context.log_has_room_to_free = room.has_room_to_free;
+    context.has_backlog = room.has_backlog;
   }
 
   void on_submit(const protocol::Request& request);

@@ -59,6 +59,7 @@ class Context {
   LockTable locks;
   bool log_has_room = true;
   bool log_has_room_to_free = true;
+  bool has_backlog = false;  // see protocol::LogRoom
   bool participant_is_running = true;
   bool is_paused = false;  // no write begins: protocol::Pause
 
@@ -107,6 +108,7 @@ class Context {
   }
   // Why a command cannot be logged; empty: it can.
   std::string overload_reason(std::string_view command) const {
+    if (has_backlog) return own_name() + " has too many writes that are not applied yet";
     const bool has_room = log_has_room || (log_has_room_to_free && options.frees_space &&
                                            options.frees_space(command));
     return has_room ? std::string() : full_disk_of(options.self);

@@ -101,7 +101,7 @@ void TxnConduct::happens(ReplicaId replica, const protocol::Event& event, TimePo
     process.up.erase(down->peer);
     excuse_all(process);
   } else if (const auto* const room = std::get_if<protocol::LogRoom>(&event)) {
-    process.has_room = room->has_room;
+    process.has_room = room->has_room && !room->has_backlog;
     excuse_all(process);
   } else if (const auto* const change = std::get_if<protocol::SetMembers>(&event)) {
     members_changed(replica, *change);

@@ -31,6 +31,11 @@ void MemoryStore::get(std::string_view key, GetDone done) {
   done(found == table_.end() ? nullptr : &found->second);
 }
 
+std::size_t MemoryStore::value_size(std::string_view key) const {
+  const auto found = table_.find(key);
+  return found == table_.end() ? 0 : found->second.value.size();
+}
+
 void MemoryStore::scan(const Scan& scan, ScanDone done) {
   if (scan.as_of == 0) return done(scan_entries(table_, history_, scan, applied_));
   RangeReader reader(table_, scan, [](const auto& row) { return view_of(row.first, row.second); });

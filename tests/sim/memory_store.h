@@ -25,6 +25,7 @@ class MemoryStore : public Store {
   MemoryStore& operator=(const MemoryStore&) = delete;
 
   void get(std::string_view key, GetDone done) override;
+  std::size_t value_size(std::string_view key) const override;
   void scan(const Scan& scan, ScanDone done) override;
   Position pin() override;
   void unpin(Position at) override { history_.unpin(at); }

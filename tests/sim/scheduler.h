@@ -29,6 +29,7 @@ enum class EventKind : std::uint32_t {
   kSynced,          // a batch is on disk
   kSyncTold,        // the replica learns that a batch is on disk
   kStoreWritten,    // the image of the state is complete
+  kStoreRead,       // the store answers a read late
   kClientCall,      // a client's call arrives at a replica
   kClientReply,     // a reply arrives at a client
   kAttemptTimeout,  // a client stops waiting for a reply

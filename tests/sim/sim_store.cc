@@ -1,15 +1,20 @@
 #include "sim/sim_store.h"
 
+#include <optional>
 #include "base/check.h"
 #include "sim/draw.h"
 
 namespace rkv::sim {
 
 void StateImage::handle(EventKind kind, std::uint64_t argument) {
-  RKV_CHECK(kind == EventKind::kStoreWritten, "not an event of a store");
+  RKV_CHECK(kind == EventKind::kStoreWritten || kind == EventKind::kStoreRead,
+            "not an event of a store");
   if (store_ == nullptr || argument != process_) return;
   if (host_.put_off(*this, kind, argument)) return;
-  store_->finish_write();
+  if (kind == EventKind::kStoreWritten) return store_->finish_write();
+  const std::function<void()> answer = std::move(store_->late_answers_.front());
+  store_->late_answers_.pop_front();
+  answer();
 }
 
 SimStore::SimStore(StateImage& image, Watcher watcher, SavedWatcher saved_watcher)
@@ -17,6 +22,7 @@ SimStore::SimStore(StateImage& image, Watcher watcher, SavedWatcher saved_watche
       watcher_(std::move(watcher)),
       saved_watcher_(std::move(saved_watcher)),
       state_(*image.state_),
+      late_share_(draw_chance(image.random_, 0.3) ? 0.3 * draw_unit(image.random_) : 0),
       durable_(image.position()) {
   RKV_CHECK(image_.store_ == nullptr, "a state is opened by one process at a time");
   image_.store_ = this;
@@ -24,6 +30,19 @@ SimStore::SimStore(StateImage& image, Watcher watcher, SavedWatcher saved_watche
 }
 
 SimStore::~SimStore() { image_.store_ = nullptr; }
+
+void SimStore::get_head(std::string_view key, GetDone done) {
+  if (late_share_ == 0 || !draw_chance(image_.random_, late_share_))
+    return get(key, std::move(done));
+  get(key, [&](const kv::Entry* entry) {
+    late_answers_.emplace_back(
+        [done, head = entry == nullptr ? std::nullopt : std::optional(*entry)] {
+          done(head ? &*head : nullptr);
+        });
+  });
+  image_.scheduler_.after(draw_exponential(image_.random_, microseconds(500)), image_,
+                          EventKind::kStoreRead, image_.process_);
+}
 
 void SimStore::apply(Position position, std::vector<kv::Change> changes, kv::OtherChanges others) {
   if (watcher_) watcher_(position, changes, others);

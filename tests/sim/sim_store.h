@@ -70,6 +70,9 @@ class SimStore final : public kv::Store {
   SimStore& operator=(const SimStore&) = delete;
 
   void get(std::string_view key, GetDone done) override { state_.get(key, std::move(done)); }
+  // In some starts the answer comes later, so that commands wait to be applied.
+  void get_head(std::string_view key, GetDone done) override;
+  std::size_t value_size(std::string_view key) const override { return state_.value_size(key); }
   void scan(const kv::Scan& scan, ScanDone done) override { state_.scan(scan, std::move(done)); }
   Position pin() override { return state_.pin(); }
   void unpin(Position at) override { state_.unpin(at); }
@@ -106,6 +109,8 @@ class SimStore final : public kv::Store {
   const SavedWatcher saved_watcher_;
   kv::MemoryStore state_;
   DurableListener listener_;
+  const double late_share_;  // of the calls of get_head()
+  std::deque<std::function<void()>> late_answers_;
   std::deque<Unwritten> unwritten_;  // in the state but not in the image
   Position durable_ = 0;
   Position frozen_ = 0;

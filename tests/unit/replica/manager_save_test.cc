@@ -61,6 +61,7 @@ class AloneProtocol final : public protocol::Protocol {
   }
   std::optional<protocol::SyncPoint> applied_sync() const override { return applied_sync_; }
   void step(protocol::Event event, TimePoint, protocol::Effects& effects) override {
+    if (const auto* room = std::get_if<protocol::LogRoom>(&event)) has_backlog_ = room->has_backlog;
     const auto* propose = std::get_if<protocol::Propose>(&event);
     if (propose == nullptr) return;
     effects.emplace_back(protocol::Apply{++position_, propose->command, propose->proposal});
@@ -72,9 +73,11 @@ class AloneProtocol final : public protocol::Protocol {
   protocol::Role role() const override { return {"alone", kSelf, ""}; }
 
   void set_applied_sync(std::optional<protocol::SyncPoint> sync) { applied_sync_ = sync; }
+  bool has_backlog() const { return has_backlog_; }
 
  private:
   Position position_ = 0;
+  bool has_backlog_ = false;
   std::optional<protocol::SyncPoint> applied_sync_ = 0;
 };
 
@@ -107,14 +110,20 @@ class ManagerSaveTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(nothing_is_saved_that_the_log_cannot_have);
   CPPUNIT_TEST(what_is_hashed_is_saved_first);
   CPPUNIT_TEST(what_is_saved_is_hashed_at_once);
+  CPPUNIT_TEST(applying_pauses_while_too_many_changes_are_unsaved);
+  CPPUNIT_TEST(a_paused_apply_reaches_an_awaited_position);
+  CPPUNIT_TEST(a_turn_does_a_bounded_amount_of_work);
+  CPPUNIT_TEST(costly_writes_have_a_limit_that_cheap_ones_pass);
   CPPUNIT_TEST_SUITE_END();
 
  public:
-  void setUp() override {
-    Manager::Limits limits;
+  void setUp() override { start({}); }
+  void start(Manager::Limits limits, std::size_t unsaved_bytes_max = 1000) {
+    manager_.reset();
     limits.applied_unsaved_max = 10;
-    limits.unsaved_bytes_max = 1000;
+    limits.unsaved_bytes_max = unsaved_bytes_max;
     limits.unsaved_age_max = kStateAgeMax;
+    limits.backlog_max = 8;
     auto protocol = std::make_unique<AloneProtocol>();
     protocol_ = protocol.get();
     manager_ = std::make_unique<Manager>(std::move(protocol),
@@ -173,6 +182,7 @@ class ManagerSaveTest : public CppUnit::TestFixture {
 
   // Nor is the manager woken by time meanwhile: it could do nothing.
   void one_save_at_a_time() {
+    start({}, 100'000);
     write(1);
     write(9);
     for (int i = 0; i < 5; ++i) {
@@ -280,7 +290,80 @@ class ManagerSaveTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(Position{0}, store_.writing());
   }
 
+  // Each append of one byte changes 700 bytes.
+  void applying_pauses_while_too_many_changes_are_unsaved() {
+    write(1, std::string(700, 'v'));
+    append(20);
+    turn();
+    turn();
+    CPPUNIT_ASSERT_EQUAL(Position{3}, store_.writing());
+    CPPUNIT_ASSERT_EQUAL(Position{6}, store_.applied());
+    CPPUNIT_ASSERT(protocol_->has_backlog());
+    std::size_t size = 0;
+    manager_->read(
+        "key", {kv::Consistency::kEventual, 0, {}},
+        [&size](const Status&, const kv::Entry* entry, Position) { size = entry->value.size(); });
+    while (store_.applied() < 21) {
+      CPPUNIT_ASSERT(size == 0 && store_.applied() <= store_.durable() + 6);
+      store_.finish_write();
+      run_wanted_turns();
+    }
+    CPPUNIT_ASSERT_EQUAL(std::size_t{720}, size);
+    CPPUNIT_ASSERT(!protocol_->has_backlog());
+    CPPUNIT_ASSERT_EQUAL(20, worked_);
+  }
+
+  void a_paused_apply_reaches_an_awaited_position() {
+    write(1, std::string(700, 'v'));
+    append(10);
+    Position reached = 0;
+    manager_->when_at(8, [&] { reached = store_.applied(); });
+    run_wanted_turns();
+    store_.finish_write();
+    run_wanted_turns();
+    CPPUNIT_ASSERT_EQUAL(Position{9}, store_.applied());
+    CPPUNIT_ASSERT_EQUAL(Position{8}, reached);
+  }
+
+  void a_turn_does_a_bounded_amount_of_work() {
+    start({.work_per_turn_max = 30'000}, 1'000'000);
+    write(1, std::string(10'000, 'v'));
+    append(6);
+    CPPUNIT_ASSERT_EQUAL(Position{3}, store_.applied());
+    run_wanted_turns();
+    CPPUNIT_ASSERT_EQUAL(6, worked_);
+  }
+
+  void costly_writes_have_a_limit_that_cheap_ones_pass() {
+    start({.costly_writes_bytes_max = 30'000, .cheap_write_bytes = 1000}, 1'000'000);
+    write(1, std::string(10'000, 'v'));
+    begin_appends(5, "key");
+    begin_appends(5, "short");
+    run_wanted_turns();
+    CPPUNIT_ASSERT_EQUAL(3 + 5, worked_);
+    append(1);
+    CPPUNIT_ASSERT_EQUAL(3 + 5 + 1, worked_);
+  }
+
  private:
+  void run_wanted_turns() {
+    while (std::exchange(wanted_, false)) turn();
+  }
+  void begin_appends(int count, const std::string& key) {
+    kv::Command command;
+    command.kind = kv::Command::Kind::kTransaction;
+    command.transaction = std::make_shared<const kv::Transaction>(
+        kv::Transaction{{}, {kv::Step::append(key, "x")}, {}});
+    for (int i = 0; i < count; ++i) {
+      manager_->write(command,
+                      [this](const WriteResult& result) { worked_ += result.status.ok() ? 1 : 0; });
+    }
+  }
+  // A turn with so many appends.
+  void append(int count) {
+    begin_appends(count, "key");
+    turn();
+  }
   void turn() { manager_->turn(now_); }
   void hash() {
     manager_->hash([this](const kv::StateHash& hash) { hashed_.push_back(hash.position); });
@@ -301,6 +384,7 @@ class ManagerSaveTest : public CppUnit::TestFixture {
   std::unique_ptr<Manager> manager_;
   std::vector<Position> hashed_;  // where the state was
   bool wanted_ = false;
+  int worked_ = 0;  // appends
 };
 
 CPPUNIT_TEST_SUITE_REGISTRATION(ManagerSaveTest);

@@ -1,0 +1,39 @@
+#!/bin/bash
+# Appends of one byte to long values cause megabytes of changes each. Replicas with little memory
+# must live through them, and through the replay of their log.
+# timeout: 300
+# shellcheck disable=SC2154 # variables of lib.sh
+# shellcheck source=tests/system/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+sanitized || rkvd_prefix=(bash -c 'ulimit -d 1048576 && exec "$@"' limited)
+head -c 1000000 /dev/zero >value
+for key in $(seq 16); do echo "append journal/$key x"; done >appends
+
+append_often() {   # count
+  local round
+  for ((round = 0; round < $1; ++round)); do
+    "$RKV" -s "$servers" --timeout $((3 * deadline)) txn appends >/dev/null || return
+  done
+}
+
+for replication in paxos 2pc; do
+  step "$replication: 96 transactions change 1.5 GB"
+  start_cluster 2 --replication "$replication" --election-ms 2000
+  for key in $(seq 16); do expect_status 0 rkv_at 1 put "journal/$key" @value; done
+  writers=()
+  for _ in $(seq 12); do
+    start_process writers.log append_often 8
+    writers+=("$pid")
+  done
+  for writer in "${writers[@]}"; do
+    wait_for_end "$writer"
+    expect_equal "the exit status after '$(<writers.log)'" "$ended_with" 0
+  done
+
+  step "$replication: the replicas start again"
+  kill_replicas 1 2
+  start_replicas 1 2
+  expect_equal 'the length' "$(rkv_at 2 get journal/16 | wc -c)" 1000096
+  expect_equal_hashes
+done
