@@ -15,7 +15,16 @@ namespace {
 
 constexpr Duration kStatusTimeout = milliseconds(1500);
 constexpr Duration kStatusInterval = seconds(1);
-constexpr Duration kFirstStatusInterval = milliseconds(100);
+constexpr Duration kShortStatusInterval = milliseconds(100);
+// Streams end after this many attempts without a leader: 3 to 4 s after its loss, as in etcd.
+constexpr std::uint64_t kLeaderlessAttemptsMax = 2;
+constexpr std::string_view kOtherId = "it has another id";
+constexpr std::string_view kLowerRevisions = "it has lower revisions";
+
+bool is_of_same_process(const client::ReplicaStatus& first, const client::ReplicaStatus& later) {
+  return first.cluster == later.cluster && first.replica == later.replica &&
+         first.incarnation == later.incarnation && first.uptime <= later.uptime;
+}
 
 // kInvalid has another meaning for an attempt.
 Status failed_attempt(const Status& status) {
@@ -53,6 +62,61 @@ void Backend::fill(pb::Head& head, Position revision) const {
   head.set_raft_term(head_.raft_term());
 }
 
+bool Backend::check(const Mark& mark, const client::Outcome& outcome, bool is_present) {
+  if (is_closing_ || mark.era != era_) return false;
+  if (is_present) leaderless_attempts_ = 0;
+  if (outcome.cluster != ClusterId() && outcome.cluster != cluster_) {
+    begin_era(outcome.cluster, outcome.position, kOtherId);
+  } else if (is_present && outcome.position < mark.seen) {
+    begin_era(cluster_, outcome.position, kLowerRevisions);
+  }
+  return true;
+}
+
+// A replica of another cluster that has no leader may be left over from a former one.
+bool Backend::check(const Mark& mark, const client::ReplicaStatus& status) {
+  if (is_closing_ || mark.era != era_ || !status.paxos) return false;
+  if (cluster_ == ClusterId()) take_id(status.cluster);
+  if (status.cluster != cluster_) {
+    if (status.leader == ReplicaId()) return false;
+    begin_era(status.cluster, status.applied, kOtherId);
+  }
+  head_.set_raft_term(std::max<std::uint64_t>(head_.raft_term(), status.paxos->ballot.round));
+  renewals_.saw(status.applied);
+  return true;
+}
+
+void Backend::take_id(const ClusterId& cluster) {
+  cluster_ = cluster;
+  const auto* const id = reinterpret_cast<const char*>(cluster.bytes.data());
+  head_.set_cluster_id(XdrReader({id, cluster.bytes.size()}).read_uint64() | 1U);
+  head_.set_raft_term(1);
+}
+
+// Patroni refuses a lower term under the same id, so only another id begins the terms anew.
+void Backend::begin_era(const ClusterId& cluster, Position revision, std::string_view sign) {
+  logger_.warning("another cluster answers now ({}): all watches are canceled as compacted", sign);
+  ++era_;
+  seen_formerly_ = std::max(seen_formerly_, seen());
+  for (client::AsyncClient* const each : {&calls_, &ranges_, &watches_, &renewals_}) {
+    each->forget_seen();
+  }
+  renewals_.saw(revision);
+  if (cluster != cluster_) take_id(cluster);
+  compacted_ = 0;
+  last_status_.reset();
+  is_ready_ = is_ready_ && revision > 0;
+  for (Observer* const observer : observers_) observer->on_new_era();
+  if (timer_ == 0) return;
+  loop_.cancel_timer(timer_);
+  ask();
+}
+
+void Backend::miss_leader() {
+  if (++leaderless_attempts_ < kLeaderlessAttemptsMax) return;
+  for (Observer* const observer : observers_) observer->on_no_leader();
+}
+
 // While the gateway itself is shut out, its clients should go on to another one.
 Error Backend::error_for(const Status& status) {
   const Error error =
@@ -75,30 +139,31 @@ void Backend::take_revision() {
 void Backend::saw_compaction(Position revision) { compacted_ = std::max(compacted_, revision); }
 
 void Backend::ask() {
-  renewals_.call(client::AskStatus(), [this](const auto& answer) { take_status(answer); },
+  timer_ = 0;
+  renewals_.call(client::AskStatus(),
+                 [this, begun = mark()](const auto& answer) { take_status(begun, answer); },
                  {kStatusTimeout});
 }
 
-void Backend::take_status(const Result<client::ReplicaStatus>& answer) {
+void Backend::take_status(const Mark& mark, const Result<client::ReplicaStatus>& answer) {
   if (is_closing_) return;
-  if (!answer.ok()) return end_attempt(failed_attempt(answer.status()));
+  if (!answer.ok()) {
+    if (answer.status().code() != StatusCode::kBusy) miss_leader();
+    return end_attempt(failed_attempt(answer.status()));
+  }
   const client::ReplicaStatus& status = answer.value();
   if (!status.paxos) {
     return end_attempt(Status::invalid("the cluster has replication " +
                                        printable(status.replication) + ", but paxos is needed"));
   }
-  const auto* const id = reinterpret_cast<const char*>(status.cluster.bytes.data());
-  const std::uint64_t cluster = XdrReader({id, status.cluster.bytes.size()}).read_uint64() | 1U;
-  // A restored cluster has higher revisions. With lower ones, clients would miss changes.
-  if (is_ready_ && cluster != head_.cluster_id() && status.applied < seen()) {
-    return end_attempt(Status::invalid(
-        "another cluster with lower revisions answers now: start rkv-etcd and its clients again"));
-  }
-  head_.set_cluster_id(cluster);
+  if (mark.era != era_) return ask();
+  if (!check(mark, status)) return try_read(mark, status);
   head_.set_member_id(status.replica.value);
-  head_.set_raft_term(std::max<std::uint64_t>(status.paxos->ballot.round, 1));
-  renewals_.saw(status.applied);
   check_history(status);
+  const bool knows_leader = status.leader != ReplicaId();
+  if (knows_leader) leaderless_attempts_ = 0;
+  const bool is_behind = mark.era == era_ && status.applied < mark.seen;
+  if (is_ready_ && (!knows_leader || is_behind)) return try_read(mark, status);
   const bool has_revision = status.applied > 0;
   if (is_ready_ || has_written_) {
     has_written_ = false;
@@ -110,22 +175,50 @@ void Backend::take_status(const Result<client::ReplicaStatus>& answer) {
               {kStatusTimeout});
 }
 
+// One replica may be cut off, or lag. A linearizable read goes on to the others, and the replica
+// that serves it has caught up.
+void Backend::try_read(const Mark& mark, const client::ReplicaStatus& status) {
+  const auto take = [this, mark, status](const Result<client::HealthTrial>& read) {
+    if (is_closing_) return;
+    if (!read.ok()) {
+      const bool is_unavailable = read.status().code() == StatusCode::kUnavailable;
+      if (is_unavailable && status.leader == ReplicaId()) miss_leader();
+      return end_attempt({});
+    }
+    leaderless_attempts_ = 0;
+    const bool is_there = read.value().was_made && read.value().server == status.server;
+    is_there&& status.applied < mark.seen ? ask_after_read(mark, status) : end_attempt({});
+  };
+  renewals_.call(client::TryHealth(), take, {kStatusTimeout});
+}
+
+void Backend::ask_after_read(const Mark& mark, const client::ReplicaStatus& before) {
+  const auto take = [this, mark, before](const Result<client::ReplicaStatus>& after) {
+    if (is_closing_) return;
+    if (mark.era == era_ && after.ok() && is_of_same_process(before, after.value()) &&
+        after.value().applied < mark.seen) {
+      begin_era(before.cluster, after.value().applied, kLowerRevisions);
+    }
+    end_attempt({});
+  };
+  renewals_.call(client::AskStatus(), take, {kStatusTimeout});
+}
+
 // The answer has no revision, so the status is asked again.
 void Backend::take_first_write(const Result<client::HealthTrial>& trial, bool has_revision) {
   if (is_closing_) return;
   has_written_ = trial.ok();
   if (has_written_) return ask();
   // A cluster with a full disk must serve reads and deletes.
-  is_ready_ = has_revision;
+  is_ready_ = has_revision && seen() > 0;
   end_attempt(is_ready_ ? Status() : failed_attempt(trial.status()));
 }
 
 // A history is empty after a start too, but only until the next write.
 void Backend::check_history(const client::ReplicaStatus& status) {
   const std::optional<client::ReplicaStatus> last = std::exchange(last_status_, status);
-  const bool has_gone_on = last && last->replica == status.replica &&
-                           last->incarnation == status.incarnation &&
-                           last->applied < status.applied;
+  const bool has_gone_on =
+      last && is_of_same_process(*last, status) && last->applied < status.applied;
   if (!has_gone_on || counter_of(status, "history_oldest").value_or(0) <= status.applied) return;
   const std::string line = fmt::format(
       "replica {} keeps no history, so watches and long ranges fail: raise its --history-mb",
@@ -135,9 +228,9 @@ void Backend::check_history(const client::ReplicaStatus& status) {
 
 void Backend::end_attempt(const Status& status) {
   is_shut_out_ = status.code() == StatusCode::kDenied;
-  timer_ = loop_.add_timer(
-      loop_.now() + (is_ready_ || is_shut_out_ ? kStatusInterval : kFirstStatusInterval),
-      [this] { ask(); });
+  const bool is_settled = (is_ready_ && has_leader()) || is_shut_out_;
+  timer_ = loop_.add_timer(loop_.now() + (is_settled ? kStatusInterval : kShortStatusInterval),
+                           [this] { ask(); });
   on_tried_(status);
 }
 

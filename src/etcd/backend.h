@@ -3,8 +3,11 @@
 #include <etcd.pb.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
+#include <string_view>
 
 #include "base/log.h"
 #include "base/repeated_lines.h"
@@ -16,9 +19,35 @@ namespace rkv::etcd {
 
 // The cluster of rkv behind the gateway: the clients that call it, and what is known of it. For the
 // loop's thread.
+//
+// Another cluster may take the place of the first one. It has another id, or it gives a
+// linearizable answer below a revision that was seen before the call began. Then a new era begins:
+// the gateway forgets the revisions of the old cluster, and tells its observers.
 class Backend {
  public:
   static constexpr std::size_t kWatchesMax = 20'000;  // of all streams
+
+  // What was known when a call began.
+  struct Mark {
+    std::uint64_t era = 0;
+    Position seen = 0;
+  };
+
+  // It is told for as long as it exists. Its functions must not make or destroy an observer.
+  class Observer {
+   public:
+    explicit Observer(Backend& backend) : observed_(backend) { observed_.observers_.insert(this); }
+    virtual ~Observer() { observed_.observers_.erase(this); }
+    Observer(const Observer&) = delete;
+    Observer& operator=(const Observer&) = delete;
+
+    virtual void on_new_era() {}
+    // Repeatedly, when has_leader() has been false for longer than an election takes.
+    virtual void on_no_leader() = 0;
+
+   private:
+    Backend& observed_;
+  };
 
   // `on_tried` runs after each attempt to learn the state of the cluster. Its status is kInvalid if
   // the gateway can never work with that cluster, and kDenied if TLS or the access rules shut it
@@ -31,8 +60,20 @@ class Backend {
 
   // Whether the cluster has been reached, and has a revision above 0: Kubernetes refuses 0.
   bool is_ready() const { return is_ready_; }
-  // The highest revision of any answer.
+  // False while no replica that answers knows a leader. It takes up to 3 s to become false.
+  bool has_leader() const { return leaderless_attempts_ == 0; }
+  // The highest revision of any answer in this era.
   Position seen() const;
+  // The highest revision of the earlier eras.
+  Position seen_formerly() const { return seen_formerly_; }
+  std::uint64_t era() const { return era_; }
+  Mark mark() const { return {era_, seen()}; }
+  // Both take the answer to a call that began at `mark`, and may begin a new era. They return false
+  // if the answer may be of a former cluster. `is_present`: the position of the outcome is the
+  // present revision, as after a write or a linearizable read.
+  bool check(const Mark& mark, const client::Outcome& outcome, bool is_present);
+  bool check(const Mark& mark, const client::ReplicaStatus& status);
+  // Its term never falls while the id of the cluster stays.
   void fill(pb::Head& head, Position revision) const;
   // Logs what etcd's texts cannot say.
   Error error_for(const Status& status);
@@ -55,7 +96,12 @@ class Backend {
 
  private:
   void ask();
-  void take_status(const Result<client::ReplicaStatus>& answer);
+  void take_status(const Mark& mark, const Result<client::ReplicaStatus>& answer);
+  void try_read(const Mark& mark, const client::ReplicaStatus& status);
+  void ask_after_read(const Mark& mark, const client::ReplicaStatus& before);
+  void take_id(const ClusterId& cluster);
+  void begin_era(const ClusterId& cluster, Position revision, std::string_view sign);
+  void miss_leader();
   void take_first_write(const Result<client::HealthTrial>& trial, bool has_revision);
   void check_history(const client::ReplicaStatus& status);
   void end_attempt(const Status& status);
@@ -64,9 +110,14 @@ class Backend {
   Logger& logger_;
   const std::function<void(const Status&)> on_tried_;
   pb::Head head_;
+  ClusterId cluster_;  // all 0 before the first answer
+  std::uint64_t era_ = 0;
+  Position seen_formerly_ = 0;
   Position compacted_ = 0;
+  std::uint64_t leaderless_attempts_ = 0;  // in a row
+  std::set<Observer*> observers_;
   RepeatedLines warnings_;
-  net::EventLoop::TimerId timer_ = 0;
+  net::EventLoop::TimerId timer_ = 0;  // 0 during an attempt
   std::optional<client::ReplicaStatus> last_status_;
   bool is_ready_ = false;
   bool has_written_ = false;  // in this attempt

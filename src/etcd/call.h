@@ -27,6 +27,8 @@ class Call {
   virtual bool is_open() const = 0;
   // If not, Stream::on_room() follows when it has.
   virtual bool has_room() const = 0;
+  // Bytes of all calls of its connection that wait for the client.
+  virtual std::size_t unread_of_connection() const = 0;
   virtual void send(const Message& message) = 0;
   virtual void end(const Error& error) = 0;
 
@@ -36,7 +38,7 @@ class Call {
   }
 
   TimePoint deadline = kNever;  // of the client
-  bool needs_leader = false;    // a stream is to end while the cluster has no leader
+  bool needs_leader = false;    // it is to fail while the cluster has no leader
   bool is_json = false;
   std::function<void(Code code)> on_end;  // if it is set, end() runs it
 };

@@ -48,7 +48,8 @@ void serve_members(const WorkPointer& work, const Advertised& advertised) {
 }
 
 void serve_status(const WorkPointer& work) {
-  const auto answer = [work](const Result<client::ReplicaStatus>& result) {
+  const auto answer = [work,
+                       mark = work->backend.mark()](const Result<client::ReplicaStatus>& result) {
     if (!result.ok()) return work->fail(result.status());
     const client::ReplicaStatus& status = result.value();
     const client::PaxosStatus paxos = status.paxos.value_or(client::PaxosStatus());
@@ -57,12 +58,12 @@ void serve_status(const WorkPointer& work) {
     reply.set_dbsize(static_cast<std::int64_t>(counter_of(status, "disk_state_bytes").value_or(0)));
     reply.set_leader(status.leader.value);
     reply.set_raftindex(std::max(paxos.chosen, status.applied));
-    reply.set_raftterm(paxos.ballot.round);
     reply.set_raftappliedindex(status.applied);
     if (status.leader == ReplicaId()) reply.add_errors(std::string(kNoLeader.text));
     if (!status.problem.empty()) reply.add_errors(printable(status.problem, kReasonSizeMax));
-    work->backend.calls().saw(status.applied);
+    work->backend.check(mark, status);
     work->backend.fill(*reply.mutable_header(), work->backend.seen());
+    reply.set_raftterm(reply.header().raft_term());
     reply.mutable_header()->set_member_id(status.replica.value);
     work->answer(reply);
   };

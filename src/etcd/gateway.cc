@@ -12,11 +12,15 @@ void Gateway::count_end(const Method& method, Call& call) {
   };
 }
 
+bool Gateway::can_serve(const Call& call) const {
+  return backend_.is_ready() && (backend_.has_leader() || !call.needs_leader);
+}
+
 void Gateway::run(const Method& method, Message& request, CallPointer call) {
   using Id = Method::Id;
   count_end(method, *call);
   if (method.id == Id::kVersion) return serve_version(*call);
-  if (!backend_.is_ready()) return call->end(kNoLeader);
+  if (!can_serve(*call)) return call->end(kNoLeader);
   const auto work = std::make_shared<Work>(backend_, memory_, std::move(call));
   switch (method.id) {
     case Id::kRange:
@@ -57,7 +61,7 @@ void Gateway::run(const Method& method, Message& request, CallPointer call) {
 
 std::shared_ptr<Stream> Gateway::open(const Method& method, Call& call) {
   count_end(method, call);
-  if (!backend_.is_ready()) {
+  if (!can_serve(call)) {
     call.end(kNoLeader);
     return nullptr;
   }

@@ -60,6 +60,7 @@ struct GrpcLink {
   std::shared_ptr<CallWindow> window = std::make_shared<CallWindow>(environment.wake);
   std::set<std::int32_t> waiting{};   // calls that wait for room in it
   std::size_t bytes = 0;              // of all calls
+  std::size_t unread = 0;             // bytes of their replies that are not produced
   std::vector<std::int32_t> roomy{};  // streams that have got room again
 };
 
@@ -69,6 +70,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
 
   bool is_open() const override { return link_ != nullptr && !has_ended_; }
   bool has_room() const override { return output_.size() - sent_ < kUnreadMax; }
+  std::size_t unread_of_connection() const override { return link_ == nullptr ? 0 : link_->unread; }
 
   void send(const Message& message) override {
     if (!is_open()) return;
@@ -77,6 +79,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
     const std::size_t at = output_.size();
     output_.resize(at + static_cast<std::size_t>(message.GetCachedSize()));
     message.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(&output_[at]));
+    link_->unread += kFrameHeadSize + output_.size() - at;
     has_short_reply_ = output_.size() <= CallWindow::kShortReplySize;
     account();
     go_on();
@@ -139,6 +142,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
   // The stream or the session is closed.
   void detach() {
     link_->bytes -= accounted_;
+    link_->unread -= output_.size() - sent_;
     link_->waiting.erase(id_);
     link_ = nullptr;
     stream_.reset();
@@ -203,6 +207,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
     const bool had_room = has_room();
     const std::size_t count = output_.copy(buffer, size, sent_);
     sent_ += count;
+    link_->unread -= count;
     if (sent_ >= output_.size() / 2) {
       output_.substr(std::exchange(sent_, 0)).swap(output_);
       account();

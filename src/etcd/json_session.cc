@@ -72,6 +72,7 @@ class JsonCall final : public Call {
 
   bool is_open() const override { return environment_ != nullptr && !has_ended_; }
   bool has_room() const override { return output.size() < kUnreadMax; }
+  std::size_t unread_of_connection() const override { return output.size(); }
 
   void send(const Message& message) override {
     if (!is_open()) return;

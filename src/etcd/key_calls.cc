@@ -21,7 +21,8 @@ void serve_put(const WorkPointer& work, pb::PutCall& call) {
   const bool is_plain = !call.key().empty() && call.lease() == 0 && !call.prev_kv() &&
                         !call.ignore_value() && !call.ignore_lease();
   if (is_plain) {
-    const auto answer = [work](const client::WriteOutcome& put) {
+    const auto answer = [work, mark = work->backend.mark()](const client::WriteOutcome& put) {
+      work->backend.check(mark, put, put.status.ok());
       pb::PutReply reply;
       put.status.ok() ? work->answer(reply, put.position) : work->fail(put.status);
     };
@@ -57,10 +58,12 @@ void serve_txn(const WorkPointer& work, pb::TxnCall& call) {
 void serve_compact(const WorkPointer& work, const pb::CompactCall& call) {
   if (call.revision() < 0) return work->fail(kCompacted);
   const auto revision = static_cast<Position>(call.revision());
-  const auto answer = [work, revision](const client::NumberOutcome& earlier) {
+  const auto answer = [work, revision,
+                       mark = work->backend.mark()](const client::NumberOutcome& earlier) {
+    const bool is_of_this_era = work->backend.check(mark, earlier, false);
     if (earlier.status.code() == StatusCode::kInvalid) return work->fail(kFutureRevision);
     if (!earlier.status.ok()) return work->fail(earlier.status);
-    work->backend.saw_compaction(std::max<Position>(revision, earlier.number));
+    if (is_of_this_era) work->backend.saw_compaction(std::max<Position>(revision, earlier.number));
     if (earlier.number != 0 && revision <= earlier.number) return work->fail(kCompacted);
     pb::HeadOnly reply;
     work->answer(reply, earlier.position);

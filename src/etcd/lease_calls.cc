@@ -54,9 +54,12 @@ void read_leases_above(const WorkPointer& work, client::LeaseId id, pb::LeasesRe
 }
 
 // The requests that arrive during one renewal share the next one.
-class KeepAliveStream final : public Stream, public std::enable_shared_from_this<KeepAliveStream> {
+class KeepAliveStream final : public Stream,
+                              private Backend::Observer,
+                              public std::enable_shared_from_this<KeepAliveStream> {
  public:
-  KeepAliveStream(Backend& backend, Call& call) : backend_(backend), call_(call) {}
+  KeepAliveStream(Backend& backend, Call& call)
+      : Observer(backend), backend_(backend), call_(call) {}
 
   void take(Message& request) override {
     if (waiting_.size() == kWaitingMax) return call_.end(kTooManyRequests);
@@ -71,6 +74,10 @@ class KeepAliveStream final : public Stream, public std::enable_shared_from_this
 
  private:
   static constexpr std::size_t kWaitingMax = 100'000;
+
+  void on_no_leader() override {
+    if (call_.needs_leader) call_.end(kNoLeader);
+  }
 
   void go_on() {
     if (is_renewing_ || !call_.is_open() || !call_.has_room()) return;

@@ -26,14 +26,17 @@ void read_key(WorkPointer work, pb::RangeCall call, RangeDone done) {
   client::AsyncClient& client = work->backend.ranges();
   const client::CallOptions options = read_options_of(*work, call);
   std::string key = call.key();
-  auto take = [work = std::move(work), call = std::move(call),
+  const Backend::Mark mark = work->backend.mark();
+  auto take = [work = std::move(work), mark, call = std::move(call),
                done = std::move(done)](client::ReadOutcome read) mutable {
+    const bool is_answer = read.status.ok() || read.status.code() == StatusCode::kNotFound;
+    work->backend.check(mark, read, is_answer && !call.serializable());
     pb::RangeReply reply;
     if (read.status.ok()) {
       fill_pair(*reply.add_kvs(), std::move(*call.mutable_key()), std::move(read.entry));
       reply.set_count(1);
       finish_range(call, reply);
-    } else if (read.status.code() != StatusCode::kNotFound) {
+    } else if (!is_answer) {
       return done(work->backend.error_for(read.status), reply);
     }
     work->backend.fill(*reply.mutable_header(), read.position);
@@ -75,11 +78,17 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
     query_.limit = is_limited ? static_cast<std::uint32_t>(missing()) : 0;
     work_->backend.ranges().call(
         client::ReadPage{query_},
-        [self = shared_from_this()](client::PageOutcome page) { self->take(std::move(page)); },
+        [self = shared_from_this(), mark = work_->backend.mark()](client::PageOutcome page) {
+          self->take(mark, std::move(page));
+        },
         read_options_of(*work_, call_));
   }
 
-  void take(client::PageOutcome page) {
+  void take(const Backend::Mark& mark, client::PageOutcome page) {
+    const bool is_present = page.status.ok() && query_.revision == 0 && !call_.serializable();
+    work_->backend.check(mark, page, is_present);
+    // A revision and the pages of one reply must be of one cluster.
+    if (mark.era != work_->backend.era()) return fail({StatusCode::kRevisionGone, "a new cluster"});
     if (!page.status.ok()) return fail(page.status);
     if (is_compacted_) return done_(kCompacted, reply_);
     if (!reply_.has_header()) {

@@ -15,8 +15,8 @@ namespace {
 
 constexpr int kProbesMax = 100;  // of one call, while others change its keys
 
-// One call without a put that keeps anything: it counts the keys of its range deletes, runs the
-// transaction, and reads the ranges.
+// One call without a put that keeps anything: it counts the keys of its range deletes, checks
+// the right to read its ranges, runs the transaction, and reads the ranges.
 class TxnRun : public std::enable_shared_from_this<TxnRun> {
  public:
   TxnRun(WorkPointer work, pb::TxnCall call, LongDelete long_delete, TxnDone done)
@@ -27,11 +27,8 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
 
   // Goes on with the step of this index, in both branches together.
   void count_from(int index) {
-    const int successes = call_.success_size();
-    for (; long_delete_ == LongDelete::kRefuse && index < successes + call_.failure_size();
-         ++index) {
-      const pb::Step& step =
-          index < successes ? call_.success(index) : call_.failure(index - successes);
+    for (; long_delete_ == LongDelete::kRefuse && index < step_count(); ++index) {
+      const pb::Step& step = step_at(index);
       if (!is_range_delete(step)) continue;
       pb::RangeCall range;
       range.set_key(step.request_delete_range().key());
@@ -45,10 +42,45 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
                           self->count_from(index + 1);
                         });
     }
-    transact();
+    has_writes(call_.success()) || has_writes(call_.failure()) ? check_from(0) : transact();
   }
 
  private:
+  int step_count() const { return call_.success_size() + call_.failure_size(); }
+  const pb::Step& step_at(int index) const {
+    const int successes = call_.success_size();
+    return index < successes ? call_.success(index) : call_.failure(index - successes);
+  }
+
+  // The ranges are read after the write, when a denial would come too late. So one key of each is
+  // read before. The count of a range delete has done that already.
+  void check_from(int index) {
+    for (; index < step_count(); ++index) {
+      const pb::Step& step = step_at(index);
+      const pb::DeleteCall& del = step.request_delete_range();
+      client::RangeQuery query;
+      if (!has_native_step(step)) {
+        query.range = span_of(step.request_range().key(), step.request_range().range_end());
+      } else if (long_delete_ == LongDelete::kRepeat && is_range_delete(step) && del.prev_kv()) {
+        query.range = span_of(del.key(), del.range_end());
+      } else {
+        continue;
+      }
+      if (!work_->is_wanted()) return fail(kTooLate);
+      query.what = client::RangeWhat::kKeys;
+      query.limit = 1;
+      query.one_page = true;
+      client::CallOptions options = work_->options();
+      options.consistency = client::Consistency::kEventual;
+      const auto go_on = [self = shared_from_this(), index](const client::PageOutcome& page) {
+        if (!page.status.ok()) return self->fail(self->work_->backend.error_for(page.status));
+        self->check_from(index + 1);
+      };
+      return work_->backend.ranges().call(client::ReadPage{std::move(query)}, go_on, options);
+    }
+    transact();
+  }
+
   const Steps& branch() const { return reply_.succeeded() ? call_.success() : call_.failure(); }
   void fail(const Error& error) { done_(has_written_ ? kTimedOut : error, reply_); }
 
@@ -58,7 +90,10 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
     if (native.compares.size() > kComparesMax) return fail(kTooManySteps);
     work_->backend.calls().call(
         client::Transact{std::move(native)},
-        [self = shared_from_this()](client::TransactOutcome done) { self->take(std::move(done)); },
+        [self = shared_from_this(), mark = work_->backend.mark()](client::TransactOutcome done) {
+          self->work_->backend.check(mark, done, done.status.ok());
+          self->take(std::move(done));
+        },
         work_->options());
   }
 

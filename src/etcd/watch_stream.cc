@@ -19,6 +19,10 @@ constexpr Duration kPollTimeout = seconds(5);
 constexpr Duration kPollPause = milliseconds(200);  // after a failure
 constexpr std::int64_t kAllWatches = -1;
 constexpr std::size_t kChangeCost = 400;  // bytes of an event beside its keys and values, roughly
+// Parts of ReplyMemory::bytes_max: for the unread replies of a connection, beyond which its events
+// are put off; and for the events of all streams that are being read again.
+constexpr std::size_t kUnreadDivisor = 8;
+constexpr std::size_t kRefetchDivisor = 16;
 // The reason of etcd, which clients compare.
 constexpr std::string_view kWatchDenied =
     "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
@@ -39,11 +43,19 @@ client::EventQuery query_of(const pb::WatchBegin& begin) {
   return query;
 }
 
+client::CallOptions options_of(Duration timeout) {
+  client::CallOptions options{timeout};
+  options.wants_cluster = true;
+  return options;
+}
+
 // A message without events promises that all changes up to its revision have been sent.
-class WatchStream final : public Stream, public std::enable_shared_from_this<WatchStream> {
+class WatchStream final : public Stream,
+                          private Backend::Observer,
+                          public std::enable_shared_from_this<WatchStream> {
  public:
   WatchStream(Backend& backend, ReplyMemory& memory, Call& call)
-      : backend_(backend), memory_(memory), call_(call) {}
+      : Observer(backend), backend_(backend), memory_(memory), call_(call) {}
   ~WatchStream() override {
     backend_.watch_count -= watches_.size();
     for (const auto& [id, watch] : watches_) memory_.bytes -= watch.held_bytes;
@@ -71,10 +83,14 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
     bool notifies = false;
     pb::WatchReply held;  // the events of a revision that has more
     std::size_t held_bytes = 0;
-    Position progress = 0;     // all changes up to here have been sent
-    std::uint64_t serial = 0;  // is new after each answer with events, which voids older polls
-    bool is_waiting = false;   // a long poll is under way
-    bool is_probing = false;   // a poll without a wait is under way
+    Position held_from = 0;         // the revision at which they begin
+    std::size_t put_off_bytes = 0;  // not 0: it is in put_off_, with events of this size
+    Position progress = 0;          // all changes up to here have been sent
+    Position told = 0;  // the client goes on after this revision, so no message may be below it
+    std::uint64_t serial = 0;      // is new after each answer with events, which voids older polls
+    bool is_waiting = false;       // a long poll is under way
+    bool is_probing = false;       // a poll without a wait is under way
+    bool needs_long_poll = false;  // only its answer can show that the watch has missed nothing
     bool owes_progress = false;
   };
   // What a poll has asked for.
@@ -83,7 +99,19 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
     std::uint64_t serial = 0;
     Position from = 0;
     bool is_probe = false;
+    Backend::Mark mark;
   };
+
+  // The client lists again. A request for progress has no watch left to answer it.
+  void on_new_era() override {
+    owing_ = 0;
+    for (auto& [id, watch] : watches_) watch.owes_progress = false;
+    put_off_.clear();
+    while (!watches_.empty()) end_as_foreign(watches_.begin()->first);
+  }
+  void on_no_leader() override {
+    if (call_.needs_leader) call_.end(kNoLeader);
+  }
 
   static std::size_t size_of(const pb::WatchCall& request) {
     return 2 * sizeof(pb::WatchBegin) + request.ByteSizeLong();
@@ -95,12 +123,21 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
     return reply;
   }
 
+  // While the cluster has not reached the revisions of a former one, a future start is of that one.
+  bool is_foreign(const pb::WatchBegin& begin, Position present) const {
+    return present < backend_.seen_formerly() &&
+           std::cmp_greater(begin.start_revision(), present + 1);
+  }
+  bool needs_present(const pb::WatchBegin& begin) const {
+    return begin.start_revision() <= 0 || is_foreign(begin, backend_.seen());
+  }
+
   // Clients rely on the order of the answers, so a request waits for the one before it. A watch
   // from the present first asks for the present revision.
   void serve_requests() {
     while (!requests_.empty() && !is_asking_ && call_.is_open() && call_.has_room()) {
       const pb::WatchCall& next = requests_.front();
-      if (next.has_create_request() && next.create_request().start_revision() <= 0) {
+      if (next.has_create_request() && needs_present(next.create_request())) {
         return ask_for_present(query_of(next.create_request()).range);
       }
       serve_first(backend_.seen(), false);
@@ -109,16 +146,20 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
 
   void ask_for_present(kv::Range range) {
     is_asking_ = true;
-    const auto take_present = [weak = weak_from_this()](const client::EventsOutcome& present) {
-      const auto self = weak.lock();
-      if (self == nullptr) return;
-      const Error error = self->backend_.error_for(present.status);
-      if (!error.ok() && error != kNoPermission) return self->call_.end(error);
-      self->is_asking_ = false;
-      self->serve_first(error.ok() ? present.next - 1 : self->backend_.seen(), !error.ok());
-      self->serve_requests();
+    const auto done = [weak = weak_from_this(),
+                       mark = backend_.mark()](const client::EventsOutcome& present) {
+      if (const auto self = weak.lock()) self->take_present(mark, present);
     };
-    backend_.watches().call(client::Watch{{std::move(range)}}, take_present);
+    backend_.watches().call(client::Watch{{std::move(range)}}, done, options_of({}));
+  }
+
+  void take_present(const Backend::Mark& mark, const client::EventsOutcome& present) {
+    const bool is_of_this_era = backend_.check(mark, present, present.status.ok());
+    const Error error = backend_.error_for(present.status);
+    if (!error.ok() && error != kNoPermission) return call_.end(error);
+    is_asking_ = false;
+    if (is_of_this_era) serve_first(error.ok() ? present.next - 1 : backend_.seen(), !error.ok());
+    serve_requests();
   }
 
   void serve_first(Position present, bool is_denied) {
@@ -161,8 +202,10 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
     watch.query = query_of(begin);
     watch.query.from =
         begin.start_revision() > 0 ? static_cast<Position>(begin.start_revision()) : present + 1;
+    watch.told = watch.query.from - 1;
     watch.owes_progress = owing_ > 0;
     if (watch.owes_progress) ++owing_;
+    if (is_foreign(begin, present)) return end_as_foreign(reply.watch_id());
     if (begin.start_revision() > 0 && watch.query.from < backend_.compacted()) {
       return end_as_compacted(reply.watch_id(), backend_.compacted());
     }
@@ -172,6 +215,7 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
   void cancel(pb::WatchReply reply) {
     const auto ended = watches_.extract(reply.watch_id());
     memory_.bytes -= ended.mapped().held_bytes;
+    if (ended.mapped().put_off_bytes != 0) std::erase(put_off_, reply.watch_id());
     --backend_.watch_count;
     reply.set_canceled(true);
     call_.send(reply);
@@ -186,46 +230,104 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
     watches_.empty() ? send_progress() : poll_all();
   }
 
-  // A client goes on from this revision after a failure. So if one watch has had later events, each
-  // gets a message of its own.
+  // A client goes on from this revision after a failure. So if one watch is further, each gets a
+  // message of its own.
   void send_progress() {
     Position lowest = watches_.empty() ? backend_.seen() : UINT64_MAX;
     for (const auto& [id, watch] : watches_) lowest = std::min(lowest, watch.progress);
-    if (lowest >= last_event_) return call_.send(reply_for(kAllWatches, lowest));
-    for (const auto& [id, watch] : watches_) call_.send(reply_for(id, watch.progress));
+    const auto is_further = [lowest](const auto& each) { return each.second.told > lowest; };
+    if (std::ranges::any_of(watches_, is_further)) {
+      for (auto& [id, watch] : watches_) send_progress(id, watch);
+      return;
+    }
+    for (auto& [id, watch] : watches_) watch.told = lowest;
+    call_.send(reply_for(kAllWatches, lowest));
+  }
+
+  // A watch from a future revision gets none, as in etcd.
+  void send_progress(std::int64_t id, Watch& watch) {
+    if (watch.progress < watch.told) return;
+    watch.told = watch.progress;
+    call_.send(reply_for(id, watch.progress));
   }
 
   void poll_all() {
+    refetch();
     for (auto& [id, watch] : watches_) poll(id, watch);
   }
 
-  void poll(std::int64_t id, Watch& watch) {
-    if (!call_.is_open() || !call_.has_room()) return;
-    const bool is_probe = watch.owes_progress;
-    if (std::exchange(is_probe ? watch.is_probing : watch.is_waiting, true)) return;
-    const Poll asked{id, watch.serial, watch.query.from, is_probe};
-    const auto done = [weak = weak_from_this(), asked](client::EventsOutcome outcome) {
-      if (const auto self = weak.lock()) self->take_answer(asked, std::move(outcome));
-    };
-    backend_.watches().call(client::Watch{watch.query, is_probe ? Duration() : kPollWait}, done,
-                            {kPollTimeout});
+  void poll_later() {
+    if (pause_ != 0) return;
+    pause_ = backend_.loop().add_timer(backend_.loop().now() + kPollPause, [this] {
+      pause_ = 0;
+      poll_all();
+    });
   }
 
+  // A watch that holds events goes on without room, so that their memory comes free.
+  void poll(std::int64_t id, Watch& watch) {
+    if (!call_.is_open() || watch.put_off_bytes != 0) return;
+    if (call_.has_room() || watch.held_bytes != 0) begin_poll(id, watch, 0);
+  }
+
+  void begin_poll(std::int64_t id, Watch& watch, std::size_t refetched_bytes) {
+    const bool is_probe = watch.owes_progress && !watch.needs_long_poll;
+    if (std::exchange(is_probe ? watch.is_probing : watch.is_waiting, true)) return;
+    memory_.refetched_bytes += refetched_bytes;
+    const Poll asked{id, watch.serial, watch.query.from, is_probe, backend_.mark()};
+    const auto done = [weak = weak_from_this(), asked, &memory = memory_,
+                       refetched_bytes](client::EventsOutcome outcome) {
+      memory.refetched_bytes -= refetched_bytes;
+      const auto self = weak.lock();
+      if (self == nullptr) return;
+      self->take_answer(asked, std::move(outcome));
+      self->refetch();
+    };
+    backend_.watches().call(client::Watch{watch.query, is_probe ? Duration() : kPollWait}, done,
+                            options_of(kPollTimeout));
+  }
+
+  bool is_crowded() const {
+    return call_.unread_of_connection() > memory_.bytes_max / kUnreadDivisor;
+  }
+
+  // Polls the watches whose events were put off, a few at a time.
+  void refetch() {
+    while (!put_off_.empty() && call_.is_open() && call_.has_room()) {
+      if (is_crowded() || memory_.refetched_bytes > memory_.bytes_max / kRefetchDivisor ||
+          memory_.bytes > memory_.bytes_max / 2) {
+        return poll_later();
+      }
+      const std::int64_t id = put_off_.front();
+      put_off_.pop_front();
+      Watch& watch = watches_.at(id);
+      begin_poll(id, watch, std::exchange(watch.put_off_bytes, 0));
+    }
+  }
+
+  // A new era ends all watches, so the answer of another cluster finds none.
   void take_answer(const Poll& asked, client::EventsOutcome outcome) {
+    // A replica that lags may answer with changes, but proves that there are none.
+    backend_.check(asked.mark, outcome, outcome.status.ok() && outcome.position < asked.from);
     const auto found = watches_.find(asked.id);
     if (!call_.is_open() || found == watches_.end() || found->second.serial != asked.serial) return;
     Watch& watch = found->second;
     (asked.is_probe ? watch.is_probing : watch.is_waiting) = false;
+    watch.needs_long_poll = false;
     if (!outcome.status.ok()) return take_failure(asked, watch, outcome);
+    if (watch.held_bytes == 0) watch.held_from = watch.query.from;
     if (outcome.next >= watch.query.from) {
       watch.query.from = outcome.next;
       watch.query.skip = outcome.next_skip;
     }
-    watch.progress = std::max(watch.progress, std::min(outcome.next - 1, outcome.position));
+    const Position reached = std::max(watch.progress, std::min(outcome.next - 1, outcome.position));
     if (!outcome.events.empty()) {
-      if (!take_events(asked.id, watch, outcome)) return;
-    } else if (watch.notifies && !asked.is_probe && outcome.next > outcome.position) {
-      call_.send(reply_for(asked.id, watch.progress));
+      if (!take_events(asked.id, watch, outcome, reached)) return;
+    } else if (watch.held_bytes == 0) {
+      watch.progress = reached;
+      if (watch.notifies && !asked.is_probe && outcome.next > outcome.position) {
+        send_progress(asked.id, watch);
+      }
     }
     if (asked.is_probe && watch.progress >= wanted_progress_) {
       watch.owes_progress = false;
@@ -234,35 +336,42 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
     poll(asked.id, watch);
   }
 
-  // False: the watch has ended.
-  bool take_events(std::int64_t id, Watch& watch, client::EventsOutcome& outcome) {
+  // False: the watch has ended, or is put off. A revision that can never fit is reported as
+  // compacted, so that the client lists again.
+  bool take_events(std::int64_t id, Watch& watch, client::EventsOutcome& outcome,
+                   Position reached) {
     watch.serial = ++last_serial_;
     watch.is_waiting = watch.is_probing = false;
-    std::size_t bytes = 0;
     for (client::Event& event : outcome.events) {
-      bytes += kChangeCost + event.size();
+      watch.held_bytes += kChangeCost + event.size();
+      memory_.bytes += kChangeCost + event.size();
       add_change(*watch.held.add_events(), event);
     }
-    if (outcome.next_skip != 0) return hold(id, watch, bytes);
+    const bool has_more = outcome.next_skip != 0;
+    if (has_more && watch.held_bytes > memory_.bytes_max / 2) {
+      end_as_compacted(id, watch.query.from + 1);
+      return false;
+    }
+    if (is_crowded() || (has_more && memory_.bytes > memory_.bytes_max)) {
+      put_off(id, watch);
+      return false;
+    }
+    if (has_more) return true;
     memory_.bytes -= std::exchange(watch.held_bytes, 0);
-    pb::WatchReply reply = reply_for(id, watch.progress);
+    watch.progress = watch.told = reached;
+    pb::WatchReply reply = reply_for(id, reached);
     reply.mutable_events()->Swap(watch.held.mutable_events());
-    last_event_ = std::max(last_event_, watch.progress);
     call_.send(reply);
     return true;
   }
 
-  // A revision that can never fit is reported as compacted, so that the client lists again. While
-  // others have the memory, the stream ends, and the client goes on with a new one.
-  bool hold(std::int64_t id, Watch& watch, std::size_t bytes) {
-    watch.held_bytes += bytes;
-    memory_.bytes += bytes;
-    if (watch.held_bytes > memory_.bytes_max / 2) {
-      end_as_compacted(id, watch.query.from + 1);
-      return false;
-    }
-    if (memory_.bytes > memory_.bytes_max) call_.end(kTimedOut);
-    return call_.is_open();
+  void put_off(std::int64_t id, Watch& watch) {
+    watch.put_off_bytes = std::exchange(watch.held_bytes, 0);
+    memory_.bytes -= watch.put_off_bytes;
+    pb::WatchReply().Swap(&watch.held);
+    watch.query.from = watch.held_from;
+    watch.query.skip = 0;
+    put_off_.push_back(id);
   }
 
   static void add_change(pb::Change& change, client::Event& event) {
@@ -275,6 +384,9 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
   void take_failure(const Poll& asked, Watch& watch, const client::EventsOutcome& outcome) {
     if (outcome.status.code() == StatusCode::kRevisionGone) {
       if (asked.from < watch.query.from) return poll(asked.id, watch);
+      // The long poll began before the compaction, and its replica has kept it up to date.
+      watch.needs_long_poll = asked.is_probe && watch.is_waiting;
+      if (watch.needs_long_poll) return;
       return end_as_compacted(asked.id, std::max(outcome.oldest, asked.from + 1));
     }
     const Error error = backend_.error_for(outcome.status);
@@ -282,11 +394,7 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
     if (error.code == Code::kInternal || (error == kNoLeader && call_.needs_leader)) {
       return call_.end(error);
     }
-    if (pause_ != 0) return;
-    pause_ = backend_.loop().add_timer(backend_.loop().now() + kPollPause, [this] {
-      pause_ = 0;
-      poll_all();
-    });
+    poll_later();
   }
 
   // Clients then watch from the present revision itself, so the history must have it. Patroni
@@ -297,6 +405,12 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
     reply.set_compact_revision(static_cast<std::int64_t>(oldest));
     cancel(std::move(reply));
     if (call_.is_json) call_.end({});
+  }
+
+  // For a watch of a former cluster. Clients take a compact_revision of 0 for a plain cancel, and
+  // some go on from it, so it is a revision of the present cluster.
+  void end_as_foreign(std::int64_t id) {
+    end_as_compacted(id, std::max<Position>(backend_.seen(), 1));
   }
 
   // The other watches of the stream go on.
@@ -318,7 +432,7 @@ class WatchStream final : public Stream, public std::enable_shared_from_this<Wat
   std::uint64_t last_serial_ = 0;
   std::size_t owing_ = 0;  // watches that a progress request waits for
   Position wanted_progress_ = 0;
-  Position last_event_ = 0;  // the highest revision of a message with events
+  std::deque<std::int64_t> put_off_;  // watches whose events are to be read again
   net::EventLoop::TimerId pause_ = 0;
 };
 

@@ -15,6 +15,7 @@ namespace rkv::etcd {
 struct ReplyMemory {
   std::size_t bytes_max = 0;
   std::size_t bytes = 0;
+  std::size_t refetched_bytes = 0;  // of events that were put off, and are being read again
 };
 
 // The work on a call with one reply. It lives in the callbacks of its calls to rkv. For the loop's
@@ -33,7 +34,9 @@ class Work {
     constexpr Duration kTimeoutMax = seconds(10);
     const TimePoint now = backend.loop().now();
     const TimePoint end = std::clamp(call_->deadline, now + kTimeoutMin, now + kTimeoutMax);
-    return {.timeout = end - now, .wants_leases = true};
+    client::CallOptions options{.timeout = end - now, .wants_leases = true};
+    options.wants_cluster = true;
+    return options;
   }
   // False if the client waits no more. Then no further call to rkv should begin.
   bool is_wanted() const { return call_->is_open(); }
