@@ -307,7 +307,9 @@ class WatchStream final : public Stream,
 
   // A new era ends all watches, so the answer of another cluster finds none.
   void take_answer(const Poll& asked, client::EventsOutcome outcome) {
-    // A replica that lags may answer with changes, but proves that there are none.
+    // A failure has no position, but the replica has applied all before its history.
+    if (outcome.oldest != 0) outcome.position = outcome.oldest - 1;
+    // A replica may lag when it sends changes. It catches up before it says that there are none.
     backend_.check(asked.mark, outcome, outcome.status.ok() && outcome.position < asked.from);
     const auto found = watches_.find(asked.id);
     if (!call_.is_open() || found == watches_.end() || found->second.serial != asked.serial) return;
@@ -321,9 +323,9 @@ class WatchStream final : public Stream,
       watch.query.skip = outcome.next_skip;
     }
     const Position reached = std::max(watch.progress, std::min(outcome.next - 1, outcome.position));
-    if (!outcome.events.empty()) {
+    if (!outcome.events.empty() || watch.held_bytes != 0) {
       if (!take_events(asked.id, watch, outcome, reached)) return;
-    } else if (watch.held_bytes == 0) {
+    } else {
       watch.progress = reached;
       if (watch.notifies && !asked.is_probe && outcome.next > outcome.position) {
         send_progress(asked.id, watch);

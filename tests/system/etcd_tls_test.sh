@@ -91,6 +91,15 @@ expect_log 1 'denied.*other'
 expect_status 0 https app /v3/kv/range -d '{"key":"eA=="}' -w ' %{http_code}'
 expect_match 'the reply' "$output" '"code":7.* 403$'
 
+step 'a Txn that may not read a range is denied before it writes'
+put='{"request_put":{"key":"'$(printf app/new | base64)'"}}'
+range='{"request_range":{"key":"eA==","range_end":"eQ=="}}'
+for branches in "\"success\":[$put,$range]" "\"success\":[$put],\"failure\":[$range]"; do
+  expect_status 0 https app /v3/kv/txn -d "{$branches}" -w ' %{http_code}'
+  expect_match 'the reply' "$output" '"code":7.* 403$'
+  expect_ctl '' get app/new
+done
+
 step 'clients that are refused'
 for mistake in 'none shown no certificate' 'stranger CN=stranger' 'old CN=old.*expired'; do
   health_is 000 "${mistake%% *}" || fail "this client is served: $mistake"

@@ -168,6 +168,39 @@ def too_large_replies(address):
     return [client]
 
 
+def reader_of_many_events(address):
+    """a client that reads gets 60 MiB of events, on one stream or on many"""
+    for streams, watches in ((1, 60), (60, 1)):
+        connection = Connection(address)
+        opened = [connection.open(h2.WATCH) for _ in range(streams)]
+        for stream in opened:
+            connection.send(stream, WATCH_LARGE * watches)
+        for stream in opened * watches:
+            expect(connection.message(stream)[3], 'not created')
+        Client(address).put(b'large', bytes(MIB))
+        events = set()
+        for stream in opened * watches:
+            message = connection.message(stream)
+            expect_equal(len(message[11]), 1, 'the number of events in a message')
+            events.add((stream, sum(message[2])))
+        expect_equal(len(events), 60, 'the number of watches with the event')
+        connection.close()
+
+
+def reader_of_long_revisions(address):
+    """a client that reads gets a revision of 3 MiB for each of 20 watches"""
+    client, connection, keys = Client(address), Connection(address), prefix(b'long/')
+    for number in range(6):
+        client.put(b'long/%d' % number, bytes(MIB // 2))
+    start = revision_of(client.call('kv/deleterange', **keys))
+    stream = connection.open(h2.WATCH)
+    create = framed({1: {1: keys['key'], 2: keys['range_end'], 3: start, 6: 1}})
+    connection.send(stream, create * 20)
+    counts = sorted(len(connection.message(stream)[11]) for _ in range(40))
+    expect_equal(counts, [0] * 20 + [6] * 20, 'the numbers of events in the messages')
+    connection.close()
+
+
 def peak_mb(pid):
     with open(f'/proc/{pid}/status', encoding='ascii') as file:
         return int(re.search(r'VmHWM:\s*(\d+)', file.read())[1]) >> 10
@@ -189,6 +222,9 @@ def main(address, pid, growth_mb):
         expect(peak_mb(pid) <= limit_mb, f'the gateway has had more than {limit_mb} MiB')
         for connection in connections:
             connection.close()
+    for client in (reader_of_many_events, reader_of_long_revisions):
+        step(client.__doc__)
+        client(address)
 
 
 if __name__ == '__main__':

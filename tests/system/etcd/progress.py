@@ -98,6 +98,36 @@ def future_start(address):
                  [revision for revision in written if revision >= start], 'the events')
 
 
+def progress_and_starts(address):
+    step('no progress is below the start of a watch')
+    client, stream = Client(address), Stream(address)
+    now = client.put(b'other', b'')
+    stream.create(prefix(b'starts/'), now + 1)
+    stream.send(CREATE, {1: b'starts/', 3: now + 10**6, 4: 1})  # with progress_notify
+    expect(stream.next().created and stream.next().created, 'not created')
+    stream.send(PROGRESS, {})
+    expect_equal(stream.next(), (now, 0, False, False, []), 'the progress')
+    stream.send(CREATE, {1: b'starts/', 3: now + 1, 4: 1})  # it is notified after the other one
+    expect(stream.next().created, 'not created')
+    expect_equal(stream.next(), (now, 2, False, False, []), 'the first notification')
+
+
+def quiet_watch_and_compaction(address):
+    step('a progress request after a compaction ends no watch that has missed nothing')
+    client, stream = Client(address), Stream(address)
+    stream.create(prefix(b'quiet/'))
+    expect(stream.next().created, 'not created')
+    stream.send(PROGRESS, {})  # the long poll is at the replica when this is answered
+    stream.next()
+    now = [client.put(b'other', b'') for _ in range(3)][-1]
+    client.call('kv/compaction', revision=now)
+    stream.send(PROGRESS, {})
+    message = stream.next()
+    expect(not message.canceled and message.revision >= now, f'{message} is no progress')
+    now = client.put(b'quiet/1', b'')
+    expect_equal(stream.next(), (now, 0, False, False, [now]), 'the event')
+
+
 def compacted(address):
     step('over JSON, a compacted watch ends the response; the compacted revision has prev_kv')
     client = Client(address)
@@ -126,6 +156,8 @@ def main(address):
         if revision_of(message) >= now:
             break
     expect(revision_of(message) >= now, f'{message} is before {now}')
+    progress_and_starts(address)
+    quiet_watch_and_compaction(address)
     compacted(address)
 
 
