@@ -163,8 +163,9 @@ void Backend::take_status(const Mark& mark, const Result<client::ReplicaStatus>&
   const bool knows_leader = status.leader != ReplicaId();
   if (knows_leader) leaderless_attempts_ = 0;
   const bool is_behind = mark.era == era_ && status.applied < mark.seen;
-  if (is_ready_ && (!knows_leader || is_behind)) return try_read(mark, status);
   const bool has_revision = status.applied > 0;
+  const bool needs_read = is_ready_ ? !knows_leader || is_behind : !knows_leader && !has_revision;
+  if (needs_read) return try_read(mark, status);
   if (is_ready_ || has_written_) {
     has_written_ = false;
     is_ready_ = is_ready_ || has_revision;
@@ -183,9 +184,12 @@ void Backend::try_read(const Mark& mark, const client::ReplicaStatus& status) {
     if (!read.ok()) {
       const bool is_unavailable = read.status().code() == StatusCode::kUnavailable;
       if (is_unavailable && status.leader == ReplicaId()) miss_leader();
-      return end_attempt({});
+      return end_attempt(is_ready_ ? Status() : failed_attempt(read.status()));
     }
     leaderless_attempts_ = 0;
+    if (!is_ready_) {
+      return read.value().was_made ? ask() : end_attempt(Status::unavailable("it has no leader"));
+    }
     const bool is_there = read.value().was_made && read.value().server == status.server;
     is_there&& status.applied < mark.seen ? ask_after_read(mark, status) : end_attempt({});
   };

@@ -31,7 +31,7 @@ awk -v ports="${ports[*]}" 'BEGIN { split(ports, port) } /^[0-9]/ { $4 = port[$1
   replicas.conf >lonely.conf
 start_process lonely.log "$RKVD" --id 1 --replicas lonely.conf --data-dir lonely --create \
   --cluster-id "$cluster_id" --replication paxos
-eventually rkv_at 1 get key --consistency eventual --count-only --prefix
+eventually grep -q 'has started' lonely.log
 start_gateway 2
 check leader keep_serving "$gateway"
 stop_gateway 2
