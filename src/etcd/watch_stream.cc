@@ -283,8 +283,8 @@ class WatchStream final : public Stream,
       self->take_answer(asked, std::move(outcome));
       self->refetch();
     };
-    backend_.watches().call(client::Watch{watch.query, is_probe ? Duration() : kPollWait}, done,
-                            options_of(kPollTimeout));
+    const Duration wait = is_probe || refetched_bytes != 0 ? Duration() : kPollWait;
+    backend_.watches().call(client::Watch{watch.query, wait}, done, options_of(kPollTimeout));
   }
 
   bool is_crowded() const {
@@ -355,7 +355,7 @@ class WatchStream final : public Stream,
       return false;
     }
     if (is_crowded() || (has_more && memory_.bytes > memory_.bytes_max)) {
-      put_off(id, watch);
+      put_off(id, watch, watch.held_bytes);
       return false;
     }
     if (has_more) return true;
@@ -367,9 +367,9 @@ class WatchStream final : public Stream,
     return true;
   }
 
-  void put_off(std::int64_t id, Watch& watch) {
-    watch.put_off_bytes = std::exchange(watch.held_bytes, 0);
-    memory_.bytes -= watch.put_off_bytes;
+  void put_off(std::int64_t id, Watch& watch, std::size_t expected_bytes) {
+    watch.put_off_bytes = expected_bytes;
+    memory_.bytes -= std::exchange(watch.held_bytes, 0);
     pb::WatchReply().Swap(&watch.held);
     watch.query.from = watch.held_from;
     watch.query.skip = 0;
@@ -395,6 +395,12 @@ class WatchStream final : public Stream,
     if (error == kNoPermission) return end_as_denied(asked.id);
     if (error.code == Code::kInternal || (error == kNoLeader && call_.needs_leader)) {
       return call_.end(error);
+    }
+    // Behind many large answers a poll times out. To repeat all such polls would do that again.
+    const bool is_congested = !put_off_.empty() || memory_.refetched_bytes != 0;
+    if (is_congested && !watch.is_waiting && !watch.is_probing) {
+      if (watch.held_bytes == 0) watch.held_from = watch.query.from;
+      put_off(asked.id, watch, kPageSizeMax);
     }
     poll_later();
   }
