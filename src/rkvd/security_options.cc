@@ -81,7 +81,8 @@ po::options_description security_options(SecurityOptions& options) {
 
 Status take_security_options(const po::variables_map& values, Options& options) {
   const SecurityOptions& security = options.security;
-  const auto tls = values.contains("tls") ? std::optional(security.tls) : std::nullopt;
+  std::optional<net::TlsMode> tls = security.tls;
+  if (!values.contains("tls")) tls.reset();
   if (uses_redis(options) && security.peer_mode() != net::TlsMode::kOff) {
     return Status::invalid("--peer-tls is not for --replication redis: gateways have no peer port");
   }

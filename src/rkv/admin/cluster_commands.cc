@@ -176,15 +176,17 @@ client::Verdict verdict_on(const std::vector<StatusRow>& rows, const Status& rea
   if (!read.ok() || verdict.writes == client::Verdict::Writes::kWork) return verdict;
   verdict = judge_cluster(rows, read, members_without_vote(rows, target, timeout));
   std::vector<client::Server> servers;
-  std::vector<client::WriteTrial> trials;
+  std::vector<ReplicaId> tried;
   for (const StatusRow& row : rows) {
     if (std::ranges::count(verdict.try_at, row.replica.id) == 0) continue;
     servers.push_back(server_of(row, target));
-    trials.push_back({row.replica.id, client::HealthTrial()});
+    tried.push_back(row.replica.id);
   }
   if (servers.empty()) return verdict;
-  auto results = ask_each(target.with_servers(servers), client::TryHealth{true}, timeout);
-  for (std::size_t i = 0; i < trials.size(); ++i) trials[i].result = std::move(results[i]);
+  const auto results = ask_each(target.with_servers(servers), client::TryHealth{true}, timeout);
+  std::vector<client::WriteTrial> trials;
+  trials.reserve(tried.size());
+  for (std::size_t i = 0; i < tried.size(); ++i) trials.push_back({tried[i], results[i]});
   return judge_trials(verdict, trials);
 }
 
