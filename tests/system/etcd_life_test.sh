@@ -52,15 +52,16 @@ expect_refusal 1 "$gateway" -s "$servers" --listen "$gateway"
 
 step 'a restart of all replicas: a watch goes on, and a lease stays'
 lease=$(ctl lease grant 600 | awk '{ print $2 }')
-start_ctl seen watch key --rev "$(json_field "$(ctl get key -w json)" mod_revision)"
+start_process seen python3 -B "$repository/tests/system/etcd/life.py" follow "$gateway" \
+  "$(json_field "$(ctl get key -w json)" mod_revision)"
 watcher=$pid
-eventually has_lines seen 3
+eventually has_lines seen 1
 kill_replicas 1 2 3
 eventually is_unhealthy "$gateway"
 launch_all
 wait_for_gateway 1
 expect_ctl OK put --lease "$lease" key 2
-eventually has_content seen $'PUT\nkey\n1\nPUT\nkey\n2'
+eventually has_content seen $'1\n2'
 end_processes "$watcher"
 stop_gateway 1
 end_replicas

@@ -6,7 +6,7 @@ import sys
 
 import grpc_client as h2
 from grpc_client import Connection, framed
-from json_client import BROKEN, Client, eventually, expect, expect_equal
+from json_client import BROKEN, Client, Watch, eventually, expect, expect_equal
 
 DEADLINE_EXCEEDED, UNAVAILABLE = 4, 14
 
@@ -16,6 +16,15 @@ def no_leader(address):
         status, reply = Client(address).ask(path, {'key': b'key'})
         expect_equal((status, reply.get('code'), reply.get('error')),
                      (503, UNAVAILABLE, 'etcdserver: no leader'), path)
+
+
+def follow(address, start):
+    """Prints the values of the key. Unlike etcdctl, it does not ask for a leader."""
+    watch = Watch(address, {'create_request': {'key': b'key', 'start_revision': start}},
+                  timeout_s=None)
+    while message := watch.next():
+        for event in message.get('events', []):
+            print(event['kv']['value'].decode(), flush=True)
 
 
 def connections(address, limit):
@@ -66,4 +75,5 @@ def stop(address, gateway, replica):
 
 
 if __name__ == '__main__':
-    {part.__name__: part for part in (no_leader, connections, stop)}[sys.argv[1]](*sys.argv[2:])
+    parts = (no_leader, follow, connections, stop)
+    {part.__name__: part for part in parts}[sys.argv[1]](*sys.argv[2:])
