@@ -24,15 +24,15 @@ po::value_semantic* tls_mode(Mode* target) {
 }
 
 // Whoever names a certificate and forgets the mode believes that the port is protected.
-Status check_tls_files(const char* option, std::optional<net::TlsMode> mode,
+Status check_tls_files(const char* option, bool has_mode, net::TlsMode mode,
                        const net::TlsFiles& files, bool needs_roots) {
   for (const net::TlsFile* const file : {&files.cert, &files.key, &files.ca}) {
-    if (!mode && !file->path.empty()) {
+    if (!has_mode && !file->path.empty()) {
       return Status::invalid(
           fmt::format("{} has no effect without {}: off, offer or require", file->option, option));
     }
-    const bool is_needed = mode.value_or(net::TlsMode::kOff) != net::TlsMode::kOff &&
-                           (file != &files.ca || needs_roots);
+    const bool is_needed =
+        has_mode && mode != net::TlsMode::kOff && (file != &files.ca || needs_roots);
     if (is_needed && file->path.empty()) {
       const bool is_for_join = file == &files.ca && std::string_view(option) == "--tls";
       return Status::invalid(fmt::format("{} needs {} FILE{}", option, file->option,
@@ -81,14 +81,15 @@ po::options_description security_options(SecurityOptions& options) {
 
 Status take_security_options(const po::variables_map& values, Options& options) {
   const SecurityOptions& security = options.security;
-  std::optional<net::TlsMode> tls = security.tls;
-  if (!values.contains("tls")) tls.reset();
   if (uses_redis(options) && security.peer_mode() != net::TlsMode::kOff) {
     return Status::invalid("--peer-tls is not for --replication redis: gateways have no peer port");
   }
-  Status status = check_tls_files("--tls", tls, security.files, !options.join.empty());
+  Status status = check_tls_files("--tls", values.contains("tls"), security.tls, security.files,
+                                  !options.join.empty());
   if (status.ok())
-    status = check_tls_files("--peer-tls", security.peer_tls, security.peer_files, true);
+    status =
+        check_tls_files("--peer-tls", security.peer_tls.has_value(),
+                        security.peer_tls.value_or(net::TlsMode::kOff), security.peer_files, true);
   if (status.ok() && !options.join.empty()) status = security.check_for_cluster();
   if (!status.ok()) return status;
   const net::HandshakeLimits& limits = security.handshakes;
