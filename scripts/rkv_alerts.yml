@@ -113,6 +113,16 @@ groups:
             Replace the certificate or its root, and send SIGHUP to the server. See
             docs/security.txt.
 
+      - alert: RkvSecurityFiles
+        expr: (rkv_security_problems or rkv_etcd_security_problems) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses old certificates, rules or revocation lists"
+          description: >-
+            A reload has failed, or a revocation list has expired or has the server's certificate.
+            The server's log names the file. Correct it, and send SIGHUP.
+
       # Such as writes that fail, or a gateway without its Redis.
       - alert: RkvProblem
         expr: rkv_has_problem == 1

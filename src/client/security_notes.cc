@@ -45,6 +45,19 @@ std::string describe_plain(const ReplicaStatus& status) {
                      status.replica.value, clients, peers);
 }
 
+std::string describe_security_problems(const ReplicaStatus& status) {
+  const std::uint64_t bits = counter_of(status, kSecurityProblemsCounter).value_or(0);
+  std::string text;
+  const auto add = [&](std::uint64_t bit, const char* what) {
+    if ((bits & bit) == 0) return;
+    text += fmt::format("replica {} {}; see its log\n", status.replica.value, what);
+  };
+  add(kCertificatesNotReloaded, "failed to reload its certificates, and uses the old ones");
+  add(kRulesNotReloaded, "failed to reload its access rules, and uses the old ones");
+  add(kRevocationNeedsCare, "has a revocation list that has expired, or has its own certificate");
+  return text;
+}
+
 }  // namespace
 
 std::string describe_security(const std::vector<StatusRow>& rows, const net::TlsContext* own) {
@@ -53,6 +66,7 @@ std::string describe_security(const std::vector<StatusRow>& rows, const net::Tls
     if (!row.status.ok()) continue;
     text += describe_expiry(fmt::format("replica {}", row.replica.id.value),
                             counter_of(row.status.value(), kCertificateCounter));
+    text += describe_security_problems(row.status.value());
     text += describe_plain(row.status.value());
   }
   return text + describe_rules(rows);

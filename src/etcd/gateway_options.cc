@@ -16,6 +16,7 @@
 #include "base/parse_number.h"
 #include "config/reader.h"
 #include "http/probes.h"
+#include "net/descriptor_budget.h"
 #include "net/files.h"
 
 namespace rkv::etcd {
@@ -36,7 +37,7 @@ struct OptionText {
   const char* help;
   const char* same_as = nullptr;  // it is another name of this option
 };
-constexpr std::array<OptionText, 18> kGatewayOptions = {{
+constexpr std::array<OptionText, 21> kGatewayOptions = {{
     {"servers,s", "HOST[:PORT],...",
      "replicas of rkv; it prefers the first one, and learns of the others (default "
      "127.0.0.1:7411)"},
@@ -51,15 +52,19 @@ constexpr std::array<OptionText, 18> kGatewayOptions = {{
      "the certificate that etcd's clients see, in PEM. With it, they must use TLS 1.3"},
     {"tls-key", "FILE", "the key of --tls-cert"},
     {"tls-ca", "FILE",
-     "every client must show a certificate from these roots. Without it, whoever reaches the port "
+     "every client must show a certificate from these roots or intermediates. Without it, whoever "
+     "reaches the port "
      "has all rights of the gateway"},
+    {"tls-crl", "FILE", "lists of the revoked certificates of clients, in PEM or DER"},
     {"cert-file", "FILE", "etcd's name of --tls-cert", "tls-cert"},
     {"key-file", "FILE", "etcd's name of --tls-key", "tls-key"},
     {"trusted-ca-file", "FILE", "etcd's name of --tls-ca", "tls-ca"},
+    {"client-crl-file", "FILE", "etcd's name of --tls-crl", "tls-crl"},
     {"client-cert-auth", nullptr, "as in etcd: it does not start without --tls-ca"},
     {"ca", "FILE", "use TLS towards rkvd, whose certificates must come from these roots"},
     {"cert", "FILE", "the certificate that rkvd sees; its name decides the rights of all clients"},
     {"key", "FILE", "the key of --cert"},
+    {"crl", "FILE", "lists of the revoked certificates of rkvd"},
     {"memory-mb", "N",
      "MiB for replies that are being read from rkv, and as much for those that wait for their "
      "clients; one reply may have half of it (default 512)"},
@@ -172,14 +177,17 @@ Status check_tls_options(Given& given) {
   return wrong_option("client-cert-auth", "it must be true with --tls-ca, and false without");
 }
 
-// Reads the files of the options PREFIXca, PREFIXcert and PREFIXkey.
+// Reads the files of the options PREFIXca, PREFIXcert, PREFIXkey and PREFIXcrl.
 Status read_tls_side(Given& given, const std::string& prefix, net::TlsContexts& side) {
   const auto file = [&given, &prefix](const char* name) {
     return net::TlsFile{given[prefix + name], "--" + prefix + name};
   };
-  const net::TlsFiles files = {file("ca"), file("cert"), file("key")};
+  const net::TlsFiles files = {file("ca"), file("cert"), file("key"), {}, file("crl")};
   const bool has_ca = !files.ca.path.empty();
   const bool has_cert = !files.cert.path.empty();
+  if (!has_ca && !files.crl.path.empty()) {
+    return Status::invalid(files.crl.option + " needs " + files.ca.option);
+  }
   if (!has_ca && !has_cert && files.key.path.empty()) return {};
   side = net::TlsContexts(has_ca && has_cert ? files.ca.option + " and " + files.cert.option
                                              : (has_ca ? files.ca : files.cert).option);
@@ -228,6 +236,20 @@ Result<GatewayOptions> read_gateway_options(int argument_count, const char* cons
     if (!status.ok()) return status;
   }
   return options;
+}
+
+std::string fit_port_limits(std::uint64_t descriptors, GatewayOptions& options) {
+  // For connections to the replicas, listeners, and files that a reload reads.
+  constexpr std::size_t kReserve = 128;
+  const bool has_tls = options.client_tls.context() != nullptr;
+  std::vector<net::PortDemand> ports;
+  if (!options.http.empty()) {
+    ports.push_back({"HTTP port", &options.http_limits.connections_max,
+                     has_tls ? &options.http_limits.handshakes : nullptr});
+  }
+  ports.push_back({"client port", &options.limits.connections_max,
+                   has_tls ? &options.limits.handshakes : nullptr});
+  return net::fit_to_descriptors(descriptors, kReserve, ports);
 }
 
 }  // namespace rkv::etcd

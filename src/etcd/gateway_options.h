@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -8,6 +9,7 @@
 #include "client/server.h"
 #include "etcd/cluster_calls.h"
 #include "etcd/server.h"
+#include "http/server.h"
 #include "net/listen_address.h"
 #include "net/tls_contexts.h"
 
@@ -21,8 +23,9 @@ struct GatewayOptions {
   Advertised advertised;
   Server::Limits limits;
   std::vector<net::ListenAddress> http;  // empty: there is no such port
-  net::TlsContexts client_tls;           // towards the clients; one context, or none
-  net::TlsContexts rkvd_tls;             // towards rkvd; the same
+  http::Server::Limits http_limits;
+  net::TlsContexts client_tls;  // towards the clients; one context, or none
+  net::TlsContexts rkvd_tls;    // towards rkvd; the same
   LogLevel log_level = LogLevel::kInfo;
 };
 
@@ -30,5 +33,9 @@ struct GatewayOptions {
 // Looks up the host to listen at. A failure has a reason that names the option.
 Result<GatewayOptions> read_gateway_options(int argument_count, const char* const* arguments,
                                             const char* const* environment);
+
+// Lowers the limits of both ports until they leave a reserve of the process's `descriptors`.
+// Returns a line for the log if it has lowered one.
+std::string fit_port_limits(std::uint64_t descriptors, GatewayOptions& options);
 
 }  // namespace rkv::etcd

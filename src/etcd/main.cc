@@ -97,8 +97,8 @@ class Program final : public net::EventLoop::Handler {
 
   Status open_http_port() {
     add_metrics();
-    http::Server& server = http_server_.emplace(loop_, *logger_, http::Server::Limits(),
-                                                options_.client_tls.context());
+    http::Server& server =
+        http_server_.emplace(loop_, *logger_, options_.http_limits, options_.client_tls.context());
     probes_.emplace(server, loop_, "rkv_etcd_", metrics_,
                     [this](http::Probes::TrialDone done) { try_to_serve(std::move(done)); });
     const Result<std::string> url = server.listen(options_.http);
@@ -117,6 +117,9 @@ class Program final : public net::EventLoop::Handler {
     metrics_.add_gauge("cluster_answers", "1 if the last question to the cluster was answered",
                        [this] { return attempt_ == StatusCode::kOk ? 1 : 0; });
     if (!options_.client_tls.context() && !options_.rkvd_tls.context()) return;
+    metrics_.add_gauge(kSecurityProblemsCounter, kSecurityProblemsHelp, [this] {
+      return options_.client_tls.problems() | options_.rkvd_tls.problems();
+    });
     metrics_.add_gauge(
         kCertificateCounter, "seconds until a certificate or a root expires", [this] {
           return std::min(options_.client_tls.seconds_left(), options_.rkvd_tls.seconds_left());
@@ -148,6 +151,7 @@ class Program final : public net::EventLoop::Handler {
   }
 
   void warn_of_expiry(const net::TlsContexts& side) {
+    if (const auto warning = side.revocation_warning()) logger_->warning("{}", *warning);
     const std::optional<std::string> left = side.short_time_left();
     if (!left) return;
     logger_->warning("a certificate of {} has {}; replace it, and send SIGHUP", side.owner(),
@@ -197,7 +201,9 @@ int run_gateway(int argument_count, const char* const* arguments, const char* co
   }
   Result<posix::ServiceManager> manager = posix::ServiceManager::take_environment();
   if (!manager.ok()) return refuse(manager.status(), kExitFailure);
-  posix::raise_descriptor_limit();
+  const std::string lowered = fit_port_limits(posix::raise_descriptor_limit(), options.value());
+  if (!lowered.empty())
+    posix::make_stderr_logger(options.value().log_level)->warning("{}", lowered);
   // Otherwise protobuf logs each bad request.
   google::protobuf::SetLogHandler(nullptr);
   net::EventLoop loop;

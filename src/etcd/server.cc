@@ -79,7 +79,7 @@ class Server::Connection final : public net::EventLoop::Handler {
   std::size_t bytes() const { return bytes_; }
   const std::string& host() const { return host_; }
   bool has_output() const { return !output_.empty() || stream_->buffered_output() > 0; }
-  bool is_trusted() const { return stream_->is_trusted(); }
+  std::string distrust() const { return stream_->distrust(); }
 
  private:
   bool is_serving() const { return session_ != nullptr && !is_finished_; }
@@ -183,7 +183,7 @@ Server::Server(net::EventLoop& loop, Logger& logger, Service& service, const Lim
   if (tls != nullptr) {
     // Clients of gRPC offer only h2. One that offers both, such as curl, wants JSON.
     using enum net::TlsTerms::ClientCertificate;
-    port_.require_tls(tls, net::HandshakeLimits(),
+    port_.require_tls(tls, limits.handshakes,
                       {{net::kHttpProtocol, "h2"}, tls->has_roots() ? kRequired : kNotAsked});
   }
   tick();
@@ -245,8 +245,8 @@ void Server::tick() {
   timer_ = loop_.add_timer(loop_.now() + kServerTick, [this] { tick(); });
   for (auto each = connections_.begin(); each != connections_.end();) {
     const auto& [number, connection] = *each++;
-    if (!connection->is_trusted()) {
-      close(number, "the root of its certificate is not in --tls-ca any more");
+    if (const std::string distrust = connection->distrust(); !distrust.empty()) {
+      close(number, distrust);
     } else if (!connection->tick(loop_.now())) {
       close(number, connection->has_output() ? "it does not read its replies" : "");
     }

@@ -28,6 +28,7 @@ class Server {
     std::size_t connections_max = 16'384;  // a further one is closed
     // Of unread replies and unfinished requests. Beyond it, the connection with the most is closed.
     std::size_t bytes_max = std::size_t{512} << 20;
+    net::HandshakeLimits handshakes = {};
   };
   // A connection is closed if it has sent nothing at all for so long, or has read none of its
   // output.

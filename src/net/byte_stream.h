@@ -66,8 +66,8 @@ class ByteStream {
 
   // Null without TLS. Valid as long as the stream.
   virtual const TlsPeer* tls_peer() const { return nullptr; }
-  // False once the root of the other side's certificate is not trusted any more.
-  virtual bool is_trusted() const { return true; }
+  // Why the other side's certificate is not trusted any more, since a reload; else empty.
+  virtual std::string distrust() const { return {}; }
 };
 
 // Takes ownership of a connected, non-blocking TCP socket and sets TCP_NODELAY.

@@ -22,14 +22,18 @@ struct FreedBy {
   }
 };
 using Certificate = std::unique_ptr<X509, FreedBy<X509_free>>;
+using RevocationList = std::unique_ptr<X509_CRL, FreedBy<X509_CRL_free>>;
 using PrivateKey = std::unique_ptr<EVP_PKEY, FreedBy<EVP_PKEY_free>>;
 
 // kInvalid, with a reason that begins with the option and the path.
 Status wrong_file(const TlsFile& file, const std::string& what);
 
-// All certificates of the file, at least one. These two fail as wrong_file().
+// All certificates of the file, at least one. These three fail as wrong_file().
 Result<std::vector<Certificate>> read_certificates(const TlsFile& file);
+// The key is of a kind that TLS 1.3 can sign with.
 Result<PrivateKey> read_private_key(const TlsFile& file);
+// All lists of the file, at least one. The file is PEM or DER.
+Result<std::vector<RevocationList>> read_revocation_lists(const TlsFile& file);
 
 // See TlsPeer::names. Names with other than printable ASCII characters are left out.
 std::vector<std::string> names_in(const X509* certificate);
@@ -37,6 +41,9 @@ std::vector<std::string> names_in(const X509* certificate);
 std::string key_hash_of(const X509* certificate);
 // Seconds since 1970.
 std::int64_t expiry_of(const X509* certificate);
+// For messages: "CN=a", and "2030-01-31 12:00 UTC".
+std::string text_of(const X509_NAME* name);
+std::string text_of(const ASN1_TIME* time);
 // Why it was refused, for an X509_V_ERR_*: "the certificate of CN=a has expired on ...".
 std::string describe_refusal(const X509* certificate, int error, const TlsFile& roots);
 // The reason of OpenSSL's last error on this thread. Clears the errors.

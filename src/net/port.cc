@@ -98,6 +98,9 @@ struct Port::Handshake final : EventLoop::Handler {
   std::uint64_t number = 0;
   std::unique_ptr<TlsStream> stream;
   Address from;
+  std::string host;
+  TimePoint begun;
+  bool is_ready = false;  // it waits for this side
   EventLoop::TimerId timer = 0;
 };
 
@@ -162,11 +165,16 @@ void Port::take(int descriptor, const Address& from) {
   accepted_(make_tcp_stream(descriptor), from);
 }
 
-Port::Entry Port::Count::enter(const std::string& host) {
-  if (all >= limits.connections_max) return Entry::kPortIsFull;
+Port::Entry Port::Count::room_for(const std::string& host) const {
   const auto known = per_host.find(host);
   const std::size_t of_host = known == per_host.end() ? 0 : known->second;
   if (of_host >= limits.connections_per_host_max) return Entry::kHostIsFull;
+  return all >= limits.connections_max ? Entry::kPortIsFull : Entry::kCounted;
+}
+
+Port::Entry Port::Count::enter(const std::string& host) {
+  if (all >= limits.connections_max) return Entry::kPortIsFull;
+  if (const Entry room = room_for(host); room != Entry::kCounted) return room;
   ++all;
   ++per_host[host];
   return Entry::kCounted;
@@ -181,12 +189,34 @@ void Port::warn(const std::string& line) {
   if (const auto due = warnings_.take(line, loop_.now())) logger_.warning("{}", *due);
 }
 
+void Port::inform(const std::string& line) {
+  if (const auto due = notes_.take(line, loop_.now())) logger_.info("{}", *due);
+}
+
+// Otherwise a caller without a certificate could hold all places until its handshakes time out.
+void Port::end_stalled_handshake(const std::string& for_host) {
+  const Entry room = under_way_.room_for(for_host);
+  if (room == Entry::kCounted) return;
+  for (const auto& [number, handshake] : handshakes_) {
+    if (loop_.now() - handshake->begun < handshake_limits_.stalled_after) return;
+    if (handshake->is_ready || (room == Entry::kHostIsFull && handshake->host != for_host))
+      continue;
+    note_failure(
+        handshake->host,
+        fmt::format("it has stalled, and another needs its place (limit {})",
+                    room == Entry::kHostIsFull ? "handshakes_per_host_max" : "handshakes_max"));
+    remove(handshake->number);
+    return;
+  }
+}
+
 void Port::cancel_handshakes() {
   while (!handshakes_.empty()) remove(handshakes_.begin()->first);
 }
 
 void Port::begin_tls(std::unique_ptr<ByteStream> stream, const Address& from, TlsTerms terms) {
   const std::string host = from.host();
+  end_stalled_handshake(host);
   const Entry entry = under_way_.enter(host);
   if (entry == Entry::kPortIsFull) {
     return note_failure(host, fmt::format("{} handshakes are under way (limit handshakes_max)",
@@ -203,6 +233,8 @@ void Port::begin_tls(std::unique_ptr<ByteStream> stream, const Address& from, Tl
   handshake->number = number;
   handshake->stream = std::make_unique<TlsStream>(tls_, std::move(stream), std::move(terms));
   handshake->from = from;
+  handshake->host = host;
+  handshake->begun = loop_.now();
   handshake->timer = loop_.add_timer(loop_.now() + handshake_limits_.timeout, [this, number, host] {
     remove(number);
     note_failure(host, fmt::format("no handshake within {} ms", handshake_limits_.timeout.ms()));
@@ -212,7 +244,9 @@ void Port::begin_tls(std::unique_ptr<ByteStream> stream, const Address& from, Tl
 }
 
 void Port::enqueue(std::uint64_t number) {
-  ready_[handshakes_.at(number)->from.host()].push_back(number);
+  Handshake& handshake = *handshakes_.at(number);
+  handshake.is_ready = true;
+  ready_[handshake.host].push_back(number);
   loop_.request_turn();
 }
 
@@ -233,6 +267,7 @@ void Port::run_ready() {
 
 void Port::step(std::uint64_t number) {
   Handshake& handshake = *handshakes_.at(number);
+  handshake.is_ready = false;
   const Result<bool> is_done = handshake.stream->handshake();
   if (is_done.ok() && !is_done.value()) {
     const std::uint32_t out = handshake.stream->buffered_output() > 0 ? std::uint32_t{EPOLLOUT} : 0;
@@ -253,7 +288,7 @@ std::unique_ptr<TlsStream> Port::remove(std::uint64_t number) {
   const std::unique_ptr<Handshake> handshake = std::move(handshakes_.extract(number).mapped());
   loop_.cancel_timer(handshake->timer);
   loop_.unwatch(handshake->stream->descriptor());
-  under_way_.leave(handshake->from.host());
+  under_way_.leave(handshake->host);
   return std::move(handshake->stream);
 }
 

@@ -24,8 +24,10 @@
 namespace rkv::net {
 
 struct HandshakeLimits {
-  std::size_t under_way_max = 2048;  // further connections are closed at once
-  std::size_t per_host_max = 256;    // the same
+  // A further connection is closed at once, unless it can take the place of a stalled handshake.
+  std::size_t under_way_max = 2048;
+  std::size_t per_host_max = 256;              // the same
+  Duration stalled_after = milliseconds(250);  // if it still waits for the other side then
   Duration timeout = seconds(10);
   // A handshake takes a hundred times as long as a call. When they have taken this long in a turn,
   // the others wait for the next one. So a flood of them delays no heartbeat.
@@ -80,16 +82,21 @@ class Port {
   // closes, the server calls leave().
   [[nodiscard]] Entry enter(const std::string& host) { return connections_.enter(host); }
   void leave(const std::string& host) { connections_.leave(host); }
+  // What enter() would return. If both limits are reached, it is kHostIsFull.
+  Entry room_for(const std::string& host) const { return connections_.room_for(host); }
 
   // Logs a warning that callers can cause at any rate. The same line is logged again only at
   // growing intervals.
   void warn(const std::string& line);
+  // The same at the level info.
+  void inform(const std::string& line);
 
  private:
   class Listener;
   struct Handshake;
   // Of connections, or of handshakes.
   struct Count {
+    Entry room_for(const std::string& host) const;
     Entry enter(const std::string& host);
     void leave(const std::string& host);
 
@@ -99,6 +106,7 @@ class Port {
   };
 
   void take(int descriptor, const Address& from);
+  void end_stalled_handshake(const std::string& for_host);
   void enqueue(std::uint64_t number);
   void run_ready();
   void step(std::uint64_t number);
@@ -112,6 +120,7 @@ class Port {
   std::vector<std::unique_ptr<Listener>> listeners_;
   Count connections_;
   RepeatedLines warnings_;
+  RepeatedLines notes_;
 
   std::shared_ptr<const TlsContext> tls_;   // null: TLS is off, and the rest is unused
   std::optional<TlsTerms> required_terms_;  // set by require_tls()

@@ -11,6 +11,7 @@
 
 #include "net/certificates.h"
 #include "net/tls_stream.h"
+#include "net/trust.h"
 
 namespace rkv::net {
 namespace {
@@ -45,6 +46,21 @@ std::shared_ptr<SSL_CTX> make_ssl_context() {
   return context;
 }
 
+using ChainCheck = std::unique_ptr<X509_STORE_CTX, FreedBy<X509_STORE_CTX_free>>;
+
+// Prepares a check of the own certificate against the own roots, without dates. Null on failure.
+ChainCheck own_chain_check(SSL_CTX* ssl) {
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(ssl, &chain);
+  ChainCheck check(X509_STORE_CTX_new());
+  if (check == nullptr || X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(ssl),
+                                              SSL_CTX_get0_certificate(ssl), chain) != 1) {
+    return nullptr;
+  }
+  X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
+  return check;
+}
+
 }  // namespace
 
 Result<TlsContext> TlsContext::load(const TlsFiles& files) {
@@ -55,41 +71,14 @@ Result<TlsContext> TlsContext::load(const TlsFiles& files) {
   context.ssl_ = make_ssl_context();
   if (context.ssl_ == nullptr) return Status::internal("OpenSSL: " + take_openssl_reason());
   context.ca_ = files.ca;
-  Status status = context.load_roots(files.ca, context.roots_);
-  if (status.ok()) status = context.load_roots(files.other_ca, context.other_roots_);
-  if (status.ok() && !files.cert.path.empty()) {
-    status = context.load_certificate(files.cert, files.key);
-  }
-  if (!status.ok()) return status;
-  if (std::ranges::find_first_of(context.roots_, context.other_roots_) != context.roots_.end()) {
-    return wrong_file(files.other_ca,
-                      fmt::format("it has the same root as {} {}: each needs a root of its own",
-                                  files.ca.option, files.ca.path));
-  }
+  Result<std::shared_ptr<const Trust>> trust =
+      Trust::load(files, SSL_CTX_get_cert_store(context.ssl_.get()));
+  if (!trust.ok()) return trust.status();
+  context.trust_ = std::move(trust).value();
+  if (files.cert.path.empty()) return context;
+  if (Status own = context.load_certificate(files.cert, files.key); !own.ok()) return own;
+  context.examine_own_chain();
   return context;
-}
-
-// A chain must end at a self-signed root. If an intermediate were enough, two files could trust the
-// same certificates without having one in common.
-Status TlsContext::load_roots(const TlsFile& file, std::vector<std::string>& roots) {
-  if (file.path.empty()) return {};
-  const Result<std::vector<Certificate>> all = read_certificates(file);
-  if (!all.ok()) return all.status();
-  std::int64_t last_expiry = 0;
-  for (const Certificate& each : all.value()) {
-    if (X509_STORE_add_cert(SSL_CTX_get_cert_store(ssl_.get()), each.get()) != 1) {
-      return wrong_file(file, take_openssl_reason());
-    }
-    if (X509_self_signed(each.get(), 0) != 1) continue;
-    roots.push_back(key_hash_of(each.get()));
-    last_expiry = std::max(last_expiry, expiry_of(each.get()));
-  }
-  if (roots.empty()) {
-    return wrong_file(file,
-                      "it has no root: add the self-signed certificate that has issued these");
-  }
-  expires_s_ = std::min(expires_s_.value_or(last_expiry), last_expiry);
-  return {};
 }
 
 Status TlsContext::load_certificate(const TlsFile& cert, const TlsFile& key) {
@@ -109,13 +98,33 @@ Status TlsContext::load_certificate(const TlsFile& cert, const TlsFile& key) {
                   SSL_CTX_use_PrivateKey(ssl_.get(), secret.value().get()) == 1;
   for (const Certificate& each : chain.value()) {
     if (is_taken && each != *own) is_taken = SSL_CTX_add1_chain_cert(ssl_.get(), each.get()) == 1;
-    const std::int64_t expiry = expiry_of(each.get());
-    expires_s_ = std::min(expires_s_.value_or(expiry), expiry);
+    own_expiry_s_ = std::min(own_expiry_s_, expiry_of(each.get()));
   }
   if (!is_taken) return wrong_file(cert, "OpenSSL refuses it: " + take_openssl_reason());
   cert_ = cert;
   names_ = names_in(own->get());
   return {};
+}
+
+// The own certificate need not come from the own roots. Then all certificates of its file count.
+void TlsContext::examine_own_chain() {
+  const ChainCheck check = own_chain_check(ssl_.get());
+  const bool is_whole = check != nullptr && X509_verify_cert(check.get()) == 1;
+  ERR_clear_error();
+  if (!is_whole) return;
+  const Trust::Chain chain = X509_STORE_CTX_get0_chain(check.get());
+  own_revocation_ = trust_->find_revoked(chain);
+  own_expiry_s_ = INT64_MAX;
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    own_expiry_s_ = std::min(own_expiry_s_, trust_->renewed_expiry_of(sk_X509_value(chain, i)));
+  }
+}
+
+bool TlsContext::has_roots() const { return trust_->has_roots(); }
+
+std::optional<std::string> TlsContext::revocation_warning() const {
+  if (own_revocation_) return wrong_file(cert_, *own_revocation_).reason();
+  return trust_->find_outdated_list();
 }
 
 Status TlsContext::check_dates() const {
@@ -128,16 +137,10 @@ Status TlsContext::check_dates() const {
 }
 
 Status TlsContext::check_mutual() const {
-  STACK_OF(X509)* chain = nullptr;
-  SSL_CTX_get0_chain_certs(ssl_.get(), &chain);
   for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
-    const std::unique_ptr<X509_STORE_CTX, FreedBy<X509_STORE_CTX_free>> check(X509_STORE_CTX_new());
-    if (check == nullptr || X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(ssl_.get()),
-                                                SSL_CTX_get0_certificate(ssl_.get()), chain) != 1) {
-      return Status::internal("OpenSSL: " + take_openssl_reason());
-    }
+    const ChainCheck check = own_chain_check(ssl_.get());
+    if (check == nullptr) return Status::internal("OpenSSL: " + take_openssl_reason());
     X509_STORE_CTX_set_purpose(check.get(), purpose);
-    X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
     if (X509_verify_cert(check.get()) == 1) continue;
     ERR_clear_error();
     return wrong_file(cert_, describe_refusal(X509_STORE_CTX_get0_cert(check.get()),
@@ -147,7 +150,7 @@ Status TlsContext::check_mutual() const {
 }
 
 std::uint64_t TlsContext::seconds_left() const {
-  const std::int64_t left_s = expires_s_.value_or(INT64_MAX) - std::time(nullptr);
+  const std::int64_t left_s = std::min(own_expiry_s_, trust_->expires_s()) - std::time(nullptr);
   return static_cast<std::uint64_t>(std::max<std::int64_t>(left_s, 0));
 }
 

@@ -12,6 +12,8 @@ struct ssl_ctx_st;
 
 namespace rkv::net {
 
+class Trust;
+
 enum class TlsMode {
   kOff,
   kOffer,    // TLS if the other side has it, else plain TCP: for moving a running cluster over
@@ -25,11 +27,17 @@ struct TlsFile {
 };
 
 struct TlsFiles {
-  TlsFile ca;    // the roots that the other side's certificate must come from
+  TlsFile ca;    // the roots or intermediates that the other side's certificate must come from
   TlsFile cert;  // the own certificate and its intermediates, in any order
   TlsFile key;   // without a password; it may be the same file as `cert`
   // Further roots, for another kind of caller: see TlsPeer. None of them may be in `ca`.
   TlsFile other_ca = {};
+  // Lists of revoked certificates, in PEM or DER. Both count for every chain. The signatures of the
+  // first are checked with `ca` when it is read, and those of the second with `other_ca`.
+  TlsFile crl = {};
+  TlsFile other_crl = {};
+  // Certificates that come from these are refused, even if a root of `ca` has issued these.
+  TlsFile barred_ca = {};
 };
 
 // The certificates of one end of TLS 1.3 connections, as a client or as a server. A value that is
@@ -45,27 +53,29 @@ class TlsContext {
   Status check_dates() const;
   // kInvalid unless the own certificate comes from the roots, and is good for servers and clients.
   Status check_mutual() const;
-  // Until the own certificate, one of its intermediates or the last of the roots expires; 0: it
-  // has.
+  // Names a revocation list that has expired, or the own certificate if it is revoked.
+  std::optional<std::string> revocation_warning() const;
+  // Until a certificate of the own chain expires, or a root that the other side of a connection has
+  // used, or the last root of a file; 0: it has.
   std::uint64_t seconds_left() const;
   // Those of the own certificate, as in TlsPeer.
   const std::vector<std::string>& names() const { return names_; }
   bool has_certificate() const { return !cert_.path.empty(); }
-  bool has_roots() const { return !roots_.empty() || !other_roots_.empty(); }
+  bool has_roots() const;
 
  private:
   friend class TlsStream;
   TlsContext() = default;
-  Status load_roots(const TlsFile& file, std::vector<std::string>& roots);
   Status load_certificate(const TlsFile& cert, const TlsFile& key);
+  void examine_own_chain();
 
   std::shared_ptr<ssl_ctx_st> ssl_;
   TlsFile ca_;
   TlsFile cert_;
-  std::vector<std::string> roots_;  // hashes of their public keys
-  std::vector<std::string> other_roots_;
+  std::shared_ptr<const Trust> trust_;
   std::vector<std::string> names_;
-  std::optional<std::int64_t> expires_s_;  // since 1970
+  std::int64_t own_expiry_s_ = INT64_MAX;  // since 1970
+  std::optional<std::string> own_revocation_;
 };
 
 }  // namespace rkv::net

@@ -28,6 +28,7 @@ bool TlsContexts::reload(Logger& logger) {
   }
   if (status.ok()) status = fresh.check_dates();
   const std::string name = owner_.empty() ? "certificates" : "certificates of " + owner_;
+  has_reload_failed_ = !status.ok();
   if (!status.ok()) {
     logger.error("reload failed: {}; the old {} stay in force", status.reason(), name);
     return false;
@@ -58,6 +59,20 @@ std::optional<std::string> TlsContexts::short_time_left() const {
   const std::uint64_t days = seconds_left() / kSecondsPerDay;
   if (days >= kCertificateWarningDays) return std::nullopt;
   return counted(days, "day") + " left";
+}
+
+std::optional<std::string> TlsContexts::revocation_warning() const {
+  for (const Loaded& each : all_) {
+    if (const auto warning = each.context->revocation_warning()) {
+      return *warning + "; replace it, and send SIGHUP";
+    }
+  }
+  return std::nullopt;
+}
+
+std::uint64_t TlsContexts::problems() const {
+  return (has_reload_failed_ ? kCertificatesNotReloaded : 0) |
+         (revocation_warning() ? kRevocationNeedsCare : 0);
 }
 
 }  // namespace rkv::net

@@ -39,6 +39,10 @@ class TlsContexts {
   std::uint64_t seconds_left() const;
   // Such as "3 days left", if they expire so soon that a warning is due.
   std::optional<std::string> short_time_left() const;
+  // The first TlsContext::revocation_warning(), with advice.
+  std::optional<std::string> revocation_warning() const;
+  // The bits of kSecurityProblemsCounter that are about certificates.
+  std::uint64_t problems() const;
 
  private:
   struct Loaded {
@@ -49,6 +53,7 @@ class TlsContexts {
 
   std::string owner_;
   std::vector<Loaded> all_;
+  bool has_reload_failed_ = false;  // the last one
 };
 
 }  // namespace rkv::net

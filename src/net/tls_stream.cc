@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "net/certificates.h"
+#include "net/trust.h"
 
 namespace rkv::net {
 namespace {
@@ -47,7 +48,7 @@ TlsStream::TlsStream(std::shared_ptr<const TlsContext> context, std::unique_ptr<
   using enum TlsTerms::ClientCertificate;
   if (terms_.client_certificate == kNotAsked) return;
   const int required = terms_.client_certificate == kRequired ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0;
-  SSL_set_verify(ssl_, SSL_VERIFY_PEER | required, note_refusal);
+  SSL_set_verify(ssl_, SSL_VERIFY_PEER | required, check_certificate);
 }
 
 TlsStream::TlsStream(std::shared_ptr<const TlsContext> context, std::unique_ptr<ByteStream> inner,
@@ -57,7 +58,7 @@ TlsStream::TlsStream(std::shared_ptr<const TlsContext> context, std::unique_ptr<
       terms_{.protocols = {protocol}, .requires_protocol = true} {
   attach();
   SSL_set_connect_state(ssl_);
-  SSL_set_verify(ssl_, SSL_VERIFY_PEER, note_refusal);
+  SSL_set_verify(ssl_, SSL_VERIFY_PEER, check_certificate);
   SSL_set_hostflags(ssl_, X509_CHECK_FLAG_NO_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
   const Result<Address> numeric = Address::parse(host, 0);
   const std::string name = host.ends_with('.') ? host.substr(0, host.size() - 1) : host;
@@ -172,14 +173,26 @@ int TlsStream::choose_protocol(SSL* ssl, const unsigned char** chosen, unsigned 
   return SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
-int TlsStream::note_refusal(int is_good, X509_STORE_CTX* check) {
+// OpenSSL calls this for each fault, and for each good certificate from the root down.
+int TlsStream::check_certificate(int is_good, X509_STORE_CTX* check) {
   const X509* const certificate = X509_STORE_CTX_get_current_cert(check);
-  if (is_good != 0 || certificate == nullptr) return is_good;
+  if (certificate == nullptr) return is_good;
   const auto* const ssl =
       static_cast<SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
   TlsStream& self = *static_cast<TlsStream*>(SSL_get_app_data(ssl));
-  self.failure_ =
-      describe_refusal(certificate, X509_STORE_CTX_get_error(check), self.context_->ca_);
+  if (is_good == 0) {
+    self.failure_ =
+        describe_refusal(certificate, X509_STORE_CTX_get_error(check), self.context_->ca_);
+    return 0;
+  }
+  if (X509_STORE_CTX_get_error_depth(check) > 0) return 1;
+  const Trust& trust = *self.context_->trust_;
+  const Trust::Chain chain = X509_STORE_CTX_get0_chain(check);
+  self.peer_.has_other_root = trust.has_other_root(chain);
+  const std::optional<Trust::Refusal> refusal = trust.check(chain, self.peer_.has_other_root);
+  if (!refusal) return 1;
+  X509_STORE_CTX_set_error(check, refusal->error);
+  self.failure_ = refusal->reason;
   return 0;
 }
 
@@ -215,17 +228,19 @@ Result<bool> TlsStream::end_handshake() {
   if (sk_X509_num(chain) <= 0) return true;
   peer_.has_certificate = true;
   peer_.names = names_in(sk_X509_value(chain, 0));
-  root_ = key_hash_of(sk_X509_value(chain, sk_X509_num(chain) - 1));
-  peer_.has_other_root = std::ranges::count(context_->other_roots_, root_) > 0;
-  if (is_trusted()) return true;
-  failure_ = "the root of its certificate is not trusted any more";
+  failure_ = distrust();
+  if (failure_.empty()) return true;
   return Status(StatusCode::kDenied, failure_);
 }
 
-bool TlsStream::is_trusted() const {
-  return root_.empty() ||
-         std::ranges::count(peer_.has_other_root ? context_->other_roots_ : context_->roots_,
-                            root_) > 0;
+std::string TlsStream::distrust() const {
+  const std::shared_ptr<const Trust>& trust = context_->trust_;
+  if (!peer_.has_certificate || trusted_by_.lock() == trust) return {};
+  const Trust::Chain chain = SSL_get0_verified_chain(ssl_);
+  if (const auto refusal = trust->check(chain, peer_.has_other_root)) return refusal->reason;
+  trust->note_use(chain);
+  trusted_by_ = trust;
+  return {};
 }
 
 // An alert is all that the other side tells (RFC 8446, section 6.2).
@@ -237,6 +252,8 @@ std::string TlsStream::describe_error() const {
       return refuses + "unknown root";
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
       return refuses + "it has expired";
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED:
+      return refuses + "it is revoked";
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
       return refuses + "it is not for this use (extendedKeyUsage)";
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:

@@ -62,7 +62,7 @@ class TlsStream final : public ByteStream {
   std::size_t buffered_output() const override { return output_.size(); }
   IoResult flush() override;
   const TlsPeer* tls_peer() const override { return &peer_; }
-  bool is_trusted() const override;
+  std::string distrust() const override;
 
   // OpenSSL's callback for ALPN.
   static int choose_protocol(ssl_st* ssl, const unsigned char** chosen, unsigned char* chosen_size,
@@ -72,7 +72,7 @@ class TlsStream final : public ByteStream {
   static const bio_method_st* bio_method();
   static int read_inner(bio_st* bio, char* buffer, std::size_t size, std::size_t* taken);
   static int keep_output(bio_st* bio, const char* data, std::size_t size, std::size_t* taken);
-  static int note_refusal(int is_good, x509_store_ctx_st* check);
+  static int check_certificate(int is_good, x509_store_ctx_st* check);
   void attach();
   Result<bool> end_handshake();
   IoResult stop_of(int returned);
@@ -84,8 +84,8 @@ class TlsStream final : public ByteStream {
   ssl_st* ssl_ = nullptr;
   std::string output_;  // encrypted, and not yet written
   TlsPeer peer_;
-  std::string root_;     // of the other side's certificate; empty: it has none
-  std::string failure_;  // once it is set, the stream is dead
+  mutable std::weak_ptr<const Trust> trusted_by_;  // the last one that has accepted the other side
+  std::string failure_;                            // once it is set, the stream is dead
   // Why no more input comes now: kWouldBlock, or for good kEnd or kError.
   IoResult stop_ = {IoResult::Kind::kWouldBlock, 0, 0};
   int reads_left_ = 0;           // of the inner stream, in this call

@@ -118,7 +118,7 @@ Daemon::Daemon(const Options& options, Logger& logger, posix::ServiceManager& ma
       signals_(std::make_unique<SignalHandler>(*this)),
       resolver_(loop_),
       client_server_(loop_, logger, "client port", options.client_limits),
-      peer_server_(loop_, logger, "peer port", peer_limits()) {
+      peer_server_(loop_, logger, "peer port", options.peer_limits) {
   options_.join_tls = security_->to_client_ports();
 }
 
@@ -238,7 +238,9 @@ void Daemon::restart(const char* why) {
 void Daemon::take_signal(int signal) {
   if (signal == SIGHUP) {
     // A call that waits was checked by the old rules.
-    if (security_->reload()) client_server_.end_waiting_calls();
+    if (!security_->reload()) return;
+    client_server_.end_waiting_calls();
+    security_->tell_rights(client_server_);
   } else if (node_ == nullptr) {
     // The start waits for a member or a disk. It has taken no call, and may end at any point.
     logger_.info("told to stop while starting: stopping at once");

@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "datadir/data_options.h"
+#include "http/server.h"
 #include "redis/options.h"
 #include "rkvd/role_failures.h"
 #include "rkvd/security_options.h"
@@ -37,6 +38,8 @@ struct Options : datadir::DataOptions {
   Duration rpcbind_check_interval;
   LogLevel log_level = LogLevel::kInfo;
   rpc::ServerLimits client_limits;
+  rpc::ServerLimits peer_limits;  // set by set_port_limits(), as the next one
+  http::Server::Limits http_limits;
   SecurityOptions security;
   twopc::Options twopc;                      // only its times; the replicas are not set
   Duration epoch_age;                        // of paxos and 2pc

@@ -1,26 +1,11 @@
 #include "rkvd/http_port.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
 namespace rkv::daemon {
 namespace {
-
-// Those of the client port. But each connection may hold a whole page, so there are fewer.
-http::Server::Limits http_limits(const Options& options) {
-  const rpc::ServerLimits& clients = options.client_limits;
-  http::Server::Limits limits;
-  limits.connections_max = std::min(limits.connections_max, clients.connections_max);
-  limits.connections_per_host_max =
-      std::min(limits.connections_per_host_max, clients.connections_per_host_max);
-  limits.idle_timeout = clients.idle_timeout;
-  limits.request_timeout = clients.record_timeout;
-  limits.write_timeout = clients.write_timeout;
-  limits.handshakes = options.security.handshakes;
-  return limits;
-}
 
 http::Probes::Trial trial_of(api::Requests& requests, std::function<bool()> is_stopping) {
   return [&requests, is_stopping = std::move(is_stopping)](http::Probes::TrialDone done) {
@@ -34,7 +19,7 @@ http::Probes::Trial trial_of(api::Requests& requests, std::function<bool()> is_s
 
 HttpPort::HttpPort(const Node::Environment& environment, Node& node,
                    std::function<bool()> is_stopping)
-    : server_(environment.loop, environment.logger, http_limits(environment.options),
+    : server_(environment.loop, environment.logger, environment.options.http_limits,
               environment.security.for_https()),
       probes_(server_, environment.loop, "rkv_", environment.metrics,
               trial_of(node.service().requests(), std::move(is_stopping))),

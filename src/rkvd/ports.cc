@@ -2,10 +2,12 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <utility>
 
+#include "net/descriptor_budget.h"
 #include "net/listen_address.h"
 #include "peers/peers.h"
 #include "rpc/rpcbind/rpcbind_address.h"
@@ -15,6 +17,35 @@ namespace {
 
 constexpr const char* kClientSocketName = "client";
 constexpr const char* kPeerSocketName = "peer";
+
+// RocksDB holds up to 256 files. The rest is for the log, transfers of the state, connections to
+// peers and Redis, listeners, and files that a reload reads.
+constexpr std::size_t kDescriptorReserve = 512;
+
+// Other replicas have a port and limits of their own, so that clients cannot use up its capacity.
+rpc::ServerLimits peer_limits() {
+  rpc::ServerLimits limits;
+  limits.connections_max = 1024;
+  limits.calls_per_connection_max = 16384;
+  limits.output_per_connection_max = 64 << 20;
+  limits.record_size_max = peers::kPeerRecordSizeMax;
+  limits.idle_timeout = seconds(60);
+  return limits;
+}
+
+// Those of the client port. But each connection may hold a whole page, so there are fewer.
+http::Server::Limits http_limits(const Options& options) {
+  const rpc::ServerLimits& clients = options.client_limits;
+  http::Server::Limits limits;
+  limits.connections_max = std::min(limits.connections_max, clients.connections_max);
+  limits.connections_per_host_max =
+      std::min(limits.connections_per_host_max, clients.connections_per_host_max);
+  limits.idle_timeout = clients.idle_timeout;
+  limits.request_timeout = clients.record_timeout;
+  limits.write_timeout = clients.write_timeout;
+  limits.handshakes = options.security.handshakes;
+  return limits;
+}
 
 Status no_use_for(const posix::InheritedSocket& socket) {
   return Status::invalid("the inherited " + std::string(socket.is_datagram ? "UDP" : "TCP") +
@@ -77,14 +108,25 @@ std::string list_of(const std::vector<net::Address>& addresses) {
   return text;
 }
 
-rpc::ServerLimits peer_limits() {
-  rpc::ServerLimits limits;
-  limits.connections_max = 1024;
-  limits.calls_per_connection_max = 16384;
-  limits.output_per_connection_max = 64 << 20;
-  limits.record_size_max = peers::kPeerRecordSizeMax;
-  limits.idle_timeout = seconds(60);
-  return limits;
+std::string set_port_limits(std::uint64_t descriptors, Options& options) {
+  SecurityOptions& security = options.security;
+  options.peer_limits = peer_limits();
+  options.http_limits = http_limits(options);
+  const auto with_tls = [](bool has_tls, net::HandshakeLimits& limits) {
+    return has_tls ? &limits : nullptr;
+  };
+  // A single replica opens its peer port when it gets a second member.
+  std::vector<net::PortDemand> ports = {
+      {"peer port", &options.peer_limits.connections_max,
+       with_tls(security.peer_mode() != net::TlsMode::kOff, security.peer_handshakes)}};
+  if (!options.http.empty()) {
+    ports.push_back(
+        {"HTTP port", &options.http_limits.connections_max,
+         with_tls(security.tls == net::TlsMode::kRequire, options.http_limits.handshakes)});
+  }
+  ports.push_back({"client port", &options.client_limits.connections_max,
+                   with_tls(security.tls != net::TlsMode::kOff, security.handshakes)});
+  return net::fit_to_descriptors(descriptors, kDescriptorReserve, ports);
 }
 
 Result<Ports> open_ports(const Options& options, const ReplicaAddress& own,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -22,9 +23,9 @@ struct Ports {
 // "127.0.0.1:7411 and [::1]:7411"
 std::string list_of(const std::vector<net::Address>& addresses);
 
-// The limits of the server for other replicas. It has a port and limits of its own, so that clients
-// cannot use up its capacity.
-rpc::ServerLimits peer_limits();
+// Sets the limits of the peer port and the HTTP port. Lowers those of all ports until they leave a
+// reserve of the process's `descriptors`. Returns a line for the log if it has lowered one.
+std::string set_port_limits(std::uint64_t descriptors, Options& options);
 
 // The servers that are to listen.
 struct PortServers {

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
+#include <string>
 
 #include "base/log.h"
 #include "datadir/recover_alone.h"
@@ -11,6 +12,7 @@
 #include "posix/system.h"
 #include "rkvd/daemon.h"
 #include "rkvd/daemon_options.h"
+#include "rkvd/ports.h"
 
 namespace rkv::daemon {
 
@@ -35,7 +37,8 @@ int run_program(int argument_count, char** arguments, char** environment) {
   }
   Result<posix::ServiceManager> manager = posix::ServiceManager::take_environment();
   if (!manager.ok()) return refuse_to_start(manager.status());
-  posix::raise_descriptor_limit();
+  const std::string lowered = set_port_limits(posix::raise_descriptor_limit(), options);
+  if (!lowered.empty()) logger->warning("{}", lowered);
   bool starts_again = true;
   while (starts_again) {
     Result<std::unique_ptr<Daemon>> daemon = Daemon::start(options, *logger, manager.value());

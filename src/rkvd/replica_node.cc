@@ -247,7 +247,8 @@ Status ReplicaNode::check_own_address(const ReplicaAddress& own) const {
   if (const Status secured = environment_.options.security.check_for_cluster(); !secured.ok()) {
     return Status::invalid("restart this replica first: " + secured.reason());
   }
-  rpc::Server probe(environment_.loop, environment_.logger, "peer port", peer_limits());
+  rpc::Server probe(environment_.loop, environment_.logger, "peer port",
+                    environment_.options.peer_limits);
   const Status status = listen_for_peers(environment_.options, own, probe).status();
   if (status.ok()) return status;
   return Status::unavailable("this replica cannot listen for others there: " + status.reason());

@@ -27,9 +27,21 @@ Result<std::unique_ptr<Security>> Security::load(const SecurityOptions& options,
 Status Security::read_certificates() {
   net::TlsFiles of_port = options_.files;
   net::TlsFiles of_caller = {options_.files.ca, {}, {}};
+  of_port.crl = of_caller.crl = options_.crl;
+  if (options_.requires_client_certificate) {
+    // The other members require one too. A peer certificate takes its place below.
+    of_caller.cert = options_.files.cert;
+    of_caller.key = options_.files.key;
+  }
   Status status;
   if (options_.peer_mode() != net::TlsMode::kOff) {
-    status = certificates_.add(options_.peer_files, &peers_, net::TlsContexts::Check::kMutual);
+    net::TlsFiles of_peers = options_.peer_files;
+    of_peers.crl = of_port.other_crl = of_caller.other_crl = options_.peer_crl;
+    if (options_.tls != net::TlsMode::kOff) {
+      of_peers.other_crl = options_.crl;
+      of_peers.barred_ca = options_.files.ca;  // a root of the peers may have issued it
+    }
+    status = certificates_.add(of_peers, &peers_, net::TlsContexts::Check::kMutual);
     of_port.other_ca = options_.peer_files.ca;
     of_caller.cert = options_.peer_files.cert;
     of_caller.key = options_.peer_files.key;
@@ -55,6 +67,7 @@ bool Security::reload() {
   if (certificates_.reload(logger_)) check_expiry();
   if (!access_) return false;
   Result<api::AccessRules> rules = read_rules();
+  has_rules_reload_failed_ = !rules.ok();
   if (!rules.ok()) {
     logger_.error("reload failed: {}; the old access rules stay in force", rules.status().reason());
     return false;
@@ -66,6 +79,7 @@ bool Security::reload() {
 }
 
 void Security::check_expiry() const {
+  if (const auto warning = certificates_.revocation_warning()) logger_.warning("{}", *warning);
   if (const Status dates = certificates_.check_dates(); !dates.ok()) {
     logger_.error("{}; replace it, and send SIGHUP", dates.reason());
   } else if (const std::optional<std::string> left = certificates_.short_time_left()) {
@@ -82,19 +96,38 @@ void Security::check_own_host(const std::string& host) const {
                   net::list_of_names(names), host);
 }
 
+void Security::tell_rights(rpc::Server& clients) const {
+  if (!access_ && !options_.requires_client_certificate) return;
+  clients.set_right_check([this](const net::Address& address, const net::TlsPeer* tls) {
+    if (options_.requires_client_certificate && tls == nullptr) return false;
+    const api::Caller caller = {address, net::Transport::kTcp, tls};
+    return !access_ || access_->check(caller, {.standing = api::Needs::Standing::kAnyLine}).ok();
+  });
+}
+
 void Security::protect(rpc::Server& clients, rpc::Server& peers, Metrics& metrics) const {
   using enum net::TlsTerms::ClientCertificate;
   constexpr Metric::Shown kShown = Metric::Shown::kOverTcp;
-  if (client_port_ == nullptr && peers_ == nullptr) return;
+  const bool has_tls = client_port_ != nullptr || peers_ != nullptr;
+  if (!has_tls && !access_) return;
+  tell_rights(clients);
+  metrics.add_gauge(
+      kSecurityProblemsCounter, kSecurityProblemsHelp,
+      [this] {
+        return certificates_.problems() | (has_rules_reload_failed_ ? kRulesNotReloaded : 0);
+      },
+      kShown);
+  if (!has_tls) return;
   if (client_port_ != nullptr) {
-    clients.use_tls(options_.tls, client_port_, client_port_->has_roots() ? kOptional : kNotAsked,
+    const auto asked = options_.requires_client_certificate ? kRequired : kOptional;
+    clients.use_tls(options_.tls, client_port_, client_port_->has_roots() ? asked : kNotAsked,
                     options_.handshakes);
     metrics.add_gauge(
         kPlainCounter, "connections of clients that carry calls without TLS",
         [&clients] { return clients.counters().plain_connections; }, kShown);
   }
   if (peers_ != nullptr) {
-    peers.use_tls(options_.peer_mode(), peers_, kRequired, options_.handshakes);
+    peers.use_tls(options_.peer_mode(), peers_, kRequired, options_.peer_handshakes);
     metrics.add_gauge(
         kPeerPlainCounter, "connections of replicas that carry calls without TLS",
         [&peers] { return peers.counters().plain_connections; }, kShown);

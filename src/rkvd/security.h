@@ -28,13 +28,15 @@ class Security {
   // Reads the files again, and logs the outcome. If a certificate or the rules are wrong, the old
   // ones of that kind stay in force. Returns whether the rules have changed.
   bool reload();
-  // Logs a warning if a certificate expires soon.
+  // Logs a warning if a certificate expires soon, or a revocation list has.
   void check_expiry() const;
   // Logs a warning unless the peer certificate names this host.
   void check_own_host(const std::string& host) const;
 
   // Makes the servers use TLS, and adds the counters of that. They must outlive the registry's use.
   void protect(rpc::Server& clients, rpc::Server& peers, Metrics& metrics) const;
+  // Tells the server which callers have a right. Call it again when the rules have changed.
+  void tell_rights(rpc::Server& clients) const;
 
   // Null without --access. Valid as long as this object.
   const api::AccessRules* access() const { return access_ ? &*access_ : nullptr; }
@@ -61,6 +63,7 @@ class Security {
   std::shared_ptr<const net::TlsContext> peers_;
   std::shared_ptr<const net::TlsContext> caller_;  // shows the peer certificate at a client port
   std::optional<api::AccessRules> access_;
+  bool has_rules_reload_failed_ = false;  // the last one
 };
 
 }  // namespace rkv::daemon

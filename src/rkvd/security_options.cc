@@ -42,6 +42,18 @@ Status check_tls_files(const char* option, bool has_mode, net::TlsMode mode,
   return {};
 }
 
+Status check_caller_options(const SecurityOptions& options) {
+  if (!options.crl.path.empty() && options.files.ca.path.empty()) {
+    return Status::invalid("--crl needs --ca");
+  }
+  if (!options.peer_crl.path.empty() && options.peer_files.ca.path.empty()) {
+    return Status::invalid("--peer-crl needs --peer-ca");
+  }
+  const bool can_require = options.tls == net::TlsMode::kRequire && !options.files.ca.path.empty();
+  if (!options.requires_client_certificate || can_require) return {};
+  return Status::invalid("--client-cert require needs --tls require and --ca");
+}
+
 }  // namespace
 
 Status SecurityOptions::check_for_cluster() const {
@@ -61,13 +73,20 @@ po::options_description security_options(SecurityOptions& options) {
   add("cert", config::path(&options.files.cert.path),
       "its certificate; it names the hosts that clients call");
   add("key", config::path(&options.files.key.path), "the key of that certificate");
-  add("ca", config::path(&options.files.ca.path), "the roots of the clients' certificates");
+  add("ca", config::path(&options.files.ca.path),
+      "the roots or intermediates that issue the clients' certificates");
+  add("crl", config::path(&options.crl.path), "their lists of revoked certificates, PEM or DER");
+  add("client-cert",
+      config::word(&options.requires_client_certificate, "MODE", "optional or require",
+                   {{"optional", false}, {"require", true}}),
+      "optional (the default), or require: a client without a certificate fails in the handshake");
   add("peer-tls", tls_mode(&options.peer_tls), "between replicas: off, offer or require");
   add("peer-cert", config::path(&options.peer_files.cert.path),
       "this replica's certificate for that; it names its host in the member list");
   add("peer-key", config::path(&options.peer_files.key.path), "the key of that certificate");
   add("peer-ca", config::path(&options.peer_files.ca.path),
-      "the roots of the replicas' certificates; others than those of --ca");
+      "the same as --ca for the replicas' certificates; others than those of --ca");
+  add("peer-crl", config::path(&options.peer_crl.path), "their lists of revoked certificates");
   add("access", config::path(&options.access_file),
       "allow only what the rules in this file grant; without it, everything is allowed");
   add("handshakes-max", config::number(&options.handshakes.under_way_max),
@@ -90,12 +109,14 @@ Status take_security_options(const po::variables_map& values, Options& options) 
     status =
         check_tls_files("--peer-tls", security.peer_tls.has_value(),
                         security.peer_tls.value_or(net::TlsMode::kOff), security.peer_files, true);
+  if (status.ok()) status = check_caller_options(security);
   if (status.ok() && !options.join.empty()) status = security.check_for_cluster();
   if (!status.ok()) return status;
   const net::HandshakeLimits& limits = security.handshakes;
   if (limits.under_way_max == 0 || limits.per_host_max == 0 || limits.timeout.ns == 0) {
     return Status::invalid("a limit of 0 would let no handshake through");
   }
+  options.security.peer_handshakes = limits;
   if (security.tls != net::TlsMode::kRequire) return {};
   if (options.udp && !values["udp"].defaulted()) {
     return Status::invalid("--udp on does not go with --tls require: there is no TLS over UDP");

@@ -20,8 +20,12 @@ struct SecurityOptions {
   std::optional<net::TlsMode> peer_tls;   // not given: off, where check_for_cluster() allows that
   net::TlsFiles files = {{"", "--ca"}, {"", "--cert"}, {"", "--key"}};
   net::TlsFiles peer_files = {{"", "--peer-ca"}, {"", "--peer-cert"}, {"", "--peer-key"}};
-  std::string access_file;  // empty: everything is allowed
-  net::HandshakeLimits handshakes;
+  net::TlsFile crl = {"", "--crl"};
+  net::TlsFile peer_crl = {"", "--peer-crl"};
+  bool requires_client_certificate = false;
+  std::string access_file;          // empty: everything is allowed
+  net::HandshakeLimits handshakes;  // of the client port
+  net::HandshakeLimits peer_handshakes;
 
   net::TlsMode peer_mode() const { return peer_tls.value_or(net::TlsMode::kOff); }
   // kInvalid if the client port is protected, and nobody has decided about the peer port.

@@ -147,8 +147,8 @@ void Channel::Connection::watch_for_silence() {
   silence_timer_ = loop_.add_timer(net::EventLoop::read_clock() + interval, [this] {
     if (is_silent(stream_->descriptor(), options_.silence_timeout)) {
       lose(describe_errno(ETIMEDOUT), ETIMEDOUT);
-    } else if (!stream_->is_trusted()) {
-      lose("the root of its certificate is not trusted any more", 0);
+    } else if (const std::string distrust = stream_->distrust(); !distrust.empty()) {
+      lose(distrust, 0);
     } else {
       watch_for_silence();
     }

@@ -35,10 +35,12 @@ Connection::Connection(Server& server, std::uint32_t slot, std::uint32_t generat
       tls_peer_(stream_->tls_peer()),
       address_(address),
       host_(address.host()),
+      arrival_(++server.arrivals_),
       reader_({server.limits_.record_size_max, server.limits_.fragments_max}, &server.scratch_),
       active_(server.loop_.now()),
       record_started_(kNever),
       write_progress_(server.loop_.now()) {
+  check_right();
   count_stream_output();
   write_blocked_ = output_size() > 0;
   update_watch();
@@ -49,9 +51,41 @@ Connection::~Connection() {
   forget_parked(parked_.size());
   waiting_for_room_.clear();  // destroys their tokens, which do not find this connection any more
   server_.counters_.output_bytes -= output_size();
-  server_.counters_.input_bytes -= input_held_;
+  count_input(0);
+  join(nullptr);
   server_.counters_.plain_connections -= is_plain_ ? 1 : 0;
   server_.loop_.unwatch(descriptor());
+}
+
+void Connection::check_right() {
+  if (closed_ || !server_.right_check_ || server_.right_check_(address_, tls_peer_)) {
+    return join(nullptr);
+  }
+  join(tls_peer_ == nullptr && !has_called_ ? &server_.newcomers_ : &server_.strangers_);
+}
+
+void Connection::join(Crowd* crowd) {
+  if (crowd_ != nullptr) {
+    crowd_->remove(host_, {arrival_, slot_});
+    server_.stranger_input_bytes_ -= input_held_;
+  }
+  crowd_ = crowd;
+  if (crowd_ == nullptr) return;
+  crowd_->add(host_, {arrival_, slot_});
+  server_.stranger_input_bytes_ += input_held_;
+}
+
+void Connection::give_way() {
+  ++server_.counters_.refused;
+  server_.tcp_port_.inform(fmt::format(
+      "{}: closed a connection from {} to make room: it has shown no right", server_.name_, host_));
+  close();
+}
+
+void Connection::count_input(std::size_t bytes) {
+  server_.counters_.input_bytes += bytes - input_held_;
+  if (crowd_ != nullptr) server_.stranger_input_bytes_ += bytes - input_held_;
+  input_held_ = bytes;
 }
 
 void Connection::on_ready(std::uint32_t events) {
@@ -155,13 +189,16 @@ void Connection::take_records() {
 // counted. If all connections together hold too much, the one that needs more is closed.
 void Connection::keep_rest() {
   reader_.keep_rest();
-  server_.counters_.input_bytes += reader_.memory() - input_held_;
-  input_held_ = reader_.memory();
-  if (input_held_ == 0 || server_.counters_.input_bytes <= server_.limits_.input_bytes_max) return;
-  if (closed_) return;
+  count_input(reader_.memory());
+  const ServerLimits& limits = server_.limits_;
+  const bool fits =
+      server_.counters_.input_bytes <= limits.input_bytes_max &&
+      (crowd_ == nullptr || server_.stranger_input_bytes_ <= limits.stranger_input_bytes_max);
+  if (input_held_ == 0 || fits || closed_) return;
   ++server_.counters_.refused;
-  server_.logger_.info("{}: closed the connection from {}: incomplete records take too much memory",
-                       server_.name_, host_);
+  server_.tcp_port_.inform(
+      fmt::format("{}: closed the connection from {}: incomplete records take too much memory",
+                  server_.name_, host_));
   close();
 }
 
@@ -180,7 +217,9 @@ bool Connection::may_take_calls() const {
 }
 
 bool Connection::has_room() const {
-  return output_size() < server_.limits_.output_per_connection_max;
+  const ServerLimits& limits = server_.limits_;
+  return output_size() <
+         (crowd_ == nullptr ? limits.output_per_connection_max : limits.output_per_stranger_max);
 }
 
 void Connection::when_room(UniqueFunction<void()> task) {
@@ -212,6 +251,7 @@ bool Connection::can_go_on() const {
 
 void Connection::take_record(std::string_view record) {
   if (!take_message(record, false)) close_malformed("a record that is not a call");
+  if (!std::exchange(has_called_, true) && crowd_ == &server_.newcomers_) join(&server_.strangers_);
 }
 
 // A program such as stunnel begins TLS without asking first.
@@ -256,7 +296,11 @@ bool Connection::is_secure_enough() {
         "{}: refused a call from {} without TLS: this port requires TLS", server_.name_, host_));
     return false;
   }
-  if (!std::exchange(is_plain_, true)) ++server_.counters_.plain_connections;
+  if (std::exchange(is_plain_, true)) return true;
+  ++server_.counters_.plain_connections;
+  if (server_.tcp_port_.has_tls()) {
+    server_.logger_.debug("{}: no TLS with {}", server_.name_, address_.to_string());
+  }
   return true;
 }
 
@@ -379,9 +423,9 @@ void Connection::close_if_done() {
 
 void Connection::check_deadlines(TimePoint now) {
   if (closed_) return;
-  if (!stream_->is_trusted()) {
-    server_.tcp_port_.warn(fmt::format(
-        "{}: closed a connection from {}: its root is not trusted any more", server_.name_, host_));
+  if (const std::string distrust = stream_->distrust(); !distrust.empty()) {
+    server_.tcp_port_.warn(
+        fmt::format("{}: closed a connection from {}: {}", server_.name_, host_, distrust));
     return close();
   }
   const ServerLimits& limits = server_.limits_;
@@ -423,7 +467,8 @@ void Connection::close_for_output() {
 
 void Connection::close_malformed(const char* what) {
   ++server_.counters_.malformed;
-  server_.logger_.info("{}: closed the connection from {}: it sent {}", server_.name_, host_, what);
+  server_.tcp_port_.inform(
+      fmt::format("{}: closed the connection from {}: it sent {}", server_.name_, host_, what));
   close();
 }
 
@@ -432,7 +477,8 @@ void Connection::close() {
   closed_ = true;
   // The connection is destroyed at the end of the turn. Its input no longer counts from now on, so
   // that other connections are not closed because of it.
-  server_.counters_.input_bytes -= std::exchange(input_held_, 0);
+  count_input(0);
+  join(nullptr);
   server_.loop_.unwatch(descriptor());
   server_.close_connection(slot_);
   end_parked();

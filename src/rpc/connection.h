@@ -74,11 +74,16 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   std::size_t output_size() const { return output_.content().size() + stream_output_; }
   // Closes the connection because all output together nears its limit and this client has the most.
   void close_for_output();
+  // See Server::set_right_check(). A connection without a right gives way by closing.
+  void check_right();
+  void give_way();
 
  private:
   auth_stat start_tls(const CallHeader& header) override;
   bool is_secure_enough() override;
   void take_client_hello(std::string_view bytes);
+  void join(Crowd* crowd);
+  void count_input(std::size_t bytes);
   void count_stream_output();
   void read_once();
   void drop_input();
@@ -105,6 +110,9 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   std::unique_ptr<net::TlsTerms> tls_start_;  // see take_tls_start()
   const net::Address address_;
   const std::string host_;
+  const std::uint64_t arrival_;
+  Crowd* crowd_ =
+      nullptr;  // the server's newcomers or strangers; null: it has a right, or is closed
   RecordReader reader_;
   OutputBuffer output_;
   std::list<UniqueFunction<void()>> waiting_for_room_;      // a deque takes memory even when empty
@@ -121,8 +129,9 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   bool unwritten_ = false;  // is in the server's list of connections to flush
   bool closed_ = false;     // is to be destroyed by the server
   bool write_blocked_ = false;
-  bool has_input_ = false;  // a byte has arrived
-  bool is_plain_ = false;   // it has carried a call without TLS
+  bool has_input_ = false;   // a byte has arrived
+  bool has_called_ = false;  // a whole record has arrived
+  bool is_plain_ = false;    // it has carried a call without TLS
 
   TimePoint active_;          // when something last came in or went out
   TimePoint record_started_;  // when the first byte of the current record came; kNever: no record

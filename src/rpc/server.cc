@@ -91,6 +91,13 @@ void Server::use_tls(net::TlsMode mode, std::shared_ptr<const net::TlsContext> c
   tcp_port_.offer_tls(std::move(context), limits, std::bind_front(&Server::add_connection, this));
 }
 
+void Server::set_right_check(RightCheck check) {
+  right_check_ = std::move(check);
+  for (Slot& slot : slots_) {
+    if (slot.connection != nullptr) slot.connection->check_right();
+  }
+}
+
 Result<net::Address> Server::listen(const net::Address& address, net::Transport transport) {
   if (transport == net::Transport::kUdp) {
     return add(DatagramPort::open(*this, next_port(), address));
@@ -167,6 +174,7 @@ void Server::take_connection(std::unique_ptr<net::ByteStream> stream, const net:
 
 bool Server::add_connection(std::unique_ptr<net::ByteStream> stream, const net::Address& from) {
   const std::string host = from.host();
+  make_room(host);
   if (const net::Port::Entry entry = tcp_port_.enter(host); entry != net::Port::Entry::kCounted) {
     ++counters_.refused;
     const bool is_full = entry == net::Port::Entry::kPortIsFull;
@@ -188,6 +196,27 @@ bool Server::add_connection(std::unique_ptr<net::ByteStream> stream, const net::
   slot.connection =
       std::make_unique<Connection>(*this, index, slot.generation, std::move(stream), from);
   return true;
+}
+
+// No function of a connection is on the stack, so closed ones can free their descriptors now.
+void Server::make_room(const std::string& host) {
+  using enum net::Port::Entry;
+  if (!right_check_ || tcp_port_.room_for(host) == kCounted) return;
+  destroy_closed();
+  const net::Port::Entry room = tcp_port_.room_for(host);
+  if (room == kCounted) return;
+  for (const Crowd* const crowd : {&strangers_, &newcomers_}) {
+    const auto slot = room == kHostIsFull ? crowd->oldest_of(host) : crowd->oldest_of_largest();
+    if (!slot) continue;
+    slots_[*slot].connection->give_way();
+    return destroy_closed();
+  }
+}
+
+void Server::limit_strangers() {
+  while (strangers_.size() > limits_.strangers_max) {
+    if (const auto slot = strangers_.oldest_of_largest()) slots_[*slot].connection->give_way();
+  }
 }
 
 // The connection is destroyed at the end of the turn, because its functions may be on the stack
@@ -301,6 +330,7 @@ void Server::flush() {
   }
   for (const auto& port : datagram_ports_) port->flush();
   turn_output_ = 0;
+  limit_strangers();
   close_largest_output();
   destroy_closed();
 }

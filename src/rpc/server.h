@@ -21,6 +21,7 @@
 #include "net/event_loop.h"
 #include "net/port.h"
 #include "rpc/caller.h"
+#include "rpc/crowd.h"
 #include "rpc/duplicate_cache.h"
 #include "rpc/record.h"
 #include "rpc/xdr_stream.h"
@@ -39,6 +40,11 @@ struct ServerLimits {
   std::size_t fragments_max = 1024;       // fragments of a call
   std::size_t connections_max = 16384;    // more are closed at once
   std::size_t connections_per_host_max = 16384;
+  // Of callers without any right (Server::set_right_check()): their connections, the unread replies
+  // of one, and the memory for the incomplete records of all.
+  std::size_t strangers_max = 256;
+  std::size_t output_per_stranger_max = 64 << 10;
+  std::size_t stranger_input_bytes_max = 32 << 20;
   std::size_t calls_max = 65536;  // calls waiting for their reply: more get the overload reply
   std::size_t call_bytes_max = 256 << 20;       // bytes of those calls: the same
   std::size_t calls_per_connection_max = 4096;  // more are not read until some are answered
@@ -111,6 +117,8 @@ class Server {
   using Dispatcher = void (*)(svc_req*, SVCXPRT*);
   // Returns true to accept a connection or a datagram from this address.
   using AcceptFilter = std::function<bool(const net::Address&)>;
+  // Returns true if this caller has any right. `tls` is null without TLS.
+  using RightCheck = std::function<bool(const net::Address&, const net::TlsPeer* tls)>;
 
   // Arguments passed by reference must outlive the server. `name` is its name in log lines.
   Server(net::EventLoop& loop, Logger& logger, std::string name, const ServerLimits& limits);
@@ -148,7 +156,7 @@ class Server {
   }
   // Offers TLS over TCP (RFC 9289); a connection may also begin with a ClientHello. With kRequire,
   // calls without TLS get AUTH_TOOWEAK, except for procedure 0, and the server must have no UDP
-  // port. A connection is closed when the context does not have its root any more.
+  // port. A connection is closed when the context does not trust its certificate any more.
   void use_tls(net::TlsMode mode, std::shared_ptr<const net::TlsContext> context,
                net::TlsTerms::ClientCertificate client_certificate,
                const net::HandshakeLimits& limits);
@@ -164,6 +172,11 @@ class Server {
   // Null: none.
   void set_observer(Observer* observer) { observer_ = observer; }
   void set_accept_filter(AcceptFilter filter) { accept_filter_ = std::move(filter); }
+  // A connection without a right is a newcomer while it may still begin TLS, and a stranger after
+  // its handshake or its first other call. Beyond strangers_max, an old stranger is closed. At a
+  // limit of connections, a stranger or else a newcomer is closed for the new connection. Open
+  // connections are checked at once, so set it again when its answers have changed.
+  void set_right_check(RightCheck check);
 
   // Listens on one more address; with port 0 the kernel picks the port. Returns the bound address.
   Result<net::Address> listen(const net::Address& address,
@@ -224,6 +237,8 @@ class Server {
   Result<net::Address> add(Result<std::unique_ptr<DatagramPort>> port);
   std::uint32_t next_port() const;
   bool add_connection(std::unique_ptr<net::ByteStream> stream, const net::Address& from);
+  void make_room(const std::string& host);
+  void limit_strangers();
   void close_connection(std::uint32_t slot);
   void destroy_closed();
 
@@ -262,6 +277,11 @@ class Server {
   std::size_t turn_output_ = 0;  // bytes of replies made for connections in this turn
   bool refusing_ = false;        // new calls get the overload reply: the server shuts down
   AcceptFilter accept_filter_;
+  RightCheck right_check_;  // empty: every caller has rights
+  Crowd newcomers_;
+  Crowd strangers_;
+  std::uint64_t arrivals_ = 0;            // of connections
+  std::size_t stranger_input_bytes_ = 0;  // the part of input_bytes that both crowds hold
   Observer* observer_ = nullptr;
   bool requires_tls_ = false;
   net::TlsTerms::ClientCertificate client_certificate_ = {};

@@ -127,6 +127,41 @@ health_is 000 app || fail 'the old root is still trusted'
 end_processes "$watcher"
 stop_gateway 1
 
+step 'an intermediate as the anchor, revocation lists, and few descriptors'
+for each in store laptops; do
+  make_root "$each" clients
+  make_certificate "of-$each" "$each" "DNS:$each"
+  cat "$each.pem" >>"of-$each.pem"
+done
+make_revocation_list revoked store '+7 days'
+make_revocation_list servers ca '+7 days'
+probes=127.0.0.1:$(free_ports 1)
+printf '#!/bin/bash\nulimit -n 300 && exec %q "$@"\n' "$RKV_ETCD" >with-few-files
+chmod +x with-few-files
+RKV_ETCD=$PWD/with-few-files launch_tls_gateway 1 "${to_clients[@]}" --tls-ca store.pem \
+  --client-crl-file revoked.pem "${to_rkvd[@]}" --crl servers.pem --http "$probes"
+expect_log 1 'limit of open files .* is 300.* connections at the client port'
+eventually health_is 200 of-store
+health_is 000 of-laptops || fail 'the sibling of the intermediate is trusted'
+ETCDCTL_CERT=of-store.pem ETCDCTL_KEY=of-store.key start_ctl seen-below watch app/color --rev 1
+watcher=$pid
+eventually grep -q blue seen-below
+problems_are() {   # number
+  gateway=https://$probes https none /metrics | grep -x "rkv_etcd_security_problems $1" >/dev/null
+}
+rm revoked.pem
+kill -HUP "${pid_of_gateway[1]}"
+eventually problems_are 1
+make_revocation_list revoked store '+7 days' of-store
+make_revocation_list servers ca '+7 days' server
+kill -HUP "${pid_of_gateway[1]}"
+expect_log 1 'is closed: the certificate of CN=of-store is revoked by --tls-crl'
+health_is 000 of-store || fail 'a revoked certificate is trusted'
+problems_are 0 || fail 'the failed reload is still reported'
+expect_log 1 'CN=server is revoked by --crl'
+end_processes "$watcher"
+stop_gateway 1
+
 step 'a gateway that rkvd refuses, until it gets a good certificate'
 cp stranger.pem own.pem
 cp stranger.key own.key

@@ -49,3 +49,22 @@ make_certificate() {   # name, issuer, names, [end], [extended key usages], [beg
 make_expired_certificate() {   # name, issuer, names
   make_certificate "$1" "$2" "$3" '-1 day'
 }
+
+# Writes NAME.pem, a list in which ISSUER revokes these certificates. It expires at END.
+make_revocation_list() {   # name, issuer, end, names of certificates...
+  local name=$1 issuer=$2 end=$3 work each
+  work=$(mktemp -d)
+  : >"$work/index"
+  printf '%s\n' '[ca]' 'default_ca = this' '[this]' "database = $work/index" \
+    'default_md = sha256' 'unique_subject = no' >"$work/config"
+  local ca=(ca -config "$work/config" -cert "$issuer.pem" -keyfile "$issuer.key")
+  for each in "${@:4}"; do quiet_openssl "${ca[@]}" -revoke "$each.pem"; done
+  quiet_openssl "${ca[@]}" -gencrl -out "$name.pem" \
+    -crl_lastupdate "$(date -u -d '-30 days' +%Y%m%d%H%M%SZ)" \
+    -crl_nextupdate "$(date -u -d "$end" +%Y%m%d%H%M%SZ)"
+  rm -r "$work"
+}
+
+make_short_root() {   # name, end
+  issue_certificate "$1" "$1" '-30 days' "$2" 'basicConstraints = critical,CA:TRUE'
+}
