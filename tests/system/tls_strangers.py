@@ -103,11 +103,12 @@ class RequiredCertificates(Case):
         serving = certificate('only-server', f'IP:{LOCAL}', usages='serverAuth')
         for options in ([*tls_options(files=serving), *peer_options()],
                         [*tls_options(), '--peer-tls', 'off']):
-            first = self.single(*options, '--client-cert', 'require')
+            first = self.members(1)[0].start(*options, '--client-cert', 'require')
             self.wait_for_writes(first, *admin)
             second = Replica(self)
             self.rkv(0, first, *admin, 'member', 'add', f'{second.address}:{second.peer_port}',
                      '--no-wait')
+            first.wait_for_log('has started.*peers at')
             second.start(*options, '--client-cert', 'require', '--join', first.address)
             self.wait_for_writes(second, *admin)
 
