@@ -56,6 +56,7 @@ void Elector::heard_from_leader(const Ballot& ballot) {
   if (is_campaigning()) abandon_campaign();
   if (ballot.replica != wanted_after_) wanted_ = {};
   leader_ballot_ = ballot;
+  may_wait_after_pause_ = true;
   wait_again();
 }
 
@@ -96,6 +97,12 @@ void Elector::abandon_campaign() {
 
 void Elector::tick() {
   if (context_.now < campaign_at_) return;
+  // The leader may have been paused together with this replica, as on a shared host.
+  const bool was_paused = context_.now - campaign_at_ > context_.options.late_max;
+  if (std::exchange(may_wait_after_pause_, false) && was_paused && leader() != ReplicaId{}) {
+    wait_again();
+    return;
+  }
   abandon_campaign();
   leader_ballot_ = Ballot{};
   if (may_ask()) ask();

@@ -90,6 +90,7 @@ class Elector {
   ReplicaId wanted_;
   ReplicaId wanted_after_;
   bool is_stopped_ = false;
+  bool may_wait_after_pause_ = false;  // once for each silence of a leader
 
   // Of the election in progress.
   Ballot ballot_;

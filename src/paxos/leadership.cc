@@ -216,6 +216,12 @@ void Leadership::flush() {
   find_read_indexes();
   for (Follower& each : followers_) send_to(each);
   note_progress();
+  due_at_ = next_tick();
+}
+
+void Leadership::note_pause() {
+  const bool is_late = context_.now > due_at_ && context_.now - due_at_ > context_.options.late_max;
+  if (is_late && !was_paused()) woke_at_ = context_.now;
 }
 
 // Whether a slow replica that still learns needs the values that will be truncated next.
@@ -463,9 +469,8 @@ std::string Leadership::must_step_down() const {
     return "a higher ballot was promised";
   if (is_over()) return kMembersHaveChanged;
   if (may_hand_over()) return kLeaderMoves;
-  if (context_.now - std::max(lease_.majority_heard_at(), began_at_) > options.election_max) {
-    return "no majority answers";
-  }
+  const TimePoint waits_since = std::max({lease_.majority_heard_at(), began_at_, woke_at_});
+  if (context_.now - waits_since > options.election_max) return "no majority answers";
   // The only voter stays: no other replica could lead.
   if (!own_votes_.empty() && context_.quorum.size() > 1 &&
       context_.now - own_votes_.front().since > time_to_write(own_votes_.front().bytes)) {

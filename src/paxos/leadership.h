@@ -71,6 +71,11 @@ class Leadership {
   // This replica's acceptor follows its own leader and grants it a lease, like the others. False if
   // it has promised a higher ballot, or is stopped.
   bool follow_self();
+  // Call before must_step_down(). After a pause of this replica, the followers get the whole time
+  // to answer again, but only once until a majority has answered. The lease does not grow.
+  void note_pause();
+  // Whether no majority has answered since such a pause.
+  bool was_paused() const { return lease_.majority_heard_at() < woke_at_; }
   // Why this replica must step down; empty: it may go on leading.
   std::string must_step_down() const;
   // Whether an acceptor has promised another replica a higher ballot, and will not follow this one.
@@ -150,6 +155,8 @@ class Leadership {
   Reads& reads_;
   LeaderLease lease_;
   const TimePoint began_at_;
+  TimePoint due_at_ = kNever;     // next_tick() after the last flush
+  TimePoint woke_at_ = kLongAgo;  // the end of the last pause that has counted
 
   std::vector<Follower> followers_;
   std::deque<OwnVotes> own_votes_;

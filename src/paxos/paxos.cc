@@ -123,10 +123,12 @@ void Paxos::begin_to_lead() {
 
 void Paxos::step_down_if_must() {
   if (leadership_ == nullptr) return;
+  leadership_->note_pause();
   std::string reason = leadership_->must_step_down();
   if (reason.empty()) return;
   Elector::Campaign next = Elector::Campaign::kAsUsual;
-  if (leadership_->is_preempted() || leadership_->is_over()) {
+  // The ballot that has preempted a paused leader is that of an election, which must not be upset.
+  if ((leadership_->is_preempted() && !leadership_->was_paused()) || leadership_->is_over()) {
     next = Elector::Campaign::kAtOnce;
   } else if (leadership_->gets_nothing_chosen()) {
     next = Elector::Campaign::kAfterTheOthers;

@@ -41,8 +41,11 @@ struct Options {
   // The lease that this replica may have granted before it was restarted.
   Duration earlier_lease;
   // A leader steps down if its own votes are not on disk after this time plus half a second for
-  // each MiB.
-  Duration disk_stall_max = milliseconds(500);
+  // each MiB. Meanwhile the votes of the followers get values chosen, if they are a majority.
+  Duration disk_stall_max = seconds(5);
+  // A replica whose timer is later than this was paused. It could not hear the others meanwhile, so
+  // it waits for them once more before it campaigns or steps down.
+  Duration late_max = milliseconds(40);
   // A leader steps down if a proposal has waited this long for followers that cannot catch up, and
   // no slot was chosen meanwhile.
   Duration unchosen_max = seconds(5);

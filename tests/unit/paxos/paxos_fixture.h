@@ -31,6 +31,7 @@ class PaxosFixture : public CppUnit::TestFixture {
  public:
   void setUp() override {
     options_ = Options();
+    options_.late_max = seconds(3600);  // a jump of the clock is no pause
     options_.self = kSelf;
     options_.replicas = {kSelf, kSecond, kThird};
     now_ = TimePoint{1'000'000'000};
