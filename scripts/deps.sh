@@ -22,7 +22,8 @@ check_packages='libcppunit-dev pkg-config rpcbind strace python3 tshark openssh-
   openssl gnutls-bin stunnel4 curl'
 lint_packages='clang-format clang-tidy git python3 shellcheck flake8 mypy'
 fuzz_packages='clang libclang-rt-dev'
-bench_packages='etcd-server libzookeeper-java default-jre-headless redis-server openssl'
+bench_packages='etcd-server libzookeeper-java default-jre-headless redis-server openssl
+  python3 strace iproute2'
 monitoring_packages='prometheus chromium chromium-driver fonts-dejavu-core'
 deb_packages="debhelper build-essential $etcd_packages"
 bare_hosts_packages="$deb_packages mmdebstrap iproute2 procps etcd-client openssl"

@@ -23,6 +23,8 @@
 #   make bench            rkv beside etcd, ZooKeeper and Redis, which it installs: writes tables of
 #                         docs/performance.txt; also BENCH_OPTIONS="--runs 5 ...". With
 #                         "--sections watches", "etcd" or "tls": only that part, in two minutes
+#   make bench-disks      only the table "On bad disks", in 9 minutes; make bench includes it unless
+#                         it has BENCH_OPTIONS
 #   make bench-rpc        src/rpc beside libtirpc's svc_run(): calls per second, in three minutes
 #   make bench-replicated clusters of rkvd (paxos, 2pc) beside etcd, about 22 minutes; also
 #                         BENCH_OPTIONS="--replication forward ..."
@@ -115,7 +117,7 @@ include-rules:
 	python3 tests/include_rules.py
 
 .PHONY: unit scenarios sim sim-many mutants chaos failover redis-nemesis attacks
-.PHONY: fuzz fuzz-run fuzz-merge bench bench-rpc bench-replicated
+.PHONY: fuzz fuzz-run fuzz-merge bench bench-disks bench-rpc bench-replicated
 
 unit: $(BUILD)/tests
 	TSAN_OPTIONS="suppressions=tests/tsan.supp die_after_fork=0" $< unit
@@ -288,6 +290,11 @@ bench:
 	sh scripts/deps.sh bench
 	$(MAKE) $(BENCH)/bench_replicated $(BUILD)/rkvd $(BUILD)/rkv-etcd
 	$(BENCH)/bench_replicated --table docs/performance.txt $(BENCH_OPTIONS)
+	$(if $(BENCH_OPTIONS),,$(MAKE) bench-disks)
+bench-disks:
+	sh scripts/deps.sh bench
+	$(MAKE) $(BUILD)/rkvd $(BUILD)/rkv
+	python3 tests/bench/bad_disks.py --build $(BUILD) --table docs/performance.txt $(BENCH_OPTIONS)
 bench-rpc: $(addprefix $(BENCH)/,bench runtime_server stock_server)
 	$<
 bench-replicated: $(BENCH)/bench_replicated $(BUILD)/rkvd
