@@ -47,6 +47,8 @@ using CallPointer = std::shared_ptr<Call>;
 // The service's side of a call with many messages. The call owns it.
 class Stream {
  public:
+  static constexpr std::size_t kEmptyQueueSize = 576;  // bytes that a std::deque takes at once
+
   virtual ~Stream() = default;
 
   // `request` has the type of the method, and may be moved from.
@@ -54,6 +56,8 @@ class Stream {
   // The client sends no more.
   virtual void on_input_end() = 0;
   virtual void on_room() = 0;
+  // The memory of the stream and of the requests that it holds. It counts for the connection.
+  virtual std::size_t bytes() const = 0;
 };
 
 // Runs calls. It may end one before it returns.

@@ -21,8 +21,8 @@ enum class Code {
   kUnavailable = 14,
 };
 
-// How a call ends. The text is a constant of printable ASCII without %, \ and quotes, so that
-// neither gRPC nor JSON has to escape it.
+// How a call ends. The text is printable ASCII without %, \ and quotes, so that neither gRPC nor
+// JSON has to escape it. It is a constant, except in the errors of JsonParser.
 struct [[nodiscard]] Error {
   Code code = Code::kOk;
   std::string_view text;
@@ -66,6 +66,10 @@ constexpr Error kCompressed{Code::kUnimplemented, "rkv-etcd takes no compressed 
 constexpr Error kBadCompare{Code::kInvalidArgument, "a compare has an unknown result or target"};
 constexpr Error kBadMessage{Code::kInvalidArgument, "the request is no message of this method"};
 constexpr Error kBadHttp{Code::kInvalidArgument, "the request is not HTTP/1.1"};
+constexpr Error kTwoObjects{Code::kInvalidArgument, "text follows the object of the request"};
+constexpr Error kBadEncoding{Code::kUnimplemented, "the only Transfer-Encoding here is chunked"};
+constexpr Error kNotGrpc{Code::kInvalidArgument,
+                         "HTTP/2 is only for POST with application/grpc here: use HTTP/1.1"};
 constexpr Error kTooLate{Code::kDeadlineExceeded, "the deadline of the call has passed"};
 constexpr Error kReplyTooLarge{Code::kResourceExhausted,
                                "the reply needs over half of rkv-etcd --memory-mb: give a limit"};

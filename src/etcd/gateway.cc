@@ -12,16 +12,20 @@ void Gateway::count_end(const Method& method, Call& call) {
   };
 }
 
-bool Gateway::can_serve(const Call& call) const {
-  return backend_.is_ready() && (backend_.has_leader() || !call.needs_leader);
+Error Gateway::refusal_of(const Call& call) const {
+  if (is_late(call)) return kTooLate;
+  return backend_.is_ready() && (backend_.has_leader() || !call.needs_leader) ? Error() : kNoLeader;
 }
 
 void Gateway::run(const Method& method, Message& request, CallPointer call) {
   using Id = Method::Id;
   count_end(method, *call);
   if (method.id == Id::kVersion) return serve_version(*call);
-  if (!can_serve(*call)) return call->end(kNoLeader);
+  if (const Error error = refusal_of(*call); !error.ok()) return call->end(error);
   const auto work = std::make_shared<Work>(backend_, memory_, std::move(call));
+  if (const Error error = work->hold_request(request.SpaceUsedLong()); !error.ok()) {
+    return work->fail(error);
+  }
   switch (method.id) {
     case Id::kRange:
       return serve_range(work, static_cast<pb::RangeCall&>(request));
@@ -61,8 +65,8 @@ void Gateway::run(const Method& method, Message& request, CallPointer call) {
 
 std::shared_ptr<Stream> Gateway::open(const Method& method, Call& call) {
   count_end(method, call);
-  if (!can_serve(call)) {
-    call.end(kNoLeader);
+  if (const Error error = refusal_of(call); !error.ok()) {
+    call.end(error);
     return nullptr;
   }
   return method.id == Method::Id::kWatch ? open_watch_stream(backend_, memory_, call)

@@ -23,7 +23,7 @@ class Gateway final : public Service {
 
  private:
   void count_end(const Method& method, Call& call);
-  bool can_serve(const Call& call) const;
+  Error refusal_of(const Call& call) const;
 
   Backend& backend_;
   ReplyMemory& memory_;

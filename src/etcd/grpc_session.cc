@@ -14,7 +14,9 @@
 
 #include "base/bytes.h"
 #include "base/parse_number.h"
+#include "base/plain_text.h"
 #include "etcd/call_window.h"
+#include "etcd/request_parser.h"
 #include "etcd/session.h"
 
 namespace rkv::etcd {
@@ -51,6 +53,11 @@ std::optional<Duration> parse_grpc_timeout(std::string_view text) {
   if (unit == kUnits.npos || !count) return std::nullopt;
   if (*count > seconds(365 * 24 * 3600).ns / kLengths.at(unit).ns) return std::nullopt;
   return kLengths.at(unit) * *count;
+}
+
+bool is_grpc_type(std::string_view content_type) {
+  return in_lower_case(content_type.substr(0, content_type.find_first_of("+; \t"))) ==
+         "application/grpc";
 }
 
 // What the calls of a session share.
@@ -95,6 +102,8 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
 
   void take_header(std::string_view name, std::string_view value, TimePoint now) {
     if (name == ":path") method_ = find_grpc_method(value);
+    if (name == ":method") is_post_ = value == "POST";
+    if (name == "content-type") has_grpc_type_ = is_grpc_type(value);
     if (name == "hasleader") needs_leader = value == "true";
     if (name != "grpc-timeout") return;
     if (const std::optional<Duration> timeout = parse_grpc_timeout(value))
@@ -102,8 +111,10 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
   }
 
   void begin() {
+    if (!has_grpc_type_ || !is_post_) return end(kNotGrpc);
     if (method_ == nullptr) return end(kNoSuchMethod);
     if (method_->is_stream()) stream_ = link_->environment.service.open(*method_, *this);
+    account();
   }
 
   // Both only collect. So a call that is reset within the same read never begins.
@@ -127,8 +138,9 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
       take_message(rest.substr(kFrameHeadSize, size));
       used += kFrameHeadSize + size;
     }
-    input_.erase(0, used);
-    if (input_.empty() || !wants_input()) std::string().swap(input_);
+    // A short rest must not keep the memory of a long message.
+    if (!wants_input()) used = input_.size();
+    if (used != 0) input_.substr(used).swap(input_);
     account();
     if (!has_input_ended_ || !wants_input()) return;
     stream_ == nullptr || !input_.empty() ? end(kBadMessage) : stream_->on_input_end();
@@ -154,9 +166,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
 
   void take_message(std::string_view bytes) {
     const std::unique_ptr<Message> request(method_->request.New());
-    if (!request->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-      return end(kBadMessage);
-    }
+    if (const Error error = parse_binary(bytes, *request); !error.ok()) return end(error);
     if (stream_ != nullptr) return stream_->take(*request);
     has_run_ = true;
     link_->window->begin();
@@ -170,7 +180,13 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
   void account() {
     link_->bytes -= accounted_;
     accounted_ = kStreamCost + input_.size() + output_.size();
+    if (stream_ != nullptr) accounted_ += stream_->bytes();
     link_->bytes += accounted_;
+  }
+
+  // Other clients than those of gRPC would take 200 for a success.
+  std::string_view http_status() const {
+    return !has_grpc_type_ ? "415" : is_post_ ? "200" : "405";
   }
 
   // A call that ends without a message has its status in its only headers.
@@ -182,7 +198,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
     }
     const std::string code = std::to_string(static_cast<int>(error_.code));
     const std::array headers = {
-        header_of(":status", "200"), header_of("content-type", "application/grpc"),
+        header_of(":status", http_status()), header_of("content-type", "application/grpc"),
         header_of("grpc-status", code), header_of("grpc-message", error_.text)};
     const nghttp2_data_provider body{{.ptr = this}, read_body};
     nghttp2_submit_response(link_->http2, id_, headers.data(), has_ended_ ? headers.size() : 2,
@@ -232,6 +248,8 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
   std::size_t sent_ = 0;       // bytes of output_
   std::size_t accounted_ = 0;  // the bytes that this call has added to GrpcLink::bytes
   Error error_;
+  bool is_post_ = false;
+  bool has_grpc_type_ = false;
   bool has_input_ended_ = false;
   bool has_short_reply_ = false;
   bool has_run_ = false;  // it is no stream, and has had its message

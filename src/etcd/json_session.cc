@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "etcd/request_parser.h"
 #include "etcd/session.h"
 #include "http/http1.h"
 
@@ -16,42 +17,6 @@ namespace {
 
 constexpr std::string_view kJsonType = "application/json";
 constexpr std::size_t kBodySizeMax = 2 * kMessageSizeMax;  // bytes are in base64
-constexpr std::string_view kJsonBlanks = " \t\r\n";
-// protobuf's parser is slow, so one request may have only this many objects, lists and commas.
-constexpr std::size_t kJsonItemsMax = 50'000;
-
-// Takes the text up to the end of the first object, or all of it. Counts its items.
-std::string_view take_object(std::string_view& text, std::size_t& items) {
-  std::size_t end = 0;
-  bool is_in_string = false;
-  for (std::ptrdiff_t depth = 0; end < text.size();) {
-    const char c = text[end++];
-    if (is_in_string && c == '\\' && end < text.size()) ++end;
-    if (c == '"') is_in_string = !is_in_string;
-    if (is_in_string) continue;
-    items += c == '{' || c == '[' || c == ',' ? 1 : 0;
-    depth += c == '{' ? 1 : 0;
-    if (c == '}' && --depth == 0) break;
-  }
-  const std::string_view object = text.substr(0, end);
-  text.remove_prefix(end);
-  return object;
-}
-
-bool is_blank(std::string_view text) { return text.find_first_not_of(kJsonBlanks) == text.npos; }
-
-// Clients send fields that are unknown here. But protobuf's option for that also takes a mistyped
-// name of an enum value as 0, so it is used only where it is needed.
-bool parse_json(std::string_view text, Message& message) {
-  namespace util = google::protobuf::util;
-  const util::Status strict = util::JsonStringToMessage({text.data(), text.size()}, &message);
-  if (strict.ok() || strict.ToString().find("Cannot find field") == std::string::npos) {
-    return strict.ok();
-  }
-  util::JsonParseOptions options;
-  options.ignore_unknown_fields = true;
-  return util::JsonStringToMessage({text.data(), text.size()}, &message, options).ok();
-}
 
 std::string json_of(const Message& message) {
   google::protobuf::util::JsonPrintOptions options;
@@ -152,7 +117,8 @@ class JsonSession final : public Session {
     if (reader_.wants_continue()) output += http::kContinue;
     if (call_ == nullptr || output.size() >= size_max) return;
     const bool had_room = call_->has_room();
-    output += std::exchange(call_->output, {});
+    output = output.empty() ? std::move(call_->output) : std::move(output) + call_->output;
+    std::string().swap(call_->output);
     if (call_->is_open()) {
       if (!had_room && call_->stream != nullptr) call_->stream->on_room();
       return;
@@ -164,7 +130,9 @@ class JsonSession final : public Session {
 
   bool is_over() const override { return is_closing_ && call_ == nullptr; }
   std::size_t bytes() const override {
-    return reader_.bytes() + (call_ == nullptr ? 0 : call_->output.size());
+    if (call_ == nullptr) return reader_.bytes();
+    return reader_.bytes() + call_->output.size() +
+           (call_->stream == nullptr ? 0 : call_->stream->bytes());
   }
 
   // JSON has no deadlines.
@@ -180,7 +148,8 @@ class JsonSession final : public Session {
     const Result<std::optional<http::Request>> next = reader_.next();
     if (!next.ok()) {
       call_ = std::make_shared<JsonCall>(environment_, false);
-      return call_->end(next.status().code() == StatusCode::kOverLimit ? kTooLarge : kBadHttp);
+      if (reader_.refusal() == http::Refusal::kUnknownEncoding) return call_->end(kBadEncoding);
+      return call_->end(reader_.refusal() == http::Refusal::kTooLong ? kTooLarge : kBadHttp);
     }
     if (const std::optional<http::Request>& request = next.value()) {
       begin(*request);
@@ -202,16 +171,15 @@ class JsonSession final : public Session {
     call_->is_health = method->id == Method::Id::kHealth;
     call_->is_stream = method->is_stream();
     if (call_->is_stream) call_->stream = environment_.service.open(*method, *call_);
-    take_body(*method, is_blank(request.body) ? std::string_view("{}") : request.body);
+    take_body(*method,
+              JsonParser(request.body).is_at_end() ? std::string_view("{}") : request.body);
   }
 
   void take_body(const Method& method, std::string_view body) {
-    for (std::size_t items = 0; call_->is_open() && !is_blank(body);) {
-      const std::string_view object = take_object(body, items);
-      if (items > kJsonItemsMax) return call_->end(kTooLarge);
+    for (JsonParser parser(body); call_->is_open() && !parser.is_at_end();) {
       const std::unique_ptr<Message> request(method.request.New());
-      const bool is_parsed = parse_json(object, *request);
-      if (!is_parsed || (!call_->is_stream && !is_blank(body))) return call_->end(kBadMessage);
+      if (const Error error = parser.next(*request); !error.ok()) return call_->end(error);
+      if (!call_->is_stream && !parser.is_at_end()) return call_->end(kTwoObjects);
       if (!call_->is_stream) return environment_.service.run(method, *request, call_);
       call_->stream->take(*request);
     }

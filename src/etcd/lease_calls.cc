@@ -32,7 +32,8 @@ void read_time_left(const WorkPointer& work, const client::LeaseQuery& query,
     reply.set_ttl(whole_seconds(read.page.leases.front().left));
     reply.set_grantedttl(whole_seconds(read.page.leases.front().ttl));
     for (std::string& key : read.page.keys) reply.add_keys(std::move(key));
-    if (!read.page.more || !work->is_wanted()) return work->answer(reply, read.position);
+    if (!read.page.more) return work->answer(reply, read.position);
+    if (!work->is_wanted()) return work->fail(kTooLate);
     if (const Error error = work->hold(kPageSizeMax); !error.ok()) return work->fail(error);
     const client::LeaseQuery rest{query.id, false, true, *reply.keys().rbegin()};
     read_time_left(work, rest, std::move(reply));
@@ -46,7 +47,8 @@ void read_leases_above(const WorkPointer& work, client::LeaseId id, pb::LeasesRe
     for (const kv::LeaseState& each : read.page.leases) {
       reply.add_leases()->set_id(static_cast<std::int64_t>(each.id));
     }
-    if (!read.page.more || !work->is_wanted()) return work->answer(reply, read.position);
+    if (!read.page.more) return work->answer(reply, read.position);
+    if (!work->is_wanted()) return work->fail(kTooLate);
     if (const Error error = work->hold(kPageSizeMax); !error.ok()) return work->fail(error);
     read_leases_above(work, read.page.leases.back().id, std::move(reply));
   };
@@ -71,9 +73,15 @@ class KeepAliveStream final : public Stream,
     go_on();
   }
   void on_room() override { go_on(); }
+  std::size_t bytes() const override {
+    return sizeof *this + kEmptyQueueSize + waiting_.size() * sizeof(client::LeaseId);
+  }
 
  private:
   static constexpr std::size_t kWaitingMax = 100'000;
+  // A renewal outlives a stream that is reset. So beyond this many, each has only a few leases.
+  static constexpr std::size_t kLongRenewalsMax = 1024;
+  static constexpr std::size_t kShortRenewalSize = 32;
 
   void on_no_leader() override {
     if (call_.needs_leader) call_.end(kNoLeader);
@@ -83,7 +91,9 @@ class KeepAliveStream final : public Stream,
     if (is_renewing_ || !call_.is_open() || !call_.has_room()) return;
     if (waiting_.empty()) return has_input_ended_ ? call_.end({}) : void();
     is_renewing_ = true;
-    const auto count = static_cast<std::ptrdiff_t>(std::min(waiting_.size(), kv::kRenewMax));
+    const bool is_busy = backend_.renewals().operations_under_way() >= kLongRenewalsMax;
+    const auto count = static_cast<std::ptrdiff_t>(
+        std::min(waiting_.size(), is_busy ? kShortRenewalSize : kv::kRenewMax));
     std::vector<client::LeaseId> ids(waiting_.begin(), waiting_.begin() + count);
     backend_.renewals().call(client::Renew{std::move(ids)},
                              [weak = weak_from_this(), count](const client::RenewOutcome& outcome) {

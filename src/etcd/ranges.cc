@@ -54,6 +54,9 @@ bool is_before(pb::RangeCall::By target, const pb::Pair& one, const pb::Pair& ot
 }  // namespace
 
 kv::Range span_of(std::string_view key, std::string_view range_end) {
+  // Further bytes change no bound, and a Txn would copy them for each pair of its steps.
+  key = key.substr(0, kKeySizeMax + 1);
+  range_end = range_end.substr(0, kKeySizeMax + 1);
   if (range_end.empty()) return span_between(std::string(key), std::string(key) + '\0');
   const bool is_open = range_end == std::string_view("\0", 1);
   return span_between(std::string(key), std::string(is_open ? "" : range_end));

@@ -1,5 +1,6 @@
 #include "etcd/txn_run.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -30,6 +31,7 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
     for (; long_delete_ == LongDelete::kRefuse && index < step_count(); ++index) {
       const pb::Step& step = step_at(index);
       if (!is_range_delete(step)) continue;
+      if (!work_->is_wanted()) return fail(kTooLate);
       pb::RangeCall range;
       range.set_key(step.request_delete_range().key());
       range.set_range_end(step.request_delete_range().range_end());
@@ -104,11 +106,13 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
     has_written_ = has_writes(branch());
     auto result = outcome.results.begin();
     has_more_ = false;
+    uncounted_bytes_ = 0;
     for (const pb::Step& step : branch()) {
       pb::StepReply& step_reply = *reply_.add_responses();
       if (!has_native_step(step)) continue;
       if (result == outcome.results.end()) return fail(kTimedOut);
       has_more_ |= result->more;
+      if (result->entry) uncounted_bytes_ += result->entry->value.size();
       fill_step(step, std::move(*result++), step_reply);
     }
     // The range has grown since it was counted, and only a part of it is removed.
@@ -120,6 +124,8 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
     for (; index < branch().size(); ++index) {
       std::optional<LateRead> read = late_read_of(branch(), index, reply_.header().revision());
       if (!read) continue;
+      if (!work_->is_wanted()) return fail(kTooLate);
+      if (const Error error = hold_reply(); !error.ok()) return fail(error);
       if (has_more_) read->call.set_limit(kDelRangeMax);
       pb::RangeCall range = read->call;
       return read_range(work_, std::move(range),
@@ -133,12 +139,17 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
     finish();
   }
 
+  // The reply so far waits during a late read.
+  Error hold_reply() { return work_->hold(std::exchange(uncounted_bytes_, 0)); }
+
   void take_range(int index, const LateRead& read, pb::RangeReply& range) {
     const pb::Step& step = branch()[index];
     pb::StepReply& reply = *reply_.mutable_responses(index);
     if (read.lacks_earlier_steps) {
+      const std::size_t counted = range.SpaceUsedLong();
       redo_steps(branch(), index, reply_.header().revision(), read.call, range);
       finish_range(step.request_range(), range);
+      uncounted_bytes_ += std::max(range.SpaceUsedLong(), counted) - counted;
     }
     if (step.has_request_range()) {
       reply.mutable_response_range()->Swap(&range);
@@ -172,8 +183,9 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
   const LongDelete long_delete_;
   TxnDone done_;
   pb::TxnReply reply_;
-  pb::DeleteReply removed_;  // by the earlier parts of a long delete
-  bool has_more_ = false;    // the range delete has left keys
+  pb::DeleteReply removed_;          // by the earlier parts of a long delete
+  std::size_t uncounted_bytes_ = 0;  // of the reply; read_range() counts what it reads
+  bool has_more_ = false;            // the range delete has left keys
   bool has_written_ = false;
 };
 
@@ -188,19 +200,25 @@ class ProbedRun : public std::enable_shared_from_this<ProbedRun> {
       : work_(std::move(work)), call_(std::move(call)), done_(std::move(done)) {}
 
   void probe() {
-    run_plain(work_, probe_of(call_), LongDelete::kRefuse,
-              [self = shared_from_this()](const Error& error, pb::TxnReply& probed) {
-                self->write(error, probed);
-              });
+    run(probe_of(call_), [self = shared_from_this()](const Error& error, pb::TxnReply& probed) {
+      self->write(error, probed);
+    });
   }
 
  private:
+  // A plain call has the values that were kept, so it may be far longer than the request.
+  void run(pb::TxnCall plain, TxnDone done) {
+    const Error error = work_->hold_request(call_.SpaceUsedLong() + plain.SpaceUsedLong());
+    if (error.ok()) return run_plain(work_, std::move(plain), LongDelete::kRefuse, std::move(done));
+    pb::TxnReply none;
+    done_(error, none);
+  }
+
   void write(Error error, pb::TxnReply& probed) {
     pb::TxnCall plain;
     if (error.ok()) error = resolve_probe(call_, probed, plain);
     if (!error.ok()) return done_(error, probed);
-    run_plain(
-        work_, std::move(plain), LongDelete::kRefuse,
+    run(std::move(plain),
         [self = shared_from_this(), branch = probed.succeeded()](
             const Error& failure, pb::TxnReply& reply) { self->take(failure, reply, branch); });
   }

@@ -66,8 +66,7 @@ class WatchStream final : public Stream,
 
   void take(Message& request) override {
     requests_.push_back(std::move(static_cast<pb::WatchCall&>(request)));
-    requests_.back().DiscardUnknownFields();
-    waiting_bytes_ += size_of(requests_.back());
+    waiting_bytes_ += requests_.back().SpaceUsedLong();
     if (waiting_bytes_ > kMessageSizeMax) return call_.end(kTooManyRequests);
     serve_requests();
   }
@@ -75,6 +74,9 @@ class WatchStream final : public Stream,
   void on_room() override {
     serve_requests();
     poll_all();
+  }
+  std::size_t bytes() const override {
+    return sizeof *this + 2 * kEmptyQueueSize + waiting_bytes_ + key_bytes_;
   }
 
  private:
@@ -113,8 +115,9 @@ class WatchStream final : public Stream,
     if (call_.needs_leader) call_.end(kNoLeader);
   }
 
-  static std::size_t size_of(const pb::WatchCall& request) {
-    return 2 * sizeof(pb::WatchBegin) + request.ByteSizeLong();
+  // The watch has its keys once, and its poll twice. Backend::kWatchesMax bounds the rest of it.
+  static std::size_t key_bytes_of(const Watch& watch) {
+    return 3 * (watch.query.range.first.size() + watch.query.range.end.size());
   }
   pb::WatchReply reply_for(std::int64_t id, Position revision) const {
     pb::WatchReply reply;
@@ -163,9 +166,9 @@ class WatchStream final : public Stream,
   }
 
   void serve_first(Position present, bool is_denied) {
+    waiting_bytes_ -= requests_.front().SpaceUsedLong();
     const pb::WatchCall request = std::move(requests_.front());
     requests_.pop_front();
-    waiting_bytes_ -= size_of(request);
     if (request.has_create_request()) create(request.create_request(), present, is_denied);
     if (request.has_progress_request()) ask_for_progress();
     if (request.has_cancel_request() && watches_.contains(request.cancel_request().watch_id())) {
@@ -200,6 +203,7 @@ class WatchStream final : public Stream,
     watch.serial = ++last_serial_;
     watch.notifies = begin.progress_notify();
     watch.query = query_of(begin);
+    key_bytes_ += key_bytes_of(watch);
     watch.query.from =
         begin.start_revision() > 0 ? static_cast<Position>(begin.start_revision()) : present + 1;
     watch.told = watch.query.from - 1;
@@ -215,6 +219,7 @@ class WatchStream final : public Stream,
   void cancel(pb::WatchReply reply) {
     const auto ended = watches_.extract(reply.watch_id());
     memory_.bytes -= ended.mapped().held_bytes;
+    key_bytes_ -= key_bytes_of(ended.mapped());
     if (ended.mapped().put_off_bytes != 0) std::erase(put_off_, reply.watch_id());
     --backend_.watch_count;
     reply.set_canceled(true);
@@ -436,6 +441,7 @@ class WatchStream final : public Stream,
   std::size_t waiting_bytes_ = 0;  // of those
   bool is_asking_ = false;         // for the present revision, for the first of them
   std::map<std::int64_t, Watch> watches_;
+  std::size_t key_bytes_ = 0;  // of those
   std::int64_t next_id_ = 0;
   std::uint64_t last_serial_ = 0;
   std::size_t owing_ = 0;  // watches that a progress request waits for

@@ -11,20 +11,35 @@
 
 namespace rkv::etcd {
 
-// The memory of the replies that are being put together.
+// The memory of the replies that are being put together, and of their requests.
 struct ReplyMemory {
   std::size_t bytes_max = 0;
   std::size_t bytes = 0;
   std::size_t refetched_bytes = 0;  // of events that were put off, and are being read again
+  std::size_t request_bytes = 0;    // has limits of its own, those of Work
 };
+
+// The time of the loop's turn is too old for this: a deadline may be in the same turn.
+inline bool is_late(const Call& call) {
+  return call.deadline != kNever && call.deadline <= net::EventLoop::read_clock();
+}
 
 // The work on a call with one reply. It lives in the callbacks of its calls to rkv. For the loop's
 // thread.
 class Work {
  public:
+  // Of all requests together. Short ones have a reserve, so that long writes shut out no read.
+  static constexpr std::size_t kRequestBytesMax = std::size_t{64} << 20;
+  static constexpr std::size_t kShortRequestBytesMax = std::size_t{96} << 20;
+  static constexpr std::size_t kShortRequestSize = 16 * 1024;
+  static constexpr std::size_t kRequestCost = 1536;  // bytes beside the message, roughly
+
   Work(Backend& of, ReplyMemory& memory, CallPointer call)
       : backend(of), memory_(memory), call_(std::move(call)) {}
-  ~Work() { memory_.bytes -= bytes_; }
+  ~Work() {
+    memory_.bytes -= bytes_;
+    memory_.request_bytes -= request_bytes_;
+  }
   Work(const Work&) = delete;
   Work& operator=(const Work&) = delete;
 
@@ -39,7 +54,15 @@ class Work {
     return options;
   }
   // False if the client waits no more. Then no further call to rkv should begin.
-  bool is_wanted() const { return call_->is_open(); }
+  bool is_wanted() const { return call_->is_open() && !is_late(*call_); }
+
+  // Counts the request and its copies as `bytes` in all, until the work is over.
+  Error hold_request(std::size_t bytes) {
+    memory_.request_bytes -= std::exchange(request_bytes_, kRequestCost + bytes);
+    memory_.request_bytes += request_bytes_;
+    const std::size_t max = bytes > kShortRequestSize ? kRequestBytesMax : kShortRequestBytesMax;
+    return memory_.request_bytes > max ? kTooManyRequests : Error();
+  }
 
   // Counts bytes of the reply, until the work is over. One reply may have half of the memory.
   Error hold(std::size_t bytes) {
@@ -65,6 +88,7 @@ class Work {
   ReplyMemory& memory_;
   const CallPointer call_;
   std::size_t bytes_ = 0;
+  std::size_t request_bytes_ = 0;
 };
 using WorkPointer = std::shared_ptr<Work>;
 

@@ -16,16 +16,20 @@ namespace rkv::http {
 
 struct Request {
   std::string method;
-  std::string path;                                          // without the query
+  std::string path;  // without the query, and without a scheme and host
   std::vector<std::pair<std::string, std::string>> headers;  // the names are in lower case
   std::string body;
   bool keeps_alive = false;  // an HTTP/1.1 client wants to use the connection again
 };
 
+// Why a connection's input is refused. The numbers are statuses of HTTP.
+enum class Refusal { kMalformed = 400, kTooLong = 413, kUnknownEncoding = 501 };
+
 // Splits the bytes of a connection into requests.
 class RequestReader {
  public:
   static constexpr std::size_t kHeadSizeMax = 16 * 1024;
+  static constexpr std::size_t kHeadersMax = 256;
 
   explicit RequestReader(std::size_t body_size_max);
   ~RequestReader();
@@ -33,8 +37,10 @@ class RequestReader {
   RequestReader& operator=(const RequestReader&) = delete;
 
   void take(std::string_view bytes) { input_ += bytes; }
-  // Nothing if more bytes are needed. kInvalid or kOverLimit: the connection must be closed.
+  // Nothing if more bytes are needed. After a failure the connection must be closed.
   Result<std::optional<Request>> next();
+  // The kind of that failure.
+  Refusal refusal() const { return refusal_; }
   // True once for a request whose client waits for kContinue before it sends the body.
   bool wants_continue();
   // The memory of the input that next() has not returned.
@@ -42,8 +48,13 @@ class RequestReader {
 
  private:
   struct Parser;
+
+  Status refuse(Refusal refusal, std::string reason);
+
   const std::size_t body_size_max_;
   std::string input_;
+  std::size_t used_ = 0;  // bytes of it that are parsed
+  Refusal refusal_ = Refusal::kMalformed;
   std::unique_ptr<Parser> parser_;  // null between two requests
 };
 

@@ -14,10 +14,8 @@ namespace {
 constexpr const char* kHttpName = "http port";
 constexpr Duration kHttpSweepInterval = seconds(1);
 constexpr Duration kLingerTime = seconds(2);  // for the client to close after the last response
-constexpr int kBadRequest = 400;
 constexpr int kNotFound = 404;
 constexpr int kMethodNotAllowed = 405;
-constexpr int kTooLarge = 413;
 
 // A page may use its own script and styles, and ask this server. It may do nothing else.
 constexpr std::string_view kCommonHeaders =
@@ -89,8 +87,7 @@ class Server::Connection final : public net::EventLoop::Handler,
     const Result<std::optional<Request>> next = reader_.next();
     if (!next.ok()) {
       keeps_alive_ = wants_head_ = false;
-      const bool is_long = next.status().code() == StatusCode::kOverLimit;
-      respond(refusal_with(is_long ? kTooLarge : kBadRequest, next.status().reason()));
+      respond(refusal_with(static_cast<int>(reader_.refusal()), next.status().reason()));
       return true;
     }
     const std::optional<Request>& request = next.value();

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "etcd/ranges.h"
+#include "etcd/request_parser.h"
 #include "etcd/session.h"
 #include "etcd/txn_plan.h"
 #include "fuzz.h"
@@ -49,6 +50,7 @@ class EchoStream final : public etcd::Stream {
   void take(etcd::Message& request) override { call_.send(request); }
   void on_input_end() override { call_.end(etcd::kStopping); }
   void on_room() override {}
+  std::size_t bytes() const override { return 0; }
 
  private:
   etcd::Call& call_;
@@ -75,7 +77,7 @@ void run_etcd_session(std::string_view input) {
   const std::size_t piece = 1 + std::size_t{taker.take_byte()};
   if (piece % 2 == 0) {
     etcd::pb::TxnCall call;
-    if (call.ParseFromString(std::string(taker.rest()))) plan_txn(call);
+    if (etcd::parse_binary(taker.rest(), call).ok()) plan_txn(call);
     return;
   }
   EchoService service;

@@ -19,3 +19,9 @@ growth_mb=128
 start_gateway 2 --memory-mb 16
 check guards "$gateway" "${pid_of_gateway[2]}" "$growth_mb"
 stop_gateway 2
+
+growth_mb=332   # twice --memory-mb, and 300 for the calls at rkv
+! sanitized || growth_mb=100000
+start_gateway 3 --memory-mb 16
+check held_calls "$gateway" "${pid_of_gateway[3]}" "$growth_mb" "${pid_of_replica[1]}"
+stop_gateway 3

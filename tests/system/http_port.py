@@ -56,9 +56,28 @@ class Protocol(Case):
                              (413, b'GET /' + b'p' * 17000),
                              (413, request('/livez', 'Content-Length: 1000000', method='POST')),
                              (400, b'hello\r\n\r\n'),
-                             (400, request('/livez', 'Content-Length: -1'))]:
+                             (400, request('/livez', 'Content-Length: -1')),
+                             (413, request('/livez', *['A: b'] * 300)),
+                             (200, request('http://host/livez?a=/b', 'Connection: close')),
+                             (200, request('HTTPS://[::1]:1', 'Connection: close')),
+                             (404, request('http://host#/livez', 'Connection: close'))]:
             self.assertEqual(statuses_in(self.exchange(replica.http, data)), [status], data[:60])
         replica.stop()
+
+    def test_a_body_is_never_run_as_a_request(self):
+        port, coding = self.single().http, 'Transfer-Encoding: '
+        for status, headers in [(501, [coding + 'gzip']), (501, [coding + 'identity']),
+                                (501, [coding]), (501, [coding + 'gzip, chunked']),
+                                (501, [coding + 'chunked, gzip']),
+                                (501, [coding + 'chunked', coding + 'gzip']),
+                                (400, ['Content-Length: 0', coding + 'chunked']),
+                                (400, [coding + 'chunked', 'Content-Length: 0']),
+                                (400, ['Content-Length: 0', 'Content-Length: 5']),
+                                (400, ['Content-Length: 0, 5']), (400, ['Content-Length : 5'])]:
+            answers = self.exchange(port, request('/livez', *headers) + request('/livez'))
+            self.assertEqual(statuses_in(answers), [status], headers)
+        old = b'GET /livez HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n'
+        self.assertEqual(statuses_in(self.exchange(port, old)), [400])
 
     def test_pipelined_requests_are_answered_in_order(self):
         port = self.single().http

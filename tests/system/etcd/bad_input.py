@@ -1,6 +1,7 @@
 """bad_input.py GATEWAY: what is malformed, too large or unknown gets an error, and no more."""
 
 import http.client
+import re
 import struct
 import sys
 
@@ -9,7 +10,7 @@ from grpc_client import Connection, connect, frame, framed
 from json_client import Client, Watch, decode, expect, expect_equal, prefix, put_step, step
 
 MIB = 1 << 20
-INVALID, UNIMPLEMENTED = 3, 12  # codes of gRPC
+INVALID, TOO_LATE, UNIMPLEMENTED = 3, 4, 12  # codes of gRPC
 GET = framed({1: b'key'})
 BLOCK = h2.header_block(h2.RANGE)
 OPEN = frame(h2.HEADERS, h2.END_HEADERS, 1, BLOCK)
@@ -159,6 +160,38 @@ def bad_http1(address):
             connection.sendall(request)
 
 
+def not_applied(address):
+    step('a put that is not understood, or late, is not applied')
+    connection, put = Connection(address), framed({1: b'never'})
+    for status, headers in ((b'415', {'content-type': 'application/json'}),
+                            (b'415', {'content-type': 'application/grpc-web'}),
+                            (b'415', {'content-type': None}), (b'405', {':method': 'GET'})):
+        stream = connection.begin_call(h2.PUT, put, headers)
+        expect_equal(connection.end_of(stream), INVALID, f'the code with {headers}')
+        expect(status in connection.heads[stream][:8], f'{headers}: {connection.heads[stream]}')
+    expect_equal(connection.status_of(h2.RANGE, GET, {'content-type': 'application/grpc+proto'}), 0,
+                 'the status with a subtype')
+    for path, data in ((h2.PUT, put), (h2.TXN, framed({2: {2: {1: b'never'}}}))):
+        expect_equal(connection.status_of(path, data, {'grpc-timeout': '1n'}), TOO_LATE, path)
+
+    hidden = b'POST /v3/kv/put HTTP/1.1\r\nContent-Length: 18\r\n\r\n{"key":"bmV2ZXI="}'
+    for status, headers in ((b'501', b'Transfer-Encoding: gzip'),
+                            (b'501', b'Transfer-Encoding: gzip, chunked'),
+                            (b'400', b'Content-Length: 0\r\nTransfer-Encoding: chunked'),
+                            (b'400', b'Content-Length: 0\r\nContent-Length: 70')):
+        with connect(address) as socket:
+            socket.sendall(POST + headers + b'\r\n\r\n' + hidden)
+            answers = re.findall(rb'HTTP/1\.1 (\d+) ', socket.makefile('rb').read())
+            expect_equal(answers, [status], headers)
+
+    client = Client(address)
+    mistyped = {'key': b'never', 'result': 'NOTEQUAL', 'unknown': 1}
+    answer = client.ask('kv/txn', {'compare': [mistyped], 'success': [put_step(b'never', b'')]})
+    expect_error(answer, INVALID, 'the field compare.result must be one of EQUAL,', 'a mistyped name')
+    expect('kvs' not in client.call('kv/range', key=b'never'), 'it is applied')
+    expect_equal(client.send('http://host/health', None, 'GET').status, 200, 'the absolute form')
+
+
 def limits(address):
     step("rkv's limits, and what it leaves out")
     client = Client(address)
@@ -193,7 +226,7 @@ def main(address):
     bystander = Client(address)
     watch = Watch(address, {'create_request': {'key': b'bystander'}})
     expect(watch.next().get('created'), 'not created')
-    for part in (bad_http2, bad_grpc, bad_json, bad_http1, limits):
+    for part in (bad_http2, bad_grpc, bad_json, bad_http1, not_applied, limits):
         part(address)
         watch.events_until(bystander.put(b'bystander', b''))
 

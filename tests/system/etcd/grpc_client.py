@@ -90,6 +90,7 @@ class Connection:
         self.last_stream = -1
         self.data = collections.defaultdict(bytes)
         self.ends = {}  # of streams: a status of gRPC, 'reset' or 'no status'
+        self.heads = {}  # the first header block of each stream
         self.credit = collections.Counter()  # of streams, and of the connection as stream 0
         self.stream_window = FIRST_WINDOW
         self.pings = 0
@@ -120,6 +121,8 @@ class Connection:
     def take(self, kind, flags, stream, payload):
         if kind == DATA:
             self.data[stream] += payload
+        elif kind == HEADERS:
+            self.heads.setdefault(stream, payload)
         elif kind == RESET:
             self.ends.setdefault(stream, 'reset')
         elif kind == WINDOW:

@@ -120,6 +120,35 @@ def unfinished_requests(address):
     return [connection]
 
 
+def rests_of_long_messages(address):
+    """300 streams that have one byte left behind a message of 1 MiB"""
+    connection, data = Connection(address), framed({1: 7, 9: bytes(MIB)}) + b'\0'
+    for _ in range(300):
+        connection.send(connection.open(h2.KEEP_ALIVE), data)
+    return [connection]
+
+
+def waiting_watch_requests(address):
+    """30 streams that take no answers, and have a request of 1 MiB waiting"""
+    connection = Connection(address, window=0)
+    data = framed({1: {1: b'b', 2: b'a'}}) * 5000 + framed({1: {1: bytes(MIB)}})
+    for _ in range(30):
+        connection.send(connection.open(h2.WATCH), data)
+    connection.ping()
+    expect(connection.is_closed, 'all are kept')
+    return [connection]
+
+
+def many_items(address):
+    """requests with a million items, in protobuf and behind single quotes in JSON"""
+    connection, client = Connection(address), Client(address)
+    for path, message in ((h2.TXN, b'\x0a\0' * 1000000), (h2.RANGE, b'\x0a\1k\x7a\0' * 400000)):
+        expect_equal(connection.status_of(path, framed(message)), 3, f'the status of {path}')
+    response = client.send('/v3/kv/range', b"""{'x':'"','y':[""" + b'[],' * 1000000 + b']}')
+    expect(b'request is too large' in response.read(), 'the lists are not counted')
+    return [connection, client]
+
+
 def endless_headers(address):
     """headers without an end"""
     connection = Connection(address)
@@ -212,6 +241,7 @@ def main(address, pid, growth_mb):
     limit_mb = peak_mb(pid) + int(growth_mb)
     for client in (unread_replies, unread_replies_of_many, unread_json, unread_events,
                    unread_revision, unread_answers_of_streams, unread_pings, unfinished_requests,
+                   rests_of_long_messages, waiting_watch_requests, many_items,
                    endless_headers, resets, too_many_streams, too_large_replies):
         step(client.__doc__)
         connections = client(address)
