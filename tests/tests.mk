@@ -17,6 +17,8 @@
 #   make check-containers make deb, and scripts/docker with a real engine, as root
 #   make failover         how long nobody can write after the leader is gone: KILLS=100
 #   make attacks          attacks rkvd and libtirpc's svc_run(): a table of docs/performance.txt
+#   make heavy-caller     legal calls with the largest effects, beside a plain client: MINUTES=10
+#                         SEED=n TLS=1
 #   make fuzz             the libFuzzer targets of tests/fuzz, with clang, into build/fuzz
 #   make fuzz-run         runs them: SECONDS=n or RUNS=n for each, TARGETS="..." for some of them
 #   make fuzz-merge       makes tests/fuzz/corpus anew, with what runs have found
@@ -116,7 +118,7 @@ build/released/%/rkv: tests/system/released/build.sh $(wildcard tests/system/rel
 include-rules:
 	python3 tests/include_rules.py
 
-.PHONY: unit scenarios sim sim-many mutants chaos failover redis-nemesis attacks
+.PHONY: unit scenarios sim sim-many mutants chaos failover redis-nemesis attacks heavy-caller
 .PHONY: fuzz fuzz-run fuzz-merge bench bench-disks bench-rpc bench-replicated
 
 unit: $(BUILD)/tests
@@ -198,6 +200,13 @@ redis-nemesis: all $(BUILD)/tests
 # Stock libtirpc fails most of them: that is what the table says, and no error here.
 attacks: all $(CHECK_PROGRAMS)
 	-$(BUILD)/tests attacks --target rkvd --target stock --table docs/performance.txt
+
+# The logs and the data of the replicas stay in $(BUILD)/heavy-caller until the next run.
+heavy-caller: all
+	rm -rf $(BUILD)/heavy-caller && mkdir $(BUILD)/heavy-caller
+	cd $(BUILD)/heavy-caller && RKVD=$(abspath $(BUILD))/rkvd RKV=$(abspath $(BUILD))/rkv \
+	  python3 -B $(CURDIR)/tests/system/heavy_caller.py $(MINUTES:%=--minutes %) \
+	  $(SEED:%=--seed %) $(if $(TLS),--tls)
 
 # ---- etcd's clients; monitoring; packages and containers, after sh scripts/deps.sh build deb -----
 
