@@ -242,7 +242,7 @@ class HeavyCaller(harness.Case):
         self.restart()
 
         self.assertFalse(plain.failures, 'the plain client has had failures')
-        # JOIN is refused for a replica that is a member already.
+        # JOIN is denied: no replica is to join.
         self.assertFalse([pair for pair in answers if pair[1] in NOT_LEGAL and pair[0] != 'JOIN' or
                           pair[1] == 'GARBAGE_ARGS'], 'the heavy caller has made wrong calls')
         if not self.options.only:

@@ -46,6 +46,7 @@ std::vector<Attack> message_attacks();
 std::vector<Attack> stream_attacks();
 std::vector<Attack> cluster_attacks();
 std::vector<Attack> udp_attacks();
+std::vector<Attack> caller_attacks();
 // Some of the `plain` ones again, inside of TLS.
 std::vector<Attack> tls_attacks(const std::vector<Attack>& plain);
 

@@ -10,8 +10,6 @@
 namespace rkv::attacks {
 namespace {
 
-constexpr const char* kStranger = "127.0.0.9";  // an address of this host that no member has
-
 // Only members' addresses may connect to the peer port (Server::set_accept_filter).
 void peer_stranger(Scene& scene) {
   const std::uint16_t port = scene.target().peer_port();

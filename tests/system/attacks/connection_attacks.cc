@@ -16,6 +16,8 @@ constexpr std::size_t kTlsConnections = 2000;     // a handshake takes a millise
 constexpr std::size_t kConnectionsAtATime = 250;  // fewer than the queue of any listener holds
 constexpr std::size_t kDescriptorsBeside = 100;   // for other uses of this process
 constexpr std::size_t kFewDescriptors = 64;
+constexpr std::size_t kUsualDescriptors = 1024;
+constexpr std::size_t kCrowd = 1100;  // connections: more than that
 constexpr Duration kIdleDeadline{5000};
 
 // Fewer than wanted if this process may not have enough descriptors.
@@ -82,6 +84,35 @@ void descriptors(Scene& scene) {
   scene.expect(!recovery.passed(), "new connections are not answered after the attack");
 }
 
+// Connections from another address, which stay open as long as the server lets them.
+std::vector<Socket> crowd(Scene& scene) {
+  const std::size_t count = connections_possible(kCrowd);
+  std::vector<Socket> sockets;
+  while (sockets.size() < count && !scene.failed()) {
+    sockets.emplace_back(scene.target().port(), kStranger).ask(call({}), Duration(10));
+  }
+  return sockets;
+}
+
+// The log and the state need new files while connections have all other descriptors.
+void file_descriptors(Scene& scene) {
+  constexpr std::uint32_t kPuts = 80;
+  Socket writer = scene.connect();
+  scene.expect_answer(writer, call({}), "SUCCESS");
+  const std::vector<Socket> sockets = crowd(scene);
+  for (std::uint32_t i = 0; i < kPuts && !scene.failed(); ++i) {
+    scene.expect(writer.ask(put_call(i, "long", std::string(kMebibyte, 'v'))).status() == 0U,
+                 "a PUT has failed");
+  }
+  scene.hold();
+}
+
+// Callers without a right have a budget of their own, so the others can still connect.
+void strangers(Scene& scene) {
+  const std::vector<Socket> sockets = crowd(scene);
+  scene.hold();
+}
+
 // Connections that are reset: at once, within a record, and with an answer under way. Their memory
 // must be freed.
 void resets(Scene& scene) {
@@ -123,6 +154,18 @@ std::vector<Attack> connection_attacks() {
        .setup = {.descriptors_max = kFewDescriptors},
        .stock_fails = true,
        .new_connections = false},
+      {.name = "file-descriptors",
+       .what = "1,100 connections, 1,024 descriptors; 80 MiB of PUTs",
+       .run = file_descriptors,
+       .setup = {.descriptors_max = kUsualDescriptors},
+       .bounds = {.memory_growth_max = 512 * kMebibyte},
+       .new_connections = false,
+       .rkvd_only = true},
+      {.name = "strangers",
+       .what = "1,100 connections without a right; 1,000 are allowed",
+       .run = strangers,
+       .setup = {.options = {"--connections-max", "1000"}, .rules = "net 127.0.0.1 admin\n"},
+       .rkvd_only = true},
       {.name = "resets",
        .what = "connections that are reset, as many as can be made",
        .run = resets,

@@ -30,7 +30,7 @@ namespace rkv::attacks {
 std::vector<Attack> all_attacks() {
   std::vector<Attack> all;
   for (const auto& part : {framing_attacks, slow_reader_attacks, connection_attacks, stream_attacks,
-                           message_attacks, cluster_attacks, udp_attacks}) {
+                           message_attacks, cluster_attacks, udp_attacks, caller_attacks}) {
     for (Attack& attack : part()) all.push_back(std::move(attack));
   }
   for (Attack& attack : tls_attacks(all)) all.push_back(std::move(attack));

@@ -14,6 +14,8 @@ struct ssl_st;
 
 namespace rkv::attacks {
 
+constexpr const char* kStranger = "127.0.0.9";  // an address of this host that no other client has
+
 // A client's TCP connection, or a UDP socket, to a port of this host. Never blocks longer than its
 // limit. Problems of the attacker itself are a std::runtime_error; the behaviour of the server is a
 // result.

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <stdexcept>
 
@@ -74,6 +75,10 @@ void Target::start(const std::string& programs, const Setup& setup) {
                          "subjectAltName=IP:127.0.0.1", "-out", certificate, "-keyout", key},
                         directory_ + "/openssl.log"});
     options.insert(options.end(), {"--tls", "require", "--cert", certificate, "--key", key});
+  }
+  if (!setup.rules.empty()) {
+    std::ofstream(directory_ + "/access") << setup.rules;
+    options.insert(options.end(), {"--access", directory_ + "/access"});
   }
   replicas_ = launch::start_cluster(
       {programs + "/rkvd", directory_, setup.replicas, options, setup.descriptors_max});

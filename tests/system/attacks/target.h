@@ -20,6 +20,7 @@ struct Setup {
   std::size_t descriptors_max = 0;  // 0: as many as this process may have
   std::size_t replicas = 1;         // rkvd only
   bool tls = false;                 // rkvd only: its client port requires TLS
+  std::string rules = {};           // rkvd only: the text of its access rules; empty: none
 };
 
 // A server on free ports of 127.0.0.1, or a cluster of servers, with a directory of its own that is

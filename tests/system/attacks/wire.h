@@ -26,6 +26,7 @@ enum Procedure : std::uint32_t {
   kStatus = 5,
   kTxn = 6,
   kRange = 7,
+  kSession = 8,
   kRput = 1
 };
 
