@@ -67,6 +67,14 @@ def appends(scene):
     return [calls.txn(then=steps[:scene.random.choice((1, 16, STEPS_MAX))])] * scene.times(1024)
 
 
+def appends_to_a_new_value(scene):
+    """The value is not there yet when the appends arrive."""
+    value = LONG_VALUE[:scene.random.choice((50_000, 1_000_000))]
+    return ([calls.put('h/new', value)] +
+            [calls.txn(then=[calls.append_step('h/new')])] * scene.times(4000) +
+            [calls.delete('h/new')])
+
+
 def compares_that_write(scene):
     step = calls.put_step('h/short')
     return [calls.txn(compares_of_long_values(), [step], [step])] * scene.times(1024)
@@ -167,8 +175,8 @@ def same_members(scene):
 
 
 OF_ADMINS = (hashes, lists_of_leases, compactions, same_members)
-BURSTS = (long_values, appends, compares_that_write, compares_that_read, long_results, long_reads,
-          listings, reads_at_revisions, watches_of_the_past, watches_of_one_write,
-          range_delete_of_many_keys, range_deletes_not_taken, range_delete_of_long_values,
-          end_of_a_full_lease, short_leases, renewals, reads_of_a_lease, small_questions,
-          *OF_ADMINS)
+BURSTS = (long_values, appends, appends_to_a_new_value, compares_that_write, compares_that_read,
+          long_results, long_reads, listings, reads_at_revisions, watches_of_the_past,
+          watches_of_one_write, range_delete_of_many_keys, range_deletes_not_taken,
+          range_delete_of_long_values, end_of_a_full_lease, short_leases, renewals,
+          reads_of_a_lease, small_questions, *OF_ADMINS)
