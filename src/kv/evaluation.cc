@@ -204,6 +204,13 @@ class Branch {
                                              std::to_string(kValueSizeMax));
     }
     result->size = size;
+    // A value that an earlier step has written grows in place: 64 steps do not copy it 64 times.
+    const auto written = changed_.find(step.key);
+    if (written != changed_.end() && written->second) {
+      written->second->value += step.value;
+      result->version = ++written->second->version;
+      return true;
+    }
     result->version = before == nullptr ? put(step.key, step.value, 0)
                                         : put(step.key, before->value + step.value, before->lease);
     return true;

@@ -20,11 +20,13 @@ namespace {
 // The cost of a key beside its bytes: its row, and the time to find it.
 constexpr std::size_t kChangeOverhead = 32;
 constexpr std::size_t kWorkOfKey = 512;
+// A read of more bytes than this lets commands and other reads pass while it waits.
+constexpr std::size_t kCheapReadBytes = std::size_t{64} << 10;
 
 std::size_t work_of(const ReadSet& read_set) {
   const std::size_t keys =
       read_set.entries.size() + read_set.then_range.size() + read_set.otherwise_range.size();
-  return keys * kWorkOfKey + std::min(read_set.values_size, kTxnValuesSizeMax);
+  return keys * kWorkOfKey + read_set.values_size;
 }
 
 // The only key that a transaction names; null if it has several, or removes a range.
@@ -74,10 +76,12 @@ class StateMachine::ReadSetLoader : public std::enable_shared_from_this<ReadSetL
  private:
   void look_for(const std::string& key) {
     ++waiting_;
-    store_.get(key, [self = shared_from_this(), &key](const Entry* entry) {
+    Store::GetDone done = [self = shared_from_this(), &key](const Entry* entry) {
       self->take(key, entry);
       self->arrived();
-    });
+    };
+    if (with_value_.contains(key)) return store_.get(key, std::move(done));
+    store_.get_head(key, std::move(done));
   }
 
   // Copies only values that the transaction needs, and none beyond the limit: a short call can name
@@ -142,10 +146,19 @@ void StateMachine::skip(Position position) { add({position, true, {}, nullptr, {
 
 void StateMachine::allow(const Costs& limits) {
   limits_ = limits;
+  is_long_read_due_ = !long_reads_.empty();
   run();
 }
 
 bool StateMachine::would_go_on(const Costs& limits) const {
+  return may_begin_first(limits) || may_begin_long_read(limits);
+}
+
+bool StateMachine::may_begin_long_read(const Costs& limits) const {
+  return !long_reads_.empty() && costs_.work < limits.work;
+}
+
+bool StateMachine::may_begin_first(const Costs& limits) const {
   if (busy_ || waiting_.empty() || costs_.work >= limits.work) return false;
   return waiting_.front().position == 0 || costs_.changes < limits.changes;
 }
@@ -169,7 +182,7 @@ void StateMachine::store(Position position, std::vector<Change> changes, OtherCh
       bytes += each.reply->applied.result->size();
   }
   costs_.changes += bytes;
-  costs_.work += bytes + changes.size() * kWorkOfKey;
+  costs_.work += bytes + (changes.size() + others.leases.size()) * kWorkOfKey;
   if (watcher_) watcher_(position, changes, others.replies);
   if (observer_) observer_(position, changes, others.leases);
   store_.apply(position, std::move(changes), std::move(others));
@@ -187,7 +200,7 @@ void StateMachine::add(Waiting waiting, std::size_t size) {
 
 // Once a read has begun, no apply has to wait for it: the store answers from the state at the time
 // of the call.
-void StateMachine::after_applies(UniqueFunction<void()> task) {
+void StateMachine::run_in_order(UniqueFunction<void()> task) {
   if (may_read_now()) {
     task();
     return;
@@ -196,27 +209,46 @@ void StateMachine::after_applies(UniqueFunction<void()> task) {
   run();
 }
 
+void StateMachine::after_applies(UniqueFunction<void()> task) {
+  read_much(std::move(task), kPageSizeMax);
+}
+
+void StateMachine::read_much(UniqueFunction<void()> task, std::size_t work) {
+  run_in_order([this, work, task = std::move(task)]() mutable {
+    long_reads_.push_back({std::move(task), work});
+    run();
+  });
+}
+
 void StateMachine::read(std::string_view key, Store::GetDone done) {
   if (may_read_now()) {
     read_now(key, std::move(done));
     return;
   }
-  after_applies([this, key = std::string(key), done = std::move(done)]() mutable {
+  auto task = [this, key = std::string(key), done = std::move(done)]() mutable {
     read_now(key, std::move(done));
-  });
+  };
+  if (store_.value_size(key) > kCheapReadBytes) return read_much(std::move(task), 0);
+  run_in_order(std::move(task));
 }
 
 void StateMachine::read(std::shared_ptr<const Transaction> transaction, ApplyDone done) {
-  after_applies([this, transaction = std::move(transaction), done = std::move(done)]() mutable {
+  std::size_t bytes = 0;
+  if (!may_read_now()) {
+    for (const std::string& key : keys_of_values(*transaction)) bytes += store_.value_size(key);
+  }
+  auto task = [this, transaction = std::move(transaction), done = std::move(done)]() mutable {
     const Position position = store_.applied();
     gather(transaction, [transaction, position, done = std::move(done)](const ReadSet& read_set) {
       done(evaluate(*transaction, read_set, position).applied);
     });
-  });
+  };
+  if (bytes > kCheapReadBytes) return read_much(std::move(task), 0);
+  run_in_order(std::move(task));
 }
 
 void StateMachine::scan(Scan scan, bool pins, Store::ScanDone done) {
-  after_applies([this, scan = std::move(scan), pins, done = std::move(done)]() mutable {
+  run_in_order([this, scan = std::move(scan), pins, done = std::move(done)]() mutable {
     const bool may_pin = pins && scan.at == 0 && scan.as_of == 0;
     const Position pinned = may_pin ? store_.pin() : 0;
     store_.scan(scan, [this, alive = std::weak_ptr<bool>(alive_), may_pin, pinned,
@@ -229,7 +261,7 @@ void StateMachine::scan(Scan scan, bool pins, Store::ScanDone done) {
 }
 
 void StateMachine::look_up(const OperationId& operation, LookUpDone done) {
-  after_applies([this, operation, done = std::move(done)] {
+  run_in_order([this, operation, done = std::move(done)] {
     done(sessions_.answer(operation, store_.applied()));
   });
 }
@@ -272,9 +304,24 @@ void StateMachine::gather(const std::shared_ptr<const Transaction>& transaction,
 void StateMachine::run() {
   if (running_) return;
   running_ = true;
-  while (would_go_on(limits_)) begin_first();
+  while (would_go_on(limits_)) {
+    const bool is_due = std::exchange(is_long_read_due_, false) && may_begin_long_read(limits_);
+    if (is_due || !may_begin_first(limits_)) {
+      begin_long_read();
+    } else {
+      begin_first();
+    }
+  }
   running_ = false;
-  if (!busy_ && !waiting_.empty() && on_progress_) on_progress_();
+  const bool holds_back = (!busy_ && !waiting_.empty()) || !long_reads_.empty();
+  if (holds_back && on_progress_) on_progress_();
+}
+
+void StateMachine::begin_long_read() {
+  LongRead read = std::move(long_reads_.front());
+  long_reads_.pop_front();
+  costs_.work += read.work;
+  read.task();
 }
 
 void StateMachine::begin_first() {

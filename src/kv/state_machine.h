@@ -91,6 +91,10 @@ class StateMachine {
   // Each of these reads the state as it is after every command applied before the call.
 
   // Runs `task`, which may read the store itself.
+  void run_in_order(UniqueFunction<void()> task);
+  // The same for a long read, such as a page of leases: it counts as the work of a full page. While
+  // a long read waits for a limit, later commands and short reads pass it. Each allow() begins with
+  // one long read. A read() of long values is a long read too.
   void after_applies(UniqueFunction<void()> task);
   void read(std::string_view key, Store::GetDone done);
   // Runs a transaction that only reads. The outcome is kApplied, kInvalid or kOverLimit.
@@ -108,7 +112,7 @@ class StateMachine {
   const SessionTable& sessions() const { return sessions_; }
 
   // How many applies wait for the store or for a limit, with the reads after them.
-  std::size_t waiting() const { return waiting_.size(); }
+  std::size_t waiting() const { return waiting_.size() + long_reads_.size(); }
   std::uint64_t waiting_bytes() const {
     return waiting_.empty() ? 0 : added_bytes_ - waiting_.front().added_before;
   }
@@ -123,11 +127,19 @@ class StateMachine {
     UniqueFunction<void()> task;
     std::uint64_t added_before = 0;  // added_bytes_ when it came
   };
+  struct LongRead {
+    UniqueFunction<void()> task;
+    std::size_t work = 0;
+  };
   class ReadSetLoader;
 
   void store(Position position, std::vector<Change> changes, OtherChanges others);
   void run();
+  bool may_begin_first(const Costs& limits) const;
   void begin_first();
+  bool may_begin_long_read(const Costs& limits) const;
+  void begin_long_read();
+  void read_much(UniqueFunction<void()> task, std::size_t work);
   void begin_transaction(const std::shared_ptr<const Transaction>& transaction, Position position);
   void add(Waiting waiting, std::size_t size);
   bool may_read_now() const { return waiting_.empty() && costs_.work < limits_.work; }
@@ -150,11 +162,13 @@ class StateMachine {
   std::function<void()> on_progress_;
   Costs costs_;
   Costs limits_{UINT64_MAX, UINT64_MAX};
-  std::uint64_t added_bytes_ = 0;  // of all commands so far
-  Position last_position_;         // of the last apply()
-  std::deque<Waiting> waiting_;    // the first one may be in progress
-  bool busy_ = false;              // a read for the first one is in progress
-  bool running_ = false;           // run() is on the stack
+  std::uint64_t added_bytes_ = 0;    // of all commands so far
+  Position last_position_;           // of the last apply()
+  std::deque<Waiting> waiting_;      // the first one may be in progress
+  bool busy_ = false;                // a read for the first one is in progress
+  bool running_ = false;             // run() is on the stack
+  std::deque<LongRead> long_reads_;  // the commands before them are applied
+  bool is_long_read_due_ = false;    // the first of them goes before waiting_
   // Callbacks given to the store hold this weakly: none runs after the state machine is destroyed.
   std::shared_ptr<bool> alive_;
 };

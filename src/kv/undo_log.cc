@@ -84,7 +84,7 @@ void* UndoLog::allocate(std::size_t size) {
 }
 
 void UndoLog::add(std::string_view key, const EntryInRange* before, bool is_put) {
-  if (!is_on()) return;
+  if (first_ == next_) return;  // this position is not kept
   const bool is_first = starts_.back() == dropped_ + records_.size();
   RKV_CHECK(is_first || records_.back()->key() < key, "changes are in the order of their keys");
   const EntryInRange old = before == nullptr ? EntryInRange() : *before;
@@ -102,6 +102,8 @@ void UndoLog::add(std::string_view key, const EntryInRange* before, bool is_put)
   std::copy(old.value.begin(), old.value.end(), std::copy(key.begin(), key.end(), bytes));
   records_.push_back(record);
   if (dropped_ + records_.size() - linked_ >= kLinksAtOnce) link_new();
+  // One range delete may replace all data. Its values must not be copied beyond the limit.
+  if (bytes() > bytes_max_) end();
 }
 
 void UndoLog::end() {

@@ -47,11 +47,14 @@ void Watches::end_now(Id id) {
 }
 
 void Watches::changed(Position position, const std::vector<kv::Change>& changes) {
+  for (; !early_.empty() && early_.begin()->first <= position; early_.erase(early_.begin())) {
+    const Id id = early_.begin()->second;
+    parked_.add(calls_.at(id).query.range, id);
+  }
   for (const kv::Change& change : changes) {
     if (parked_.empty()) return;
     for (const Id id : parked_.find(change.key)) {
       Call& call = calls_.at(id);
-      if (position < call.query.from) continue;
       if (position > call.query.from) call.query.skip = 0;
       call.query.from = position;
       unpark(id, call);
@@ -62,7 +65,8 @@ void Watches::changed(Position position, const std::vector<kv::Change>& changes)
 }
 
 void Watches::unpark(Id id, Call& call) {
-  if (std::exchange(call.is_parked, false)) parked_.remove(call.query.range, id);
+  if (!std::exchange(call.is_parked, false)) return;
+  if (early_.erase({call.query.from, id}) == 0) parked_.remove(call.query.range, id);
 }
 
 void Watches::end_turn(TimePoint now, bool has_leader) {
@@ -72,7 +76,7 @@ void Watches::end_turn(TimePoint now, bool has_leader) {
     if (call != calls_.end()) work += serve(call, now);
   }
   confirm_due(now);
-  prompt_at_ = parked_.empty() ? kNever : reads_.stay_prompt(now);
+  prompt_at_ = parked_.empty() && early_.empty() ? kNever : reads_.stay_prompt(now);
   leaderless_since_ = has_leader ? kNever : std::min(leaderless_since_, now);
   if (has_leader || now - leaderless_since_ < kLeaderlessMax) return;
   const Status status = Status::unavailable("this replica has no leader, and may miss changes");
@@ -103,7 +107,11 @@ std::size_t Watches::serve(Calls::iterator found, TimePoint now) {
     call.query.from = page.next;
     call.query.skip = page.next_skip;
     call.is_parked = true;
-    parked_.add(call.query.range, id);
+    if (page.next > page.position + 1) {
+      early_.emplace(page.next, id);
+    } else {
+      parked_.add(call.query.range, id);
+    }
     if (call.deadline == kNever)
       deadlines_.emplace(call.deadline = watch_deadline(now, call.wait), id);
   }
@@ -119,7 +127,7 @@ void Watches::confirm_due(TimePoint now) {
   }
   if (due.empty()) return;
   reads_.wait({}, [this, due = std::move(due)](const Status& status) mutable {
-    state_machine_.after_applies([this, due = std::move(due), status] { confirmed(due, status); });
+    state_machine_.run_in_order([this, due = std::move(due), status] { confirmed(due, status); });
   });
 }
 

@@ -82,6 +82,8 @@ class Watches {
   Id last_id_ = 0;
   std::deque<Id> ready_;  // are to read the history; some may have ended
   RangeIndex parked_;
+  // Parked calls for a later revision than the next. No change looks at them until then.
+  std::set<std::pair<Position, Id>> early_;
   std::set<std::pair<TimePoint, Id>> deadlines_;
   TimePoint leaderless_since_ = kNever;
   TimePoint prompt_at_ = kNever;  // for ReadQueue::stay_prompt()

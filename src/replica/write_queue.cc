@@ -13,6 +13,10 @@ namespace {
 
 // Renewals may wait beyond the limit of writes: a lease must not end because others write much.
 constexpr std::size_t kRenewalsExtra = 1024;
+// A renewal of many leases takes a millisecond at every replica. Such renewals have a limit of
+// their own, in leases under way. Renewals of few leases always pass.
+constexpr std::size_t kFewLeases = 16;
+constexpr std::size_t kRenewedLeasesMax = 65536;
 // The keys of a range are not counted beforehand.
 constexpr std::size_t kCostOfRange = std::size_t{256} << 10;
 
@@ -47,9 +51,19 @@ void WriteQueue::begin(const kv::Command& command, Done done) {
     done(WriteResult{busy, {}, {}});
     return;
   }
+  const std::size_t leases =
+      is_renewal && command.lease->ids.size() > kFewLeases ? command.lease->ids.size() : 0;
+  if (renewed_leases_ + leases > kRenewedLeasesMax) {
+    const Status busy(StatusCode::kBusy,
+                      "too many renewals of many leases are under way at this replica");
+    done(WriteResult{busy, {}, {}});
+    return;
+  }
   const protocol::ProposalId id = queue_.next_number();
   Write& write = writes_[id];
   write.done = std::move(done);
+  write.leases = leases;
+  renewed_leases_ += leases;
   write.cost = cost;
   costly_bytes_ += cost;
   ++begun_;
@@ -143,6 +157,7 @@ void WriteQueue::end(Writes::iterator found, Status status, std::vector<ReplicaI
   Write write = std::move(found->second);
   writes_.erase(found);
   costly_bytes_ -= write.cost;
+  renewed_leases_ -= write.leases;
   if (write.own_sequence != 0) {
     own_outstanding_.erase(write.own_sequence);
     // The client sent no id that could be too old, and another copy of the write may have been

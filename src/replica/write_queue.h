@@ -68,6 +68,7 @@ class WriteQueue {
     std::optional<kv::Applied> applied;
     std::uint64_t own_sequence = 0;  // of the operation id given here; 0: it came with one
     std::size_t cost = 0;            // its part of costly_bytes_
+    std::size_t leases = 0;          // its part of renewed_leases_
     bool is_of_client = true;        // if not, it came by begin_own()
     bool is_finished = false;        // successfully; only the result of its apply is missing
   };
@@ -86,8 +87,9 @@ class WriteQueue {
   const kv::SessionTable& sessions_;
   TurnQueue& queue_;
   EpochKeeper epoch_keeper_;
-  Writes writes_;                 // not iterated: looked up by number only
-  std::size_t costly_bytes_ = 0;  // of the writes under way
+  Writes writes_;                   // not iterated: looked up by number only
+  std::size_t costly_bytes_ = 0;    // of the writes under way
+  std::size_t renewed_leases_ = 0;  // by the large renewals under way
   std::uint64_t begun_ = 0;
   std::uint64_t failed_ = 0;
   // The operation ids that this replica gives to writes without one.

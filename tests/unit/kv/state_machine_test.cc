@@ -2,6 +2,7 @@
 
 #include <cppunit/extensions/HelperMacros.h>
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,6 +12,7 @@
 #include "base/limits.h"
 #include "contract/deferring_store.h"
 #include "kv/transaction.h"
+#include "sim/memory_store.h"
 
 namespace rkv::kv {
 namespace {
@@ -51,6 +53,8 @@ class StateMachineTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(later_commands_wait_for_the_first);
   CPPUNIT_TEST(reads_behind_applies_wait);
   CPPUNIT_TEST(reads_do_not_hold_up_applies);
+  CPPUNIT_TEST(commands_and_short_reads_pass_long_reads);
+  CPPUNIT_TEST(values_that_are_not_needed_are_not_read);
   CPPUNIT_TEST(look_ups_behind_applies_wait);
   CPPUNIT_TEST(look_ups_need_no_store);
   CPPUNIT_TEST(a_transaction_holds_up_what_is_behind_it);
@@ -99,6 +103,47 @@ class StateMachineTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(store_.applied() == 1 && !read_absent);
     store_.finish(0);
     CPPUNIT_ASSERT(read_absent);
+  }
+
+  void commands_and_short_reads_pass_long_reads() {
+    MemoryStore store;
+    StateMachine machine(store, {});
+    machine.apply(1, put_of("long", std::string(100'000, 'v')), nullptr);
+    std::string order;
+    const auto allow = [&](std::uint64_t work) {
+      machine.allow({machine.costs().work + work, UINT64_MAX});
+    };
+    allow(0);
+    for (int i = 0; i < 2; ++i) {
+      machine.read("long", [&](const Entry*) { order += 'G'; });
+      machine.read(transaction_of({step(Step::Kind::kGet, "long")}),
+                   [&](const Applied&) { order += 'T'; });
+    }
+    machine.apply(2, put_of("short", "v"), [&](const Applied&) { order += 'p'; });
+    machine.read("short", [&](const Entry*) { order += 'g'; });
+    allow(50'000);
+    CPPUNIT_ASSERT_EQUAL(std::string("pgG"), order);
+    // A long read has the first turn, so that commands cannot hold it up for ever.
+    machine.apply(3, put_of("short", "v"), [&](const Applied&) { order += 'p'; });
+    allow(150'000);
+    CPPUNIT_ASSERT_EQUAL(std::string("pgGTpG"), order);
+    allow(1);
+    CPPUNIT_ASSERT(order == "pgGTpGT" && machine.waiting() == 0);
+  }
+
+  void values_that_are_not_needed_are_not_read() {
+    struct CountingStore : MemoryStore {
+      void get_head(std::string_view key, GetDone done) override {
+        ++heads;
+        get(key, std::move(done));
+      }
+      int heads = 0;
+    } store;
+    StateMachine machine(store, {});
+    const Transaction transaction{
+        {Compare::absent("a"), Compare::absent("b")}, {step(Step::Kind::kGet, "c")}, {}};
+    machine.read(std::make_shared<const Transaction>(transaction), [](const Applied&) {});
+    CPPUNIT_ASSERT_EQUAL(2, store.heads);
   }
 
   void look_ups_behind_applies_wait() {

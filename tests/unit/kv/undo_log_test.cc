@@ -22,6 +22,7 @@ class UndoLogTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(events_and_states_are_those_of_the_model);
   CPPUNIT_TEST(what_was_dropped_is_reported_as_gone);
   CPPUNIT_TEST(a_position_above_the_limit_is_dropped_whole);
+  CPPUNIT_TEST(the_limit_holds_within_a_position);
   CPPUNIT_TEST(a_page_splits_a_position_only_if_it_has_no_other);
   CPPUNIT_TEST(without_memory_nothing_is_kept);
   CPPUNIT_TEST_SUITE_END();
@@ -63,6 +64,22 @@ class UndoLogTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(Position{3}, store_.coordination().oldest());
     apply({{"b", "3"}});
     expect_events({.range = {}, .from = 3, .wants_previous = true});
+  }
+
+  void the_limit_holds_within_a_position() {
+    constexpr std::size_t kBytesMax = 16'384;
+    UndoLog log(1);
+    log.set_limit(kBytesMax);
+    const Entry entry{std::string(1000, 'v'), 1, 1, 1};
+    log.begin(2);
+    for (int number = 100; number < 200; ++number) {
+      const std::string key = std::to_string(number);
+      const EntryInRange before = view_of(key, entry);
+      log.add(key, &before, false);
+      CPPUNIT_ASSERT(log.bytes() <= kBytesMax);
+    }
+    log.end();
+    CPPUNIT_ASSERT_EQUAL(Position{3}, log.first());
   }
 
   void a_page_splits_a_position_only_if_it_has_no_other() {

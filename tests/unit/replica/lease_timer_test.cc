@@ -22,6 +22,7 @@ class LeaseTimerTest : public ScriptedManagerFixture {
   CPPUNIT_TEST(damaged_times_give_each_lease_its_whole_ttl);
   CPPUNIT_TEST(a_failed_expiry_is_proposed_again);
   CPPUNIT_TEST(only_so_many_expiries_are_under_way);
+  CPPUNIT_TEST(large_renewals_have_a_limit_that_small_ones_pass);
   CPPUNIT_TEST_SUITE_END();
 
   void the_leader_proposes_the_expiry_a_ttl_after_the_renewal() {
@@ -89,6 +90,20 @@ class LeaseTimerTest : public ScriptedManagerFixture {
     for (kv::LeaseId id = 1; id <= 2 * LeaseTimer::kExpiriesMax; ++id) grant(id);
     pass(kSelf, kTtl + seconds(1));
     CPPUNIT_ASSERT_EQUAL(LeaseTimer::kExpiriesMax, expiries().size());
+  }
+
+  void large_renewals_have_a_limit_that_small_ones_pass() {
+    const auto refused = std::make_shared<int>(0);
+    const auto renew = [&](std::size_t leases) {
+      manager_->write(
+          kv::Command::of_lease(kv::Command::Kind::kRenew, {std::vector<kv::LeaseId>(leases, 1)}),
+          [refused](const WriteResult& result) {
+            *refused += result.status.code() == StatusCode::kBusy ? 1 : 0;
+          });
+    };
+    for (int i = 0; i < 66; ++i) renew(1024);
+    renew(1);
+    CPPUNIT_ASSERT_EQUAL(2, *refused);
   }
 
  private:

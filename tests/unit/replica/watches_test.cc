@@ -18,6 +18,7 @@ class WatchesTest : public ScriptedManagerFixture {
   CPPUNIT_TEST(only_a_change_of_its_range_ends_a_call);
   CPPUNIT_TEST(a_parked_call_outlives_the_history);
   CPPUNIT_TEST(a_call_for_the_future_gets_nothing_earlier);
+  CPPUNIT_TEST(a_call_for_the_future_may_end_before_or_after_its_revision);
   CPPUNIT_TEST(an_empty_answer_needs_the_word_of_the_leader);
   CPPUNIT_TEST(calls_end_without_a_leader);
   CPPUNIT_TEST(a_call_that_is_ended_early_tells_its_progress);
@@ -60,6 +61,19 @@ class WatchesTest : public ScriptedManagerFixture {
     CPPUNIT_ASSERT(ends_.empty());
     apply("a", "2");
     CPPUNIT_ASSERT(ends_.size() == 1 && ends_[0].page.events.at(0).position == 2);
+  }
+
+  void a_call_for_the_future_may_end_before_or_after_its_revision() {
+    const Watches::Id before = watch("a", 2);
+    const Watches::Id after = watch("a", 2);
+    watch("a", 2);
+    manager_->end_watch(before);
+    apply("a", "1");
+    apply("b", "2");
+    manager_->end_watch(after);
+    apply("a", "3");
+    CPPUNIT_ASSERT(ends_.size() == 3 && ends_[0].page.next == 2 && ends_[1].page.next == 3);
+    CPPUNIT_ASSERT_EQUAL(Position{3}, ends_[2].page.events.at(0).position);
   }
 
   void an_empty_answer_needs_the_word_of_the_leader() {
