@@ -184,6 +184,11 @@ class HeavyCaller(harness.Case):
             answers['connection', type(error).__name__] += 1
         return answers
 
+    def prepare(self, burst):
+        """Repeats a burst until all of it has worked. A second grant of a lease is INVALID."""
+        wait_until(lambda: all(pair[1] == 'OK' or pair == ('LEASE_GRANT', 'INVALID')
+                               for pair in self.send(burst, 0)), 'the data is not stored', BURST_S)
+
     def call_heavily(self, number, end):
         """One connection. The connections together send each burst, however short the run is."""
         draw, answers = random.Random(f'{self.options.seed} {number}'), collections.Counter()
@@ -230,7 +235,7 @@ class HeavyCaller(harness.Case):
         plain = PlainClient(self.connect, self.replicas)
         plain.prepare()
         for burst in heavy_calls.PREPARATION:
-            self.assertEqual({status for _, status in self.send(burst, 0)}, {'OK'})
+            self.prepare(burst)
         elections_before = self.elections()
 
         end = time.monotonic() + 60 * self.options.minutes
