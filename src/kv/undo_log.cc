@@ -98,8 +98,8 @@ void UndoLog::add(std::string_view key, const EntryInRange* before, bool is_put)
              static_cast<std::uint32_t>(old.value.size()),
              static_cast<std::uint16_t>(key.size()),
              is_put};
-  char* const bytes = reinterpret_cast<char*>(record + 1);
-  std::copy(old.value.begin(), old.value.end(), std::copy(key.begin(), key.end(), bytes));
+  char* const behind = reinterpret_cast<char*>(record + 1);
+  std::copy(old.value.begin(), old.value.end(), std::copy(key.begin(), key.end(), behind));
   records_.push_back(record);
   if (dropped_ + records_.size() - linked_ >= kLinksAtOnce) link_new();
   // One range delete may replace all data. Its values must not be copied beyond the limit.
