@@ -72,11 +72,16 @@ Result<std::vector<std::string>> words_of_line(std::string_view text) {
   while (true) {
     while (const std::size_t size = blank_at(text)) text.remove_prefix(size);
     if (text.empty() || text.front() == '#') return words;
-    Result<std::string> word = text.front() == '"' ? take_quoted_word(text) : take_bare_word(text);
+    const bool is_quoted = text.front() == '"';
+    Result<std::string> word = is_quoted ? take_quoted_word(text) : take_bare_word(text);
     if (!word.ok()) return word.status();
     // "read, write"
     if (words.size() == 3 && words.back().ends_with(',')) {
       words.back() += word.value();
+    } else if (words.size() == 3 && !is_quoted && word.value().find(',') != std::string::npos) {
+      return Status::invalid(printable(word.value()) +
+                             ": a line has one prefix, so write a line for each. If the comma "
+                             "belongs to the prefix, put the prefix in double quotes");
     } else {
       words.push_back(std::move(word).value());
     }
@@ -104,6 +109,10 @@ Result<Network> parse_network(std::string_view text) {
 }
 
 Status take_who(const std::string& kind, const std::string& who, AccessLine& line) {
+  if (who.find_first_of(",;") != std::string::npos) {
+    return Status::invalid(printable(who) + ": a line has one " + kind +
+                           ", so write a line for each");
+  }
   if (kind == "net") {
     const Result<Network> network = parse_network(who);
     if (network.ok()) line.network = network.value();
@@ -112,7 +121,9 @@ Status take_who(const std::string& kind, const std::string& who, AccessLine& lin
   const Result<net::Address> numeric = net::Address::parse(who, 0);
   line.name = numeric.ok() ? numeric.value().host() : in_lower_case(who);
   const auto is_plain = [](char c) { return c > ' ' && c <= '~' && c != '/' && c != '='; };
-  if (!who.empty() && std::ranges::all_of(who, is_plain)) return {};
+  // "DNS:a.example", "a.example:7411" and "ann@a.example" would match no certificate.
+  const bool is_host = numeric.ok() || who.find_first_of(":@") == std::string::npos;
+  if (!who.empty() && is_host && std::ranges::all_of(who, is_plain)) return {};
   return Status::invalid("\"" + printable(who) +
                          "\" is no DNS name or IP address of a certificate's subjectAltName");
 }

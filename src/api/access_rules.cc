@@ -30,9 +30,10 @@ std::string describe_keys(const Needs::Keys& keys) {
   return "the keys from " + first + " to \"" + printable(keys.end) + '"';
 }
 
-Status lacks(const Caller& caller, const std::string& what, const Needs& needs) {
+Status lacks(const AccessRules& rules, const Caller& caller, const std::string& what,
+             const Needs& needs) {
   return {StatusCode::kDenied, fmt::format("{} needs {}, and no access rule grants that to {}",
-                                           needs.procedure, what, describe_caller(caller))};
+                                           needs.procedure, what, describe_caller(caller, &rules))};
 }
 
 }  // namespace
@@ -87,7 +88,7 @@ bool AccessRules::has_standing(const Caller& caller, Needs::Standing standing) c
     case kNone:
       return true;
     case kAnyLine:
-      return caller.is_replica() || has_standing(caller, kOwnLine);
+      return (caller.is_replica() && !caller.is_outsider) || has_standing(caller, kOwnLine);
     case kOwnLine:
       return any(caller, [&caller](const Granted& each) {
         return !only_reads(caller) || !each.read.empty();
@@ -118,17 +119,19 @@ bool AccessRules::covers(const Caller& caller, const Needs::Keys& keys) const {
 Status AccessRules::check(const Caller& caller, const Needs& needs) const {
   for (const Needs::Keys& keys : needs.keys) {
     if (covers(caller, keys)) continue;
-    return lacks(
-        caller, fmt::format("the right {} on {}", name_of(keys.right), describe_keys(keys)), needs);
+    return lacks(*this, caller,
+                 fmt::format("the right {} on {}", name_of(keys.right), describe_keys(keys)),
+                 needs);
   }
   // Whoever has a right on keys has a line.
   if (!needs.keys.empty() || has_standing(caller, needs.standing)) return {};
   using enum Needs::Standing;
   if (needs.standing == kTrial && only_reads(caller))
-    return lacks(caller, "TCP for a write", needs);
-  if (needs.standing == kAdmin) return lacks(caller, "the right admin", needs);
-  if (needs.standing == kAnyWrite) return lacks(caller, "the right write on some keys", needs);
-  return lacks(caller, "the right read, write or admin", needs);
+    return lacks(*this, caller, "TCP for a write", needs);
+  if (needs.standing == kAdmin) return lacks(*this, caller, "the right admin", needs);
+  if (needs.standing == kAnyWrite)
+    return lacks(*this, caller, "the right write on some keys", needs);
+  return lacks(*this, caller, "the right read, write or admin", needs);
 }
 
 Status AccessRules::check(const Caller& caller, const char* procedure, Right right, kv::LeaseId id,
@@ -138,7 +141,7 @@ Status AccessRules::check(const Caller& caller, const char* procedure, Right rig
   };
   if (std::ranges::all_of(keys, is_covered)) return {};
   return lacks(
-      caller,
+      *this, caller,
       fmt::format("the right {} on every key of lease {}", name_of(right), kv::lease_name(id)),
       {procedure});
 }
@@ -155,15 +158,36 @@ Rights AccessRules::rights_of(const Caller& caller) const {
   return rights;
 }
 
-std::string describe_caller(const Caller& caller) {
+const std::string* AccessRules::matched_name(const Caller& caller) const {
+  for (const std::string& name : caller.names()) {
+    if (by_name_.contains(name)) return &name;
+  }
+  return nullptr;
+}
+
+std::string describe_caller(const Caller& caller, const AccessRules* rules) {
   const std::string host =
       caller.address.raw_size() == 0 ? "a lost connection" : caller.address.host();
   if (only_reads(caller)) return host + " (over UDP, where rules grant only read)";
-  if (caller.is_replica()) return host + " (with a peer certificate)";
-  if (!caller.names().empty()) return caller.names().front() + " (" + host + ")";
-  const bool has_certificate = caller.tls != nullptr && caller.tls->has_certificate;
-  return host +
-         (has_certificate ? " (its certificate has no subjectAltName)" : " (no certificate)");
+  if (caller.tls == nullptr || (!caller.tls->has_certificate && caller.tls->names.empty())) {
+    return host + " (no certificate)";
+  }
+  const std::vector<std::string>& names = caller.tls->names;
+  if (caller.is_replica()) {
+    return fmt::format("{} (with a peer certificate that names {}{})", host,
+                       net::list_of_names(names), caller.is_outsider ? ", and no member" : "");
+  }
+  if (names.empty()) {
+    return host +
+           " (its certificate has no DNS name or IP address in its subjectAltName; a URI or the "
+           "common name does not count)";
+  }
+  const std::string* const matched = rules == nullptr ? nullptr : rules->matched_name(caller);
+  if (matched != nullptr) return *matched + " (" + host + ")";
+  const bool has_wildcard =
+      std::ranges::any_of(names, [](const std::string& name) { return name.starts_with('*'); });
+  return fmt::format("{} ({}{})", net::list_of_names(names), host,
+                     has_wildcard ? "; a wildcard stands for no other name" : "");
 }
 
 std::string owner_name_of(const Caller& caller) {

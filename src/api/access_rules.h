@@ -22,7 +22,7 @@ struct Needs {
   // What a call needs if it names no keys.
   enum class Standing {
     kNone,
-    kAnyLine,   // a line of the access file names the caller, or it has a peer certificate
+    kAnyLine,   // a line of the access file names the caller, or it has a member's certificate
     kOwnLine,   // a line names the caller, whatever right it grants; over UDP it must grant `read`
     kAnyWrite,  // the caller has `write` on some keys
     kTrial,     // as kAnyLine, but not over UDP
@@ -63,6 +63,8 @@ class AccessRules {
                const std::set<std::string, std::less<>>& keys) const;
   bool is_admin(const Caller& caller) const;
   Rights rights_of(const Caller& caller) const;
+  // The first name in the caller's certificate that has a line; null if none has.
+  const std::string* matched_name(const Caller& caller) const;
 
   // Below 2^32. The order of the lines does not count.
   std::uint64_t hash() const { return hash_; }
@@ -91,8 +93,9 @@ class AccessRules {
   std::uint64_t hash_ = 0;
 };
 
-// For messages: "billing.example (192.0.2.7)", "192.0.2.7 (over UDP)".
-std::string describe_caller(const Caller& caller);
+// For messages: "billing.example (192.0.2.7)", "192.0.2.7 (over UDP)". It has the name that
+// one of `rules` matches, or else the names of the certificate.
+std::string describe_caller(const Caller& caller, const AccessRules* rules = nullptr);
 // The owner of the leases that it is granted: see kv::Lease.
 std::string owner_name_of(const Caller& caller);
 

@@ -50,6 +50,9 @@ class Backend {
   // A failure if it cannot hash its state; then `done` is dropped.
   virtual Status hash(HashDone done) = 0;
 
+  // The replica whose table of results remembers the writes; null if there is no such table.
+  virtual replica::Manager* keeper_of_results() { return nullptr; }
+
   virtual const protocol::Guarantees& guarantees() const = 0;
   // Whether all pages of a listing can show one state. If not, each page shows that of its time.
   virtual bool keeps_states() const = 0;

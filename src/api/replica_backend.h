@@ -39,6 +39,10 @@ class ReplicaBackend final : public Backend {
     return {};
   }
 
+  replica::Manager* keeper_of_results() override {
+    return manager_.guarantees().atomic ? &manager_ : nullptr;
+  }
+
   const protocol::Guarantees& guarantees() const override { return manager_.guarantees(); }
   bool keeps_states() const override { return guarantees().total_order; }
   std::uint64_t epoch() const override { return manager_.epoch(); }

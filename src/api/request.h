@@ -24,6 +24,7 @@ struct Caller {
   net::Address address;  // without a family if its connection is lost
   net::Transport transport = net::Transport::kTcp;
   const net::TlsPeer* tls = nullptr;  // null without TLS; valid during the call only
+  bool is_outsider = false;  // its peer certificate names no member; Requests finds that out
 
   // Whether it has shown the peer certificate of a replica.
   bool is_replica() const { return tls != nullptr && tls->has_other_root; }

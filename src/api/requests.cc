@@ -43,11 +43,83 @@ Requests::Requests(const Cluster& cluster, Backend& backend, WhyClosed why_close
       why_closed_(std::move(why_closed)),
       loop_(loop),
       logger_(logger),
-      lease_ids_(draw_seed()) {}
+      lease_ids_(draw_seed()),
+      result_sizes_(draw_seed()),
+      account_hash_{draw_seed()} {}
 
 Status Requests::authorize(const Caller& caller, const Needs& needs) {
-  Status status = access_->check(caller, needs);
+  Status status = access_->check(caller.is_replica() ? with_membership(caller) : caller, needs);
   return status.ok() ? status : denied(caller.address, std::move(status));
+}
+
+// A single replica that never had a peer may be listed under a host that its certificate lacks.
+Caller Requests::with_membership(Caller caller) const {
+  if (!caller.is_replica()) return caller;
+  const auto is_named = [&caller](const ReplicaAddress& each) {
+    return caller.tls->is_named(each.host);
+  };
+  const std::vector<Member>& members = cluster_.members.members;
+  caller.is_outsider = members.empty() ? cluster_.replicas.size() > 1 &&
+                                             std::ranges::none_of(cluster_.replicas, is_named)
+                                       : std::ranges::none_of(members, is_named, &Member::address);
+  return caller;
+}
+
+bool Requests::is_known(const Caller& caller) const {
+  return access_ == nullptr || access_->check(with_membership(caller), {}).ok();
+}
+
+std::string Requests::describe(const Caller& caller) const {
+  if (access_ == nullptr && caller.names().empty()) return account_of(caller);
+  return describe_caller(with_membership(caller), access_);
+}
+
+std::string Requests::account_of(const Caller& caller) const {
+  const std::string* const name = access_ == nullptr ? nullptr : access_->matched_name(caller);
+  if (name != nullptr) return *name;
+  return caller.address.raw_size() == 0 ? "a lost connection" : caller.address.host();
+}
+
+void Requests::log_admin(const Caller& caller, std::string_view what) {
+  const std::string line = fmt::format("{} calls {}", describe(caller), what);
+  if (const auto due = admin_lines_.take(line, loop_.now())) logger_.info("admin: {}", *due);
+}
+
+void Requests::log_members(const std::string& line) {
+  if (const auto due = member_lines_.take(line, loop_.now())) logger_.info("admin: {}", *due);
+}
+
+void Requests::log_foreign_lease(const Caller& caller, kv::Command::Kind kind, kv::LeaseId id) {
+  const auto* const row = manager_->store().coordination().leases().find(id);
+  if (row == nullptr || row->lease.is_open_to(owner_name_of(caller))) return;
+  log_admin(caller, fmt::format("{} on the lease {} of another owner", name_of_coordination(kind),
+                                kv::lease_name(id)));
+}
+
+void Requests::claim(const Caller& caller, kv::Scan& scan) const {
+  if (!backend_.keeps_states()) return;
+  scan.listing = replica::Listings::with_caller(scan.listing, account_hash_(account_of(caller)));
+}
+
+// This replica proposes the epoch itself, because the leader does not know its callers. Without a
+// total order, a write without an operation id is not remembered.
+Result<ResultShares::Ticket> Requests::take_share(const Caller& caller,
+                                                  const kv::Command& command) {
+  replica::Manager* const keeper = backend_.keeper_of_results();
+  if (keeper == nullptr) return ResultShares::Ticket{0};
+  const TimePoint now = loop_.now();
+  const std::size_t bytes = result_sizes_.expect(
+      command, [keeper](std::string_view key) { return keeper->store().value_size(key); }, now);
+  if (command.operation.client == 0 && !keeper->guarantees().total_order) {
+    return ResultShares::Ticket{0};
+  }
+  Result<ResultShares::Ticket> share = shares_.begin(
+      {command.operation, bytes, std::max<std::size_t>(cluster_.replicas.size(), 1)},
+      [&] { return account_of(caller); }, keeper->sessions(), now);
+  if (shares_.take_wish_for_epoch(replica::epoch_age_min(keeper->limits().epoch_age_max), now)) {
+    keeper->propose_epoch();
+  }
+  return share;
 }
 
 Status Requests::denied(const net::Address& from, Status status) {
@@ -141,19 +213,22 @@ void Requests::coordinate(const Caller& caller, kv::Command command, Coordinated
         std::make_shared<const kv::LeaseOrder>(kv::LeaseOrder{{drawn}, command.lease->ttl_ms});
   }
   TracePtr trace = begin_trace(caller, name_of_coordination(command.kind), kv::lease_name(named));
-  if (command.kind != kRevoke || is_admin(caller)) {
-    return pass_gate(std::move(command), named, std::move(trace), std::move(done));
+  if (access_ != nullptr && command.kind != kGrant && is_admin(caller)) {
+    log_foreign_lease(caller, command.kind, named);
   }
-  manager_->when_readable(
-      {}, [this, kept = KeptCaller(caller), named, command = std::move(command),
-           trace = std::move(trace), done = std::move(done)](const Status& current) mutable {
-        const Status status =
-            current.ok() ? check_lease(kept.get(), "LEASE_REVOKE", Right::kWrite, named) : current;
-        if (status.ok())
-          return pass_gate(std::move(command), named, std::move(trace), std::move(done));
-        end_trace(trace, status);
-        done(status, {});
-      });
+  if (command.kind != kRevoke || is_admin(caller)) {
+    return pass_gate(caller, std::move(command), named, std::move(trace), std::move(done));
+  }
+  manager_->when_readable({}, [this, kept = KeptCaller(caller), named, command = std::move(command),
+                               trace = std::move(trace),
+                               done = std::move(done)](const Status& current) mutable {
+    const Status status =
+        current.ok() ? check_lease(kept.get(), "LEASE_REVOKE", Right::kWrite, named) : current;
+    if (status.ok())
+      return pass_gate(kept.get(), std::move(command), named, std::move(trace), std::move(done));
+    end_trace(trace, status);
+    done(status, {});
+  });
 }
 
 Status Requests::check_lease(const Caller& caller, const char* procedure,
@@ -167,18 +242,20 @@ Status Requests::check_lease(const Caller& caller, const char* procedure,
 }
 
 // Before the level is raised there is no lease, so a call that names one need not raise it.
-void Requests::pass_gate(kv::Command command, kv::LeaseId named, TracePtr trace, Coordinated done) {
+void Requests::pass_gate(const Caller& caller, kv::Command command, kv::LeaseId named,
+                         TracePtr trace, Coordinated done) {
   using enum kv::Command::Kind;
   const bool may_raise =
       command.kind != kRenew && command.kind != kRevoke && (command.kind == kGrant || named == 0);
-  gate_->pass(may_raise, [this, named, command = std::move(command), trace = std::move(trace),
+  gate_->pass(may_raise, [this, kept = KeptCaller(caller), named, command = std::move(command),
+                          trace = std::move(trace),
                           done = std::move(done)](const Status& passed) mutable {
     if (!passed.ok()) {
       end_trace(trace, passed);
       return done(passed.code() == StatusCode::kNotFound ? kv::no_such_lease(named) : passed, {});
     }
     propose(
-        command, 0, std::move(trace),
+        kept.get(), command, 0, std::move(trace),
         [done = std::move(done)](const Status& status, const replica::WriteResult& write) mutable {
           done(status, write.applied);
         });

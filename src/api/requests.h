@@ -14,10 +14,13 @@
 #include "api/latency_meter.h"
 #include "api/level_gate.h"
 #include "api/request.h"
+#include "api/result_shares.h"
+#include "api/result_sizes.h"
 #include "api/rules.h"
 #include "api/write_watch.h"
 #include "base/cluster.h"
 #include "base/failpoint.h"
+#include "base/key_hash.h"
 #include "base/log.h"
 #include "base/random.h"
 #include "base/repeated_lines.h"
@@ -65,6 +68,14 @@ class Requests {
   }
   // Every request passes this first, if there are access rules. kDenied.
   Status authorize(const Caller& caller, const Needs& needs);
+  // Whether the caller may ask for the status and the members.
+  bool is_known(const Caller& caller) const;
+  // For messages: see describe_caller().
+  std::string describe(const Caller& caller) const;
+  // Log what an admin does, and who changes the members. Repeated lines are counted. Each kind has
+  // its own limit, so no flood of other calls hides a change of members.
+  void log_admin(const Caller& caller, std::string_view what);
+  void log_members(const std::string& line);
   // Logs and counts a refusal, and returns it. `from` has no family if the caller is not known.
   Status denied(const net::Address& from, Status status);
   std::uint64_t calls_denied() const { return calls_denied_; }
@@ -82,6 +93,9 @@ class Requests {
   // `done(const Status&, const kv::Applied&)`.
   template <typename Done>
   void transact(const Caller& caller, Transact request, Done done);
+  // Makes the page one of this caller's listings, whatever its token says. Call it before scan()
+  // and end_listing().
+  void claim(const Caller& caller, kv::Scan& scan) const;
   // `done(const Status&, const kv::ScanPage&)`. `is_wanted` lets the backend skip a page for which
   // no client waits any more.
   template <typename Done>
@@ -127,12 +141,21 @@ class Requests {
   // all its keys. Success if there is no such lease. Call it after a linearizable read.
   Status check_lease(const Caller& caller, const char* procedure, std::optional<Right> right,
                      kv::LeaseId id);
-  void pass_gate(kv::Command command, kv::LeaseId named, TracePtr trace, Coordinated done);
+  // The caller, with Caller::is_outsider.
+  Caller with_membership(Caller caller) const;
+  // Whose share a call uses: the name that a rule matches, or else the address.
+  std::string account_of(const Caller& caller) const;
+  // kBusy: see ResultShares.
+  Result<ResultShares::Ticket> take_share(const Caller& caller, const kv::Command& command);
+  void log_foreign_lease(const Caller& caller, kv::Command::Kind kind, kv::LeaseId id);
+  void pass_gate(const Caller& caller, kv::Command command, kv::LeaseId named, TracePtr trace,
+                 Coordinated done);
   void note_write(WriteWatch::Kind kind, const Status& status);
   WriteWatch::Kind kind_of(const kv::Command& command) const;
 
   template <typename Done>
-  void propose(const kv::Command& command, Position seen, TracePtr trace, Done done);
+  void propose(const Caller& caller, const kv::Command& command, Position seen, TracePtr trace,
+               Done done);
 
   const Cluster& cluster_;
   Backend& backend_;
@@ -146,6 +169,11 @@ class Requests {
   LevelGate* gate_ = nullptr;
   const AccessRules* access_ = nullptr;
   Random lease_ids_;
+  ResultShares shares_;
+  ResultSizes result_sizes_;
+  const KeyHash account_hash_;
+  RepeatedLines admin_lines_;
+  RepeatedLines member_lines_;
   std::uint64_t calls_denied_ = 0;
   std::uint64_t trials_ = 0;  // of writes
   // By the caller's address, so that the many lines of one do not crowd out those of the others.
@@ -153,12 +181,20 @@ class Requests {
 };
 
 template <typename Done>
-void Requests::propose(const kv::Command& command, Position seen, TracePtr trace, Done done) {
+void Requests::propose(const Caller& caller, const kv::Command& command, Position seen,
+                       TracePtr trace, Done done) {
+  const Result<ResultShares::Ticket> share = take_share(caller, command);
+  if (!share.ok()) {
+    end_trace(trace, share.status());
+    return done(share.status(), replica::WriteResult());
+  }
   RKV_FAILPOINT(client_before_write);
   writes_.begin(loop_.now());
   backend_.write(command, seen,
-                 [this, kind = kind_of(command), begun = loop_.now(), trace = std::move(trace),
+                 [this, kind = kind_of(command), ticket = share.value(), begun = loop_.now(),
+                  trace = std::move(trace),
                   done = std::move(done)](const replica::WriteResult& write) mutable {
+                   shares_.end(ticket, write);
                    const Status status =
                        write.status.ok() ? rules_.status_of(write.applied) : write.status;
                    note_write(kind, status);
@@ -176,7 +212,7 @@ void Requests::write(const Caller& caller, const Write& request, Done done) {
   const Status valid = rules_.check(request);
   if (!valid.ok()) return done(valid, replica::WriteResult());
   const char* const name = request.command.kind == kv::Command::Kind::kPut ? "put" : "del";
-  propose(request.command, request.seen, begin_trace(caller, name, request.command.key),
+  propose(caller, request.command, request.seen, begin_trace(caller, name, request.command.key),
           std::move(done));
 }
 
@@ -223,7 +259,7 @@ void Requests::transact(const Caller& caller, Transact request, Done done) {
   command.transaction = std::move(request.transaction);
   if (uses_leases) return coordinate(caller, std::move(command), std::move(done));
   propose(
-      command, request.options.seen, begin_trace(caller, "txn", first_key),
+      caller, command, request.options.seen, begin_trace(caller, "txn", first_key),
       [done = std::move(done)](const Status& status, const replica::WriteResult& write) mutable {
         done(status, write.applied);
       });

@@ -10,7 +10,10 @@ constexpr Duration kLookInterval = seconds(1);
 bool EpochKeeper::is_due(TimePoint now, bool leads, const kv::SessionTable& sessions) {
   const bool is_look = now >= next_look_;
   if (!is_look && !is_pressed(sessions)) return false;
-  if (sessions.epoch() != epoch_) led_for_ = {};
+  if (sessions.epoch() != epoch_ || seen_at_ == kNever) {
+    led_for_ = {};
+    seen_at_ = now;
+  }
   if (was_leading_ && leads && sessions.epoch() == epoch_) {
     led_for_ = led_for_ + (now - looked_at_);
   }
@@ -22,7 +25,8 @@ bool EpochKeeper::is_due(TimePoint now, bool leads, const kv::SessionTable& sess
     proposed_ = 0;
   }
   const bool is_old = sessions.sessions() > 0 && led_for_ >= age_max_;
-  if (is_proposing_ || !leads || !(is_old || sessions.wants_epoch())) return false;
+  const bool lacks_room = sessions.wants_epoch() && now - seen_at_ >= epoch_age_min(age_max_);
+  if (is_proposing_ || !leads || !(is_old || lacks_room)) return false;
   is_proposing_ = true;
   proposed_ = epoch_ + 1;
   return true;

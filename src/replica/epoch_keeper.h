@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 #include "base/time.h"
@@ -7,10 +8,16 @@
 
 namespace rkv::replica {
 
+// How long an epoch lasts at least, however full the session table is. Clients can rely on this
+// time for their retries.
+inline Duration epoch_age_min(Duration age_max) {
+  return std::min(seconds(10), Duration{age_max.ns / 10});
+}
+
 // Tells when this replica should propose the next epoch of operations: when the session table has
-// little room left, or when this replica has led for long enough since the last epoch began. So
-// results expire only while a replica leads, which is when clients can get answers to their writes
-// and retries. For one thread.
+// little room left and the epoch has its least length, or when this replica has led for long enough
+// since the last epoch began. So results expire only while a replica leads, which is when clients
+// can get answers to their writes and retries. For one thread.
 class EpochKeeper {
  public:
   explicit EpochKeeper(Duration age_max) : age_max_(age_max) {}
@@ -31,8 +38,9 @@ class EpochKeeper {
 
  private:
   const Duration age_max_;
-  std::uint64_t epoch_ = 0;  // of the table at the last look
-  Duration led_for_;         // since that epoch began
+  std::uint64_t epoch_ = 0;     // of the table at the last look
+  Duration led_for_;            // since that epoch began
+  TimePoint seen_at_ = kNever;  // when that epoch was first seen
   TimePoint looked_at_ = kLongAgo;
   bool was_leading_ = false;  // at the last look
   TimePoint next_look_ = kLongAgo;

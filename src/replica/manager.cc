@@ -107,6 +107,14 @@ void Manager::write(const kv::Command& command, WriteDone done) {
   writes_.begin(command, std::move(done));
 }
 
+void Manager::propose_epoch() {
+  if (std::exchange(is_proposing_epoch_, true)) return;
+  kv::Command command;
+  command.kind = kv::Command::Kind::kEpoch;
+  command.epoch = epoch() + 1;
+  writes_.begin_own(command, [this](const WriteResult&) { is_proposing_epoch_ = false; });
+}
+
 Status Manager::check_room_for_read() const {
   if (reads_waiting() < limits_.reads_waiting_max) return {};
   return {StatusCode::kBusy, "too many reads are waiting at this replica"};

@@ -108,6 +108,8 @@ class Manager {
   // of that page can be bounded if writes have a total order, or if the protocol locks no keys;
   // otherwise the result is kInvalid. The result is durable at this replica.
   //
+  // Scan::listing names the caller, also in the first page: see Listings::Number.
+  //
   // A page with Scan::as_of is read from the history, and nothing is kept for the next one.
   //
   // Pages wait for one another. If a page is not `is_wanted` any more when its time has come, it is
@@ -141,6 +143,10 @@ class Manager {
   std::uint64_t epoch() const { return sessions().epoch(); }
   // The results that this replica remembers for retries.
   const kv::SessionTable& sessions() const { return state_machine_.sessions(); }
+  const Limits& limits() const { return limits_; }
+  // Proposes the next epoch, whichever replica leads, unless such a proposal is under way. The
+  // present epoch must have lasted for epoch_age_min().
+  void propose_epoch();
 
   // A message of another replica. Its commands must have been validated.
   using Answer = UniqueFunction<void(protocol::MessagePtr answer)>;
@@ -252,7 +258,8 @@ class Manager {
   std::unordered_map<protocol::CallId, Answer> requests_;
   protocol::LogRoom room_;
   bool has_applied_late_ = false;  // since the last turn; reads and saves may wait for that
-  Position awaited_ = 0;           // see when_at()
+  bool is_proposing_epoch_ = false;
+  Position awaited_ = 0;  // see when_at()
   std::function<void()> reached_;
   std::uint64_t peer_requests_ = 0;
   std::uint64_t turns_ = 0;

@@ -46,8 +46,7 @@ void PageQueue::read(Page&& page) {
   if (listings_.is_alone(scan.at, scan.listing)) pass_before(scan);
   auto shared = std::make_shared<Done>(std::move(page.done));
   state_machine_.scan(scan, pins, [this, scan, pins, shared](kv::ScanPage&& read) {
-    if (pins) was_read(scan, read);
-    Status status;
+    Status status = pins ? was_read(scan, read) : Status();
     if (read.gone && scan.as_of > read.present) {
       status =
           Status::invalid("revision " + std::to_string(scan.as_of) +
@@ -79,14 +78,18 @@ void PageQueue::pass_before(const kv::Scan& scan) {
 
 // If a page is gone, the listing need not be. The store may have dropped the pin. Or it keeps the
 // position, but not this part of it, because a later page was asked for.
-void PageQueue::was_read(const kv::Scan& scan, kv::ScanPage& page) {
+Status PageQueue::was_read(const kv::Scan& scan, kv::ScanPage& page) {
   page.listing = scan.listing;
-  if (page.gone) return;
+  if (page.gone) return {};
   if (scan.at != 0) {
-    listings_.went_on(scan.at, now_);
+    listings_.went_on(scan.at, now_, scan.listing);
   } else if (page.more) {
-    page.listing = listings_.began(page.position, now_);
+    page.listing = listings_.began(page.position, now_, scan.listing);
+    if (!listings_.holds(page.position, page.listing)) {
+      return {StatusCode::kBusy, "too many callers have listings under way at this replica"};
+    }
   }
+  return {};
 }
 
 void PageQueue::last_page_sent(const kv::Scan& scan) {

@@ -47,7 +47,7 @@ class PageQueue {
  private:
   void read(Page&& page);
   void pass_before(const kv::Scan& scan);
-  void was_read(const kv::Scan& scan, kv::ScanPage& page);
+  Status was_read(const kv::Scan& scan, kv::ScanPage& page);
 
   kv::StateMachine& state_machine_;
   kv::Store& store_;

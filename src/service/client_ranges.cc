@@ -72,8 +72,10 @@ void range(api::Requests& requests, const kv_range_args& args, rpc::Reply<kv_ran
       args, requests.cluster(), backend.keeps_states(), backend.lists_in_order());
   const kv::ReadOptions options = wire::from_wire(args.options);
   const bool is_first = args.token.kv_token_len == 0;
-  if (listing.ok())
+  if (listing.ok()) {
+    requests.claim(caller_of(reply), listing.value().scan);
     return read_page(requests, {std::move(listing).value(), options, is_first}, std::move(reply));
+  }
   // A listing that the cluster does not offer is the better reason.
   const Status offered = requests.rules().check(api::Page{{}, options, is_first});
   send_failure(reply, kRangeArms, offered.ok() ? listing.status() : offered,

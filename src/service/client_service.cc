@@ -97,6 +97,10 @@ bool_t serve(const Args& args, WireResult* result, svc_req* request) {
     send_failure(reply, Row::kArms, admitted, cluster.self);
     return FALSE;
   }
+  if constexpr ((Row::kTraits & kHasAdminForm) != 0) {
+    const api::Needs used = Row::needs_of(args);
+    if (used.standing == Standing::kAdmin) requests.log_admin(caller_of(reply), used.procedure);
+  }
   if constexpr (!std::is_member_function_pointer_v<Handler>) {
     Row::kHandler(requests, args, std::move(reply));
   } else if constexpr (std::is_invocable_v<Handler, StatusService&, Args, decltype(reply)>) {

@@ -7,7 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/bytes.h"
 #include "base/features.h"
+#include "base/replicas_config.h"
 #include "service/client_call.h"
 #include "wire/wire.h"
 
@@ -56,6 +58,11 @@ class WireList {
 Result<ReplicaAddress> address_from_wire(const kv_member_address& wire) {
   constexpr u_int kPortMax = 65535;
   if (wire.host == nullptr || *wire.host == '\0') return Status::invalid("the address has no host");
+  // A member must fit into a replicas file.
+  const auto read = parse_replicas(fmt::format("1 {}", wire.host), "");
+  if (!read.ok() || read.value().front().host != wire.host) {
+    return Status::invalid(printable(wire.host) + " is not a host name or address");
+  }
   const auto is_port = [](u_int port) { return port > 0 && port <= kPortMax; };
   if (!is_port(wire.client_port) || !is_port(wire.peer_port) ||
       wire.client_port == wire.peer_port) {
@@ -65,6 +72,31 @@ Result<ReplicaAddress> address_from_wire(const kv_member_address& wire) {
                         wire.host,
                         static_cast<std::uint16_t>(wire.client_port),
                         static_cast<std::uint16_t>(wire.peer_port)};
+}
+
+// For the log: "remove replica 3".
+std::string describe_edit(const members::Edit& edit) {
+  const std::string member = name_of(edit.id);
+  const std::string address =
+      edit.address.ok()
+          ? net::join_host_port(edit.address.value().host, edit.address.value().client_port)
+          : "an invalid address";
+  const bool names_member = edit.id != ReplicaId{};
+  switch (edit.kind) {
+    case EditKind::kAdd:
+      return names_member ? fmt::format("replace {} by {}", member, address) : "add " + address;
+    case EditKind::kRemove:
+      return "remove " + member;
+    case EditKind::kMove:
+      return fmt::format("move {} to {}", member, address);
+    case EditKind::kLead:
+      return "make " + (names_member ? member : "another replica") + " the leader";
+    case EditKind::kRemoveLost:
+      return "remove the lost " + member;
+    case EditKind::kReplaceLost:
+      return fmt::format("replace the lost {} by {}", member, address);
+  }
+  return "make an unknown change of members";
 }
 
 void fill_ended(const members::EndedTransactions& ended, std::vector<kv_ended_transaction>& first,
@@ -102,9 +134,14 @@ void MemberService::change(const kv_change_members_args& args,
                            rpc::Reply<kv_change_members_result> reply) {
   const members::Edit edit{
       static_cast<EditKind>(rpc::number_of(args.kind)), {args.id}, address_from_wire(args.address)};
-  editor_.change(edit, [this, is_lost = edit.is_of_lost(), reply = std::move(reply)](
+  // The change may restart or stop this replica before it has a result.
+  const std::string request =
+      fmt::format("{} asks to {}", requests_.describe(caller_of(reply)), describe_edit(edit));
+  requests_.log_members(request);
+  editor_.change(edit, [this, request, is_lost = edit.is_of_lost(), reply = std::move(reply)](
                            const Status& status, ReplicaId id,
                            const members::EndedTransactions& ended) mutable {
+    requests_.log_members(request + ": " + (status.ok() ? "accepted" : status.to_string()));
     if (!status.ok()) {
       return send_failure(reply, &kv_change_members_result::kv_change_members_result_u, status,
                           cluster_.self);
@@ -122,17 +159,10 @@ void MemberService::change(const kv_change_members_args& args,
 
 void MemberService::join(const kv_join_args& args, rpc::Reply<kv_join_result> reply) {
   const bool names_features = args.extension.revision == 1;
-  const Features lacking =
-      requests_.level() & ~(names_features ? args.extension.kv_join_extension_u.features : 0);
-  if (lacking != 0) {
-    const Status too_old(StatusCode::kDenied, "the cluster uses what this version of rkvd lacks (" +
-                                                  names_of_features(lacking) +
-                                                  "): upgrade it first");
-    return send_failure(reply, &kv_join_result::kv_join_result_u, too_old, cluster_.self);
-  }
+  const Features features = names_features ? args.extension.kv_join_extension_u.features : 0;
   const bool is_admin = requests_.access() != nullptr && requests_.is_admin(caller_of(reply));
-  auto joining =
-      std::make_unique<Joining>(Joining{{{args.id}, {}}, {}, names_features, std::move(reply)});
+  auto joining = std::make_unique<Joining>(
+      Joining{{{args.id}, {}}, {}, names_features, features, std::move(reply)});
   std::memcpy(joining->disk.bytes.data(), args.disk, joining->disk.bytes.size());
   if (proof_ == JoinProof::kNone || is_admin) return let_join(*joining);
   prove_host(std::move(joining));
@@ -140,10 +170,7 @@ void MemberService::join(const kv_join_args& args, rpc::Reply<kv_join_result> re
 
 void MemberService::prove_host(JoiningPtr joining) {
   Result<ReplicaAddress> member = editor_.member_to_join(joining->member.id, joining->disk);
-  if (!member.ok()) {
-    return send_failure(joining->reply, &kv_join_result::kv_join_result_u, member.status(),
-                        cluster_.self);
-  }
+  if (!member.ok()) return deny_join(*joining, member.status());
   joining->member = std::move(member).value();
   const std::string host = joining->member.host;
   const api::Caller caller = caller_of(joining->reply);
@@ -179,36 +206,59 @@ void MemberService::prove_address(std::uint64_t number,
 }
 
 void MemberService::refuse_join(Joining& joining, const std::string& why) {
-  const Status refusal(
-      StatusCode::kDenied,
-      fmt::format("JOIN as {} is only for its host in the member list, and not for {}: {}",
-                  name_of(joining.member.id), api::describe_caller(caller_of(joining.reply)), why));
-  send_failure(joining.reply, &kv_join_result::kv_join_result_u,
-               requests_.denied(caller_of(joining.reply).address, refusal), cluster_.self);
+  deny_join(joining, {StatusCode::kDenied,
+                      fmt::format("JOIN as {} is only for its host in the member list: {}",
+                                  name_of(joining.member.id), why)});
+}
+
+// The cause tells which members there are. So only the log has it, unless the caller may list them.
+void MemberService::deny_join(Joining& joining, const Status& cause) {
+  const api::Caller caller = caller_of(joining.reply);
+  const bool is_final = cause.code() == StatusCode::kDenied;
+  const std::string refused = "JOIN is refused to " + requests_.describe(caller) + ": ";
+  Status status = cause;
+  if (is_final) status = requests_.denied(caller.address, {cause.code(), refused + cause.reason()});
+  if (!requests_.is_known(caller)) {
+    const char* const reason =
+        is_final ? "it is only for a host that 'rkv member add' has named, and that proves itself "
+                   "by its peer certificate (--peer-cert, with --tls) or its address. The log of "
+                   "the replica that was asked has the cause"
+                 : "this replica cannot change the members now";
+    status = {cause.code(), refused + reason};
+  }
+  send_failure(joining.reply, &kv_join_result::kv_join_result_u, status, cluster_.self);
 }
 
 void MemberService::let_join(Joining& joining) {
-  editor_.join(joining.member.id, joining.disk,
-               [this, names_features = joining.names_features, reply = std::move(joining.reply)](
-                   const Status& status, ReplicaId id, const members::EndedTransactions&) mutable {
-                 if (!status.ok()) {
-                   return send_failure(reply, &kv_join_result::kv_join_result_u, status,
-                                       cluster_.self);
-                 }
-                 const MemberList list = editor_.present().value();
-                 const WireList wire(list);
-                 kv_join_result result{};
-                 result.status = KV_OK;
-                 kv_join_ok& ok = result.kv_join_result_u.ok;
-                 std::memcpy(ok.cluster, cluster_.id.bytes.data(), sizeof ok.cluster);
-                 ok.id = id.value;
-                 ok.replication = static_cast<kv_replication>(cluster_.replication);
-                 ok.lease_ms = cluster_.lease_ms;
-                 ok.slot = editor_.slot();
-                 ok.list = wire.list();
-                 if (names_features) ok.extension = {1, {requests_.level()}};
-                 reply.send(result);
-               });
+  if (const Features lacking = requests_.level() & ~joining.features; lacking != 0) {
+    const Status too_old(StatusCode::kDenied, "the cluster uses what this version of rkvd lacks (" +
+                                                  names_of_features(lacking) +
+                                                  "): upgrade it first");
+    return send_failure(joining.reply, &kv_join_result::kv_join_result_u, too_old, cluster_.self);
+  }
+  const std::string caller = requests_.describe(caller_of(joining.reply));
+  editor_.join(
+      joining.member.id, joining.disk,
+      [this, caller, names_features = joining.names_features, reply = std::move(joining.reply)](
+          const Status& status, ReplicaId id, const members::EndedTransactions&) mutable {
+        if (!status.ok()) {
+          return send_failure(reply, &kv_join_result::kv_join_result_u, status, cluster_.self);
+        }
+        requests_.log_members(fmt::format("{} joins as {}", caller, name_of(id)));
+        const MemberList list = editor_.present().value();
+        const WireList wire(list);
+        kv_join_result result{};
+        result.status = KV_OK;
+        kv_join_ok& ok = result.kv_join_result_u.ok;
+        std::memcpy(ok.cluster, cluster_.id.bytes.data(), sizeof ok.cluster);
+        ok.id = id.value;
+        ok.replication = static_cast<kv_replication>(cluster_.replication);
+        ok.lease_ms = cluster_.lease_ms;
+        ok.slot = editor_.slot();
+        ok.list = wire.list();
+        if (names_features) ok.extension = {1, {requests_.level()}};
+        reply.send(result);
+      });
 }
 
 }  // namespace rkv::service

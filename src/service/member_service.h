@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/requests.h"
+#include "base/features.h"
 #include "members/editor.h"
 #include "net/resolver.h"
 #include "rpc/reply.h"
@@ -40,12 +41,14 @@ class MemberService {
     ReplicaAddress member;  // only the id is set before the proof
     DiskId disk;
     bool names_features = false;
+    Features features = 0;
     rpc::Reply<kv_join_result> reply;
   };
   using JoiningPtr = std::unique_ptr<Joining>;
   void prove_host(JoiningPtr joining);
   void prove_address(std::uint64_t number, const Result<std::vector<net::Address>>& addresses);
   void refuse_join(Joining& joining, const std::string& why);
+  void deny_join(Joining& joining, const Status& cause);
   void let_join(Joining& joining);
 
   const Cluster& cluster_;

@@ -19,6 +19,8 @@ enum ProcedureTraits : unsigned {
   kUrgent = 4,
   // It asks about the server or the caller. So a replica answers it even while it does not serve.
   kAlwaysServed = 8,
+  // Some of its forms need the right admin. The log names their callers.
+  kHasAdminForm = 16,
 };
 
 // The procedures of KV_PROG. A procedure of kv.x without a row does not link. The columns:
@@ -46,8 +48,9 @@ enum ProcedureTraits : unsigned {
   METHOD(REPLICAS, replicas, kv_replicas_args, kv_replicas_result, StatusService::replicas,       \
          kAlwaysServed, needs_standing(Standing::kAnyLine))                                       \
   METHOD(STATUS, status, kv_status_args, kv_status_result, StatusService::status,                 \
-         kAlwaysServed, args.state_hash != FALSE ? needs_admin("STATUS with a state hash")        \
-                                                 : needs_standing(Standing::kAnyLine))            \
+         kAlwaysServed | kHasAdminForm,                                                           \
+         args.state_hash != FALSE ? needs_admin("STATUS with a state hash")                       \
+                                  : needs_standing(Standing::kAnyLine))                           \
   FUNCTION(TXN, txn, kv_transact_args, kv_transact_result, transact,                              \
            kRemembered, needs_keys_of(args.transaction))                                          \
   FUNCTION(RANGE, range, kv_range_args, kv_range_result, range,                                   \
@@ -69,8 +72,8 @@ enum ProcedureTraits : unsigned {
   FUNCTION(LEASE_REVOKE, lease_revoke, kv_lease_revoke_args, kv_number_result, revoke_lease,      \
            kShortResult | kRemembered, needs_standing(Standing::kAnyWrite))                       \
   FUNCTION(LEASE_READ, lease_read, kv_lease_read_args, kv_lease_read_result, read_leases,         \
-           kOrdinary, args.all != FALSE ? needs_admin("LEASE_READ of all leases")                 \
-                                        : needs_standing(Standing::kOwnLine))                     \
+           kHasAdminForm, args.all != FALSE ? needs_admin("LEASE_READ of all leases")             \
+                                            : needs_standing(Standing::kOwnLine))                 \
   FUNCTION(COMPACT, compact, kv_compact_args, kv_number_result, compact,                          \
            kShortResult, needs_range(Right::kWrite, {}, {}))                                      \
   FUNCTION(WHOAMI, whoami, kv_whoami_args, kv_whoami_result, whoami,                              \

@@ -19,9 +19,8 @@ namespace rkv::wire {
 //
 // The state of a listing travels from one page to the next in a token, which the client keeps. So
 // any client may send a forged token. With it a client cannot read keys that its arguments do not
-// cover, nor a state that is not kept for some listing. It can only end another client's listing: a
-// request for a page confirms the earlier ones, so they are not kept any more. The other client
-// then gets kRevisionGone, and never wrong data.
+// cover, nor a state that is not kept for some listing. It can end only the listings of its own
+// caller, because api::Requests::claim() replaces the caller in the number of the listing.
 //
 // The token holds, in XDR and after a checksum:
 // - the version of this layout;

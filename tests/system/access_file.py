@@ -32,6 +32,7 @@ WRONG_LINES = [
     'net 127.0.0.1/33 read a/', 'net 127.0.0.1/ read a/', 'net 127.0.0.1/-1 read a/',
     'net ::1/129 read a/', 'net 127.0.0.256 read a/', 'net 127.0.0 read a/',
     'net localhost read a/', 'name ann.test read \u201ca/\u201d',
+    'name ann.test,bob.test read a/', 'name ann.test read a/,b/',
     'name ann.test read ' + 'k' * 1025,
 ]
 
@@ -109,6 +110,16 @@ class File(Case):
         self.assertEqual(replica.log().count('c/same'), 1)
         self.assertLess(replica.log().count('\n'), 300)
         self.assertIsNone(re.search('\x1b|^forged|the value', replica.log(), re.M))
+
+    def test_the_log_names_admins_and_counts_their_calls(self):
+        replica = self.start(GOOD + 'name admin.test admin\n', *tls_options('offer'))
+        admin = replica.client(certificate('two-names', 'DNS:localhost,DNS:admin.test'))
+        self.assertEqual(ask(replica.client(), calls.grant(7)).status, 'OK')
+        for _ in range(50):
+            ask(admin, calls.read_lease(0, wants_all=True))
+        ask(admin, calls.revoke(7))
+        replica.wait_for_log('admin: admin.test .* lease revoke .* of another owner')
+        self.assertEqual(len(re.findall('admin: admin.test .* all leases', replica.log())), 1)
 
 
 class Commands(Case):

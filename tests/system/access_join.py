@@ -65,6 +65,33 @@ class Join(Case):
         self.expect_failure('requires TLS')
         self.expect_to_join(*rules, *tls_options(host=NEW), *peer_options(host=NEW))
 
+    def test_a_caller_without_a_rule_gets_one_text(self):
+        self.begin(['--access', write('rules', RULES), '--peer-tls', 'off',
+                    *tls_options('offer', host=FIRST)], as_client(certificate('admin')))
+        stranger = self.first.client()
+        answers = {ask(stranger, calls.join(number))[:2] for number in range(4)}
+        self.assertEqual([status for status, _ in answers], ['DENIED'])
+        self.first.wait_for_log('denied.*JOIN.*has joined already')
+
+    def test_a_removed_member_has_no_standing(self):
+        self.begin(['--access', write('rules', RULES), *tls_options(host=FIRST),
+                    *peer_options(host=FIRST)], as_client(certificate('admin')))
+        member = self.first.client(peer_certificate(NEW))
+        self.assertEqual(ask(member, calls.status()).status, 'OK')
+        self.rkv(0, self.first, *self.client_options, 'member', 'remove', '2')
+        self.first.wait_for_log('admin: admin.test .* asks to remove replica 2: accepted')
+        for call in (calls.status(), calls.bare('MEMBERS'), calls.health(True)):
+            self.assertRegex(ask(member, call).reason, 'no member')
+        own = self.first.client(peer_certificate(FIRST))
+        self.assertEqual(ask(own, calls.status()).status, 'OK')
+
+    def test_a_member_needs_a_host(self):
+        self.begin([], [])
+        for host in ('a\nb', 'a 1 2\n2 b', '<b>', 'a b', 'a#', '1.2.3'):
+            arguments = calls.words(1, 0) + calls.opaque(host) + calls.words(1, 2) + calls.END
+            answer = ask(self.first.client(), ('CHANGE_MEMBERS', arguments))
+            self.assertRegex(answer.reason, '^[^\n]* is not a host name or address')
+
     def test_a_single_replica_needs_a_choice_for_its_peers(self):
         single = self.single(*tls_options())
         self.wait_for_cluster([single], *as_client())

@@ -21,6 +21,7 @@ class AccessRulesTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_range_needs_one_line_that_covers_it);
   CPPUNIT_TEST(the_form_of_a_file_does_not_count);
   CPPUNIT_TEST(a_wrong_line_is_named);
+  CPPUNIT_TEST(a_caller_is_described_by_the_name_that_counts);
   CPPUNIT_TEST_SUITE_END();
 
   void networks_match_by_their_bits() {
@@ -111,6 +112,11 @@ class AccessRulesTest : public CppUnit::TestFixture {
         {"name a read \"\\x4\"", "backslash"},
         {"name a read \"\\", "backslash"},
         {"name \"\" admin", "no DNS name"},
+        {"name a.example,b.example read k", "a line for each"},
+        {"net 10.0.0.1,10.0.0.2 read k", "a line for each"},
+        {"name a read a/,b/", "double quotes"},
+        {"name a read, write a/,b/", "double quotes"},
+        {"name DNS:a.example read k", "no DNS name"},
         {"net kv1 read k", "no IP address"},
         {"net 10.0.0.1/8 read k", "behind its mask"},
         {"net 10.0.0.0/33 read k", "from 0 to 32"},
@@ -121,6 +127,24 @@ class AccessRulesTest : public CppUnit::TestFixture {
       CPPUNIT_ASSERT_MESSAGE(reason, reason.find(cause) != std::string::npos);
     }
     CPPUNIT_ASSERT(!parse_access_file("# nothing\n", "f").ok());
+    const AccessRules quoted = rules_of("net ::1 read, write \"a,b\"");
+    CPPUNIT_ASSERT(quoted.check(from("::1"), on_key(Right::kRead, "a,b")).ok());
+  }
+
+  void a_caller_is_described_by_the_name_that_counts() {
+    const AccessRules rules = rules_of("name app read a");
+    const auto described = [&rules](std::vector<std::string> names) {
+      net::TlsPeer peer;
+      peer.names = std::move(names);
+      peer.has_certificate = true;
+      Caller caller = from("10.0.0.1");
+      caller.tls = &peer;
+      return describe_caller(caller, &rules);
+    };
+    CPPUNIT_ASSERT_EQUAL(std::string("app (10.0.0.1)"), described({"localhost", "app"}));
+    CPPUNIT_ASSERT_EQUAL(std::string("localhost, b (10.0.0.1)"), described({"localhost", "b"}));
+    CPPUNIT_ASSERT(described({"*.example"}).find("wildcard") != std::string::npos);
+    CPPUNIT_ASSERT(described({}).find("a URI") != std::string::npos);
   }
 
  private:

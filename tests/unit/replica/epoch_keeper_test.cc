@@ -8,6 +8,7 @@ namespace rkv::replica {
 namespace {
 
 constexpr Duration kAgeMax = seconds(60);
+constexpr Duration kAgeMin = seconds(6);
 
 class EpochKeeperTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(EpochKeeperTest);
@@ -16,7 +17,7 @@ class EpochKeeperTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(only_time_in_office_counts);
   CPPUNIT_TEST(the_time_begins_anew_with_the_epoch);
   CPPUNIT_TEST(an_epoch_that_somebody_else_began_counts_too);
-  CPPUNIT_TEST(want_of_room_does_not_wait);
+  CPPUNIT_TEST(want_of_room_waits_only_for_the_least_length);
   CPPUNIT_TEST(want_of_room_is_no_matter_out_of_office);
   CPPUNIT_TEST(one_proposal_at_a_time);
   CPPUNIT_TEST(a_failed_proposal_is_made_again_at_the_next_look);
@@ -84,9 +85,9 @@ class EpochKeeperTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(0, looks(kAgeMax - seconds(5), true));
   }
 
-  void want_of_room_does_not_wait() {
+  void want_of_room_waits_only_for_the_least_length() {
     remember();
-    CPPUNIT_ASSERT_EQUAL(0, looks(seconds(5), true));
+    CPPUNIT_ASSERT_EQUAL(0, looks(kAgeMin + seconds(1), true));
     CPPUNIT_ASSERT(!keeper_.is_pressed(table_));
     fill();
     CPPUNIT_ASSERT(keeper_.is_pressed(table_) && now_ < keeper_.next_look(table_));
@@ -95,20 +96,22 @@ class EpochKeeperTest : public CppUnit::TestFixture {
     static_cast<void>(table_.begin_epoch(1));
     keeper_.proposal_ended();
     CPPUNIT_ASSERT(table_.wants_epoch());  // what is of the epoch before is still there
-    CPPUNIT_ASSERT(keeper_.is_pressed(table_) && keeper_.is_due(now_, true, table_));
+    CPPUNIT_ASSERT(!keeper_.is_due(now_, true, table_));
+    CPPUNIT_ASSERT_EQUAL(0, looks(kAgeMin - seconds(1), true));
+    CPPUNIT_ASSERT_EQUAL(1, looks(seconds(1), true));
     static_cast<void>(table_.begin_epoch(2));
-    keeper_.proposal_ended();
     CPPUNIT_ASSERT(!keeper_.is_pressed(table_) && !keeper_.is_due(now_, true, table_));
   }
 
   void want_of_room_is_no_matter_out_of_office() {
     fill();
-    CPPUNIT_ASSERT_EQUAL(0, looks(seconds(5), false));
+    CPPUNIT_ASSERT_EQUAL(0, looks(kAgeMin + seconds(1), false));
     CPPUNIT_ASSERT(!keeper_.is_due(now_, false, table_));
     CPPUNIT_ASSERT(keeper_.is_due(now_, true, table_));  // it came into office
   }
 
   void one_proposal_at_a_time() {
+    looks(kAgeMin + seconds(1), true);
     fill();
     CPPUNIT_ASSERT(keeper_.is_due(now_, true, table_));
     for (int i = 0; i < 10; ++i) {
@@ -121,6 +124,7 @@ class EpochKeeperTest : public CppUnit::TestFixture {
   }
 
   void a_failed_proposal_is_made_again_at_the_next_look() {
+    looks(kAgeMin + seconds(1), true);
     fill();
     CPPUNIT_ASSERT(keeper_.is_due(now_, true, table_));
     keeper_.proposal_ended();

@@ -10,7 +10,7 @@
 namespace rkv::replica {
 namespace {
 
-constexpr Listings::Limits kLimits = {3, seconds(60), seconds(5)};
+constexpr Listings::Limits kLimits = {3, seconds(60), seconds(5), 5};
 
 class ListingsTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(ListingsTest);
@@ -24,15 +24,18 @@ class ListingsTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(one_position_too_many_ends_the_soonest);
   CPPUNIT_TEST(what_the_store_has_dropped_ends_with_the_time);
   CPPUNIT_TEST(what_was_never_begun_does_not_go_on);
+  CPPUNIT_TEST(a_caller_ends_only_its_own_holds);
+  CPPUNIT_TEST(one_hold_too_many_ends_one_of_the_caller_with_the_most);
   CPPUNIT_TEST_SUITE_END();
 
   // A listing begins at the state as it is; a write makes it another one.
-  Position begin() {
+  Position begin(Listings::Number of = 0) {
     const Position at = store_.pin();
-    listings_.began(at, now_);
+    listings_.began(at, now_, of);
     write();
     return at;
   }
+  static Listings::Number caller(std::uint64_t id) { return Listings::with_caller(1, id << 8U); }
   void write() {
     store_.apply(store_.applied() + 1, {{"k", kv::Entry{"v", 1, 1, store_.applied() + 1}}}, {});
   }
@@ -178,6 +181,26 @@ class ListingsTest : public CppUnit::TestFixture {
   void what_was_never_begun_does_not_go_on() {
     CPPUNIT_ASSERT(!listings_.went_on(7, now_));
     CPPUNIT_ASSERT(listings_.next_tick() == kNever);
+  }
+
+  void a_caller_ends_only_its_own_holds() {
+    const Position at = begin(caller(1));
+    CPPUNIT_ASSERT(listings_.is_alone(at, caller(1)) && !listings_.is_alone(at, caller(2)));
+    CPPUNIT_ASSERT(listings_.went_on(at, now_, caller(2)) && !listings_.is_alone(at, caller(2)));
+    listings_.ended(at, caller(2), now_);
+    for (int i = 0; i < 10; ++i) begin(caller(2));
+    pass(kLimits.idle_max + Duration{-1});
+    CPPUNIT_ASSERT(is_pinned(at) && !listings_.holds(at, caller(2)));
+  }
+
+  void one_hold_too_many_ends_one_of_the_caller_with_the_most() {
+    const Position single = begin(caller(1));
+    const Position first_of_two = begin(caller(2));
+    for (const unsigned id : {2U, 3U, 4U, 5U}) CPPUNIT_ASSERT(is_pinned(begin(caller(id))));
+    CPPUNIT_ASSERT(!is_pinned(first_of_two));
+    CPPUNIT_ASSERT(!is_pinned(begin(caller(6))) && is_pinned(single));
+    listings_.ended(single, caller(1), now_);
+    CPPUNIT_ASSERT(is_pinned(begin(caller(6))) && !is_pinned(single));
   }
 
   TimePoint now_{1'000'000'000};

@@ -106,6 +106,8 @@ class ManagerEpochTest : public ScriptedManagerFixture {
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, protocol_->proposed.size());
     choose(0);  // what fills the table is of the epoch before: it takes another one
     wake();
+    CPPUNIT_ASSERT_EQUAL(std::size_t{1}, protocol_->proposed.size());
+    pass(epoch_age_min(limits_.epoch_age_max) + seconds(2));
     CPPUNIT_ASSERT(protocol_->proposed.size() == 2 && proposed(1).epoch == 2);
     choose(1);
     wake();
@@ -117,7 +119,7 @@ class ManagerEpochTest : public ScriptedManagerFixture {
   void a_failed_proposal_is_made_again_a_second_later() {
     protocol_->leader = kSelf;
     remember();
-    pass(seconds(1));
+    pass(seconds(10));
     fill();
     wake();
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, protocol_->proposed.size());
