@@ -57,8 +57,10 @@ constexpr std::uint64_t first_sequence_of(std::uint64_t epoch) { return epoch <<
 // answers from memory. It must ask again after kExpired for a write that it had sent once. A write
 // without an answer for a whole epoch cannot be retried any more: its outcome stays unknown to the
 // client. An epoch lasts until a leader has led for 15 minutes, or until the table is three
-// quarters full (wants_epoch()). So a client that fills the table shortens the epoch for all. If
-// the table is full before the next epoch begins, new writes are refused (kFull).
+// quarters full (wants_epoch()). A replica may end it sooner to make room for its callers, but no
+// epoch is shorter than replica::epoch_age_min(). A caller that fills the table is refused before
+// its write is proposed (api::ResultShares). If the table is full all the same, new writes are
+// refused (kFull) until an epoch frees room.
 //
 // A cluster that is restored, or recovered alone, begins at a much later epoch than the one that it
 // replaces (datadir/first_revision.h). So the operations of the old cluster are refused as expired.
