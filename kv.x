@@ -150,9 +150,10 @@ typedef unsigned hyper kv_lease_id; /* 0: no lease */
  *
  * The cluster begins a new epoch with a write of its own, which has a place in the order of all
  * writes. A leader (2pc: a coordinator) does so when the current epoch has lasted for rkvd
- * --epoch-s while it led, or when three quarters of the room for results are taken. Then a client
- * asks SESSION again, and counts on from there; writes that it sent before and still waits for keep
- * their sequence.
+ * --epoch-s while it led. Any replica does so when the room for results is scarce, but not before
+ * the epoch has lasted 10 seconds, or a tenth of --epoch-s if that is less. Then a client asks
+ * SESSION again, and counts on from there; writes that it sent before and still waits for keep
+ * their sequence. A caller that has used up its share of that room gets KV_BUSY.
  *
  * When there is no room left at all, a write is KV_BUSY under 2pc. Under paxos it is KV_UNKNOWN,
  * because another copy of it may still find room; a retry with the same id is applied once at most.

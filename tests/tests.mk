@@ -242,7 +242,7 @@ FUZZ_LIBRARY := $(wildcard $(patsubst %,src/%/*.cc,base net rpc kv client wire r
                 $(wildcard src/rkv/bulk/load_*_form.cc) \
                 $(addprefix src/rkv/io/,text_input.cc unpacked_input.cc) src/http/http1.cc \
                 $(addprefix src/etcd/,errors.cc methods.cc grpc_session.cc json_session.cc \
-                  ranges.cc txn_plan.cc) $(GEN)/etcd.pb.cc
+                  ranges.cc request_parser.cc txn_plan.cc) $(GEN)/etcd.pb.cc
 FUZZ_OBJECTS := $(FUZZ_LIBRARY:%.cc=$(FUZZ)/obj/%.o) \
                 $(addprefix $(FUZZ)/obj/,kv_xdr.o ledger_xdr.o ledger_svc.o)
 

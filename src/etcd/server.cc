@@ -14,6 +14,7 @@ namespace rkv::etcd {
 namespace {
 
 constexpr std::size_t kReadSize = 64 * 1024;  // from one connection in a turn
+constexpr std::size_t kIdleOutputMax = 4096;  // of the buffer that a connection keeps
 // With this much output waiting, a session produces no more, and its connection is not read.
 constexpr std::size_t kOutputSizeMax = 256 * 1024;
 constexpr Duration kServerTick = milliseconds(500);
@@ -143,7 +144,7 @@ class Server::Connection final : public net::EventLoop::Handler {
     if (is_serving() && stream_->buffered_output() == 0) waits_since_ = kNever;
     written_ = 0;
     output_.clear();
-    if (output_.capacity() > kReadSize) output_.shrink_to_fit();
+    if (output_.capacity() > kIdleOutputMax) output_.shrink_to_fit();
   }
 
   // A close with unread input would reset the connection, and the client might lose the last reply.

@@ -200,7 +200,7 @@ void StateMachine::add(Waiting waiting, std::size_t size) {
 
 // Once a read has begun, no apply has to wait for it: the store answers from the state at the time
 // of the call.
-void StateMachine::run_in_order(UniqueFunction<void()> task) {
+void StateMachine::after_applies(UniqueFunction<void()> task) {
   if (may_read_now()) {
     task();
     return;
@@ -209,12 +209,12 @@ void StateMachine::run_in_order(UniqueFunction<void()> task) {
   run();
 }
 
-void StateMachine::after_applies(UniqueFunction<void()> task) {
+void StateMachine::run_long_read(UniqueFunction<void()> task) {
   read_much(std::move(task), kPageSizeMax);
 }
 
 void StateMachine::read_much(UniqueFunction<void()> task, std::size_t work) {
-  run_in_order([this, work, task = std::move(task)]() mutable {
+  after_applies([this, work, task = std::move(task)]() mutable {
     long_reads_.push_back({std::move(task), work});
     run();
   });
@@ -229,7 +229,7 @@ void StateMachine::read(std::string_view key, Store::GetDone done) {
     read_now(key, std::move(done));
   };
   if (store_.value_size(key) > kCheapReadBytes) return read_much(std::move(task), 0);
-  run_in_order(std::move(task));
+  after_applies(std::move(task));
 }
 
 void StateMachine::read(std::shared_ptr<const Transaction> transaction, ApplyDone done) {
@@ -244,11 +244,11 @@ void StateMachine::read(std::shared_ptr<const Transaction> transaction, ApplyDon
     });
   };
   if (bytes > kCheapReadBytes) return read_much(std::move(task), 0);
-  run_in_order(std::move(task));
+  after_applies(std::move(task));
 }
 
 void StateMachine::scan(Scan scan, bool pins, Store::ScanDone done) {
-  run_in_order([this, scan = std::move(scan), pins, done = std::move(done)]() mutable {
+  after_applies([this, scan = std::move(scan), pins, done = std::move(done)]() mutable {
     const bool may_pin = pins && scan.at == 0 && scan.as_of == 0;
     const Position pinned = may_pin ? store_.pin() : 0;
     store_.scan(scan, [this, alive = std::weak_ptr<bool>(alive_), may_pin, pinned,
@@ -261,7 +261,7 @@ void StateMachine::scan(Scan scan, bool pins, Store::ScanDone done) {
 }
 
 void StateMachine::look_up(const OperationId& operation, LookUpDone done) {
-  run_in_order([this, operation, done = std::move(done)] {
+  after_applies([this, operation, done = std::move(done)] {
     done(sessions_.answer(operation, store_.applied()));
   });
 }

@@ -91,11 +91,11 @@ class StateMachine {
   // Each of these reads the state as it is after every command applied before the call.
 
   // Runs `task`, which may read the store itself.
-  void run_in_order(UniqueFunction<void()> task);
+  void after_applies(UniqueFunction<void()> task);
   // The same for a long read, such as a page of leases: it counts as the work of a full page. While
   // a long read waits for a limit, later commands and short reads pass it. Each allow() begins with
   // one long read. A read() of long values is a long read too.
-  void after_applies(UniqueFunction<void()> task);
+  void run_long_read(UniqueFunction<void()> task);
   void read(std::string_view key, Store::GetDone done);
   // Runs a transaction that only reads. The outcome is kApplied, kInvalid or kOverLimit.
   void read(std::shared_ptr<const Transaction> transaction, ApplyDone done);

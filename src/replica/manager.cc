@@ -181,7 +181,7 @@ void Manager::when_readable(const kv::ReadOptions& options, ReadQueue::Proceed d
   const Status room = check_room_for_read();
   if (!room.ok()) return done(room);
   reads_.wait(options, [this, done = std::move(done)](const Status& status) mutable {
-    state_machine_.after_applies([status, done = std::move(done)]() mutable { done(status); });
+    state_machine_.run_long_read([status, done = std::move(done)]() mutable { done(status); });
   });
 }
 

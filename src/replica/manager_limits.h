@@ -15,7 +15,7 @@ struct Limits {
   // A short write may make every replica read and write megabytes. If the writes under way here
   // cause this many bytes, further ones that cause more than cheap_write_bytes end as kBusy.
   std::size_t costly_writes_bytes_max = std::size_t{32} << 20;
-  std::size_t cheap_write_bytes = std::size_t{64} << 10;
+  std::size_t cheap_write_bytes = std::size_t{4} << 10;
   // After this much kv::StateMachine::Costs::work, commands and reads wait for the next turn.
   std::size_t work_per_turn_max = std::size_t{32} << 20;
   // While this many commands or bytes wait to be applied, the protocol takes no further ones.

@@ -127,7 +127,7 @@ void Watches::confirm_due(TimePoint now) {
   }
   if (due.empty()) return;
   reads_.wait({}, [this, due = std::move(due)](const Status& status) mutable {
-    state_machine_.run_in_order([this, due = std::move(due), status] { confirmed(due, status); });
+    state_machine_.after_applies([this, due = std::move(due), status] { confirmed(due, status); });
   });
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "base/limits.h"
 
 namespace rkv::replica {
 namespace {
@@ -66,6 +67,8 @@ void WriteQueue::begin(const kv::Command& command, Done done) {
   renewed_leases_ += leases;
   write.cost = cost;
   costly_bytes_ += cost;
+  write.growth = growth_of(command);
+  for (const auto& [key, bytes] : write.growth) growing_[key] += bytes;
   ++begun_;
   if (guarantees_.total_order && command.operation.client == 0 && !is_renewal) {
     kv::Command named = command;
@@ -80,17 +83,37 @@ void WriteQueue::begin(const kv::Command& command, Done done) {
 std::size_t WriteQueue::cost_of(const kv::Transaction& transaction) const {
   std::size_t cost = 0;
   for (const kv::Compare& each : transaction.compares) {
-    if (each.target == kv::Compare::Target::kValue) cost += store_.value_size(each.key);
+    if (each.target == kv::Compare::Target::kValue) cost += expected_size(each.key);
   }
   for (const std::vector<kv::Step>* steps : {&transaction.then, &transaction.otherwise}) {
     for (const kv::Step& each : *steps) {
       using enum kv::Step::Kind;
       if (each.kind == kDelRange) cost += kCostOfRange;
       if (each.wants_entry || each.kind == kAppend || each.kind == kIncr)
-        cost += store_.value_size(each.key);
+        cost += expected_size(each.key);
     }
   }
   return cost > limits_.cheap_write_bytes ? cost : 0;
+}
+
+std::size_t WriteQueue::expected_size(const std::string& key) const {
+  const auto found = growing_.find(key);
+  const std::size_t added = found == growing_.end() ? 0 : found->second;
+  return std::min<std::size_t>(store_.value_size(key) + added, kValueSizeMax);
+}
+
+WriteQueue::Growth WriteQueue::growth_of(const kv::Command& command) const {
+  Growth growth;
+  const std::size_t cheap = limits_.cheap_write_bytes;
+  if (command.value.size() > cheap) growth.emplace_back(command.key, command.value.size());
+  if (command.transaction == nullptr) return growth;
+  for (const auto* steps : {&command.transaction->then, &command.transaction->otherwise}) {
+    for (const kv::Step& each : *steps) {
+      const bool is_append = each.kind == kv::Step::Kind::kAppend && !each.value.empty();
+      if (is_append || each.value.size() > cheap) growth.emplace_back(each.key, each.value.size());
+    }
+  }
+  return growth;
 }
 
 void WriteQueue::propose(protocol::ProposalId id, const kv::Command& command) {
@@ -158,6 +181,11 @@ void WriteQueue::end(Writes::iterator found, Status status, std::vector<ReplicaI
   writes_.erase(found);
   costly_bytes_ -= write.cost;
   renewed_leases_ -= write.leases;
+  for (const auto& [key, bytes] : write.growth) {
+    const auto growing = growing_.find(key);
+    growing->second -= bytes;
+    if (growing->second == 0) growing_.erase(growing);
+  }
   if (write.own_sequence != 0) {
     own_outstanding_.erase(write.own_sequence);
     // The client sent no id that could be too old, and another copy of the write may have been

@@ -3,7 +3,9 @@
 #include <cstdint>
 #include <optional>
 #include <set>
+#include <string>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
@@ -63,7 +65,10 @@ class WriteQueue {
   std::uint64_t failed() const { return failed_; }  // of those, ended without success
 
  private:
+  // Keys, each with the bytes that a write may add to its value.
+  using Growth = std::vector<std::pair<std::string, std::size_t>>;
   struct Write {
+    Growth growth;  // its part of growing_
     Done done;
     std::optional<kv::Applied> applied;
     std::uint64_t own_sequence = 0;  // of the operation id given here; 0: it came with one
@@ -76,6 +81,10 @@ class WriteQueue {
 
   // About how many bytes of the state a transaction reads; 0 if they are few.
   std::size_t cost_of(const kv::Transaction& transaction) const;
+  // The size that a value may have after the writes under way.
+  std::size_t expected_size(const std::string& key) const;
+  // The appends and the long puts of a command.
+  Growth growth_of(const kv::Command& command) const;
   void propose(protocol::ProposalId id, const kv::Command& command);
   OperationId next_own_operation();
   void end(Writes::iterator found, Status status, std::vector<ReplicaId> missing);
@@ -90,6 +99,8 @@ class WriteQueue {
   Writes writes_;                   // not iterated: looked up by number only
   std::size_t costly_bytes_ = 0;    // of the writes under way
   std::size_t renewed_leases_ = 0;  // by the large renewals under way
+  // The bytes that the writes under way may add to each value. Not iterated.
+  std::unordered_map<std::string, std::size_t> growing_;
   std::uint64_t begun_ = 0;
   std::uint64_t failed_ = 0;
   // The operation ids that this replica gives to writes without one.

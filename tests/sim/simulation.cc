@@ -40,6 +40,8 @@ replica::Manager::Limits draw_limits(Random& random) {
     limits.epoch_age_max = draw_between(random, milliseconds(1), seconds(10));
   }
   if (draw_chance(random, 0.4)) return limits;
+  // A small table stays full until its epoch has lasted a tenth of this.
+  limits.epoch_age_max = std::min<Duration>(limits.epoch_age_max, seconds(10));
   limits.sessions.sessions_max = draw_between(random, 4, 40);
   limits.sessions.replies_per_client_max = draw_between(random, 1, 8);
   limits.sessions.replies_max =

@@ -30,6 +30,7 @@ SITUATIONS = {
         'rkv_chosen_revision': '0+6000000x30', 'rkv_disk_free_bytes': f'{2 * GIB}x30',
         'rkv_disk_has_room': '1x30', 'rkv_elections_total': '50x30', 'rkv_states_differ': '0x30',
         'rkv_certificate_left_seconds': f'{31 * DAY_S}-60x30', 'rkv_has_problem': '0x30'}),
+    'a failed reload': (['RkvSecurityFiles'], {'rkv_security_problems': '1x30'}),
     'a healthy rkv-etcd': ([], {
         'up': '1x30', 'rkv_etcd_connections': '0x30', 'rkv_etcd_cluster_answers': '1x30',
         'rkv_etcd_certificate_left_seconds': f'{31 * DAY_S}x30'}),

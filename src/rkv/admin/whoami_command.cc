@@ -40,7 +40,8 @@ Json identity_json(const client::Identity& identity) {
 std::string describe_proof(const client::Identity& identity) {
   if (!identity.uses_tls) return "none: no TLS";
   if (!identity.has_certificate) return "none: TLS without a certificate";
-  if (identity.names.empty()) return "none: the certificate has no subjectAltName";
+  if (identity.names.empty())
+    return "none: the certificate has no DNS name or IP address in its subjectAltName";
   return fmt::format("{}{}", fmt::join(identity.names, ", "),
                      identity.is_replica ? " (a peer certificate: no rule matches these)" : "");
 }

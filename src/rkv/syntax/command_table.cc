@@ -105,8 +105,7 @@ own fails. If no replica has the history any more, the exit status is 3; with
 
 A COMMAND runs once for each change, in place of the line. It gets RKV_EVENT,
 RKV_EVENT_KEY and RKV_EVENT_REVISION, and the value on standard input. If it
-fails, the watch goes on. rkv passes a signal on, waits for COMMAND, and ends.
-docs/coordination.txt has recipes.
+fails, the watch goes on. rkv passes signals on. See docs/coordination.txt.
 )",
                 R"(rkv watch --prefix service/ --initial
 rkv watch motd --initial -- sh -c 'cat >motd.new && mv motd.new motd'

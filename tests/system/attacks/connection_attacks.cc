@@ -64,17 +64,15 @@ void idle(Scene& scene) {
   }
 }
 
-// If there is no descriptor for the next connection, the listener pauses instead of polling
-// (Listener::pause()). Existing connections are served, and new ones are accepted again when there
-// are descriptors.
+// Clients cannot take the descriptors that the server reserves for its files and peers. Existing
+// connections are served, and new ones are accepted again when others have closed.
 void descriptors(Scene& scene) {
   std::vector<Socket> sockets;
   for (std::size_t i = 0; i < 4 * kFewDescriptors; ++i) sockets.push_back(scene.connect());
   scene.hold();
   const std::size_t used = scene.target().process().usage().descriptors;
-  // The server keeps one to reject further connections.
-  scene.expect(used + 4 >= kFewDescriptors,
-               "the attack did not succeed: " + std::to_string(used) + " descriptors in use");
+  scene.expect(used + 4 < kFewDescriptors,
+               "clients have taken the reserve: " + std::to_string(used) + " descriptors in use");
   for (Socket& socket : sockets) socket.reset();
   const Deadline recovery(Duration(5000));
   Socket after = scene.connect();

@@ -114,6 +114,7 @@ class ManagerSaveTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_paused_apply_reaches_an_awaited_position);
   CPPUNIT_TEST(a_turn_does_a_bounded_amount_of_work);
   CPPUNIT_TEST(costly_writes_have_a_limit_that_cheap_ones_pass);
+  CPPUNIT_TEST(a_value_under_way_makes_appends_costly);
   CPPUNIT_TEST_SUITE_END();
 
  public:
@@ -345,15 +346,23 @@ class ManagerSaveTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(3 + 5 + 1, worked_);
   }
 
+  void a_value_under_way_makes_appends_costly() {
+    start({.costly_writes_bytes_max = 30'000, .cheap_write_bytes = 1000}, 1'000'000);
+    begin_appends(1, "key", std::string(10'000, 'v'));
+    begin_appends(5, "key");
+    run_wanted_turns();
+    CPPUNIT_ASSERT_EQUAL(1 + 3, worked_);
+  }
+
  private:
   void run_wanted_turns() {
     while (std::exchange(wanted_, false)) turn();
   }
-  void begin_appends(int count, const std::string& key) {
+  void begin_appends(int count, const std::string& key, const std::string& value = "x") {
     kv::Command command;
     command.kind = kv::Command::Kind::kTransaction;
     command.transaction = std::make_shared<const kv::Transaction>(
-        kv::Transaction{{}, {kv::Step::append(key, "x")}, {}});
+        kv::Transaction{{}, {kv::Step::append(key, value)}, {}});
     for (int i = 0; i < count; ++i) {
       manager_->write(command,
                       [this](const WriteResult& result) { worked_ += result.status.ok() ? 1 : 0; });
