@@ -54,7 +54,7 @@ check() {   # cluster id of the new cluster, its puts
   expect_match 'the reason' "$(<holder.err)" 'the lock is lost: another cluster answers now'
 }
 
-begin_replicas
+begin_replicas --replication paxos
 
 step 'another id, and higher revisions'
 check 00112233445566778899aabbccddeeff 500

@@ -134,7 +134,6 @@ end at the first word of COMMAND. --timeout bounds each call, not the wait.
 Needs replication paxos. docs/coordination.txt says what a lock cannot promise.
 )",
                 R"(rkv lock backup -- ./backup.sh
-rkv lock --no-wait --ttl 30 cron/report -- ./report.sh
 rkv lock --wait 60 -E 75 deploy -- ./deploy.sh
 )"},
     CommandSpec{Place::kEverywhere, "load", "", "DIR|FILE|-", 1, 1, true, "put many keys, fast",
