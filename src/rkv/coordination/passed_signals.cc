@@ -2,6 +2,8 @@
 
 #include <sys/prctl.h>
 
+#include <initializer_list>
+
 namespace rkv::cli {
 
 PassedSignals::PassedSignals() {
