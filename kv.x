@@ -2,25 +2,38 @@
  * kv.x - the wire contract of rkv, a replicated key-value store that speaks ONC RPC.
  *
  * This file is the whole interface. A client can be written in any language that has an rpcgen, or
- * a socket and an implementation of RFC 5531 and RFC 4506. Two programs are defined, both in
- * version 1:
+ * a socket and an implementation of RFC 5531 and RFC 4506. Two programs are defined:
  *
  *   KV_PROG       0x20006b76 (536898422)  calls of clients, at any replica    default port 7411
  *   KV_PEER_PROG  0x20006b77 (536898423)  calls between replicas              default port 7412
  *
  * Procedure 0 of each program does nothing, takes nothing and returns nothing: a probe.
  *
+ * The two versions of KV_PROG
+ *
+ * Both have the same procedures and types. Version 1 has the limits KV_KEY_MAX, KV_VALUE_MAX and so
+ * on. Version 2 (KV_FEATURE_LARGE) has the limits KV_LARGE_* in their place, under replication
+ * paxos. An older server answers it with PROG_MISMATCH. A record of version 2 has up to 8 MiB.
+ *
+ * - Version 1 never returns a key or value over its limits, and never leaves one out. A GET, TXN,
+ *   RANGE or LEASE_READ whose answer would have one is KV_OVER_LIMIT. A WATCH ends before it, and
+ *   the next WATCH is KV_INVALID. The reason names the key. Deletes and overwrites work.
+ * - The first write over the limits of version 1 raises the level of the cluster, and so does the
+ *   first LIMIT that sets. From then on no release before 0.3.0 can be a member. That call is
+ *   KV_OVER_LIMIT (LIMIT: KV_INVALID) while a member runs an older release, and KV_UNAVAILABLE
+ *   while one is down.
+ *
  * Rules for all procedures
  *
  * - Keys and values are opaque: any bytes, NUL included. A key has 1 to KV_KEY_MAX bytes, a value 0
- *   to KV_VALUE_MAX. A longer one does not decode (GARBAGE_ARGS); rkv and src/client refuse it
- *   before they send it, and name the limit.
+ *   to KV_VALUE_MAX. A longer one is KV_OVER_LIMIT. Beyond the limits of version 2, or at a server
+ *   without it, it does not decode (GARBAGE_ARGS).
  * - Every outcome of an operation is a kv_status in the result, never an RPC error. The RPC error
  *   SYSTEM_ERR means that the outcome is unknown. Every other RPC error means that the call was not
  *   run.
  * - Every result is a union switched on its status. A client must have a default arm: a status that
  *   it does not know is a failure, and a kv_failure follows it.
- * - A wire type never changes within a version. A later release adds fields in the `extension` of
+ * - The encoding of a type never changes. A later release adds fields in the `extension` of
  *   an argument or a result: its type becomes a union of its own, and case 0 of that union stays
  *   void. Release 0.1.0 has the cases and procedures whose comments name no KV_FEATURE_*. A client
  *   uses another one only with a replica whose counter `features` in STATUS has that bit.
@@ -65,7 +78,7 @@ const KV_STEPS_RESULT_MAX = 1114112;    /* bytes of the results of a transaction
 const KV_TXN_VALUES_MAX = 16777216; /* bytes of all values that a transaction reads: of the keys in
                                        both branches that it compares, adds to, appends to or
                                        returns */
-const KV_DEL_RANGE_MAX = 10000;     /* keys that one KV_STEP_DEL_RANGE removes */
+const KV_DEL_RANGE_MAX = 10000;     /* keys that one transaction removes by ranges */
 const KV_ENTRIES_MAX = 10000;       /* entries of one page */
 const KV_PAGE_MAX = 1048576;        /* bytes of the keys and values of one page, or one entry */
 const KV_TOKEN_MAX = 1280;          /* bytes of a token */
@@ -80,6 +93,15 @@ const KV_WAIT_MS_MAX = 20000;       /* of one WATCH; the stubs of rpcgen wait 25
 const KV_LEASES_MAX = 1000000;      /* leases in one cluster */
 const KV_LEASE_KEYS_MAX = 10000;    /* keys on one lease */
 const KV_RENEW_MAX = 1024;          /* leases in one LEASE_RENEW */
+
+/* Version 2. */
+const KV_LARGE_KEY_MAX = 4096;
+const KV_LARGE_VALUE_MAX = 3145728;         /* 3 MiB */
+const KV_LARGE_COMMAND_MAX = 3211264;       /* a value and 64 KiB */
+const KV_LARGE_COMPARES_MAX = 256;
+const KV_LARGE_STEPS_MAX = 128;
+const KV_LARGE_STEPS_RESULT_MAX = 3211264;
+const KV_LARGE_TOKEN_MAX = 4352;
 
 /* ---- shared by both programs ------------------------------------------------------------- */
 
@@ -126,8 +148,8 @@ enum kv_status {
     KV_REMOVED = 16                 /* between replicas: the sender is not a member any more */
 };
 
-typedef opaque kv_key<KV_KEY_MAX>;
-typedef opaque kv_value<KV_VALUE_MAX>;
+typedef opaque kv_key<KV_LARGE_KEY_MAX>;
+typedef opaque kv_value<KV_LARGE_VALUE_MAX>;
 typedef string kv_reason<KV_REASON_MAX>;
 typedef string kv_host<KV_HOST_MAX>;
 typedef string kv_name<KV_NAME_MAX>;
@@ -165,6 +187,8 @@ struct kv_operation_id {
     unsigned hyper first_outstanding;
 };
 
+const KV_CAUSE_FULL = 1;            /* KV_OVER_LIMIT: the data is at its limit of size, see LIMIT */
+
 union kv_failure_extension switch (unsigned int revision) {
 case 0:
     void;
@@ -176,6 +200,8 @@ case 1:
 case 2:
     unsigned hyper oldest;          /* KV_FEATURE_WATCH: of KV_REVISION_GONE from WATCH, or from
                                        RANGE at a revision: the first revision in the history */
+case 3:
+    unsigned int cause;             /* only in version 2: KV_CAUSE_*, or one of a later release */
 };
 
 /* Why a call failed: one line for people, and the id of the replica that answered. */
@@ -544,6 +570,7 @@ const KV_FEATURE_WATCH = 4;         /* since 0.2.0: WATCH, and RANGE at a revisi
 const KV_FEATURE_LEASES = 8;        /* since 0.2.0: LEASE_*, COMPACT and RAISE_LEVEL */
 const KV_FEATURE_ACCESS = 16;       /* since 0.2.0: WHOAMI and HEALTH */
 const KV_FEATURE_REPORT = 32;       /* since 0.2.0: REPORT */
+const KV_FEATURE_LARGE = 64;        /* since 0.3.0: version 2 of KV_PROG, and LIMIT */
 
 struct kv_counter {
     kv_name name;
@@ -748,8 +775,8 @@ enum kv_step_kind {
     KV_STEP_INCR = 4,               /* adds to a signed 64-bit decimal number; a missing key counts
                                        as 0 */
     KV_STEP_APPEND = 5,             /* appends to the value; a missing key is created */
-    KV_STEP_DEL_RANGE = 6,          /* removes the keys of a range, at most KV_DEL_RANGE_MAX; at
-                                       most one such step in a branch */
+    KV_STEP_DEL_RANGE = 6,          /* removes the keys of a range. Version 1 takes one such step in
+                                       a branch. In version 2 they share KV_DEL_RANGE_MAX */
     KV_STEP_PUT_LEASED = 7          /* KV_FEATURE_LEASES: a put of a key that ends with a lease. Its
                                        result is of the kind KV_STEP_PUT. The transaction is
                                        KV_NOT_FOUND if there is no such lease */
@@ -786,7 +813,7 @@ struct kv_step_append {
     kv_value value;
 };
 
-typedef opaque kv_bound<KV_KEY_MAX>;    /* of a range of keys in bytewise order; may be empty */
+typedef opaque kv_bound<KV_LARGE_KEY_MAX>;  /* of a range of keys in bytewise order; may be empty */
 
 struct kv_step_del_range {
     kv_bound first;                 /* empty: from the first key on */
@@ -811,9 +838,9 @@ case KV_STEP_PUT_LEASED:
 };
 
 struct kv_transaction {
-    kv_compare compares<KV_COMPARES_MAX>;
-    kv_step then<KV_STEPS_MAX>;
-    kv_step otherwise<KV_STEPS_MAX>;
+    kv_compare compares<KV_LARGE_COMPARES_MAX>;
+    kv_step then<KV_LARGE_STEPS_MAX>;
+    kv_step otherwise<KV_LARGE_STEPS_MAX>;
 };
 
 union kv_transact_extension switch (unsigned int revision) {
@@ -870,7 +897,8 @@ struct kv_append_step_result {
 
 struct kv_del_range_step_result {
     unsigned hyper removed;
-    bool more;                      /* the range has more keys than one step removes */
+    bool more;                      /* the range has keys left. If the ranges of the branch have
+                                       over KV_DEL_RANGE_MAX keys together: it may have */
 };
 
 union kv_step_result switch (kv_step_kind kind) {
@@ -890,15 +918,15 @@ case KV_STEP_DEL_RANGE:
 
 struct kv_steps_result {
     bool succeeded;                 /* every compare held: these are the results of `then` */
-    kv_step_result results<KV_STEPS_MAX>;
+    kv_step_result results<KV_LARGE_STEPS_MAX>;
 };
 
 union kv_transact_ok_extension switch (unsigned int revision) {
 case 0:
     void;
 case 1:
-    kv_lease_id leases<KV_STEPS_MAX>;   /* if they were wanted, and an entry has one: for each
-                                           result, the lease of its entry */
+    kv_lease_id leases<KV_LARGE_STEPS_MAX>; /* if they were wanted, and an entry has one: for each
+                                               result, the lease of its entry */
 };
 
 struct kv_transact_ok {
@@ -941,7 +969,7 @@ enum kv_range_what {
                                        KV_ENTRIES_MAX */
 };
 
-typedef opaque kv_token<KV_TOKEN_MAX>;
+typedef opaque kv_token<KV_LARGE_TOKEN_MAX>;
 
 union kv_range_extension switch (unsigned int revision) {
 case 0:
@@ -1169,6 +1197,39 @@ default:
     kv_failure failure;
 };
 
+/* ---- LIMIT: the size of the data, and its limit (KV_FEATURE_LARGE) ----------------------------
+ *
+ * The size is the sum of all keys and values, plus KV_SIZE_OVERHEAD for each key and each lease. It
+ * counts no history and no files. So it is equal at all replicas, and a delete frees room at once.
+ *
+ * Only replication paxos has a limit. A write that adds a key or a lease is KV_OVER_LIMIT if the
+ * size would grow above it. A write that only makes values longer may exceed it by a twentieth. A
+ * write that adds no bytes always passes.
+ */
+
+const KV_SIZE_OVERHEAD = 64;        /* bytes */
+
+struct kv_limit_args {
+    bool set;                       /* if not, this is a linearizable read */
+    kv_operation_id operation;      /* with `set` */
+    unsigned hyper limit;           /* with `set`: bytes, also below the size; 0: none */
+    kv_extension extension;
+};
+
+struct kv_limit_ok {
+    unsigned hyper size;            /* bytes */
+    unsigned hyper limit;           /* bytes; 0: none */
+    unsigned hyper position;
+    kv_extension extension;
+};
+
+union kv_limit_result switch (kv_status status) {
+case KV_OK:
+    kv_limit_ok ok;
+default:
+    kv_failure failure;
+};
+
 /* ---- WHOAMI and HEALTH (KV_FEATURE_ACCESS) ------------------------------------------------- */
 
 const KV_WHOAMI_MAX = 256;          /* names, and grants, in one WHOAMI */
@@ -1265,8 +1326,9 @@ enum kv_command_kind {
     KV_COMMAND_GRANT = 8,
     KV_COMMAND_RENEW = 9,
     KV_COMMAND_REVOKE = 10,
-    KV_COMMAND_EXPIRE = 11          /* made by the leader: a revoke that is void if the lease was
+    KV_COMMAND_EXPIRE = 11,         /* made by the leader: a revoke that is void if the lease was
                                        renewed after `renewed` */
+    KV_COMMAND_LIMIT = 12           /* KV_FEATURE_LARGE */
 };
 
 struct kv_command_level {
@@ -1309,6 +1371,8 @@ case KV_COMMAND_RENEW:
 case KV_COMMAND_REVOKE:
 case KV_COMMAND_EXPIRE:
     kv_command_lease lease;
+case KV_COMMAND_LIMIT:
+    unsigned hyper limit;
 };
 
 const KV_CALLER_MAX = 264;          /* bytes */
@@ -1320,6 +1384,9 @@ case 1:
     opaque caller<KV_CALLER_MAX>;   /* KV_FEATURE_LEASES: "name NAME" or "address ADDRESS". Of a
                                        grant: the owner. Else the command is KV_DENIED if it uses a
                                        lease of another owner */
+case 2:
+    opaque large<KV_CALLER_MAX>;    /* KV_FEATURE_LARGE: the caller, or empty. The command and its
+                                       results have the limits of version 2 */
 };
 
 struct kv_command_body {
@@ -1328,7 +1395,7 @@ struct kv_command_body {
     kv_command_extension extension;
 };
 
-typedef opaque kv_command<KV_COMMAND_MAX>;
+typedef opaque kv_command<KV_LARGE_COMMAND_MAX>;
 
 enum kv_phase {
     KV_PHASE_HELLO = 0,             /* in the place of MEET, for a peer of the first 0.1.0 */
@@ -1903,7 +1970,7 @@ struct kv_list_request {
 
 struct kv_list_in_doubt {
     kv_list_transaction transaction;
-    opaque key<KV_KEY_MAX>;         /* the first one that it locks; empty: it is not told */
+    opaque key<KV_LARGE_KEY_MAX>;         /* the first one that it locks; empty: it is not told */
 };
 
 struct kv_list_answer {
@@ -2085,7 +2152,30 @@ program KV_PROG {
         kv_number_result COMPACT(kv_compact_args) = 17;
         kv_whoami_result WHOAMI(kv_whoami_args) = 18;
         kv_health_result HEALTH(kv_health_args) = 19;
+        kv_limit_result LIMIT(kv_limit_args) = 20;
     } = 1;
+    version KV_V2 {
+        kv_put_result PUT(kv_put_args) = 1;
+        kv_get_result GET(kv_get_args) = 2;
+        kv_del_result DEL(kv_del_args) = 3;
+        kv_replicas_result REPLICAS(kv_replicas_args) = 4;
+        kv_status_result STATUS(kv_status_args) = 5;
+        kv_transact_result TXN(kv_transact_args) = 6;
+        kv_range_result RANGE(kv_range_args) = 7;
+        kv_session_result SESSION(kv_session_args) = 8;
+        kv_members_result MEMBERS(kv_members_args) = 9;
+        kv_change_members_result CHANGE_MEMBERS(kv_change_members_args) = 10;
+        kv_join_result JOIN(kv_join_args) = 11;
+        kv_watch_result WATCH(kv_watch_args) = 12;
+        kv_number_result LEASE_GRANT(kv_lease_grant_args) = 13;
+        kv_lease_renew_result LEASE_RENEW(kv_lease_renew_args) = 14;
+        kv_number_result LEASE_REVOKE(kv_lease_revoke_args) = 15;
+        kv_lease_read_result LEASE_READ(kv_lease_read_args) = 16;
+        kv_number_result COMPACT(kv_compact_args) = 17;
+        kv_whoami_result WHOAMI(kv_whoami_args) = 18;
+        kv_health_result HEALTH(kv_health_args) = 19;
+        kv_limit_result LIMIT(kv_limit_args) = 20;
+    } = 2;
 } = 0x20006b76;
 
 program KV_PEER_PROG {

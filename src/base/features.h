@@ -15,10 +15,11 @@ constexpr Features kFeatureWatch = 4;         // WATCH, and reads at a revision
 constexpr Features kFeatureLeases = 8;        // leases and COMPACT: new commands and records
 constexpr Features kFeatureAccess = 16;       // WHOAMI and HEALTH
 constexpr Features kFeatureReport = 32;       // it tells its peers what the status page shows
+constexpr Features kFeatureLarge = 64;        // kLargeBounds, and the limit of size
 
 // Those of this program.
 constexpr Features kOwnFeatures = kFeatureFeatures | kFeatureStateChanges | kFeatureWatch |
-                                  kFeatureLeases | kFeatureAccess | kFeatureReport;
+                                  kFeatureLeases | kFeatureAccess | kFeatureReport | kFeatureLarge;
 
 // The counters of STATUS with the features of a server, and with those that it shares with all its
 // peers.
@@ -27,6 +28,10 @@ constexpr const char* kClusterFeaturesCounter = "cluster_features";
 
 // The counter with the features that a program needs to open the directory of a paxos replica.
 constexpr const char* kLevelCounter = "level";
+
+// The counters with the size of the data, and with its limit or 0: LIMIT in kv.x.
+constexpr const char* kSizeCounter = "size_bytes";
+constexpr const char* kSizeLimitCounter = "size_limit_bytes";
 
 // The names with ", " between them, or "none". A feature of a later release reads "bit 7".
 std::string names_of_features(Features features);

@@ -47,6 +47,7 @@ enum class Cause : std::uint8_t {
   kNeedsTls,          // the server requires TLS, and this side does not use it
   kLogDamaged,        // the log of this replica has lost its last promise
   kOtherCluster,      // a revision or a lease is from a cluster that no longer answers here
+  kStoreFull,         // the data is at its limit of size
 };
 
 // Success, or an expected failure with a reason a person can act on.

@@ -16,6 +16,10 @@ namespace {
 // extension.
 constexpr std::size_t kOverheadMax = 3 * 8 + 4 + 2 * (4 + 3) + 4;
 static_assert(kKeySizeMax + kValueSizeMax + kOverheadMax <= kCommandSizeMax);
+static_assert(kLargeBounds.key_size + kLargeBounds.value_size + kOverheadMax <=
+              kLargeBounds.command_size);
+
+constexpr const char* kCommandTooLong = "a command is over its limit";
 
 // A command whose key and value are views into its encoding.
 struct CommandView {
@@ -30,12 +34,25 @@ struct CommandView {
   Features features = 0;
   Position position = 0;
   std::string_view caller;
+  bool is_large = false;
+  std::uint64_t size_limit = 0;
 };
+
+// Commands that name no key.
+bool is_of_cluster(Command::Kind kind) { return kind >= Command::Kind::kEpoch; }
+
+// For a Command or a CommandView. Does not look at the size of the whole.
+Status validate_content(const auto& command, const Bounds& bounds) {
+  if (is_of_cluster(command.kind)) return {};
+  if (command.transaction != nullptr) return validate_transaction(*command.transaction, bounds);
+  const Status status = validate_key(command.key, bounds);
+  return status.ok() ? validate_value(command.value, bounds) : status;
+}
 
 // Ignores the contents of padding bytes, as libtirpc does: they have no meaning, and replicas that
 // got the same bytes apply the same command.
 Result<CommandView> parse_command(std::string_view bytes) {
-  if (bytes.size() > kCommandSizeMax) return Status::invalid("a command is over its limit");
+  if (bytes.size() > kLargeBounds.command_size) return Status::invalid(kCommandTooLong);
   CommandView command;
   xdr::Reader reader(bytes);
   Command::fields(reader, command);
@@ -43,9 +60,10 @@ Result<CommandView> parse_command(std::string_view bytes) {
   if (!status.ok()) return Status::invalid("a damaged command: " + status.reason());
   const bool has_key = command.kind == Command::Kind::kPut || command.kind == Command::Kind::kDel;
   if (has_key && command.key.empty()) return Status::invalid("a command's key is empty");
-  if (command.transaction != nullptr) {
-    const Status valid = validate_transaction(*command.transaction);
-    if (!valid.ok()) return Status::invalid(valid.reason());
+  const Bounds& bounds = bounds_of(command.is_large);
+  if (bytes.size() > bounds.command_size) return Status::invalid(kCommandTooLong);
+  if (const Status valid = validate_content(command, bounds); !valid.ok()) {
+    return Status::invalid(valid.reason());
   }
   if (command.members != nullptr) {
     const Status valid = command.members->validate();
@@ -58,21 +76,19 @@ Result<CommandView> parse_command(std::string_view bytes) {
   return command;
 }
 
-// Commands that name no key.
-bool is_of_cluster(Command::Kind kind) { return kind >= Command::Kind::kEpoch; }
-
 void check_limits(const Command& command) {
   if (command.kind == Command::Kind::kPut || command.kind == Command::Kind::kDel) {
-    RKV_CHECK(validate_key(command.key).ok(), "a key to encode is within its limits");
-    RKV_CHECK(validate_value(command.value).ok(), "a value to encode is within its limit");
+    RKV_CHECK(validate_content(command, bounds_of(command.is_large)).ok(),
+              "a key and a value to encode are within their limits");
   }
   RKV_CHECK(command.kind == Command::Kind::kPut || command.value.empty(), "only kPut has a value");
   RKV_CHECK((command.kind == Command::Kind::kTransaction) == (command.transaction != nullptr),
             "a kTransaction has a transaction");
   RKV_CHECK((command.kind == Command::Kind::kMembers) == (command.members != nullptr),
             "a kMembers has a list");
-  RKV_CHECK((command.kind >= Command::Kind::kGrant) == (command.lease != nullptr),
-            "a command about leases has an order");
+  const bool is_of_lease =
+      command.kind >= Command::Kind::kGrant && command.kind <= Command::Kind::kExpire;
+  RKV_CHECK(is_of_lease == (command.lease != nullptr), "a command about leases has an order");
 }
 
 }  // namespace
@@ -88,16 +104,23 @@ bool Applied::operator==(const Applied& other) const {
 std::string encode_command(const Command& command) {
   check_limits(command);
   std::string bytes = xdr::encode(command);
-  RKV_CHECK(bytes.size() <= kCommandSizeMax, "a command to encode is within its limit");
+  RKV_CHECK(bytes.size() <= bounds_of(command.is_large).command_size,
+            "a command to encode is within its limit");
   return bytes;
 }
 
-Status fits_command(const Transaction& transaction, std::string_view caller) {
+Status fits_command(const Transaction& transaction, std::string_view caller, const Bounds& bounds) {
   const std::size_t size = xdr::size_of(transaction) + caller.size();
-  if (size + kOverheadMax <= kCommandSizeMax) return {};
+  if (size + kOverheadMax <= bounds.command_size) return {};
   return {StatusCode::kOverLimit, "the transaction has " + std::to_string(size) +
                                       " bytes, the limit is " +
-                                      std::to_string(kCommandSizeMax - kOverheadMax)};
+                                      std::to_string(bounds.command_size - kOverheadMax)};
+}
+
+Status validate_bounds(const Command& command, const Bounds& bounds) {
+  Status status = validate_content(command, bounds);
+  if (!status.ok() || command.transaction == nullptr) return status;
+  return fits_command(*command.transaction, command.caller, bounds);
 }
 
 Status validate_command(std::string_view bytes) { return parse_command(bytes).status(); }
@@ -147,7 +170,9 @@ Result<Command> decode_command(std::string_view bytes) {
                  std::move(view.lease),
                  view.features,
                  view.position,
-                 std::string(view.caller)};
+                 std::string(view.caller),
+                 view.is_large,
+                 view.size_limit};
 }
 
 std::shared_ptr<const MemberList> members_in(std::string_view command) {
@@ -171,19 +196,20 @@ Status validate_lease_order(Command::Kind kind, const LeaseOrder& order) {
   return kind == Command::Kind::kGrant ? validate_ttl(order.ttl_ms) : Status();
 }
 
-Status validate_key(std::string_view key) {
+Status validate_key(std::string_view key, const Bounds& bounds) {
   if (key.empty()) return Status::invalid("the key is empty, it needs at least 1 byte");
-  if (key.size() > kKeySizeMax) {
+  if (key.size() > bounds.key_size) {
     return {StatusCode::kOverLimit, "the key has " + std::to_string(key.size()) +
-                                        " bytes, the limit is " + std::to_string(kKeySizeMax)};
+                                        " bytes, the limit is " + std::to_string(bounds.key_size)};
   }
   return {};
 }
 
-Status validate_value(std::string_view value) {
-  if (value.size() > kValueSizeMax) {
+Status validate_value(std::string_view value, const Bounds& bounds) {
+  if (value.size() > bounds.value_size) {
     return {StatusCode::kOverLimit, "the value has " + std::to_string(value.size()) +
-                                        " bytes, the limit is " + std::to_string(kValueSizeMax)};
+                                        " bytes, the limit is " +
+                                        std::to_string(bounds.value_size)};
   }
   return {};
 }

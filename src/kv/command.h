@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -33,8 +34,9 @@ struct Command {
     kRenew = 9,
     kRevoke = 10,
     kExpire = 11,  // proposed by the leader, see replica::LeaseTimer
+    kLimit = 12,   // sets StateMarks::size_limit; needs kFeatureLarge
   };
-  friend constexpr Kind last_of(Kind /*any*/) { return Kind::kExpire; }
+  friend constexpr Kind last_of(Kind /*any*/) { return Kind::kLimit; }
 
   Kind kind = Kind::kPut;
   OperationId operation;
@@ -48,6 +50,9 @@ struct Command {
   Position position = 0;  // kCompact: its revision; kLevel: the slot of the member list
   // Of a kGrant: the owner. Of other commands that use leases: see Lease::is_open_to().
   std::string caller = {};
+  // The command and its results have kLargeBounds. The state must have the level kFeatureLarge.
+  bool is_large = false;
+  std::uint64_t size_limit = 0;  // kLimit
 
   static Command of_lease(Kind kind, LeaseOrder order, const OperationId& operation = {}) {
     Command command{kind, operation, {}, {}};
@@ -60,10 +65,11 @@ struct Command {
     io(it.operation, it.kind);
     switch (it.kind) {
       case Kind::kPut:
-        io(xdr::bytes(it.key, kKeySizeMax), xdr::bytes(it.value, kValueSizeMax));
+        io(xdr::bytes(it.key, kLargeBounds.key_size),
+           xdr::bytes(it.value, kLargeBounds.value_size));
         break;
       case Kind::kDel:
-        io(xdr::bytes(it.key, kKeySizeMax));
+        io(xdr::bytes(it.key, kLargeBounds.key_size));
         break;
       case Kind::kTransaction:
         io(it.transaction);
@@ -86,8 +92,21 @@ struct Command {
       case Kind::kExpire:
         io(it.lease);
         break;
+      case Kind::kLimit:
+        io(it.size_limit);
+        break;
     }
-    owner_fields(io, it.caller);
+    extension_fields(io, it);
+  }
+  static void extension_fields(auto& io, auto& it) {
+    constexpr std::uint32_t kWithCaller = 1;
+    constexpr std::uint32_t kLarge = 2;
+    std::uint32_t revision = it.is_large ? kLarge : it.caller.empty() ? 0 : kWithCaller;
+    io(revision);
+    if (revision > kLarge) return io.fail("it has fields of a later version");
+    if constexpr (std::remove_cvref_t<decltype(io)>::kReads) it.is_large = revision == kLarge;
+    if (revision != 0) io(xdr::bytes(it.caller, kOwnerSizeMax));
+    if (revision == kWithCaller && it.caller.empty()) io.fail("an owner has no name");
   }
 };
 
@@ -103,15 +122,16 @@ struct Applied {
     kOverLimit = 5,  // nothing was changed: a value or the result would become too long
     kFull = 6,       // nothing was changed: no room to remember it; itself never remembered
     kDenied = 7,     // nothing was changed: a lease belongs to another caller
+    kOverSize = 8,   // nothing was changed: the data would grow above its limit of size
   };
 
   Outcome outcome = Outcome::kApplied;
   // kPut: the key's new version; kDel: the version it had; kGrant, kRevoke and kCompact: `number`
-  // of kv_number_ok in kv.x. Otherwise 0.
+  // of kv_number_ok in kv.x; kLimit: the size of the data. Otherwise 0.
   std::uint64_t version = 0;
   Position position = 0;  // of the command; of a retry: of the command that it repeats
   // For a kTransaction: its encoded StepsResult; for a kRenew: its encoded Renewed. For kInvalid,
-  // kOverLimit, kFull, kDenied, and a lease that was not found: the reason. Otherwise null.
+  // kOverLimit, kFull, kDenied, kOverSize, and a lease that was not found: the reason. Else null.
   SharedBytes result = nullptr;
 
   // Compares the bytes of the result, not its address.
@@ -124,12 +144,15 @@ bool frees_space(std::string_view command);
 // The list of an encoded kMembers; null if the command is of another kind. Quick for those.
 std::shared_ptr<const MemberList> members_in(std::string_view command);
 
-// Encodes a command for messages and for the disk, in at most kCommandSizeMax bytes. Key, value and
-// transaction must be within their limits, and the transaction small enough: see fits_command().
+// Encodes a command for messages and for the disk. It must be within its bounds: see
+// validate_bounds().
 std::string encode_command(const Command& command);
 
-// Whether a command of this transaction has at most kCommandSizeMax bytes; kOverLimit if not.
-Status fits_command(const Transaction& transaction, std::string_view caller = {});
+// Whether a command of this transaction is within Bounds::command_size; kOverLimit if not.
+Status fits_command(const Transaction& transaction, std::string_view caller = {},
+                    const Bounds& bounds = kPlainBounds);
+// All checks of the key, the value or the transaction of a command. kInvalid or kOverLimit.
+Status validate_bounds(const Command& command, const Bounds& bounds);
 
 // Checks that the bytes are exactly one command, with everything within its limits; if not, returns
 // the reason. Does not copy keys and values of a kPut or kDel. For bytes that come from outside and
@@ -153,8 +176,8 @@ Result<Command> decode_command(std::string_view bytes);
 Status validate_lease_order(Command::Kind kind, const LeaseOrder& order);
 
 // Whether a key may be stored: kInvalid if it is empty, kOverLimit if it is too long.
-Status validate_key(std::string_view key);
+Status validate_key(std::string_view key, const Bounds& bounds = kPlainBounds);
 // Whether a value may be stored: kOverLimit if it is too long.
-Status validate_value(std::string_view value);
+Status validate_value(std::string_view value, const Bounds& bounds = kPlainBounds);
 
 }  // namespace rkv::kv

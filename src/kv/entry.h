@@ -25,7 +25,7 @@ struct Entry {
   LeaseId lease = 0;  // the key is removed when this lease ends
   bool operator==(const Entry&) const = default;
   static void fields(auto& io, auto& it) {
-    io(xdr::bytes(it.value, kValueSizeMax), it.version, it.created, it.modified);
+    io(xdr::bytes(it.value, kLargeBounds.value_size), it.version, it.created, it.modified);
   }
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "base/limits.h"
 #include "kv/command.h"
@@ -14,29 +15,30 @@ Status over_limit(std::string reason) { return {StatusCode::kOverLimit, std::mov
 bool reads(const Step& step) { return step.kind == Step::Kind::kGet; }
 bool removes_range(const Step& step) { return step.kind == Step::Kind::kDelRange; }
 
-Status validate_step(const Step& step) {
+Status validate_step(const Step& step, const Bounds& bounds) {
   if (step.lease != 0 && step.kind != Step::Kind::kPut) {
     return Status::invalid("only a put can have a lease");
   }
   if (step.kind != Step::Kind::kDelRange) {
-    Status status = validate_key(step.key);
-    return status.ok() ? validate_value(step.value) : status;
+    Status status = validate_key(step.key, bounds);
+    return status.ok() ? validate_value(step.value, bounds) : status;
   }
-  if (step.key.size() > kKeySizeMax || step.value.size() > kKeySizeMax) {
-    return over_limit("a bound of a range has more than " + std::to_string(kKeySizeMax) + " bytes");
+  if (step.key.size() > bounds.key_size || step.value.size() > bounds.key_size) {
+    return over_limit("a bound of a range has more than " + std::to_string(bounds.key_size) +
+                      " bytes");
   }
   return {};
 }
 
-Status validate_steps(const std::vector<Step>& steps) {
-  if (steps.size() > kStepsMax) {
+Status validate_steps(const std::vector<Step>& steps, const Bounds& bounds) {
+  if (steps.size() > bounds.steps) {
     return over_limit("the transaction has " + std::to_string(steps.size()) +
-                      " steps in one branch, the limit is " + std::to_string(kStepsMax));
+                      " steps in one branch, the limit is " + std::to_string(bounds.steps));
   }
   for (const Step& step : steps) {
-    if (Status status = validate_step(step); !status.ok()) return status;
+    if (Status status = validate_step(step, bounds); !status.ok()) return status;
   }
-  if (std::count_if(steps.begin(), steps.end(), removes_range) > 1) {
+  if (std::cmp_greater(std::ranges::count_if(steps, removes_range), bounds.del_ranges)) {
     return Status::invalid("a branch of the transaction removes more than one range");
   }
   return {};
@@ -44,21 +46,21 @@ Status validate_steps(const std::vector<Step>& steps) {
 
 }  // namespace
 
-Status validate_transaction(const Transaction& transaction) {
-  if (transaction.compares.size() > kComparesMax) {
+Status validate_transaction(const Transaction& transaction, const Bounds& bounds) {
+  if (transaction.compares.size() > bounds.compares) {
     return over_limit("the transaction has " + std::to_string(transaction.compares.size()) +
-                      " compares, the limit is " + std::to_string(kComparesMax));
+                      " compares, the limit is " + std::to_string(bounds.compares));
   }
   for (const Compare& compare : transaction.compares) {
-    Status status = validate_key(compare.key);
-    if (status.ok()) status = validate_value(compare.value);
+    Status status = validate_key(compare.key, bounds);
+    if (status.ok()) status = validate_value(compare.value, bounds);
     if (!status.ok()) return status;
   }
   if (transaction.compares.empty() && transaction.then.empty() && transaction.otherwise.empty()) {
     return Status::invalid("the transaction is empty");
   }
-  const Status status = validate_steps(transaction.then);
-  return status.ok() ? validate_steps(transaction.otherwise) : status;
+  const Status status = validate_steps(transaction.then, bounds);
+  return status.ok() ? validate_steps(transaction.otherwise, bounds) : status;
 }
 
 bool only_reads(const Transaction& transaction) {
@@ -135,7 +137,8 @@ void set_leases(std::span<const LeaseId> leases, std::vector<StepResult>& result
 
 std::string encode_result(const StepsResult& result) {
   const std::vector<LeaseId> leases = leases_of(result.results);
-  return leases.empty() ? xdr::encode(result) : xdr::encode(result, xdr::list(leases, kStepsMax));
+  return leases.empty() ? xdr::encode(result)
+                        : xdr::encode(result, xdr::list(leases, kLargeBounds.steps));
 }
 
 Result<StepsResult> decode_result(std::string_view bytes) {
@@ -144,7 +147,7 @@ Result<StepsResult> decode_result(std::string_view bytes) {
   xdr::Reader reader(bytes);
   reader(result);
   const bool has_leases = reader.position() < bytes.size();
-  if (has_leases) reader(xdr::list(leases, kStepsMax));
+  if (has_leases) reader(xdr::list(leases, kLargeBounds.steps));
   set_leases(leases, result.results);
   if (leases != leases_of(result.results) || (leases.empty() && has_leases)) {
     reader.fail("it has bytes after its end");

@@ -56,9 +56,9 @@ struct Compare {
 
   bool operator==(const Compare&) const = default;
   static void fields(auto& io, auto& it) {
-    io(xdr::bytes(it.key, kKeySizeMax), it.relation, it.target);
+    io(xdr::bytes(it.key, kLargeBounds.key_size), it.relation, it.target);
     if (it.target == Target::kValue) {
-      io(xdr::bytes(it.value, kValueSizeMax));
+      io(xdr::bytes(it.value, kLargeBounds.value_size));
     } else {
       io(it.number);
     }
@@ -109,7 +109,7 @@ struct Step {
   bool operator==(const Step&) const = default;
   static void fields(auto& io, auto& it) {
     std::uint32_t kind = it.lease != 0 ? kPutLeased : static_cast<std::uint32_t>(it.kind);
-    io(kind, xdr::bytes(it.key, kKeySizeMax));
+    io(kind, xdr::bytes(it.key, kLargeBounds.key_size));
     if constexpr (std::remove_cvref_t<decltype(io)>::kReads) {
       if (kind < 1 || kind > kPutLeased) return io.fail("a step is of an unknown kind");
       it.kind = kind == kPutLeased ? Kind::kPut : static_cast<Kind>(kind);
@@ -119,7 +119,7 @@ struct Step {
       case Kind::kDel:
         return io(it.wants_entry);
       case Kind::kPut:
-        io(xdr::bytes(it.value, kValueSizeMax), it.wants_entry);
+        io(xdr::bytes(it.value, kLargeBounds.value_size), it.wants_entry);
         if (kind != kPutLeased) return;
         io(it.lease);
         if (it.lease == 0) io.fail("a put with a lease has the lease 0");
@@ -127,9 +127,9 @@ struct Step {
       case Kind::kIncr:
         return io(it.amount);
       case Kind::kAppend:
-        return io(xdr::bytes(it.value, kValueSizeMax));
+        return io(xdr::bytes(it.value, kLargeBounds.value_size));
       case Kind::kDelRange:
-        return io(xdr::bytes(it.value, kKeySizeMax));
+        return io(xdr::bytes(it.value, kLargeBounds.key_size));
     }
   }
 };
@@ -141,8 +141,8 @@ struct Transaction {
   std::vector<Step> otherwise;
   bool operator==(const Transaction&) const = default;
   static void fields(auto& io, auto& it) {
-    io(xdr::list(it.compares, kComparesMax), xdr::list(it.then, kStepsMax),
-       xdr::list(it.otherwise, kStepsMax));
+    io(xdr::list(it.compares, kLargeBounds.compares), xdr::list(it.then, kLargeBounds.steps),
+       xdr::list(it.otherwise, kLargeBounds.steps));
   }
 };
 
@@ -155,7 +155,7 @@ struct StepResult {
   std::int64_t number = 0;    // kIncr: the new number
   std::uint64_t size = 0;     // kAppend: bytes of the new value
   std::uint64_t removed = 0;  // kDelRange: keys
-  bool more = false;          // kDelRange: there are more keys than one step removes
+  bool more = false;          // kDelRange: the range may have keys left
   bool operator==(const StepResult&) const = default;
   static void fields(auto& io, auto& it) {
     io(it.kind);
@@ -180,16 +180,18 @@ struct StepsResult {
   bool succeeded = false;  // every compare held: the results are those of `then`
   std::vector<StepResult> results;
   bool operator==(const StepsResult&) const = default;
-  static void fields(auto& io, auto& it) { io(it.succeeded, xdr::list(it.results, kStepsMax)); }
+  static void fields(auto& io, auto& it) {
+    io(it.succeeded, xdr::list(it.results, kLargeBounds.steps));
+  }
 };
 // If an entry has a lease, the leases of all results follow, as a list.
 std::string encode_result(const StepsResult& result);
 // kInvalid, with a reason, if the bytes are not exactly one result.
 Result<StepsResult> decode_result(std::string_view bytes);
 
-// Checks all limits, and that each branch removes one range at most. Returns kInvalid or
-// kOverLimit, with a reason, if not. The total size is checked by fits_command().
-Status validate_transaction(const Transaction& transaction);
+// Checks all limits. Returns kInvalid or kOverLimit, with a reason, if one is exceeded. The total
+// size is checked by fits_command().
+Status validate_transaction(const Transaction& transaction, const Bounds& bounds = kPlainBounds);
 
 // Whether no step of it writes.
 bool only_reads(const Transaction& transaction);
