@@ -71,6 +71,14 @@ groups:
           summary: "the disk of {{ $labels.instance }} is so full that it takes no puts"
           description: Make room on the disk of the data directory, or delete keys.
 
+      - alert: RkvNearSizeLimit
+        expr: max by (job) (rkv_size_bytes / (rkv_size_limit_bytes > 0)) >= 0.8
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "the data has {{ $value | humanizePercentage }} of its limit of size"
+          description: New keys are refused at the limit. Delete keys, or raise it with rkv limit.
+
       - alert: RkvSlowSyncs
         expr: histogram_quantile(0.99, rate(rkv_sync_duration_seconds_bucket[5m])) > 0.5
         for: 10m

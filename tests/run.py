@@ -98,6 +98,7 @@ def memory_folder():
 # The only tests that may be skipped as root, and what a machine must have for them.
 MACHINE_NEEDS = {
     'failed_write_back_test': ('a loop device', has_loop_device),
+    'large_upgrade_test': ('the history of the repository', has_history),
     'lint_test': ('the tools of the lint (sh scripts/deps.sh lint)', has_lint_tools),
     'power_cut_test': ('a loop device', has_loop_device),
     'slow_network_test': ('the packet scheduler tbf', has_slow_networks),

@@ -102,6 +102,8 @@ $(GEN)/kv_refusals.c: $(GEN)/kv.h
 	  '  bool_t name(Args args, Result result, struct svc_req* request) { \' \
 	  '    memset(result, 0, sizeof *result); svcerr_noproc(request->rq_xprt); return FALSE; }' >$@
 	sed -n 's/^extern *bool_t \(.*_svc\)(\(.*\), struct svc_req \*);/REFUSE(\1, \2)/p' $< >>$@
+	echo '__attribute__((weak)) int kv_prog_2_freeresult(SVCXPRT* transport, xdrproc_t routine,' \
+	  'caddr_t result) { return kv_prog_1_freeresult(transport, routine, result); }' >>$@
 
 CHECK_PROGRAMS := $(addprefix $(BUILD)/,tests failpoints/rkvd stock_client stock_threads \
                   stock_server service_launcher attacks_stock_server)
@@ -242,7 +244,7 @@ FUZZ_LIBRARY := $(wildcard $(patsubst %,src/%/*.cc,base net rpc kv client wire r
                 $(wildcard src/rkv/bulk/load_*_form.cc) \
                 $(addprefix src/rkv/io/,text_input.cc unpacked_input.cc) src/http/http1.cc \
                 $(addprefix src/etcd/,errors.cc methods.cc grpc_session.cc json_session.cc \
-                  ranges.cc request_parser.cc txn_plan.cc) $(GEN)/etcd.pb.cc
+                  ranges.cc request_parser.cc txn_path.cc txn_plan.cc) $(GEN)/etcd.pb.cc
 FUZZ_OBJECTS := $(FUZZ_LIBRARY:%.cc=$(FUZZ)/obj/%.o) \
                 $(addprefix $(FUZZ)/obj/,kv_xdr.o ledger_xdr.o ledger_svc.o)
 

@@ -156,7 +156,8 @@ Result<AccessLine> access_line_of(const std::vector<std::string>& words) {
   if (!line.is_admin && words.size() == 3) {
     return Status::invalid("the prefix is missing; \"\" is that of all keys");
   }
-  if (line.prefix.size() > kKeySizeMax) return Status::invalid("the prefix is longer than a key");
+  if (line.prefix.size() > kLargeBounds.key_size)
+    return Status::invalid("the prefix is longer than a key");
   return line;
 }
 

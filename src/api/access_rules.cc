@@ -45,10 +45,10 @@ AccessRules::AccessRules(std::vector<AccessLine> lines) : lines_(std::move(lines
   std::uint32_t checksum = 0;
   for (const AccessLine& line : lines_) {
     by_prefix.push_back(&line);
-    checksum =
-        crc32c(checksum, xdr::encode(xdr::bytes(line.name, kAccessFileSizeMax), line.network.bytes,
-                                     line.network.bits, line.is_admin, line.may_read,
-                                     line.may_write, xdr::bytes(line.prefix, kKeySizeMax)));
+    checksum = crc32c(checksum,
+                      xdr::encode(xdr::bytes(line.name, kAccessFileSizeMax), line.network.bytes,
+                                  line.network.bits, line.is_admin, line.may_read, line.may_write,
+                                  xdr::bytes(line.prefix, kLargeBounds.key_size)));
   }
   hash_ = checksum;
   // In this order, only the last prefix that was added can be the start of the next one.

@@ -52,6 +52,8 @@ class Backend {
 
   // The replica whose table of results remembers the writes; null if there is no such table.
   virtual replica::Manager* keeper_of_results() { return nullptr; }
+  // Null if the data is elsewhere.
+  virtual const kv::Store* store() const { return nullptr; }
 
   virtual const protocol::Guarantees& guarantees() const = 0;
   // Whether all pages of a listing can show one state. If not, each page shows that of its time.

@@ -6,17 +6,19 @@
 
 namespace rkv::api {
 
-// Keeps commands about leases out of the log until every member can read them: RAISE_LEVEL in kv.x.
+// Keeps new kinds of commands out of the log until every member can read them: RAISE_LEVEL in kv.x.
 // For the loop's thread.
 class LevelGate {
  public:
   virtual ~LevelGate() = default;
 
-  // Success: such commands may be proposed from now on. If the cluster lacks the level, it is
-  // raised with `may_raise`; without, the result is kNotFound, and there is no lease. `done` runs
-  // once, perhaps before the call returns.
+  // `feature` is kFeatureLeases or kFeatureLarge. Whether its commands may be proposed.
+  virtual bool is_raised(Features feature) const = 0;
+  // Success: they may be proposed from now on. If the cluster lacks the level, it is raised with
+  // `may_raise`; without, the result is kNotFound. Other failures are kUnavailable, perhaps with
+  // Cause::kOlderRelease. `done` runs once, perhaps before the call returns.
   using Passed = UniqueFunction<void(const Status& status)>;
-  virtual void pass(bool may_raise, Passed done) = 0;
+  virtual void pass(Features feature, bool may_raise, Passed done) = 0;
   // The features that a new member must have.
   virtual Features level() const = 0;
 };

@@ -42,6 +42,7 @@ class ReplicaBackend final : public Backend {
   replica::Manager* keeper_of_results() override {
     return manager_.guarantees().atomic ? &manager_ : nullptr;
   }
+  const kv::Store* store() const override { return &store_; }
 
   const protocol::Guarantees& guarantees() const override { return manager_.guarantees(); }
   bool keeps_states() const override { return guarantees().total_order; }

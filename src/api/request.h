@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
@@ -25,6 +26,7 @@ struct Caller {
   net::Transport transport = net::Transport::kTcp;
   const net::TlsPeer* tls = nullptr;  // null without TLS; valid during the call only
   bool is_outsider = false;  // its peer certificate names no member; Requests finds that out
+  bool takes_large = false;  // it has called version 2 of KV_PROG
 
   // Whether it has shown the peer certificate of a replica.
   bool is_replica() const { return tls != nullptr && tls->has_other_root; }
@@ -38,15 +40,18 @@ struct Caller {
 class KeptCaller {
  public:
   explicit KeptCaller(const Caller& caller)
-      : address_(caller.address), transport_(caller.transport) {
+      : address_(caller.address), transport_(caller.transport), takes_large_(caller.takes_large) {
     if (caller.tls != nullptr) tls_ = *caller.tls;
   }
   // Valid while this object stays where it is.
-  Caller get() const { return {address_, transport_, tls_ ? &*tls_ : nullptr}; }
+  Caller get() const {
+    return {address_, transport_, tls_ ? &*tls_ : nullptr, false, takes_large_};
+  }
 
  private:
   net::Address address_;
   net::Transport transport_;
+  bool takes_large_;
   std::optional<net::TlsPeer> tls_;
 };
 
@@ -81,6 +86,17 @@ struct Page {
 struct ReadLeases {
   kv::LeaseQuery query;
   kv::ReadOptions options;
+};
+
+// Asks for the size of the data, or sets its limit.
+struct Limit {
+  std::optional<std::uint64_t> bytes;  // nothing: it only reads; 0: no limit
+  OperationId operation;
+};
+struct DataSize {
+  std::uint64_t bytes = 0;
+  std::uint64_t limit_bytes = 0;
+  Position position = 0;
 };
 
 // A long poll for changes.

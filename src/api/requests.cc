@@ -198,7 +198,8 @@ void Requests::coordinate(const Caller& caller, kv::Command command, Coordinated
     command.caller = command.kind == kGrant ? owner_name_of(caller) : lease_user_of(caller);
   }
   if (valid.ok() && !command.caller.empty() && command.transaction != nullptr) {
-    valid = kv::fits_command(*command.transaction, command.caller);
+    valid =
+        kv::fits_command(*command.transaction, command.caller, bounds_of(rules_.are_large(caller)));
   }
   if (!valid.ok()) return done(valid, {});
   const kv::LeaseId named = command.transaction != nullptr
@@ -247,19 +248,21 @@ void Requests::pass_gate(const Caller& caller, kv::Command command, kv::LeaseId 
   using enum kv::Command::Kind;
   const bool may_raise =
       command.kind != kRenew && command.kind != kRevoke && (command.kind == kGrant || named == 0);
-  gate_->pass(may_raise, [this, kept = KeptCaller(caller), named, command = std::move(command),
-                          trace = std::move(trace),
-                          done = std::move(done)](const Status& passed) mutable {
-    if (!passed.ok()) {
-      end_trace(trace, passed);
-      return done(passed.code() == StatusCode::kNotFound ? kv::no_such_lease(named) : passed, {});
-    }
-    propose(
-        kept.get(), command, 0, std::move(trace),
-        [done = std::move(done)](const Status& status, const replica::WriteResult& write) mutable {
-          done(status, write.applied);
-        });
-  });
+  gate_->pass(kFeatureLeases, may_raise,
+              [this, kept = KeptCaller(caller), named, command = std::move(command),
+               trace = std::move(trace), done = std::move(done)](const Status& passed) mutable {
+                if (!passed.ok()) {
+                  end_trace(trace, passed);
+                  return done(
+                      passed.code() == StatusCode::kNotFound ? kv::no_such_lease(named) : passed,
+                      {});
+                }
+                submit(kept.get(), command, 0, std::move(trace),
+                       [done = std::move(done)](const Status& status,
+                                                const replica::WriteResult& write) mutable {
+                         done(status, write.applied);
+                       });
+              });
 }
 
 void Requests::read_leases(const Caller& caller, ReadLeases request, LeasesRead done) {
@@ -287,7 +290,7 @@ void Requests::read_leases(const Caller& caller, ReadLeases request, LeasesRead 
 replica::Watches::Id Requests::watch(const Caller& caller, Watch request,
                                      replica::Watches::Done done) {
   Status valid = check_coordination("a watch");
-  if (valid.ok()) valid = rules_.check(request);
+  if (valid.ok()) valid = rules_.check(caller, request);
   if (!valid.ok()) {
     done(valid, {});
     return 0;

@@ -86,7 +86,7 @@ class Requests {
   // `done(const Status&, const replica::WriteResult&)`. On success the write is durable as the
   // replication protocol promises. kNotFound: a del of a key that does not exist.
   template <typename Done>
-  void write(const Caller& caller, const Write& request, Done done);
+  void write(const Caller& caller, Write request, Done done);
   // `done(const Status&, const kv::Entry*, Position)`. The entry is null if the key does not exist.
   template <typename Done>
   void read(const Caller& caller, Read request, Done done);
@@ -118,6 +118,8 @@ class Requests {
   using LeasesRead =
       UniqueFunction<void(const Status& status, const kv::LeasePage& page, Position position)>;
   void read_leases(const Caller& caller, ReadLeases request, LeasesRead done);
+  using LimitDone = UniqueFunction<void(const Result<DataSize>& size)>;
+  void limit(const Caller& caller, const Limit& request, LimitDone done);
   // Returns a number for end_watch(); 0 if the request was refused.
   replica::Watches::Id watch(const Caller& caller, Watch request, replica::Watches::Done done);
   void end_watch(replica::Watches::Id id) { manager_->end_watch(id); }
@@ -153,6 +155,15 @@ class Requests {
   void note_write(WriteWatch::Kind kind, const Status& status);
   WriteWatch::Kind kind_of(const kv::Command& command) const;
 
+  // Sets Command::is_large. True if the command needs that, and the cluster lacks the level.
+  bool must_raise_level(const Caller& caller, kv::Command& command) const;
+  using Raised = UniqueFunction<void(const Status&, const Caller&, const kv::Command&)>;
+  void raise_level(const Caller& caller, kv::Command command, Raised done);
+  void read_size(LimitDone done);
+
+  // Proposes a command that has passed the rules, after the level is raised if it needs that.
+  template <typename Done>
+  void submit(const Caller& caller, kv::Command& command, Position seen, TracePtr trace, Done done);
   template <typename Done>
   void propose(const Caller& caller, const kv::Command& command, Position seen, TracePtr trace,
                Done done);
@@ -179,6 +190,21 @@ class Requests {
   // By the caller's address, so that the many lines of one do not crowd out those of the others.
   std::map<std::string, RepeatedLines> denials_;
 };
+
+template <typename Done>
+void Requests::submit(const Caller& caller, kv::Command& command, Position seen, TracePtr trace,
+                      Done done) {
+  if (!must_raise_level(caller, command)) {
+    return propose(caller, command, seen, std::move(trace), std::move(done));
+  }
+  raise_level(caller, std::move(command),
+              [this, trace = std::move(trace), done = std::move(done)](
+                  const Status& status, const Caller& kept, const kv::Command& marked) mutable {
+                if (status.ok()) return propose(kept, marked, 0, std::move(trace), std::move(done));
+                end_trace(trace, status);
+                done(status, replica::WriteResult());
+              });
+}
 
 template <typename Done>
 void Requests::propose(const Caller& caller, const kv::Command& command, Position seen,
@@ -208,17 +234,17 @@ void Requests::propose(const Caller& caller, const kv::Command& command, Positio
 }
 
 template <typename Done>
-void Requests::write(const Caller& caller, const Write& request, Done done) {
-  const Status valid = rules_.check(request);
+void Requests::write(const Caller& caller, Write request, Done done) {
+  const Status valid = rules_.check(caller, request);
   if (!valid.ok()) return done(valid, replica::WriteResult());
   const char* const name = request.command.kind == kv::Command::Kind::kPut ? "put" : "del";
-  propose(caller, request.command, request.seen, begin_trace(caller, name, request.command.key),
-          std::move(done));
+  submit(caller, request.command, request.seen, begin_trace(caller, name, request.command.key),
+         std::move(done));
 }
 
 template <typename Done>
 void Requests::read(const Caller& caller, Read request, Done done) {
-  const Status valid = rules_.check(request);
+  const Status valid = rules_.check(caller, request);
   if (!valid.ok()) return done(valid, nullptr, 0);
   TracePtr trace = begin_trace(caller, "get", request.key);
   backend_.read(std::move(request.key), used_options(request.options),
@@ -238,11 +264,12 @@ template <typename Done>
 void Requests::transact(const Caller& caller, Transact request, Done done) {
   const bool uses_leases = kv::uses_leases(*request.transaction);
   Status valid = uses_leases ? check_coordination("a lease") : Status();
-  if (valid.ok()) valid = rules_.check(request);
+  if (valid.ok()) valid = rules_.check(caller, request);
   if (!valid.ok()) return done(valid, kv::Applied());
   const std::string_view first_key = first_key_of(*request.transaction);
   if (kv::only_reads(*request.transaction)) {
     TracePtr trace = begin_trace(caller, "txn", first_key);
+    request.options.is_large = rules_.are_large(caller);
     return backend_.read(
         std::move(request.transaction), used_options(request.options),
         [this, begun = loop_.now(), trace = std::move(trace), done = std::move(done)](
@@ -258,11 +285,10 @@ void Requests::transact(const Caller& caller, Transact request, Done done) {
   command.operation = request.operation;
   command.transaction = std::move(request.transaction);
   if (uses_leases) return coordinate(caller, std::move(command), std::move(done));
-  propose(
-      caller, command, request.options.seen, begin_trace(caller, "txn", first_key),
-      [done = std::move(done)](const Status& status, const replica::WriteResult& write) mutable {
-        done(status, write.applied);
-      });
+  submit(caller, command, request.options.seen, begin_trace(caller, "txn", first_key),
+         [done = std::move(done)](const Status& status, const replica::WriteResult& write) mutable {
+           done(status, write.applied);
+         });
 }
 
 template <typename Done>

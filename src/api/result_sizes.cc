@@ -21,7 +21,7 @@ std::size_t ResultSizes::expect(const kv::Command& command, StoredSize stored, T
   }
   const std::size_t then = expect(command.transaction->then, stored, now);
   const std::size_t otherwise = expect(command.transaction->otherwise, stored, now);
-  return std::min(std::max(then, otherwise), kStepsResultSizeMax);
+  return std::min(std::max(then, otherwise), bounds_of(command.is_large).command_size);
 }
 
 std::size_t ResultSizes::expect(const std::vector<kv::Step>& steps, StoredSize stored,
@@ -45,7 +45,7 @@ std::size_t ResultSizes::noted_size(std::string_view key, TimePoint now) const {
 void ResultSizes::note(std::string_view key, std::size_t size, TimePoint now) {
   if (size <= kShortValueMax || size < noted_size(key, now)) return;
   const std::size_t hash = hash_(key);
-  noted_[hash % kNotedMax] = {hash, std::min(size, kValueSizeMax), now + kNotedFor};
+  noted_[hash % kNotedMax] = {hash, std::min(size, kLargeBounds.value_size), now + kNotedFor};
 }
 
 }  // namespace rkv::api

@@ -46,22 +46,40 @@ bool has_options(const kv::ReadOptions& options, const Cluster& cluster) {
 
 }  // namespace
 
-Status Rules::check(const Write& write) const {
-  Status status = kv::validate_key(write.command.key);
-  if (status.ok()) status = kv::validate_value(write.command.value);
-  if (status.ok()) status = check_operation(write.command.operation);
-  return status;
+Status Rules::check_bounds(const Caller& caller,
+                           FunctionRef<Status(const Bounds&)> validate) const {
+  Status status = validate(bounds_of(are_large(caller)));
+  if (status.ok() || are_large(caller) || !validate(kLargeBounds).ok()) return status;
+  return status.with_reason(
+      status.reason() +
+      (cluster_.replication == Replication::kPaxos
+           ? "; version 2 of KV_PROG has higher limits"
+           : " with replication " + cluster_.replication_name + "; paxos has higher limits"));
 }
 
-Status Rules::check(const Read& read) const {
-  const Status status = kv::validate_key(read.key);
+Status Rules::check_key(const Caller& caller, std::string_view key) const {
+  return check_bounds(caller,
+                      [key](const Bounds& bounds) { return kv::validate_key(key, bounds); });
+}
+
+Status Rules::check(const Caller& caller, const Write& write) const {
+  const Status status = check_bounds(caller, [&write](const Bounds& bounds) {
+    return kv::validate_bounds(write.command, bounds);
+  });
+  return status.ok() ? check_operation(write.command.operation) : status;
+}
+
+Status Rules::check(const Caller& caller, const Read& read) const {
+  const Status status = check_key(caller, read.key);
   return status.ok() ? check_options(read.options) : status;
 }
 
-Status Rules::check(const Transact& transact) const {
+Status Rules::check(const Caller& caller, const Transact& transact) const {
   const kv::Transaction& transaction = *transact.transaction;
-  Status status = kv::validate_transaction(transaction);
-  if (status.ok()) status = kv::fits_command(transaction);
+  Status status = check_bounds(caller, [&transaction](const Bounds& bounds) {
+    const Status valid = kv::validate_transaction(transaction, bounds);
+    return valid.ok() ? kv::fits_command(transaction, {}, bounds) : valid;
+  });
   if (status.ok()) status = check_offered(transaction);
   if (!status.ok()) return status;
   if (kv::only_reads(transaction)) return check_options(transact.options);
@@ -70,9 +88,9 @@ Status Rules::check(const Transact& transact) const {
   return Status::invalid("a transaction that writes has no read options: all are 0");
 }
 
-Status Rules::check(const Watch& watch) const {
+Status Rules::check(const Caller& caller, const Watch& watch) const {
   const kv::Range& range = watch.query.range;
-  if (range.is_one_key()) return kv::validate_key(range.first);
+  if (range.is_one_key()) return check_key(caller, range.first);
   if (range.end.empty() || range.first < range.end) return {};
   return Status::invalid("the range is empty: its end is not above its first key");
 }
@@ -118,6 +136,9 @@ Status Rules::status_of(const kv::Applied& applied) const {
       return refusal_of(StatusCode::kInvalid, applied);
     case kv::Applied::Outcome::kOverLimit:
       return refusal_of(StatusCode::kOverLimit, applied);
+    case kv::Applied::Outcome::kOverSize:
+      return {StatusCode::kOverLimit, refusal_of(StatusCode::kOverLimit, applied).reason(),
+              Cause::kStoreFull};
     case kv::Applied::Outcome::kDenied:
       return refusal_of(StatusCode::kDenied, applied);
     case kv::Applied::Outcome::kFull:

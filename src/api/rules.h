@@ -5,6 +5,8 @@
 #include "api/backend.h"
 #include "api/request.h"
 #include "base/cluster.h"
+#include "base/function_ref.h"
+#include "base/limits.h"
 #include "base/status.h"
 #include "kv/command.h"
 
@@ -17,11 +19,16 @@ class Rules {
   // Both must outlive the object.
   Rules(const Cluster& cluster, const Backend& backend) : cluster_(cluster), backend_(backend) {}
 
-  Status check(const Write& write) const;
-  Status check(const Read& read) const;
-  Status check(const Transact& transact) const;
+  // Whether the calls of this caller have kLargeBounds.
+  bool are_large(const Caller& caller) const {
+    return caller.takes_large && cluster_.replication == Replication::kPaxos;
+  }
+
+  Status check(const Caller& caller, const Write& write) const;
+  Status check(const Caller& caller, const Read& read) const;
+  Status check(const Caller& caller, const Transact& transact) const;
   Status check(const ReadLeases& read) const { return check_options(read.options); }
-  Status check(const Watch& watch) const;
+  Status check(const Caller& caller, const Watch& watch) const;
   // For Requests::coordinate(). A transaction is not looked at.
   Status check(const kv::Command& command) const;
   // The scan is not looked at.
@@ -34,6 +41,9 @@ class Rules {
   Status status_of(const kv::Applied& applied) const;
 
  private:
+  // Runs `validate` with the bounds of the caller. A refusal says where the limits are higher.
+  Status check_bounds(const Caller& caller, FunctionRef<Status(const Bounds&)> validate) const;
+  Status check_key(const Caller& caller, std::string_view key) const;
   Status check_options(const kv::ReadOptions& options) const;
   Status check_offered(const kv::Transaction& transaction) const;
   Status refuse_one_revision() const;

@@ -84,7 +84,7 @@ void DumpHash::set_header(const Json& fields) {
   const std::map<std::string, Json> by_name(header.get_ref<const Json::object_t&>().begin(),
                                             header.get_ref<const Json::object_t&>().end());
   const std::string text = to_line(Json::object_t(by_name.begin(), by_name.end()));
-  has_leases_ = find_number(header, "rkv_dump") == kDumpVersionWithLeases;
+  has_leases_ = find_number(header, "rkv_dump").value_or(0) >= kDumpVersionWithLeases;
   header_hex_ = to_hex(canonical_bytes(XXH3_128bits(text.data(), text.size())));
 }
 
@@ -147,7 +147,7 @@ Result<std::optional<DumpReader::Entry>> DumpReader::take_json(const Json& json)
   std::optional<std::string> value = find_bytes(json, "value");
   if (!key || !value) return failure("the key or the value is missing, or is not base64");
   if (key->empty()) return failure("the key is empty");
-  if (key->size() > kKeySizeMax || value->size() > kValueSizeMax) {
+  if (key->size() > kLargeBounds.key_size || value->size() > kLargeBounds.value_size) {
     return failure("the key or the value is longer than a key or a value may be");
   }
   const Result<DumpLease> lease = lease_of(json);
@@ -197,7 +197,7 @@ Result<DumpRange> DumpReader::range() const {
 Status DumpReader::take_header(const Json& json) {
   const std::optional<std::uint64_t> version = find_number(json, "rkv_dump");
   if (!version) return failure(with_advice("this is not the header of a dump"));
-  if (*version != kFormatVersion && *version != kDumpVersionWithLeases) {
+  if (*version < kFormatVersion || *version > kDumpVersionLarge) {
     return failure(
         fmt::format("this is version {} of the format, which this rkv does not know", *version));
   }

@@ -21,12 +21,14 @@ namespace rkv {
 // The beginning of the first line of every dump.
 constexpr std::string_view kDumpBeginning = "{\"rkv_dump\":";
 // The longest line in bytes. Every byte of a key or value may be written as \u00NN.
-constexpr std::size_t kDumpLineMax = 6 * (kKeySizeMax + kValueSizeMax) + 256;
+constexpr std::size_t kDumpLineMax = 6 * (kLargeBounds.key_size + kLargeBounds.value_size) + 256;
 // The most fields and elements in the JSON of one line.
 constexpr std::size_t kDumpLineItemsMax = 256;
 
 // A dump has this version if a key has a lease, so that release 0.1.0 refuses it. Else it has 1.
 constexpr std::uint64_t kDumpVersionWithLeases = 2;
+// A dump has this version if its cluster has the level kFeatureLarge. It may have leases too.
+constexpr std::uint64_t kDumpVersionLarge = 3;
 
 // The lease of a key.
 struct DumpLease {
@@ -52,7 +54,7 @@ class DumpHash {
   // `fields`: as for dump_header(), or a header that was read. Their order does not matter.
   void set_header(const Json& fields);
   const std::string& header_hex() const { return header_hex_; }  // empty: no header was set
-  // Whether that header has kDumpVersionWithLeases.
+  // Whether that header has kDumpVersionWithLeases or a later version.
   bool has_leases() const { return has_leases_; }
 
  private:

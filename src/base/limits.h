@@ -49,9 +49,6 @@ inline constexpr Bounds kLargeBounds{.key_size = 4096,
                                      .token_size = 4352};
 constexpr const Bounds& bounds_of(bool is_large) { return is_large ? kLargeBounds : kPlainBounds; }
 
-// The bytes of a record between a client and a replica. An event has two values.
-constexpr std::size_t kClientRecordSizeMax = std::size_t{8} << 20U;
-
 // The size of the data counts this many bytes for each key and each lease: LIMIT in kv.x.
 constexpr std::uint64_t kSizeOverhead = 64;
 // Status, page and alerts warn from this share of the limit of size on.

@@ -48,6 +48,7 @@ enum class Cause : std::uint8_t {
   kLogDamaged,        // the log of this replica has lost its last promise
   kOtherCluster,      // a revision or a lease is from a cluster that no longer answers here
   kStoreFull,         // the data is at its limit of size
+  kOlderRelease,      // a member lacks a feature that the call needs
 };
 
 // Success, or an expected failure with a reason a person can act on.

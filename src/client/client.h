@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/limits.h"
 #include "base/status.h"
 #include "client/async_client.h"
 #include "client/client_options.h"
@@ -103,6 +104,7 @@ class Client {
   void saw(Position position) { client_.saw(position); }
   Target target() const { return client_.target(); }
   const ClientOptions& options() const { return client_.options(); }
+  const Bounds& bounds() const { return bounds_of(options().is_large); }
 
  private:
   net::EventLoop loop_;

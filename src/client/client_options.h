@@ -41,6 +41,9 @@ struct ClientOptions {
   bool discover = true;
   // Find out who leads, and send writes and linearizable reads there (leader_finder.h).
   bool prefers_leader = false;
+  // Use version 2 of KV_PROG, and so kLargeBounds, with each server that has it. If false, the
+  // client neither sends nor gets anything over kPlainBounds.
+  bool is_large = true;
   std::size_t operations_max = 16'384;       // under way at once; one more is kBusy
   std::size_t bytes_max = 64 * 1024 * 1024;  // of their keys and values together; the same
   // Gets a line for every operation; not owned. Null: nothing is recorded.

@@ -8,6 +8,9 @@
 #include <optional>
 #include <utility>
 
+#include "base/byte_size.h"
+#include "base/features.h"
+#include "base/limits.h"
 #include "base/reasons.h"
 #include "base/write_counters.h"
 
@@ -182,6 +185,25 @@ std::string why_no_room(const std::vector<StatusRow>& rows) {
     }
   }
   return {};
+}
+
+std::string SizeReport::warning() const {
+  if (limit_bytes == 0 || bytes * 100 / limit_bytes < kSizeWarningPercent) return {};
+  return fmt::format(
+      "the data has {}, and new keys are refused at the limit: delete keys, or raise it with 'rkv "
+      "limit'",
+      size_of_limit_text(bytes, limit_bytes));
+}
+
+std::optional<SizeReport> size_report_of(const std::vector<StatusRow>& rows) {
+  const ReplicaStatus* newest = nullptr;
+  for (const ReplicaStatus* status : answers_in(rows)) {
+    const bool is_newer = newest == nullptr || status->applied > newest->applied;
+    if (is_newer && counter_of(*status, kSizeCounter)) newest = status;
+  }
+  if (newest == nullptr) return std::nullopt;
+  return SizeReport{counter_of(*newest, kSizeCounter).value_or(0),
+                    counter_of(*newest, kSizeLimitCounter).value_or(0)};
 }
 
 Verdict judge_cluster(const std::vector<StatusRow>& rows, const Status& read,

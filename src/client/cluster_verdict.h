@@ -51,4 +51,14 @@ Verdict judge_trials(const Verdict& before, const std::vector<WriteTrial>& trial
 // Why puts are refused for a full disk, as the replicas report it; empty if they do not.
 std::string why_no_room(const std::vector<StatusRow>& rows);
 
+// The size of the data and its limit, as the replica that has applied most reports them.
+struct SizeReport {
+  std::uint64_t bytes = 0;
+  std::uint64_t limit_bytes = 0;  // 0: none
+  // One line from kSizeWarningPercent of the limit on; else empty.
+  std::string warning() const;
+};
+// Nothing if no replica reports a size.
+std::optional<SizeReport> size_report_of(const std::vector<StatusRow>& rows);
+
 }  // namespace rkv::client

@@ -1,10 +1,11 @@
-// The procedures of watches and leases. Release 0.1.0 lacks them.
+// The procedures of watches, leases and the limit of size. Release 0.1.0 lacks them.
 
 #include <kv.h>
 
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "client/description.h"
 #include "kv/command.h"
@@ -36,9 +37,9 @@ struct NumberDescription {
 template <>
 struct Description<Watch> {
   static constexpr auto kProcedure = procedure(WATCH, xdr_kv_watch_args, xdr_kv_watch_result);
-  static Status check(const Watch& watch) {
+  static Status check(const Watch& watch, const Bounds& bounds) {
     const Range& range = watch.query.range;
-    return range.is_one_key() ? kv::validate_key(range.first) : check_bounds(range);
+    return range.is_one_key() ? kv::validate_key(range.first, bounds) : check_bounds(range, bounds);
   }
   static Traits traits(const Watch& watch, const CallOptions& /*options*/) {
     const Duration wait = std::clamp(watch.wait, Duration(), kv::kWatchWaitMax);
@@ -82,7 +83,7 @@ template <>
 struct Description<Grant> : NumberDescription<Effect::kWrites> {
   static constexpr auto kProcedure =
       procedure(LEASE_GRANT, xdr_kv_lease_grant_args, xdr_kv_number_result);
-  static Status check(const Grant& grant) {
+  static Status check(const Grant& grant, const Bounds& /*bounds*/) {
     return kv::validate_ttl(static_cast<std::uint64_t>(grant.ttl.ms()));
   }
   static kv_lease_grant_args args(const Grant& grant, const Copy& copy) {
@@ -96,7 +97,7 @@ template <>
 struct Description<Renew> {
   static constexpr auto kProcedure =
       procedure(LEASE_RENEW, xdr_kv_lease_renew_args, xdr_kv_lease_renew_result);
-  static Status check(const Renew& renew) {
+  static Status check(const Renew& renew, const Bounds& /*bounds*/) {
     return kv::validate_lease_order(kv::Command::Kind::kRenew, {renew.ids});
   }
   static Traits traits(const Renew& /*renew*/, const CallOptions& /*options*/) {
@@ -167,5 +168,26 @@ struct Description<Compact> : NumberDescription<Effect::kReads> {
   }
 };
 template struct Call<Compact>;
+
+template <>
+struct Description<Limit> {
+  static constexpr auto kProcedure = procedure(LIMIT, xdr_kv_limit_args, xdr_kv_limit_result);
+  static Traits traits(const Limit& limit, const CallOptions& /*options*/) {
+    return {.effect = limit.bytes ? Effect::kWrites : Effect::kReads};
+  }
+  static kv_limit_args args(const Limit& limit, const Copy& copy) {
+    return {limit.bytes ? TRUE : FALSE, wire_operation(copy.id), limit.bytes.value_or(0), {}};
+  }
+  static void read(const kv_limit_ok& ok, SizeOutcome& outcome) {
+    outcome.bytes = ok.size;
+    outcome.limit_bytes = ok.limit;
+    outcome.position = ok.position;
+  }
+  static SizeOutcome of_older_server(const std::string& server) {
+    return failed_answer<SizeOutcome>(Status::invalid(
+        server + " runs a version before 0.3.0, without a limit of size: upgrade it"));
+  }
+};
+template struct Call<Limit>;
 
 }  // namespace rkv::client

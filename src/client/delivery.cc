@@ -1,5 +1,7 @@
 #include "client/delivery.h"
 
+#include <kv.h>
+
 #include <algorithm>
 #include <optional>
 #include <string>
@@ -83,7 +85,10 @@ void Delivery::send(Operation& operation) {
   const Position seen = is_sequential || ids_.tell_seen() ? seen_ : 0;
   const TimePoint until = answer_deadline(operation);
   if (operation.options.wants_cluster) pool_->identify(*server, until);
-  operation.send(pool_->channel(*server), id, seen, until,
+  rpc::CallChannel& channel = pool_->channel(*server);
+  operation.is_large =
+      options_.is_large && (!channel.has_refused(KV_V2) || !operation.over_plain_bounds.ok());
+  operation.send(channel, id, seen, until,
                  [this, seen, &operation, index = *server](const rpc::CallOutcome& outcome,
                                                            const Operation::Answer& answer) {
                    // Redis has lost what this client has seen. It goes on from the store's
@@ -156,6 +161,9 @@ void Delivery::copy_ended(Operation& operation, ServerPool::Index server,
     finder_->ended(operation.is_at_leader);
     if (outcome.answered()) finder_->answered(server);
   }
+  if (operation.is_large && outcome.error.re_status == RPC_PROGVERSMISMATCH) {
+    return fall_back(operation, server);
+  }
   const bool is_older = outcome.error.re_status == RPC_CANTDECODEARGS;
   if (!std::exchange(operation.is_for_older_server, false) && is_older &&
       operation.can_forgo_leases) {
@@ -184,6 +192,21 @@ void Delivery::copy_ended(Operation& operation, ServerPool::Index server,
   } else {
     not_answered(operation, server, outcome);
   }
+}
+
+// The server lacks version 2. A cluster with such a member has nothing over kPlainBounds.
+void Delivery::fall_back(Operation& operation, ServerPool::Index server) {
+  const Status& refusal = operation.over_plain_bounds;
+  if (refusal.ok()) {
+    operation.tried.pop_back();
+    operation.first_server = pool_->name(server);
+    return send(operation);
+  }
+  const std::string reason =
+      refusal.reason() + " (" + pool_->name(server) + " runs a version before 0.3.0)";
+  operation.answerer = {};
+  listener_.ended(operation,
+                  operation.may_have_run ? Status::unknown(reason) : refusal.with_reason(reason));
 }
 
 void Delivery::not_answered(Operation& operation, ServerPool::Index server,

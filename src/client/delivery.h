@@ -66,6 +66,7 @@ class Delivery {
   void pause(Operation& operation);
   void copy_ended(Operation& operation, ServerPool::Index server, const rpc::CallOutcome& outcome,
                   const Operation::Answer& answer);
+  void fall_back(Operation& operation, ServerPool::Index server);
   void not_answered(Operation& operation, ServerPool::Index server,
                     const rpc::CallOutcome& outcome);
   void answered(Operation& operation, ServerPool::Index server, const Operation::Answer& answer);

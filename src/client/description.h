@@ -10,6 +10,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "base/limits.h"
 #include "client/async_client.h"
 #include "client/operation.h"
 #include "client/outcome.h"
@@ -30,7 +31,9 @@ namespace rkv::client {
 //
 // and only where they are needed:
 //
-//   check(request)                             why it may not be sent
+//   check(request, bounds)                     why it may not be sent
+//   shortened(request)                         a request within kPlainBounds that means the same
+//                                              to a server without version 2
 //   traits(request, options)                   how it is sent; by default as a small read
 //   fits(request, outcome)                     whether a success is an answer to this request
 //   record(request, outcome, options, ...)     writes its line of the history
@@ -99,8 +102,9 @@ typename Request::Answer answer_in(Results& results, const std::string& server) 
 
 // Sends one copy. `take` gets the outcome of the call, and the answer or null.
 template <typename Request, typename Args, typename Results, typename Take>
-void send_copy(rpc::CallChannel& channel, const rpc::Procedure<Args, Results>& described,
+void send_copy(rpc::CallChannel& channel, rpc::Procedure<Args, Results> described,
                const Request& request, const Copy& copy, TimePoint until, Take take) {
+  if (copy.is_large) described.version = KV_V2;
   channel.call<Args, Results>(
       described, Description<Request>::args(request, copy), until,
       [server = &channel.name(), take = std::move(take)](const rpc::CallOutcome& outcome,
@@ -127,7 +131,14 @@ class DescribedOperation final : public Operation {
 
   void send(rpc::CallChannel& channel, const OperationId& id, Position seen, TimePoint until,
             CopyDone done) override {
-    send_copy(channel, Described::kProcedure, request_, next_copy(id, seen), until,
+    std::optional<Request> shortened;
+    if constexpr (requires { Described::shortened(request_); }) {
+      if (!is_large && !Described::check(request_, kPlainBounds).ok()) {
+        shortened = Described::shortened(request_);
+      }
+    }
+    send_copy(channel, Described::kProcedure, shortened ? *shortened : request_,
+              next_copy(id, seen), until,
               [this, done = std::move(done)](const rpc::CallOutcome& outcome, Kept* answer) {
                 done(outcome, answer == nullptr ? Answer() : keep(std::move(*answer)));
               });
@@ -189,11 +200,19 @@ class DescribedOperation final : public Operation {
 template <typename Request>
 void Call<Request>::start(AsyncClient& client, Request request, Done<Request> done,
                           const CallOptions& options) {
+  using Described = Description<Request>;
   Status refused;
-  if constexpr (requires { Description<Request>::check(request); }) {
-    refused = Description<Request>::check(request);
+  Status over_plain_bounds;
+  if constexpr (requires { Described::check(request, kPlainBounds); }) {
+    refused = Described::check(request, kPlainBounds);
+    if (!refused.ok() && client.options().is_large) {
+      over_plain_bounds = std::exchange(refused, Described::check(request, kLargeBounds));
+    }
+    if constexpr (requires { Described::shortened(request); }) over_plain_bounds = Status();
   }
-  client.start(make(std::move(request), std::move(done), options), refused);
+  std::unique_ptr<Operation> operation = make(std::move(request), std::move(done), options);
+  operation->over_plain_bounds = std::move(over_plain_bounds);
+  client.start(std::move(operation), refused);
 }
 
 template <typename Request>

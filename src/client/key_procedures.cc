@@ -89,9 +89,9 @@ std::size_t size_of_data(const Transaction& transaction) {
 template <>
 struct Description<Put> {
   static constexpr auto kProcedure = procedure(PUT, xdr_kv_put_args, xdr_kv_put_result);
-  static Status check(const Put& put) {
-    Status status = kv::validate_key(put.key);
-    return status.ok() ? kv::validate_value(put.value) : status;
+  static Status check(const Put& put, const Bounds& bounds) {
+    Status status = kv::validate_key(put.key, bounds);
+    return status.ok() ? kv::validate_value(put.value, bounds) : status;
   }
   static Traits traits(const Put& put, const CallOptions& /*options*/) {
     return {.effect = Effect::kWrites, .size = put.key.size() + put.value.size()};
@@ -116,7 +116,9 @@ template struct Call<Put>;
 template <>
 struct Description<Del> {
   static constexpr auto kProcedure = procedure(DEL, xdr_kv_del_args, xdr_kv_del_result);
-  static Status check(const Del& del) { return kv::validate_key(del.key); }
+  static Status check(const Del& del, const Bounds& bounds) {
+    return kv::validate_key(del.key, bounds);
+  }
   static Traits traits(const Del& del, const CallOptions& /*options*/) {
     return {.effect = Effect::kWrites, .size = del.key.size()};
   }
@@ -139,7 +141,9 @@ template struct Call<Del>;
 template <>
 struct Description<Get> {
   static constexpr auto kProcedure = procedure(GET, xdr_kv_get_args, xdr_kv_get_result);
-  static Status check(const Get& get) { return kv::validate_key(get.key); }
+  static Status check(const Get& get, const Bounds& bounds) {
+    return kv::validate_key(get.key, bounds);
+  }
   static Traits traits(const Get& get, const CallOptions& options) {
     return {.size = get.key.size(), .reads_keys = true, .can_forgo_leases = options.wants_leases};
   }
@@ -173,13 +177,13 @@ template struct Call<Get>;
 template <>
 struct Description<Transact> {
   static constexpr auto kProcedure = procedure(TXN, TransactArgs::xdr, OwnResult<TransactOk>::xdr);
-  static Status check(const Transact& request) {
+  static Status check(const Transact& request, const Bounds& bounds) {
     const Transaction& transaction = request.transaction;
     if (transaction.then.empty() && transaction.otherwise.empty()) {
       return Status::invalid("the transaction has no step, it needs at least one");
     }
-    Status status = kv::validate_transaction(transaction);
-    return status.ok() ? kv::fits_command(transaction) : status;
+    Status status = kv::validate_transaction(transaction, bounds);
+    return status.ok() ? kv::fits_command(transaction, {}, bounds) : status;
   }
   static Traits traits(const Transact& request, const CallOptions& options) {
     const bool uses_leases = kv::uses_leases(request.transaction);
@@ -223,9 +227,9 @@ template struct Call<Transact>;
 template <>
 struct Description<ReadPage> {
   static constexpr auto kProcedure = procedure(RANGE, xdr_kv_range_args, xdr_kv_range_result);
-  static Status check(const ReadPage& request) {
+  static Status check(const ReadPage& request, const Bounds& bounds) {
     const RangeQuery& query = request.query;
-    if (Status status = check_bounds(query.range); !status.ok()) return status;
+    if (Status status = check_bounds(query.range, bounds); !status.ok()) return status;
     if (query.limit > kEntriesMax) {
       return {StatusCode::kOverLimit,
               fmt::format("a page of {} entries was asked for, the limit is {}", query.limit,
@@ -236,9 +240,13 @@ struct Description<ReadPage> {
               fmt::format("a page of {} bytes was asked for, the limit is {}", query.size_max,
                           kPageSizeMax)};
     }
-    if (query.token.size() <= kTokenSizeMax) return {};
+    if (query.token.size() <= bounds.token_size) return {};
     return Status::invalid(fmt::format("the token has {} bytes, none has more than {}",
-                                       query.token.size(), kTokenSizeMax));
+                                       query.token.size(), bounds.token_size));
+  }
+  static ReadPage shortened(ReadPage request) {
+    request.query.range = request.query.range.shortened(kKeySizeMax);
+    return request;
   }
   static Traits traits(const ReadPage& request, const CallOptions& options) {
     const RangeQuery& query = request.query;

@@ -70,11 +70,10 @@ CountOutcome count_range(Client& client, const Range& range, const CallOptions& 
 ReadOutcome get_at(Client& client, std::string_view key, Position revision,
                    const CallOptions& options) {
   ReadOutcome outcome;
-  outcome.status = kv::validate_key(key);
+  outcome.status = kv::validate_key(key, client.bounds());
   if (!outcome.status.ok()) return outcome;
   RangeQuery query;
-  // No key is longer than the longest, so that one is the only key with its prefix.
-  query.range = key.size() < kKeySizeMax ? Range::of_key(key) : Range::of_prefix(key);
+  query.range = Range::of_key(key).shortened(client.bounds().key_size);
   query.revision = revision;
   PageOutcome page = client.call(ReadPage{query}, options);
   static_cast<Outcome&>(outcome) = page;

@@ -122,8 +122,8 @@ void Loader::State::adapt_window(std::size_t size, TimePoint begun) {
 }
 
 void Loader::State::put(const std::string& key, Value value) {
-  Status status = kv::validate_key(key);
-  if (status.ok()) status = kv::validate_value(value.bytes);
+  Status status = kv::validate_key(key, kLargeBounds);
+  if (status.ok()) status = kv::validate_value(value.bytes, kLargeBounds);
   const std::size_t size = key.size() + value.bytes.size();
   if (status.ok() && !given_up_) {
     loop_.run_until([&] { return given_up_ || has_room(size); }, kNever);

@@ -112,6 +112,8 @@ class Operation : public Traits {
   Answerer answerer;                     // server of the latest answer
   std::vector<ServerPool::Index> tried;  // in this round
   bool is_for_older_server = false;      // the next copy forgoes leases
+  bool is_large = false;                 // the next or the latest copy is a call of version 2
+  Status over_plain_bounds;              // why version 1 cannot carry it
   Status gone;                           // a server has not kept the history that it reads
   bool was_unavailable = false;  // in this round, a server that may have kept it could not serve
   // The latest reason of each server why the operation did not end there.
@@ -125,7 +127,8 @@ class Operation : public Traits {
             {options.consistency, seen, options.max_staleness},
             options.wants_revisions || options.wants_leases,
             options.wants_leases && !is_for_older_server,
-            std::max(wait_left, Duration())};
+            std::max(wait_left, Duration()),
+            is_large};
   }
 };
 

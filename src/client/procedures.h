@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -95,6 +96,12 @@ struct Compact {
   Position revision = 0;
 };
 
+// The size of the data and its limit. Only replication paxos has a limit.
+struct Limit {
+  using Answer = SizeOutcome;
+  std::optional<std::uint64_t> bytes = {};  // sets the limit first; 0: none
+};
+
 // ---- the cluster, as the first server that answers knows it: cluster_procedures.cc --------------
 
 struct AskReplicas {
@@ -148,7 +155,8 @@ struct Copy {
   kv::ReadOptions read = {};  // a write uses `seen` alone, and only if Session::may_lose_writes
   bool wants_revisions = false;
   bool wants_leases = false;
-  Duration wait = {};  // the rest of the time for which the server may hold it back
+  Duration wait = {};     // the rest of the time for which the server may hold it back
+  bool is_large = false;  // it is a call of version 2
 };
 
 // An answer names the server that sent it. Its reason is always one line of text, even if the

@@ -136,6 +136,11 @@ struct NumberOutcome : Outcome {
   std::uint64_t number = 0;
 };
 
+struct SizeOutcome : Outcome {
+  std::uint64_t bytes = 0;        // of the data
+  std::uint64_t limit_bytes = 0;  // 0: none
+};
+
 struct RenewOutcome : Outcome {
   std::vector<Duration> ttls;  // on success: for each lease; 0: there is no such lease
 };

@@ -80,9 +80,7 @@ ChangesOutcome Watcher::list(Client& client) {
   if (!outcome.status.ok()) return outcome;
   ListingOptions options;
   options.call = {.timeout = options_.timeout, .wants_leases = true};
-  const bool is_longest_key = query_.range.end.size() > kKeySizeMax;
-  Listing listing(client, is_longest_key ? Range::of_prefix(query_.range.first) : query_.range,
-                  options);
+  Listing listing(client, query_.range.shortened(client.bounds().key_size), options);
   std::map<std::string, Position> present;
   while (listing.next()) {
     const auto& [key, entry] = listing.entry();

@@ -66,11 +66,11 @@ kv_read_options wire_read_options(const kv::ReadOptions& options) {
   return wire;
 }
 
-Status check_bounds(const kv::Range& range) {
-  const std::size_t size = range.first.size() > kKeySizeMax ? range.first.size() : range.end.size();
-  if (size <= kKeySizeMax) return {};
+Status check_bounds(const kv::Range& range, const Bounds& bounds) {
+  const std::size_t size = std::max(range.first.size(), range.end.size());
+  if (size <= bounds.key_size) return {};
   return {StatusCode::kOverLimit,
-          fmt::format("a bound of the range has {} bytes, the limit is {}", size, kKeySizeMax)};
+          fmt::format("a bound of the range has {} bytes, the limit is {}", size, bounds.key_size)};
 }
 
 std::string one_line(std::string_view text) {
@@ -94,8 +94,10 @@ Status failure_of_answer(int status, const kv_failure& failure, const std::strin
   const std::string where =
       failure.replica == 0 ? server : fmt::format("replica {}, {}", failure.replica, server);
   const std::string_view advice = status == KV_USE_TCP ? kUseTcp : std::string_view();
+  const auto& [extension, more] = failure.extension;
+  const bool is_full = extension == 3 && more.cause == KV_CAUSE_FULL;
   return {code_of(status), fmt::format("{} ({}){}", reason, where, advice),
-          cause_of_refusal(reason)};
+          is_full ? Cause::kStoreFull : cause_of_refusal(reason)};
 }
 
 void take_failure(int status, const kv_failure& failure, Outcome& outcome) {

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "base/ids.h"
+#include "base/limits.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "client/results.h"
@@ -36,7 +37,7 @@ inline kv_operation_id wire_operation(const OperationId& operation) {
 kv_read_options wire_read_options(const kv::ReadOptions& options);
 
 // kOverLimit, with the limit and the size, if a bound would not decode at the server.
-Status check_bounds(const kv::Range& range);
+Status check_bounds(const kv::Range& range, const Bounds& bounds);
 
 // ---- results ------------------------------------------------------------------------------------
 

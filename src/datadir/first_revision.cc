@@ -50,7 +50,8 @@ void begin_at_revision(storage::RocksStore& store, Position first,
   others.epoch = std::max(first >> kRevisionsPerEpochShift, store.epoch() + kEpochsToExpire);
   others.members = std::move(members);
   // A watcher of the old cluster must learn that it has missed changes, also one of a single key.
-  others.marks = kv::StateMarks{store.coordination().marks().level, first};
+  others.marks = store.coordination().marks();
+  others.marks->compacted = first;
   store.visit_replies([&others](const kv::ReplyId& id, const kv::Reply& /*reply*/) {
     others.replies.push_back({id, std::nullopt});
   });

@@ -121,17 +121,31 @@ Result<Position> begin_above(const DataOptions& options, const DumpReader& dump,
   return first;
 }
 
+bool restores_paxos(const DataOptions& options) {
+  return options.replication.empty() || options.replication == "paxos";
+}
+
+// The features that a cluster needs to hold this entry.
+Result<Features> level_for(const DumpReader::Entry& entry, const DataOptions& options) {
+  const Features of_lease = entry.lease.id == 0 ? 0 : kFeatureLeases;
+  const bool is_large = !kv::fits_plain_answer(entry.key, entry.value.size()).ok();
+  if (restores_paxos(options)) return is_large ? kFeatureLeases | kFeatureLarge : of_lease;
+  if (of_lease != 0)
+    return Status::invalid("it has keys with leases, which need replication paxos");
+  if (!is_large) return Features{0};
+  return Status::invalid(
+      fmt::format("{} needs replication paxos: the others take keys of {} bytes, and values of {}",
+                  printable(entry.key), kKeySizeMax, kValueSizeMax));
+}
+
 // Gives the leases of a dump new ids, so that no old holder can renew them.
 class RestoredLeases {
  public:
-  RestoredLeases(const DataOptions& options, const kv::Store& store)
-      : has_paxos_(options.replication.empty() || options.replication == "paxos"), store_(store) {}
+  explicit RestoredLeases(const kv::Store& store) : store_(store) {}
 
   // The id for a key that is applied at the next position. `others` gets a lease that is new.
   Result<kv::LeaseId> id_for(const DumpLease& dumped, kv::OtherChanges& others) {
     if (dumped.id == 0) return kv::LeaseId{0};
-    if (!has_paxos_)
-      return Status::invalid("it has keys with leases, which need replication paxos");
     const kv::LeaseTable& leases = store_.coordination().leases();
     kv::LeaseId& id = ids_[dumped.id];
     if (id != 0 && leases.find(id)->keys.size() < kv::kLeaseKeysMax) return id;
@@ -142,23 +156,28 @@ class RestoredLeases {
     const Position position = store_.applied() + 1;
     id = kv::new_lease_id(leases, position);
     others.leases.push_back({id, kv::Lease{dumped.ttl_ms, position}});
-    others.marks = kv::StateMarks{kFeatureLeases, store_.coordination().marks().compacted};
     return id;
   }
 
  private:
-  const bool has_paxos_;
   const kv::Store& store_;
   std::map<std::uint64_t, kv::LeaseId> ids_;
 };
 
 // `taken`: the first entry of the dump.
-Status fill(RestoredLeases leases, Result<std::optional<DumpReader::Entry>> taken,
+Status fill(const DataOptions& options, Result<std::optional<DumpReader::Entry>> taken,
             DumpToRestore& dump, storage::RocksStore& store, net::EventLoop& loop) {
+  RestoredLeases leases(store);
   for (; taken.ok() && taken.value(); taken = dump.next()) {
     DumpReader::Entry& entry = *taken.value();
     const Position position = store.applied() + 1;
     kv::OtherChanges others;
+    const Result<Features> level = level_for(entry, options);
+    if (!level.ok()) return level.status();
+    if ((level.value() & ~store.coordination().marks().level) != 0) {
+      others.marks = store.coordination().marks();
+      others.marks->level |= level.value();
+    }
     const Result<kv::LeaseId> lease = leases.id_for(entry.lease, others);
     if (!lease.ok()) return lease.status();
     std::vector<kv::Change> changes;
@@ -211,7 +230,7 @@ Result<std::string> restore(const DataOptions& options, storage::RocksStore& sto
   if (!first.ok()) return refuse(first.status());
   logger.info("restoring the keys of {}, from revision {} on", file, first.value());
   const DumpHash& hash = dump.reader().hash();
-  Status status = fill({options, store}, std::move(entry), dump, store, loop);
+  Status status = fill(options, std::move(entry), dump, store, loop);
   if (status.ok()) status = write_applied(store, loop);
   if (status.ok()) {
     status = store.put_metadata(kRestoredFromKey,

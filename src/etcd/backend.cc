@@ -122,12 +122,15 @@ Error Backend::error_for(const Status& status) {
   const Error error =
       is_shut_out_ && status.code() == StatusCode::kDenied ? kNoLeader : error_of(status);
   const bool is_trouble = error.code == Code::kUnavailable || error.code == Code::kInternal ||
-                          error.code == Code::kResourceExhausted || error == kNoPermission;
-  if (!is_trouble || is_closing_) return error;
-  if (const auto line = warnings_.take(status.to_string(), loop_.now())) {
-    logger_.warning("a call to rkv has failed: {}", *line);
-  }
+                          error.code == Code::kResourceExhausted || error == kNoPermission ||
+                          error == kTooLarge;
+  if (is_trouble) warn("a call to rkv has failed: " + status.to_string());
   return error;
+}
+
+void Backend::warn(const std::string& line) {
+  if (is_closing_) return;
+  if (const auto due = warnings_.take(line, loop_.now())) logger_.warning("{}", *due);
 }
 
 void Backend::take_revision() {

@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 #include <set>
+#include <string>
 #include <string_view>
 
 #include "base/log.h"
@@ -77,6 +78,8 @@ class Backend {
   void fill(pb::Head& head, Position revision) const;
   // Logs what etcd's texts cannot say.
   Error error_for(const Status& status);
+  // Logs a line. Repeated lines are counted.
+  void warn(const std::string& line);
   // Makes a write that changes no key, so that the cluster has a new revision.
   void take_revision();
   // The highest compacted revision that this gateway knows; 0 before its first compaction. The

@@ -12,7 +12,7 @@ namespace rkv::etcd {
 
 // What the transports and the service know of each other. For the loop's thread.
 
-constexpr std::size_t kMessageSizeMax = std::size_t{2} << 20;  // bytes of a request
+constexpr std::size_t kMessageSizeMax = std::size_t{4} << 20;  // bytes of a request
 
 // One call of a client, over gRPC or JSON. It may be kept after its end, and then does nothing. No
 // function of it calls back into the service, except for on_end.
@@ -67,6 +67,8 @@ class Service {
 
   // For a method that is no stream. `request` has its type, and may be moved from.
   virtual void run(const Method& method, Message& request, CallPointer call) = 0;
+  // Hears of a request that was refused before it could run, because it is kTooLarge.
+  virtual void note_too_large() {}
   // For a stream; null if the call has ended.
   virtual std::shared_ptr<Stream> open(const Method& method, Call& call) = 0;
 };

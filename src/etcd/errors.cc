@@ -11,7 +11,7 @@ Error error_of(const Status& status) {
     case StatusCode::kRevisionGone:
       return kCompacted;
     case StatusCode::kOverLimit:
-      return kTooLarge;
+      return status.cause() == Cause::kStoreFull ? kNoSpace : kTooLarge;
     case StatusCode::kUnavailable:
     case StatusCode::kBusy:
       if (status.cause() == Cause::kDiskFull) return kNoSpace;

@@ -60,7 +60,6 @@ constexpr Error kNoSpace{Code::kResourceExhausted, "etcdserver: mvcc: database s
 
 // These are our own.
 constexpr Error kNoSuchMethod{Code::kUnimplemented, "rkv-etcd does not have this method"};
-constexpr Error kNestedTxn{Code::kUnimplemented, "rkv-etcd has no nested transactions"};
 constexpr Error kRangeCompare{Code::kUnimplemented, "rkv-etcd compares single keys only"};
 constexpr Error kCompressed{Code::kUnimplemented, "rkv-etcd takes no compressed messages"};
 constexpr Error kBadCompare{Code::kInvalidArgument, "a compare has an unknown result or target"};

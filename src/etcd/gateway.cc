@@ -1,7 +1,10 @@
 #include "etcd/gateway.h"
 
+#include <fmt/format.h>
+
 #include "etcd/key_calls.h"
 #include "etcd/lease_calls.h"
+#include "etcd/request_parser.h"
 #include "etcd/watch_stream.h"
 
 namespace rkv::etcd {
@@ -10,6 +13,11 @@ void Gateway::count_end(const Method& method, Call& call) {
   call.on_end = [&counts = counts_, &method, begun = backend_.loop().now()](Code code) {
     counts.ended(method, code, net::EventLoop::read_clock() - begun);
   };
+}
+
+void Gateway::note_too_large() {
+  backend_.warn(fmt::format("a request is refused: it has over {} bytes, or over {} fields",
+                            kMessageSizeMax, kRequestItemsMax));
 }
 
 Error Gateway::refusal_of(const Call& call) const {

@@ -20,6 +20,7 @@ class Gateway final : public Service {
 
   void run(const Method& method, Message& request, CallPointer call) override;
   std::shared_ptr<Stream> open(const Method& method, Call& call) override;
+  void note_too_large() override;
 
  private:
   void count_end(const Method& method, Call& call);

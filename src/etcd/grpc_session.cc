@@ -96,6 +96,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
     if (!is_open()) return;
     has_ended_ = true;
     if (on_end) on_end(error.code);
+    if (!on_end && error == kTooLarge) link_->environment.service.note_too_large();
     error_ = error;
     go_on();
   }

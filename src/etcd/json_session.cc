@@ -149,13 +149,18 @@ class JsonSession final : public Session {
     if (!next.ok()) {
       call_ = std::make_shared<JsonCall>(environment_, false);
       if (reader_.refusal() == http::Refusal::kUnknownEncoding) return call_->end(kBadEncoding);
-      return call_->end(reader_.refusal() == http::Refusal::kTooLong ? kTooLarge : kBadHttp);
+      return refuse(reader_.refusal() == http::Refusal::kTooLong ? kTooLarge : kBadHttp);
     }
     if (const std::optional<http::Request>& request = next.value()) {
       begin(*request);
     } else if (reader_.bytes() != 0) {
       environment_.wake();  // its client may wait for kContinue
     }
+  }
+
+  void refuse(const Error& error) {
+    if (error == kTooLarge) environment_.service.note_too_large();
+    call_->end(error);
   }
 
   void begin(const http::Request& request) {
@@ -178,7 +183,7 @@ class JsonSession final : public Session {
   void take_body(const Method& method, std::string_view body) {
     for (JsonParser parser(body); call_->is_open() && !parser.is_at_end();) {
       const std::unique_ptr<Message> request(method.request.New());
-      if (const Error error = parser.next(*request); !error.ok()) return call_->end(error);
+      if (const Error error = parser.next(*request); !error.ok()) return refuse(error);
       if (!call_->is_stream && !parser.is_at_end()) return call_->end(kTwoObjects);
       if (!call_->is_stream) return environment_.service.run(method, *request, call_);
       call_->stream->take(*request);

@@ -166,7 +166,8 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
 }  // namespace
 
 void read_range(WorkPointer work, pb::RangeCall call, RangeDone done) {
-  if (call.range_end().empty() && call.revision() <= 0 && call.key().size() <= kKeySizeMax) {
+  if (call.range_end().empty() && call.revision() <= 0 &&
+      call.key().size() <= kLargeBounds.key_size) {
     return read_key(std::move(work), std::move(call), std::move(done));
   }
   std::make_shared<RangeRead>(std::move(work), std::move(call), std::move(done))->begin();

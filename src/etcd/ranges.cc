@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <optional>
 #include <utility>
 
 #include "base/limits.h"
@@ -10,21 +9,8 @@
 namespace rkv::etcd {
 namespace {
 
-// A bound with the same keys below it that rkv takes; nothing if all keys are below it.
-std::optional<std::string> bound_of(std::string bound) {
-  if (bound.size() <= kKeySizeMax) return bound;
-  std::string next = kv::Range::of_prefix(std::string_view(bound).substr(0, kKeySizeMax)).end;
-  if (next.empty()) return std::nullopt;
-  return next;
-}
-
-kv::Range span_between(const std::string& first, std::string end) {
-  const std::optional<std::string> from = bound_of(first);
-  const kv::Range range{from.value_or(""), bound_of(std::move(end)).value_or("")};
-  if (from && !is_empty(range)) return range;
-  // The access rules look at an empty range too, so it stays where the client has asked.
-  const std::string place = first.substr(0, kKeySizeMax);
-  return {place, place};
+kv::Range span_between(std::string first, std::string end) {
+  return kv::Range{std::move(first), std::move(end)}.shortened(kLargeBounds.key_size);
 }
 
 bool has_filters(const pb::RangeCall& call) {
@@ -55,14 +41,12 @@ bool is_before(pb::RangeCall::By target, const pb::Pair& one, const pb::Pair& ot
 
 kv::Range span_of(std::string_view key, std::string_view range_end) {
   // Further bytes change no bound, and a Txn would copy them for each pair of its steps.
-  key = key.substr(0, kKeySizeMax + 1);
-  range_end = range_end.substr(0, kKeySizeMax + 1);
+  key = key.substr(0, kLargeBounds.key_size + 1);
+  range_end = range_end.substr(0, kLargeBounds.key_size + 1);
   if (range_end.empty()) return span_between(std::string(key), std::string(key) + '\0');
   const bool is_open = range_end == std::string_view("\0", 1);
   return span_between(std::string(key), std::string(is_open ? "" : range_end));
 }
-
-bool is_empty(const kv::Range& range) { return !range.end.empty() && range.end <= range.first; }
 
 kv::Range span_behind(const kv::Range& range, std::string_view key, bool reverse) {
   return reverse ? span_between(range.first, std::string(key))

@@ -16,7 +16,6 @@ namespace rkv::etcd {
 // The keys that etcd means by a key and a range_end. Its bounds are no longer than rkv allows, so
 // it is Range::is_one_key() only for a shorter key.
 kv::Range span_of(std::string_view key, std::string_view range_end);
-bool is_empty(const kv::Range& range);
 // The part of a range that follows one of its keys.
 kv::Range span_behind(const kv::Range& range, std::string_view key, bool reverse);
 

@@ -29,9 +29,12 @@ struct FieldCount {
   bool has_unknown = false;
 };
 
-// False if the bytes are malformed or have too many items. No type of request contains itself, so
-// the recursion is shallow. Groups count as malformed: proto3 has none.
-bool count_fields(std::string_view bytes, const Descriptor& type, FieldCount& count) {
+// False if the bytes are malformed, have too many items, or are nested too deeply. Groups count as
+// malformed: proto3 has none.
+bool count_fields(std::string_view bytes, const Descriptor& type, FieldCount& count,
+                  int depth = 0) {
+  constexpr int kDepthMax = 100;  // as in protobuf's parser
+  if (depth > kDepthMax) return false;
   enum WireType { kVarint = 0, kFixed64 = 1, kSized = 2, kFixed32 = 5 };
   const auto size = static_cast<int>(bytes.size());
   google::protobuf::io::CodedInputStream input(reinterpret_cast<const std::uint8_t*>(bytes.data()),
@@ -56,7 +59,8 @@ bool count_fields(std::string_view bytes, const Descriptor& type, FieldCount& co
     if (part.size() != number || !input.Skip(static_cast<int>(number))) return false;
     if (field == nullptr) continue;
     if (field->is_packable()) count.items += part.size();
-    if (field->message_type() != nullptr && !count_fields(part, *field->message_type(), count)) {
+    if (field->message_type() != nullptr &&
+        !count_fields(part, *field->message_type(), count, depth + 1)) {
       return false;
     }
   }

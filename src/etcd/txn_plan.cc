@@ -40,7 +40,6 @@ bool writes_into(const pb::Step& step, const kv::Range& range) {
 
 Error check_step(const pb::Step& step) {
   if (step.has_request_range()) return check_range(step.request_range());
-  if (step.has_request_txn()) return kNestedTxn;
   if (step.has_request_delete_range()) {
     return step.request_delete_range().key().empty() ? kNoKey : Error();
   }
@@ -51,14 +50,36 @@ Error check_step(const pb::Step& step) {
   return put.ignore_lease() && put.lease() != 0 ? kLeaseGiven : Error();
 }
 
-// A key that is put may have no other write.
+// A write of a branch or of a call that is nested in it.
+struct NestedWrite {
+  kv::Range keys;
+  bool is_put = false;
+  const pb::Step* step = nullptr;  // of that branch
+  int index = 0;                   // of that step
+};
+
+void add_writes(const pb::Step& step, NestedWrite place, std::vector<NestedWrite>& writes) {
+  for (const Steps* steps : {&step.request_txn().success(), &step.request_txn().failure()}) {
+    for (const pb::Step& nested : *steps) add_writes(nested, place, writes);
+  }
+  std::optional<kv::Range> written = written_by(step);
+  if (written)
+    writes.push_back({std::move(*written), step.has_request_put(), place.step, place.index});
+}
+
+// A key that is put may have no write in another step. As in etcd, a nested call may delete what an
+// earlier nested call has put.
 bool has_duplicate(const Steps& steps) {
-  for (const pb::Step& step : steps) {
-    if (!step.has_request_put()) continue;
-    for (const pb::Step& other : steps) {
-      if (&other == &step) continue;
-      const std::optional<kv::Range> written = written_by(other);
-      if (written && written->contains(step.request_put().key())) return true;
+  if (steps.size() < 2) return false;
+  std::vector<NestedWrite> writes;
+  for (int i = 0; i < steps.size(); ++i) add_writes(steps[i], {{}, false, &steps[i], i}, writes);
+  for (const NestedWrite& put : writes) {
+    if (!put.is_put) continue;
+    for (const NestedWrite& other : writes) {
+      const bool is_allowed = !other.is_put && other.index > put.index &&
+                              put.step->has_request_txn() && other.step->has_request_txn();
+      if (other.index != put.index && !is_allowed && other.keys.contains(put.keys.first))
+        return true;
     }
   }
   return false;
@@ -145,48 +166,53 @@ std::vector<kv::Step> native_steps_of(const Steps& steps) {
   return native;
 }
 
-bool keeps_anything(const pb::Step& step) {
-  return step.request_put().ignore_value() || step.request_put().ignore_lease();
+// `room`: the compares, and the steps of a branch, that the calls around this one leave for it.
+// `steps` counts those of all calls.
+Error check_shape(const pb::TxnCall& call, int room, std::size_t& steps) {
+  const int count = std::max({call.compare_size(), call.success_size(), call.failure_size()});
+  steps += static_cast<std::size_t>(call.success_size() + call.failure_size());
+  if (count > room || steps > kNestedStepsMax) return kTooManySteps;
+  for (const pb::Condition& condition : call.compare()) {
+    if (const Error error = check_condition(condition); !error.ok()) return error;
+  }
+  for (const Steps* branch : {&call.success(), &call.failure()}) {
+    for (const pb::Step& step : *branch) {
+      const Error error = step.has_request_txn()
+                              ? check_shape(step.request_txn(), room - count, steps)
+                              : check_step(step);
+      if (!error.ok()) return error;
+    }
+  }
+  return {};
 }
 
-// Each key that decides what a branch does; true if its value is needed.
-std::map<std::string, bool> probed_keys(const pb::TxnCall& call, const Steps& steps) {
-  std::map<std::string, bool> keys;
-  for (const pb::Condition& condition : call.compare()) keys[condition.key()] = false;
-  for (const pb::Step& step : steps) {
-    if (keeps_anything(step)) keys[step.request_put().key()] = step.request_put().ignore_value();
-  }
-  return keys;
+bool has_duplicate(const pb::TxnCall& call) {
+  const auto has_nested_duplicate = [](const pb::Step& step) {
+    return step.has_request_txn() && has_duplicate(step.request_txn());
+  };
+  return has_duplicate(call.success()) || has_duplicate(call.failure()) ||
+         std::ranges::any_of(call.success(), has_nested_duplicate) ||
+         std::ranges::any_of(call.failure(), has_nested_duplicate);
 }
 
 }  // namespace
 
 Error check_txn(const pb::TxnCall& call) {
-  const int count = std::max({call.compare_size(), call.success_size(), call.failure_size()});
-  if (count > int{kStepsMax}) return kTooManySteps;
-  for (const pb::Condition& condition : call.compare()) {
-    if (const Error error = check_condition(condition); !error.ok()) return error;
-  }
-  for (const Steps* steps : {&call.success(), &call.failure()}) {
-    for (const pb::Step& step : *steps) {
-      if (const Error error = check_step(step); !error.ok()) return error;
-    }
-  }
-  if (has_duplicate(call.success()) || has_duplicate(call.failure())) return kDuplicateKey;
-  const bool has_two_ranges = std::ranges::count_if(call.success(), is_range_delete) > 1 ||
-                              std::ranges::count_if(call.failure(), is_range_delete) > 1;
-  return has_two_ranges ? kTooManySteps : Error();
+  std::size_t steps = 0;
+  const Error error = check_shape(call, int{kLargeBounds.steps}, steps);
+  return error.ok() && has_duplicate(call) ? kDuplicateKey : error;
 }
 
 bool has_native_step(const pb::Step& step) {
   const pb::RangeCall& range = step.request_range();
-  return range.range_end().empty() && range.revision() <= 0 && range.key().size() <= kKeySizeMax;
+  return range.range_end().empty() && range.revision() <= 0 &&
+         range.key().size() <= kLargeBounds.key_size;
 }
 
 // A key that is too long for rkv is an empty range.
 bool is_range_delete(const pb::Step& step) {
   const pb::DeleteCall& del = step.request_delete_range();
-  return !del.range_end().empty() || del.key().size() > kKeySizeMax;
+  return !del.range_end().empty() || del.key().size() > kLargeBounds.key_size;
 }
 
 bool has_writes(const Steps& steps) {
@@ -271,51 +297,6 @@ void redo_steps(const Steps& steps, int index, std::int64_t revision, const pb::
   reply.clear_kvs();
   for (auto& [key, pair] : pairs) reply.add_kvs()->Swap(&pair);
   reply.set_count(reply.kvs_size());
-}
-
-bool keeps_values_or_leases(const pb::TxnCall& call) {
-  return std::ranges::any_of(call.success(), keeps_anything) ||
-         std::ranges::any_of(call.failure(), keeps_anything);
-}
-
-pb::TxnCall probe_of(const pb::TxnCall& call) {
-  pb::TxnCall probe;
-  *probe.mutable_compare() = call.compare();
-  for (const bool succeeds : {true, false}) {
-    for (const auto& [key, needs_value] :
-         probed_keys(call, succeeds ? call.success() : call.failure())) {
-      pb::Step& step = succeeds ? *probe.add_success() : *probe.add_failure();
-      step.mutable_request_range()->set_key(key);
-      step.mutable_request_range()->set_keys_only(!needs_value);
-    }
-  }
-  return probe;
-}
-
-Error resolve_probe(const pb::TxnCall& call, const pb::TxnReply& probed, pb::TxnCall& plain) {
-  *plain.mutable_success() = probed.succeeded() ? call.success() : call.failure();
-  std::map<std::string, const pb::Pair*> found;
-  int index = 0;
-  for (const auto& [key, needs_value] : probed_keys(call, plain.success())) {
-    const pb::RangeReply& read = probed.responses(index++).response_range();
-    pb::Condition& unchanged = *plain.add_compare();
-    unchanged.set_key(key);
-    unchanged.set_target(pb::Condition::MOD);
-    if (read.kvs().empty()) continue;
-    unchanged.set_mod_revision(read.kvs(0).mod_revision());
-    found[key] = &read.kvs(0);
-  }
-  for (pb::Step& step : *plain.mutable_success()) {
-    if (!keeps_anything(step)) continue;
-    pb::PutCall& put = *step.mutable_request_put();
-    const pb::Pair* const present = found[put.key()];
-    if (present == nullptr) return kNoSuchKey;
-    if (put.ignore_value()) put.set_value(present->value());
-    if (put.ignore_lease()) put.set_lease(present->lease());
-    put.clear_ignore_value();
-    put.clear_ignore_lease();
-  }
-  return {};
 }
 
 }  // namespace rkv::etcd

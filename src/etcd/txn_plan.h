@@ -2,6 +2,7 @@
 
 #include <etcd.pb.h>
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 
@@ -17,14 +18,18 @@ namespace rkv::etcd {
 
 using Steps = google::protobuf::RepeatedPtrField<pb::Step>;
 
-// The functions below take only calls that have passed this.
+// Steps of a Txn with all its branches and nested calls. One path through it has
+// kLargeBounds.steps.
+constexpr std::size_t kNestedStepsMax = 1024;
+
+// The functions below take only calls that have passed this, and that need no probes (txn_path.h).
 Error check_txn(const pb::TxnCall& call);
 
 // Whether the transaction of rkv has a step for this one. If not, it is a read of the history.
 bool has_native_step(const pb::Step& step);
 bool is_range_delete(const pb::Step& step);
 bool has_writes(const Steps& steps);
-// The call must have no put that keeps a value or a lease. The result may be over rkv's limits.
+// The result may be over rkv's limits.
 kv::Transaction native_of(const pb::TxnCall& call);
 
 // Fills in the reply to a step that has_native_step().
@@ -40,12 +45,5 @@ std::optional<LateRead> late_read_of(const Steps& steps, int index, std::int64_t
 // Applies the steps before steps[index] to all entries of a range.
 void redo_steps(const Steps& steps, int index, std::int64_t revision, const pb::RangeCall& range,
                 pb::RangeReply& reply);
-
-// A put may keep the value or the lease of its key, which rkv cannot do. Such a call runs as two:
-// its probe, and then a plain call that holds only if the probed keys are unchanged.
-bool keeps_values_or_leases(const pb::TxnCall& call);
-pb::TxnCall probe_of(const pb::TxnCall& call);
-// Fills in the plain call. Its success has the steps of the branch that the probe has taken.
-Error resolve_probe(const pb::TxnCall& call, const pb::TxnReply& probed, pb::TxnCall& plain);
 
 }  // namespace rkv::etcd

@@ -1,22 +1,32 @@
 #include "etcd/txn_run.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "base/limits.h"
 #include "etcd/range_read.h"
 #include "etcd/ranges.h"
+#include "etcd/txn_path.h"
 #include "etcd/txn_plan.h"
 
 namespace rkv::etcd {
 namespace {
 
-constexpr int kProbesMax = 100;  // of one call, while others change its keys
+constexpr int kAttemptsMax = 100;  // of one call, while others change its keys
 
-// One call without a put that keeps anything: it counts the keys of its range deletes, checks
+// Logs which limit a call has met: etcd's texts cannot say that.
+Error refuse(const WorkPointer& work, const Error& error, const std::string& limit) {
+  work->backend.warn("a Txn is refused: " + limit);
+  return error;
+}
+
+// One call that needs no probes. It counts the keys of its range deletes, checks
 // the right to read its ranges, runs the transaction, and reads the ranges.
 class TxnRun : public std::enable_shared_from_this<TxnRun> {
  public:
@@ -39,9 +49,7 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
       return read_range(work_, std::move(range),
                         [self = shared_from_this(), index](const Error& error, auto& counted) {
                           if (!error.ok()) return self->fail(error);
-                          if (counted.count() > std::int64_t{kDelRangeMax})
-                            return self->fail(kTooLarge);
-                          self->count_from(index + 1);
+                          self->take_count(index, counted.count());
                         });
     }
     has_writes(call_.success()) || has_writes(call_.failure()) ? check_from(0) : transact();
@@ -52,6 +60,14 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
   const pb::Step& step_at(int index) const {
     const int successes = call_.success_size();
     return index < successes ? call_.success(index) : call_.failure(index - successes);
+  }
+
+  void take_count(int index, std::int64_t keys) {
+    std::int64_t& of_branch = index < call_.success_size() ? success_keys_ : failure_keys_;
+    of_branch += keys;
+    if (of_branch <= std::int64_t{kDelRangeMax}) return count_from(index + 1);
+    fail(
+        refuse(work_, kTooLarge, fmt::format("its range deletes have over {} keys", kDelRangeMax)));
   }
 
   // The ranges are read after the write, when a denial would come too late. So one key of each is
@@ -89,7 +105,12 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
   void transact() {
     if (!work_->is_wanted()) return fail(kTooLate);
     kv::Transaction native = native_of(call_);
-    if (native.compares.size() > kComparesMax) return fail(kTooManySteps);
+    if (native.compares.size() > kLargeBounds.compares || native.then.size() > kLargeBounds.steps) {
+      return fail(refuse(work_, kTooManySteps,
+                         fmt::format("the path through its nested calls has over {} steps, or "
+                                     "compares over {} keys",
+                                     kLargeBounds.steps, kLargeBounds.compares)));
+    }
     work_->backend.calls().call(
         client::Transact{std::move(native)},
         [self = shared_from_this(), mark = work_->backend.mark()](client::TransactOutcome done) {
@@ -185,7 +206,9 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
   pb::TxnReply reply_;
   pb::DeleteReply removed_;          // by the earlier parts of a long delete
   std::size_t uncounted_bytes_ = 0;  // of the reply; read_range() counts what it reads
-  bool has_more_ = false;            // the range delete has left keys
+  std::int64_t success_keys_ = 0;    // in the range deletes of each branch
+  std::int64_t failure_keys_ = 0;
+  bool has_more_ = false;  // the range delete has left keys
   bool has_written_ = false;
 };
 
@@ -193,19 +216,32 @@ void run_plain(const WorkPointer& work, pb::TxnCall call, LongDelete long_delete
   std::make_shared<TxnRun>(work, std::move(call), long_delete, std::move(done))->count_from(0);
 }
 
-// One call with a put that keeps a value or a lease.
+// One call that needs probes.
 class ProbedRun : public std::enable_shared_from_this<ProbedRun> {
  public:
   ProbedRun(WorkPointer work, pb::TxnCall call, TxnDone done)
       : work_(std::move(work)), call_(std::move(call)), done_(std::move(done)) {}
 
-  void probe() {
-    run(probe_of(call_), [self = shared_from_this()](const Error& error, pb::TxnReply& probed) {
-      self->write(error, probed);
-    });
+  void begin() {
+    path_.emplace(call_);
+    go_on();
   }
 
  private:
+  void go_on() {
+    std::optional<pb::TxnCall> probe = path_->next_probe();
+    if (!probe) {
+      return run(path_->take_plain(),
+                 [self = shared_from_this()](const Error& error, pb::TxnReply& reply) {
+                   self->take(error, reply);
+                 });
+    }
+    run(std::move(*probe), [self = shared_from_this()](Error error, pb::TxnReply& probed) {
+      if (error.ok()) error = self->path_->take(probed);
+      error.ok() ? self->go_on() : self->done_(error, probed);
+    });
+  }
+
   // A plain call has the values that were kept, so it may be far longer than the request.
   void run(pb::TxnCall plain, TxnDone done) {
     const Error error = work_->hold_request(call_.SpaceUsedLong() + plain.SpaceUsedLong());
@@ -214,27 +250,19 @@ class ProbedRun : public std::enable_shared_from_this<ProbedRun> {
     done_(error, none);
   }
 
-  void write(Error error, pb::TxnReply& probed) {
-    pb::TxnCall plain;
-    if (error.ok()) error = resolve_probe(call_, probed, plain);
-    if (!error.ok()) return done_(error, probed);
-    run(std::move(plain),
-        [self = shared_from_this(), branch = probed.succeeded()](
-            const Error& failure, pb::TxnReply& reply) { self->take(failure, reply, branch); });
-  }
-
-  void take(const Error& error, pb::TxnReply& reply, bool has_succeeded) {
+  void take(const Error& error, pb::TxnReply& reply) {
     if (error.ok() && !reply.succeeded()) {
-      return ++probes_ < kProbesMax ? probe() : done_(kTooManyRequests, reply);
+      return ++attempts_ < kAttemptsMax ? begin() : done_(kTooManyRequests, reply);
     }
-    reply.set_succeeded(has_succeeded);
+    if (error.ok()) path_->nest(reply);
     done_(error, reply);
   }
 
   const WorkPointer work_;
   const pb::TxnCall call_;
   TxnDone done_;
-  int probes_ = 0;
+  std::optional<TxnPath> path_;
+  int attempts_ = 0;
 };
 
 }  // namespace
@@ -242,12 +270,17 @@ class ProbedRun : public std::enable_shared_from_this<ProbedRun> {
 void run_txn(const WorkPointer& work, pb::TxnCall call, LongDelete long_delete, TxnDone done) {
   if (const Error error = check_txn(call); !error.ok()) {
     pb::TxnReply none;
-    return done(error, none);
+    if (error != kTooManySteps) return done(error, none);
+    return done(
+        refuse(work, error,
+               fmt::format("it has over {} compares or steps in a branch, or over {} steps in all",
+                           kLargeBounds.steps, kNestedStepsMax)),
+        none);
   }
-  if (!keeps_values_or_leases(call)) {
+  if (!needs_probes(call)) {
     return run_plain(work, std::move(call), long_delete, std::move(done));
   }
-  std::make_shared<ProbedRun>(work, std::move(call), std::move(done))->probe();
+  std::make_shared<ProbedRun>(work, std::move(call), std::move(done))->begin();
 }
 
 }  // namespace rkv::etcd

@@ -36,7 +36,7 @@ client::EventQuery query_of(const pb::WatchBegin& begin) {
   query.wants_puts = std::ranges::count(begin.filters(), pb::WatchBegin::NOPUT) == 0;
   query.wants_dels = std::ranges::count(begin.filters(), pb::WatchBegin::NODELETE) == 0;
   // rkv can have no key of such a range, and takes no watch of it.
-  if (is_empty(query.range)) {
+  if (query.range.is_empty()) {
     query.range = kv::Range::of_key(query.range.first);
     query.wants_puts = query.wants_dels = false;
   }

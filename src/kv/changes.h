@@ -41,12 +41,18 @@ struct ReplyChange {
   std::optional<Reply> reply;
 };
 
-// Two numbers of the state that only grow.
+// The settings that are a part of the state. A change of one must copy the others.
 struct StateMarks {
   Features level = 0;      // the features whose commands may be in the log: RAISE_LEVEL in kv.x
   Position compacted = 0;  // the history below this position must not be read
+  std::uint64_t size_limit = 0;  // bytes, see size_limit.h; 0: none
   bool operator==(const StateMarks&) const = default;
-  static void fields(auto& io, auto& it) { io(it.level, it.compacted, xdr::Extension()); }
+  // Without a limit, the encoding is that of release 0.2.0.
+  static void fields(auto& io, auto& it) {
+    bool has_limit = it.size_limit != 0;
+    io(it.level, it.compacted, has_limit);
+    if (has_limit) io(it.size_limit);
+  }
 };
 
 // The changes at one position that are not changes of entries.

@@ -214,4 +214,15 @@ Status validate_value(std::string_view value, const Bounds& bounds) {
   return {};
 }
 
+Status fits_plain_answer(std::string_view key, std::size_t value_size) {
+  const bool is_long_key = key.size() > kKeySizeMax;
+  if (!is_long_key && value_size <= kValueSizeMax) return {};
+  return {StatusCode::kOverLimit, (is_long_key ? "the key " : "the value of ") + printable(key) +
+                                      " has " +
+                                      std::to_string(is_long_key ? key.size() : value_size) +
+                                      " bytes, and this client takes " +
+                                      std::to_string(is_long_key ? kKeySizeMax : kValueSizeMax) +
+                                      ": use a client with the higher limits of rkv 0.3.0"};
+}
+
 }  // namespace rkv::kv

@@ -179,5 +179,8 @@ Status validate_lease_order(Command::Kind kind, const LeaseOrder& order);
 Status validate_key(std::string_view key, const Bounds& bounds = kPlainBounds);
 // Whether a value may be stored: kOverLimit if it is too long.
 Status validate_value(std::string_view value, const Bounds& bounds = kPlainBounds);
+// Whether a client with kPlainBounds can decode this key and a value of this size. kOverLimit, with
+// a reason that names the key, if not.
+Status fits_plain_answer(std::string_view key, std::size_t value_size = 0);
 
 }  // namespace rkv::kv

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "base/bytes.h"
@@ -14,9 +15,6 @@ namespace rkv::kv {
 namespace {
 
 using Outcome = Applied::Outcome;
-
-// The encoded size of a step's result without the value in it.
-constexpr std::size_t kStepResultOverhead = 64;
 
 template <typename T>
 bool holds(Compare::Relation relation, const T& target, const T& operand) {
@@ -64,8 +62,12 @@ bool holds(const Compare& compare, const Entry* entry) {
 class Branch {
  public:
   Branch(const ReadSet& read_set, const std::vector<std::string>& range, Position position,
-         std::string_view caller)
-      : read_set_(read_set), range_(range), position_(position), caller_(caller) {}
+         std::string_view caller, bool is_large)
+      : read_set_(read_set),
+        range_(range),
+        position_(position),
+        caller_(caller),
+        is_large_(is_large) {}
 
   const Entry* current(const std::string& key) const {
     const auto changed = changed_.find(key);
@@ -76,15 +78,22 @@ class Branch {
 
   // False if a step is impossible: refusal() has the reason, and nothing is changed.
   bool run(const std::vector<Step>& steps) {
+    const std::size_t size_max = bounds_of(is_large_).command_size;
+    has_ranges_ = std::ranges::count(steps, Step::Kind::kDelRange, &Step::kind) > 0;
+    left_.insert(range_.begin(), range_.end());
     for (const Step& step : steps) {
       StepResult result;
       result.kind = step.kind;
       if (!run(step, &result)) return false;
+      if (result.entry && !is_large_) {
+        const Status fits = fits_plain_answer(step.key, result.entry->value.size());
+        if (!fits.ok()) return refuse(Outcome::kOverLimit, fits.reason());
+      }
       result_size_ += kStepResultOverhead + (result.entry ? result.entry->value.size() : 0);
-      if (result_size_ > kStepsResultSizeMax) {
+      if (result_size_ > size_max) {
         return refuse(Outcome::kOverLimit,
                       "the results of the transaction's steps have more than " +
-                          std::to_string(kStepsResultSizeMax) + " bytes");
+                          std::to_string(size_max) + " bytes");
       }
       results_.push_back(std::move(result));
     }
@@ -164,7 +173,8 @@ class Branch {
       entry.created = before->created;
     }
     const std::uint64_t version = entry.version;
-    changed_.insert_or_assign(key, std::move(entry));
+    const auto changed = changed_.insert_or_assign(key, std::move(entry)).first;
+    if (has_ranges_) left_.insert(changed->first);
     return version;
   }
 
@@ -173,6 +183,7 @@ class Branch {
     if (before == nullptr) return 0;
     const std::uint64_t version = before->version;
     changed_.insert_or_assign(key, std::nullopt);
+    left_.erase(key);
     return version;
   }
 
@@ -198,10 +209,11 @@ class Branch {
   bool append(const Step& step, StepResult* result) {
     const Entry* before = current(step.key);
     const std::size_t size = (before == nullptr ? 0 : before->value.size()) + step.value.size();
-    if (size > kValueSizeMax) {
+    const std::size_t size_max = bounds_of(is_large_).value_size;
+    if (size > size_max) {
       return refuse(Outcome::kOverLimit, "the value of " + printable(step.key) + " would have " +
                                              std::to_string(size) + " bytes, the limit is " +
-                                             std::to_string(kValueSizeMax));
+                                             std::to_string(size_max));
     }
     result->size = size;
     // A value that an earlier step has written grows in place: 64 steps do not copy it 64 times.
@@ -219,19 +231,19 @@ class Branch {
   // Removes the keys that were found in the range, without those that earlier steps removed, and
   // the keys that earlier steps created there.
   void del_range(const Step& step, StepResult* result) {
-    std::vector<std::string> keys;
-    for (const std::string& key : range_) {
-      if (!changed_.contains(key)) keys.push_back(key);
+    const Range range{step.key, step.value};
+    auto key = left_.lower_bound(range.first);
+    const auto is_in_range = [&] {
+      return key != left_.end() && (range.end.empty() || *key < range.end);
+    };
+    for (; is_in_range() && removed_ < kDelRangeMax; key = left_.erase(key)) {
+      changed_.insert_or_assign(std::string(*key), std::nullopt);
+      ++removed_;
+      ++result->removed;
     }
-    for (const auto& [key, entry] : changed_) {
-      const bool is_in_range = key >= step.key && (step.value.empty() || key < step.value);
-      if (entry && is_in_range) keys.push_back(key);
-    }
-    std::sort(keys.begin(), keys.end());
-    result->more = keys.size() > kDelRangeMax;
-    if (result->more) keys.resize(kDelRangeMax);
-    result->removed = keys.size();
-    for (std::string& key : keys) changed_.insert_or_assign(std::move(key), std::nullopt);
+    const bool reaches_unseen_keys =
+        range_.size() >= kRangeKeysMax && (range.end.empty() || range.end > range_.back());
+    result->more = is_in_range() || reaches_unseen_keys;
   }
 
   bool refuse(Outcome outcome, std::string reason) {
@@ -243,6 +255,10 @@ class Branch {
   const std::vector<std::string>& range_;
   const Position position_;
   const std::string_view caller_;
+  const bool is_large_;
+  bool has_ranges_ = false;
+  std::set<std::string_view> left_;  // with ranges: the keys of range_ and changed_ that exist
+  std::size_t removed_ = 0;          // by ranges
   std::map<std::string, std::optional<Entry>, std::less<>> changed_;
   std::vector<StepResult> results_;
   std::size_t result_size_ = 0;
@@ -251,34 +267,37 @@ class Branch {
 
 }  // namespace
 
-std::optional<Scan> range_scan(const std::vector<Step>& steps) {
-  const auto step = std::find_if(steps.begin(), steps.end(), [](const Step& each) {
-    return each.kind == Step::Kind::kDelRange;
-  });
-  if (step == steps.end()) return std::nullopt;
-  Scan scan;
-  scan.first = step->key;
-  scan.end = step->value;
-  scan.what = RangeWhat::kKeys;
-  // Earlier steps may remove some of the keys. One key more than needed shows that there are more.
-  scan.entries_max = kDelRangeMax + kStepsMax + 1;
-  scan.size_max = scan.entries_max * kKeySizeMax;
-  return scan;
+std::vector<Range> removed_ranges(const std::vector<Step>& steps) {
+  std::vector<Range> ranges;
+  for (const Step& step : steps) {
+    if (step.kind == Step::Kind::kDelRange) ranges.push_back({step.key, step.value});
+  }
+  std::erase_if(ranges, [](const Range& range) { return range.is_empty(); });
+  std::ranges::sort(ranges, {}, &Range::first);
+  std::vector<Range> joined;
+  for (Range& range : ranges) {
+    if (joined.empty() || !joined.back().contains(range.first)) {
+      joined.push_back(std::move(range));
+    } else if (range.end.empty() || !joined.back().contains(range.end)) {
+      joined.back().end = std::move(range.end);
+    }
+  }
+  return joined;
 }
 
 Evaluation evaluate(const Transaction& transaction, const ReadSet& read_set, Position position,
-                    std::string_view caller) {
+                    std::string_view caller, bool is_large) {
   if (read_set.values_size > kTxnValuesSizeMax) {
     auto reason = std::make_shared<const std::string>(
         "the values that the transaction looks at have " + std::to_string(read_set.values_size) +
         " bytes, the limit is " + std::to_string(kTxnValuesSizeMax));
     return {{Outcome::kOverLimit, 0, position, std::move(reason)}, {}};
   }
-  Branch then(read_set, read_set.then_range, position, caller);
+  Branch then(read_set, read_set.then_range, position, caller, is_large);
   const bool succeeded = std::all_of(
       transaction.compares.begin(), transaction.compares.end(),
       [&](const Compare& compare) { return holds(compare, then.current(compare.key)); });
-  Branch otherwise(read_set, read_set.otherwise_range, position, caller);
+  Branch otherwise(read_set, read_set.otherwise_range, position, caller, is_large);
   Branch& branch = succeeded ? then : otherwise;
   if (!branch.run(succeeded ? transaction.then : transaction.otherwise)) {
     return {branch.refusal(), {}};

@@ -8,13 +8,21 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/limits.h"
 #include "kv/command.h"
 #include "kv/entry.h"
 #include "kv/lease_table.h"
+#include "kv/range.h"
 #include "kv/store.h"
 #include "kv/transaction.h"
 
 namespace rkv::kv {
+
+// The results of a transaction count this many bytes for each step, besides its value.
+constexpr std::size_t kStepResultOverhead = 64;
+// The keys that are looked for in the ranges of a branch. Earlier steps may remove some of them.
+// One key more than needed shows that there are more.
+constexpr std::size_t kRangeKeysMax = kDelRangeMax + kLargeBounds.steps + 1;
 
 // The parts of the state that a transaction reads: everything that evaluate() needs.
 struct ReadSet {
@@ -23,14 +31,14 @@ struct ReadSet {
   std::map<std::string, std::optional<Entry>, std::less<>> entries;
   // The bytes of these values. If they exceed kTxnValuesSizeMax, some values may be missing.
   std::size_t values_size = 0;
-  // The first keys of the range that each branch removes, as many as range_scan() asks for.
+  // The first kRangeKeysMax keys of the ranges that each branch removes, in their order.
   std::vector<std::string> then_range;
   std::vector<std::string> otherwise_range;
   const LeaseTable* leases = nullptr;  // of the same state; null: there are none
 };
 
-// The scan that finds the keys of the range that these steps remove; nothing if they remove none.
-std::optional<Scan> range_scan(const std::vector<Step>& steps);
+// The keys that these steps remove by ranges, as ranges in ascending order that do not overlap.
+std::vector<Range> removed_ranges(const std::vector<Step>& steps);
 
 // The result and the changes of a transaction.
 struct Evaluation {
@@ -39,9 +47,9 @@ struct Evaluation {
 };
 
 // Evaluates a transaction on its read set. If it writes, `position` is its own. Also returns
-// kOverLimit if the transaction needs more than kTxnValuesSizeMax bytes of values. `caller`: see
-// Command::caller.
+// kOverLimit if the transaction needs more than kTxnValuesSizeMax bytes of values. `caller` and
+// `is_large`: see Command.
 Evaluation evaluate(const Transaction& transaction, const ReadSet& read_set, Position position,
-                    std::string_view caller = {});
+                    std::string_view caller = {}, bool is_large = false);
 
 }  // namespace rkv::kv

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/xdr.h"
+#include "kv/size_limit.h"
 
 namespace rkv::kv {
 namespace {
@@ -35,7 +36,16 @@ LeaseEvaluation compact(Position revision, const StateMarks& marks, Position pos
   }
   LeaseEvaluation result;
   result.applied.version = marks.compacted;
-  result.others.marks = StateMarks{marks.level, std::max(marks.compacted, revision)};
+  result.others.marks = marks;
+  result.others.marks->compacted = std::max(marks.compacted, revision);
+  return result;
+}
+
+LeaseEvaluation set_size_limit(std::uint64_t bytes, const Store& store) {
+  LeaseEvaluation result;
+  result.applied.version = size_of_data(store);
+  result.others.marks = store.coordination().marks();
+  result.others.marks->size_limit = bytes;
   return result;
 }
 
@@ -99,6 +109,8 @@ LeaseEvaluation evaluate_by_kind(const Command& command, const Store& store, Pos
       return raise_level(command, store);
     case Command::Kind::kCompact:
       return compact(command.position, state.marks(), position);
+    case Command::Kind::kLimit:
+      return set_size_limit(command.size_limit, store);
     case Command::Kind::kGrant:
       return grant(*command.lease, command.caller, state.leases(), position);
     case Command::Kind::kRenew:

@@ -11,4 +11,16 @@ Range Range::of_prefix(std::string_view prefix) {
   return range;
 }
 
+Range Range::shortened(std::size_t key_size) const {
+  const auto bound_of = [key_size](std::string_view bound) {
+    return bound.size() <= key_size ? std::string(bound) : of_prefix(bound.substr(0, key_size)).end;
+  };
+  Range range{bound_of(first), bound_of(end)};
+  const bool is_above_all_keys = range.first.empty() && !first.empty();
+  if (!is_above_all_keys && !range.is_empty()) return range;
+  // The access rules look at an empty range too, so it stays where the client has asked.
+  const std::string place = first.substr(0, key_size);
+  return {place, place};
+}
+
 }  // namespace rkv::kv

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -16,6 +17,11 @@ struct Range {
   // This key alone. The end may be a byte longer than a key can be.
   static Range of_key(std::string_view key) { return {std::string(key), std::string(key) + '\0'}; }
 
+  // A range whose bounds have at most `key_size` bytes, and which has the same keys of up to that
+  // size. If it has none, both its bounds are the beginning of `first`.
+  Range shortened(std::size_t key_size) const;
+
+  bool is_empty() const { return !end.empty() && end <= first; }
   bool contains(std::string_view key) const { return key >= first && (end.empty() || key < end); }
   bool is_one_key() const {
     return end.size() == first.size() + 1 && end.back() == '\0' && end.starts_with(first);

@@ -20,6 +20,7 @@ struct ReadOptions {
   Position seen = 0;  // the highest position of any answer so far
   // kEventual: the read sees every write that was acknowledged at least this long ago. 0: no bound.
   Duration max_staleness;
+  bool is_large = false;  // not on the wire: the results of a transaction have kLargeBounds
 };
 
 }  // namespace rkv::kv

@@ -13,6 +13,7 @@
 #include "kv/change_notes.h"
 #include "kv/evaluation.h"
 #include "kv/lease_evaluation.h"
+#include "kv/size_limit.h"
 
 namespace rkv::kv {
 namespace {
@@ -49,7 +50,8 @@ const std::string* only_key_of(const Transaction& transaction) {
 
 // Reads the keys and ranges that a transaction needs, and passes them on when all have arrived. All
 // reads begin at once. The store answers each one from the state at the time of its call, so all of
-// them see one state, even if more is applied before the last answer.
+// them see one state, even if more is applied before the last answer. Only the ranges are read one
+// after the other: they belong to a write, and nothing else is applied while it waits.
 class StateMachine::ReadSetLoader : public std::enable_shared_from_this<ReadSetLoader> {
  public:
   ReadSetLoader(Store& store, std::weak_ptr<bool> alive,
@@ -68,8 +70,8 @@ class StateMachine::ReadSetLoader : public std::enable_shared_from_this<ReadSetL
     // Only a write looks at them, and nothing else is applied while it waits.
     read_set_.leases = &store_.coordination().leases();
     for (const std::string& key : keys_) look_for(key);
-    look_for(range_scan(transaction_->then), &read_set_.then_range);
-    look_for(range_scan(transaction_->otherwise), &read_set_.otherwise_range);
+    look_for(removed_ranges(transaction_->then), 0, &read_set_.then_range);
+    look_for(removed_ranges(transaction_->otherwise), 0, &read_set_.otherwise_range);
     arrived();
   }
 
@@ -95,11 +97,17 @@ class StateMachine::ReadSetLoader : public std::enable_shared_from_this<ReadSetL
     if (read_set_.values_size <= kTxnValuesSizeMax) found->value = entry->value;
   }
 
-  void look_for(const std::optional<Scan>& scan, std::vector<std::string>* range) {
-    if (!scan) return;
+  void look_for(std::vector<Range> ranges, std::size_t index, std::vector<std::string>* keys) {
+    if (index == ranges.size() || keys->size() >= kRangeKeysMax || alive_.expired()) return;
     ++waiting_;
-    store_.scan(*scan, [self = shared_from_this(), range](ScanPage&& page) {
-      for (ScannedEntry& entry : page.entries) range->push_back(std::move(entry.key));
+    Scan scan{std::move(ranges[index].first), std::move(ranges[index].end)};
+    scan.what = RangeWhat::kKeys;
+    scan.entries_max = kRangeKeysMax - keys->size();
+    scan.size_max = SIZE_MAX;
+    store_.scan(scan, [self = shared_from_this(), ranges = std::move(ranges), index,
+                       keys](ScanPage&& page) mutable {
+      for (ScannedEntry& entry : page.entries) keys->push_back(std::move(entry.key));
+      self->look_for(std::move(ranges), index + 1, keys);
       self->arrived();
     });
   }
@@ -232,16 +240,19 @@ void StateMachine::read(std::string_view key, Store::GetDone done) {
   after_applies(std::move(task));
 }
 
-void StateMachine::read(std::shared_ptr<const Transaction> transaction, ApplyDone done) {
+void StateMachine::read(std::shared_ptr<const Transaction> transaction, ApplyDone done,
+                        bool is_large) {
   std::size_t bytes = 0;
   if (!may_read_now()) {
     for (const std::string& key : keys_of_values(*transaction)) bytes += store_.value_size(key);
   }
-  auto task = [this, transaction = std::move(transaction), done = std::move(done)]() mutable {
+  auto task = [this, transaction = std::move(transaction), is_large,
+               done = std::move(done)]() mutable {
     const Position position = store_.applied();
-    gather(transaction, [transaction, position, done = std::move(done)](const ReadSet& read_set) {
-      done(evaluate(*transaction, read_set, position).applied);
-    });
+    gather(transaction,
+           [transaction, position, is_large, done = std::move(done)](const ReadSet& read_set) {
+             done(evaluate(*transaction, read_set, position, {}, is_large).applied);
+           });
   };
   if (bytes > kCheapReadBytes) return read_much(std::move(task), 0);
   after_applies(std::move(task));
@@ -373,9 +384,10 @@ void StateMachine::begin_first() {
 void StateMachine::begin_transaction(const std::shared_ptr<const Transaction>& transaction,
                                      Position position) {
   gather(transaction, [this, transaction, position](const ReadSet& read_set) {
+    const Command& command = waiting_.front().command;
     Evaluation evaluation =
-        evaluate(*transaction, read_set, position, waiting_.front().command.caller);
-    finish(evaluation.applied, std::move(evaluation.changes));
+        evaluate(*transaction, read_set, position, command.caller, command.is_large);
+    finish(std::move(evaluation.applied), std::move(evaluation.changes));
   });
 }
 
@@ -435,10 +447,14 @@ void StateMachine::finish_single(const Entry* before) {
   finish(applied, std::move(changes));
 }
 
-void StateMachine::finish(const Applied& applied, std::vector<Change> changes,
-                          OtherChanges others) {
+void StateMachine::finish(Applied applied, std::vector<Change> changes, OtherChanges others) {
   const Waiting first = std::move(waiting_.front());
   waiting_.pop_front();
+  if (auto refusal = refusal_by_size(store_, first.position, changes, others.leases)) {
+    applied = std::move(*refusal);
+    changes.clear();
+    others = {};
+  }
   // With kRecognise a known operation does not get here. With kRemember every command is applied. A
   // later command may have reported already that no client waits for this one, or its epoch may be
   // over: then its result is not remembered.

@@ -98,7 +98,8 @@ class StateMachine {
   void run_long_read(UniqueFunction<void()> task);
   void read(std::string_view key, Store::GetDone done);
   // Runs a transaction that only reads. The outcome is kApplied, kInvalid or kOverLimit.
-  void read(std::shared_ptr<const Transaction> transaction, ApplyDone done);
+  // `is_large`: its results have kLargeBounds.
+  void read(std::shared_ptr<const Transaction> transaction, ApplyDone done, bool is_large = false);
   // Reads a page of a range. With `pins`, if the page is of the present state and not the last one,
   // its position stays pinned (Store::pin()).
   void scan(Scan scan, bool pins, Store::ScanDone done);
@@ -151,7 +152,7 @@ class StateMachine {
   void finish_epoch();
   void finish_members();
   void finish_single(const Entry* before);
-  void finish(const Applied& applied, std::vector<Change> changes, OtherChanges others = {});
+  void finish(Applied applied, std::vector<Change> changes, OtherChanges others = {});
 
   Store& store_;
   const Sessions sessions_mode_;

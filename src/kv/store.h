@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -35,8 +36,9 @@ class Store {
 
   // The same for a caller that does not need the value, which may then be empty.
   virtual void get_head(std::string_view key, GetDone done) { get(key, std::move(done)); }
-  // The bytes of a key's value, for an estimate of costs; 0 if the store cannot tell at once.
-  virtual std::size_t value_size(std::string_view /*key*/) const { return 0; }
+  // The bytes of a key's value; nothing if there is no such key.
+  virtual std::optional<std::size_t> find_value_size(std::string_view key) const = 0;
+  std::size_t value_size(std::string_view key) const { return find_value_size(key).value_or(0); }
 
   // Reads a page of a range: of the present state, as get() does, or of a state that pin() has
   // kept. Takes at most about as long as Scan::entries_max calls of get().
@@ -102,8 +104,9 @@ class Store {
   // The last position applied, and the last one that would survive a crash now.
   virtual Position applied() const = 0;
   virtual Position durable() const = 0;
-  // How many keys there are.
+  // How many keys there are, and the bytes of all keys and values.
   virtual std::uint64_t keys() const = 0;
+  virtual std::uint64_t bytes() const = 0;
 };
 
 }  // namespace rkv::kv

@@ -40,6 +40,8 @@ class Client::State {
     return result;
   }
 
+  void use_large_limits() noexcept { connection_.use_large_bounds(); }
+
  private:
   rkv::library::Connection connection_;
 };

@@ -52,11 +52,14 @@ Status Connection::use(FunctionRef<void(client::Client&)> call) {
   }
 }
 
+void Connection::use_large_bounds() noexcept { options_.is_large = true; }
+
 // A new client draws a new id, so the cluster cannot take its writes for retries of another one's.
 Status Connection::open() {
   if (!target_.ok()) return target_.status();
   if (client_ != nullptr) {
-    if (owner_ == ProcessMark::now()) return Status();
+    if (owner_ == ProcessMark::now() && client_->options().is_large == options_.is_large)
+      return Status();
     target_ = client_->target();  // the replicas that were given may have left by now
     close();
   }

@@ -40,13 +40,15 @@ class Connection {
   // Runs `call` with the client of this process, or returns why there is none. Passes
   // std::bad_alloc on, and then begins anew at the next use.
   Status use(FunctionRef<void(client::Client&)> call);
+  // Sets ClientOptions::is_large for all later uses.
+  void use_large_bounds() noexcept;
 
  private:
   Status open();
   void close() noexcept;
 
   Result<client::Target> target_;
-  const client::ClientOptions options_;
+  client::ClientOptions options_;
   Position seen_ = 0;  // by the clients before the present one
   ProcessMark owner_;  // made the client
   // Freed before the client is destroyed, which needs a little memory and must not fail. If

@@ -110,7 +110,7 @@ Result<client::Target> target_of(Result<std::vector<client::Server>> servers,
 }
 
 client::ClientOptions client_options_of(const librkv::ClientOptions& options) {
-  return {.timeout = duration_of(options.timeout), .prefers_leader = true};
+  return {.timeout = duration_of(options.timeout), .prefers_leader = true, .is_large = false};
 }
 
 client::CallOptions call_options_of(std::chrono::milliseconds timeout) {

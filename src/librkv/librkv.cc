@@ -48,6 +48,9 @@ rkv::net::TlsFiles tls_of(const TlsFiles& tls) {
 static_assert(kHeaderVersion == rkv::kSoftwareVersion);
 static_assert(kKeySizeMax == rkv::kKeySizeMax && kValueSizeMax == rkv::kValueSizeMax);
 static_assert(kStepsMax == rkv::kStepsMax);
+static_assert(kLargeKeySizeMax == rkv::kLargeBounds.key_size);
+static_assert(kLargeValueSizeMax == rkv::kLargeBounds.value_size);
+static_assert(kLargeStepsMax == rkv::kLargeBounds.steps);
 
 std::string_view version() { return rkv::kSoftwareVersion; }
 
@@ -77,6 +80,10 @@ Client Client::from_file(const std::string& path, const ClientOptions& options,
 Client::~Client() = default;
 Client::Client(Client&& other) noexcept = default;
 Client& Client::operator=(Client&& other) noexcept = default;
+
+void Client::use_large_limits() noexcept {
+  if (state_ != nullptr) state_->use_large_limits();
+}
 
 ReadResult Client::get(std::string_view key, const ReadOptions& options) {
   return State::run(state_, [&](Caller& client) {

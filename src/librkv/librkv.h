@@ -39,6 +39,10 @@ std::string_view version();  // of the library that the program runs with
 inline constexpr std::size_t kKeySizeMax = 1024;           // bytes; a key has at least one
 inline constexpr std::size_t kValueSizeMax = 1024 * 1024;  // bytes
 inline constexpr std::size_t kStepsMax = 64;               // of each branch of a transaction
+// The same after Client::use_large_limits().
+inline constexpr std::size_t kLargeKeySizeMax = 4096;
+inline constexpr std::size_t kLargeValueSizeMax = 3 * kValueSizeMax;
+inline constexpr std::size_t kLargeStepsMax = 128;
 
 // Why a call failed. A later release may add codes: take an unknown one for kUnknown.
 enum class Code {
@@ -380,6 +384,11 @@ class Client {
   Client& operator=(Client&& other) noexcept;
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
+
+  // From now on this client and its watchers have the limits kLarge*, under replication paxos.
+  // Without this, a call that would send or return a longer key or value is kOverLimit; a watcher
+  // ends with kInvalid. After the first longer write, no release before 0.3.0 can run a replica.
+  void use_large_limits() noexcept;
 
   // kNotFound: there is no such key.
   ReadResult get(std::string_view key, const ReadOptions& options = {});

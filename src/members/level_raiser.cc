@@ -35,9 +35,9 @@ void LevelRaiser::mark_directory(Features features, std::function<void()> done) 
   datadir::Identity identity = environment_.data.files.identity();
   if ((features & ~identity.level) != 0) {
     environment_.logger.info(
-        "the cluster begins to use {}: release 0.1.0 cannot open this data "
-        "directory any more",
-        names_of_features(features));
+        "the cluster begins to use {}: {} cannot open this data directory any more",
+        names_of_features(features),
+        (features & kFeatureLarge) != 0 ? "releases before 0.3.0" : "release 0.1.0");
   }
   identity.level |= features;
   environment_.data.files.set_identity(identity);
@@ -45,13 +45,13 @@ void LevelRaiser::mark_directory(Features features, std::function<void()> done) 
 }
 
 // This replica may only lag behind the command that has raised the level.
-void LevelRaiser::pass(bool may_raise, Passed done) {
-  if (is_raised()) return done(Status());
+void LevelRaiser::pass(Features feature, bool may_raise, Passed done) {
+  if (is_raised(feature)) return done(Status());
   environment_.manager.when_readable(
-      {}, [this, may_raise, done = std::move(done)](const Status& status) mutable {
-        if (!status.ok() || is_raised()) return done(status);
+      {}, [this, feature, may_raise, done = std::move(done)](const Status& status) mutable {
+        if (!status.ok() || is_raised(feature)) return done(status);
         if (!may_raise) return done({StatusCode::kNotFound, "the cluster has never had a lease"});
-        waiting_.push_back(std::move(done));
+        waiting_.push_back({feature, std::move(done)});
         if (waiting_.size() == 1) raise();
       });
 }
@@ -72,11 +72,11 @@ std::set<ReplicaId> LevelRaiser::other_members() const {
 void LevelRaiser::raise() {
   others_ = other_members();
   for (const ReplicaId id : others_) {
-    const Status status = environment_.peers.check_features(id, kFeatureLeases);
+    const Status status = environment_.peers.check_features(id, wanted());
     if (!status.ok()) return finish(status);
   }
   members_slot_ = environment_.manager.store().members().slot;
-  call_all(0, [this] { call_all(kFeatureLeases, [this] { propose(); }); });
+  call_all(0, [this] { call_all(wanted(), [this] { propose(); }); });
 }
 
 void LevelRaiser::call_all(Features features, const std::function<void()>& next) {
@@ -97,10 +97,10 @@ void LevelRaiser::call_all(Features features, const std::function<void()>& next)
 void LevelRaiser::propose() {
   kv::Command command;
   command.kind = kv::Command::Kind::kLevel;
-  command.features = kFeatureLeases;
+  command.features = wanted();
   command.position = members_slot_;
   environment_.manager.write(command, [this](const replica::WriteResult& write) {
-    finish(is_raised()         ? Status()
+    finish(is_raised(waiting_.front().feature) ? Status()
            : write.status.ok() ? Status::unavailable("the members have just changed: try again")
                                : write.status);
   });
@@ -108,12 +108,18 @@ void LevelRaiser::propose() {
 
 // Whatever became of the attempt, the calls that waited for it were not run.
 void LevelRaiser::finish(const Status& status) {
-  const Status result = status.ok() ? status
-                                    : Status::unavailable(
-                                          "the first use of leases needs all members, with version "
-                                          "0.2.0 or later; " +
-                                          status.reason());
-  for (Passed& done : std::exchange(waiting_, {})) done(result);
+  const Features feature = waiting_.front().feature;
+  const char* const need =
+      feature == kFeatureLarge
+          ? "the first use of the higher limits, or of a limit of size, needs all members, with "
+            "version 0.3.0 or later; "
+          : "the first use of leases needs all members, with version 0.2.0 or later; ";
+  const Status result =
+      status.ok() ? status
+                  : Status(StatusCode::kUnavailable, need + status.reason(), status.cause());
+  for (Waiting& each : std::exchange(waiting_, {})) {
+    each.feature == feature ? each.done(result) : pass(each.feature, true, std::move(each.done));
+  }
 }
 
 }  // namespace rkv::members

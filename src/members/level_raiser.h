@@ -15,8 +15,8 @@
 
 namespace rkv::members {
 
-// Raises the level of a paxos cluster at the first use of leases, and serves RAISE_LEVEL; kv.x has
-// the steps. Until then each replica can go back to the older program. For the loop's thread.
+// Raises the level of a paxos cluster at the first use of a feature, and serves RAISE_LEVEL; kv.x
+// has the steps. Until then each replica can go back to the older program. For the loop's thread.
 class LevelRaiser final : public api::LevelGate {
  public:
   struct Environment {
@@ -30,15 +30,21 @@ class LevelRaiser final : public api::LevelGate {
   // Everything passed by reference must outlive the object.
   explicit LevelRaiser(const Environment& environment);
 
-  void pass(bool may_raise, Passed done) override;
+  bool is_raised(Features feature) const override { return (level_of_state() & feature) != 0; }
+  void pass(Features feature, bool may_raise, Passed done) override;
   Features level() const override;
   // Call it after each turn. A replica that has joined while the level was raised learns of it
   // here.
   void after_turn();
 
  private:
+  struct Waiting {
+    Features feature = 0;
+    Passed done;
+  };
   Features level_of_state() const;
-  bool is_raised() const { return (level_of_state() & kFeatureLeases) != 0; }
+  // The level of the attempt under way. Each level includes the one below it.
+  Features wanted() const { return waiting_.front().feature | kFeatureLeases; }
   void mark_directory(Features features, std::function<void()> done);
   std::set<ReplicaId> other_members() const;
   void raise();
@@ -48,8 +54,9 @@ class LevelRaiser final : public api::LevelGate {
   void finish(const Status& status);
 
   const Environment environment_;
-  // Of the attempt under way:
-  std::vector<Passed> waiting_;  // bounded by the calls that the server takes
+  // The attempt under way is for the first one. Bounded by the calls that the server takes.
+  std::vector<Waiting> waiting_;
+  // Of that attempt:
   Position members_slot_ = 0;
   std::set<ReplicaId> others_;
   std::size_t unanswered_ = 0;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <utility>
 
 #include "base/json.h"
@@ -149,6 +150,9 @@ ClusterView view_of(const Cluster& cluster, const Survey& survey) {
     add_advice_for(survey.replicas[i], rows[i], survey, advice);
   }
   add_security_advice(judged, advice);
+  const std::optional<client::SizeReport> size = client::size_report_of(judged);
+  const std::string warning = size ? size->warning() : "";
+  if (!warning.empty()) advice.push_back("Make room: " + warning + ".");
   const client::Verdict verdict =
       client::judge_cluster(judged, survey.read, cluster.members.learners());
   const Json json{
@@ -160,6 +164,10 @@ ClusterView view_of(const Cluster& cluster, const Survey& survey) {
       {"summary",
        survey.read.ok() ? verdict.words : "this replica answers no reads: " + survey.read.reason()},
       {"leader", leader},
+      {"size", size ? Json{{"bytes", size->bytes},
+                           {"limit_bytes", size->limit_bytes},
+                           {"is_near_limit", !warning.empty()}}
+                    : Json()},
       {"advice", std::move(advice)},
       {"first_bucket_us", LatencyCounts::kFirstBound.ns / 1000},
       {"replicas", std::move(replicas)}};

@@ -23,7 +23,7 @@ struct Value {
   std::size_t size() const { return command == nullptr ? 0 : command->size(); }
 
   static void fields(auto& io, auto& it) {
-    io(it.origin, it.incarnation, it.proposal, xdr::bytes(it.command, kCommandSizeMax));
+    io(it.origin, it.incarnation, it.proposal, xdr::bytes(it.command, kLargeBounds.command_size));
   }
 };
 

@@ -334,7 +334,8 @@ Status Peers::check_features(ReplicaId peer, Features features) const {
   const std::optional<Features> named = peers_.at(peer).features;
   if (!named) return Status::unavailable(name_of(peer) + " has not named its features yet");
   if ((features & ~*named) == 0) return {};
-  return Status::unavailable(name_of(peer) + " runs an older version: upgrade it");
+  return {StatusCode::kUnavailable, name_of(peer) + " runs an older version: upgrade it",
+          Cause::kOlderRelease};
 }
 
 std::vector<env::PeerState> Peers::states() const {

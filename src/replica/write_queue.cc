@@ -99,7 +99,7 @@ std::size_t WriteQueue::cost_of(const kv::Transaction& transaction) const {
 std::size_t WriteQueue::expected_size(const std::string& key) const {
   const auto found = growing_.find(key);
   const std::size_t added = found == growing_.end() ? 0 : found->second;
-  return std::min<std::size_t>(store_.value_size(key) + added, kValueSizeMax);
+  return std::min<std::size_t>(store_.value_size(key) + added, kLargeBounds.value_size);
 }
 
 WriteQueue::Growth WriteQueue::growth_of(const kv::Command& command) const {

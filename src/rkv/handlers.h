@@ -59,6 +59,9 @@ ExitStatus run_status(const Options& options, Session& session);
 // some replica takes a write, which changes no key. kExitUnavailable if not.
 ExitStatus run_health(const Options& options, Session& session);
 
+// limit [SIZE|none]: prints the size of the data and its limit, after it has set that.
+ExitStatus run_limit(const Options& options, Session& session);
+
 ExitStatus run_whoami(const Options& options, Session& session);
 
 // member list: prints the members of the cluster, as the first server that answers knows them.
@@ -101,7 +104,7 @@ inline constexpr auto kCommandHandlers = std::to_array<CommandHandler>({
     {"status", run_status},     {"health", run_health}, {"whoami", run_whoami},
     {"replicas", run_replicas}, {"member", run_member}, {"shell", run_shell},
     {"bench", run_bench},       {"demo", run_demo},     {"completion", run_completion},
-    {"version", run_version},   {"help", run_help},
+    {"version", run_version},   {"help", run_help},     {"limit", run_limit},
 });
 
 }  // namespace rkv::cli

@@ -43,7 +43,7 @@ struct ChannelOptions {
   Duration backoff_max = seconds(1);        // up to this; each randomly shortened by up to half
   std::size_t calls_max = 65536;            // calls outstanding
   std::size_t output_size_max = 64 << 20;   // bytes of calls not yet written
-  std::size_t record_size_max = 4 << 20;    // bytes of a call or reply
+  std::size_t record_size_max = 8 << 20;    // bytes of a call or reply
   std::size_t fragments_max = 1024;         // fragments of a reply
   bool stay_connected = false;              // connect and reconnect without waiting for a call
   SourceChoice source;                      // empty: the system's choice

@@ -38,6 +38,9 @@ class ReplyToken {
   // The transport of the reply. Over UDP the reply must fit a datagram.
   net::Transport transport() const { return handle_.transport; }
 
+  // The version of the program that was called.
+  std::uint32_t version() const { return procedure_.version; }
+
   // The address of the client. It has no family once the connection is lost.
   net::Address sender() const;
   // What the client has proved; valid in this turn. Null without TLS, and once the connection is
@@ -79,6 +82,7 @@ class Reply {
   Reply(svc_req* request, XdrRoutine<T> routine) : token_(request), routine_(routine) {}
   void send(const T& result) { token_.send(untyped(routine_), &result); }
   net::Transport transport() const { return token_.transport(); }
+  std::uint32_t version() const { return token_.version(); }
   net::Address sender() const { return token_.sender(); }
   const net::TlsPeer* tls_peer() const { return token_.tls_peer(); }
   bool is_wanted() const { return token_.is_wanted(); }

@@ -36,7 +36,7 @@ class ReplyToken;
 
 // The limits of a server. All are enforced; none can be switched off.
 struct ServerLimits {
-  std::size_t record_size_max = 4 << 20;  // bytes of a call, and of a reply
+  std::size_t record_size_max = 8 << 20;  // bytes of a call, and of a reply
   std::size_t fragments_max = 1024;       // fragments of a call
   std::size_t connections_max = 16384;    // more are closed at once
   std::size_t connections_per_host_max = 16384;

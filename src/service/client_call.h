@@ -15,9 +15,15 @@ namespace rkv::service {
 
 // Shared by the procedures of KV_PROG.
 
+// Whether the client can decode what is over kPlainBounds.
+template <typename WireResult>
+bool takes_large(const rpc::Reply<WireResult>& reply) {
+  return reply.version() == KV_V2;
+}
+
 template <typename WireResult>
 api::Caller caller_of(const rpc::Reply<WireResult>& reply) {
-  return {reply.sender(), reply.transport(), reply.tls_peer()};
+  return {reply.sender(), reply.transport(), reply.tls_peer(), false, takes_large(reply)};
 }
 
 // Every result of kv.x is a union on `status` with a `failure` of the same shape. `position` is the
@@ -33,6 +39,9 @@ void send_failure(rpc::Reply<WireResult>& reply, WireUnion WireResult::*arms, co
   if (position) {
     failure.extension.revision = 1;
     failure.extension.kv_failure_extension_u.position = *position;
+  } else if (status.cause() == Cause::kStoreFull && takes_large(reply)) {
+    failure.extension.revision = 3;
+    failure.extension.kv_failure_extension_u.cause = KV_CAUSE_FULL;
   }
   reply.send(result);
 }

@@ -18,6 +18,7 @@ void whoami(api::Requests& requests, const kv_whoami_args& /*args*/,
   std::vector<kv_grant> grants;
   for (const auto& [prefix, grant] : rights.grants) {
     if (grants.size() == KV_WHOAMI_MAX) break;
+    if (prefix.size() > bounds_of(caller.takes_large).key_size) continue;
     grants.push_back({{static_cast<u_int>(prefix.size()), const_cast<char*>(prefix.data())},
                       grant.may_read ? TRUE : FALSE,
                       grant.may_write ? TRUE : FALSE});

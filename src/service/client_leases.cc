@@ -71,7 +71,12 @@ void read_lease_page(api::Requests& requests, const api::ReadLeases& query,
         if (!status.ok())
           return send_failure(reply, kLeaseReadArms, status, requests.cluster().self);
         std::size_t size = page.leases.size() * sizeof(kv_lease);
-        for (const std::string& key : page.keys) size += key.size();
+        for (const std::string& key : page.keys) {
+          size += key.size();
+          if (takes_large(reply) || key.size() <= kKeySizeMax) continue;
+          return send_failure(reply, kLeaseReadArms, kv::fits_plain_answer(key),
+                              requests.cluster().self);
+        }
         if (reply.has_room(size)) return send_leases(page, position, reply);
         std::move(reply).wait_for_room([&requests, query](rpc::Reply<kv_lease_read_result> later) {
           read_lease_page(requests, query, std::move(later));

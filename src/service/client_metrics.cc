@@ -4,9 +4,11 @@
 #include <string>
 #include <string_view>
 
+#include "base/features.h"
 #include "base/security_counters.h"
 #include "base/version.h"
 #include "base/write_counters.h"
+#include "kv/size_limit.h"
 #include "net/event_loop.h"
 
 namespace rkv::service {
@@ -154,6 +156,13 @@ void add_coordination_metrics(const replica::Manager& manager, Metrics& metrics)
   };
   metrics.add_gauge("watches", "calls of WATCH that wait", of(&Counters::watches), kShown);
   metrics.add_gauge("leases", "leases in the state", of(&Counters::leases), kShown);
+  const kv::Store& store = manager.store();
+  metrics.add_gauge(
+      kSizeCounter, "the size of the data, as rkv limit counts it",
+      [&store] { return kv::size_of_data(store); }, kShown);
+  metrics.add_gauge(
+      kSizeLimitCounter, "the limit of that size; 0: none",
+      [&store] { return store.coordination().marks().size_limit; }, kShown);
   metrics.add_counter("leases_expired", "leases that this replica has ended as the leader",
                       of(&Counters::leases_expired), kShown);
   metrics.add_gauge("history_oldest", "the first revision that a watch can begin with",

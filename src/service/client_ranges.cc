@@ -19,8 +19,29 @@ struct RangeCall {
   bool is_first = true;
 };
 
+// The token has the last key of the page.
+Status fits_plain_page(const kv::ScanPage& page) {
+  for (const kv::ScannedEntry& each : page.entries) {
+    if (Status fits = kv::fits_plain_answer(each.key, each.value.size()); !fits.ok()) return fits;
+  }
+  return page.more ? kv::fits_plain_answer(page.last) : Status();
+}
+
+void refuse_page(api::Requests& requests, wire::Listing listing, const kv::ScanPage& page,
+                 const Status& status, rpc::Reply<kv_range_result>& reply) {
+  send_failure(reply, kRangeArms, status, requests.cluster().self);
+  if (page.more && !listing.one_page && listing.scan.as_of == 0) {
+    listing.scan.at = page.position;
+    listing.scan.listing = page.listing;
+  }
+  if (listing.scan.at != 0) requests.end_listing(listing.scan);
+}
+
 void send_page(api::Requests& requests, const wire::Listing& listing, const kv::ScanPage& page,
                rpc::Reply<kv_range_result>& reply) {
+  if (const Status fits = takes_large(reply) ? Status() : fits_plain_page(page); !fits.ok()) {
+    return refuse_page(requests, listing, page, fits, reply);
+  }
   const std::string token =
       wire::token_behind(listing, page, requests.cluster(), requests.backend().keeps_states());
   const wire::OutgoingPage outgoing(page, token, listing.wants_leases);

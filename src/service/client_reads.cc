@@ -59,6 +59,9 @@ void read_key(api::Requests& requests, api::Read request, u_int extension,
         } else if (entry == nullptr) {
           send_not_found(reply, kGetArms,
                          extension != kPlain ? std::optional(position) : std::nullopt, self);
+        } else if (!takes_large(reply) && entry->value.size() > kValueSizeMax) {
+          send_failure(reply, kGetArms, kv::fits_plain_answer(request.key, entry->value.size()),
+                       self);
         } else {
           send_entry(*entry, position, extension, reply);
         }

@@ -13,6 +13,7 @@
 #include "wire/wire.h"
 
 extern "C" void kv_prog_1(svc_req* request, SVCXPRT* transport);
+extern "C" void kv_prog_2(svc_req* request, SVCXPRT* transport);
 
 namespace rkv::service {
 namespace {
@@ -41,7 +42,7 @@ RKV_PROCEDURES(RKV_DESCRIBE, RKV_DESCRIBE, RKV_DESCRIBE)
 // Sets the replies of a procedure for an overloaded server, and for a call or an answer that does
 // not fit a datagram.
 template <std::uint32_t kNumber>
-void set_replies(rpc::Server& server, ReplicaId replica) {
+void set_replies(rpc::Server& server, std::uint32_t version, ReplicaId replica) {
   using Row = Procedure<kNumber>;
   const xdrproc_t routine = rpc::untyped(Row::kRoutine);
   typename Row::Result result{};
@@ -49,7 +50,7 @@ void set_replies(rpc::Server& server, ReplicaId replica) {
       "this replica takes no more calls now: too many are waiting, or it is stopping";
   result.status = KV_BUSY;
   (result.*Row::kArms).failure = wire::failure_to_wire(busy, replica);
-  server.set_overload_reply(KV_PROG, KV_V1, kNumber, routine, &result);
+  server.set_overload_reply(KV_PROG, version, kNumber, routine, &result);
 
   using enum rpc::Server::DatagramReply;
   constexpr bool kIsShort = (Row::kTraits & kShortResult) != 0;
@@ -58,19 +59,21 @@ void set_replies(rpc::Server& server, ReplicaId replica) {
                          " bytes that go over UDP";
   result.status = KV_USE_TCP;
   (result.*Row::kArms).failure = wire::failure_to_wire(too_long, replica);
-  server.set_datagram_reply(KV_PROG, KV_V1, kNumber, kIsShort ? kCallTooLong : kOrResultsTooLong,
+  server.set_datagram_reply(KV_PROG, version, kNumber, kIsShort ? kCallTooLong : kOrResultsTooLong,
                             routine, &result);
 }
 
 template <std::uint32_t kNumber>
 void add_procedure(rpc::Server& server, CallCounts& counts, ReplicaId replica, bool has_rules) {
   using Row = Procedure<kNumber>;
-  set_replies<kNumber>(server, replica);
   counts.add_procedure(kNumber, Row::kNameInMetrics);
-  if ((Row::kTraits & kUrgent) != 0) server.make_urgent(KV_PROG, KV_V1, kNumber);
-  // Access rules allow no write over UDP, and a remembered reply would pass them by.
-  if ((Row::kTraits & kRemembered) != 0 && !has_rules) {
-    server.remember_duplicates(KV_PROG, KV_V1, kNumber);
+  for (const std::uint32_t version : {KV_V1, KV_V2}) {
+    set_replies<kNumber>(server, version, replica);
+    if ((Row::kTraits & kUrgent) != 0) server.make_urgent(KV_PROG, version, kNumber);
+    // Access rules allow no write over UDP, and a remembered reply would pass them by.
+    if ((Row::kTraits & kRemembered) != 0 && !has_rules) {
+      server.remember_duplicates(KV_PROG, version, kNumber);
+    }
   }
 }
 
@@ -122,6 +125,7 @@ ClientService::ClientService(api::Requests& requests, rpc::Server& server, Metri
     : requests_(requests), counts_(server, metrics), status_(requests, metrics, loop) {
   add_client_metrics(server, requests, metrics);
   server.add_program(KV_PROG, KV_V1, kv_prog_1, this);
+  server.add_program(KV_PROG, KV_V2, kv_prog_2, this);
 #define RKV_ADD(number, ...) \
   add_procedure<number>(server, counts_, requests.cluster().self, access != nullptr);
   RKV_PROCEDURES(RKV_ADD, RKV_ADD, RKV_ADD)
@@ -144,17 +148,28 @@ bool_t get_1_svc(kv_get_args* args, kv_get_result* result, svc_req* request) {
 }
 
 // NOLINTBEGIN(bugprone-macro-parentheses): the arguments are types
-#define RKV_DEFINE_SVC(number, name, Args, WireResult, ...)               \
-  bool_t name##_1_svc(Args* args, WireResult* result, svc_req* request) { \
-    return serve<number>(*args, result, request);                         \
+#define RKV_DEFINE_SVC(function, number, Args, WireResult)            \
+  bool_t function(Args* args, WireResult* result, svc_req* request) { \
+    return serve<number>(*args, result, request);                     \
   }
 // NOLINTEND(bugprone-macro-parentheses)
-RKV_PROCEDURES(RKV_SKIP_ROW, RKV_DEFINE_SVC, RKV_DEFINE_SVC)
+#define RKV_DEFINE_1(number, name, Args, WireResult, ...) \
+  RKV_DEFINE_SVC(name##_1_svc, number, Args, WireResult)
+#define RKV_DEFINE_2(number, name, Args, WireResult, ...) \
+  RKV_DEFINE_SVC(name##_2_svc, number, Args, WireResult)
+RKV_PROCEDURES(RKV_SKIP_ROW, RKV_DEFINE_1, RKV_DEFINE_1)
+RKV_PROCEDURES(RKV_DEFINE_2, RKV_DEFINE_2, RKV_DEFINE_2)
+#undef RKV_DEFINE_2
+#undef RKV_DEFINE_1
 #undef RKV_DEFINE_SVC
 
 int kv_prog_1_freeresult(SVCXPRT* /*transport*/, xdrproc_t routine, caddr_t result) {
   xdr_free(routine, result);
   return TRUE;
+}
+
+int kv_prog_2_freeresult(SVCXPRT* transport, xdrproc_t routine, caddr_t result) {
+  return kv_prog_1_freeresult(transport, routine, result);
 }
 
 }  // extern "C"

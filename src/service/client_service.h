@@ -21,7 +21,7 @@ namespace rkv::service {
 class ClientService {
  public:
   static constexpr std::uint32_t kProgram = KV_PROG;
-  static constexpr std::uint32_t kVersion = KV_V1;
+  static constexpr std::uint32_t kVersion = KV_V1;  // rpcbind gives its address for version 2 too
 
   // Adds KV_PROG to `server`, with its replies for an overloaded server and for long datagrams.
   // Makes the server remember the writes that come over UDP. Adds the first metrics. Everything

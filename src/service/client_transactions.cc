@@ -39,6 +39,10 @@ void send_steps(rpc::Reply<kv_transact_result>& reply, const kv::Applied& applie
                  Status::invalid("the operation id is that of an earlier PUT or DEL"), self);
     return;
   }
+  if (!takes_large(reply) && !steps.fit_plain_bounds()) {
+    return send_failure(reply, kTransactArms,
+                        Status::invalid("the operation id is that of a call of version 2"), self);
+  }
   kv_transact_result result{};
   result.status = KV_OK;
   result.kv_transact_result_u.ok.steps = steps.wire();
@@ -92,7 +96,7 @@ void transact(api::Requests& requests, const kv_transact_args& args,
   api::Transact request{std::make_shared<const kv::Transaction>(std::move(decoded).value()),
                         wire::from_wire(args.operation), wire::from_wire(args.options)};
   if (may_be_too_long(*request.transaction, reply.transport()) &&
-      requests.rules().check(request).ok()) {
+      requests.rules().check(caller_of(reply), request).ok()) {
     return send_use_tcp(reply, kTransactArms,
                         "the result of the transaction might be longer than the " +
                             std::to_string(rpc::kDatagramSizeMax) + " bytes that go over UDP",

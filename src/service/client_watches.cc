@@ -8,6 +8,7 @@
 
 #include "base/limits.h"
 #include "kv/event.h"
+#include "rpc/server.h"
 #include "service/client_call.h"
 #include "service/procedures.h"
 
@@ -15,6 +16,8 @@ namespace rkv::service {
 namespace {
 
 static_assert(kv::kWatchWaitMax.ms() == KV_WAIT_MS_MAX);
+static_assert(2 * kLargeBounds.command_size < rpc::ServerLimits().record_size_max,
+              "an event has two values");
 
 constexpr auto kWatchArms = &kv_watch_result::kv_watch_result_u;
 constexpr std::size_t kEventOverhead = 128;  // bytes on the wire besides key and values, at most
@@ -45,6 +48,26 @@ std::size_t size_of_events(const kv::EventPage& page) {
   std::size_t size = 0;
   for (const kv::Event& event : page.events) size += event.size() + kEventOverhead;
   return size;
+}
+
+// Ends the page before the first event that is over kPlainBounds. Fails if no event is left.
+// rkv-etcd 0.2.0 would repeat a call that is KV_OVER_LIMIT for ever.
+Status cut_to_plain_events(const kv::EventQuery& query, kv::EventPage& page) {
+  Status fits;
+  const auto first_long = std::ranges::find_if(page.events, [&fits](const kv::Event& event) {
+    fits = kv::fits_plain_answer(event.key,
+                                 std::max(event.entry ? event.entry->value.size() : 0,
+                                          event.previous ? event.previous->value.size() : 0));
+    return !fits.ok();
+  });
+  if (fits.ok()) return {};
+  if (first_long == page.events.begin()) return Status::invalid(fits.reason());
+  page.next = first_long->position;
+  page.events.erase(first_long, page.events.end());
+  page.next_skip =
+      static_cast<std::uint32_t>(std::ranges::count(page.events, page.next, &kv::Event::position)) +
+      (page.next == query.from ? query.skip : 0);
+  return {};
 }
 
 void send_events(const kv::EventPage& page, rpc::Reply<kv_watch_result>& reply) {
@@ -79,6 +102,9 @@ void run_watch(api::Requests& requests, api::Watch request,
       [&requests, self, parked, request = std::move(request), reply = std::move(reply)](
           const Status& status, kv::EventPage&& page) mutable {
         if (!status.ok()) return send_history_failure(reply, kWatchArms, status, self, page.oldest);
+        const Status fits =
+            takes_large(reply) ? Status() : cut_to_plain_events(request.query, page);
+        if (!fits.ok()) return send_failure(reply, kWatchArms, fits, self);
         if (page.events.empty() || reply.has_room(size_of_events(page)))
           return send_events(page, reply);
         request.query.skip =

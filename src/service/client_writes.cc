@@ -42,11 +42,12 @@ void send_write_failure(rpc::Reply<WireResult>& reply, WireUnion WireResult::*ar
 
 // The results of PUT and DEL have different names and equal fields.
 template <typename WireResult, typename WireUnion>
-void write(api::Requests& requests, const api::Write& request, bool wants_missing_position,
+void write(api::Requests& requests, api::Write request, bool wants_missing_position,
            rpc::Reply<WireResult> reply, WireUnion WireResult::*arms) {
   const api::Caller caller = caller_of(reply);
-  requests.write(caller, request,
-                 [self = requests.cluster().self, arms, seen = request.seen, wants_missing_position,
+  const Position seen = request.seen;
+  requests.write(caller, std::move(request),
+                 [self = requests.cluster().self, arms, seen, wants_missing_position,
                   reply = std::move(reply)](const Status& status,
                                             const replica::WriteResult& written) mutable {
                    const Position position = written.applied.position;
@@ -75,7 +76,7 @@ void put(api::Requests& requests, const kv_put_args& args, rpc::Reply<kv_put_res
   request.command.value = wire::view_of(args.value);
   if (args.extension.revision == kPutWithSeen)
     request.seen = args.extension.kv_put_extension_u.seen;
-  write(requests, request, false, std::move(reply), &kv_put_result::kv_put_result_u);
+  write(requests, std::move(request), false, std::move(reply), &kv_put_result::kv_put_result_u);
 }
 
 void del(api::Requests& requests, const kv_del_args& args, rpc::Reply<kv_del_result> reply) {
@@ -85,7 +86,7 @@ void del(api::Requests& requests, const kv_del_args& args, rpc::Reply<kv_del_res
   request.command.key = wire::view_of(args.key);
   if (args.extension.revision == kDelWithSeen)
     request.seen = args.extension.kv_del_extension_u.seen;
-  write(requests, request, args.extension.revision != 0, std::move(reply),
+  write(requests, std::move(request), args.extension.revision != 0, std::move(reply),
         &kv_del_result::kv_del_result_u);
 }
 

@@ -26,7 +26,7 @@ enum ProcedureTraits : unsigned {
 // The procedures of KV_PROG. A procedure of kv.x without a row does not link. The columns:
 //
 //   1. Its number.
-//   2. Its name in the metrics. rpcgen's dispatcher calls NAME_1_svc.
+//   2. Its name in the metrics. rpcgen's dispatcher calls NAME_1_svc and NAME_2_svc.
 //   3. The types of its arguments and of its result.
 //   4. Its handler, which runs on the loop's thread, and copies the arguments that it keeps.
 //   5. Its traits.
@@ -79,7 +79,12 @@ enum ProcedureTraits : unsigned {
   FUNCTION(WHOAMI, whoami, kv_whoami_args, kv_whoami_result, whoami,                              \
            kAlwaysServed, needs_standing(Standing::kNone))                                        \
   FUNCTION(HEALTH, health, kv_health_args, kv_health_result, health,                              \
-           kOrdinary, needs_standing(args.write != FALSE ? Standing::kTrial : Standing::kAnyLine))
+           kOrdinary,                                                                             \
+           needs_standing(args.write != FALSE ? Standing::kTrial : Standing::kAnyLine))           \
+  FUNCTION(LIMIT, limit, kv_limit_args, kv_limit_result, limit,                                   \
+           kShortResult | kRemembered | kHasAdminForm,                                            \
+           args.set != FALSE ? needs_admin("LIMIT with a size")                                   \
+                             : needs_standing(Standing::kAnyLine))
 // clang-format on
 
 #define RKV_SKIP_ROW(...)

@@ -29,6 +29,7 @@ std::optional<kv::Applied::Outcome> outcome_from(std::uint32_t number) {
     case kv::Applied::Outcome::kInvalid:
     case kv::Applied::Outcome::kOverLimit:
     case kv::Applied::Outcome::kDenied:
+    case kv::Applied::Outcome::kOverSize:
       return static_cast<kv::Applied::Outcome>(number);
     case kv::Applied::Outcome::kExpired:  // these are never kept
     case kv::Applied::Outcome::kFull:
@@ -69,7 +70,8 @@ Result<kv::EntryInRange> decode_entry(std::string_view key, std::string_view rec
   if (entry.created > entry.modified) {
     return Status::internal("its record was created after its position");
   }
-  if (entry.value.size() > kValueSizeMax) return Status::internal("its value is over the limit");
+  if (entry.value.size() > kLargeBounds.value_size)
+    return Status::internal("its value is over the limit");
   return entry;
 }
 
@@ -103,7 +105,7 @@ Result<kv::Reply> decode_reply(std::string_view record) {
   if (record.empty()) return Status::internal("its record is empty");
   const bool may_have_result = record[0] != kReplyFormatWithoutResult;
   if (may_have_result && record[0] != kReplyFormat) return unknown_format(record);
-  const std::size_t size_max = kReplyHeadSize + (may_have_result ? kStepsResultSizeMax : 0);
+  const std::size_t size_max = kReplyHeadSize + (may_have_result ? kLargeBounds.command_size : 0);
   if (record.size() < kReplyHeadSize || record.size() > size_max) {
     return Status::internal("its record has " + std::to_string(record.size()) +
                             " bytes and not from " + std::to_string(kReplyHeadSize) + " to " +

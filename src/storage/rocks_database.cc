@@ -246,7 +246,7 @@ Status RocksDatabase::load_entry(std::string_view key, std::string_view record,
   const auto refuse = [this, key](const std::string& why) {
     return failure("key " + printable(key), why);
   };
-  const Status valid = kv::validate_key(key);
+  const Status valid = kv::validate_key(key, kLargeBounds);
   if (!valid.ok()) return refuse(valid.reason());
   const Result<kv::EntryInRange> entry = decode_entry(key, record);
   if (!entry.ok()) return refuse(entry.status().reason());

@@ -1,5 +1,6 @@
 #include "storage/rocks_store.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -15,9 +16,11 @@ namespace {
 constexpr std::uint64_t kEntryOverhead = kEntryHeadSize + 16;
 // Bytes that must stay free when the deletes that were taken are written. The delete that is taken
 // next may remove the most keys of the greatest length.
-constexpr std::uint64_t kRoomAfterDeletes = 2 * DiskSpace::kFloor;
-static_assert(kRoomAfterDeletes >=
-              DiskSpace::kFloor + kDelRangeMax * (kKeySizeMax + kEntryOverhead));
+constexpr std::uint64_t room_after_deletes(std::size_t longest_key) {
+  return DiskSpace::kFloor +
+         std::max(DiskSpace::kFloor, kDelRangeMax * (longest_key + kEntryOverhead));
+}
+static_assert(room_after_deletes(kLargeBounds.key_size) < kDiskReserve);
 
 std::uint64_t bytes_on_disk(const Table& table) {
   return table.bytes() + table.size() * kEntryOverhead;
@@ -124,9 +127,9 @@ void RocksStore::get_head(std::string_view key, GetDone done) {
   done(&head);
 }
 
-std::size_t RocksStore::value_size(std::string_view key) const {
+std::optional<std::size_t> RocksStore::find_value_size(std::string_view key) const {
   const std::optional<kv::EntryInRange> view = table_.find(key);
-  return view ? view->value.size() : 0;
+  return view ? std::optional(view->value.size()) : std::nullopt;
 }
 
 void RocksStore::scan(const kv::Scan& scan, ScanDone done) {
@@ -218,7 +221,8 @@ kv::Store::Room RocksStore::room() const {
   const std::uint64_t free = database_->free_bytes();
   if (free >= kDiskReserve + unwritten_bytes()) return Room::kForAll;
   const bool takes_deletes =
-      free >= kDiskReserve / 2 && free >= kRoomAfterDeletes + unwritten_delete_bytes_;
+      free >= kDiskReserve / 2 &&
+      free >= room_after_deletes(table_.longest_key()) + unwritten_delete_bytes_;
   return takes_deletes ? Room::kForDeletes : Room::kNone;
 }
 

@@ -75,7 +75,7 @@ class RocksStore final : public kv::Store {
 
   void get(std::string_view key, GetDone done) override;
   void get_head(std::string_view key, GetDone done) override;
-  std::size_t value_size(std::string_view key) const override;
+  std::optional<std::size_t> find_value_size(std::string_view key) const override;
   void scan(const kv::Scan& scan, ScanDone done) override;
   Position pin() override;
   void unpin(Position at) override { pinned_->unpin(at); }
@@ -101,6 +101,7 @@ class RocksStore final : public kv::Store {
   Position applied() const override { return applied_; }
   Position durable() const override { return durable_; }
   std::uint64_t keys() const override { return table_.size(); }
+  std::uint64_t bytes() const override { return table_.bytes(); }
   // The state on disk, for copies of it.
   RocksDatabase& database() { return *database_; }
   // The most bytes that the store still has to write to make all applied changes durable.

@@ -1,5 +1,6 @@
 #include "storage/table.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -49,6 +50,7 @@ void Table::change(const std::vector<kv::Change>& changes, kv::Coordination* coo
 
 void Table::put(const kv::EntryInRange& entry, Shard& shard, Shard::iterator found) {
   bytes_ += entry.key.size() + entry.value.size();
+  longest_key_ = std::max(longest_key_, entry.key.size());
   if (found == shard.end()) {
     shard.insert(rows_.insert(Owner{Row::make(entry)}).first->row.get());
     return;
@@ -72,6 +74,7 @@ void Table::remove(Shard& shard, Shard::iterator found) {
 void Table::append(const kv::EntryInRange& entry) {
   RKV_CHECK(rows_.empty() || rows_.rbegin()->row->key() < entry.key, "it comes after all others");
   bytes_ += entry.key.size() + entry.value.size();
+  longest_key_ = std::max(longest_key_, entry.key.size());
   const auto added = rows_.insert(rows_.end(), Owner{Row::make(entry)});
   shards_[shard_of(hash_(entry.key))].insert(added->row.get());
 }

@@ -41,6 +41,8 @@ class Table {
   std::size_t size() const { return rows_.size(); }
   // The bytes of all keys and values.
   std::uint64_t bytes() const { return bytes_; }
+  // The bytes of the longest key that the table has ever had.
+  std::size_t longest_key() const { return longest_key_; }
   // As kv::scan_entries().
   kv::ScanPage scan(const kv::History& history, const kv::Scan& scan, Position now) const;
   // The same with Scan::as_of.
@@ -91,6 +93,7 @@ class Table {
   absl::btree_set<Owner, Less> rows_;
   std::vector<Shard> shards_;
   std::uint64_t bytes_ = 0;
+  std::size_t longest_key_ = 0;
 };
 
 }  // namespace rkv::storage

@@ -27,12 +27,14 @@ constexpr u_int kRangeAtRevision = 2;  // a case of kv_range_extension
 constexpr std::uint32_t kTokenVersion = 2;
 // Two checksums, the version, the replica, two numbers, the listing, a key with its length and
 // padding.
-static_assert(2 * 4 + 4 + 4 + 2 * 8 + 4 + 4 + kKeySizeMax + 3 <= kTokenSizeMax);
+constexpr std::size_t kTokenOverheadMax = 2 * 4 + 4 + 4 + 2 * 8 + 4 + 4 + 3;
+static_assert(kTokenOverheadMax + kPlainBounds.key_size <= kPlainBounds.token_size);
+static_assert(kTokenOverheadMax + kLargeBounds.key_size <= kLargeBounds.token_size);
 // The bytes of an entry on the wire besides key and value: two lengths, their padding, four
 // numbers.
 constexpr std::size_t kEntryOverheadMax = 2 * (4 + 3) + 4 * 8;
-// The bytes of a page besides its entries.
-constexpr std::size_t kPageOverheadMax = 64 + kTokenSizeMax;
+// The bytes of a page besides its entries, and the key in its token.
+constexpr std::size_t kPageOverheadMax = 64 + kTokenOverheadMax;
 
 struct Token {
   std::uint32_t arguments = 0;  // see checksum_of()
@@ -43,16 +45,16 @@ struct Token {
   std::string last;
   static void fields(auto& io, auto& it) {
     io(it.arguments, it.replica, it.incarnation, it.position, it.listing,
-       xdr::bytes(it.last, kKeySizeMax));
+       xdr::bytes(it.last, kLargeBounds.key_size));
   }
 };
 
 // Covers the cluster and the selected keys, but not the limits of a page.
 std::uint32_t checksum_of(std::string_view first, std::string_view end, bool reverse,
                           RangeWhat what, const Cluster& cluster) {
-  return crc32c(
-      0, xdr::encode(cluster.id, xdr::bytes(first, kKeySizeMax), xdr::bytes(end, kKeySizeMax),
-                     reverse, static_cast<std::uint32_t>(what)));
+  return crc32c(0, xdr::encode(cluster.id, xdr::bytes(first, kLargeBounds.key_size),
+                               xdr::bytes(end, kLargeBounds.key_size), reverse,
+                               static_cast<std::uint32_t>(what)));
 }
 
 std::string encode(const Token& token) {
@@ -205,7 +207,7 @@ OutgoingPage::OutgoingPage(const kv::ScanPage& page, std::string_view token, boo
 }
 
 std::size_t size_on_wire(const kv::ScanPage& page) {
-  std::size_t size = kPageOverheadMax;
+  std::size_t size = kPageOverheadMax + page.last.size();
   for (const kv::ScannedEntry& each : page.entries) {
     size += each.key.size() + each.value.size() + kEntryOverheadMax;
   }

@@ -101,4 +101,17 @@ OutgoingSteps::OutgoingSteps(std::string_view encoded) {
   if (ok_) leases_ = kv::leases_of(steps.value().results);
 }
 
+bool OutgoingSteps::fit_plain_bounds() {
+  const auto& [count, results] = wire().results;
+  const auto fits = [](const kv_step_result& result) {
+    const auto& arms = result.kv_step_result_u;
+    const kv_entry_if_there entry = result.kind == KV_STEP_GET   ? arms.get
+                                    : result.kind == KV_STEP_PUT ? arms.put.previous
+                                    : result.kind == KV_STEP_DEL ? arms.del.previous
+                                                                 : kv_entry_if_there{};
+    return entry.kv_entry_if_there_u.entry.value.kv_value_len <= kValueSizeMax;
+  };
+  return count <= kStepsMax && std::ranges::all_of(std::span(results, count), fits);
+}
+
 }  // namespace rkv::wire

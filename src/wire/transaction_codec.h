@@ -30,6 +30,8 @@ class OutgoingSteps {
 
   bool ok() const { return ok_; }
   const kv_steps_result& wire() { return *wire_; }
+  // Whether a client with kPlainBounds can decode them.
+  bool fit_plain_bounds();
   // As kv::leases_of() returns them.
   const std::vector<kv::LeaseId>& leases() const { return leases_; }
 

@@ -41,6 +41,10 @@ class DeferringStore final : public kv::Store {
   Position applied() const override { return memory_.applied(); }
   Position durable() const override { return durable_; }
   std::uint64_t keys() const override { return memory_.keys(); }
+  std::uint64_t bytes() const override { return memory_.bytes(); }
+  std::optional<std::size_t> find_value_size(std::string_view key) const override {
+    return memory_.find_value_size(key);
+  }
 
  private:
   kv::MemoryStore memory_;

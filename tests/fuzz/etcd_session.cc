@@ -13,6 +13,7 @@
 #include "etcd/ranges.h"
 #include "etcd/request_parser.h"
 #include "etcd/session.h"
+#include "etcd/txn_path.h"
 #include "etcd/txn_plan.h"
 #include "fuzz.h"
 
@@ -36,9 +37,12 @@ void plan_late_reads(const etcd::Steps& steps) {
 
 void plan_txn(const etcd::pb::TxnCall& call) {
   if (!etcd::check_txn(call).ok()) return;
-  const bool needs_probe = etcd::keeps_values_or_leases(call);
-  const etcd::pb::TxnCall plain = needs_probe ? etcd::probe_of(call) : call;
-  const StatusCode code = kv::validate_transaction(etcd::native_of(plain)).code();
+  etcd::TxnPath path(call);
+  std::optional<etcd::pb::TxnCall> probe = path.next_probe();
+  const etcd::pb::TxnCall plain = !etcd::needs_probes(call) ? call
+                                  : probe                   ? std::move(*probe)
+                                                            : path.take_plain();
+  const StatusCode code = kv::validate_transaction(etcd::native_of(plain), kLargeBounds).code();
   RKV_CHECK(code == StatusCode::kOk || code == StatusCode::kOverLimit, "rkv takes the plan");
   plan_late_reads(plain.success());
   plan_late_reads(plain.failure());

@@ -299,6 +299,7 @@ void Clients::write_reply_arrives(std::size_t index, const Call& call) {
     case Outcome::kDenied:
     case Outcome::kInvalid:
     case Outcome::kOverLimit:
+    case Outcome::kOverSize:
       return end(client, history::Outcome::kRefused);
     case Outcome::kApplied:
     case Outcome::kNotFound:

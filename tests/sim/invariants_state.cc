@@ -42,6 +42,10 @@ void States::run(const kv::Command& command, Position position, Expected& expect
   expected.effect = command.kind >= kv::Command::Kind::kMembers
                         ? leases_.apply(command, now_, position)
                         : effect_of(command, now_, position, leases_.present());
+  if (command.kind < kv::Command::Kind::kMembers &&
+      leases_.forbids(now_, expected.effect.changes)) {
+    expected.effect = refusal(kv::Applied::Outcome::kOverSize);
+  }
   for (const auto& [key, state] : expected.effect.changes) {
     keys_[key].push_back({position, state});
     now_[key] = state;

@@ -81,6 +81,7 @@ class States {
   // The states of the keys of a range; an empty end means up to the last key.
   KeyStates states_at(Position position, std::string_view first, std::string_view end) const;
   LeaseModel& leases() { return leases_; }
+  std::uint64_t size() const { return leases_.size_of(now_); }  // of the data, at position()
   const LeaseModel& leases() const { return leases_; }
 
  private:

@@ -17,13 +17,37 @@ Effect LeaseModel::apply(const kv::Command& command, const KeyStates& keys, Posi
       return command.position == members_.slot ? Effect() : refusal(kv::Applied::Outcome::kInvalid);
     case kv::Command::Kind::kCompact:
       return compact(command.position, position);
+    case kv::Command::Kind::kLimit:
+      size_limit_ = command.size_limit;
+      return {{}, kv::Applied::Outcome::kApplied, size_of(keys), {}};
     case kv::Command::Kind::kGrant:
-      return grant(*command.lease, position);
+      return grant(*command.lease, keys, position);
     case kv::Command::Kind::kRenew:
       return renew(*command.lease, position);
     default:
       return end(command, keys, position);
   }
+}
+
+std::uint64_t LeaseModel::size_of(const KeyStates& keys) const {
+  std::uint64_t size = 64 * present_.size();
+  for (const auto& [key, state] : keys) {
+    if (state.present) size += 64 + key.size() + state.value.size();
+  }
+  return size;
+}
+
+bool LeaseModel::forbids(const KeyStates& keys, const KeyStates& changes, bool adds_lease) const {
+  if (size_limit_ == 0) return false;
+  KeyStates replaced;
+  bool adds = adds_lease;
+  for (const auto& [key, state] : changes) {
+    if (const auto found = keys.find(key); found != keys.end()) replaced.insert(*found);
+    adds = adds || (state.present && !replaced[key].present);
+  }
+  const std::uint64_t before = size_of(keys);
+  const std::uint64_t after = before + size_of(changes) - size_of(replaced) + (adds_lease ? 64 : 0);
+  return after > before && after > size_limit_ + (adds ? 0 : size_limit_ / 20);
 }
 
 const LeaseModel::Life* LeaseModel::life_at(kv::LeaseId id, Position position) const {
@@ -43,9 +67,10 @@ Effect LeaseModel::compact(Position revision, Position position) {
 }
 
 // An id that the state chooses never meets one that a simulated client has chosen.
-Effect LeaseModel::grant(const kv::LeaseOrder& order, Position position) {
+Effect LeaseModel::grant(const kv::LeaseOrder& order, const KeyStates& keys, Position position) {
   const kv::LeaseId id = order.ids[0] != 0 ? order.ids[0] : kv::new_lease_id({}, position);
   if (present_.contains(id)) return refusal(kv::Applied::Outcome::kInvalid);
+  if (forbids(keys, {}, true)) return refusal(kv::Applied::Outcome::kOverSize);
   Effect effect;
   effect.version = id;
   effect.leases[id] = present_[id] = {order.ttl_ms, position};

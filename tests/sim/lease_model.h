@@ -30,6 +30,11 @@ class LeaseModel {
   // Executes such a command, or a kMembers, on these keys. Positions must grow.
   Effect apply(const kv::Command& command, const KeyStates& keys, Position position);
 
+  // The size of these keys and of the leases, and whether the limit forbids changes of them.
+  std::uint64_t size_of(const KeyStates& keys) const;
+  bool forbids(const KeyStates& keys, const KeyStates& changes, bool adds_lease = false) const;
+  std::uint64_t size_limit() const { return size_limit_; }
+
   // The leases after the last command.
   const LeaseStates& present() const { return present_; }
   // Null if the lease did not exist at this position. Valid until the next command.
@@ -39,7 +44,7 @@ class LeaseModel {
 
  private:
   Effect compact(Position revision, Position position);
-  Effect grant(const kv::LeaseOrder& order, Position position);
+  Effect grant(const kv::LeaseOrder& order, const KeyStates& keys, Position position);
   Effect renew(const kv::LeaseOrder& order, Position position);
   Effect end(const kv::Command& command, const KeyStates& keys, Position position);
 
@@ -47,6 +52,7 @@ class LeaseModel {
   std::map<kv::LeaseId, std::vector<Life>> lives_;
   MembersAt members_;
   Position compacted_ = 0;
+  std::uint64_t size_limit_ = 0;
   Expired expired_;
   std::uint64_t expiries_ = 0;
   std::uint64_t void_expiries_ = 0;

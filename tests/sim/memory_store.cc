@@ -9,6 +9,7 @@ namespace rkv::kv {
 
 MemoryStore::MemoryStore(const MemoryStore& other)
     : table_(other.table_),
+      bytes_(other.bytes_),
       coordination_(other.applied_, other.coordination_.leases(), other.coordination_.marks()),
       replies_(other.replies_),
       epoch_(other.epoch_),
@@ -31,9 +32,9 @@ void MemoryStore::get(std::string_view key, GetDone done) {
   done(found == table_.end() ? nullptr : &found->second);
 }
 
-std::size_t MemoryStore::value_size(std::string_view key) const {
+std::optional<std::size_t> MemoryStore::find_value_size(std::string_view key) const {
   const auto found = table_.find(key);
-  return found == table_.end() ? 0 : found->second.value.size();
+  return found == table_.end() ? std::nullopt : std::optional(found->second.value.size());
 }
 
 void MemoryStore::scan(const Scan& scan, ScanDone done) {
@@ -63,6 +64,8 @@ void MemoryStore::apply(Position position, std::vector<Change> changes, OtherCha
     const bool exists = found != table_.end();
     const EntryInRange before = exists ? view_of(each.key, found->second) : EntryInRange();
     coordination_.note(each, exists ? &before : nullptr);
+    if (each.entry) bytes_ += each.key.size() + each.entry->value.size();
+    if (exists) bytes_ -= each.key.size() + before.value.size();
     if (history_.wants_changes()) {
       history_.save(each.key, found == table_.end() ? nullptr : &found->second, position);
     }

@@ -25,7 +25,7 @@ class MemoryStore : public Store {
   MemoryStore& operator=(const MemoryStore&) = delete;
 
   void get(std::string_view key, GetDone done) override;
-  std::size_t value_size(std::string_view key) const override;
+  std::optional<std::size_t> find_value_size(std::string_view key) const override;
   void scan(const Scan& scan, ScanDone done) override;
   Position pin() override;
   void unpin(Position at) override { history_.unpin(at); }
@@ -46,9 +46,11 @@ class MemoryStore : public Store {
   Position applied() const override { return applied_; }
   Position durable() const override { return durable_; }
   std::uint64_t keys() const override { return table_.size(); }
+  std::uint64_t bytes() const override { return bytes_; }
 
  private:
   EntryMap table_;
+  std::uint64_t bytes_ = 0;
   History history_;
   Coordination coordination_{0, {}, {}};
   ReplyTable replies_;

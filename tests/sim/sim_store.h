@@ -72,7 +72,9 @@ class SimStore final : public kv::Store {
   void get(std::string_view key, GetDone done) override { state_.get(key, std::move(done)); }
   // In some starts the answer comes later, so that commands wait to be applied.
   void get_head(std::string_view key, GetDone done) override;
-  std::size_t value_size(std::string_view key) const override { return state_.value_size(key); }
+  std::optional<std::size_t> find_value_size(std::string_view key) const override {
+    return state_.find_value_size(key);
+  }
   void scan(const kv::Scan& scan, ScanDone done) override { state_.scan(scan, std::move(done)); }
   Position pin() override { return state_.pin(); }
   void unpin(Position at) override { state_.unpin(at); }
@@ -93,6 +95,7 @@ class SimStore final : public kv::Store {
   Position applied() const override { return state_.applied(); }
   Position durable() const override { return durable_; }
   std::uint64_t keys() const override { return state_.keys(); }
+  std::uint64_t bytes() const override { return state_.bytes(); }
 
  private:
   friend class StateImage;

@@ -120,6 +120,12 @@ void Simulation::add_readers_and_holders() {
   holders_ = std::make_unique<LeaseHolders>(scheduler_, *caller_, random_.next(), states(),
                                             counters_, violation_);
   holders_->start();
+  // The other parts draw the same numbers with it as without it.
+  Random own(options_.seed ^ 0x1a26e);
+  if (!draw_chance(own, 0.4)) return;
+  const int long_values = options_.log == LogKind::kDisk || !draw_chance(own, 0.25) ? 0 : 2;
+  large_writer_ = std::make_unique<LargeWriter>(*caller_, own.next(), states(), long_values);
+  large_writer_->start();
 }
 
 void Simulation::add_clients() {

@@ -15,6 +15,7 @@
 #include "sim/history_readers.h"
 #include "sim/invariants.h"
 #include "sim/invariants_state.h"
+#include "sim/large_writer.h"
 #include "sim/lease_holders.h"
 #include "sim/member_operator.h"
 #include "sim/network.h"
@@ -159,7 +160,8 @@ class Simulation final : public EventHandler {
   std::unique_ptr<ReplicaCaller> caller_;
   std::unique_ptr<HistoryReaders> readers_;
   std::unique_ptr<LeaseHolders> holders_;
-  bool restarts_all_ = false;  // in Phase::kLastExpiry; otherwise the lead moves
+  std::unique_ptr<LargeWriter> large_writer_;  // null in most runs
+  bool restarts_all_ = false;                  // in Phase::kLastExpiry; otherwise the lead moves
   TimePoint next_disturbance_;
   Network::Weather weather_;
   std::size_t next_step_ = 0;

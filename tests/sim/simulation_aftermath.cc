@@ -61,6 +61,7 @@ void Simulation::next_phase() {
 void Simulation::end_faults() {
   if (readers_ != nullptr) readers_->stop();
   if (holders_ != nullptr) holders_->stop();
+  if (large_writer_ != nullptr) large_writer_->stop();
   if (can_go_on()) {
     phase_ = Phase::kLiveness;
     phase_end_ = scheduler_.now() + kLivenessMax;

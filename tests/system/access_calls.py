@@ -87,6 +87,10 @@ def health(writes):
     return 'HEALTH', words(writes) + END
 
 
+def limit(sets):
+    return 'LIMIT', words(sets) + NO_OPERATION + hypers(0) + END
+
+
 def txn(compares=(), then=(), otherwise=(), operation=NO_OPERATION):
     return 'TXN', operation + array(compares) + array(then) + array(otherwise) + LINEARIZABLE + END
 

@@ -114,6 +114,20 @@ void check_ranges(librkv::Client& client) {
   expect(client.count(all).count == 0 && client.get("c").ok(), "and no other key");
 }
 
+void check_large_limits(librkv::Client& plain, const char* servers) {
+  const std::string key(librkv::kLargeKeySizeMax, 'k');
+  const std::string value(librkv::kLargeValueSizeMax, 'v');
+  librkv::Client large(servers);
+  expect(large.put("long", value), Code::kOverLimit, "a long value before use_large_limits()");
+  large.use_large_limits();
+  expect(large.put("long", value), Code::kOk, "a long value after it");
+  expect(large.put(key, value), Code::kOk, "a long key");
+  expect(large.get(key).entry.value == value, "the value is read");
+  expect(plain.get("long"), Code::kOverLimit, "another client's get of a long value");
+  expect(plain.list(librkv::Range::of_prefix("kk")), Code::kOverLimit, "its list of a long key");
+  expect(plain.del_range({"kk", "m"}).count == 2, "it removes both");
+}
+
 void check_cluster(librkv::Client& client, const std::string& file) {
   librkv::ReadOptions fresh;
   fresh.consistency = librkv::Consistency::kEventual;
@@ -145,6 +159,7 @@ int main(int argument_count, char** arguments) {
   check_compares(client);
   check_batches(client);
   check_ranges(client);
+  check_large_limits(client, arguments[1]);
   check_cluster(client, arguments[2]);
   return failures == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

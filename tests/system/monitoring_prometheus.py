@@ -51,6 +51,9 @@ SITUATIONS = {
         'rkv_peer_lag_writes{peer="2"}': '3x30', 'rkv_chosen_revision': '7x30'}),
     'little room': (['RkvDiskLow'], {'rkv_disk_free_bytes': f'{GIB // 2}x30'}),
     'no room': (['RkvDiskFull'], {'rkv_disk_has_room': '1x5 0x24'}),
+    'near the limit of size': (['RkvNearSizeLimit'], {
+        'rkv_size_bytes': '800x30', 'rkv_size_limit_bytes': '1000x30'}),
+    'no limit of size': ([], {'rkv_size_bytes': '800x30', 'rkv_size_limit_bytes': '0x30'}),
     'slow syncs': (['RkvSlowSyncs'], syncs(900, 100)),
     'an election each minute': (['RkvManyElections'], {'rkv_elections_total': '0+1x30'}),
     'different states': (['RkvStatesDiffer'], {'rkv_states_differ': '0x5 1x24'}),

@@ -281,8 +281,37 @@ static void check_rpc(const char *host, const char *port, CLIENT *client)
                     patience) == RPC_PROGVERSMISMATCH,
           "version 9 is a mismatch");
     clnt_geterr(other, &error);
-    check(error.re_vers.low == KV_V1 && error.re_vers.high == KV_V1, "which says: 1 to 1");
+    check(error.re_vers.low == KV_V1 && error.re_vers.high == KV_V2, "which says: 1 to 2");
     clnt_destroy(other);
+}
+
+static void check_version_2(CLIENT *first, CLIENT *second)
+{
+    static char longest[KV_LARGE_VALUE_MAX];
+    kv_put_args put = {.key = {4, "long"}, .value = {sizeof longest, longest}};
+    kv_get_args get = {.key = put.key};
+    kv_del_args del = {.key = put.key};
+    kv_put_result put_result = {0};
+    kv_get_result get_result = {0};
+    kv_del_result del_result = {0};
+
+    check(put_1(&put, &put_result, first) == RPC_SUCCESS && put_result.status == KV_OVER_LIMIT,
+          "PUT of 3 MiB in version 1: KV_OVER_LIMIT");
+    clnt_freeres(first, (xdrproc_t)xdr_kv_put_result, (caddr_t)&put_result);
+    check(put_2(&put, &put_result, second) == RPC_SUCCESS, "PUT of 3 MiB in version 2");
+    if (put_result.status != KV_OK) {
+        check(strstr(put_result.kv_put_result_u.failure.reason, "paxos has higher") != NULL,
+              "only another replication than paxos refuses it");
+        clnt_freeres(second, (xdrproc_t)xdr_kv_put_result, (caddr_t)&put_result);
+    } else {
+        check(get_2(&get, &get_result, second) == RPC_SUCCESS && get_result.status == KV_OK &&
+                  get_result.kv_get_result_u.ok.value.kv_value_len == sizeof longest,
+              "GET of 3 MiB in version 2");
+        clnt_freeres(second, (xdrproc_t)xdr_kv_get_result, (caddr_t)&get_result);
+        check(del_1(&del, &del_result, first) == RPC_SUCCESS && del_result.status == KV_OK,
+              "DEL of it in version 1");
+    }
+    clnt_destroy(second);
 }
 
 static int print_value(CLIENT *client, const char *hex)
@@ -329,6 +358,8 @@ int main(int argc, char **argv)
         check_use_tcp(client);
     else
         check_large_values(client);
+    if (!over_udp)
+        check_version_2(client, connect_to(argv[1], argv[2], KV_V2));
     check_operation_id(client);
     check_inspection(client);
     clnt_destroy(client);

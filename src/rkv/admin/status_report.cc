@@ -12,6 +12,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/byte_size.h"
 #include "base/bytes.h"
 #include "base/features.h"
 #include "rkv/io/output.h"
@@ -271,8 +272,18 @@ std::string describe_problems(const std::vector<StatusRow>& rows) {
   return text;
 }
 
+// Empty without a limit.
+std::string describe_size(const std::vector<StatusRow>& rows) {
+  const std::optional<client::SizeReport> size = size_report_of(rows);
+  if (!size || size->limit_bytes == 0) return {};
+  const std::string warning = size->warning();
+  if (!warning.empty()) return "warning: " + warning + "\n";
+  return "the data has " + size_of_limit_text(size->bytes, size->limit_bytes) + "\n";
+}
+
 std::string describe_below(const std::vector<StatusRow>& rows) {
-  return describe_in_doubt(rows) + describe_down_peers(rows) + describe_problems(rows);
+  return describe_in_doubt(rows) + describe_down_peers(rows) + describe_problems(rows) +
+         describe_size(rows);
 }
 
 // A server without the counter is 0.1.0.
@@ -445,7 +456,9 @@ std::string describe_way_back(const std::vector<StatusRow>& rows) {
     text += fmt::format("way back of replica{} {}: {}\n", ids.size() == 1 ? "" : "s",
                         fmt::join(ids, ", "),
                         level == 0 ? "open to 0.2.0 and to the second 0.1.0"
-                                   : "open to 0.2.0; closed to 0.1.0 by a lease or a compaction");
+                        : (level & kFeatureLarge) != 0
+                            ? "closed to 0.2.0 by the higher limits, or by 'rkv limit'"
+                            : "open to 0.2.0; closed to 0.1.0 by a lease or a compaction");
   }
   return text;
 }

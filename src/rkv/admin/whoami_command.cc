@@ -53,8 +53,9 @@ std::string describe_rights(const client::Identity& identity) {
   std::string text;
   for (const auto& [prefix, may_read, may_write] : identity.grants) {
     const char* const one = may_read ? "read" : "write";
-    text += fmt::format("rights   {} on {}\n", may_read && may_write ? "read,write" : one,
-                        prefix.empty() ? "all keys" : '"' + printable(prefix, kKeySizeMax) + '"');
+    text += fmt::format(
+        "rights   {} on {}\n", may_read && may_write ? "read,write" : one,
+        prefix.empty() ? "all keys" : '"' + printable(prefix, kLargeBounds.key_size) + '"');
   }
   return identity.has_more_grants ? text + "rights   and more\n" : text;
 }

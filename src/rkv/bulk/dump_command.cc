@@ -12,8 +12,10 @@
 #include "base/bytes.h"
 #include "base/counted.h"
 #include "base/dump_format.h"
+#include "base/features.h"
 #include "base/json.h"
 #include "client/client.h"
+#include "client/cluster_verdict.h"
 #include "rkv/bulk/dump_file.h"
 #include "rkv/bulk/dump_leases.h"
 #include "rkv/handlers.h"
@@ -84,6 +86,10 @@ Status Dump::begin() {
   header_["replication"] = status.value().replication;
   add_range(header_, options_);
   call_.wants_leases = is_one_revision_;
+  if ((counter_of(status.value(), kLevelCounter).value_or(0) & kFeatureLarge) != 0) {
+    header_["rkv_dump"] = kDumpVersionLarge;
+    return Status();
+  }
   const auto& counters = status.value().counters;
   const auto has_leases = [](const auto& each) {
     return each.first == "leases" && each.second > 0;
@@ -99,7 +105,7 @@ Result<std::string> Dump::lines_of(const client::PageOutcome& page) {
   const bool has_lease =
       std::ranges::any_of(page.entries, [](const auto& each) { return each.entry.lease != 0; });
   if (!has_begun_) {
-    if (has_lease) header_["rkv_dump"] = kDumpVersionWithLeases;
+    if (has_lease && !header_.contains("rkv_dump")) header_["rkv_dump"] = kDumpVersionWithLeases;
     header_["revision"] = is_one_revision_ ? Json(page.position) : Json();
     hash_.set_header(header_);
     lines = dump_header(header_);

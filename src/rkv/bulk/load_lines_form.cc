@@ -71,7 +71,7 @@ class LinesForm : public LoadForm {
 
  private:
   // Enough to see that a key, or a value after the longest key, is over its limit.
-  static constexpr std::size_t kKept = kKeySizeMax + 1 + kValueSizeMax + 2;
+  static constexpr std::size_t kKept = kLargeBounds.key_size + 1 + kLargeBounds.value_size + 2;
 
   bool goes_on() const { return !is_refused_ && sink_.wanted(); }
 
@@ -130,12 +130,12 @@ class LinesForm : public LoadForm {
                                 : "no tab between a key and a value");
     } else if (tab == 0) {
       fail("the key is empty, it needs at least 1 byte");
-    } else if (size_ - tab - 1 > kValueSizeMax) {
+    } else if (size_ - tab - 1 > kLargeBounds.value_size) {
       fail({StatusCode::kOverLimit, fmt::format("the value has {} bytes, the limit is {}",
-                                                size_ - tab - 1, kValueSizeMax)});
+                                                size_ - tab - 1, kLargeBounds.value_size)});
     } else if (size_ > line_.size()) {
       fail({StatusCode::kOverLimit,
-            fmt::format("the key has {} bytes, the limit is {}", tab, kKeySizeMax)});
+            fmt::format("the key has {} bytes, the limit is {}", tab, kLargeBounds.key_size)});
     } else {
       const std::string_view key = std::string_view(line_).substr(0, tab);
       std::string_view value = std::string_view(line_).substr(tab + 1);

@@ -229,7 +229,7 @@ std::uint64_t load_directory(const std::string& directory, const LoadRules& rule
   for (std::string& key : found.keys) {
     if (!sink.wanted()) break;
     const std::string path = (root / key).string();
-    Result<std::string> value = read_file(path, kValueSizeMax);
+    Result<std::string> value = read_file(path, kLargeBounds.value_size);
     if (value.ok()) {
       sink.put(std::move(key), std::move(value).value());
     } else {

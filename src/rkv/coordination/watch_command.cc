@@ -52,7 +52,8 @@ Result<Watched> watched_of(const Options& options) {
   }
   if (watched.command.empty())
     return Status::invalid("a KEY is missing, or --prefix, --from or --to");
-  if (Status status = kv::validate_key(watched.command.front()); !status.ok()) return status;
+  if (Status status = kv::validate_key(watched.command.front(), kLargeBounds); !status.ok())
+    return status;
   watched.range = client::Range::of_key(watched.command.front());
   watched.command.erase(watched.command.begin());
   if (before_dashes == 1 || watched.command.empty()) return watched;

@@ -203,8 +203,8 @@ Status TxnParser::take_condition(const Words& words) {
     return Status::invalid("conditions must come before 'then' and 'else'");
   }
   if (words.size() < 3) return Status::invalid(std::string(kConditionUsage));
-  if (transaction_.compares.size() == kComparesMax) {
-    return {StatusCode::kOverLimit, fmt::format("more than {} conditions", kComparesMax)};
+  if (transaction_.compares.size() == kLargeBounds.compares) {
+    return {StatusCode::kOverLimit, fmt::format("more than {} conditions", kLargeBounds.compares)};
   }
   const std::string what = keyword_of(words[1]);
   if (words.size() == 3 && (what == "exists" || what == "absent")) {
@@ -250,8 +250,9 @@ Status TxnParser::take_step(Words words) {
     return Status::invalid("steps must come after 'then' or 'else'");
   }
   std::vector<Step>& branch = part_ == Part::kElse ? transaction_.otherwise : transaction_.then;
-  if (branch.size() == kStepsMax) {
-    return {StatusCode::kOverLimit, fmt::format("more than {} steps in one branch", kStepsMax)};
+  if (branch.size() == kLargeBounds.steps) {
+    return {StatusCode::kOverLimit,
+            fmt::format("more than {} steps in one branch", kLargeBounds.steps)};
   }
   words.erase(words.begin());
   Result<StepWords> step_words = split_step(name, std::move(words));

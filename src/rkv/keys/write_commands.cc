@@ -154,15 +154,15 @@ Status check_del(const Options& options, bool has_range) {
   }
   // Before the first key is removed.
   for (const std::string& key : options.arguments) {
-    if (Status status = kv::validate_key(key); !status.ok()) return status;
+    if (Status status = kv::validate_key(key, kLargeBounds); !status.ok()) return status;
   }
   return Status();
 }
 
 // The key gets a lease of its own, which is revoked if a condition does not hold.
 ExitStatus put_with_ttl(Options options, const std::string& value, client::Client& client) {
-  Status status = kv::validate_key(options.arguments[0]);
-  if (status.ok()) status = kv::validate_value(value);
+  Status status = kv::validate_key(options.arguments[0], kLargeBounds);
+  if (status.ok()) status = kv::validate_value(value, kLargeBounds);
   if (!status.ok()) return report_not_tried("put", status);
   const client::NumberOutcome granted =
       client.call(client::Grant{options.ttl.value_or(Duration())}, options.call());

@@ -18,8 +18,8 @@ constexpr std::array kCommands = {
 (@FILE). A value that is - or begins with @ must come from standard input.
 Prints the key's version: how often it was put since it was created.
 
-A key has 1 to 1,024 bytes and a value up to 1 MiB, of any kind. If a condition
-does not hold, nothing changes, and the exit status is 1.
+A key has 1 to 4,096 bytes and a value up to 3 MiB; without paxos, 1,024 bytes
+and 1 MiB. If a condition fails, nothing changes, and the exit status is 1.
 )",
                 R"(rkv put color blue
 date | rkv put now -
@@ -85,7 +85,7 @@ forward.
   if value KEY = "some text"  also: created, modified, lease
   then                        if all conditions hold; needed after conditions
     put KEY VALUE|@FILE       or append; also: get KEY, incr KEY [N]
-    del KEY                   or one range, under paxos or redis
+    del KEY                   or a range, under paxos or redis
   else                        otherwise
     get KEY
   end                         at a terminal and in the shell only
@@ -178,6 +178,18 @@ refuse the call. Each call has 3 s, or --timeout if that is less.
 )",
                 R"(rkv -f replicas.conf health || logger 'rkv does not serve'
 rkv -f replicas.conf health --write
+)"},
+    CommandSpec{Place::kEverywhere, "limit", "", "[SIZE|none]", 0, 1, false,
+                "show the size of the data, or set its limit",
+                R"(The size counts keys and values, and 64 bytes for each key and lease. At the
+limit, a write that adds a key or a lease is refused with exit status 6. Deletes
+always pass, and free their room at once. SIZE takes K, M, G or T, as powers of
+1024. Setting it needs replication paxos, and the right admin. After that, no
+release before 0.3.0 can run a replica of this cluster.
+)",
+                R"(rkv limit
+rkv limit 50G
+rkv limit none
 )"},
     CommandSpec{Place::kEverywhere, "whoami", "", "", 0, 0, false, "show what this client may do",
                 R"(Prints the address and the names by which the first server that answers knows

@@ -240,7 +240,7 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
      take_number<&BenchOptions::reads_percent, 0, 100>,
      "share of gets in a mix; the default is 50"},
     {"value-size", '\0', "BYTES", "", "bench", false,
-     take_number<&BenchOptions::value_size, 0, kValueSizeMax>, "of each value; 128"},
+     take_number<&BenchOptions::value_size, 0, kLargeBounds.value_size>, "of each value; 128"},
     {"keys", '\0', "N", "", "bench", false,
      take_number<&BenchOptions::keys, 1, BenchOptions::kKeysMax>, "different keys; 10000"},
     {"in-flight", '\0', "N", "", "bench", false,

@@ -12,9 +12,9 @@ namespace rkv::cli {
 namespace {
 
 Status check_bound(const std::optional<std::string>& bound, std::string_view name) {
-  if (!bound || bound->size() <= kKeySizeMax) return Status();
-  return {StatusCode::kOverLimit,
-          fmt::format("{} has {} bytes, the limit is {}", name, bound->size(), kKeySizeMax)};
+  if (!bound || bound->size() <= kLargeBounds.key_size) return Status();
+  return {StatusCode::kOverLimit, fmt::format("{} has {} bytes, the limit is {}", name,
+                                              bound->size(), kLargeBounds.key_size)};
 }
 
 }  // namespace

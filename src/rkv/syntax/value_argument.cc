@@ -8,7 +8,7 @@ namespace rkv::cli {
 Result<std::string> value_of(const Options& options) {
   const std::string& argument = options.arguments.back();
   if (options.literal_value) return argument;
-  if (argument == "-") return read_all(*InputFile::standard_input(), kValueSizeMax);
+  if (argument == "-") return read_all(*InputFile::standard_input(), kLargeBounds.value_size);
   if (argument.starts_with('@')) return value_of_file(argument);
   return argument;
 }
@@ -16,7 +16,7 @@ Result<std::string> value_of(const Options& options) {
 Result<std::string> value_of_file(const std::string& argument) {
   const std::string path = argument.substr(1);
   Result<std::string> value = path.empty() ? Status::invalid("a file name is missing after @")
-                                           : read_file(path, kValueSizeMax);
+                                           : read_file(path, kLargeBounds.value_size);
   if (value.ok() || value.status().code() == StatusCode::kOverLimit) return value;
   return Status(value.status().code(),
                 value.status().reason() +

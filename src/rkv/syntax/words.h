@@ -12,7 +12,7 @@ namespace rkv::cli {
 
 // Bytes of a line: enough for a put of the longest key and value with every byte as \xNN, and some
 // more.
-constexpr std::size_t kLineSizeMax = 4 * (kKeySizeMax + kValueSizeMax) + 4096;
+constexpr std::size_t kLineSizeMax = 4 * (kLargeBounds.key_size + kLargeBounds.value_size) + 4096;
 
 // What stands between words.
 constexpr std::string_view kBlanks = " \t";

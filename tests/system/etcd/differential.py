@@ -6,10 +6,12 @@ import sys
 from json_client import put_step, step
 from oracle import KnownDifferences, Oracle
 
-KEYS = [b'\0', b'a', b'a\0', b'a/1', b'a/2', b'a0', b'b', b'b\xff', b'c', b'\xc3\x28', b'\xff\xff']
-BOUNDS = KEYS + [b'a/', b'bb', b'\xff']
+KEYS = [b'\0', b'a', b'a\0', b'a/1', b'a/2', b'a0', b'b', b'b\xff', b'c', b'\xc3\x28', b'\xff\xff',
+        b'c' * 4096]
+BOUNDS = KEYS + [b'a/', b'bb', b'\xff', b'c' * 1025, b'c' * 5000]
 VALUES = [b'', b'\0', b'1', b'10', b'2', b'\xff\xfe', b'v' * 40]
 LEASES = [7, 8, -3, 2**63 - 1]
+LONG_VALUE = b'l' * 1_500_000  # a request of etcd has 1.5 MiB
 EVERYTHING = {'key': b'\0', 'range_end': b'\0'}
 CALLS_OF_A_PHASE = 150
 assert len(KEYS) <= KnownDifferences.KEYS_OF_A_STABLE_SORT
@@ -84,20 +86,22 @@ class Sequence:
         orders = ['LESS', 'GREATER'] if KnownDifferences.may_order(compare) else []
         return dict(compare, result=self.choice(['EQUAL', 'NOT_EQUAL'] + orders))
 
-    def branch(self):
-        kinds = self.random.choices(['range', 'put', 'delete_range'], [3, 3, 2],
+    def branch(self, depth):
+        kinds = self.random.choices(['range', 'put', 'delete_range', 'txn'],
+                                    [3, 3, 2, 2 if depth < 3 else 0],
                                     k=self.choice([0, 1, 1, 2, 3, 4]))
-        may_be_bad = KnownDifferences.may_read_a_bad_revision([{f'request_{kind}': {}}
-                                                               for kind in kinds])
+        may_be_bad = depth == 0 and KnownDifferences.may_read_a_bad_revision(
+            [{f'request_{kind}': {}} for kind in kinds])
         make = {'range': lambda: KnownDifferences.negative_revision_of_a_step(
                     self.range(may_be_bad)),
-                'put': self.put, 'delete_range': self.delete}
+                'put': self.put, 'delete_range': self.delete,
+                'txn': lambda: self.transaction(depth + 1)}
         steps = [{f'request_{kind}': make[kind]()} for kind in kinds]
-        return self.branch() if KnownDifferences.is_refused_by_rkv(steps) else steps
+        return self.branch(depth) if KnownDifferences.is_refused_by_rkv(steps) else steps
 
-    def transaction(self):
+    def transaction(self, depth=0):
         return {'compare': [self.compare() for _ in range(self.choice([0, 1, 1, 1, 2, 3]))],
-                'success': self.branch(), 'failure': self.branch()}
+                'success': self.branch(depth), 'failure': self.branch(depth)}
 
     def lease_call(self):
         lease = {'ID': self.choice(LEASES)}
@@ -152,7 +156,17 @@ class Sequence:
                                  (watch.request.get('filters') == ['NODELETE']))
             watch.close()
 
+    def with_a_long_value(self):
+        key = self.choice(KEYS)
+        for _ in range(2):
+            value = LONG_VALUE[:self.random.randint(1 << 20, len(LONG_VALUE))]
+            self.both.call('kv/put', key=key, value=value, prev_kv=True)
+        self.both.call('kv/txn', compare=[{'key': key, 'target': 'VALUE', 'value': value}],
+                       success=[{'request_range': EVERYTHING}])
+        self.both.call('kv/deleterange', **EVERYTHING, prev_kv=True)
+
     def run(self):
+        self.with_a_long_value()
         self.with_compactions()
         self.with_watches()
         for lease in LEASES:
@@ -165,10 +179,19 @@ def rare_requests(both):
                  'lease/timetolive'):
         both.call(path)
     both.call('kv/txn', success=[{}])
-    both.call('kv/txn', success=[put_step(b'%d' % number, b'') for number in range(64)])
+    both.call('kv/txn', success=[put_step(b'%d' % number, b'') for number in range(128)])
     both.call('kv/txn', success=[put_step(b'%d' % number, b'') for number in range(129)])
     both.call('kv/txn', compare=[{'key': b'1'}] * 129)
-    both.call('kv/put', key=b'large', value=b'x' * (1536 << 10))
+    both.call('kv/txn', success=[put_step(b'1', b'')], compare=[
+        {'key': b'%d' % number, 'target': 'VALUE', 'result': 'NOT_EQUAL', 'value': b'x'}
+        for number in range(128)])
+    for nested in (127, 128):
+        both.call('kv/txn', success=[{'request_txn': {
+            'compare': [{'key': b'none/%d' % number} for number in range(nested)],
+            'success': [put_step(b'%d' % number, b'n') for number in range(nested)]}}])
+    both.call('kv/txn', success=[
+        {'request_delete_range': {'key': b'%d0' % number, 'range_end': b'%d5' % number}}
+        for number in range(128)])
     both.call('kv/put', key=b'1', unknown_field=None)
     both.call('kv/range', key=b'1', range_end=b'2', limit='2', sort_order=2)
     both.call('kv/range', key=b'1', rangeEnd=b'2', countOnly=True)

@@ -23,6 +23,13 @@ def rewritten(message, change):
     return message
 
 
+def all_steps(branch):
+    """With those of both branches of nested transactions."""
+    nested = [step['request_txn'] for step in branch if 'request_txn' in step]
+    return branch + [step for each in nested
+                     for step in all_steps(each.get('success', []) + each.get('failure', []))]
+
+
 class Revisions:
     """Which revision of rkv belongs to each of etcd's. Requests are written with etcd's."""
 
@@ -75,6 +82,7 @@ class KnownDifferences:
         for response in of_etcd.get('responses', []):
             for result in response.values():
                 result['header'] = of_etcd['header']
+                KnownDifferences.headers_of_steps(result)
 
     @staticmethod
     def order_in_a_revision(events_of_etcd):
@@ -95,13 +103,13 @@ class KnownDifferences:
 
     @staticmethod
     def is_refused_by_rkv(branch):
-        """Two range deletes. And a put of a key that a delete without an end removes: etcd does not
-        see that this is a duplicate key."""
-        deletes = [step['request_delete_range'] for step in branch
+        """A put of a key that a delete without an end removes: etcd does not see that this is a
+        duplicate key."""
+        steps = all_steps(branch)
+        deletes = [step['request_delete_range'] for step in steps
                    if 'range_end' in step.get('request_delete_range', {})]
-        return len(deletes) > 1 or any(
-            delete['range_end'] == b'\0' and step['request_put']['key'] >= delete['key']
-            for delete in deletes for step in branch if 'request_put' in step)
+        return any(delete['range_end'] == b'\0' and step['request_put']['key'] >= delete['key']
+                   for delete in deletes for step in steps if 'request_put' in step)
 
     @staticmethod
     def negative_revision_of_a_step(request):
@@ -129,8 +137,8 @@ class KnownDifferences:
         """In a branch that writes, that gives "request timed out"."""
         return all('request_range' in step for step in branch)
 
-    # What the gets of single keys in one transaction may return together: KV_STEPS_RESULT_MAX.
-    BYTES_OF_GETS = 1114112
+    # What the gets of single keys in a transaction may return together: KV_LARGE_STEPS_RESULT_MAX.
+    BYTES_OF_GETS = 3211264
     # etcd's sort keeps the order of ties only up to this many keys. rkv has ties in key order.
     KEYS_OF_A_STABLE_SORT = 12
 

@@ -2,6 +2,7 @@
 # run.sh [NAME...]: runs programs that were written for etcd on rkv-etcd. For make check-clients.
 #
 #     kubernetes   kube-apiserver with its controller manager, while servers are killed
+#     kubernetes_limits   kube-apiserver with its largest objects, and at the limit of size
 #     patroni      two PostgreSQL servers under Patroni, while servers are killed
 #     coredns      CoreDNS with its records in keys
 #     traefik      Traefik with its routes in keys
@@ -16,6 +17,7 @@ export BUILD
 
 declare -A programs_of=(
   [kubernetes]='kube-apiserver kube-controller-manager kubectl openssl'
+  [kubernetes_limits]='kube-apiserver kubectl openssl'
   [patroni]='patroni patronictl postgres psql setpriv etcdctl'
   [coredns]='coredns dig etcdctl'
   [traefik]='traefik etcdctl'
@@ -53,7 +55,7 @@ check_programs() {   # name...
   local name program wanted=(curl ip unshare) more missing=''
   for name; do
     [[ $name =~ ^[a-z]+$ && -n ${programs_of[$name]:-} ]] ||
-      refuse "there is no check '$name'; the names are kubernetes patroni coredns traefik objects"
+      refuse "there is no check '$name'; --help has the names"
     read -ra more <<<"${programs_of[$name]}"
     wanted+=("${more[@]}")
   done
@@ -84,7 +86,7 @@ run_check() {   # name
   fi
 }
 
-(($# > 0)) || set -- kubernetes patroni coredns traefik
+(($# > 0)) || set -- kubernetes kubernetes_limits patroni coredns traefik
 check_programs "$@"
 unshare --net --ipc --pid --mount-proc --fork true 2>/dev/null ||
   refuse 'the checks cannot get a network of their own; run them as root'

@@ -27,10 +27,12 @@ class EtcdRangesTest : public CppUnit::TestFixture {
   }
 
   void a_span_goes_on_behind_its_longest_key() {
-    const std::string last(kKeySizeMax, 'k');
+    const std::string last(kLargeBounds.key_size, 'k');
     const kv::Range rest = span_behind({"a", "z"}, last, false);
-    CPPUNIT_ASSERT(rest.first.size() <= kKeySizeMax && !rest.contains(last) && rest.contains("l"));
-    CPPUNIT_ASSERT(is_empty(span_behind({"a", ""}, std::string(kKeySizeMax, '\xff'), false)));
+    CPPUNIT_ASSERT(rest.first.size() <= kLargeBounds.key_size && !rest.contains(last) &&
+                   rest.contains("l"));
+    CPPUNIT_ASSERT(
+        span_behind({"a", ""}, std::string(kLargeBounds.key_size, '\xff'), false).is_empty());
     CPPUNIT_ASSERT((span_behind({"a", "z"}, "k", true) == kv::Range{"a", "k"}));
   }
 
@@ -55,8 +57,8 @@ class EtcdRangesTest : public CppUnit::TestFixture {
     std::vector<std::string> bounds = {"", std::string(1, '\0'), "k", "l"};
     for (const char fill : {'k', '\xff'}) {
       for (const char last : {'\0', 'k', '\xff'}) {
-        bounds.push_back(std::string(kKeySizeMax - 1, fill) + last);
-        bounds.push_back(std::string(kKeySizeMax, fill) + last);
+        bounds.push_back(std::string(kLargeBounds.key_size - 1, fill) + last);
+        bounds.push_back(std::string(kLargeBounds.key_size, fill) + last);
       }
     }
     return bounds;
@@ -64,9 +66,10 @@ class EtcdRangesTest : public CppUnit::TestFixture {
 
   static void expect_span(const std::string& first, const std::string& end) {
     const kv::Range span = span_of(first, end);
-    CPPUNIT_ASSERT(span.first.size() <= kKeySizeMax && span.end.size() <= kKeySizeMax);
+    CPPUNIT_ASSERT(span.first.size() <= kLargeBounds.key_size &&
+                   span.end.size() <= kLargeBounds.key_size);
     for (const std::string& key : bounds_near_the_limit()) {
-      if (key.empty() || key.size() > kKeySizeMax) continue;
+      if (key.empty() || key.size() > kLargeBounds.key_size) continue;
       const bool is_meant =
           end.empty() ? key == first : key >= first && (end == std::string(1, '\0') || key < end);
       CPPUNIT_ASSERT_EQUAL(is_meant, span.contains(key));

@@ -45,13 +45,12 @@ Step del_range(std::string first, std::string end) {
 }
 
 // The keys that a scan of the state finds.
-std::vector<std::string> scanned(const State& state, const std::optional<Scan>& scan) {
+std::vector<std::string> scanned(const State& state, const std::vector<Range>& ranges) {
   std::vector<std::string> keys;
-  if (!scan) return keys;
-  for (auto it = state.lower_bound(scan->first); it != state.end(); ++it) {
-    const bool is_behind = !scan->end.empty() && it->first >= scan->end;
-    if (is_behind || keys.size() == scan->entries_max) break;
-    keys.push_back(it->first);
+  for (const Range& range : ranges) {
+    for (const auto& [key, entry] : state) {
+      if (range.contains(key) && keys.size() < kRangeKeysMax) keys.push_back(key);
+    }
   }
   return keys;
 }
@@ -63,8 +62,8 @@ ReadSet findings_of(const Transaction& transaction, const State& state) {
     std::optional<Entry>& entry = read_set.entries[key];
     if (found != state.end()) entry = found->second;
   }
-  read_set.then_range = scanned(state, range_scan(transaction.then));
-  read_set.otherwise_range = scanned(state, range_scan(transaction.otherwise));
+  read_set.then_range = scanned(state, removed_ranges(transaction.then));
+  read_set.otherwise_range = scanned(state, removed_ranges(transaction.otherwise));
   return read_set;
 }
 

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "base/ids.h"
+#include "kv/changes.h"
+#include "kv/command.h"
+#include "kv/store.h"
+
+namespace rkv::kv {
+
+// The size of the data, and its limit: LIMIT in kv.x has the rules. Both depend on the state alone,
+// so all replicas refuse the same commands.
+
+std::uint64_t size_of_data(const Store& store);
+
+// The result of a command whose changes the limit forbids; nothing if they may be applied. The
+// store must have applied all commands before `position`.
+std::optional<Applied> refusal_by_size(const Store& store, Position position,
+                                       const std::vector<Change>& changes,
+                                       const std::vector<LeaseChange>& leases);
+
+}  // namespace rkv::kv
