@@ -58,8 +58,9 @@ expect_match 'the refusal' "$error" 3145728
 
 step 'an event with two long values'
 expect_status 0 rkv -w json put value @longest
-first=$(json_field "${output//[[:space:]]/}" revision)
+first=$(json_field "${output//[[:space:]]/}" position)
 expect_status 0 rkv put value @second
+: >events
 rkv -w json watch --prev --from-revision $((first + 1)) value >events &
 watcher=$!
 has_event() { (($(stat -c %s events) > 8 << 20)); }
@@ -89,6 +90,7 @@ start_replicas 3
 expect_equal_hashes
 
 step 'a dump has format 3, and is loaded and restored'
+expect_status 0 rkv del --from missed/1 --to missed/6
 expect_status 0 rkv dump all.dump
 expect_match 'the header' "$(head -n 1 all.dump)" '^\{"rkv_dump":3,'
 for options in '' "--restore $PWD/all.dump"; do

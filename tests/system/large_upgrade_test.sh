@@ -32,7 +32,7 @@ export RKV_SERVERS=$servers
 
 step 'the new rkv at old replicas'
 expect_status 0 rkv -w json put "$plain_key" v
-expect_status 0 rkv get --at "$(json_field "${output//[[:space:]]/}" revision)" "$plain_key"
+expect_status 0 rkv get --at "$(json_field "${output//[[:space:]]/}" position)" "$plain_key"
 expect_status 6 rkv put value @long
 expect_match 'the refusal' "$error" 'the limit is 1048576 .*runs a version before 0.3.0'
 expect_status 2 rkv limit
@@ -52,7 +52,7 @@ restart_as 3 "$new_rkvd"
 
 step 'the old rkv never gets a long value or key, and no listing with a hole'
 expect_status 0 rkv -w json put value/1 short
-first=$(json_field "${output//[[:space:]]/}" revision)
+first=$(json_field "${output//[[:space:]]/}" position)
 expect_status 0 rkv put value/2 @long
 expect_status 0 rkv put "$long_key" v
 expect_refusal 6 'the value of value/2 has 2097152 bytes' get value/2

@@ -80,7 +80,9 @@ expect_full
 expect_equal_hashes
 stop_cluster
 expect_status 0 "$RKVD" --data-dir replicas/1/data --recover-alone --yes
-start_replicas 1
+start_process replicas/1/log "$RKVD" --data-dir replicas/1/data --listen "${address_of_replica[1]}"
+pid_of_replica=([1]=$pid)
+eventually is_serving 1
 expect_full
 expect_status 0 rkv limit none
 expect_status 0 rkv put one/more @value

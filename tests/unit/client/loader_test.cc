@@ -96,7 +96,7 @@ class LoaderTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(loader->start().ok());
     constexpr std::uint64_t kCount = 3000;
     for (std::uint64_t i = 1; i <= kCount; ++i) loader->put("k", fmt::format("{:4}", i));
-    loader->put("k", std::string(kValueSizeMax + 1, 'v'));
+    loader->put("k", std::string(kLargeBounds.value_size + 1, 'v'));
     loader->drain();
     Client client(over_tcp({replica.address()}));
     CPPUNIT_ASSERT_EQUAL(std::string("3000"), client.get("k").entry.value);
@@ -173,14 +173,15 @@ class LoaderTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(loader->start().ok());
     loader->put("denied", "v");
     loader->put("partly", "v");
-    loader->put(std::string(kKeySizeMax + 1, 'k'), "v");
-    loader->put("long", std::string(kValueSizeMax + 1, 'v'));
+    loader->put(std::string(kLargeBounds.key_size + 1, 'k'), "v");
+    loader->put("long", std::string(kLargeBounds.value_size + 1, 'v'));
     loader->put("", "v");
     loader->put("good", "v");
     loader->drain();
     CPPUNIT_ASSERT(failures_["denied"].code() == StatusCode::kDenied);
     CPPUNIT_ASSERT(failures_["partly"].code() == StatusCode::kPartlyApplied);
-    CPPUNIT_ASSERT(failures_[std::string(kKeySizeMax + 1, 'k')].code() == StatusCode::kOverLimit);
+    CPPUNIT_ASSERT(failures_[std::string(kLargeBounds.key_size + 1, 'k')].code() ==
+                   StatusCode::kOverLimit);
     CPPUNIT_ASSERT(failures_["long"].code() == StatusCode::kOverLimit);
     CPPUNIT_ASSERT(failures_[""].code() == StatusCode::kInvalid);
     CPPUNIT_ASSERT_EQUAL(std::uint64_t{1}, loader->totals().stored);

@@ -99,9 +99,9 @@ class DumpFormatTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(std::string(), load(""));
     CPPUNIT_ASSERT(check("{\"rkv\t1\n").ok() && check("").ok() && check(dump_of(kPairs)).ok());
     CPPUNIT_ASSERT_EQUAL(
-        std::string("invalid: line 1: this is version 3 of the format, which this rkv does not "
+        std::string("invalid: line 1: this is version 4 of the format, which this rkv does not "
                     "know"),
-        load("{\"rkv_dump\":3}\n"));
+        load("{\"rkv_dump\":4}\n"));
   }
 
   void notices_what_is_cut_or_changed() {

@@ -64,8 +64,8 @@ class LoadSourceTest : public CppUnit::TestFixture {
   void takes_the_line_end_of_the_first_line() {
     CPPUNIT_ASSERT_EQUAL("a=1;b=x\ry;c=3;"s, loaded_as("a\t1\r\nb\tx\ry\r\nc\t3"));
     CPPUNIT_ASSERT_EQUAL("a=1;b=2;"s, loaded_as("a\t1\r\nb\t2\r"));
-    CPPUNIT_ASSERT_EQUAL("a="s + std::string(kValueSizeMax, 'v') + ";",
-                         loaded_as("a\t" + std::string(kValueSizeMax, 'v') + "\r\n"));
+    CPPUNIT_ASSERT_EQUAL("a="s + std::string(kLargeBounds.value_size, 'v') + ";",
+                         loaded_as("a\t" + std::string(kLargeBounds.value_size, 'v') + "\r\n"));
     CPPUNIT_ASSERT_EQUAL(
         "!line 3 ends with LF, and those before it with CRLF: make them all the same"s,
         loaded_as("a\t1\r\nb\t2\r\nc\t3\nd\t4\r\n"));
@@ -153,22 +153,22 @@ class LoadSourceTest : public CppUnit::TestFixture {
   }
 
   void refuses_lines_that_cannot_be_stored() {
-    load("a\t1\n\nno tab\n\tno key\nb\t2\nv\t" + std::string(kValueSizeMax + 1, 'v') + "\nk" +
-         std::string(2 * kValueSizeMax, 'k') + "\nc\t3");
+    load("a\t1\n\nno tab\n\tno key\nb\t2\nv\t" + std::string(kLargeBounds.value_size + 1, 'v') +
+         "\nk" + std::string(2 * kLargeBounds.value_size, 'k') + "\nc\t3");
     const Pairs expected = {{"a", "1"}, {"b", "2"}, {"c", "3"}};
     CPPUNIT_ASSERT(pairs_ == expected);
     const Pairs failures = {
         {"line 3", "invalid: no tab between a key and a value"},
         {"line 4", "invalid: the key is empty, it needs at least 1 byte"},
-        {"line 6", "over a limit: the value has 1048577 bytes, the limit is 1048576"},
+        {"line 6", "over a limit: the value has 3145729 bytes, the limit is 3145728"},
         {"line 7", "invalid: no tab between a key and a value"},
     };
     CPPUNIT_ASSERT(failures_ == failures);
   }
 
   void takes_lines_up_to_the_limits() {
-    const std::string key(kKeySizeMax, 'k');
-    const std::string value(kValueSizeMax, 'v');
+    const std::string key(kLargeBounds.key_size, 'k');
+    const std::string value(kLargeBounds.value_size, 'v');
     load(key + "\t" + value + "\n" + key + "\t" + value + "v\n");
     CPPUNIT_ASSERT((pairs_ == Pairs{{key, value}}));
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, failures_.size());
@@ -221,15 +221,15 @@ class LoadSourceTest : public CppUnit::TestFixture {
   }
 
   void tells_of_files_it_cannot_load() {
-    write_file("big", std::string(kValueSizeMax + 1, 'v'));
-    write_file("just", std::string(kValueSizeMax, 'v'));
+    write_file("big", std::string(kLargeBounds.value_size + 1, 'v'));
+    write_file("just", std::string(kLargeBounds.value_size, 'v'));
     load_directory(directory_ + "/absent", {}, make_sink());
     load_directory(directory_, {}, make_sink());
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, pairs_.size());
     CPPUNIT_ASSERT_EQUAL(std::string("just"), pairs_[0].first);
     const Pairs failures = {{directory_ + "/absent", "error: No such file or directory"},
                             {"", "over a limit: " + directory_ +
-                                     "/big has more than 1048576 bytes, which is the limit"}};
+                                     "/big has more than 3145728 bytes, which is the limit"}};
     CPPUNIT_ASSERT(failures_ == failures);
   }
 

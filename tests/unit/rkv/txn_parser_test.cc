@@ -200,12 +200,12 @@ class TxnParserTest : public CppUnit::TestFixture {
 
   void keeps_the_limits() {
     TxnParser parser("t");
-    for (std::size_t i = 0; i < kComparesMax; ++i) {
+    for (std::size_t i = 0; i < kLargeBounds.compares; ++i) {
       CPPUNIT_ASSERT(parser.take("if exists a").ok());
     }
     CPPUNIT_ASSERT(parser.take("if exists a").code() == StatusCode::kOverLimit);
     CPPUNIT_ASSERT(parser.take("then").ok());
-    for (std::size_t i = 0; i < kStepsMax; ++i) CPPUNIT_ASSERT(parser.take("get a").ok());
+    for (std::size_t i = 0; i < kLargeBounds.steps; ++i) CPPUNIT_ASSERT(parser.take("get a").ok());
     CPPUNIT_ASSERT(parser.take("get a").code() == StatusCode::kOverLimit);
     CPPUNIT_ASSERT(parser.take("else").ok() && parser.take("get a").ok());
   }
