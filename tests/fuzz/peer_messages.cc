@@ -239,6 +239,9 @@ void check_change(const Command& command, const kv_command_change& change) {
       RKV_CHECK(command.features == arms.level.features && command.position == arms.level.members,
                 "both read the same level");
       return;
+    case Command::Kind::kLimit:
+      RKV_CHECK(command.size_limit == arms.limit, "both read the same limit");
+      return;
     case Command::Kind::kCompact:
       RKV_CHECK(command.position == arms.revision, "both read the same revision");
       return;

@@ -29,7 +29,9 @@ struct Type {
 std::map<std::uint16_t, Type> make_types() {
   std::map<std::uint16_t, Type> types;
   const auto add = [&types](std::string_view name, Type type) {
-    RKV_CHECK(types.emplace(place_of(name), type).second, "two types have one place");
+    // The later of two types with the same hash takes the next free place.
+    std::uint16_t place = place_of(name);
+    while (!types.emplace(place, type).second) ++place;
   };
 #define KV_TYPE(name) add(#name, {rpc::untyped(xdr_##name), sizeof(name)});
 #include <kv_types.inc>

@@ -167,6 +167,10 @@ def compactions(scene):
     return [calls.compact(scene.past())] * scene.times(256)
 
 
+def limits_of_size(scene):
+    return [calls.limit(True), calls.limit(False)] * scene.times(128)
+
+
 def same_members(scene):
     """A move to the present address, and a join without a disk."""
     number, replica = scene.random.choice(list(enumerate(scene.replicas, 1)))
@@ -174,7 +178,7 @@ def same_members(scene):
     return [('CHANGE_MEMBERS', move), ('JOIN', words(number) + bytes(16) + END)] * scene.times(64)
 
 
-OF_ADMINS = (hashes, lists_of_leases, compactions, same_members)
+OF_ADMINS = (hashes, lists_of_leases, compactions, limits_of_size, same_members)
 BURSTS = (long_values, appends, appends_to_a_new_value, compares_that_write, compares_that_read,
           long_results, long_reads, listings, reads_at_revisions, watches_of_the_past,
           watches_of_one_write, range_delete_of_many_keys, range_deletes_not_taken,

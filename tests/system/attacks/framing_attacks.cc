@@ -13,7 +13,7 @@ namespace {
 const Setup kShortRecords = {.options = {"--record-timeout-s", "1"}};
 constexpr Duration kRecordDeadline{5000};
 
-constexpr std::uint32_t kRecordMax = 4 << 20;    // longest call that rkvd accepts, in bytes
+constexpr std::uint32_t kRecordMax = 8 << 20;    // longest call that rkvd accepts, in bytes
 constexpr std::size_t kFragmentsTried = 20'000;  // many more than rkvd accepts
 
 // The beginning of a PUT with a value of 1 MiB. The only thing wrong with it is that it does not
@@ -56,7 +56,7 @@ void announce_2gib(Scene& scene) { announce(scene, 0x7fffffff); }
 void announce_64mib(Scene& scene) { announce(scene, 64 << 20); }
 void announce_just_over(Scene& scene) { announce(scene, kRecordMax + 1); }
 
-// Memory must depend on the received bytes, not on the announced ones (RecordReader::grow()): 4 MiB
+// Memory must depend on the received bytes, not on the announced ones (RecordReader::grow()): 8 MiB
 // are announced 1,000 times.
 void announce_many(Scene& scene) {
   std::vector<Socket> sockets;

@@ -39,14 +39,15 @@ void program(Scene& scene) {
 }
 
 void version(Scene& scene) {
-  for (const std::uint32_t number : {0U, 2U, UINT32_MAX}) {
-    expect_refusal(scene, call({.version = number}), "PROG_MISMATCH 1..1");
+  for (const std::uint32_t number : {0U, 3U, UINT32_MAX}) {
+    expect_refusal(scene, call({.version = number}),
+                   scene.is_stock() ? "PROG_MISMATCH 1..1" : "PROG_MISMATCH 1..2");
   }
   scene.hold();
 }
 
 void procedure(Scene& scene) {
-  for (const std::uint32_t number : {20U, 1000U, UINT32_MAX}) {
+  for (const std::uint32_t number : {21U, 1000U, UINT32_MAX}) {
     expect_refusal(scene, call({.procedure = number}), "PROC_UNAVAIL");
   }
   scene.hold();
@@ -158,13 +159,13 @@ void false_transactions(Scene& scene) {
   };
   const auto get_of = [](std::string_view key) { return Bytes().word(1).opaque(key).word(0); };
   Bytes many;
-  for (int i = 0; i < 65; ++i) many.raw(get_of("key").str());
+  for (int i = 0; i < 129; ++i) many.raw(get_of("key").str());
   for (int i = 0; i < 100 && !scene.failed(); ++i) {
-    expect_refusal(scene, transaction_of(no_compares, 65, many), "GARBAGE_ARGS");
+    expect_refusal(scene, transaction_of(no_compares, 129, many), "GARBAGE_ARGS");
     for (const std::uint32_t wrong : {0U, 7U, 0x7fffffffU, UINT32_MAX}) {
       expect_refusal(scene, transaction_of(no_compares, 1, Bytes().word(wrong).opaque("key")),
                      "GARBAGE_ARGS");
-      expect_refusal(scene, transaction_of(Bytes().word(65 + wrong / 2), 0, Bytes()),
+      expect_refusal(scene, transaction_of(Bytes().word(257 + wrong / 2), 0, Bytes()),
                      "GARBAGE_ARGS");
       expect_status(scene, transaction_of(compare_of(wrong, 1), 1, get_of("key")), kInvalid);
       expect_status(scene, transaction_of(compare_of(1, wrong), 1, get_of("key")), kInvalid);
@@ -202,7 +203,7 @@ void false_tokens(Scene& scene) {
     expect_status(scene, range_with(token), kInvalid);
   }
   if (!scene.failed()) {
-    expect_refusal(scene, range_with(std::string(1281, 'x')), "GARBAGE_ARGS");
+    expect_refusal(scene, range_with(std::string(4353, 'x')), "GARBAGE_ARGS");
   }
   scene.hold();
 }

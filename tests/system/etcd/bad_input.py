@@ -103,8 +103,8 @@ def bad_grpc(address):
     for path in ('/etcdserverpb.KV/RangeStream', '/v3lockpb.Lock/Lock', '/', '/%\x01' + 'x' * 999):
         expect_equal(connection.status_of(path, GET), UNIMPLEMENTED, f'the status of {path[:30]}')
     expect(connection.status_of(h2.RANGE, GET, {':path': None}) != 0, 'a call without a path works')
-    expect_equal(connection.status_of(h2.PUT, framed({1: b'key', 2: bytes(2 * MIB)})), INVALID,
-                 'the status of a message of more than 2 MiB')
+    expect_equal(connection.status_of(h2.PUT, framed({1: b'key', 2: bytes(4 * MIB)})), INVALID,
+                 'the status of a message of more than 4 MiB')
     for timeout in ('', 'S', '-1S', '1x', '9' * 30 + 'H', '99999999H', '0n'):
         connection.status_of(h2.RANGE, GET, {'grpc-timeout': timeout})  # any answer will do
 
@@ -195,8 +195,8 @@ def not_applied(address):
 def limits(address):
     step("rkv's limits, and what it leaves out")
     client = Client(address)
-    client.put(b'k' * 1024, bytes(MIB))
-    for key, value in ((b'k' * 1025, b''), (b'k', bytes(MIB + 1)), (b'k', bytes(2 * MIB + 1))):
+    client.put(b'k' * 4096, bytes(3 * MIB))
+    for key, value in ((b'k' * 4097, b''), (b'k', bytes(3 * MIB + 1)), (b'k', bytes(4 * MIB + 1))):
         put = {'key': key, 'value': value}
         for path, request in (('kv/put', put), ('kv/put', dict(put, prev_kv=True)),
                               ('kv/txn', {'success': [{'request_put': put}]}),

@@ -117,13 +117,13 @@ class ClientTest : public CppUnit::TestFixture {
   void refuses_what_is_over_a_limit_without_a_call() {
     FakeReplica replica(1);
     Client client(over_tcp({replica.address()}), kPatient);
-    assert_status(StatusCode::kOverLimit, "1048577 bytes, the limit is 1048576",
-                  client.put("k", std::string(kValueSizeMax + 1, 'v')).status);
-    const std::string key(kKeySizeMax + 1, 'k');
-    assert_status(StatusCode::kOverLimit, "1025 bytes, the limit is 1024",
+    assert_status(StatusCode::kOverLimit, "3145729 bytes, the limit is 3145728",
+                  client.put("k", std::string(kLargeBounds.value_size + 1, 'v')).status);
+    const std::string key(kLargeBounds.key_size + 1, 'k');
+    assert_status(StatusCode::kOverLimit, "4097 bytes, the limit is 4096",
                   client.put(key, "v").status);
-    assert_status(StatusCode::kOverLimit, "1025 bytes", client.get(key).status);
-    assert_status(StatusCode::kOverLimit, "1025 bytes", client.del(key).status);
+    assert_status(StatusCode::kOverLimit, "4097 bytes", client.get(key).status);
+    assert_status(StatusCode::kOverLimit, "4097 bytes", client.del(key).status);
     assert_status(StatusCode::kInvalid, "empty", client.put("", "v").status);
     assert_status(StatusCode::kInvalid, "empty", client.get("").status);
     CPPUNIT_ASSERT(replica.calls().empty());

@@ -334,7 +334,7 @@ class ServerTest : public CppUnit::TestFixture {
     server_.start();
     RawClient long_one(server_.address());
     long_one.send(
-        std::string("\x80\x40\0\1", 4));  // 4 MiB and one byte: the announcement is enough
+        std::string("\x80\x80\0\1", 4));  // 8 MiB and one byte: the announcement is enough
     long_one.expect_closed();
     RawClient empty_ones(server_.address());
     for (int i = 0; i < 1025; ++i) empty_ones.send(fragment("", false));

@@ -413,7 +413,8 @@ class ClientServiceTest : public CppUnit::TestFixture {
     const std::string one = many.substr(kFirstStep, kGetStepSize);
     many.replace(kFirstStep - 1, 1, "\x41").insert(kFirstStep, one);
     raw.send_call(call_of(++xid, TXN), many);
-    CPPUNIT_ASSERT_EQUAL(std::uint32_t{GARBAGE_ARGS}, raw.read_reply().stat);
+    CPPUNIT_ASSERT_EQUAL(std::uint32_t{KV_OVER_LIMIT},
+                         XdrReader(raw.read_reply().results).read_uint32());
     std::string unknown = encoded_arguments(comparing_a_revision());
     unknown[kFirstTarget + 3] = 99;
     raw.send_call(call_of(++xid, TXN), unknown);

@@ -76,7 +76,7 @@ class FormatTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(!decode_entry("key", record_of({"", 1, 2, 1})).ok());
     CPPUNIT_ASSERT(!decode_entry("key", record_of({"", 0, 0, 1})).ok());
     CPPUNIT_ASSERT(!decode_entry("key", record_of({"", 1, 0})).ok());
-    CPPUNIT_ASSERT(!decode_entry("key", record_of({std::string(1048577, 'v'), 1, 0, 1})).ok());
+    CPPUNIT_ASSERT(!decode_entry("key", record_of({std::string(3145729, 'v'), 1, 0, 1})).ok());
   }
 
   void reply_round_trip() {

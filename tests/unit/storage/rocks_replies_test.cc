@@ -247,9 +247,9 @@ class RocksRepliesTest : public StoreFixture {
     const std::string name = "the reply to client 9, sequence 4: ";
     assert_refused_with(key, "", name + "its record is empty");
     assert_refused_with(key, good.substr(0, 28),
-                        name + "its record has 28 bytes and not from 29 to 1114141");
-    assert_refused_with(key, good + std::string(kStepsResultSizeMax + 1, 't'),
-                        name + "its record has 1114142 bytes");
+                        name + "its record has 28 bytes and not from 29 to 3211293");
+    assert_refused_with(key, good + std::string(kLargeBounds.command_size + 1, 't'),
+                        name + "its record has 3211294 bytes");
     assert_refused_with(key, '\1' + good.substr(1) + '\0',
                         name + "its record has 30 bytes and not from 29 to 29");
     assert_refused_with(key, '\3' + good.substr(1),

@@ -392,7 +392,7 @@ class RocksStoreTest : public StoreFixture {
     assert_refused_with("kbad", "\2\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\2value"s,
                         "created after its position");
     assert_refused_with("k", good, "the key is empty");
-    assert_refused_with("k" + std::string(1025, 'x'), good, "1025 bytes");
+    assert_refused_with("k" + std::string(4097, 'x'), good, "4097 bytes");
     assert_refused_with("x", good, "unknown kind: x");
     assert_refused_with("", good, "unknown kind");
     CPPUNIT_ASSERT(open_database()->Put({}, "mposition", "7 bytes").ok());
