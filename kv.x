@@ -949,9 +949,9 @@ default:
  * token marks the end. To get the next page, send the same arguments with that token.
  *
  * Under paxos all pages show the state at the revision of the first one, even if keys are written
- * meanwhile. For this, the replica that made the token keeps old versions of keys, in bounded
- * memory, as long as a page is asked for at least once a minute. If it has dropped them, or if
- * another replica is asked, the next page is KV_REVISION_GONE.
+ * meanwhile. For this, the replica that made the token keeps that state on its disk, as long
+ * as a page is asked for at least once a minute. If it has dropped the state, as on a nearly full
+ * disk, or if another replica is asked, the next page is KV_REVISION_GONE.
  *
  * Under 2pc and forward the pages have no common revision. Only KV_EVENTUAL is possible there, each
  * page shows the current state of the replica, and any replica may be asked for any page.
@@ -1039,9 +1039,10 @@ default:
  * the revision `from` up to below `next`. They are in the order of their revisions, and of their
  * keys within one. Call again with `next` and `next_skip`, at any replica: nothing is kept between
  * two calls. The answer comes with the first change, or after `wait_ms`, or when the replica stops.
+ * A call from far back may be answered at once without changes, with a `next` in the past.
  *
- * Each replica keeps the latest changes in memory (rkvd --history-mb), and loses most of them when
- * it restarts. KV_REVISION_GONE says that it lacks some that were asked for; another replica may
+ * Each replica keeps the latest changes on disk, also across a restart (rkvd --history-hours,
+ * --history-disk-mb). KV_REVISION_GONE says that it lacks some that were asked for; another one may
  * have them. A replica that is cut off from its leader answers KV_UNAVAILABLE. One that hangs does
  * not answer: turn to another one some time after `wait_ms`.
  */

@@ -246,6 +246,18 @@ find_dump() {
   done
 }
 
+has_restored() {   # id
+  ! runs "$1" || [[ $(last_log_line "$1") != *'restoring the keys of '* ]]
+}
+
+# A large dump takes longer than $timeout.
+wait_for_restore() {   # id
+  until wait_until "$timeout" has_restored "$1"; do
+    echo "kv_r.sh: replica $1 still restores the dump" >&2
+  done
+  wait_until "$timeout" answers_or_ended "$1"
+}
+
 # Gives a restore the revision that was noted for the cluster, unless the operator gives one.
 add_restore_revision() {
   local revision

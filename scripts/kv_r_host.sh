@@ -440,6 +440,7 @@ wait_for_answers() {
     ! is_outdated "$id" || continue
     left=$((end - SECONDS))
     wait_until "$((left > 0 ? left : 0))" answers_or_ended "$id"
+    has_restored "$id" || { wait_for_restore "$id"; end=$((SECONDS + timeout)); }
     if ! runs "$id"; then
       say_ended "$id"
       status=1

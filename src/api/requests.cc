@@ -7,6 +7,7 @@
 #include <random>
 
 #include "base/bytes.h"
+#include "base/reasons.h"
 #include "kv/lease_evaluation.h"
 #include "kv/session_table.h"
 
@@ -101,10 +102,31 @@ void Requests::claim(const Caller& caller, kv::Scan& scan) const {
   scan.listing = replica::Listings::with_caller(scan.listing, account_hash_(account_of(caller)));
 }
 
+Status Requests::check_memory(const kv::Command& command) const {
+  const kv::Store* const store = backend_.store();
+  const kv::MemoryUse use = store == nullptr ? kv::MemoryUse() : store->memory_use();
+  if (!use.has_room_for_keys && command.kind != kv::Command::Kind::kDel &&
+      kind_of(command) == WriteWatch::Kind::kAdds) {
+    return Status::unavailable(full_memory_of(cluster_.self));
+  }
+  if (use.has_room_for_leases) return {};
+  const bool adds_to_leases =
+      command.kind == kv::Command::Kind::kGrant ||
+      (command.transaction != nullptr && kv::first_lease_of(*command.transaction) != 0);
+  if (!adds_to_leases) return {};
+  return {
+      StatusCode::kOverLimit,
+      fmt::format("leases and their keys take half of the cache of replica {}: let some end, or "
+                  "raise rkvd --memory-mb",
+                  cluster_.self.value),
+      Cause::kStoreFull};
+}
+
 // This replica proposes the epoch itself, because the leader does not know its callers. Without a
 // total order, a write without an operation id is not remembered.
 Result<ResultShares::Ticket> Requests::take_share(const Caller& caller,
                                                   const kv::Command& command) {
+  if (Status status = check_memory(command); !status.ok()) return status;
   replica::Manager* const keeper = backend_.keeper_of_results();
   if (keeper == nullptr) return ResultShares::Ticket{0};
   const TimePoint now = loop_.now();

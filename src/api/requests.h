@@ -147,7 +147,9 @@ class Requests {
   Caller with_membership(Caller caller) const;
   // Whose share a call uses: the name that a rule matches, or else the address.
   std::string account_of(const Caller& caller) const;
-  // kBusy: see ResultShares.
+  // Whether the memory has room for what the command adds. kUnavailable or kOverLimit.
+  Status check_memory(const kv::Command& command) const;
+  // Fails as check_memory(), or with kBusy: see ResultShares.
   Result<ResultShares::Ticket> take_share(const Caller& caller, const kv::Command& command);
   void log_foreign_lease(const Caller& caller, kv::Command::Kind kind, kv::LeaseId id);
   void pass_gate(const Caller& caller, kv::Command command, kv::LeaseId named, TracePtr trace,

@@ -33,6 +33,11 @@ constexpr const char* kLevelCounter = "level";
 constexpr const char* kSizeCounter = "size_bytes";
 constexpr const char* kSizeLimitCounter = "size_limit_bytes";
 
+// The counters of the cache: its bytes, its reads from disk, and their microseconds.
+constexpr const char* kCacheCounter = "cache_bytes";
+constexpr const char* kCacheMissesCounter = "cache_misses";
+constexpr const char* kCacheMissTimeCounter = "cache_miss_us";
+
 // The names with ", " between them, or "none". A feature of a later release reads "bit 7".
 std::string names_of_features(Features features);
 

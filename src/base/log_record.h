@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/bytes.h"
@@ -30,6 +31,16 @@ struct LogBatch {
 
   std::vector<LogRecord> records;  // may be empty: then only the hard state has changed
   std::string hard_state;          // empty: unchanged
+};
+
+// Asks a log for the last records of consecutive slots. A slot is settled when no further record of
+// it follows. The durable part of the log must have the last record of each wanted slot.
+struct SettledWanted {
+  Position first = 0;
+  Position last = 0;
+  std::size_t bytes_max = 0;  // of their bodies; one record always fits
+  // The slot up to which a batch with this hard state settles all. Any thread may call it.
+  Position (*settled_by)(std::string_view hard_state) = nullptr;
 };
 
 // The content of a log at the start of a replica.

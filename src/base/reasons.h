@@ -24,6 +24,12 @@ inline std::string full_disk_of(ReplicaId replica) {
   return "the disk of replica " + std::to_string(replica.value) + " " + kIsNearlyFull;
 }
 
+// Why a put is refused under 2pc and forward, which keep all keys in memory.
+inline std::string full_memory_of(ReplicaId replica) {
+  return "the memory of replica " + std::to_string(replica.value) + " " + kIsNearlyFull +
+         ": delete keys, or raise rkvd --memory-mb";
+}
+
 // The cause of a refusal by a server.
 inline Cause cause_of_refusal(std::string_view reason) {
   const bool is_full = reason.find(kIsNearlyFull) != std::string_view::npos ||

@@ -8,6 +8,7 @@
 #include "base/status.h"
 #include "paxos/paxos_options.h"
 #include "rpc/channel.h"
+#include "storage/store_limits.h"
 
 namespace rkv::datadir {
 
@@ -29,6 +30,7 @@ struct DataOptions {
   // is asked for.
   std::optional<std::uint32_t> coordinator;
   paxos::Options paxos;  // only its times; the replicas are not set
+  storage::StoreLimits store_limits;
 };
 
 // kInvalid, with a reason that begins with the name of the directory and goes on with `what`.

@@ -55,7 +55,7 @@ void begin_at_revision(storage::RocksStore& store, Position first,
   store.visit_replies([&others](const kv::ReplyId& id, const kv::Reply& /*reply*/) {
     others.replies.push_back({id, std::nullopt});
   });
-  store.skip_to(first - 1, std::move(others));
+  store.skip_to(first - 1, others);
 }
 
 Status write_applied(storage::RocksStore& store, net::EventLoop& loop) {

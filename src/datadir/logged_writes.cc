@@ -67,7 +67,8 @@ LoggedWrites writes_of_twopc(const RecoveredLog& log, Position applied) {
 }
 
 // This store answers every read at once, so each command is applied when apply() returns.
-void apply_logged(const LoggedWrites& writes, bool has_total_order, storage::RocksStore& store) {
+void apply_logged(const LoggedWrites& writes, bool has_total_order, storage::RocksStore& store,
+                  net::EventLoop& loop) {
   kv::StateMachine::Options options;
   if (!has_total_order) options.sessions = kv::StateMachine::Sessions::kRemember;
   std::unique_ptr<kv::StateMachine> machine;
@@ -84,6 +85,7 @@ void apply_logged(const LoggedWrites& writes, bool has_total_order, storage::Roc
     Result<kv::Command> command = kv::decode_command(*encoded);
     RKV_CHECK(command.ok(), "commands are validated where they come in");
     machine->apply(position, std::move(command).value(), nullptr);
+    if (machine->waiting() > 0) loop.run_until([&] { return machine->waiting() == 0; }, kNever);
   }
 }
 

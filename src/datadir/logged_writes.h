@@ -8,6 +8,7 @@
 #include "base/ids.h"
 #include "base/log_record.h"
 #include "base/member_list.h"
+#include "net/event_loop.h"
 #include "paxos/ballot.h"
 #include "storage/rocks_store.h"
 
@@ -29,7 +30,9 @@ LoggedWrites writes_of_paxos(const RecoveredLog& log, Position applied);
 LoggedWrites writes_of_twopc(const RecoveredLog& log, Position applied);
 
 // Applies them as the replica would, and skips the positions that are missing. Nothing is written
-// yet. `has_total_order`: under paxos, a retry of a write is in the log again.
-void apply_logged(const LoggedWrites& writes, bool has_total_order, storage::RocksStore& store);
+// yet. `has_total_order`: under paxos, a retry of a write is in the log again. Runs `loop`, that
+// of the store, while a write waits for the disk.
+void apply_logged(const LoggedWrites& writes, bool has_total_order, storage::RocksStore& store,
+                  net::EventLoop& loop);
 
 }  // namespace rkv::datadir

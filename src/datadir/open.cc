@@ -252,6 +252,7 @@ Result<std::unique_ptr<ReplicaData>> open_replica(const DataOptions& options,
       posix::DataDirectory::open(options.data_dir, options.create || options.replicas_file.empty());
   if (!directory.ok()) return directory.status();
   auto data = std::make_unique<ReplicaData>(std::move(directory).value(), loop, logger);
+  data->files.set_store_limits(options.store_limits);
   Status status = open_files(options, fits, *data);
   if (status.ok()) status = load_record(options, data->files, data->record);
   if (status.ok()) status = load_received(options, data->files, data->received);

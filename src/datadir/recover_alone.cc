@@ -26,6 +26,7 @@
 #include "datadir/logged_writes.h"
 #include "datadir/replica_files.h"
 #include "net/event_loop.h"
+#include "net/poster.h"
 #include "posix/data_directory.h"
 #include "posix/posix_disk.h"
 #include "posix/system.h"
@@ -56,8 +57,9 @@ struct Survivor {
 
 // ---- Reading ----
 
-Result<std::unique_ptr<storage::RocksStore>> open_for_reading(
-    const posix::DataDirectory& directory) {
+Result<std::unique_ptr<storage::RocksStore>> open_for_reading(const posix::DataDirectory& directory,
+                                                              const storage::StoreLimits& limits,
+                                                              net::EventLoop& loop) {
   // A crash may have come while one state took the place of another. That is finished first.
   const Result<bool> installed = storage::install_received_state(state_folders_of(directory));
   if (!installed.ok()) return installed.status();
@@ -67,7 +69,9 @@ Result<std::unique_ptr<storage::RocksStore>> open_for_reading(
   options.directory = directory.store_path();
   options.is_read_only = true;
   posix::fill_random(&options.table_seed, sizeof options.table_seed);
-  options.post = [](const std::function<void()>&) {};  // nothing is begun that would end later
+  options.post = net::poster(loop);
+  options.evicts = is_of_paxos;
+  options.limits = limits;
   options.fatal = [](const Status& failure) {
     fmt::print(stderr, "rkvd: the disk failed: {}\n", failure.reason());
     std::_Exit(EXIT_FAILURE);
@@ -152,7 +156,9 @@ bool serves_alone_already(const Survivor& survivor) {
 }
 
 Result<Survivor> read_survivor(const DataOptions& options, const posix::DataDirectory& directory) {
-  const Result<std::unique_ptr<storage::RocksStore>> opened = open_for_reading(directory);
+  net::EventLoop loop;
+  const Result<std::unique_ptr<storage::RocksStore>> opened =
+      open_for_reading(directory, options.store_limits, loop);
   if (!opened.ok()) return opened.status();
   storage::RocksStore& store = *opened.value();
   const Result<KnownMetadata> known = store.database().own_metadata();
@@ -175,7 +181,7 @@ Result<Survivor> read_survivor(const DataOptions& options, const posix::DataDire
   if (serves_alone_already(survivor)) {
     return in_directory(options, " holds a single replica already: start it without --replicas");
   }
-  apply_logged(survivor.writes, survivor.identity.replication == Replication::kPaxos, store);
+  apply_logged(survivor.writes, survivor.identity.replication == Replication::kPaxos, store, loop);
   survivor.keys = store.keys();
   survivor.last = store.applied();
   return survivor;
@@ -280,7 +286,7 @@ Status raise_state(const Survivor& survivor, const Identity& identity, ReplicaFi
   Status status = storage::remove_all(own_copy_path_of(files.directory()));
   if (status.ok()) status = store.put_metadata(kIdentityKey, marked.encode());
   if (!status.ok()) return status;
-  apply_logged(survivor.writes, files.has_common_log(), store);
+  apply_logged(survivor.writes, files.has_common_log(), store, files.loop());
   begin_at_revision(
       store, first.value(),
       files.has_common_log() ? list_alone(survivor, identity, first.value() - 1) : std::nullopt);
@@ -327,6 +333,7 @@ Status recover_alone(const DataOptions& options, Logger& logger) {
   ReplicaFiles files(std::move(directory).value(), loop, logger);
   const Identity identity = identity_alone(survivor);
   files.set_identity(identity);
+  files.set_store_limits(options.store_limits);
   const bool has_log = keeps_log(identity.replication);
   Status status = files.open_store(false, has_log);
   if (status.ok()) status = raise_state(survivor, identity, files);

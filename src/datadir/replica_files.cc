@@ -17,6 +17,13 @@ std::string own_copy_path_of(const posix::DataDirectory& directory) {
   return directory.path() + "/own";
 }
 
+bool is_of_paxos(storage::RocksDatabase& database) {
+  const Result<std::optional<std::string>> found = database.metadata(kIdentityKey);
+  if (!found.ok()) return false;
+  const Result<Identity> identity = Identity::decode(found.value().value_or(""));
+  return identity.ok() && identity.value().replication == Replication::kPaxos;
+}
+
 ReplicaFiles::ReplicaFiles(posix::DataDirectory directory, net::EventLoop& loop, Logger& logger)
     : loop_(loop), logger_(logger), directory_(std::move(directory)) {}
 
@@ -28,6 +35,11 @@ Status ReplicaFiles::open_store(bool create, bool has_log) {
   posix::fill_random(&options.table_seed, sizeof options.table_seed);
   options.post = net::poster(loop_);
   options.fatal = [this](const Status& failure) { store_failed(failure); };
+  options.warn = [this](const std::string& line) { logger_.warning("{}", line); };
+  options.evicts = [&](storage::RocksDatabase& database) {
+    return create ? has_common_log() : is_of_paxos(database);
+  };
+  options.limits = store_limits_;
   if (!has_log) options.synced = [this](Duration took) { note_sync(took); };
   Result<std::unique_ptr<storage::RocksStore>> store = storage::RocksStore::open(options);
   if (!store.ok()) return store.status();

@@ -23,6 +23,8 @@ namespace rkv::datadir {
 storage::StateFolders state_folders_of(const posix::DataDirectory& directory);
 // The file with a copy of what the replica knows of itself: storage/damaged_state.h.
 std::string own_copy_path_of(const posix::DataDirectory& directory);
+// Whether this is the state of a replica under paxos. Only its entries may leave the memory.
+bool is_of_paxos(storage::RocksDatabase& database);
 
 // The open files of a replica: its store, and its log if the replication protocol keeps one. A
 // write or sync that fails ends the process. For the loop's thread.
@@ -44,6 +46,8 @@ class ReplicaFiles {
   void set_identity(const Identity& identity) { identity_ = identity; }
   bool has_common_log() const { return identity_.replication == Replication::kPaxos; }
 
+  // For the stores that it opens from now on.
+  void set_store_limits(const storage::StoreLimits& limits) { store_limits_ = limits; }
   Status open_store(bool create, bool has_log);
   void close_store() { store_.reset(); }
   bool is_store_open() const { return store_ != nullptr; }
@@ -75,6 +79,7 @@ class ReplicaFiles {
   Logger& logger_;
   const posix::DataDirectory directory_;
   Identity identity_;
+  storage::StoreLimits store_limits_;
   std::function<void(const std::string& reason)> damaged_;
   mutable std::mutex syncs_mutex_;
   LatencyCounts syncs_;  // under syncs_mutex_

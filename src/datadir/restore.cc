@@ -29,7 +29,7 @@
 namespace rkv::datadir {
 namespace {
 
-constexpr std::uint64_t kUnwrittenMax = std::uint64_t{32} << 20;  // bytes
+constexpr std::uint64_t kUnwrittenMax = std::uint64_t{16} << 20;  // bytes
 constexpr const char* kRestoreIsStopped =
     "rkvd: told to stop; the restore is not finished, and the same command begins it again\n";
 
@@ -168,6 +168,7 @@ class RestoredLeases {
 Status fill(const DataOptions& options, Result<std::optional<DumpReader::Entry>> taken,
             DumpToRestore& dump, storage::RocksStore& store, net::EventLoop& loop) {
   RestoredLeases leases(store);
+  std::string greatest;  // a key above it is new
   for (; taken.ok() && taken.value(); taken = dump.next()) {
     DumpReader::Entry& entry = *taken.value();
     const Position position = store.applied() + 1;
@@ -180,10 +181,22 @@ Status fill(const DataOptions& options, Result<std::optional<DumpReader::Entry>>
     }
     const Result<kv::LeaseId> lease = leases.id_for(entry.lease, others);
     if (!lease.ok()) return lease.status();
+    const bool is_new = entry.key > greatest;
+    if (is_new) greatest = entry.key;
     std::vector<kv::Change> changes;
     changes.push_back({std::move(entry.key),
                        kv::Entry{std::move(entry.value), 1, position, position, lease.value()}});
-    store.apply(position, std::move(changes), std::move(others));
+    if (is_new) {
+      store.apply(position, std::move(changes), std::move(others));
+    } else {
+      store.load({{changes.front().key}},
+                 [&] { store.apply(position, std::move(changes), std::move(others)); });
+      loop.run_until([&] { return store.applied() == position; }, kNever);
+    }
+    if (!store.memory_use().has_room_for_keys) {
+      return Status::invalid(
+          "its keys do not fit --memory-mb, and only paxos holds more than that");
+    }
     if (store.unwritten_bytes() < kUnwrittenMax) continue;
     if (Status status = write_applied(store, loop); !status.ok()) return status;
   }

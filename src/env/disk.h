@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/status.h"
@@ -19,13 +20,18 @@ namespace rkv::env {
 // Callbacks that have not run when the disk is destroyed never run.
 //
 // Reading blocks. Read only while no change is under way: at the start, or within examine().
+// Only read_part() may be used beside changes.
 class Disk {
  public:
   virtual ~Disk() = default;
 
   using Done = std::function<void(const Status& status)>;
 
-  // The names of all files, in no order.
+  // The one folder in the directory. A name that begins so is that of a file in it. Files get there
+  // by rename(), which makes the folder if it is missing.
+  static constexpr std::string_view kOldFolder = "old/";
+
+  // The names of all files, also of those in the folder, in no order.
   virtual Result<std::vector<std::string>> list() = 0;
   struct Content {
     std::string bytes;     // of the first sectors; the rest of the file is all zeros
@@ -52,6 +58,14 @@ class Disk {
   // disk's own thread. It runs after all changes that were requested before. Request no more until
   // `done`. If an earlier change has failed, `read` does not run and `done` gets that failure.
   virtual void examine(std::function<void()> read, Done done) = 0;
+
+  // Runs `read`, which may call read_part() only, without delaying the caller or any change.
+  // Request no other one until `done`, which always gets success.
+  virtual void read_aside(std::function<void()> read, Done done) = 0;
+  // Reads bytes of a file; fewer if it ends before. Where a change is under way, they may be old or
+  // new. A failure here does not make later calls fail.
+  virtual Result<std::string> read_part(const std::string& name, std::size_t offset,
+                                        std::size_t size) const = 0;
 
   // An estimate of the bytes that new files can still take.
   virtual std::uint64_t free_bytes() = 0;

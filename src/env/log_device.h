@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
@@ -52,13 +53,31 @@ class LogDevice {
   using LiveRecords = std::function<std::vector<LogRecord>()>;
   virtual void set_live_records(LiveRecords live) = 0;
 
+  // Keeps truncated records on disk for read_settled(). At first the log keeps what it has found,
+  // and adds nothing if that is nothing. Cheap: call it in each turn.
+  struct OldLimits {
+    std::uint64_t bytes = 0;       // the oldest files go if the others have this many
+    std::uint64_t free_bytes = 0;  // they also go to leave this much free, beside ample reserves
+  };
+  virtual void keep_old(const OldLimits& /*limits*/) {}
+  // Reads the last record of each wanted slot, also of truncated ones, without delaying a write.
+  // The result begins with the first slot, and ends before one that is gone or damaged, or does not
+  // fit. `done` gets it from within this call or later. Request no other reading until then.
+  using SettledDone = std::function<void(std::vector<LogRecord> records)>;
+  virtual void read_settled(const SettledWanted& wanted, SettledDone done);
+
   // False if the disk is so full that the replica should accept no more writes. Batches without
   // records always have room, because they must be written even then.
   virtual bool has_room() = 0;
   // The same for deletes, which make room elsewhere.
   virtual bool has_room_to_free() { return has_room(); }
-  // Bytes on disk.
+  // Bytes on disk, with the old records.
   virtual std::uint64_t size() const = 0;
 };
+
+// A log that cannot be searched has none of them.
+inline void LogDevice::read_settled(const SettledWanted& /*wanted*/, SettledDone done) {
+  std::exchange(done, nullptr)({});
+}
 
 }  // namespace rkv::env

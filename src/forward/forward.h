@@ -80,7 +80,7 @@ class Forward final : public protocol::Protocol {
   // These have no effect: this protocol has no log, only the store.
   void on(const protocol::Persisted& /*persisted*/, protocol::Effects& /*effects*/) {}
   void on(const protocol::StateSaved& /*saved*/, protocol::Effects& /*effects*/) {}
-  void on(const protocol::KeepMore& /*more*/, protocol::Effects& /*effects*/) {}
+  void on(const protocol::LogRead& /*read*/, protocol::Effects& /*effects*/) {}
 
   void set_members(const std::vector<ReplicaId>& replicas);
   std::string why_refused(std::string_view command) const;

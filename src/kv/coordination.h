@@ -2,47 +2,34 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <string_view>
-#include <utility>
 
 #include "base/ids.h"
 #include "kv/changes.h"
-#include "kv/event.h"
+#include "kv/journal.h"
 #include "kv/lease_table.h"
-#include "kv/scan.h"
-#include "kv/undo_log.h"
 
 namespace rkv::kv {
 
-// The part of a store that serves leases, watches and reads at a revision: the leases, the marks,
-// and the history. The store passes each change to it. For one thread.
+// What a store shows to leases, watches and reads at a revision: the leases, the marks, and how far
+// its history reaches. For the store's thread.
 class Coordination {
  public:
-  Coordination(Position applied, LeaseTable leases, const StateMarks& marks)
-      : applied_(applied), leases_(std::move(leases)), marks_(marks), undo_(applied) {}
+  // All arguments must outlive the object.
+  Coordination(const LeaseTable& leases, const StateMarks& marks, const Journal& journal)
+      : leases_(leases), marks_(marks), journal_(journal) {}
 
   const LeaseTable& leases() const { return leases_; }
   const StateMarks& marks() const { return marks_; }
+  const Journal& journal() const { return journal_; }
   // The first position whose events can be read; above the last one if there is none.
-  Position oldest() const { return std::max(undo_.first(), marks_.compacted); }
-  std::size_t history_bytes() const { return undo_.bytes(); }
-  bool keeps_history() const { return undo_.is_on(); }
-
-  // For the store. Each position is begin(), note() before each change of an entry, and end().
-  void keep_history(std::size_t bytes_max) { undo_.set_limit(bytes_max); }
-  void begin(Position position, const OtherChanges& others);
-  void note(const Change& change, const EntryInRange* before);
-  void end() { undo_.end(); }
-
-  // Store::events(), and Store::scan() with Scan::as_of.
-  EventPage events(const EventQuery& query, UndoLog::FindPresent find) const;
-  ScanPage scan(const Scan& scan, NextEntry next) const;
+  Position oldest() const { return std::max(journal_.first(), marks_.compacted); }
+  std::size_t history_bytes() const { return keeps_history() ? journal_.bytes() : 0; }
+  bool keeps_history() const { return journal_.has_history(); }
 
  private:
-  Position applied_;
-  LeaseTable leases_;
-  StateMarks marks_;
-  UndoLog undo_;
+  const LeaseTable& leases_;
+  const StateMarks& marks_;
+  const Journal& journal_;
 };
 
 }  // namespace rkv::kv

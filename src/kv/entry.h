@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -37,6 +38,9 @@ struct EntryInRange {
   Position created = 0;
   Position modified = 0;
   LeaseId lease = 0;
+  std::size_t missing_bytes = 0;  // not 0: the value is not in memory, and has this many bytes
+
+  std::size_t value_size() const { return value.size() + missing_bytes; }
 };
 
 inline EntryInRange view_of(std::string_view key, const Entry& entry) {

@@ -52,7 +52,8 @@ struct EventPage {
   // 0, unless the history no longer reaches back to the query's `from`. Then this is the first
   // position of the history, and the page has no events.
   Position oldest = 0;
-  std::size_t work = 0;  // the bytes of memory that were read to make the page, roughly
+  bool is_on_disk = false;  // the page has nothing else: see Store::events()
+  std::size_t work = 0;     // the bytes of memory that were read to make the page, roughly
 };
 
 }  // namespace rkv::kv

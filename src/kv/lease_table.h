@@ -12,7 +12,7 @@
 
 namespace rkv::kv {
 
-// The leases of a state, each with its keys. The keys follow from the entries, and are not stored.
+// The leases of a state, each with its keys. All of it is in memory.
 class LeaseTable {
  public:
   struct Row {
@@ -22,6 +22,8 @@ class LeaseTable {
   using Rows = std::map<LeaseId, Row>;
 
   const Rows& rows() const { return rows_; }
+  // About the memory that it takes.
+  std::size_t bytes() const { return rows_.size() * kRowBytes + key_bytes_; }
   // Null if there is no such lease. Valid until the next change.
   const Row* find(LeaseId id) const {
     const auto found = rows_.find(id);
@@ -31,8 +33,8 @@ class LeaseTable {
   void change(const LeaseChange& change) {
     if (change.lease) {
       rows_[change.id].lease = *change.lease;
-    } else {
-      rows_.erase(change.id);
+    } else if (const auto ended = rows_.extract(change.id)) {
+      for (const std::string& key : ended.mapped().keys) key_bytes_ -= kKeyBytes + key.size();
     }
   }
   // A key goes from one lease to another; 0 is none. `from` may have ended, `to` must exist.
@@ -40,15 +42,21 @@ class LeaseTable {
     if (from == to) return;
     if (const auto old = rows_.find(from); old != rows_.end()) {
       old->second.keys.erase(old->second.keys.find(key));
+      key_bytes_ -= kKeyBytes + key.size();
     }
     if (to == 0) return;
     const auto found = rows_.find(to);
     RKV_CHECK(found != rows_.end(), "the lease of a key exists");
     found->second.keys.emplace(key);
+    key_bytes_ += kKeyBytes + key.size();
   }
 
  private:
+  static constexpr std::size_t kRowBytes = 256;  // with its deadline in replica::LeaseTimer
+  static constexpr std::size_t kKeyBytes = 80;
+
   Rows rows_;
+  std::size_t key_bytes_ = 0;
 };
 
 }  // namespace rkv::kv

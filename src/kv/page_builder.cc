@@ -18,6 +18,7 @@ bool PageBuilder::add(const EntryInRange& entry) {
   size_ = size > scan_.size_max ? scan_.size_max : size_ + size;
   ++page_.count;
   page_.last = entry.key;
+  last_skipped_.clear();
   if (scan_.what == RangeWhat::kCount) return true;
   page_.entries.push_back({std::string(entry.key),
                            std::string(scan_.what == RangeWhat::kKeys ? "" : entry.value),
@@ -26,6 +27,7 @@ bool PageBuilder::add(const EntryInRange& entry) {
 }
 
 bool PageBuilder::skip(std::string_view key) {
+  last_skipped_ = key;
   if (++skipped_ < kScanSkipsMax) return true;
   page_.last = key;
   page_.more = true;
@@ -34,10 +36,17 @@ bool PageBuilder::skip(std::string_view key) {
 
 ScanPage PageBuilder::finish() { return std::move(page_); }
 
+ScanPage PageBuilder::finish_early() {
+  const bool is_full = page_.count >= scan_.entries_max;
+  if (!last_skipped_.empty() && !is_full) page_.last = std::move(last_skipped_);
+  page_.more = true;
+  return finish();
+}
+
 std::size_t PageBuilder::size_of(const EntryInRange& entry) const {
   switch (scan_.what) {
     case RangeWhat::kEntries:
-      return entry.key.size() + entry.value.size();
+      return entry.key.size() + entry.value_size();
     case RangeWhat::kKeys:
       return entry.key.size();
     case RangeWhat::kCount:

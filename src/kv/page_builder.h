@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "base/ids.h"
@@ -20,6 +21,8 @@ class PageBuilder {
   // Skips a key that did not exist. Returns whether to look at another one.
   bool skip(std::string_view key);
   ScanPage finish();
+  // Ends the page after the last key that was added or skipped; there must be one.
+  ScanPage finish_early();
 
  private:
   std::size_t size_of(const EntryInRange& entry) const;
@@ -28,6 +31,7 @@ class PageBuilder {
   ScanPage page_;
   std::size_t size_ = 0;  // at most size_max
   std::size_t skipped_ = 0;
+  std::string last_skipped_;  // empty if an entry was added since
 };
 
 }  // namespace rkv::kv

@@ -2,8 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -17,12 +15,7 @@
 
 namespace rkv::kv {
 
-class History;
-
-// Entries in the bytewise order of their keys.
-using EntryMap = std::map<std::string, Entry, std::less<>>;
-
-// A page of a pinned state skips keys that did not exist at that position. After this many of them
+// A page skips keys that do not exist at its position, but did at another. After this many of them
 // it ends early.
 constexpr std::size_t kScanSkipsMax = 10'000;
 
@@ -59,8 +52,8 @@ struct ScanPage {
   std::vector<ScannedEntry> entries;  // in the requested order; none with kCount
   std::uint64_t count = 0;            // the keys that the page covers
   std::string last;                   // the key where the page ends; meaningless without `more`
-  // There are more keys of the range after this page. If it ended early after kScanSkipsMax keys,
-  // there may be none, and the page can be empty. With Scan::at 0 there always are.
+  // There are more keys of the range after this page. If it ended early, after kScanSkipsMax keys
+  // or much reading from disk, there may be none, and the page can be empty.
   bool more = false;
   bool gone = false;          // the state is not kept any more: the page has nothing else
   Position position = 0;      // of the state that was read
@@ -76,12 +69,6 @@ Scan rest_of(const Scan& scan, const ScanPage& page);
 // Returns the next present entry of a range, in the order of the scan, and null at the end. The
 // entry is valid until the next call.
 using NextEntry = FunctionRef<const EntryInRange*()>;
-
-// Reads a page from the present entries of the range, at position `now`, and from the versions that
-// `history` has saved.
-ScanPage scan_entries(NextEntry next, const History& history, const Scan& scan, Position now);
-ScanPage scan_entries(const EntryMap& entries, const History& history, const Scan& scan,
-                      Position now);
 
 // The entries that a scan covers in a sorted container: a NextEntry by next(). `View` makes an
 // EntryInRange of an element. Valid until the container changes.

@@ -1,11 +1,11 @@
 #include "kv/size_limit.h"
 
 #include <algorithm>
-#include <cstddef>
 #include <memory>
 #include <string>
 
 #include "base/byte_size.h"
+#include "base/check.h"
 #include "base/limits.h"
 
 namespace rkv::kv {
@@ -33,9 +33,10 @@ std::optional<Applied> refusal_by_size(const Store& store, Position position,
   bool adds = std::ranges::any_of(leases, is_grant);
   std::uint64_t after = before + (adds ? kSizeOverhead : 0);
   for (const Change& change : changes) {
-    const std::optional<std::size_t> old = store.find_value_size(change.key);
+    const auto [is_known, old] = store.find(change.key);
+    RKV_CHECK(is_known, "the keys of changes are loaded");
     if (change.entry) after += kSizeOverhead + change.key.size() + change.entry->value.size();
-    if (old) after -= kSizeOverhead + change.key.size() + *old;
+    if (old) after -= kSizeOverhead + change.key.size() + old->value_size();
     adds = adds || (change.entry && !old);
   }
   if (after <= std::max(before, limit)) return std::nullopt;

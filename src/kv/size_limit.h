@@ -17,7 +17,7 @@ namespace rkv::kv {
 std::uint64_t size_of_data(const Store& store);
 
 // The result of a command whose changes the limit forbids; nothing if they may be applied. The
-// store must have applied all commands before `position`.
+// store must have applied all commands before `position`, and know the keys of the changes.
 std::optional<Applied> refusal_by_size(const Store& store, Position position,
                                        const std::vector<Change>& changes,
                                        const std::vector<LeaseChange>& leases);

@@ -23,11 +23,18 @@ constexpr std::size_t kChangeOverhead = 32;
 constexpr std::size_t kWorkOfKey = 512;
 // A read of more bytes than this lets commands and other reads pass while it waits.
 constexpr std::size_t kCheapReadBytes = std::size_t{64} << 10;
+// While a command waits for the disk, this many keys of the next ones are loaded.
+constexpr std::size_t kPrefetchedKeysMax = 256;
 
-std::size_t work_of(const ReadSet& read_set) {
-  const std::size_t keys =
-      read_set.entries.size() + read_set.then_range.size() + read_set.otherwise_range.size();
-  return keys * kWorkOfKey + read_set.values_size;
+// Those whose values the transaction needs come first.
+Store::Wanted wanted_by(const Transaction& transaction, bool is_write) {
+  const std::set<std::string, std::less<>> with_value = keys_of_values(transaction);
+  Store::Wanted wanted{{with_value.begin(), with_value.end()}, with_value.size(), is_write};
+  for (std::string& key : keys_of(transaction)) {
+    if (!with_value.contains(key)) wanted.keys.push_back(std::move(key));
+  }
+  if (is_write || wanted.keys.size() == 1) wanted.values = wanted.keys.size();
+  return wanted;
 }
 
 // The only key that a transaction names; null if it has several, or removes a range.
@@ -48,82 +55,17 @@ const std::string* only_key_of(const Transaction& transaction) {
 
 }  // namespace
 
-// Reads the keys and ranges that a transaction needs, and passes them on when all have arrived. All
-// reads begin at once. The store answers each one from the state at the time of its call, so all of
-// them see one state, even if more is applied before the last answer. Only the ranges are read one
-// after the other: they belong to a write, and nothing else is applied while it waits.
-class StateMachine::ReadSetLoader : public std::enable_shared_from_this<ReadSetLoader> {
- public:
-  ReadSetLoader(Store& store, std::weak_ptr<bool> alive,
-                std::shared_ptr<const Transaction> transaction,
-                UniqueFunction<void(const ReadSet&)> done)
-      : store_(store),
-        alive_(std::move(alive)),
-        transaction_(std::move(transaction)),
-        keys_(keys_of(*transaction_)),
-        with_value_(keys_of_values(*transaction_)),
-        done_(std::move(done)) {}
+// The search for the keys of the ranges that a write removes. Nothing else is applied meanwhile.
+struct StateMachine::RangeSearch {
+  struct Branch {
+    std::vector<Range> ranges;  // that are left, the next one last
+    std::vector<std::string> keys = {};
 
-  // The callbacks keep the object alive.
-  void run() {
-    waiting_ = 1;  // for run() itself
-    // Only a write looks at them, and nothing else is applied while it waits.
-    read_set_.leases = &store_.coordination().leases();
-    for (const std::string& key : keys_) look_for(key);
-    look_for(removed_ranges(transaction_->then), 0, &read_set_.then_range);
-    look_for(removed_ranges(transaction_->otherwise), 0, &read_set_.otherwise_range);
-    arrived();
-  }
-
- private:
-  void look_for(const std::string& key) {
-    ++waiting_;
-    Store::GetDone done = [self = shared_from_this(), &key](const Entry* entry) {
-      self->take(key, entry);
-      self->arrived();
-    };
-    if (with_value_.contains(key)) return store_.get(key, std::move(done));
-    store_.get_head(key, std::move(done));
-  }
-
-  // Copies only values that the transaction needs, and none beyond the limit: a short call can name
-  // many long values.
-  void take(const std::string& key, const Entry* entry) {
-    std::optional<Entry>& found = read_set_.entries[key];
-    if (entry == nullptr) return;
-    found = without_value(*entry);
-    if (!with_value_.contains(key)) return;
-    read_set_.values_size += entry->value.size();
-    if (read_set_.values_size <= kTxnValuesSizeMax) found->value = entry->value;
-  }
-
-  void look_for(std::vector<Range> ranges, std::size_t index, std::vector<std::string>* keys) {
-    if (index == ranges.size() || keys->size() >= kRangeKeysMax || alive_.expired()) return;
-    ++waiting_;
-    Scan scan{std::move(ranges[index].first), std::move(ranges[index].end)};
-    scan.what = RangeWhat::kKeys;
-    scan.entries_max = kRangeKeysMax - keys->size();
-    scan.size_max = SIZE_MAX;
-    store_.scan(scan, [self = shared_from_this(), ranges = std::move(ranges), index,
-                       keys](ScanPage&& page) mutable {
-      for (ScannedEntry& entry : page.entries) keys->push_back(std::move(entry.key));
-      self->look_for(std::move(ranges), index + 1, keys);
-      self->arrived();
-    });
-  }
-
-  void arrived() {
-    if (--waiting_ == 0 && !alive_.expired()) done_(read_set_);
-  }
-
-  Store& store_;
-  const std::weak_ptr<bool> alive_;
-  const std::shared_ptr<const Transaction> transaction_;
-  const std::vector<std::string> keys_;
-  const std::set<std::string, std::less<>> with_value_;
-  UniqueFunction<void(const ReadSet&)> done_;
-  ReadSet read_set_;
-  std::size_t waiting_ = 0;  // reads without an answer, and run()
+    bool is_done() const { return ranges.empty() || keys.size() >= kRangeKeysMax; }
+  };
+  Branch then;
+  Branch otherwise;
+  UniqueFunction<void(RangeSearch& search)> done;
 };
 
 StateMachine::StateMachine(Store& store, const Options& options)
@@ -191,9 +133,15 @@ void StateMachine::store(Position position, std::vector<Change> changes, OtherCh
   }
   costs_.changes += bytes;
   costs_.work += bytes + (changes.size() + others.leases.size()) * kWorkOfKey;
+  const Journal& journal = store_.coordination().journal();
+  const std::uint64_t old_before = journal.old_value_bytes();
   if (watcher_) watcher_(position, changes, others.replies);
   if (observer_) observer_(position, changes, others.leases);
   store_.apply(position, std::move(changes), std::move(others));
+  // The history keeps replaced values. They count as far as they are longer than the new ones.
+  const std::uint64_t old_beyond = std::max(journal.old_value_bytes() - old_before, bytes) - bytes;
+  costs_.changes += old_beyond;
+  costs_.work += old_beyond;
   if (on_progress_) on_progress_();
 }
 
@@ -206,8 +154,7 @@ void StateMachine::add(Waiting waiting, std::size_t size) {
   run();
 }
 
-// Once a read has begun, no apply has to wait for it: the store answers from the state at the time
-// of the call.
+// Once a read has begun, no apply has to wait for it.
 void StateMachine::after_applies(UniqueFunction<void()> task) {
   if (may_read_now()) {
     task();
@@ -248,10 +195,9 @@ void StateMachine::read(std::shared_ptr<const Transaction> transaction, ApplyDon
   }
   auto task = [this, transaction = std::move(transaction), is_large,
                done = std::move(done)]() mutable {
-    const Position position = store_.applied();
-    gather(transaction,
-           [transaction, position, is_large, done = std::move(done)](const ReadSet& read_set) {
-             done(evaluate(*transaction, read_set, position, {}, is_large).applied);
+    gather(transaction, false,
+           [this, transaction, is_large, done = std::move(done)](const ReadSet& read_set) {
+             done(evaluate(*transaction, read_set, store_.applied(), {}, is_large).applied);
            });
   };
   if (bytes > kCheapReadBytes) return read_much(std::move(task), 0);
@@ -262,6 +208,7 @@ void StateMachine::scan(Scan scan, bool pins, Store::ScanDone done) {
   after_applies([this, scan = std::move(scan), pins, done = std::move(done)]() mutable {
     const bool may_pin = pins && scan.at == 0 && scan.as_of == 0;
     const Position pinned = may_pin ? store_.pin() : 0;
+    if (may_pin) scan.at = pinned;
     store_.scan(scan, [this, alive = std::weak_ptr<bool>(alive_), may_pin, pinned,
                        done = std::move(done)](ScanPage&& page) {
       if (alive.expired()) return;
@@ -286,28 +233,84 @@ void StateMachine::read_now(std::string_view key, Store::GetDone done) {
       });
 }
 
-void StateMachine::gather(const std::shared_ptr<const Transaction>& transaction,
-                          UniqueFunction<void(const ReadSet&)> done) {
-  // A compare-and-swap is the usual transaction, and needs no loader.
-  if (const std::string* const key = only_key_of(*transaction)) {
-    return store_.get(
-        *key, [this, alive = std::weak_ptr<bool>(alive_), transaction, key,
-               shared = std::make_shared<decltype(done)>(std::move(done))](const Entry* entry) {
-          if (alive.expired()) return;
-          ReadSet read_set;
-          read_set.leases = &store_.coordination().leases();
-          std::optional<Entry>& found = read_set.entries[*key];
-          if (entry != nullptr) found = *entry;
-          if (entry != nullptr) costs_.work += entry->value.size();
-          (*shared)(read_set);
-        });
+void StateMachine::load(Store::Wanted wanted, UniqueFunction<void()> done) {
+  store_.load(std::move(wanted),
+              [alive = std::weak_ptr<bool>(alive_), done = std::move(done)]() mutable {
+                if (!alive.expired()) done();
+              });
+}
+
+void StateMachine::gather(const std::shared_ptr<const Transaction>& transaction, bool is_write,
+                          Gathered done) {
+  if (ReadSet read_set; read_from_memory(*transaction, read_set)) return done(read_set);
+  load(wanted_by(*transaction, is_write), [this, transaction, done = std::move(done)]() mutable {
+    ReadSet read_set;
+    RKV_CHECK(read_from_memory(*transaction, read_set), "a load brings what a transaction reads");
+    done(read_set);
+  });
+}
+
+// Copies only values that the transaction needs, and none beyond the limit: a short call can name
+// many long values.
+bool StateMachine::read_from_memory(const Transaction& transaction, ReadSet& read_set) {
+  static_assert(kTxnValuesSizeMax <= Store::kLoadedBytesMax);
+  read_set.leases = &store_.coordination().leases();
+  const auto take = [&](const std::string& key, bool needs_value) {
+    const auto [is_known, entry] = store_.find(key);
+    std::optional<Entry>& copy = read_set.entries[key];
+    if (!entry) return is_known;
+    copy = Entry{{}, entry->version, entry->created, entry->modified, entry->lease};
+    if (needs_value) read_set.values_size += entry->value_size();
+    if (!needs_value || read_set.values_size > kTxnValuesSizeMax) return true;
+    copy->value = entry->value;
+    return entry->missing_bytes == 0;
+  };
+  // A compare-and-swap is the usual transaction, and needs no list of its keys.
+  if (const std::string* const key = only_key_of(transaction)) {
+    if (!take(*key, true)) return false;
+  } else {
+    const std::set<std::string, std::less<>> with_value = keys_of_values(transaction);
+    for (const std::string& each : keys_of(transaction)) {
+      if (!take(each, with_value.contains(each))) return false;
+    }
+    costs_.work += read_set.entries.size() * kWorkOfKey;
   }
-  std::make_shared<ReadSetLoader>(store_, std::weak_ptr<bool>(alive_), transaction,
-                                  [this, done = std::move(done)](const ReadSet& read_set) mutable {
-                                    costs_.work += work_of(read_set);
-                                    done(read_set);
-                                  })
-      ->run();
+  costs_.work += read_set.values_size;
+  return true;
+}
+
+// A page from disk may end early, but all replicas must find the same keys.
+void StateMachine::search_ranges(const std::shared_ptr<RangeSearch>& search) {
+  RangeSearch::Branch& branch = search->then.is_done() ? search->otherwise : search->then;
+  if (branch.is_done()) return search->done(*search);
+  Scan scan{branch.ranges.back().first, branch.ranges.back().end};
+  scan.what = RangeWhat::kKeys;
+  scan.entries_max = kRangeKeysMax - branch.keys.size();
+  scan.size_max = SIZE_MAX;
+  store_.scan(scan, [this, alive = std::weak_ptr<bool>(alive_), search, &branch](ScanPage&& page) {
+    if (alive.expired()) return;
+    costs_.work += page.entries.size() * kWorkOfKey;
+    for (ScannedEntry& entry : page.entries) branch.keys.push_back(std::move(entry.key));
+    branch.ranges.back().first = page.last + '\0';
+    if (!page.more) branch.ranges.pop_back();
+    search_ranges(search);
+  });
+}
+
+// The commands are still applied in their order. They only wait for the disk together.
+void StateMachine::prefetch() {
+  std::size_t keys = 0;
+  for (auto each = waiting_.begin() + 1; each != waiting_.end() && keys < kPrefetchedKeysMax;
+       ++each) {
+    const Command& command = each->command;
+    const Transaction* const transaction = command.transaction.get();
+    keys += transaction == nullptr ? 1 : 1 + transaction->then.size() / 2;
+    if (std::exchange(each->is_prefetched, true)) continue;
+    if (transaction == nullptr && command.key.empty()) continue;
+    for (std::string& key : keys_of(command)) {
+      if (!store_.find(key).is_whole()) store_.load({{std::move(key)}, 1, true}, [] {});
+    }
+  }
 }
 
 // A loop and not a recursion: a store that answers inline calls finish(), and so run(), from within
@@ -324,6 +327,7 @@ void StateMachine::run() {
     }
   }
   running_ = false;
+  if (busy_) prefetch();
   const bool holds_back = (!busy_ && !waiting_.empty()) || !long_reads_.empty();
   if (holds_back && on_progress_) on_progress_();
 }
@@ -368,27 +372,38 @@ void StateMachine::begin_first() {
   busy_ = true;
   if (is_lease_command(first.command)) {
     LeaseEvaluation result = evaluate_lease_command(first.command, store_, first.position);
-    finish(result.applied, std::move(result.changes), std::move(result.others));
+    finish_when_loaded(result.applied, std::move(result.changes), std::move(result.others));
     return;
   }
   if (first.command.transaction != nullptr) {
     begin_transaction(first.command.transaction, first.position);
     return;
   }
-  store_.get_head(first.command.key,
-                  [this, alive = std::weak_ptr<bool>(alive_)](const Entry* before) {
-                    if (!alive.expired()) finish_single(before);
-                  });
+  if (store_.find(first.command.key).is_whole()) return finish_single();
+  load({{first.command.key}, 1, true}, [this] { finish_single(); });
 }
 
 void StateMachine::begin_transaction(const std::shared_ptr<const Transaction>& transaction,
                                      Position position) {
-  gather(transaction, [this, transaction, position](const ReadSet& read_set) {
-    const Command& command = waiting_.front().command;
-    Evaluation evaluation =
-        evaluate(*transaction, read_set, position, command.caller, command.is_large);
-    finish(std::move(evaluation.applied), std::move(evaluation.changes));
-  });
+  const auto run_steps = [this, transaction, position](RangeSearch& found) {
+    gather(transaction, true,
+           [this, transaction, position, then = std::move(found.then.keys),
+            otherwise = std::move(found.otherwise.keys)](ReadSet& read_set) mutable {
+             read_set.then_range = std::move(then);
+             read_set.otherwise_range = std::move(otherwise);
+             const Command& command = waiting_.front().command;
+             Evaluation result =
+                 evaluate(*transaction, read_set, position, command.caller, command.is_large);
+             finish_when_loaded(std::move(result.applied), std::move(result.changes));
+           });
+  };
+  RangeSearch search{
+      {removed_ranges(transaction->then)}, {removed_ranges(transaction->otherwise)}, {}};
+  if (search.then.is_done() && search.otherwise.is_done()) return run_steps(search);
+  std::ranges::reverse(search.then.ranges);
+  std::ranges::reverse(search.otherwise.ranges);
+  search.done = run_steps;
+  search_ranges(std::make_shared<RangeSearch>(std::move(search)));
 }
 
 bool StateMachine::has_session(const Command& command) const {
@@ -427,24 +442,40 @@ void StateMachine::finish_members() {
 }
 
 // A put or a del.
-void StateMachine::finish_single(const Entry* before) {
+void StateMachine::finish_single() {
   Waiting& first = waiting_.front();
+  const std::optional<EntryInRange> before = store_.find(first.command.key).entry;
   Applied applied;
   applied.position = first.position;
   std::vector<Change> changes;
   if (first.command.kind == Command::Kind::kPut) {
-    applied.version = before == nullptr ? 1 : before->version + 1;
-    const Position created = before == nullptr ? first.position : before->created;
+    applied.version = before ? before->version + 1 : 1;
+    const Position created = before ? before->created : first.position;
     changes.push_back(
         {std::move(first.command.key),
          Entry{std::move(first.command.value), applied.version, created, first.position}});
-  } else if (before != nullptr) {
+  } else if (before) {
     applied.version = before->version;
     changes.push_back({std::move(first.command.key), std::nullopt});
   } else {
     applied.outcome = Applied::Outcome::kNotFound;
   }
   finish(applied, std::move(changes));
+}
+
+// The store needs the entries that the changes replace.
+void StateMachine::finish_when_loaded(Applied applied, std::vector<Change> changes,
+                                      OtherChanges others) {
+  const auto is_loaded = [this](const Change& each) { return store_.find(each.key).is_whole(); };
+  if (std::ranges::all_of(changes, is_loaded)) {
+    return finish(std::move(applied), std::move(changes), std::move(others));
+  }
+  Store::Wanted wanted{{}, store_.coordination().keeps_history() ? changes.size() : 0, true};
+  for (const Change& each : changes) wanted.keys.push_back(each.key);
+  load(std::move(wanted), [this, applied = std::move(applied), changes = std::move(changes),
+                           others = std::move(others)]() mutable {
+    finish(std::move(applied), std::move(changes), std::move(others));
+  });
 }
 
 void StateMachine::finish(Applied applied, std::vector<Change> changes, OtherChanges others) {

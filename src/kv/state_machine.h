@@ -88,7 +88,8 @@ class StateMachine {
   void catch_up(StateChanges changes);
   void load_sessions();
 
-  // Each of these reads the state as it is after every command applied before the call.
+  // Each of these reads the state after every command applied before the call. If it must wait
+  // for the disk, it may see later commands too.
 
   // Runs `task`, which may read the store itself.
   void after_applies(UniqueFunction<void()> task);
@@ -127,12 +128,13 @@ class StateMachine {
     ApplyDone apply_done;
     UniqueFunction<void()> task;
     std::uint64_t added_before = 0;  // added_bytes_ when it came
+    bool is_prefetched = false;
   };
   struct LongRead {
     UniqueFunction<void()> task;
     std::size_t work = 0;
   };
-  class ReadSetLoader;
+  struct RangeSearch;
 
   void store(Position position, std::vector<Change> changes, OtherChanges others);
   void run();
@@ -145,13 +147,18 @@ class StateMachine {
   void add(Waiting waiting, std::size_t size);
   bool may_read_now() const { return waiting_.empty() && costs_.work < limits_.work; }
   bool has_session(const Command& command) const;
-  void gather(const std::shared_ptr<const Transaction>& transaction,
-              UniqueFunction<void(const ReadSet&)> done);
+  using Gathered = UniqueFunction<void(ReadSet& read_set)>;
+  void gather(const std::shared_ptr<const Transaction>& transaction, bool is_write, Gathered done);
+  bool read_from_memory(const Transaction& transaction, ReadSet& read_set);
+  void search_ranges(const std::shared_ptr<RangeSearch>& search);
+  void load(Store::Wanted wanted, UniqueFunction<void()> done);
+  void prefetch();
   void read_now(std::string_view key, Store::GetDone done);
   void finish_known(const Applied& known);
   void finish_epoch();
   void finish_members();
-  void finish_single(const Entry* before);
+  void finish_single();
+  void finish_when_loaded(Applied applied, std::vector<Change> changes, OtherChanges others = {});
   void finish(Applied applied, std::vector<Change> changes, OtherChanges others = {});
 
   Store& store_;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "base/function_ref.h"
 #include "base/ids.h"
 #include "base/member_list.h"
+#include "base/unique_function.h"
 #include "kv/changes.h"
 #include "kv/coordination.h"
 #include "kv/entry.h"
@@ -19,6 +21,25 @@
 #include "kv/state_hash.h"
 
 namespace rkv::kv {
+
+// What a store has in memory about a key. Valid until the store's next change or load.
+struct Found {
+  bool is_known = false;                   // if not, only the disk knows whether the key exists
+  std::optional<EntryInRange> entry = {};  // nothing: it does not. Its value may be missing
+
+  bool is_whole() const { return is_known && (!entry || entry->missing_bytes == 0); }
+};
+
+// The memory of a store for entries and leases.
+struct MemoryUse {
+  std::size_t bytes = 0;
+  std::size_t bytes_max = 0;
+  std::uint64_t keys = 0;   // that it has in memory, perhaps without their values
+  std::uint64_t reads = 0;  // of single keys from disk, since the start
+  // If not, the caller should refuse writes that add keys, or leases and their keys.
+  bool has_room_for_keys = true;
+  bool has_room_for_leases = true;
+};
 
 // Holds the state: keys, entries, leases, the session table's epoch, the replies kept for retries,
 // and the position of the last write. Changes are visible to reads at once, and durable later. Used
@@ -29,40 +50,48 @@ class Store {
  public:
   virtual ~Store() = default;
 
-  // `entry` is null if there is no such key; it is valid during the callback only.
+  // Answers from memory, at applied().
+  virtual Found find(std::string_view key) const = 0;
+  // Brings keys into memory. While `done` runs, find() knows all of them. It also has the values of
+  // the first `values` keys, as far as these have kLoadedBytesMax together.
+  static constexpr std::size_t kLoadedBytesMax = Journal::kOldValuesMax;
+  struct Wanted {
+    std::vector<std::string> keys;
+    std::size_t values = 0;
+    bool is_for_write = false;  // it goes before other loads
+  };
+  virtual void load(Wanted wanted, UniqueFunction<void()> done) = 0;
+
+  // Reads a key as it is when `done` runs. `entry` is null if there is no such key; it is valid
+  // during the callback only.
   using GetDone = std::function<void(const Entry* entry)>;
-  // Reads a key as it is after every earlier apply(), and before every later one.
-  virtual void get(std::string_view key, GetDone done) = 0;
+  void get(std::string_view key, GetDone done);
+  // The bytes of a key's value, for an estimate of costs; 0 if it is not known.
+  std::size_t value_size(std::string_view key) const {
+    const Found found = find(key);
+    return found.entry ? found.entry->value_size() : 0;
+  }
 
-  // The same for a caller that does not need the value, which may then be empty.
-  virtual void get_head(std::string_view key, GetDone done) { get(key, std::move(done)); }
-  // The bytes of a key's value; nothing if there is no such key.
-  virtual std::optional<std::size_t> find_value_size(std::string_view key) const = 0;
-  std::size_t value_size(std::string_view key) const { return find_value_size(key).value_or(0); }
-
-  // Reads a page of a range: of the present state, as get() does, or of a state that pin() has
-  // kept. Takes at most about as long as Scan::entries_max calls of get().
+  // Reads a page of a range: of a state that pin() has kept, of one in the history, or of the
+  // present one at some moment before `done` runs. The caller must limit the pages under way.
   using ScanDone = std::function<void(ScanPage&& page)>;
   virtual void scan(const Scan& scan, ScanDone done) = 0;
   // Keeps the state at applied(), which is returned, for later scans. It is kept until unpin() has
-  // been called as often for this position. A store may drop pins if there is no more room for what
-  // they keep. Scans of those positions then return ScanPage::gone, and unpin() does nothing. Pins
-  // are not durable.
+  // been called as often for this position. On a nearly full disk it is kept only as long as the
+  // history is; scans then return ScanPage::gone. Pins are not durable.
   virtual Position pin() = 0;
   virtual void unpin(Position at) = 0;
-  // The keys below (or, with `reverse`, from) this bound will not be scanned any more at that
-  // position, so less must be kept for it. A scan of them there may return ScanPage::gone.
-  virtual void release_up_to(Position at, std::string_view bound, bool reverse) = 0;
-  // Whether pinned states need much memory, or keep scans waiting, until the next write() makes
-  // room for them on disk. The caller should then begin a write soon.
+  // Whether the caller should begin a write soon, because that makes room on the disk.
   virtual bool wants_write() const { return false; }
-  // Which further writes the store's disk has room for. Cheap. The caller should take no others,
+  virtual MemoryUse memory_use() const = 0;
+  // Which further writes the store has room for. Cheap. The caller should take no others,
   // but may still apply them: they become durable when there is room.
   enum class Room { kForAll, kForDeletes, kNone };
-  virtual Room room() const { return Room::kForAll; }
+  virtual Room room() const = 0;
 
   // Applies the changes of one position, which must be the last one plus 1. All of them become
-  // durable together with the position, or none.
+  // durable together with the position, or none. find() must know each key that exists. The history
+  // has a replaced value only if find() had that too.
   virtual void apply(Position position, std::vector<Change> changes, OtherChanges others) = 0;
 
   // Visits the replies that are kept at applied(), in the order of their ids. Only for the start:
@@ -76,11 +105,15 @@ class Store {
 
   // The leases and the marks at applied(), and how much history there is.
   virtual const Coordination& coordination() const = 0;
-  // From now on, keeps the latest changes in this much memory, for events() and Scan::as_of. Then
-  // the changes of each position must be in the order of their keys. The history is not durable.
+  // From now on, keeps the latest changes in this much memory, for events() and Scan::as_of. It may
+  // keep earlier ones on disk. Then the changes of each position must be in the order of their
+  // keys. Call it once, before the loop runs: it blocks on the disk.
   virtual void keep_history(std::size_t bytes_max) = 0;
-  // The changes from a position on, which is not 0. Takes at most about as long as a scan.
+  // The changes from a position on, which is not 0. Takes at most about as long as a scan. If it
+  // returns EventPage::is_on_disk, read_events() must follow in the same turn.
   virtual EventPage events(const EventQuery& query) const = 0;
+  using EventsDone = std::function<void(EventPage&& page)>;
+  virtual void read_events(const EventQuery& query, EventsDone done) = 0;
 
   // Starts to make everything applied so far durable. Changes that come while an earlier write is
   // in progress are gathered into the next one. Does nothing if nothing is new.
@@ -107,6 +140,11 @@ class Store {
   // How many keys there are, and the bytes of all keys and values.
   virtual std::uint64_t keys() const = 0;
   virtual std::uint64_t bytes() const = 0;
+
+ private:
+  void answer(const Found& found, const GetDone& done);
+
+  Entry spare_entry_;  // whose memory get() uses again
 };
 
 }  // namespace rkv::kv

@@ -8,8 +8,8 @@ ListChanges::ListChanges(ListEnvironment environment)
     : environment_(std::move(environment)),
       // No log is kept for the receiver: the ChangeSender notes what it needs. The sooner it has
       // the state, the less that is, so the rate has no limit.
-      state_sender_(environment_.source, [](TimePoint, std::uint64_t) {}, environment_.timers,
-                    environment_.logger, {}),
+      state_sender_(environment_.source, [](TimePoint) {}, environment_.timers, environment_.logger,
+                    {}),
       change_sender_(environment_),
       keeper_(environment_),
       driver_(environment_, keeper_, change_sender_,

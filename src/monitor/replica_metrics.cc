@@ -4,6 +4,8 @@
 #include <optional>
 #include <string>
 
+#include "base/byte_size.h"
+#include "base/features.h"
 #include "base/limits.h"
 
 namespace rkv::monitor {
@@ -22,6 +24,9 @@ void add_disk_metrics(const datadir::ReplicaFiles& files, const replica::Manager
       "disk_state_bytes", "bytes of the state's tables on disk",
       [&files] { return files.store().database().file_bytes(); }, Metric::Shown::kOverTcp);
   metrics.add_gauge(
+      "disk_history_bytes", "bytes of the history on disk",
+      [&files] { return files.store().history_disk_bytes(); }, kNotInStatus);
+  metrics.add_gauge(
       "disk_log_bytes", "bytes of the log on disk",
       [&files] { return files.log() == nullptr ? 0 : files.log()->size(); }, kNotInStatus);
   metrics.add_gauge(
@@ -30,6 +35,33 @@ void add_disk_metrics(const datadir::ReplicaFiles& files, const replica::Manager
   metrics.add_histogram("rkv_sync_duration_seconds",
                         "time of a write to the log with its sync; under forward to the state",
                         [&files] { return files.syncs(); });
+  metrics.add_problem([&files] {
+    const storage::RocksDatabase& database = files.store().database();
+    const std::uint64_t reserve = database.reserve();
+    if (reserve <= kDiskReserve || database.free_bytes() >= reserve) return std::string();
+    return "a state of this size keeps " + size_text(reserve) + " of the disk free for its merges";
+  });
+}
+
+void add_cache_metrics(const datadir::ReplicaFiles& files, Metrics& metrics) {
+  constexpr Metric::Shown kShown = Metric::Shown::kOverTcp;
+  const auto of = [&files](auto field) {
+    return [&files, field] { return files.store().memory_use().*field; };
+  };
+  metrics.add_gauge(kCacheCounter, "bytes of memory for keys, values and leases",
+                    of(&kv::MemoryUse::bytes), kShown);
+  metrics.add_gauge("cache_limit_bytes", "their share of --memory-mb",
+                    of(&kv::MemoryUse::bytes_max), kNotInStatus);
+  metrics.add_gauge("cache_keys", "keys in memory, perhaps without their values",
+                    of(&kv::MemoryUse::keys), kNotInStatus);
+  metrics.add_counter(kCacheMissesCounter, "keys that were read from disk",
+                      of(&kv::MemoryUse::reads), kShown);
+  metrics.add_counter(
+      kCacheMissTimeCounter, "microseconds that those reads have taken",
+      [&files] { return static_cast<std::uint64_t>(files.store().read_times().sum_s * 1e6); },
+      kShown);
+  metrics.add_histogram("rkv_disk_read_duration_seconds", "time of a read of a key from disk",
+                        [&files] { return files.store().read_times(); });
 }
 
 void add_peer_metrics(const peers::Peers& peers, Metrics& metrics) {

@@ -5,9 +5,19 @@
 #include <utility>
 
 namespace rkv::paxos {
+namespace {
+
+constexpr Duration kRefusalPatience = seconds(1);  // enough to ask every replica that answers
+
+}  // namespace
 
 void CatchUp::flush() {
   const Learner& learner = context_.learner;
+  // Nobody is asked during a backlog, and a replica that is being asked may be reading its disk.
+  // Neither shows that nobody has the values.
+  if (context_.has_backlog()) refused_since_ = context_.now;
+  if (!in_flight_ && context_.now >= refused_since_ + kRefusalPatience)
+    hopeless_slot_ = refused_slot_;
   if (in_flight_ || context_.now < ask_again_at_) return;
   if (learner.learned() >= learner.known_chosen() || has_no_source()) return;
   if (context_.is_unwritten_full() || context_.is_unsaved_full() || context_.has_backlog()) return;
@@ -46,12 +56,6 @@ void CatchUp::answered(const Outgoing& outgoing, const FetchedFields& answer) {
     if (slot == learner.learned() + 1) context_.learn_and_record(value);
     ++slot;
   }
-}
-
-bool CatchUp::needs_state() const {
-  constexpr Duration kPatience = seconds(1);  // enough to ask every replica that answers
-  return refused_slot_ == context_.learner.learned() + 1 &&
-         context_.now >= refused_since_ + kPatience;
 }
 
 void CatchUp::failed(const Outgoing& outgoing) {

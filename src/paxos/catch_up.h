@@ -38,9 +38,9 @@ class CatchUp {
   }
 
   // Whether some replica has truncated those values, and no other one has sent them for a while.
-  bool needs_state() const;
+  bool needs_state() const { return hopeless_slot_ == context_.learner.learned() + 1; }
 
-  // The answer to a Fetch of another replica.
+  // The answer to a Fetch of another replica, from memory.
   FetchedFields values_from(Slot first) const;
 
  private:
@@ -56,6 +56,7 @@ class CatchUp {
   std::set<ReplicaId> refused_;        // those of them that have truncated it
   Slot refused_slot_ = 0;              // the last one that some replica has truncated
   TimePoint refused_since_;
+  Slot hopeless_slot_ = 0;  // the last of those that no other replica has sent in time
 };
 
 }  // namespace rkv::paxos

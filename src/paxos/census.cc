@@ -16,7 +16,7 @@ void Census::flush() {
     begin_round();
   }
   if (members_slot_ != context_.members.slot) learned_by_all_ = lowest_ = 0;
-  context_.learner.drop(learned_by_all_, context_.now);
+  context_.learner.drop(learned_by_all_);
 }
 
 void Census::begin_round() {
@@ -32,7 +32,7 @@ void Census::begin_round() {
 }
 
 TimePoint Census::next_tick() const {
-  if (context_.learner.may_drop(learned_by_all_, context_.now)) return context_.now;
+  if (context_.learner.may_drop(learned_by_all_)) return context_.now;
   return is_needed() && unanswered_ == 0 ? round_ends_at_ : kNever;
 }
 

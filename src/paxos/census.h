@@ -12,8 +12,8 @@ namespace rkv::paxos {
 // does not answer, the round drops nothing.
 //
 // A member reports what it has learned before its log has that, and may forget it in a crash. So a
-// round takes effect only when the next one is due. A member that still needs a dropped value
-// fetches the whole state: this costs time, and is safe.
+// round takes effect only when the next one is due. A member that still needs a dropped value gets
+// it from the log on disk (old_values.h).
 class Census {
  public:
   explicit Census(Context& context) : context_(context) {}

@@ -68,14 +68,13 @@ bool Learner::may_be_chosen(Slot slot, const Value& candidate) const {
   return is_running_ && value(slot) == candidate;
 }
 
-bool Learner::truncate(TimePoint now, bool disk_has_room) {
+bool Learner::truncate(bool disk_has_room) {
   if (!is_running_) return false;
   const Slot before = log_truncated();
   const Slot allowed = std::min(saved_, taken_);
-  const std::uint64_t slots_max =
-      options_.kept_slots * (keeps_more(now) ? options_.slots_during_transfer : 1);
+  const std::uint64_t slots_max = options_.kept_slots;
   const std::size_t bytes_max =
-      disk_has_room ? kept_bytes_max(now) : options_.kept_bytes / kPartKeptOnFullDisk;
+      disk_has_room ? options_.kept_bytes : options_.kept_bytes / kPartKeptOnFullDisk;
   while (!dropped_runs_.empty() &&
          (kept_.size() + dropped_.slots > slots_max || kept_bytes_ + dropped_.bytes > bytes_max)) {
     dropped_.slots -= dropped_runs_.front().slots;
@@ -89,14 +88,13 @@ bool Learner::truncate(TimePoint now, bool disk_has_room) {
   return log_truncated() > before;
 }
 
-// A replica that fetches the state needs the values after it, and may be no member yet.
-bool Learner::may_drop(Slot up_to, TimePoint now) const {
-  return kept_bytes_ > options_.always_kept_bytes && !keeps_more(now) &&
+bool Learner::may_drop(Slot up_to) const {
+  return kept_bytes_ > options_.always_kept_bytes &&
          truncated() < std::min({up_to, saved_, taken_});
 }
 
-void Learner::drop(Slot up_to, TimePoint now) {
-  for (std::size_t count = 0; count < kDropsMax && may_drop(up_to, now); ++count) {
+void Learner::drop(Slot up_to) {
+  for (std::size_t count = 0; count < kDropsMax && may_drop(up_to); ++count) {
     if (dropped_runs_.empty() || dropped_runs_.back().slots > options_.kept_slots / kPartInRun ||
         dropped_runs_.back().bytes > options_.kept_bytes / kPartInRun) {
       dropped_runs_.emplace_back();

@@ -6,7 +6,6 @@
 #include <deque>
 #include <vector>
 
-#include "base/time.h"
 #include "paxos/acceptor.h"
 #include "paxos/ballot.h"
 #include "paxos/paxos_options.h"
@@ -61,24 +60,17 @@ class Learner {
 
   // The state on disk includes everything up to this slot, so the log need not hold it.
   void saved(Slot slot) { saved_ = slot; }
+  Slot last_saved() const { return saved_; }
   // Drops values beyond the limits of Options that the saved state has. Returns true if
   // log_truncated() has grown. Keeps less if the disk is nearly full.
-  bool truncate(TimePoint now, bool disk_has_room = true);
+  bool truncate(bool disk_has_room = true);
   // Drops values up to a slot that no member needs, at most kDropsMax. They leave only the memory:
   // the log has them until truncate() reaches them.
-  void drop(Slot up_to, TimePoint now);
-  bool may_drop(Slot up_to, TimePoint now) const;
+  void drop(Slot up_to);
+  bool may_drop(Slot up_to) const;
   static constexpr std::size_t kDropsMax = 4096;
-  // Until then this many bytes more are kept, and more slots: see Options::slots_during_transfer.
-  void keep_more(TimePoint until, std::size_t bytes) {
-    keeps_more_until_ = until;
-    more_bytes_ = bytes;
-  }
-  // The bytes of the values that are kept, and their limit if the saved state has them.
+  // The bytes of the values that are kept.
   std::size_t kept_bytes() const { return kept_bytes_; }
-  std::size_t kept_bytes_max(TimePoint now) const {
-    return options_.kept_bytes + (keeps_more(now) ? more_bytes_ : 0);
-  }
 
  private:
   // Consecutive slots whose values only the log has.
@@ -86,8 +78,6 @@ class Learner {
     std::uint64_t slots = 0;
     std::size_t bytes = 0;
   };
-
-  bool keeps_more(TimePoint now) const { return now < keeps_more_until_; }
 
   const Options& options_;
   std::deque<Value> kept_;  // of the slots up to learned_
@@ -98,8 +88,6 @@ class Learner {
   Slot known_chosen_ = 0;
   Slot taken_ = 0;
   Slot saved_ = 0;
-  TimePoint keeps_more_until_ = kLongAgo;
-  std::size_t more_bytes_ = 0;
   bool is_running_ = true;
   Slot truncated_at_stop_ = 0;
 };

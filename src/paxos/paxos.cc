@@ -30,6 +30,7 @@ Paxos::Paxos(const Options& options)
       elector_(context_, options_.seed),
       reach_(context_),
       catch_up_(context_),
+      old_values_(context_),
       census_(context_),
       submissions_(context_),
       reads_(context_) {
@@ -50,8 +51,11 @@ void Paxos::recover(protocol::Recovery recovery, TimePoint now, protocol::Effect
   if (recovery.received > logged_chosen_) hard_state_due_ = now;
   learner_.recover(recovery.applied, std::move(roles.kept));
   learner_.saved(recovery.applied);
+  old_values_.distrust_up_to(recovery.received);
   for (Value& value : roles.to_apply) learner_.learn(std::move(value));
   learner_.learn_up_to(roles.hard_state.chosen, Ballot{}, acceptor_);
+  // After damage it has learned less. The old watermark must not be written again then.
+  logged_chosen_ = std::min(logged_chosen_, learner_.learned());
   acceptor_.recover(roles.hard_state.promised, std::move(roles.votes), roles.lost_up_to, now);
   acceptor_.forget(learner_.learned());
   synced_ = acceptor_.votes().empty() ? learner_.learned() : acceptor_.votes().rbegin()->first;
@@ -182,7 +186,7 @@ void Paxos::flush(TimePoint now, protocol::Effects& effects) {
   reads_.allow(learner_.learned());
   catch_up_.flush();
   persist();
-  if (acceptor_.is_running() && learner_.truncate(now, context_.log_has_room))
+  if (acceptor_.is_running() && learner_.truncate(context_.log_has_room))
     effects.emplace_back(protocol::TruncateLog{learner_.log_truncated()});
   census_.flush();
 }
@@ -282,8 +286,6 @@ void Paxos::on(const protocol::PeerRoom& room) {
   context_.peer_has_room[room.peer] = room.has_room;
 }
 
-void Paxos::on(const protocol::KeepMore& more) { learner_.keep_more(more.until, more.bytes); }
-
 void Paxos::on(const protocol::LogRoom& room) {
   context_.log_has_room = room.has_room;
   context_.log_has_room_to_free = room.has_room_to_free;
@@ -304,8 +306,7 @@ void Paxos::on(const protocol::Request& request) {
       on_accept(request.from, request.call, as<Accept>(message));
       break;
     case kFetch:
-      context_.respond(request.call,
-                       std::make_shared<Fetched>(catch_up_.values_from(as<Fetch>(message).first)));
+      on_fetch(request.call, as<Fetch>(message));
       break;
     case kSubmit:
       on_submit(request.from, request.call, as<Submit>(message));
@@ -457,6 +458,11 @@ std::uint32_t Paxos::accept_values(const Accept& message) {
   return taken;
 }
 
+void Paxos::on_fetch(protocol::CallId call, const Fetch& message) {
+  if (old_values_.may_have(message.first)) return old_values_.answer(call, message.first);
+  context_.respond(call, std::make_shared<Fetched>(catch_up_.values_from(message.first)));
+}
+
 void Paxos::on_submit(ReplicaId from, protocol::CallId call, const Submit& message) {
   SubmittedFields answer{0, elector_.leader_ballot(), "this replica does not lead"};
   if (leadership_ != nullptr) {
@@ -512,7 +518,7 @@ std::string Paxos::why_waiting() const {
 // Whether there is no leader, and this replica cannot be one because it lacks chosen values that no
 // log within reach has.
 bool Paxos::could_not_lead() const {
-  return elector_.leader() == ReplicaId{} && elector_.is_behind();
+  return elector_.leader() == ReplicaId{} && elector_.is_behind() && catch_up_.needs_state();
 }
 
 protocol::Role Paxos::role() const {

@@ -13,6 +13,7 @@
 #include "paxos/elector.h"
 #include "paxos/leadership.h"
 #include "paxos/learner.h"
+#include "paxos/old_values.h"
 #include "paxos/paxos_context.h"
 #include "paxos/paxos_options.h"
 #include "paxos/reach.h"
@@ -82,7 +83,7 @@ class Paxos final : public protocol::Protocol {
   void on(const protocol::Persisted& persisted);
   void on(const protocol::StateSaved& saved);
   void on(const protocol::PeerRoom& room);
-  void on(const protocol::KeepMore& more);
+  void on(const protocol::LogRead& read) { old_values_.read(read.records); }
   void on(const protocol::Pause& /*pause*/) {}         // members change by a value in the log
   void on(const protocol::SetMembers& /*members*/) {}  // the same
   void on(const protocol::LogRoom& room);
@@ -91,6 +92,7 @@ class Paxos final : public protocol::Protocol {
   void on_pre_vote(ReplicaId from, protocol::CallId call, const PreVote& message);
   void on_prepare(protocol::CallId call, const Prepare& message);
   void on_accept(ReplicaId from, protocol::CallId call, const Accept& message);
+  void on_fetch(protocol::CallId call, const Fetch& message);
   void on_submit(ReplicaId from, protocol::CallId call, const Submit& message);
   void on_read_index(ReplicaId from, protocol::CallId call);
 
@@ -112,7 +114,7 @@ class Paxos final : public protocol::Protocol {
   bool has_no_hope() const;
   bool is_useless() const;
   bool could_not_lead() const;
-  bool needs_state() const { return is_state_lost_ || catch_up_.needs_state() || could_not_lead(); }
+  bool needs_state() const { return is_state_lost_ || catch_up_.needs_state(); }
 
   const Options options_;
   Acceptor acceptor_;
@@ -121,6 +123,7 @@ class Paxos final : public protocol::Protocol {
   Elector elector_;
   Reach reach_;
   CatchUp catch_up_;
+  OldValues old_values_;
   Census census_;
   Submissions submissions_;
   Reads reads_;

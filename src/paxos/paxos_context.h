@@ -121,7 +121,7 @@ class Context {
   // that lasts means that the state is not being saved.
   bool is_unsaved_full() const {
     if (has_backlog() && now - backlog_since >= options.backlog_patience) return true;
-    return learner.kept_bytes() > learner.kept_bytes_max(now) + options.unsaved_bytes_max;
+    return learner.kept_bytes() > options.kept_bytes + options.unsaved_bytes_max;
   }
   // Whether too many values wait in chosen_records.
   bool is_unwritten_full() const {

@@ -73,17 +73,13 @@ struct Options {
   // The most unanswered messages to one replica. A leader may have this many with values, and this
   // many heartbeats.
   std::size_t messages_in_flight_max = 8;
-  // Chosen values that are kept for lagging replicas, although the state has them.
+  // Chosen values that are kept in memory for lagging replicas, although the state has them.
   std::uint64_t kept_slots = std::uint64_t{1} << 20;
   std::size_t kept_bytes = 64 << 20;
   // Values that every member has learned are dropped from memory, down to this many bytes. The
   // members are asked this often while more is kept.
   std::size_t always_kept_bytes = 1 << 20;
   Duration census_interval = seconds(2);
-  // While another replica receives the whole state of this one, this many times as many slots are
-  // kept, and as many more bytes as protocol::KeepMore says. The other replica needs them to catch
-  // up afterwards.
-  std::uint64_t slots_during_transfer = 8;
   // When a leader has filled half of kept_bytes or kept_slots, a lagging replica may need values
   // from the older half. The leader then proposes no faster than that replica learns, provided that
   // it has learned something within this time. Otherwise a replica that is only slow could never

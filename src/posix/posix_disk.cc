@@ -67,6 +67,7 @@ PosixDisk::~PosixDisk() {
   }
   changed_.notify_one();
   thread_.join();
+  if (aside_.valid()) aside_.wait();
   while (!open_files_.empty()) close_file(open_files_.begin()->first);
   ::close(directory_);
 }
@@ -84,26 +85,66 @@ Status PosixDisk::sync_directory() const {
   return {};
 }
 
+Status PosixDisk::sync_old_folder() const {
+  const std::string name(kOldFolder);
+  const int folder = ::openat(directory_, name.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (folder < 0) return failure("opened", name, errno);
+  const int error = ::fsync(folder) == 0 ? 0 : errno;
+  ::close(folder);
+  return error == 0 ? Status() : failure("synced", name, error);
+}
+
+// It reads no more than is asked for, because the next sectors may be being written.
+Result<std::string> PosixDisk::read_part(const std::string& name, std::size_t offset,
+                                         std::size_t size) const {
+  const int file = ::openat(directory_, name.c_str(), O_RDONLY | O_CLOEXEC);
+  if (file < 0) return failure("opened", name, errno);
+  ::posix_fadvise(file, 0, 0, POSIX_FADV_RANDOM);
+  std::string bytes(size, '\0');
+  std::size_t filled = 0;
+  ssize_t count = 1;
+  while (filled < size && count > 0) {
+    count = uninterrupted([&] {
+      return ::pread(file, &bytes[filled], size - filled, static_cast<off_t>(offset + filled));
+    });
+    if (count > 0) filled += static_cast<std::size_t>(count);
+  }
+  const int error = errno;
+  ::close(file);
+  if (count < 0) return failure("read", name, error);
+  bytes.resize(filled);
+  return bytes;
+}
+
 // ---- on the caller's thread -------------------------------------------------------------------
 
 Result<std::vector<std::string>> PosixDisk::list() {
   const Status synced = sync_directory();
   if (!synced.ok()) return synced;
-  DIR* const directory = ::opendir(directory_path_.c_str());
-  if (directory == nullptr) return failure("read", ".", errno);
   std::vector<std::string> names;
+  Status status = list_folder("", names);
+  if (status.ok()) status = list_folder(kOldFolder, names);
+  if (!status.ok()) return status;
+  return names;
+}
+
+Status PosixDisk::list_folder(std::string_view folder, std::vector<std::string>& names) const {
+  const std::string prefix(folder);
+  DIR* const directory = ::opendir(path(prefix).c_str());
+  if (directory == nullptr) {
+    return errno == ENOENT && !folder.empty() ? Status() : failure("read", prefix + ".", errno);
+  }
   errno = 0;
   while (const dirent* const entry = ::readdir(directory)) {
     struct stat about {};
     const bool is_file =
-        ::fstatat(directory_, entry->d_name, &about, 0) == 0 && S_ISREG(about.st_mode);
-    if (is_file) names.emplace_back(entry->d_name);
+        ::fstatat(::dirfd(directory), entry->d_name, &about, 0) == 0 && S_ISREG(about.st_mode);
+    if (is_file) names.push_back(prefix + entry->d_name);
     errno = 0;
   }
   const int error = errno;
   ::closedir(directory);
-  if (error != 0) return failure("read", ".", error);
-  return names;
+  return error == 0 ? Status() : failure("read", prefix + ".", error);
 }
 
 Result<env::Disk::Content> PosixDisk::read(const std::string& name) {
@@ -149,11 +190,22 @@ void PosixDisk::rename(const std::string& name, const std::string& new_name, Don
 }
 
 void PosixDisk::remove(const std::string& name, Done done) {
-  submit({Job::Kind::kRemove, name, 0, 0, {}, std::move(done)});
+  submit({Job::Kind::kRemove, name, 0, 0, {}, [this, done = std::move(done)](const Status& status) {
+            free_bytes_read_.reset();
+            done(status);
+          }});
 }
 
 void PosixDisk::examine(std::function<void()> read, Done done) {
   submit({Job::Kind::kExamine, {}, 0, 0, {}, std::move(done), std::move(read)});
+}
+
+void PosixDisk::read_aside(std::function<void()> read, Done done) {
+  aside_ = std::async(std::launch::async,
+                      [this, read = std::move(read), done = std::move(done)]() mutable {
+                        read();
+                        finish(std::move(done), {});
+                      });
 }
 
 std::uint64_t PosixDisk::free_bytes() {
@@ -230,18 +282,18 @@ void PosixDisk::work_at(std::vector<Job> jobs) {
         return;
     }
   }
-  for (Job& job : jobs) finish(job, failed_);
+  for (Job& job : jobs) finish(std::move(job.done), failed_);
 }
 
 void PosixDisk::create_piece() {
   if (failed_.ok()) failed_ = fill_piece(*creation_);
   if (failed_.ok() && creation_->position < creation_->size) return;
-  finish(*creation_, failed_);
+  finish(std::move(creation_->done), failed_);
   creation_.reset();
 }
 
-void PosixDisk::finish(Job& job, const Status& status) {
-  post_([alive = std::weak_ptr<bool>(alive_), done = std::move(job.done), status] {
+void PosixDisk::finish(Done done, const Status& status) {
+  post_([alive = std::weak_ptr<bool>(alive_), done = std::move(done), status] {
     if (!alive.expired()) done(status);
   });
 }
@@ -363,10 +415,18 @@ Status PosixDisk::fill_piece(Job& job) {
 Status PosixDisk::rename_file(const std::string& name, const std::string& new_name) {
   close_file(name);
   if (RKV_FAILPOINT_FAILS(disk_before_rename)) return failure("renamed", name, EIO);
+  const bool enters_folder = new_name.starts_with(kOldFolder);
+  const std::string folder(kOldFolder);
+  if (enters_folder && ::mkdirat(directory_, folder.c_str(), 0755) == 0) {
+    if (Status synced = sync_directory(); !synced.ok()) return synced;
+  }
   if (rename_to_new_name(directory_, name.c_str(), new_name.c_str()) != 0) {
     return failure("renamed", name, errno);
   }
   RKV_FAILPOINT(disk_after_rename);
+  if (enters_folder || name.starts_with(kOldFolder)) {
+    if (Status synced = sync_old_folder(); !synced.ok()) return synced;
+  }
   return sync_directory();
 }
 
@@ -375,7 +435,7 @@ Status PosixDisk::remove_file(const std::string& name) {
   if (RKV_FAILPOINT_FAILS(disk_before_remove)) return failure("removed", name, EIO);
   if (::unlinkat(directory_, name.c_str(), 0) != 0) return failure("removed", name, errno);
   RKV_FAILPOINT(disk_after_remove);
-  return sync_directory();
+  return name.starts_with(kOldFolder) ? sync_old_folder() : sync_directory();
 }
 
 }  // namespace rkv::posix

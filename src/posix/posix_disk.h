@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <future>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -56,7 +57,11 @@ class PosixDisk final : public env::Disk {
   void rename(const std::string& name, const std::string& new_name, Done done) override;
   void remove(const std::string& name, Done done) override;
   void examine(std::function<void()> read, Done done) override;
-  // Asks the file system at most every 100 ms.
+  // On a thread of its own.
+  void read_aside(std::function<void()> read, Done done) override;
+  Result<std::string> read_part(const std::string& name, std::size_t offset,
+                                std::size_t size) const override;
+  // Asks the file system at most every 100 ms, and after each removal.
   std::uint64_t free_bytes() override;
 
  private:
@@ -85,13 +90,15 @@ class PosixDisk final : public env::Disk {
   Result<Content> read_open(int file, const std::string& name) const;
   Status failure(const std::string& what, const std::string& name, int error) const;
   Status sync_directory() const;
+  Status sync_old_folder() const;
+  Status list_folder(std::string_view folder, std::vector<std::string>& names) const;
 
   void submit(Job job);
   void run();
   std::vector<Job> take_jobs();
   void work_at(std::vector<Job> jobs);
   void create_piece();
-  void finish(Job& job, const Status& status);
+  void finish(Done done, const Status& status);
 
   Result<OpenFile*> open_file(const std::string& name);
   void close_file(const std::string& name);
@@ -111,6 +118,7 @@ class PosixDisk final : public env::Disk {
   // Of the caller's thread:
   std::uint64_t free_bytes_ = 0;
   std::optional<std::chrono::steady_clock::time_point> free_bytes_read_;
+  std::future<void> aside_;  // the last read_aside()
 
   // Of the disk's thread:
   std::map<std::string, OpenFile> open_files_;

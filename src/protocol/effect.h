@@ -80,8 +80,14 @@ struct TruncateLog {
   Position slot = 0;
 };
 
-using Effect =
-    std::variant<Persist, Apply, Check, Send, Respond, Finish, AllowRead, RefuseRead, TruncateLog>;
+// Read the last records of these slots from the log on disk, also from its truncated part. One
+// LogRead comes back. No other ReadLog may come before that.
+struct ReadLog {
+  SettledWanted wanted;
+};
+
+using Effect = std::variant<Persist, Apply, Check, Send, Respond, Finish, AllowRead, RefuseRead,
+                            TruncateLog, ReadLog>;
 using Effects = std::vector<Effect>;
 
 }  // namespace rkv::protocol

@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/ids.h"
+#include "base/log_record.h"
 #include "base/time.h"
 #include "protocol/message.h"
 
@@ -90,12 +91,10 @@ struct PeerRoom {
   bool has_room = false;
 };
 
-// Another replica receives the whole state of this one until then. Afterwards it needs the writes
-// after that state, so this replica keeps as many bytes of them as the state has, beyond its usual
-// limits.
-struct KeepMore {
-  TimePoint until;
-  std::uint64_t bytes = 0;
+// The answer to a ReadLog: records of consecutive slots from the first wanted one on. None: the log
+// does not have that one any more.
+struct LogRead {
+  std::vector<LogRecord> records;
 };
 
 // This Persist, and every one before it, would survive a crash now.
@@ -143,6 +142,6 @@ struct SetMembers {
 };
 
 using Event = std::variant<Propose, Read, Checked, Request, Answer, SendFailed, PeerUp, PeerDown,
-                           PeerRoom, KeepMore, Persisted, StateSaved, LogRoom, Pause, SetMembers>;
+                           PeerRoom, LogRead, Persisted, StateSaved, LogRoom, Pause, SetMembers>;
 
 }  // namespace rkv::protocol

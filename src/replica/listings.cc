@@ -46,13 +46,6 @@ void Listings::ended(Position at, Number number, TimePoint now) {
   if (open.going_on == 0) open.until = now + limits_.repeat_max;
 }
 
-bool Listings::is_alone(Position at, Number number) const {
-  const auto found = open_.find(hold_of(at, number));
-  const Number count = number & kNumberedMax;
-  return found != open_.end() && count != 0 && found->second.going_on == bit_of(count) &&
-         holders_of(at) == 1;
-}
-
 std::size_t Listings::holders_of(Position at) const {
   return static_cast<std::size_t>(
       std::distance(open_.lower_bound({at, 0}), open_.upper_bound({at, ~Number{0}})));

@@ -49,8 +49,6 @@ class Listings {
   bool went_on(Position at, TimePoint now, Number of = 0);
   // The last page of a listing was sent, for the first time or again: it may have been lost.
   void ended(Position at, Number number, TimePoint now);
-  // Whether this is the only listing that still continues at the position.
-  bool is_alone(Position at, Number number) const;
 
   // Ends the holds of the callers that do not ask any more.
   void tick(TimePoint now);

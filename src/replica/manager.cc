@@ -221,7 +221,9 @@ void Manager::turn(TimePoint now) {
   state_machine_.allow(allowance());
   saver_.begin_turn();
   reads_.begin_turn(now);
-  const ReplicaId leader = protocol_->role().leader;
+  const protocol::Role role = protocol_->role();
+  if (log_ != nullptr) log_->keep_old(old_log_.limits(now, store_.bytes(), role.needs_state));
+  const ReplicaId leader = role.leader;
   writes_.keep_epoch(leader, now);
   lease_timer_.begin_turn(now, leader);
   protocol::Effects effects;
@@ -300,6 +302,14 @@ void Manager::execute(protocol::Persist&& persist) {
 }
 
 void Manager::execute(const protocol::TruncateLog& truncated) { log_->truncate(truncated.slot); }
+
+void Manager::execute(const protocol::ReadLog& read) {
+  old_log_.note_read();
+  log_->read_settled(read.wanted,
+                     [this, alive = std::weak_ptr<bool>(alive_)](std::vector<LogRecord> records) {
+                       if (!alive.expired()) queue_.add(protocol::LogRead{std::move(records)});
+                     });
+}
 
 void Manager::execute(protocol::Apply&& apply) {
   // For tests: this replica misses a write, and so gets another state than the others.

@@ -22,6 +22,7 @@
 #include "protocol/protocol.h"
 #include "replica/lease_timer.h"
 #include "replica/manager_limits.h"
+#include "replica/old_log_budget.h"
 #include "replica/page_queue.h"
 #include "replica/read_queue.h"
 #include "replica/role_switch.h"
@@ -158,10 +159,8 @@ class Manager {
   void peer_down(ReplicaId peer, std::string reason) {
     queue_.add(protocol::PeerDown{peer, std::move(reason)});
   }
-  // See protocol::KeepMore.
-  void keep_more(TimePoint until, std::uint64_t bytes) {
-    queue_.add(protocol::KeepMore{until, bytes});
-  }
+  // See OldLogBudget::keep_more().
+  void keep_more(TimePoint until) { old_log_.keep_more(until); }
 
   // For a change of members under a protocol that needs every member for each write. Both take
   // effect in the next turn. See protocol::Pause, SetMembers, and Protocol::is_quiet().
@@ -235,6 +234,7 @@ class Manager {
   void execute(const protocol::AllowRead& allow);
   void execute(const protocol::RefuseRead& refuse);
   void execute(const protocol::TruncateLog& truncated);
+  void execute(const protocol::ReadLog& read);
 
   const std::unique_ptr<protocol::Protocol> protocol_;
   const protocol::Guarantees guarantees_;
@@ -254,6 +254,7 @@ class Manager {
   TimePoint noted_at_ = kLongAgo;  // the last moment in it
   StateSaver saver_;
   RoleSwitch role_switch_;
+  OldLogBudget old_log_{limits_.old_log_bytes_min};
   // Requests of other replicas without an answer yet. Not iterated: looked up by number only.
   std::unordered_map<protocol::CallId, Answer> requests_;
   protocol::LogRoom room_;

@@ -51,6 +51,9 @@ struct Limits {
   std::uint64_t applied_unsaved_max = 200000;
   std::size_t unsaved_bytes_max = std::size_t{32} << 20;
   Duration unsaved_age_max = seconds(10);
+  // At least this much of the truncated log stays on disk for other replicas (old_log_budget.h).
+  // 0: none of it does, however large the state is.
+  std::uint64_t old_log_bytes_min = 0;
 };
 
 }  // namespace rkv::replica

@@ -43,7 +43,6 @@ void PageQueue::read(Page&& page) {
   ++under_way_;
   const kv::Scan scan = std::move(page.scan);
   const bool pins = page.pins;
-  if (listings_.is_alone(scan.at, scan.listing)) pass_before(scan);
   auto shared = std::make_shared<Done>(std::move(page.done));
   state_machine_.scan(scan, pins, [this, scan, pins, shared](kv::ScanPage&& read) {
     Status status = pins ? was_read(scan, read) : Status();
@@ -68,16 +67,7 @@ void PageQueue::read(Page&& page) {
   });
 }
 
-// A client that asks for a page has the earlier ones, so their old versions can be released. The
-// first page releases nothing. In reverse, a page that begins at the last key has no end; an empty
-// bound would be below all keys.
-void PageQueue::pass_before(const kv::Scan& scan) {
-  if (scan.reverse && scan.end.empty()) return;
-  store_.release_up_to(scan.at, scan.reverse ? scan.end : scan.first, scan.reverse);
-}
-
-// If a page is gone, the listing need not be. The store may have dropped the pin. Or it keeps the
-// position, but not this part of it, because a later page was asked for.
+// If a page is gone, the listing ends by its time.
 Status PageQueue::was_read(const kv::Scan& scan, kv::ScanPage& page) {
   page.listing = scan.listing;
   if (page.gone) return {};

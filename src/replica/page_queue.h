@@ -46,7 +46,6 @@ class PageQueue {
 
  private:
   void read(Page&& page);
-  void pass_before(const kv::Scan& scan);
   Status was_read(const kv::Scan& scan, kv::ScanPage& page);
 
   kv::StateMachine& state_machine_;

@@ -22,6 +22,8 @@ Status history_is_gone(Position wanted, const kv::Coordination& state) {
                           : wanted < state.marks().compacted
                               ? "it was compacted, or the cluster restored, at " +
                                     std::to_string(state.marks().compacted)
+                          : wanted >= state.oldest()
+                              ? "this replica has not kept all of it"
                               : "that of this replica begins at " + std::to_string(state.oldest());
   return {StatusCode::kRevisionGone,
           "the history of revision " + std::to_string(wanted) + " is gone: " + why};
@@ -36,7 +38,7 @@ Watches::Id Watches::begin(kv::EventQuery query, Duration wait, Done done) {
   return last_id_;
 }
 
-// With its progress, a watcher can go on at this replica after a restart, which loses the history.
+// With its progress, a watcher can go on at any replica, however short its history is.
 void Watches::end_now(Id id) {
   const auto call = calls_.find(id);
   if (call == calls_.end()) return;
@@ -99,7 +101,9 @@ std::size_t Watches::serve(Calls::iterator found, TimePoint now) {
   }
   kv::EventPage page = store_.events(call.query);
   const std::size_t work = page.work + kWorkOfCall;
-  if (page.oldest != 0) {
+  if (page.is_on_disk) {
+    serve_from_disk(id, call.query);
+  } else if (page.oldest != 0) {
     end(found, history_is_gone(call.query.from, store_.coordination()), std::move(page));
   } else if (!page.events.empty() || page.next <= page.position || call.is_confirmed) {
     end(found, Status(), std::move(page));
@@ -116,6 +120,26 @@ std::size_t Watches::serve(Calls::iterator found, TimePoint now) {
       deadlines_.emplace(call.deadline = watch_deadline(now, call.wait), id);
   }
   return work;
+}
+
+// The answer comes even without events: the client learns how far the call has come. But a call
+// that has come to the present waits as any other, because this replica may lag.
+void Watches::serve_from_disk(Id id, const kv::EventQuery& query) {
+  store_.read_events(query, [this, id, alive = std::weak_ptr<bool>(alive_)](kv::EventPage&& page) {
+    if (alive.expired()) return;
+    const auto call = calls_.find(id);
+    if (call == calls_.end()) return;
+    if (page.oldest == 0 && page.events.empty() && page.next > page.position) {
+      call->second.query.from = page.next;
+      call->second.query.skip = page.next_skip;
+      ready_.push_back(id);
+      return queue_.want_turn();
+    }
+    const Status status = page.oldest == 0
+                              ? Status()
+                              : history_is_gone(call->second.query.from, store_.coordination());
+    end(call, status, std::move(page));
+  });
 }
 
 // A replica that applies nothing must not hold a watcher with empty answers.

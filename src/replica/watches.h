@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <set>
 #include <utility>
 #include <vector>
@@ -37,8 +38,7 @@ class Watches {
   static constexpr std::size_t kWorkPerTurnMax = std::size_t{4} << 20;
 
   // All arguments must outlive the object.
-  Watches(kv::StateMachine& state_machine, const kv::Store& store, ReadQueue& reads,
-          TurnQueue& queue)
+  Watches(kv::StateMachine& state_machine, kv::Store& store, ReadQueue& reads, TurnQueue& queue)
       : state_machine_(state_machine), store_(store), reads_(reads), queue_(queue) {}
 
   // `done` runs once, and not within this call. The caller limits the number of calls.
@@ -68,6 +68,7 @@ class Watches {
 
   // Returns the work that it took.
   std::size_t serve(Calls::iterator call, TimePoint now);
+  void serve_from_disk(Id id, const kv::EventQuery& query);
   void unpark(Id id, Call& call);
   void confirm_due(TimePoint now);
   void confirmed(const std::vector<Id>& ids, const Status& status);
@@ -75,7 +76,7 @@ class Watches {
   void end(Calls::iterator call, const Status& status, kv::EventPage&& page);
 
   kv::StateMachine& state_machine_;
-  const kv::Store& store_;
+  kv::Store& store_;
   ReadQueue& reads_;
   TurnQueue& queue_;
   Calls calls_;
@@ -87,6 +88,7 @@ class Watches {
   std::set<std::pair<TimePoint, Id>> deadlines_;
   TimePoint leaderless_since_ = kNever;
   TimePoint prompt_at_ = kNever;  // for ReadQueue::stay_prompt()
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // for reads from disk
 };
 
 // kRevisionGone, with a reason that says where the history of this replica begins.

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <boost/program_options.hpp>
+#include <chrono>
 
 #include "base/election_times.h"
 #include "base/plain_text.h"
@@ -15,7 +16,9 @@
 #include "datadir/join.h"
 #include "http/probes.h"
 #include "net/listen_address.h"
+#include "posix/memory_allowed.h"
 #include "rkvd/daemon_redis_options.h"
+#include "rkvd/memory_shares.h"
 
 namespace po = boost::program_options;
 
@@ -121,6 +124,9 @@ po::options_description limit_options(Options& options) {
   po::options_description group("Limits and times");
   rpc::ServerLimits& limits = options.client_limits;
   po::options_description_easy_init add = group.add_options();
+  add("memory-mb", config::units(&options.memory_bytes, kUnitMb, {0}),
+      "MiB of memory for this process; 0: half of what its cgroup, ulimit and the machine allow. "
+      "Under paxos, data beyond it is read from disk; under 2pc and forward, puts are refused");
   add("connections-max", config::number(&limits.connections_max),
       "client connections; further ones are closed at once");
   add("connections-per-host-max", config::number(&limits.connections_per_host_max),
@@ -163,10 +169,15 @@ po::options_description replication_options(Options& options) {
       "paxos, 2pc: a write can be retried for at least this long, and at most about twice as long; "
       "after that a retry is refused as expired");
   add("log-keep-mb", config::units(&options.paxos.kept_bytes, kUnitMb, {64, 1, 16384}),
-      "paxos: MiB of writes that are kept in memory and in the log for lagging replicas; a replica "
-      "that has missed more fetches the whole state of another one");
+      "paxos: MiB of writes that are kept in memory for lagging replicas, and at least as many on "
+      "disk; a replica that has missed more fetches the whole state of another one");
   add("history-mb", config::units(&options.history_bytes, kUnitMb, {64}),
       "paxos: MiB of memory for the latest changes, which watches and reads at a revision need");
+  add("history-disk-mb", config::units(&options.store_limits.history_disk_bytes, kUnitMb, {4096}),
+      "paxos: MiB of disk for earlier changes, and a tenth of the disk at most; 0: none");
+  add("history-hours",
+      config::units(&options.store_limits.history_age, std::chrono::hours(1), {24, 1, 100'000}),
+      "paxos: changes leave the disk after this time");
   add("watches-max", config::units(&options.client_limits.parked_max, 1, {65536}),
       "paxos: the most watches that wait at this replica; one host may have half of them");
   add("state-mb-per-s", config::units(&options.state_bytes_per_second, kUnitMb, {40}),
@@ -290,6 +301,8 @@ Status complete(const po::variables_map& values, Options& options) {
     status = Status::invalid("--create is for a new cluster, and --join for one that runs");
   }
   if (status.ok()) status = check_limits(options);
+  const auto is_given = [&values](const std::string& name) { return !values[name].defaulted(); };
+  if (status.ok()) status = share_memory(options, posix::memory_allowed(), is_given);
   if (status.ok()) status = take_security_options(values, options);
   return status.ok() ? take_redis_options(values, options) : status;
 }

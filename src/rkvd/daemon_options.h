@@ -12,6 +12,7 @@
 #include "datadir/data_options.h"
 #include "http/server.h"
 #include "redis/options.h"
+#include "replica/manager_limits.h"
 #include "rkvd/role_failures.h"
 #include "rkvd/security_options.h"
 #include "rpc/server.h"
@@ -45,6 +46,8 @@ struct Options : datadir::DataOptions {
   Duration epoch_age;                        // of paxos and 2pc
   std::uint64_t state_bytes_per_second = 0;  // that are sent to a lagging replica; 0: no limit
   std::size_t history_bytes = 0;             // of paxos
+  std::size_t memory_bytes = 0;              // of the whole process: see memory_shares.h
+  replica::Limits replica_limits;            // only its limits of memory
   redis::Options redis;                      // replication redis
   Duration compare_interval;                 // of the states of all replicas; 0: never
   std::vector<RoleFailure> role_failures;

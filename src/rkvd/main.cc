@@ -1,5 +1,8 @@
 // rkvd: a replica of rkv. See readme.txt, or rkvd --help.
 
+#include <pthread.h>
+
+#include <cstddef>
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
@@ -19,9 +22,20 @@ extern "C" const char* malloc_conf;
 const char* malloc_conf =
     "background_thread:true,narenas:2,dirty_decay_ms:10000,muzzy_decay_ms:0,oversize_threshold:0";
 
-#ifdef RKV_FAILPOINTS
 namespace {
 
+// `ulimit -v` counts the stack of each thread, which would have 8 MiB.
+void shorten_stacks() {
+  constexpr std::size_t kStackBytes = std::size_t{2} << 20;
+  pthread_attr_t attributes;
+  if (pthread_attr_init(&attributes) != 0) return;
+  if (pthread_attr_setstacksize(&attributes, kStackBytes) == 0) {
+    pthread_setattr_default_np(&attributes);
+  }
+  pthread_attr_destroy(&attributes);
+}
+
+#ifdef RKV_FAILPOINTS
 constexpr const char* kFailpointsVariable = "RKVD_FAILPOINTS";
 constexpr const char* kListFailpoints = "list";  // prints the names instead of arming any
 
@@ -32,11 +46,12 @@ std::string take_failpoints() {
   unsetenv(kFailpointsVariable);
   return taken;
 }
-
-}  // namespace
 #endif
 
+}  // namespace
+
 int main(int argument_count, char** arguments) {
+  shorten_stacks();
 #ifdef RKV_FAILPOINTS
   const std::string failpoints = take_failpoints();
   if (failpoints == kListFailpoints) {

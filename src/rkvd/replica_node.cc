@@ -90,6 +90,9 @@ ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir
   client_service_.serve_members(editor_, environment.resolver, environment.security.join_proof());
   if (protocol_.paxos != nullptr) serve_coordination();
   serve_status();
+  if (state_transfer_ == nullptr) {
+    daily_hash_.emplace(timers_, [this] { manager_.hash([](const kv::StateHash& /*hash*/) {}); });
+  }
   if (addresses_ == nullptr) return;
   environment.peer_server.set_accept_filter(
       [this](const net::Address& from) { return addresses_->admits(from); });
@@ -132,11 +135,14 @@ peers::Peers ReplicaNode::make_peers() {
 }
 
 replica::Manager ReplicaNode::make_manager() {
-  replica::Manager::Limits limits;
+  replica::Manager::Limits limits = environment_.options.replica_limits;
   limits.writes_waiting_max = environment_.options.client_limits.calls_max;
   limits.reads_waiting_max = environment_.options.client_limits.calls_max;
   limits.epoch_age_max = environment_.options.epoch_age;
   limits.history_bytes_max = environment_.options.history_bytes;
+  if (protocol_.paxos != nullptr && addresses_ != nullptr) {
+    limits.old_log_bytes_min = environment_.options.paxos.kept_bytes;
+  }
   const auto save_lease_times = [this](std::string bytes) {
     data_->files.store().put_metadata(datadir::kLeaseTimesKey, std::move(bytes), [] {});
   };
@@ -192,6 +198,7 @@ void ReplicaNode::serve_status() {
   status.show_peers(peers_);
   monitor::add_peer_metrics(peers_, metrics);
   monitor::add_disk_metrics(data_->files, manager_, metrics);
+  monitor::add_cache_metrics(data_->files, metrics);
   if (protocol_.twopc != nullptr) {
     status.show_twopc(*protocol_.twopc, *data_->files.log());
     monitor::add_twopc_metrics(*protocol_.twopc, metrics);

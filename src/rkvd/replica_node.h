@@ -14,6 +14,7 @@
 #include "members/level_raiser.h"
 #include "members/log_changes.h"
 #include "members/membership.h"
+#include "net/loop_timers.h"
 #include "peers/meetings.h"
 #include "peers/member_addresses.h"
 #include "peers/peer_service.h"
@@ -25,6 +26,7 @@
 #include "rkvd/role_failures.h"
 #include "rkvd/role_log.h"
 #include "service/client_service.h"
+#include "transfer/daily_hash.h"
 #include "transfer/rpc_calls.h"
 #include "transfer/state_transfer.h"
 
@@ -90,6 +92,8 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   std::optional<members::LevelRaiser> level_raiser_;  // under paxos
   std::unique_ptr<RoleFailures> role_failures_;       // null without --fail
   RoleLog role_log_;
+  net::LoopTimers timers_{environment_.loop};
+  std::optional<transfer::DailyHash> daily_hash_;  // without state_transfer_
   net::EventLoop::TimerId turn_timer_ = 0;
   TimePoint turn_timer_at_ = kNever;
 };

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/features.h"
+#include "base/reasons.h"
 #include "base/security_counters.h"
 #include "base/version.h"
 #include "base/write_counters.h"
@@ -132,6 +133,10 @@ void add_client_metrics(const rpc::Server& server, const api::Requests& requests
   add_backend_metrics(requests.backend(), metrics);
   metrics.add_problem([&requests] {
     const std::string_view why = requests.why_closed();
+    const kv::Store* const store = requests.backend().store();
+    if (why.empty() && store != nullptr && !store->memory_use().has_room_for_keys) {
+      return full_memory_of(requests.cluster().self);
+    }
     return why.empty() ? requests.backend().role().problem : std::string(why);
   });
   add_write_metrics(requests.writes(), metrics);

@@ -48,8 +48,6 @@ std::string parent_of(const std::string& path) {
   return std::filesystem::path(path).parent_path().string();
 }
 
-std::string damaged_path(const StateFolders& folders) { return folders.store + ".damaged"; }
-
 bool is_damage(const rocksdb::Status& status) {
   return status.IsCorruption() || status.IsPathNotFound();
 }
@@ -106,6 +104,8 @@ std::optional<RocksDatabase::OwnMetadata> read_metadata_copy(const std::string& 
   for (Value& each : list.items) values[each.name] = std::move(each.content);
   return values;
 }
+
+std::string damaged_path(const StateFolders& folders) { return folders.store + ".damaged"; }
 
 Status replace_by_no_state(const StateFolders& folders, const RocksDatabase::OwnMetadata& values) {
   const std::string made = folders.next + ".new";

@@ -28,6 +28,8 @@ std::optional<RocksDatabase::OwnMetadata> read_metadata_copy(const std::string& 
 // any point leaves one of the two; call install_received_state() at each start to finish it. The
 // damaged state is kept beside it, because perhaps no other replica has a better one.
 Status replace_by_no_state(const StateFolders& folders, const RocksDatabase::OwnMetadata& values);
+// The folder of that damaged state.
+std::string damaged_path(const StateFolders& folders);
 // Removes that damaged state, if there is one: the replica has a good one again.
 Status remove_damaged_state(const StateFolders& folders);
 

@@ -130,6 +130,10 @@ Result<kv::Reply> decode_reply(std::string_view record) {
 
 std::string encode_lease_key(kv::LeaseId id) { return kLeasePrefix + encode_number(id); }
 
+std::string encode_leased_key(kv::LeaseId id, std::string_view key) {
+  return (kLeaseKeyPrefix + encode_number(id)).append(key);
+}
+
 Result<kv::LeaseChange> decode_lease(std::string_view key, std::string_view record) {
   const kv::LeaseId id = decode_number(key).value_or(0);
   if (id == 0) return Status::internal("its key is not an id: " + printable(key));

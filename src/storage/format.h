@@ -15,11 +15,15 @@ namespace rkv::storage {
 constexpr char kEntryPrefix = 'k';     // before a key
 constexpr char kLeasePrefix = 'l';     // before the id of a lease
 constexpr char kMetadataPrefix = 'm';  // before the name of a metadata record
+constexpr char kLeaseKeyPrefix = 'n';  // before the id of a lease, and a key on it
 constexpr char kReplyPrefix = 's';     // before a client and a sequence
 constexpr std::string_view kPositionName = "position";
 constexpr std::string_view kEpochName = "epoch";
 constexpr std::string_view kMembersName = "members";
 constexpr std::string_view kMarksName = "marks";
+constexpr std::string_view kSummaryName = "summary";
+// An older program refuses a state at its first unknown record, and prints the key.
+constexpr std::string_view kLargeLevelKey = "!this directory needs rkvd 0.3.0: upgrade rkvd";
 
 inline std::string metadata_key(std::string_view name) {
   return std::string(1, kMetadataPrefix).append(name);
@@ -28,6 +32,8 @@ inline std::string metadata_key(std::string_view name) {
 // The part of an entry's record that comes before the value. A lease adds 8 bytes to its size.
 constexpr std::size_t kEntryHeadSize = 25;
 std::string encode_entry_head(const kv::Entry& entry);
+// The most bytes that an entry takes in a table besides its key and value.
+constexpr std::uint64_t kEntryOverhead = kEntryHeadSize + 16;
 
 // Decodes the record of a key's entry. The result refers to both arguments. If the record is not
 // valid, the reason does not name the key.
@@ -46,6 +52,9 @@ Result<kv::Reply> decode_reply(std::string_view record);
 // prefix, and the record.
 std::string encode_lease_key(kv::LeaseId id);
 Result<kv::LeaseChange> decode_lease(std::string_view key, std::string_view record);
+
+// The database's key that notes a key on a lease, with its prefix.
+std::string encode_leased_key(kv::LeaseId id, std::string_view key);
 
 // The record of metadata that is a number: the position and the epoch.
 std::string encode_number(std::uint64_t number);

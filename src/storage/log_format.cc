@@ -151,6 +151,15 @@ std::optional<SegmentNumber> parse_segment_name(std::string_view name) {
   return parse_number<SegmentNumber>(name.substr(0, kNumberDigits), 1);
 }
 
+std::string old_segment_name(SegmentNumber segment) {
+  return std::string(env::Disk::kOldFolder) + segment_name(segment);
+}
+
+std::optional<SegmentNumber> parse_old_segment_name(std::string_view name) {
+  if (!name.starts_with(env::Disk::kOldFolder)) return std::nullopt;
+  return parse_segment_name(name.substr(env::Disk::kOldFolder.size()));
+}
+
 std::string encode_segment_header(const SegmentHeader& header) {
   std::string content(kMagic);
   append_uint32(content, header.former == 0 ? kFormatVersion : kReusedFormatVersion);
@@ -237,6 +246,11 @@ std::string encode_batch(const BatchHead& head, const std::vector<env::LogRecord
 
 std::size_t announced_sectors(std::string_view first_sector) {
   return sectors_of_payload(XdrReader(first_sector.substr(kStampSize)).read_uint32());
+}
+
+Position announced_highest_slot_before(std::string_view first_sector) {
+  constexpr std::size_t kSizeAndFlags = 8;  // bytes
+  return XdrReader(first_sector.substr(kStampSize + kSizeAndFlags)).read_uint64();
 }
 
 std::optional<LogBatch> decode_batch(BatchSequence sequence, std::string_view sectors) {

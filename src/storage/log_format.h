@@ -38,6 +38,13 @@ constexpr std::size_t kBatchHeadSize = 96;    // of a batch's payload
 std::string segment_name(SegmentNumber segment);
 // Nothing if this is not a segment's name.
 std::optional<SegmentNumber> parse_segment_name(std::string_view name);
+// The same for a segment in the folder of old ones.
+std::string old_segment_name(SegmentNumber segment);
+std::optional<SegmentNumber> parse_old_segment_name(std::string_view name);
+
+// A file becomes a segment whose number is less than this above its former one. So the former
+// number can be found by trying, if the header is damaged.
+constexpr SegmentNumber kFormerDistanceMax = 4096;
 
 struct SegmentHeader {
   LogIdentity identity;
@@ -102,6 +109,8 @@ std::string encode_batch(const BatchHead& head, const std::vector<env::LogRecord
 // The number of sectors of a batch, according to its first sector. That sector must have a valid
 // stamp.
 std::size_t announced_sectors(std::string_view first_sector);
+// Its BatchHead::highest_slot_before, in the same way.
+Position announced_highest_slot_before(std::string_view first_sector);
 // Decodes a batch from its sectors, which must have valid stamps and be in order. Returns nothing
 // if their content is not a valid batch.
 std::optional<LogBatch> decode_batch(BatchSequence sequence, std::string_view sectors);

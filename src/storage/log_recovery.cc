@@ -54,7 +54,9 @@ class Recovery {
     if (!names.ok()) return names.status();
     for (const std::string& name : names.value()) {
       if (const auto segment = parse_segment_name(name)) files_[*segment] = File{};
+      if (const auto segment = parse_old_segment_name(name)) result_.old.push_back(*segment);
     }
+    std::sort(result_.old.begin(), result_.old.end());
     return {};
   }
 

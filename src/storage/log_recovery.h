@@ -47,6 +47,8 @@ struct LogRecovery {
   // Files before first_segment. They are not needed.
   std::vector<SegmentNumber> outdated;
   std::map<SegmentNumber, SegmentFile> files;  // all of them
+  // The files in the folder of old segments, in their order. They were not read.
+  std::vector<SegmentNumber> old;
 
   // One line for a person about each damage.
   std::vector<std::string> damage;

@@ -12,8 +12,6 @@
 namespace rkv::storage {
 namespace {
 
-constexpr SegmentNumber kFormerDistanceMax = 4096;  // numbers that are tried
-
 // The segment that a file with a damaged header was before: that for which its last sector is
 // valid. 0: none was found.
 SegmentNumber find_former(const LogIdentity& identity, const SegmentContent& content) {

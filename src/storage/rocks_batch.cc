@@ -82,6 +82,11 @@ void fill_batch(const RocksChanges& changes, rocksdb::WriteBatch& batch) {
   if (batch.Data().capacity() < size) batch = rocksdb::WriteBatch(size + size / 4);
   for (const RocksChanges::LastChange& change : last.entries) add_entry(change, batch);
   for (const kv::LeaseChange& change : last.leases) add_lease(change, batch);
+  for (const auto& [key, is_there] : changes.notes()) {
+    const rocksdb::Status status = is_there ? batch.Put(key, {}) : batch.Delete(key);
+    RKV_CHECK(status.ok(), "a batch in memory takes every change");
+  }
+  add_metadata(kSummaryName, xdr::encode(changes.summary()), batch);
   if (last.epoch) add_metadata(kEpochName, encode_number(*last.epoch), batch);
   if (last.marks) add_metadata(kMarksName, xdr::encode(*last.marks), batch);
   if (last.members) add_metadata(kMembersName, xdr::encode(*last.members), batch);
@@ -97,6 +102,7 @@ std::uint64_t size_on_disk(const RocksChanges& changes) {
     size += change.key.size() + change.value.size() + kEntryHeadSize +
             (change.lease == 0 ? 0 : sizeof change.lease);
   }
+  for (const auto& [key, is_there] : changes.notes()) size += key.size() + kEntryHeadSize;
   return size;
 }
 

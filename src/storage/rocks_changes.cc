@@ -19,22 +19,10 @@ namespace {
 // every page must be mapped again.
 constexpr std::size_t kBufferSize = 64U << 10;
 
-// The head of each change in a buffer. Exists in memory only.
-struct Head {
-  enum class Kind { kPut, kRemoval, kReply, kNewReply };
-  Kind kind = Kind::kPut;
-  std::size_t key_size = 0;  // key and value follow the head, the key first
-  std::size_t value_size = 0;
-  std::uint64_t version = 0;
-  Position position = 0;
-  Position created = 0;
-  kv::LeaseId lease = 0;
-};
-static_assert(std::is_trivially_copyable_v<Head>);
-
-// Follows the Head of a reply. The bytes of its result come after it.
+// The head of each change in a buffer. The bytes of its result come after it.
 struct ReplyHead {
   kv::ReplyId id;
+  bool is_new = false;   // its id had no reply just before
   bool is_kept = false;  // else it is dropped, and the other fields are unused
   kv::Applied::Outcome outcome = kv::Applied::Outcome::kApplied;
   std::uint64_t version = 0;
@@ -100,23 +88,20 @@ static_assert(std::has_unique_object_representations_v<kv::ReplyId>);
 // Reads the changes of the buffers in their order, and keeps the last one of each key and reply.
 class Coalescer {
  public:
-  void take(std::string_view buffer) {
-    const char* at = buffer.data();
-    const char* const end = at + buffer.size();
-    while (at != end) {
-      const char* const begin = at;
-      const Head head = read_object<Head>(at);
-      at += sizeof head;
-      if (head.kind == Head::Kind::kReply || head.kind == Head::Kind::kNewReply) {
-        const ReplyHead reply = read_object<ReplyHead>(at);
-        at += sizeof reply;
-        take({reply, at, head.kind == Head::Kind::kNewReply});
-        at += reply.result_size;
-      } else {
-        entries_.insert_or_assign(std::string_view(at, head.key_size), begin);
-        at += head.key_size + head.value_size;
-      }
+  void take_replies(std::string_view buffer) {
+    for (const char* at = buffer.begin(); at != buffer.end();) {
+      const ReplyHead reply = read_object<ReplyHead>(at);
+      at += sizeof reply;
+      take({reply, at, reply.is_new});
+      at += reply.result_size;
     }
+  }
+
+  void take_records(std::string_view records) {
+    kv::visit_records(records, [this](const kv::Record& record) {
+      entries_.insert_or_assign(record.key(), record.bytes().data());
+      return true;
+    });
   }
 
   RocksChanges::LastChanges finish() {
@@ -136,17 +121,11 @@ class Coalescer {
 
  private:
   static RocksChanges::LastChange change_at(const char* at) {
-    const Head head = read_object<Head>(at);
-    const char* const key = at + sizeof head;
-    RocksChanges::LastChange change;
-    change.key = {key, head.key_size};
-    change.removed = head.kind == Head::Kind::kRemoval;
-    change.version = head.version;
-    change.position = head.position;
-    change.created = head.created;
-    change.lease = head.lease;
-    change.value = {key + head.key_size, head.value_size};
-    return change;
+    const kv::Record record(at);
+    const std::optional<kv::EntryInRange> entry = record.entry();
+    if (!entry) return {record.key(), true, 0, 0, 0, 0, {}};
+    return {record.key(),   false,        entry->version, entry->modified,
+            entry->created, entry->lease, entry->value};
   }
 
   void take(const LastReply& reply) {
@@ -174,34 +153,26 @@ std::string& RocksChanges::buffer_for(std::size_t size) {
   return buffers_.back();
 }
 
-void RocksChanges::add(Position position, const std::vector<kv::Change>& changes) {
+void RocksChanges::add(Position position) {
   RKV_CHECK(position > position_, "changes are written in the order of their positions");
   position_ = position;
-  for (const kv::Change& change : changes) {
-    Head head;
-    head.key_size = change.key.size();
-    if (change.entry) {
-      head.value_size = change.entry->value.size();
-      head.version = change.entry->version;
-      head.position = change.entry->modified;
-      head.created = change.entry->created;
-      head.lease = change.entry->lease;
-    } else {
-      head.kind = Head::Kind::kRemoval;
-    }
-    std::string& buffer = buffer_for(sizeof head + head.key_size + head.value_size);
-    append_object(buffer, head);
-    buffer.append(change.key);
-    if (change.entry) buffer.append(change.entry->value);
-  }
+}
+
+void RocksChanges::add(const kv::RecordSlices& records, const kv::Summary& summary) {
+  records_.insert(records_.end(), records.begin(), records.end());
+  for (const kv::RecordSlice& slice : records) size_ += slice.bytes.size();
+  summary_ = summary;
+}
+
+void RocksChanges::add_note(std::string key, bool is_there) {
+  size_ += key.size() + sizeof notes_[0];
+  notes_.emplace_back(std::move(key), is_there);
 }
 
 void RocksChanges::add(const kv::ReplyChange& change, bool is_new) {
-  Head head;
-  head.kind = is_new ? Head::Kind::kNewReply : Head::Kind::kReply;
-  const ReplyHead reply = head_of(change);
-  std::string& buffer = buffer_for(sizeof head + sizeof reply + reply.result_size);
-  append_object(buffer, head);
+  ReplyHead reply = head_of(change);
+  reply.is_new = is_new;
+  std::string& buffer = buffer_for(sizeof reply + reply.result_size);
   append_object(buffer, reply);
   if (reply.result_size > 0) buffer.append(*change.reply->applied.result);
 }
@@ -218,7 +189,9 @@ void RocksChanges::append(RocksChanges&& later) {
   if (later.members_) members_ = std::move(later.members_);
   for (const auto& [id, lease] : later.leases_) leases_[id] = lease;
   if (later.marks_) marks_ = later.marks_;
-  state_bytes_ = later.state_bytes_;
+  summary_ = later.summary_;
+  std::ranges::move(later.records_, std::back_inserter(records_));
+  std::ranges::move(later.notes_, std::back_inserter(notes_));
   size_ += later.size_;
   std::move(later.buffers_.begin(), later.buffers_.end(), std::back_inserter(buffers_));
   later = RocksChanges();
@@ -226,7 +199,8 @@ void RocksChanges::append(RocksChanges&& later) {
 
 RocksChanges::LastChanges RocksChanges::last_changes() const {
   Coalescer coalescer;
-  for (const std::string& buffer : buffers_) coalescer.take(buffer);
+  for (const std::string& buffer : buffers_) coalescer.take_replies(buffer);
+  for (const kv::RecordSlice& slice : records_) coalescer.take_records(slice.bytes);
   LastChanges last = coalescer.finish();
   last.epoch = epoch_;
   last.members = members_;

@@ -6,19 +6,26 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
+#include "kv/records.h"
 #include "kv/store.h"
+#include "kv/summary.h"
 
 namespace rkv::storage {
 
-// Changes on their way to the database, with the position that they lead to. Adding a change only
-// copies its bytes to the end of a buffer. The writing thread does the look-ups, in last_changes().
+// Changes on their way to the database, with the position that they lead to. The changes of entries
+// are records of the journal. The writing thread does the look-ups, in last_changes().
 class RocksChanges {
  public:
-  // Copies the entries' changes of a position, which must be above those added before.
-  void add(Position position, const std::vector<kv::Change>& changes);
+  // Begins a position, which must be above those added before.
+  void add(Position position);
+  // Adds the next records of the journal, and the summary that they lead to.
+  void add(const kv::RecordSlices& records, const kv::Summary& summary);
+  // Adds a record of FORMAT.txt without content, or removes it.
+  void add_note(std::string key, bool is_there);
   // Copies a reply's change, which belongs to the position added last. `is_new`: the change adds a
   // reply whose id had none just before.
   void add(const kv::ReplyChange& change, bool is_new);
@@ -30,9 +37,11 @@ class RocksChanges {
   void add_coordination(const kv::OtherChanges& others);
   // Adds all changes of another object, which must come after these.
   void append(RocksChanges&& later);
-  // The most bytes that the entries of the state take on disk after these changes.
-  void set_state_bytes(std::uint64_t bytes) { state_bytes_ = bytes; }
-  std::uint64_t state_bytes() const { return state_bytes_; }
+  const kv::RecordSlices& records() const { return records_; }
+  const kv::Summary& summary() const { return summary_; }
+  const std::optional<kv::StateMarks>& marks() const { return marks_; }
+  // In the order of adding.
+  const std::vector<std::pair<std::string, bool>>& notes() const { return notes_; }
 
   // The position of the changes added last.
   Position position() const { return position_; }
@@ -67,7 +76,10 @@ class RocksChanges {
 
   std::string& buffer_for(std::size_t size);
 
-  // The changes in the order of adding. No change spans two buffers.
+  kv::RecordSlices records_;
+  kv::Summary summary_;
+  std::vector<std::pair<std::string, bool>> notes_;
+  // The changes of replies in the order of adding. No change spans two buffers.
   std::vector<std::string> buffers_;
   std::size_t size_ = 0;
   Position position_ = 0;
@@ -75,7 +87,6 @@ class RocksChanges {
   std::optional<MembersAt> members_;
   std::map<kv::LeaseId, std::optional<kv::Lease>> leases_;  // the last change of each
   std::optional<kv::StateMarks> marks_;
-  std::uint64_t state_bytes_ = 0;
 };
 
 }  // namespace rkv::storage

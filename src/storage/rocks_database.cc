@@ -7,6 +7,7 @@
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
+#include <array>
 #include <mutex>
 #include <utility>
 
@@ -15,7 +16,7 @@
 #include "base/failpoint.h"
 #include "base/function_ref.h"
 #include "base/limits.h"
-#include "kv/command.h"
+#include "base/parse_number.h"
 #include "kv/state_hash.h"
 #include "storage/format.h"
 #include "storage/rocks_batch.h"
@@ -36,11 +37,6 @@ rocksdb::Slice slice(std::string_view bytes) { return {bytes.data(), bytes.size(
 
 std::string one_line(const rocksdb::Status& status) {
   return printable(status.ToString(), kFailureLengthMax);
-}
-
-std::string above(Position position, Position last) {
-  return "its position " + std::to_string(position) + " is above the replica's, " +
-         std::to_string(last);
 }
 
 // For reading the whole database once: does not fill the cache, and verifies the checksum of each
@@ -77,7 +73,8 @@ Status open_failure(const std::string& directory, const rocksdb::Status& status)
 
 // Whether write() itself writes this metadata.
 bool is_of_state(std::string_view name) {
-  return name == kPositionName || name == kEpochName || name == kMembersName || name == kMarksName;
+  return name == kPositionName || name == kEpochName || name == kMembersName ||
+         name == kMarksName || name == kSummaryName;
 }
 
 Status visit_leases(rocksdb::Iterator& records, FunctionRef<void(const kv::LeaseChange&)> visit) {
@@ -138,7 +135,7 @@ Result<std::unique_ptr<RocksDatabase>> RocksDatabase::open(const Options& option
   }
   std::unique_ptr<RocksDatabase> database(
       new RocksDatabase(options, env, std::make_shared<Listener>()));
-  rocksdb::Options settings = database_options();
+  rocksdb::Options settings = database_options(options.block_cache_bytes);
   settings.create_if_missing = options.create;
   settings.env = env;
   settings.listeners.push_back(database->listener_);
@@ -191,6 +188,23 @@ bool RocksDatabase::has_room_for(const RocksChanges& changes) const {
 
 bool RocksDatabase::is_nearly_full() const { return space_.is_nearly_full(); }
 
+std::uint64_t RocksDatabase::reserve() const {
+  constexpr std::uint64_t kPartOfState = 20;
+  return std::max(kDiskReserve, file_bytes() / kPartOfState);
+}
+
+std::chrono::milliseconds RocksDatabase::write_delay() const {
+  constexpr std::uint64_t kTablesMax = 24;
+  constexpr std::uint64_t kDelayedTablesMax = 40;
+  constexpr std::uint64_t kMsOfTable = 50;
+  std::string text;
+  const bool is_told =
+      db_->GetProperty(rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &text);
+  const std::uint64_t tables = is_told ? parse_number<std::uint64_t>(text).value_or(0) : 0;
+  if (tables <= kTablesMax || free_bytes() < 2 * reserve()) return {};
+  return std::chrono::milliseconds(std::min(tables - kTablesMax, kDelayedTablesMax) * kMsOfTable);
+}
+
 void RocksDatabase::make_room(std::uint64_t state_bytes) {
   if (!is_nearly_full()) return;
   snapshots_->drop_all();
@@ -225,85 +239,46 @@ Status RocksDatabase::write(RocksChanges changes) {
   return {};
 }
 
-Status RocksDatabase::load_record(std::string_view key, std::string_view record,
-                                  Content& content) const {
-  const char kind = key.empty() ? '\0' : key.front();
-  switch (kind) {
-    case kEntryPrefix:
-      return load_entry(key.substr(1), record, content);
-    case kLeasePrefix:  // read before the entries
-    case kMetadataPrefix:
-      return {};
-    case kReplyPrefix:
-      return load_reply(key.substr(1), record, content);
-    default:
-      return failure("a record of an unknown kind", printable(key));
-  }
+Result<std::optional<kv::Entry>> RocksDatabase::read_entry(std::string_view key) {
+  rocksdb::PinnableSlice record;
+  const rocksdb::Status status =
+      db_->Get({}, db_->DefaultColumnFamily(), std::string(1, kEntryPrefix).append(key), &record);
+  if (status.IsNotFound()) return std::optional<kv::Entry>();
+  if (!status.ok()) return failure("cannot read", one_line(status));
+  const Result<kv::EntryInRange> entry = decode_entry(key, record.ToStringView());
+  if (!entry.ok()) return failure("key " + printable(key), entry.status().reason());
+  return std::optional(kv::copy_of(entry.value()));
 }
 
-Status RocksDatabase::load_entry(std::string_view key, std::string_view record,
-                                 Content& content) const {
-  const auto refuse = [this, key](const std::string& why) {
-    return failure("key " + printable(key), why);
-  };
-  const Status valid = kv::validate_key(key, kLargeBounds);
-  if (!valid.ok()) return refuse(valid.reason());
-  const Result<kv::EntryInRange> entry = decode_entry(key, record);
-  if (!entry.ok()) return refuse(entry.status().reason());
-  const Position modified = entry.value().modified;
-  if (modified > content.position) return refuse(above(modified, content.position));
-  const kv::LeaseId lease = entry.value().lease;
-  if (lease != 0 && content.leases.find(lease) == nullptr) return refuse("its lease is missing");
-  content.leases.move_key(key, 0, lease);
-  content.table.append(entry.value());
-  return {};
-}
-
-Status RocksDatabase::load_reply(std::string_view key, std::string_view record,
-                                 Content& content) const {
-  const std::optional<kv::ReplyId> id = decode_reply_key(key);
-  if (!id) return failure("a reply", "its key is not a client and a sequence: " + printable(key));
-  const std::string what = "the reply to client " + std::to_string(id->client) + ", sequence " +
-                           std::to_string(id->sequence);
-  const Result<kv::Reply> reply = decode_reply(record);
-  if (!reply.ok()) return failure(what, reply.status().reason());
-  const Position position = reply.value().applied.position;
-  if (position > content.position) return failure(what, above(position, content.position));
-  if (reply.value().first_outstanding > id->sequence) {
-    return failure(what, "its client has said that it no longer waits for it");
-  }
-  content.replies.emplace_hint(content.replies.end(), *id, reply.value());
-  return {};
-}
-
-Result<RocksDatabase::Content> RocksDatabase::load(std::uint64_t table_seed) {
-  Content content(table_seed);
-  const Result<Position> position = read_number(kPositionName, nullptr);
-  if (!position.ok()) return position.status();
-  content.position = position.value();
-  const Result<std::uint64_t> epoch = read_number(kEpochName, nullptr);
-  if (!epoch.ok()) return epoch.status();
-  content.epoch = epoch.value();
-  const Result<std::optional<std::string>> members = metadata(kMembersName);
-  if (!members.ok()) return members.status();
-  if (members.value()) {
-    const Status decoded = xdr::decode(*members.value(), content.members);
-    if (!decoded.ok()) return failure("the member list", decoded.reason());
-  }
-  const Result<std::optional<std::string>> marks = metadata(kMarksName);
-  if (!marks.ok()) return marks.status();
-  Status status = marks.value() ? xdr::decode(*marks.value(), content.marks) : Status();
-  if (!status.ok()) return failure("the marks", status.reason());
+// Gives `take` the records of one kind, with their keys after the prefix.
+Status RocksDatabase::load_records(
+    char prefix, FunctionRef<Status(std::string_view key, std::string_view record)> take) {
+  const rocksdb::Slice first(&prefix, 1);
   const std::unique_ptr<rocksdb::Iterator> records(db_->NewIterator(scan_options()));
-  status = visit_leases(*records, [&content](const auto& lease) { content.leases.change(lease); });
-  if (!status.ok()) return failure("a lease", status.reason());
-  for (records->SeekToFirst(); records->Valid(); records->Next()) {
-    const Status loaded =
-        load_record(records->key().ToStringView(), records->value().ToStringView(), content);
-    if (!loaded.ok()) return loaded;
+  for (records->Seek(first); records->Valid() && records->key().starts_with(first);
+       records->Next()) {
+    Status status = take(records->key().ToStringView().substr(1), records->value().ToStringView());
+    if (!status.ok()) return status;
   }
-  if (!records->status().ok()) return failure("cannot read", one_line(records->status()));
-  return content;
+  return records->status().ok() ? Status() : failure("cannot read", one_line(records->status()));
+}
+
+// Looks at the first record of each kind.
+Status RocksDatabase::check_kinds() {
+  constexpr std::array kKinds = {kEntryPrefix, kLeasePrefix, kMetadataPrefix, kLeaseKeyPrefix,
+                                 kReplyPrefix};
+  const std::unique_ptr<rocksdb::Iterator> records(db_->NewIterator(scan_options()));
+  for (records->SeekToFirst(); records->Valid();) {
+    const std::string_view key = records->key().ToStringView();
+    if (key == kLargeLevelKey) {
+      records->Next();
+    } else if (!key.empty() && std::ranges::count(kKinds, key.front()) == 1) {
+      records->Seek(std::string(1, static_cast<char>(key.front() + 1)));
+    } else {
+      return failure("a record of an unknown kind", printable(key));
+    }
+  }
+  return records->status().ok() ? Status() : failure("cannot read", one_line(records->status()));
 }
 
 // 0 if there is no metadata of that name.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <functional>
 #include <map>
 #include <memory>
@@ -9,15 +10,16 @@
 #include <string_view>
 #include <vector>
 
+#include "base/function_ref.h"
 #include "base/ids.h"
 #include "base/status.h"
+#include "kv/cached_store.h"
 #include "kv/changes.h"
 #include "kv/store.h"
 #include "storage/disk_space.h"
 #include "storage/reclaimer.h"
 #include "storage/rocks_changes.h"
 #include "storage/rocks_snapshots.h"
-#include "storage/table.h"
 
 namespace rocksdb {
 class DB;
@@ -48,6 +50,7 @@ class RocksDatabase {
     rocksdb::Env* env = nullptr;  // null: the operating system's
     bool compacts = true;         // false: for a database that is opened only for a moment
     bool is_read_only = false;    // no file changes, and every write fails; not with `compacts`
+    std::size_t block_cache_bytes = std::size_t{8} << 20;
   };
   // Fails with kUnavailable if there is no database and `create` is false, or if another process
   // has it open. Fails with kInternal if it is damaged, or after a disk error.
@@ -70,6 +73,11 @@ class RocksDatabase {
   // Cheap, and up to a tenth of a second old.
   std::uint64_t file_bytes() const { return space_.file_bytes(); }
   std::uint64_t free_bytes() const { return space_.recent_free_bytes(); }
+  // The free bytes that puts must leave. A large state needs room for its merges.
+  std::uint64_t reserve() const;
+  // How long the next write should wait, because merges lag. Each table that waits for its merge
+  // costs every read of a key.
+  std::chrono::milliseconds write_delay() const;
   // If the disk is nearly full: drops all snapshots, and takes a step to free the space of deleted
   // and overwritten values (Reclaimer). Only for the thread that calls write(). `state_bytes`: that
   // of the changes that were written last.
@@ -83,18 +91,15 @@ class RocksDatabase {
   // Earlier states, for listings.
   RocksSnapshots& snapshots() { return *snapshots_; }
 
-  struct Content {
-    explicit Content(std::uint64_t table_seed) : table(table_seed) {}
-    Table table;
+  struct Content : kv::CachedStore::Content {
+    using kv::CachedStore::Content::Content;
     std::map<kv::ReplyId, kv::Reply> replies;
-    std::uint64_t epoch = 0;
-    MembersAt members;
-    kv::LeaseTable leases;
-    kv::StateMarks marks;
-    Position position = 0;
   };
-  // Reads the whole state. Fails on the first record that does not match FORMAT.txt.
-  Result<Content> load(std::uint64_t table_seed);
+  // Reads what a start needs. If `memory` evicts, it leaves out the entries of a large state, as
+  // FORMAT.txt describes. Fails on the first record that does not match that page.
+  Result<Content> load(std::uint64_t table_seed, const kv::CachedStore::Memory& memory);
+  // Nothing if there is no such key.
+  Result<std::optional<kv::Entry>> read_entry(std::string_view key);
 
   // Hashes the present state. The result is empty if `stop` became true meanwhile.
   Result<std::optional<kv::StateHash>> hash(const std::atomic<bool>& stop);
@@ -121,8 +126,13 @@ class RocksDatabase {
 
   RocksDatabase(const Options& options, rocksdb::Env* env, std::shared_ptr<Listener> listener);
   Status failure(std::string_view what, const std::string& reason) const;
-  Status load_record(std::string_view key, std::string_view record, Content& content) const;
-  Status load_entry(std::string_view key, std::string_view record, Content& content) const;
+  Status load_head(Content& content, std::optional<kv::Summary>& summary);
+  Status load_records(char prefix,
+                      FunctionRef<Status(std::string_view key, std::string_view record)> take);
+  Status load_entry(std::string_view key, std::string_view record, std::size_t bytes_max,
+                    Content& content) const;
+  Status load_leased_key(std::string_view key, Content& content) const;
+  Status check_kinds();
   Status load_reply(std::string_view key, std::string_view record, Content& content) const;
   Result<std::uint64_t> read_number(std::string_view name, const rocksdb::Snapshot* snapshot);
 

@@ -1,5 +1,7 @@
 #include "storage/rocks_options.h"
 
+#include <rocksdb/cache.h>
+#include <rocksdb/filter_policy.h>
 #include <rocksdb/table.h>
 
 #include <cstddef>
@@ -12,6 +14,7 @@ constexpr std::uint32_t kTableFormat = 5;              // RocksDB reads it from 
 constexpr int kOpenFilesMax = 256;                     // descriptors RocksDB may hold
 constexpr std::size_t kWriteBufferSize = 32U << 20;    // bytes in memory before a flush
 constexpr std::uint64_t kSyncWhileWriting = 1U << 19;  // bytes of a new file between two syncs
+constexpr std::size_t kReadAhead = 1U << 20;           // bytes
 constexpr int kTablesBeforeCompaction = 8;             // successively flushed tables
 constexpr int kTablesUnlimited = 1 << 30;              // of them
 constexpr std::uint64_t kBlobSizeMin = 4096;           // bytes of a record that is not in a table
@@ -20,9 +23,23 @@ constexpr std::size_t kManifestSizeMax = 4U << 20;     // bytes; each flush adds
 constexpr std::size_t kInfoLogSizeMax = 1U << 20;      // bytes of one of RocksDB's own log files
 constexpr std::size_t kInfoLogsMax = 4;                // of those files
 
-// These are the defaults of RocksDB 7.8. Later versions have others.
-void fix_format(rocksdb::Options& options) {
+// Indexes and filters are in the cache, in parts, so that their memory is bounded too.
+rocksdb::BlockBasedTableOptions table_options(std::size_t block_cache_bytes) {
+  constexpr double kFilterBitsOfKey = 10;
+  constexpr std::size_t kBlockSize = 16U << 10;
+  constexpr int kShardBits = 3;
   rocksdb::BlockBasedTableOptions tables;
+  tables.block_cache = rocksdb::NewLRUCache(block_cache_bytes, kShardBits);
+  tables.block_size = kBlockSize;
+  tables.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kFilterBitsOfKey));
+  tables.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+  tables.partition_filters = true;
+  tables.cache_index_and_filter_blocks = true;
+  return tables;
+}
+
+// These are the defaults of RocksDB 7.8. Later versions have others.
+void fix_format(rocksdb::Options& options, rocksdb::BlockBasedTableOptions tables) {
   tables.format_version = kTableFormat;
   tables.checksum = rocksdb::kXXH3;
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(tables));
@@ -34,9 +51,9 @@ void fix_format(rocksdb::Options& options) {
 
 }  // namespace
 
-rocksdb::Options database_options() {
+rocksdb::Options database_options(std::size_t block_cache_bytes) {
   rocksdb::Options options;
-  fix_format(options);
+  fix_format(options, table_options(block_cache_bytes));
   options.paranoid_checks = true;
   options.track_and_verify_wals_in_manifest = true;
   // Every write is synced before it is reported as durable. So a crash can only tear the end of a
@@ -56,6 +73,7 @@ rocksdb::Options database_options() {
   options.hard_pending_compaction_bytes_limit = 0;
   options.max_manifest_file_size = kManifestSizeMax;
   options.max_open_files = kOpenFilesMax;
+  options.target_file_size_multiplier = 2;  // so that the tables of a large state stay open
   options.max_background_jobs = 2;
   options.write_buffer_size = kWriteBufferSize;
   // Large values are in files of their own, and tables refer to them. So a compaction rewrites only
@@ -70,7 +88,7 @@ rocksdb::Options database_options() {
   // RocksDB would reserve 35 MiB for its write-ahead log and up to 70 MiB for each new table. That
   // is more than a nearly full disk has.
   options.allow_fallocate = false;
-  options.advise_random_on_open = false;  // all files are read from their beginning to their end
+  options.compaction_readahead_size = kReadAhead;  // other reads are random
   // Sync new files in pieces, so that on a slow disk the log need not wait for a whole table.
   options.bytes_per_sync = kSyncWhileWriting;
   options.strict_bytes_per_sync = true;

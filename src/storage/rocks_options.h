@@ -1,11 +1,12 @@
 #pragma once
 
 #include <rocksdb/options.h>
+#include <cstddef>
 
 namespace rkv::storage {
 
 // The settings of a state's database. They fix the format of its files (FORMAT.txt), so that every
 // supported version of RocksDB writes what every other one reads.
-rocksdb::Options database_options();
+rocksdb::Options database_options(std::size_t block_cache_bytes = std::size_t{8} << 20);
 
 }  // namespace rkv::storage

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "kv/page_builder.h"
 #include "storage/format.h"
 
 namespace rkv::storage {
@@ -30,6 +29,40 @@ struct Bounds {
   const std::string end;
   const rocksdb::Slice first_slice;
   const rocksdb::Slice end_slice;
+};
+
+Status unreadable(const rocksdb::Status& status) {
+  return Status::internal("cannot read: " + printable(status.ToString(), 300));
+}
+
+// A kv::NextEntry by next(). It ends early at a failure.
+class EntryReader {
+ public:
+  EntryReader(rocksdb::Iterator& records, bool reverse) : records_(records), reverse_(reverse) {}
+
+  const kv::EntryInRange* next() {
+    if (std::exchange(has_begun_, true)) {
+      reverse_ ? records_.Prev() : records_.Next();
+    } else {
+      reverse_ ? records_.SeekToLast() : records_.SeekToFirst();
+    }
+    if (!records_.Valid()) return nullptr;
+    const std::string_view key = records_.key().ToStringView().substr(1);
+    const Result<kv::EntryInRange> entry = decode_entry(key, records_.value().ToStringView());
+    if (entry.ok()) return &(entry_ = entry.value());
+    failure_ = Status::internal("key " + printable(key) + ": " + entry.status().reason());
+    return nullptr;
+  }
+  Status status() const {
+    return records_.status().ok() ? failure_ : unreadable(records_.status());
+  }
+
+ private:
+  rocksdb::Iterator& records_;
+  const bool reverse_;
+  bool has_begun_ = false;
+  kv::EntryInRange entry_;
+  Status failure_;
 };
 
 }  // namespace
@@ -62,35 +95,27 @@ RocksSnapshots::Snapshot RocksSnapshots::find(Position at) const {
   return found == snapshots_.end() ? nullptr : found->second;
 }
 
-Result<kv::ScanPage> RocksSnapshots::scan(const kv::Scan& scan) const {
-  const Snapshot snapshot = find(scan.at);
-  kv::PageBuilder page(scan, scan.at);
-  if (snapshot == nullptr) {
-    kv::ScanPage gone = page.finish();
-    gone.gone = true;
-    return gone;
-  }
-  if (!scan.end.empty() && scan.end <= scan.first) return page.finish();
-  const Bounds bounds(scan);
+// The writer keeps a state before it writes beyond it. So the present state is taken first.
+Result<std::optional<kv::ScanPage>> RocksSnapshots::read_page(const kv::PageRequest& request,
+                                                              kv::ReadHistory read_history) const {
+  rocksdb::ManagedSnapshot present(&database_);
+  const Snapshot kept = find(request.wanted);
+  const Bounds bounds(request.scan);
   rocksdb::ReadOptions options;
-  options.snapshot = snapshot->snapshot();
+  options.snapshot = (kept != nullptr ? *kept : present).snapshot();
   options.fill_cache = false;
+  std::string position;
+  const rocksdb::Status found = database_.Get(options, metadata_key(kPositionName), &position);
+  if (!found.ok() && !found.IsNotFound()) return unreadable(found);
   options.iterate_lower_bound = &bounds.first_slice;
   options.iterate_upper_bound = &bounds.end_slice;
   const std::unique_ptr<rocksdb::Iterator> records(database_.NewIterator(options));
-  for (scan.reverse ? records->SeekToLast() : records->SeekToFirst(); records->Valid();
-       scan.reverse ? records->Prev() : records->Next()) {
-    const std::string_view key = records->key().ToStringView().substr(1);
-    const Result<kv::EntryInRange> entry = decode_entry(key, records->value().ToStringView());
-    if (!entry.ok()) {
-      return Status::internal("key " + printable(key) + ": " + entry.status().reason());
-    }
-    if (!page.add(entry.value())) break;
-  }
-  if (!records->status().ok()) {
-    return Status::internal("cannot read: " + printable(records->status().ToString(), 300));
-  }
-  return page.finish();
+  EntryReader reader(*records, request.scan.reverse);
+  std::optional<kv::ScanPage> page = kv::read_page(
+      request, decode_number(position).value_or(0), [&reader] { return reader.next(); },
+      read_history);
+  if (Status status = reader.status(); !status.ok()) return status;
+  return page;
 }
 
 }  // namespace rkv::storage

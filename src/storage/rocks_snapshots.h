@@ -3,10 +3,11 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 
 #include "base/ids.h"
 #include "base/status.h"
-#include "kv/scan.h"
+#include "kv/overlay.h"
 
 namespace rocksdb {
 class DB;
@@ -27,8 +28,10 @@ class RocksSnapshots {
   void drop(Position at);
   void drop_all();
 
-  // Reads a page of the state at Scan::at. ScanPage::gone: it is not kept. Blocks on the disk.
-  Result<kv::ScanPage> scan(const kv::Scan& scan) const;
+  // kv::read_page() with the state that is kept for the wanted position, or else with the present
+  // one. Blocks on the disk.
+  Result<std::optional<kv::ScanPage>> read_page(const kv::PageRequest& request,
+                                                kv::ReadHistory read_history) const;
 
  private:
   // A state that is dropped while it is read goes when the page is complete.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/features.h"
 #include "base/limits.h"
 #include "storage/format.h"
 #include "storage/rocks_hasher.h"
@@ -12,8 +13,6 @@
 namespace rkv::storage {
 namespace {
 
-// The most bytes that an entry takes in a table besides its key and value.
-constexpr std::uint64_t kEntryOverhead = kEntryHeadSize + 16;
 // Bytes that must stay free when the deletes that were taken are written. The delete that is taken
 // next may remove the most keys of the greatest length.
 constexpr std::uint64_t room_after_deletes(std::size_t longest_key) {
@@ -22,69 +21,62 @@ constexpr std::uint64_t room_after_deletes(std::size_t longest_key) {
 }
 static_assert(room_after_deletes(kLargeBounds.key_size) < kDiskReserve);
 
-std::uint64_t bytes_on_disk(const Table& table) {
-  return table.bytes() + table.size() * kEntryOverhead;
-}
-
 }  // namespace
 
 Result<std::unique_ptr<RocksStore>> RocksStore::open(const Options& options) {
-  Result<std::unique_ptr<RocksDatabase>> database =
-      RocksDatabase::open({options.directory, options.create, options.durability, options.env,
-                           !options.is_read_only, options.is_read_only});
+  Result<std::unique_ptr<RocksDatabase>> database = RocksDatabase::open(
+      {options.directory, options.create, options.durability, options.env, !options.is_read_only,
+       options.is_read_only, options.limits.block_cache_bytes});
   if (!database.ok()) return database.status();
-  Result<RocksDatabase::Content> content = database.value()->load(options.table_seed);
+  const bool evicts = options.evicts && options.evicts(*database.value());
+  const Memory memory{evicts ? options.limits.cache_bytes : options.limits.all_keys_bytes, evicts};
+  Result<RocksDatabase::Content> content = database.value()->load(options.table_seed, memory);
   if (!content.ok()) return content.status();
   return std::unique_ptr<RocksStore>(
-      new RocksStore(options, std::move(database).value(), std::move(content).value()));
+      new RocksStore(options, std::move(database).value(), content.value(), memory));
 }
 
 RocksStore::RocksStore(const Options& options, std::unique_ptr<RocksDatabase> database,
-                       RocksDatabase::Content content)
-    : post_(options.post),
-      table_(std::move(content.table)),
+                       RocksDatabase::Content& content, const Memory& memory)
+    : CachedStore(std::move(static_cast<Content&>(content)), memory),
+      post_(options.post),
       replies_(std::move(content.replies)),
-      epoch_(content.epoch),
-      members_(std::move(content.members)),
-      coordination_(content.position, std::move(content.leases), content.marks),
-      applied_(content.position),
-      durable_(content.position),
+      notes_leased_keys_((coordination().marks().level & kFeatureLarge) != 0),
       alive_(std::make_shared<bool>(true)),
-      database_(std::move(database)) {
-  const auto durable = [this, alive = std::weak_ptr<bool>(alive_)](Position written) {
-    post_([this, alive, written] {
-      if (!alive.expired()) become_durable(written);
+      database_(std::move(database)),
+      history_(options.directory + "/history",
+               {options.limits.history_disk_bytes, options.limits.history_age, options.warn}) {
+  const auto written = [this](Position at) { post([this, at] { finish_write(at); }); };
+  const auto passed = [this](Position at, bool /*is_kept*/) {
+    post([this, at] {
+      if (!is_pinned(at)) drop_kept_state(at);
     });
   };
-  const auto passed = [this, alive = std::weak_ptr<bool>(alive_)](Position at, bool is_kept) {
-    post_([this, alive, at, is_kept] {
-      if (!alive.expired()) pinned_->was_passed(at, is_kept);
-    });
-  };
+  const auto cut = [this] { post([this] { cut_history(history_from(durable())); }); };
   writer_ = std::make_unique<RocksWriter>(
-      *database_, bytes_on_disk(table_),
-      RocksWriter::Callbacks{durable, passed, options.fatal, options.synced});
-  const auto hashed = [this,
-                       alive = std::weak_ptr<bool>(alive_)](const Result<kv::StateHash>& hash) {
-    if (!hash.ok()) {
-      writer_->fail(hash.status());
-      return;
-    }
-    post_([this, alive, hash = hash.value()] {
-      if (!alive.expired()) finish_hash(hash);
-    });
-  };
-  hasher_ = std::make_unique<RocksHasher>(*database_, hashed);
+      *database_, history_, summary(), coordination().marks().compacted,
+      RocksWriter::Callbacks{written, passed, options.fatal, options.synced, cut});
   const auto fail = [this](const Status& failure) { writer_->fail(failure); };
-  pinned_ = std::make_unique<PinnedStates>(table_, database_->snapshots(),
-                                           PinnedStates::Callbacks{post_, fail});
+  hasher_ =
+      std::make_unique<RocksHasher>(*database_, [this, fail](const Result<kv::StateHash>& hash) {
+        if (!hash.ok()) return fail(hash.status());
+        post([this, hash = hash.value()] { finish_hash(hash); });
+      });
+  reader_ = std::make_unique<RocksReader>(*database_, history_, RocksReader::Callbacks{post_, fail},
+                                          memory.evicts);
   database_->set_failure_handler(fail);
+}
+
+void RocksStore::post(std::function<void()> task) const {
+  post_([alive = std::weak_ptr<bool>(alive_), task = std::move(task)] {
+    if (!alive.expired()) task();
+  });
 }
 
 // The writer must be destroyed last: the others, and the database's failure handler, may report a
 // failure to it.
 RocksStore::~RocksStore() {
-  pinned_.reset();
+  reader_.reset();
   hasher_.reset();
   metadata_writer_.drain();
   database_->set_failure_handler(nullptr);
@@ -100,82 +92,73 @@ Status RocksStore::put_metadata(std::string_view name, std::string_view value) {
 }
 
 void RocksStore::put_metadata(std::string name, std::string value, std::function<void()> done) {
-  metadata_writer_.run([this, alive = std::weak_ptr<bool>(alive_), name = std::move(name),
-                        value = std::move(value), done = std::move(done)] {
-    if (has_metadata_failed_) return;
-    const Status written = database_->put_metadata(name, value);
-    if (!written.ok()) {
-      has_metadata_failed_ = true;
-      return writer_->fail(written);
-    }
-    post_([alive, done] {
-      if (!alive.expired()) done();
-    });
-  });
+  metadata_writer_.run(
+      [this, name = std::move(name), value = std::move(value), done = std::move(done)] {
+        if (has_metadata_failed_) return;
+        const Status written = database_->put_metadata(name, value);
+        if (!written.ok()) {
+          has_metadata_failed_ = true;
+          return writer_->fail(written);
+        }
+        post(done);
+      });
 }
 
-void RocksStore::get(std::string_view key, GetDone done) {
-  kv::Entry entry = std::move(spare_entry_);
-  done(table_.find(key, entry) ? &entry : nullptr);
-  spare_entry_ = std::move(entry);
+Position RocksStore::open_history(bool is_wanted) {
+  history_.open(durable(), is_wanted && durable() == applied());
+  return history_.first();
 }
 
-void RocksStore::get_head(std::string_view key, GetDone done) {
-  const std::optional<kv::EntryInRange> view = table_.find(key);
-  if (!view) return done(nullptr);
-  const kv::Entry head{{}, view->version, view->created, view->modified, view->lease};
-  done(&head);
-}
-
-std::optional<std::size_t> RocksStore::find_value_size(std::string_view key) const {
-  const std::optional<kv::EntryInRange> view = table_.find(key);
-  return view ? std::optional(view->value.size()) : std::nullopt;
-}
-
-void RocksStore::scan(const kv::Scan& scan, ScanDone done) {
-  if (scan.as_of != 0) return done(table_.scan(coordination_, scan));
-  pinned_->scan(scan, applied_, std::move(done));
-}
-
-kv::EventPage RocksStore::events(const kv::EventQuery& query) const {
-  return coordination_.events(
-      query, [this](std::string_view key, kv::Entry& entry) { return table_.find(key, entry); });
-}
-
-Position RocksStore::pin() {
-  pinned_->pin(applied_);
-  return applied_;
+// The files may be ahead by a write that is not durable yet.
+Position RocksStore::history_from(Position saved) const {
+  return std::min(history_.first(), saved + 1);
 }
 
 void RocksStore::apply(Position position, std::vector<kv::Change> changes,
                        kv::OtherChanges others) {
-  RKV_CHECK(position == applied_ + 1, "changes are applied in the order of their positions");
-  if (pinned_->contains(applied_)) unfrozen_.begin_part(applied_);
-  unfrozen_.last().add(position, changes);
-  pinned_->save(position, changes);
-  count_deletes(position, changes);
-  coordination_.begin(position, others);
-  table_.change(changes, &coordination_);
-  coordination_.end();
-  unfrozen_.last().add_coordination(others);
-  unfrozen_.last().set_state_bytes(bytes_on_disk(table_));
-  for (const kv::ReplyChange& change : others.replies) apply(change);
-  if (others.epoch) {
-    epoch_ = *others.epoch;
-    unfrozen_.last().add_epoch(epoch_);
-  }
-  if (others.members) {
-    members_ = std::move(*others.members);
-    unfrozen_.last().add_members(members_);
-  }
-  applied_ = position;
+  RKV_CHECK(position == applied() + 1, "changes are applied in the order of their positions");
+  apply_at(position, changes, others);
 }
 
-void RocksStore::skip_to(Position position, kv::OtherChanges others) {
-  RKV_CHECK(position > applied_ && !pinned_->contains(applied_),
-            "a state that is not pinned skips");
-  applied_ = position - 1;
-  apply(position, {}, std::move(others));
+void RocksStore::skip_to(Position position, const kv::OtherChanges& others) {
+  apply_at(position, {}, others);
+}
+
+void RocksStore::apply_at(Position position, const std::vector<kv::Change>& changes,
+                          const kv::OtherChanges& others) {
+  if (is_pinned(applied())) {
+    close_part();
+    unfrozen_.begin_part(applied());
+  }
+  RocksChanges& part = unfrozen_.last();
+  part.add(position);
+  count_deletes(position, changes);
+  apply_in_memory(position, changes, others);
+  part.add_coordination(others);
+  for (const kv::ReplyChange& change : others.replies) apply(change);
+  if (others.epoch) part.add_epoch(*others.epoch);
+  if (others.members) part.add_members(*others.members);
+  if (others.marks && (others.marks->level & kFeatureLarge) != 0 && !notes_leased_keys_) {
+    note_all_leased_keys();
+  }
+}
+
+void RocksStore::close_part() {
+  if (!unfrozen_.empty()) unfrozen_.last().add(take_records(), summary());
+}
+
+void RocksStore::note_all_leased_keys() {
+  notes_leased_keys_ = true;
+  unfrozen_.last().add_note(std::string(kLargeLevelKey), true);
+  for (const auto& [id, row] : coordination().leases().rows()) {
+    for (const std::string& key : row.keys) note_lease(key, 0, id);
+  }
+}
+
+void RocksStore::note_lease(std::string_view key, kv::LeaseId from, kv::LeaseId to) {
+  if (!notes_leased_keys_) return;
+  if (from != 0) unfrozen_.last().add_note(encode_leased_key(from, key), false);
+  if (to != 0) unfrozen_.last().add_note(encode_leased_key(to, key), true);
 }
 
 void RocksStore::count_deletes(Position position, const std::vector<kv::Change>& changes) {
@@ -203,43 +186,41 @@ void RocksStore::visit_replies(ReplyVisitor visitor) const {
 }
 
 void RocksStore::freeze() {
+  close_part();
   if (!unfrozen_.empty()) frozen_.append(std::exchange(unfrozen_, ChangeParts()));
 }
 
 void RocksStore::write_frozen() {
   if (frozen_.empty()) return;
-  frozen_.join([this](Position at) { return !pinned_->contains(at); });
+  frozen_.join([this](Position at) { return !is_pinned(at); });
   writer_->write(std::exchange(frozen_, ChangeParts()));
 }
 
 std::uint64_t RocksStore::unwritten_bytes() const {
-  return unfrozen_.size() + frozen_.size() + writer_->unwritten_bytes();
+  return coordination().journal().untaken_bytes() + unfrozen_.size() + frozen_.size() +
+         writer_->unwritten_bytes();
 }
 
 // Unwritten puts do not count against deletes, which may make them unnecessary.
 kv::Store::Room RocksStore::room() const {
   const std::uint64_t free = database_->free_bytes();
-  if (free >= kDiskReserve + unwritten_bytes()) return Room::kForAll;
+  if (free >= database_->reserve() + unwritten_bytes()) return CachedStore::room();
   const bool takes_deletes =
       free >= kDiskReserve / 2 &&
-      free >= room_after_deletes(table_.longest_key()) + unwritten_delete_bytes_;
+      free >= room_after_deletes(summary().longest_key) + unwritten_delete_bytes_;
   return takes_deletes ? Room::kForDeletes : Room::kNone;
 }
 
 bool RocksStore::wants_write() const {
-  return pinned_->wants_write() || (unwritten_delete_bytes_ > 0 && room() == Room::kNone);
+  return unwritten_delete_bytes_ > 0 && room() == Room::kNone;
 }
 
-void RocksStore::set_durable_listener(DurableListener listener) { listener_ = std::move(listener); }
-
-void RocksStore::become_durable(Position position) {
-  RKV_CHECK(position >= durable_ && position <= applied_, "durable is between durable and applied");
-  durable_ = position;
+void RocksStore::finish_write(Position position) {
   while (!unwritten_deletes_.empty() && unwritten_deletes_.front().first <= position) {
     unwritten_delete_bytes_ -= unwritten_deletes_.front().second;
     unwritten_deletes_.pop_front();
   }
-  if (listener_) listener_(durable_);
+  become_durable(position, history_from(position));
 }
 
 // The hasher reads the database, so it hashes only written changes. A request that comes while a

@@ -12,13 +12,12 @@
 
 #include "base/ids.h"
 #include "base/status.h"
-#include "kv/changes.h"
-#include "kv/scan.h"
-#include "kv/store.h"
+#include "kv/cached_store.h"
 #include "storage/change_parts.h"
-#include "storage/pinned_states.h"
+#include "storage/history_files.h"
 #include "storage/rocks_database.h"
-#include "storage/table.h"
+#include "storage/rocks_reader.h"
+#include "storage/store_limits.h"
 #include "storage/task_thread.h"
 
 namespace rocksdb {
@@ -30,13 +29,12 @@ namespace rkv::storage {
 class RocksHasher;
 class RocksWriter;
 
-// A store on disk. An ordered table in memory takes every change and answers every read at once.
-// RocksDB keeps the written changes on disk, in the format of FORMAT.txt. Each write has only the
-// last change of each key and the position that they lead to, and is atomic. The store's own
-// threads write and hash. All its functions are called on one thread, the loop's. Changes that are
-// applied but not yet written are in memory twice, with every change of a key; the caller must
-// limit them.
-class RocksStore final : public kv::Store {
+// A store on disk. RocksDB has the whole state, in the format of FORMAT.txt, and HistoryFiles has
+// the history. Each write has only the last change of each key and the position that they lead to,
+// and is atomic. The store's own threads read, write and hash. All its functions are called on one
+// thread, the loop's. Changes that are applied but not yet written are in memory twice, with every
+// change of a key; the caller must limit them.
+class RocksStore final : public kv::CachedStore {
  public:
   struct Options {
     std::string directory;
@@ -53,10 +51,15 @@ class RocksStore final : public kv::Store {
     std::function<void(const Status& failure)> fatal;
     // Gets the time of each write with its sync, on a thread of the store. May be empty.
     std::function<void(Duration took)> synced;
+    // Gets a line about a loss of history, on any thread. May be empty.
+    std::function<void(const std::string& line)> warn;
+    // Whether entries may leave the memory; it may read metadata to decide. Empty: they may not.
+    std::function<bool(RocksDatabase& database)> evicts;
+    StoreLimits limits;
     rocksdb::Env* env = nullptr;  // for tests; null: the operating system's
     bool is_read_only = false;    // no file changes; apply() works, but nothing may be written
   };
-  // Reads the whole state into memory. Fails with kUnavailable if the directory has no state and
+  // See RocksDatabase::load(). Fails with kUnavailable if the directory has no state and
   // `create` is false, or if another process uses it. Fails with kInternal if the state is damaged.
   static Result<std::unique_ptr<RocksStore>> open(const Options& options);
   // Finishes the requested writes. Tasks that it posted may run later, but do nothing.
@@ -73,72 +76,73 @@ class RocksStore final : public kv::Store {
   // Values of one name become durable in the order of the calls.
   void put_metadata(std::string name, std::string value, std::function<void()> done);
 
-  void get(std::string_view key, GetDone done) override;
-  void get_head(std::string_view key, GetDone done) override;
-  std::optional<std::size_t> find_value_size(std::string_view key) const override;
-  void scan(const kv::Scan& scan, ScanDone done) override;
-  Position pin() override;
-  void unpin(Position at) override { pinned_->unpin(at); }
-  void release_up_to(Position at, std::string_view bound, bool reverse) override {
-    pinned_->release_up_to(at, bound, reverse);
-  }
-  // Also true if the disk has room for no more deletes, and some are not written yet.
+  // True if the disk has room for no more deletes, and some are not written yet.
   bool wants_write() const override;
   Room room() const override;
   void apply(Position position, std::vector<kv::Change> changes, kv::OtherChanges others) override;
   // Applies a position without changes of entries, which may be any one above applied().
-  void skip_to(Position position, kv::OtherChanges others);
+  void skip_to(Position position, const kv::OtherChanges& others);
   void visit_replies(ReplyVisitor visitor) const override;
-  std::uint64_t epoch() const override { return epoch_; }
-  const MembersAt& members() const override { return members_; }
-  const kv::Coordination& coordination() const override { return coordination_; }
-  void keep_history(std::size_t bytes_max) override { coordination_.keep_history(bytes_max); }
-  kv::EventPage events(const kv::EventQuery& query) const override;
   void freeze() override;
   void write_frozen() override;
-  void set_durable_listener(DurableListener listener) override;
   void hash(HashDone done) override;
-  Position applied() const override { return applied_; }
-  Position durable() const override { return durable_; }
-  std::uint64_t keys() const override { return table_.size(); }
-  std::uint64_t bytes() const override { return table_.bytes(); }
   // The state on disk, for copies of it.
   RocksDatabase& database() { return *database_; }
+  std::uint64_t history_disk_bytes() const { return history_.bytes(); }
+  // How long the reads of single keys from disk have taken.
+  LatencyCounts read_times() const { return reader_->entry_times(); }
   // The most bytes that the store still has to write to make all applied changes durable.
   std::uint64_t unwritten_bytes() const;
 
  private:
   RocksStore(const Options& options, std::unique_ptr<RocksDatabase> database,
-             RocksDatabase::Content content);
+             RocksDatabase::Content& content, const Memory& memory);
+  void read_entry(const std::string& key,
+                  std::function<void(const std::optional<kv::Entry>&)> done) override {
+    reader_->read_entry(key, std::move(done));
+  }
+  void read_page(kv::PageRequest request,
+                 std::function<void(std::optional<kv::ScanPage>)> done) override {
+    reader_->read_page(std::move(request), std::move(done));
+  }
+  void read_history(const kv::EventQuery& query, Position last,
+                    std::function<void(std::optional<kv::EventPage>)> done) override {
+    reader_->read_history(query, last, std::move(done));
+  }
+  Position open_history(bool is_wanted) override;
+  void drop_kept_state(Position at) override { reader_->drop_kept_state(at); }
+  void note_lease(std::string_view key, kv::LeaseId from, kv::LeaseId to) override;
+
+  // Runs the task on the loop's thread, unless the store is gone by then.
+  void post(std::function<void()> task) const;
+  void apply_at(Position position, const std::vector<kv::Change>& changes,
+                const kv::OtherChanges& others);
+  void close_part();
+  void note_all_leased_keys();
   void apply(const kv::ReplyChange& change);
   void count_deletes(Position position, const std::vector<kv::Change>& changes);
-  void become_durable(Position position);
+  void finish_write(Position position);
+  Position history_from(Position saved) const;
   void begin_hash();
   void finish_hash(const kv::StateHash& hash);
 
   const std::function<void(std::function<void()>)> post_;
-  Table table_;
-  kv::Entry spare_entry_;  // whose memory get() uses again
   std::map<kv::ReplyId, kv::Reply> replies_;
-  std::uint64_t epoch_;
-  MembersAt members_;
-  kv::Coordination coordination_;
-  Position applied_;
-  ChangeParts unfrozen_;  // changes applied since the last freeze()
-  ChangeParts frozen_;    // changes before it, since the last write_frozen()
-  Position durable_;
-  // The positions above durable_ that remove keys, and the bytes that this takes on disk.
+  bool notes_leased_keys_;  // the state has the level kFeatureLarge
+  ChangeParts unfrozen_;    // changes applied since the last freeze()
+  ChangeParts frozen_;      // changes before it, since the last write_frozen()
+  // The positions above durable() that remove keys, and the bytes that this takes on disk.
   std::deque<std::pair<Position, std::uint64_t>> unwritten_deletes_;
   std::uint64_t unwritten_delete_bytes_ = 0;  // their sum
-  DurableListener listener_;
-  std::vector<HashDone> hash_waiting_;    // for the next hash
-  std::vector<HashDone> hash_under_way_;  // for the one that was begun
+  std::vector<HashDone> hash_waiting_;        // for the next hash
+  std::vector<HashDone> hash_under_way_;      // for the one that was begun
   // Posted tasks hold this weakly: none runs after the store is gone.
   std::shared_ptr<bool> alive_;
   const std::unique_ptr<RocksDatabase> database_;
+  HistoryFiles history_;
   std::unique_ptr<RocksWriter> writer_;
   std::unique_ptr<RocksHasher> hasher_;
-  std::unique_ptr<PinnedStates> pinned_;
+  std::unique_ptr<RocksReader> reader_;
   bool has_metadata_failed_ = false;  // only metadata_writer_ uses it
   TaskThread metadata_writer_;        // each write of metadata waits for the disk
 };

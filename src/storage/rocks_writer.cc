@@ -1,4 +1,5 @@
 #include "storage/rocks_writer.h"
+#include "storage/format.h"
 
 #include <chrono>
 #include <utility>
@@ -6,10 +7,13 @@
 
 namespace rkv::storage {
 
-RocksWriter::RocksWriter(RocksDatabase& database, std::uint64_t state_bytes, Callbacks callbacks)
+RocksWriter::RocksWriter(RocksDatabase& database, HistoryFiles& history, const kv::Summary& summary,
+                         Position compacted, Callbacks callbacks)
     : database_(database),
+      history_(history),
       callbacks_(std::move(callbacks)),
-      state_bytes_(state_bytes),
+      summary_(summary),
+      compacted_(compacted),
       thread_([this] { run(); }) {}
 
 RocksWriter::~RocksWriter() {
@@ -49,34 +53,55 @@ void RocksWriter::run() {
     ChangeParts::Part part = gathered_.take_first();
     RocksChanges changes = std::move(part.changes);
     const Position position = changes.position();
-    const std::uint64_t state_bytes = changes.state_bytes();
     const std::size_t size = changes.size();
     lock.unlock();
     if (part.keep_before != 0) keep(part.keep_before);
     if (!database_.has_room_for(changes)) {
-      database_.make_room(state_bytes_);
+      make_room();
       lock.lock();
       if (stop_) return;
       wait_for_room(lock, std::move(changes));
       continue;
     }
-    const auto begun = std::chrono::steady_clock::now();
-    const Status written = database_.write(std::move(changes));
-    const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - begun;
-    if (callbacks_.synced) callbacks_.synced({took.count()});
+    const Status written = save(std::move(changes));
     lock.lock();
     if (!written.ok()) failure_ = written;
     if (!failure_.ok()) break;
     lock.unlock();
     unwritten_bytes_ -= size;
-    state_bytes_ = state_bytes;
     callbacks_.durable(position);
-    database_.make_room(state_bytes_);
+    make_room();
+    const std::chrono::milliseconds delay = database_.write_delay();
     lock.lock();
+    if (delay.count() > 0) changed_.wait_for(lock, delay, [this] { return stop_; });
   }
   const Status failure = failure_;
   lock.unlock();
   callbacks_.fatal(failure);
+}
+
+// The history comes first: a start cuts it back to the position of the state.
+Status RocksWriter::save(RocksChanges changes) {
+  const auto begun = std::chrono::steady_clock::now();
+  history_.append(summary_.position, changes.position(), changes.records(), free_for_history());
+  summary_ = changes.summary();
+  if (changes.marks()) compacted_ = changes.marks()->compacted;
+  Status written = database_.write(std::move(changes));
+  const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - begun;
+  if (callbacks_.synced) callbacks_.synced({took.count()});
+  return written;
+}
+
+// The history goes long before a put is refused.
+std::uint64_t RocksWriter::free_for_history() const { return 4 * database_.reserve(); }
+
+void RocksWriter::make_room() {
+  history_.trim(compacted_, free_for_history());
+  const Position first = history_.first();
+  if (std::exchange(history_first_, first) != first && callbacks_.history_cut) {
+    callbacks_.history_cut();
+  }
+  database_.make_room(summary_.key_bytes + summary_.value_bytes + summary_.keys * kEntryOverhead);
 }
 
 // Makes room meanwhile: a replica with a full disk may get no write that would start this.
@@ -84,7 +109,7 @@ void RocksWriter::wait_for_work(std::unique_lock<std::mutex>& lock) {
   const auto has_work = [this] { return !gathered_.empty() || stop_ || !failure_.ok(); };
   while (!changed_.wait_for(lock, Reclaimer::kInterval, has_work)) {
     lock.unlock();
-    database_.make_room(state_bytes_);
+    make_room();
     lock.lock();
   }
 }

@@ -12,6 +12,7 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "storage/change_parts.h"
+#include "storage/history_files.h"
 #include "storage/rocks_changes.h"
 #include "storage/rocks_database.h"
 
@@ -33,10 +34,13 @@ class RocksWriter {
     std::function<void(const Status& failure)> fatal;
     // The time of a write with its sync. May be empty.
     std::function<void(Duration took)> synced = {};
+    // The history has lost its beginning between two writes. May be empty.
+    std::function<void()> history_cut = {};
   };
-  // `database` must outlive the writer. The callbacks run on the writer's thread.
-  // `state_bytes`: of the state that the database has now, as in RocksChanges.
-  RocksWriter(RocksDatabase& database, std::uint64_t state_bytes, Callbacks callbacks);
+  // `database` and `history` must outlive the writer. The callbacks run on the writer's thread.
+  // `summary` and `compacted` are of the state that the database has now.
+  RocksWriter(RocksDatabase& database, HistoryFiles& history, const kv::Summary& summary,
+              Position compacted, Callbacks callbacks);
   // Waits until all changes are written, unless there was a failure or no room.
   ~RocksWriter();
   RocksWriter(const RocksWriter&) = delete;
@@ -57,11 +61,18 @@ class RocksWriter {
   void run();
   void wait_for_work(std::unique_lock<std::mutex>& lock);
   void keep(Position at);
+  Status save(RocksChanges changes);
+  void make_room();
+  std::uint64_t free_for_history() const;
   void wait_for_room(std::unique_lock<std::mutex>& lock, RocksChanges changes);
 
   RocksDatabase& database_;
+  HistoryFiles& history_;
   const Callbacks callbacks_;
-  std::uint64_t state_bytes_;  // as of the last write; for the writer's thread
+  // As of the last write; for the writer's thread.
+  kv::Summary summary_;
+  Position compacted_;
+  Position history_first_ = 0;
   std::atomic<std::size_t> unwritten_bytes_ = 0;
   std::mutex mutex_;
   std::condition_variable changed_;

@@ -57,13 +57,14 @@ SegmentedLog::SegmentedLog(env::Disk& disk, const Options& options, LogRecovery 
       sequence_(recovery.sequence),
       highest_slot_(recovery.highest_slot),
       first_segment_(recovery.first_segment),
+      durable_segment_(recovery.last_segment),
+      durable_end_sector_(recovery.end_sector),
       segments_(std::move(recovery.segments)),
       first_own_segment_(recovery.last_segment + 1),
       begun_segment_(recovery.last_segment),
       ready_segment_(recovery.last_segment),
       files_(std::move(recovery.files)),
       alive_(std::make_shared<bool>(true)) {
-  for (const auto& [segment, file] : files_) size_ += file.size;
   begin_tasks(recovery);
 }
 
@@ -83,8 +84,9 @@ void SegmentedLog::begin_tasks(const LogRecovery& recovery) {
     tasks_.push_back({FileTask::Kind::kRemove, ready_segment_--});
   }
   tasks_before_writing_ = tasks_.size();
+  take_over_old(recovery.old);
   for (const SegmentNumber segment : recovery.outdated) {
-    tasks_.push_back({FileTask::Kind::kRemove, segment});
+    tasks_.push_back({FileTask::Kind::kFree, segment});
   }
   do_next_task();
 }
@@ -145,6 +147,12 @@ bool SegmentedLog::has_free(std::uint64_t bytes) {
   const SegmentNumber wanted = std::max(end_segment_ + (needs_next ? 1 : 0), ready_segment_);
   const std::uint64_t to_be_made = (wanted - ready_segment_) * options_.segment_size;
   return disk_.free_bytes() >= bytes + to_be_made;
+}
+
+std::uint64_t SegmentedLog::size() const {
+  std::uint64_t bytes = old_files_.size() * options_.segment_size;
+  for (const auto& [segment, file] : files_) bytes += file.size;
+  return bytes;
 }
 
 std::size_t SegmentedLog::record_size_max() const {
@@ -298,6 +306,8 @@ void SegmentedLog::finish_write(SegmentNumber first_segment) {
   writing_.reset();
   if (group.number != 0) durable_ = group.number;
   ++sequence_;
+  durable_segment_ = group.segment;
+  durable_end_sector_ = group.sector + batch_sectors(group.records_size);
   if (group.opens_segment) segments_.add(group.segment);
   for (const env::LogRecord& record : group.records) {
     highest_slot_ = std::max(highest_slot_, record.slot);
@@ -328,17 +338,24 @@ bool SegmentedLog::wants_segment() {
 
 void SegmentedLog::do_next_task() {
   if (failed_ || is_doing_task_ || reading_is_due()) return;
-  if (tasks_.empty() && !wants_segment()) return;
+  // A write that waits for a segment must not wait until many old ones are removed.
+  const bool frees_old =
+      tasks_.empty() && has_too_many_old() && !(end_segment_ > ready_segment_ && wants_segment());
+  if (tasks_.empty() && !frees_old && !wants_segment()) return;
   is_doing_task_ = true;
   RKV_FAILPOINT(log_before_chore);
+  if (frees_old) return reuse_or_remove(old_files_, old_files_.begin()->first);
   if (tasks_.empty()) return create_segment();
   const FileTask task = tasks_.front();
   tasks_.pop_front();
   switch (task.kind) {
     case FileTask::Kind::kFree:
-      return can_reuse(task.segment) ? reuse(task.segment) : remove(task.segment);
+      if (is_kept_as_old(task.segment)) return move_to_old(task.segment);
+      return reuse_or_remove(files_, task.segment);
     case FileTask::Kind::kRemove:
-      return remove(task.segment);
+      return remove(files_, task.segment);
+    case FileTask::Kind::kRemoveOld:
+      return disk_.remove(old_segment_name(task.segment), guarded([this] { finish_task(); }));
     case FileTask::Kind::kClear:
       disk_.write(segment_name(task.segment), task.begin_sector * kSectorSize,
                   std::string((task.end_sector - task.begin_sector) * kSectorSize, '\0'),
@@ -349,28 +366,33 @@ void SegmentedLog::do_next_task() {
 void SegmentedLog::create_segment() {
   const SegmentNumber segment = ready_segment_ + 1;
   files_[segment].size = options_.segment_size;
-  size_ += options_.segment_size;
   disk_.create(segment_name(segment), options_.segment_size, guarded([this, segment] {
                  ready_segment_ = segment;
                  finish_task();
                }));
 }
 
-bool SegmentedLog::can_reuse(SegmentNumber segment) {
-  const SegmentFile& file = files_.at(segment);
-  return options_.reuses_files && file.size == options_.segment_size && file.end_sector != 0 &&
-         ready_segment_ < begun_segment_ + kSparesMax && has_room();
+std::string SegmentedLog::name_in(const Files& files, SegmentNumber segment) const {
+  return &files == &old_files_ ? old_segment_name(segment) : segment_name(segment);
+}
+
+void SegmentedLog::reuse_or_remove(Files& files, SegmentNumber segment) {
+  const SegmentFile& file = files.at(segment);
+  const bool fits = options_.reuses_files && file.size == options_.segment_size &&
+                    file.end_sector != 0 && ready_segment_ + 1 - segment < kFormerDistanceMax;
+  const bool is_wanted = fits && ready_segment_ < begun_segment_ + kSparesMax && has_room();
+  return is_wanted ? reuse(files, segment) : remove(files, segment);
 }
 
 // Makes a file that is not needed the next segment. Recovery tells its old sectors from new ones by
 // their checksums, and the header says for which segment these are. So before the header is
 // written, the remains of even older segments must be gone.
-void SegmentedLog::reuse(SegmentNumber segment) {
-  const std::string name = segment_name(segment);
+void SegmentedLog::reuse(Files& files, SegmentNumber segment) {
+  const std::string name = name_in(files, segment);
   const SegmentNumber next = ready_segment_ + 1;
-  const SegmentFile file = files_.at(segment);
-  auto finish = [this, segment, next, size = file.size] {
-    files_.erase(segment);
+  const SegmentFile file = files.at(segment);
+  auto finish = [this, &files, segment, next, size = file.size] {
+    files.erase(segment);
     files_[next].size = size;
     files_[next].former = segment;
     ready_segment_ = next;
@@ -388,10 +410,9 @@ void SegmentedLog::reuse(SegmentNumber segment) {
   disk_.write(name, end, std::string(file.size - end, '\0'), guarded(std::move(write_header)));
 }
 
-void SegmentedLog::remove(SegmentNumber segment) {
-  disk_.remove(segment_name(segment), guarded([this, segment] {
-                 size_ -= files_.at(segment).size;
-                 files_.erase(segment);
+void SegmentedLog::remove(Files& files, SegmentNumber segment) {
+  disk_.remove(name_in(files, segment), guarded([this, &files, segment] {
+                 files.erase(segment);
                  finish_task();
                }));
 }

@@ -23,6 +23,7 @@ namespace rkv::storage {
 // The log of a replica, in segments. These are files of equal size that are created in advance and
 // filled one after another. When no record in a file is needed, it becomes a new segment, because
 // that takes far less writing than a new file full of zeros. FORMAT.txt describes their bytes.
+// Within the limits of keep_old(), such a file first waits in the folder of old segments.
 //
 // One write at a time is under way, and ends with a sync. Records that are appended meanwhile form
 // the next write. A new segment begins with the live records, so that older segments need not be
@@ -71,9 +72,11 @@ class SegmentedLog final : public env::LogDevice {
   void set_durable_listener(DurableListener listener) override;
   void truncate(Position slot) override;
   void set_live_records(LiveRecords live) override;
+  void keep_old(const OldLimits& limits) override;
+  void read_settled(const SettledWanted& wanted, SettledDone done) override;
   bool has_room() override;
   bool has_room_to_free() override;
-  std::uint64_t size() const override { return size_; }
+  std::uint64_t size() const override;
 
   // True if the log has at least one durable batch.
   bool has_batches() const { return sequence_ > 0; }
@@ -101,12 +104,15 @@ class SegmentedLog final : public env::LogDevice {
   };
   // Work on a file other than writing batches into it.
   struct FileTask {
-    enum class Kind { kRemove, kFree, kClear };  // kFree: reuse it if a segment is wanted
+    // kFree: keep it as an old one, or reuse it if a segment is wanted.
+    enum class Kind { kRemove, kRemoveOld, kFree, kClear };
     Kind kind = Kind::kRemove;
     SegmentNumber segment = 0;
     std::size_t begin_sector = 0;  // of the sectors to clear
     std::size_t end_sector = 0;
   };
+
+  using Files = std::map<SegmentNumber, SegmentFile>;
 
   // A request to read the log once this batch is durable.
   struct Reading {
@@ -130,9 +136,11 @@ class SegmentedLog final : public env::LogDevice {
   bool wants_segment();
   void do_next_task();
   void create_segment();
-  bool can_reuse(SegmentNumber segment);
-  void reuse(SegmentNumber segment);
-  void remove(SegmentNumber segment);
+  // `files` has the segment: files_ or old_files_.
+  std::string name_in(const Files& files, SegmentNumber segment) const;
+  void reuse_or_remove(Files& files, SegmentNumber segment);
+  void reuse(Files& files, SegmentNumber segment);
+  void remove(Files& files, SegmentNumber segment);
   void finish_task();
   bool reading_is_due() const { return !readings_.empty() && readings_.front().after <= durable_; }
   void read_if_due();
@@ -140,6 +148,12 @@ class SegmentedLog final : public env::LogDevice {
   void fail(const Status& failure);
   // Runs `done` on success, unless the log is gone or has failed.
   env::Disk::Done guarded(std::function<void()> done);
+
+  void take_over_old(const std::vector<SegmentNumber>& found);
+  bool has_room_for_old();
+  bool is_kept_as_old(SegmentNumber segment);
+  bool has_too_many_old();
+  void move_to_old(SegmentNumber segment);
 
   env::Disk& disk_;
   const Options options_;
@@ -164,6 +178,8 @@ class SegmentedLog final : public env::LogDevice {
   BatchSequence sequence_;
   Position highest_slot_;
   SegmentNumber first_segment_;
+  SegmentNumber durable_segment_;   // the one that has it
+  std::size_t durable_end_sector_;  // after it
   LogSegments segments_;
 
   std::deque<Reading> readings_;
@@ -174,10 +190,13 @@ class SegmentedLog final : public env::LogDevice {
   std::size_t tasks_before_writing_ = 0;  // tasks that the first write waits for
   // Files of older segments are not reused: they may be damaged, and the damage would stay.
   const SegmentNumber first_own_segment_;
-  SegmentNumber begun_segment_;                 // the last one that a write has begun
-  SegmentNumber ready_segment_;                 // the last one whose file exists
-  std::map<SegmentNumber, SegmentFile> files_;  // all of them
-  std::uint64_t size_ = 0;                      // their bytes
+  SegmentNumber begun_segment_;  // the last one that a write has begun
+  SegmentNumber ready_segment_;  // the last one whose file exists
+  Files files_;                  // all but the old ones
+
+  Files old_files_;  // their numbers run into those of files_ without a gap
+  OldLimits old_limits_;
+  SegmentNumber first_kept_segment_ = 0;  // earlier ones may be damaged, and do not become old ones
 
   // Callbacks of the disk hold this weakly, so that none runs after the log is gone.
   std::shared_ptr<bool> alive_;

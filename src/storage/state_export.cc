@@ -33,6 +33,7 @@ Result<env::StateFiles> StateExport::copy() {
   std::map<std::string, env::StateFile> unchanged;
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(folder_, error)) {
+    if (is_ending_) return Status::unavailable("the replica stops");
     env::StateFile file{entry.path().filename().string(), size_of(entry.path().string()), {}};
     const auto known = known_.find(file.name);
     if (known != known_.end()) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <string>
@@ -18,6 +19,8 @@ class StateExport final : public env::StateSource {
   // `post` runs a task on the loop's thread, later.
   StateExport(RocksDatabase& database, std::string folder,
               std::function<void(std::function<void()> task)> post);
+  // Waits until the file that is being hashed is done, and not for the others.
+  ~StateExport() override { is_ending_ = true; }
 
   void make_copy(CopyDone done) override;
   void read(std::size_t file, std::uint64_t offset, std::size_t size, ReadDone done) override;
@@ -29,6 +32,7 @@ class StateExport final : public env::StateSource {
   RocksDatabase& database_;
   const std::string folder_;
   const std::function<void(std::function<void()>)> post_;
+  std::atomic<bool> is_ending_ = false;
   // Used by the thread only:
   env::StateFiles present_;
   std::map<std::string, env::StateFile> known_;  // files that never change, by name

@@ -6,13 +6,17 @@
 
 namespace rkv::storage {
 
+TaskThread::TaskThread(std::size_t threads) {
+  while (threads_.size() < threads) threads_.emplace_back([this] { work(); });
+}
+
 TaskThread::~TaskThread() {
   {
     const std::lock_guard lock(mutex_);
     stop_ = true;
   }
-  changed_.notify_one();
-  thread_.join();
+  changed_.notify_all();
+  for (std::thread& thread : threads_) thread.join();
 }
 
 void TaskThread::run(std::function<void()> task) {

@@ -1,25 +1,28 @@
 #pragma once
 
 #include <condition_variable>
+#include <cstddef>
 #include <deque>
 #include <functional>
 #include <mutex>
 #include <thread>
+#include <vector>
 
 namespace rkv::storage {
 
-// Runs tasks that wait for a disk, in their order, on a thread of its own.
+// Runs tasks that wait for a disk, on threads of its own. They begin in their order.
 class TaskThread {
  public:
-  TaskThread() : thread_([this] { work(); }) {}
-  // Waits for the running task, and drops those that have not begun.
+  explicit TaskThread(std::size_t threads = 1);
+  // Waits for the running tasks, and drops those that have not begun.
   ~TaskThread();
   TaskThread(const TaskThread&) = delete;
   TaskThread& operator=(const TaskThread&) = delete;
 
   // May be called from any thread.
   void run(std::function<void()> task);
-  // Waits until all tasks that were given before have run. A task must not call this.
+  // Waits until all tasks that were given before have run. Only with one thread, and not
+  // from a task.
   void drain();
 
  private:
@@ -29,7 +32,7 @@ class TaskThread {
   std::condition_variable changed_;
   std::deque<std::function<void()>> tasks_;  // under mutex_
   bool stop_ = false;                        // the same
-  std::thread thread_;                       // last: it uses everything above
+  std::vector<std::thread> threads_;         // last: they use everything above
 };
 
 }  // namespace rkv::storage

@@ -6,11 +6,15 @@
 
 #include "base/ids.h"
 #include "base/replicas_config.h"
+#include "base/time.h"
 #include "env/peer_state.h"
 #include "env/state_files.h"
 #include "protocol/list_change.h"
 
 namespace rkv::transfer {
+
+// How long a call of state_files() waits while the other replica copies and hashes its state.
+constexpr Duration kCopyTime = seconds(600);
 
 // The other replicas, for the code that transfers states and changes members: over ONC RPC
 // (RpcCalls), or in the simulator. Each `done` runs in a later turn, at most once. It may run while

@@ -5,8 +5,6 @@
 namespace rkv::transfer {
 namespace {
 
-constexpr Duration kCopyTime =
-    seconds(600);                            // in which another replica copies and hashes its state
 constexpr Duration kPartTime = seconds(60);  // with a limited rate, parts come late
 
 }  // namespace

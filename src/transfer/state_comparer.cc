@@ -9,13 +9,12 @@
 namespace rkv::transfer {
 namespace {
 
-constexpr Duration kLookAhead = seconds(1);    // the leader counts its writes for this long
-constexpr Duration kReachTime = seconds(10);   // then writes have ended: try again
-constexpr Duration kHashTime = seconds(1800);  // of the slowest replica
-constexpr Duration kRetryPause = seconds(5);   // after a comparison that lacks an answer
-constexpr int kPauseAfterHash = 200;           // times the processor time of a hash
-constexpr std::size_t kHashShown = 8;          // digits
-constexpr std::size_t kWaitingMax = 64;        // calls of others
+constexpr Duration kLookAhead = seconds(1);   // the leader counts its writes for this long
+constexpr Duration kReachTime = seconds(10);  // then writes have ended: try again
+constexpr Duration kRetryPause = seconds(5);  // after a comparison that lacks an answer
+constexpr int kPauseAfterHash = 200;          // times the processor time of a hash
+constexpr std::size_t kHashShown = 8;         // digits
+constexpr std::size_t kWaitingMax = 64;       // calls of others
 
 std::vector<ReplicaId> voters_of(const Cluster& cluster) {
   if (!cluster.members.members.empty()) return cluster.members.voters();
@@ -34,6 +33,14 @@ std::string names_of(const std::vector<ReplicaId>& replicas) {
 }
 
 }  // namespace
+
+Duration hash_time_max(std::uint64_t keys, std::uint64_t bytes) {
+  constexpr Duration kOfAnyState = seconds(1800);
+  constexpr std::uint64_t kKeysPerSecondMin = 2000;
+  constexpr std::uint64_t kBytesPerSecondMin = std::uint64_t{1} << 20;
+  const std::uint64_t more = keys / kKeysPerSecondMin + bytes / kBytesPerSecondMin;
+  return kOfAnyState + seconds(static_cast<std::int64_t>(more));
+}
 
 StateComparer::StateComparer(Environment environment)
     : environment_(std::move(environment)),
@@ -126,7 +133,8 @@ void StateComparer::ask(const env::PeerState& peer) {
   std::unique_ptr<peers::PeerChannel> channel = environment_.peers.open_channel(peer.id);
   if (channel == nullptr) return;
   ++missing_;
-  channel->ask(wire::kHashState, {position_}, environment_.loop.now() + kHashTime,
+  const Duration time = hash_time_max(environment_.store.keys(), environment_.store.bytes());
+  channel->ask(wire::kHashState, {position_}, environment_.loop.now() + time,
                [this, round = std::weak_ptr<bool>(round_), id = peer.id](const auto& hashed) {
                  if (round.expired()) return;
                  --missing_;

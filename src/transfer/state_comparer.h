@@ -25,6 +25,9 @@
 
 namespace rkv::transfer {
 
+// How long the slowest replica may take to hash a state of this size.
+Duration hash_time_max(std::uint64_t keys, std::uint64_t bytes);
+
 // Compares the state of this replica with those of the others. The leader names a position that
 // no replica has reached yet. Each replica hashes its state there, asks all others for their
 // hashes, and judges by itself whether its own state is wrong. For the loop's thread.

@@ -7,7 +7,9 @@
 namespace rkv::transfer {
 namespace {
 
-constexpr Duration kAttemptPause = seconds(1);     // between two attempts
+constexpr Duration kAttemptPause = seconds(1);  // between two attempts
+constexpr Duration kRoomPause = seconds(10);  // the same without room; each costs the source a copy
+constexpr Duration kRemindPause = seconds(20);     // well below StateSender::Options::log_kept
 constexpr Duration kSameSourceTime = seconds(30);  // in which a source may restart
 constexpr std::size_t kUnwrittenMax = 4;           // parts in memory that wait for the disk
 
@@ -33,6 +35,7 @@ StateFetcher::StateFetcher(Environment environment) : environment_(std::move(env
 StateFetcher::~StateFetcher() {
   alive_.reset();
   environment_.timers.cancel(retry_timer_);
+  environment_.timers.cancel(remind_timer_);
 }
 
 void StateFetcher::need(Position above, ReplicaId leader) {
@@ -77,13 +80,25 @@ void StateFetcher::ask_next() {
   is_fetching_ = true;
   is_source_damaged_ = false;
   expected_bytes_ = 0;
+  ask_files();
+}
+
+// A source may need longer than one call waits. It goes on hashing, so it is asked again.
+void StateFetcher::ask_files() {
   ++attempt_;
+  const TimePoint late_at = environment_.timers.now() + kCopyTime;
   environment_.peers.state_files(
       source_, {above_},
-      [this, alive = std::weak_ptr<bool>(alive_), attempt = attempt_](const auto& files) {
+      [this, alive = std::weak_ptr<bool>(alive_), attempt = attempt_, late_at](const auto& files) {
         if (alive.expired() || attempt != attempt_) return;
-        if (!files.status.ok()) return fail(reason_of(files));
-        begin(files.answer);
+        if (files.status.ok()) return begin(files.answer);
+        lacks_room_ = false;
+        const bool is_late = environment_.timers.now() + kAttemptPause >= late_at;
+        if (!is_late || !environment_.peers.is_up(source_)) return fail(reason_of(files));
+        retry_timer_ = environment_.timers.after(kAttemptPause, [this] {
+          retry_timer_ = 0;
+          ask_files();
+        });
       });
 }
 
@@ -99,6 +114,7 @@ void StateFetcher::begin(const env::StateFiles& files) {
   environment_.sink.begin(files, [this, alive = std::weak_ptr<bool>(alive_), attempt = attempt_](
                                      const Result<std::vector<std::uint64_t>>& present) {
     if (alive.expired() || attempt != attempt_) return;
+    lacks_room_ = present.status().code() == StatusCode::kUnavailable;
     if (!present.ok()) return fail(present.status().reason());
     present_ = present.value();
     file_ = 0;
@@ -161,10 +177,12 @@ void StateFetcher::take(std::string part) {
 void StateFetcher::finish() {
   is_waiting_ = true;  // nothing else is to be done
   is_finishing_ = true;
+  remind_source();
   environment_.sink.finish(
       [this, alive = std::weak_ptr<bool>(alive_), attempt = attempt_](const Status& status) {
         if (alive.expired() || attempt != attempt_) return;
         if (!status.ok()) {
+          environment_.timers.cancel(std::exchange(remind_timer_, 0));
           is_finishing_ = false;
           is_source_damaged_ = true;
           same_source_until_ = kLongAgo;
@@ -175,6 +193,14 @@ void StateFetcher::finish() {
       });
 }
 
+// The check reads the whole state. The source keeps the later writes only while it is called.
+void StateFetcher::remind_source() {
+  remind_timer_ = environment_.timers.after(kRemindPause, [this] {
+    environment_.peers.state_part({files_.copy, 0, 0, 1}, [](const auto& /*part*/) {});
+    remind_source();
+  });
+}
+
 // Tries another replica after a pause.
 void StateFetcher::fail(const std::string& reason) {
   const std::string line =
@@ -182,16 +208,17 @@ void StateFetcher::fail(const std::string& reason) {
   if (std::exchange(failure_, line) != line) environment_.logger.warning("{}", line);
   ++attempt_;
   ++failures_;
-  retry_timer_ = environment_.timers.after(kAttemptPause, [this] {
+  retry_timer_ = environment_.timers.after(lacks_room_ ? kRoomPause : kAttemptPause, [this] {
     retry_timer_ = 0;
     is_fetching_ = false;
   });
 }
 
 std::string StateFetcher::progress() const {
-  if (!is_fetching_) return failure_;
+  if (!is_fetching_ || lacks_room_) return failure_;
   const std::string from = "the whole state of replica " + std::to_string(source_.value);
   if (expected_bytes_ == 0) return "it asks for " + from;
+  if (is_finishing_) return "it checks " + from;
   return "it receives " + from + ": " + std::to_string(received_bytes_ >> 20) + " of " +
          std::to_string(expected_bytes_ >> 20) + " MiB are here";
 }

@@ -52,6 +52,8 @@ class StateFetcher {
   std::size_t failures() const { return failures_; }
   const std::string& failure() const { return failure_; }  // a line about the last one
   bool is_source_damaged() const { return is_source_damaged_; }
+  // The last copy that was offered does not fit on the disk. It is asked for again after a while.
+  bool lacks_room() const { return lacks_room_; }
   // All files are here, and the sink checks them or has taken them: it cannot be stopped any more.
   bool is_finishing() const { return is_finishing_; }
   // A line for STATUS; empty if no state is being fetched.
@@ -59,6 +61,7 @@ class StateFetcher {
 
  private:
   void ask_next();
+  void ask_files();
   ReplicaId next_source() const;
   std::vector<env::PeerState> peers() const;
   void begin(const env::StateFiles& files);
@@ -66,6 +69,7 @@ class StateFetcher {
   void ask_part(std::uint32_t size);
   void take(std::string part);
   void finish();
+  void remind_source();
   void fail(const std::string& reason);
 
   const Environment environment_;
@@ -75,9 +79,11 @@ class StateFetcher {
   ReplicaId source_;           // that is asked, or was asked last
   std::uint64_t attempt_ = 0;  // callbacks of earlier attempts do nothing
   env::Timers::Id retry_timer_ = 0;
+  env::Timers::Id remind_timer_ = 0;
   std::size_t failures_ = 0;
   bool is_source_damaged_ = false;
   bool is_finishing_ = false;
+  bool lacks_room_ = false;
   std::string failure_;  // of the last attempt
   // Until then no other source is asked: this one has sent files that only it can complete.
   TimePoint same_source_until_ = kLongAgo;

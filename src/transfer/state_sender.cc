@@ -4,15 +4,6 @@
 #include <utility>
 
 namespace rkv::transfer {
-namespace {
-
-std::uint64_t size_of(const env::StateFiles& copy) {
-  std::uint64_t size = 0;
-  for (const env::StateFile& file : copy.files) size += file.size;
-  return size;
-}
-
-}  // namespace
 
 StateSender::StateSender(env::StateSource& source, KeepLog keep_log, env::Timers& timers,
                          Logger& logger, const Options& options)
@@ -25,57 +16,62 @@ StateSender::StateSender(env::StateSource& source, KeepLog keep_log, env::Timers
 StateSender::~StateSender() { timers_.cancel(idle_timer_); }
 
 void StateSender::files(ReplicaId to, const env::StateWanted& wanted, FilesDone done) {
-  const bool is_in_use = (has_copy_ || is_copying_) && receiver_ != to &&
-                         timers_.now() < used_at_ + options_.turn_idle_max;
-  if (is_copying_ || is_in_use) {
+  const bool is_in_use =
+      is_copying_ || (has_copy_ && timers_.now() < used_at_ + options_.turn_idle_max);
+  if (is_in_use && receiver_ != to) {
     return done(Status(StatusCode::kBusy, "it sends its state to replica " +
                                               std::to_string(receiver_.value) + " now"));
   }
   used_by(to);
+  above_ = wanted.above;
+  FilesDone earlier = std::exchange(waiting_, std::move(done));
+  if (is_copying_) return earlier(Status(StatusCode::kBusy, "it still hashes its files"));
   has_copy_ = false;
   is_copying_ = true;
   ++copies_;
-  // The source takes copyable callbacks only.
-  auto waiting = std::make_shared<FilesDone>(std::move(done));
-  source_.make_copy([this, alive = std::weak_ptr<bool>(alive_), to, above = wanted.above,
-                     waiting](const Result<env::StateFiles>& copy) {
-    if (alive.expired()) return;
-    is_copying_ = false;
-    copy_bytes_ = copy.ok() ? size_of(copy.value()) : 0;
-    used_by(to);
-    if (!copy.ok()) {
-      logger_.error("cannot send the state to replica {}: {}", to.value, copy.status().reason());
-      return (*waiting)(Status::unavailable(copy.status().reason()));
-    }
-    if (copy.value().position <= above) {
-      source_.drop_copy();
-      return (*waiting)(Status::unavailable("its own state is not newer"));
-    }
-    has_copy_ = true;
-    env::StateFiles files = copy.value();
-    files.copy = copies_;
-    logger_.info("sending the state at position {} to replica {}: {} files", files.position,
-                 to.value, files.files.size());
-    (*waiting)(std::move(files));
-  });
+  source_.make_copy(
+      [this, alive = std::weak_ptr<bool>(alive_)](const Result<env::StateFiles>& copy) {
+        if (!alive.expired()) copied(copy);
+      });
+}
+
+void StateSender::copied(const Result<env::StateFiles>& copy) {
+  FilesDone done = std::exchange(waiting_, FilesDone());
+  is_copying_ = false;
+  used_by(receiver_);
+  if (!copy.ok()) {
+    logger_.error("cannot send the state to replica {}: {}", receiver_.value,
+                  copy.status().reason());
+    return done(Status::unavailable(copy.status().reason()));
+  }
+  if (copy.value().position <= above_) {
+    source_.drop_copy();
+    return done(Status::unavailable("its own state is not newer"));
+  }
+  has_copy_ = true;
+  env::StateFiles files = copy.value();
+  files.copy = copies_;
+  logger_.info("sending the state at position {} to replica {}: {} files", files.position,
+               receiver_.value, files.files.size());
+  done(std::move(files));
 }
 
 void StateSender::done_with(ReplicaId receiver) {
   if (receiver_ == receiver) used_at_ = kLongAgo;
 }
 
-// Keeps the copy, and the writes after it: the more there is to send, the more is written
-// meanwhile.
+// Keeps the copy, and the writes after it.
 void StateSender::used_by(ReplicaId receiver) {
   receiver_ = receiver;
   used_at_ = timers_.now();
-  keep_log_(used_at_ + options_.log_kept, copy_bytes_);
+  keep_log_(used_at_ + options_.log_kept);
   if (idle_timer_ == 0) look_for_idle();
 }
 
 void StateSender::look_for_idle() {
   const TimePoint idle_at = used_at_ + options_.copy_idle_max;
   idle_timer_ = 0;
+  if (is_copying_) keep_log_(timers_.now() + options_.log_kept);
   if (timers_.now() < idle_at || is_copying_) {
     idle_timer_ = timers_.after(std::max(idle_at - timers_.now(), options_.turn_idle_max),
                                 [this] { look_for_idle(); });
@@ -86,6 +82,8 @@ void StateSender::look_for_idle() {
 
 void StateSender::part(ReplicaId to, const env::StatePartWanted& wanted, PartDone done) {
   if (!has_copy_ || wanted.copy != copies_ || to != receiver_) {
+    // The caller may have all files of an earlier copy, and still check them.
+    keep_log_(timers_.now() + options_.log_kept);
     return done(Status::unavailable("this copy of the state is gone"));
   }
   if (wanted.size == 0 || wanted.size > env::kStatePartMax) {

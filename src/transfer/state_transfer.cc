@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "net/poster.h"
+#include "storage/damaged_state.h"
 
 namespace rkv::transfer {
 namespace {
@@ -23,10 +24,7 @@ StateTransfer::StateTransfer(const Environment& environment)
               environment.data.files.directory().sent_state_path(), poster(environment.loop)),
       import_(environment.data.files.state_folders(), poster(environment.loop)),
       sender_(
-          export_,
-          [&manager = environment.manager](TimePoint until, std::uint64_t bytes) {
-            manager.keep_more(until, bytes);
-          },
+          export_, [&manager = environment.manager](TimePoint until) { manager.keep_more(until); },
           timers_, environment.logger, sender_options(environment.bytes_per_second)),
       fetcher_({calls_, import_, timers_, environment.logger,
                 environment.data.lost ? environment.data.lost->equal : std::vector<ReplicaId>(),
@@ -69,7 +67,17 @@ void StateTransfer::role_changed(const protocol::Role& role) {
 }
 
 std::string StateTransfer::progress() const {
-  return environment_.manager.role().needs_state ? fetcher_.progress() : comparer_.problem();
+  if (!environment_.manager.role().needs_state) return comparer_.problem();
+  if (!fetcher_.lacks_room()) return fetcher_.progress();
+  std::string line = fetcher_.progress() + "; it waits for room";
+  // rkvd never removes that folder first, because the state of the source may be damaged too.
+  if (environment_.data.lost) {
+    line +=
+        ". If another replica has a good state, you may remove the damaged one, unless it is "
+        "gone already: " +
+        storage::damaged_path(environment_.data.files.state_folders());
+  }
+  return line;
 }
 
 // The replica goes on voting, because its votes are in the log and not in the state.

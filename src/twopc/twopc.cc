@@ -42,7 +42,7 @@ class TwoPc::Parts {
   void on(const protocol::Persisted& persisted);
   void on(const protocol::StateSaved& saved) { context.ledger.saved(saved.position); }
   void on(const protocol::PeerRoom& /*room*/) {}
-  void on(const protocol::KeepMore& /*more*/) {}
+  void on(const protocol::LogRead& /*read*/) {}
   void on(const protocol::Pause& pause) { context.is_paused = pause.is_paused; }
   void on(protocol::SetMembers&& members);
   void on(const protocol::LogRoom& room) {

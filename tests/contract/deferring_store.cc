@@ -1,7 +1,6 @@
 #include "deferring_store.h"
 
-#include <memory>
-#include <optional>
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -11,49 +10,37 @@ namespace rkv::contract {
 void DeferringStore::finish(std::size_t index) {
   RKV_CHECK(index < pending_.size(), "there is something to finish");
   const auto chosen = pending_.begin() + static_cast<std::ptrdiff_t>(index);
-  const std::function<void()> task = std::move(*chosen);
+  UniqueFunction<void()> task = std::move(*chosen);
   pending_.erase(chosen);
   task();
 }
 
-void DeferringStore::get(std::string_view key, GetDone done) {
-  std::optional<kv::Entry> entry;
-  memory_.get(key, [&entry](const kv::Entry* found) {
-    if (found != nullptr) entry = *found;
+kv::Found DeferringStore::find(std::string_view key) const {
+  return std::ranges::count(loaded_, key) > 0 ? MemoryStore::find(key) : kv::Found();
+}
+
+void DeferringStore::load(Wanted wanted, UniqueFunction<void()> done) {
+  pending_.emplace_back([this, keys = std::move(wanted.keys), done = std::move(done)]() mutable {
+    loaded_ = std::move(keys);
+    done();
+    loaded_.clear();
   });
-  pending_.emplace_back(
-      [entry = std::move(entry), done = std::move(done)] { done(entry ? &*entry : nullptr); });
 }
 
 void DeferringStore::scan(const kv::Scan& scan, ScanDone done) {
-  auto page = std::make_shared<kv::ScanPage>();
-  memory_.scan(scan, [&page](kv::ScanPage&& read) { *page = std::move(read); });
-  pending_.emplace_back(
-      [page = std::move(page), done = std::move(done)] { done(std::move(*page)); });
-}
-
-void DeferringStore::apply(Position position, std::vector<kv::Change> changes,
-                           kv::OtherChanges others) {
-  memory_.apply(position, std::move(changes), std::move(others));
-}
-
-void DeferringStore::write_frozen() {
-  if (asked_ == frozen_) return;
-  asked_ = frozen_;
-  pending_.emplace_back([this, position = asked_] {
-    if (position <= durable_) return;
-    durable_ = position;
-    if (listener_) listener_(durable_);
+  MemoryStore::scan(scan, [this, done = std::move(done)](kv::ScanPage&& read) {
+    pending_.emplace_back([page = std::move(read), done]() mutable { done(std::move(page)); });
   });
 }
 
-void DeferringStore::set_durable_listener(DurableListener listener) {
-  listener_ = std::move(listener);
+void DeferringStore::write_frozen() {
+  if (std::exchange(asked_, frozen()) == frozen()) return;
+  pending_.emplace_back([this, position = asked_] { finish_write(position); });
 }
 
 void DeferringStore::hash(HashDone done) {
   kv::StateHash now;
-  memory_.hash([&now](const kv::StateHash& hash) { now = hash; });
+  MemoryStore::hash([&now](const kv::StateHash& hash) { now = hash; });
   pending_.emplace_back([now, done = std::move(done)] { done(now); });
 }
 

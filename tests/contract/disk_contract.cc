@@ -29,6 +29,7 @@ class DiskContract : public CppUnit::TestFixture {
   CPPUNIT_TEST(reading_what_is_not_there_fails);
   CPPUNIT_TEST(a_disk_with_room_says_so);
   CPPUNIT_TEST(an_examination_sees_all_changes_before_it);
+  CPPUNIT_TEST(a_file_goes_into_the_folder_and_is_read_there);
   CPPUNIT_TEST_SUITE_END_ABSTRACT();
 
  public:
@@ -115,6 +116,28 @@ class DiskContract : public CppUnit::TestFixture {
     wait_for_success();
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, files);
     CPPUNIT_ASSERT_EQUAL(std::string("begin"), seen);
+  }
+
+  void a_file_goes_into_the_folder_and_is_read_there() {
+    disk().create("a", 8, note());
+    disk().write("a", 0, "01234567", note());
+    wait_for_success();
+    disk().rename("a", "old/a", note());
+    wait_for_success();
+    CPPUNIT_ASSERT(names() == std::vector<std::string>{"old/a"});
+    std::string seen;
+    bool is_in_both = true;
+    disk().read_aside(
+        [&] {
+          is_in_both = disk().read_part("a", 0, 1).ok();
+          seen = disk().read_part("old/a", 5, 100).value();
+        },
+        note());
+    wait_for_success();
+    CPPUNIT_ASSERT(seen == "567" && !is_in_both);
+    disk().remove("old/a", note());
+    wait_for_success();
+    CPPUNIT_ASSERT(names().empty());
   }
 
   void changes_of_one_file_keep_their_order() {

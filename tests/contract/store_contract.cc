@@ -10,7 +10,6 @@
 #include "aborts.h"
 #include "base/limits.h"
 #include "base/random.h"
-#include "kv/history.h"
 #include "kv/state_hash.h"
 
 namespace rkv::contract {
@@ -402,7 +401,7 @@ void StoreContract::what_changes_twice_at_a_position_is_pinned_as_before() {
 
 // A store may drop pins then, or go on with them after a write.
 void StoreContract::without_room_a_pinned_state_is_right_or_gone() {
-  constexpr std::size_t kKeys = kv::kHistoryBytesMax / kValueSizeMax + 1;
+  constexpr std::size_t kKeys = 8;
   const std::string large(kValueSizeMax, 'v');
   for (std::size_t i = 0; i < kKeys; ++i) put("key " + std::to_string(i), large);
   const Position first = store().pin();

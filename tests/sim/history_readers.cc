@@ -153,7 +153,8 @@ void HistoryReaders::check(const Watch& watch, const Status& status, const kv::E
     counters_.split_revisions += page.next_skip != 0 ? 1 : 0;
     flaw = flaw_of(page, query, states_);
     if (query.from != 0 && query.from < watch.compacted) flaw = "reads what was compacted";
-    if (page.events.empty() && !watch.is_ended_early && page.next <= watch.seen) {
+    const bool is_on_its_way = page.next > query.from && page.next <= page.position;
+    if (page.events.empty() && !watch.is_ended_early && !is_on_its_way && page.next <= watch.seen) {
       flaw = fmt::format("is empty, and ends before revision {}, which was seen", watch.seen);
     }
   }

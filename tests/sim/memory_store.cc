@@ -1,21 +1,10 @@
 #include "sim/memory_store.h"
 
-#include <utility>
-
 #include "base/check.h"
+#include "kv/event_finder.h"
 #include "kv/state_hash.h"
 
 namespace rkv::kv {
-
-MemoryStore::MemoryStore(const MemoryStore& other)
-    : table_(other.table_),
-      bytes_(other.bytes_),
-      coordination_(other.applied_, other.coordination_.leases(), other.coordination_.marks()),
-      replies_(other.replies_),
-      epoch_(other.epoch_),
-      members_(other.members_),
-      applied_(other.applied_),
-      durable_(other.durable_) {}
 
 void MemoryStore::change(ReplyTable& table, const std::vector<ReplyChange>& changes) {
   for (const ReplyChange& change : changes) {
@@ -27,82 +16,142 @@ void MemoryStore::change(ReplyTable& table, const std::vector<ReplyChange>& chan
   }
 }
 
-void MemoryStore::get(std::string_view key, GetDone done) {
-  const auto found = table_.find(key);
-  done(found == table_.end() ? nullptr : &found->second);
+CachedStore::Content MemoryStore::content_of(const SavedState& disk, const Memory& memory) {
+  Content content;
+  content.is_complete = !memory.evicts;
+  content.summary.position = disk.position;
+  content.epoch = disk.epoch;
+  content.members = disk.members;
+  content.marks = disk.marks;
+  for (const auto& [id, lease] : disk.leases) content.leases.change({id, lease});
+  for (const auto& [key, entry] : disk.entries) {
+    content.summary.add(key.size(), entry.value.size());
+    content.leases.move_key(key, 0, entry.lease);
+    if (content.is_complete) content.table.append(view_of(key, entry));
+  }
+  return content;
 }
 
-std::optional<std::size_t> MemoryStore::find_value_size(std::string_view key) const {
-  const auto found = table_.find(key);
-  return found == table_.end() ? std::nullopt : std::optional(found->second.value.size());
-}
-
-void MemoryStore::scan(const Scan& scan, ScanDone done) {
-  if (scan.as_of == 0) return done(scan_entries(table_, history_, scan, applied_));
-  RangeReader reader(table_, scan, [](const auto& row) { return view_of(row.first, row.second); });
-  done(coordination_.scan(scan, [&reader] { return reader.next(); }));
-}
-
-EventPage MemoryStore::events(const EventQuery& query) const {
-  return coordination_.events(query, [this](std::string_view key, Entry& entry) {
-    const auto found = table_.find(key);
-    if (found != table_.end()) entry = found->second;
-    return found != table_.end();
-  });
-}
-
-Position MemoryStore::pin() {
-  history_.pin(applied_);
-  return applied_;
-}
+// ---- Writing ----
 
 void MemoryStore::apply(Position position, std::vector<Change> changes, OtherChanges others) {
-  RKV_CHECK(position == applied_ + 1, "changes are applied in the order of their positions");
-  coordination_.begin(position, others);
-  for (Change& each : changes) {
-    const auto found = table_.find(each.key);
-    const bool exists = found != table_.end();
-    const EntryInRange before = exists ? view_of(each.key, found->second) : EntryInRange();
-    coordination_.note(each, exists ? &before : nullptr);
-    if (each.entry) bytes_ += each.key.size() + each.entry->value.size();
-    if (exists) bytes_ -= each.key.size() + before.value.size();
-    if (history_.wants_changes()) {
-      history_.save(each.key, found == table_.end() ? nullptr : &found->second, position);
-    }
-    if (each.entry && found != table_.end()) {
-      found->second = std::move(*each.entry);
-    } else if (each.entry) {
-      table_.emplace(std::move(each.key), std::move(*each.entry));
-    } else if (found != table_.end()) {
-      table_.erase(found);
-    }
-  }
-  coordination_.end();
+  RKV_CHECK(position == applied() + 1, "changes are applied in the order of their positions");
   change(replies_, others.replies);
-  if (others.epoch) epoch_ = *others.epoch;
-  if (others.members) members_ = std::move(*others.members);
-  applied_ = position;
+  apply_in_memory(position, changes, others);
+  unwritten_.push_back({position, std::move(others), take_records()});
 }
 
 void MemoryStore::visit_replies(ReplyVisitor visitor) const {
   for (const auto& [id, reply] : replies_) visitor(id, reply);
 }
 
-void MemoryStore::write_frozen() {
-  if (durable_ == frozen_) return;
-  durable_ = frozen_;
-  if (listener_) listener_(durable_);
+void MemoryStore::freeze() { frozen_ = applied(); }
+
+void MemoryStore::write_changes(const Unwritten& changes, SavedState& disk) {
+  const OtherChanges& others = changes.others;
+  disk.position = changes.position;
+  for (const RecordSlice& slice : changes.records) {
+    visit_records(slice.bytes, [&disk](const Record& record) {
+      const std::optional<EntryInRange> entry = record.entry();
+      disk.entries.erase(std::string(record.key()));
+      if (entry) disk.entries.emplace(record.key(), copy_of(*entry));
+      return true;
+    });
+  }
+  change(disk.replies, others.replies);
+  for (const auto& [id, lease] : others.leases) {
+    disk.leases.erase(id);
+    if (lease) disk.leases.emplace(id, *lease);
+  }
+  disk.marks = others.marks.value_or(disk.marks);
+  disk.epoch = others.epoch.value_or(disk.epoch);
+  if (others.members) disk.members = *others.members;
 }
 
-void MemoryStore::set_durable_listener(DurableListener listener) {
-  listener_ = std::move(listener);
+void MemoryStore::write_to_disk(Position position) {
+  RecordSlices& history = disk_->history;
+  for (; disk_->position < position; unwritten_.pop_front()) {
+    if (is_pinned(disk_->position)) kept_[disk_->position] = disk_->entries;
+    const Unwritten& first = unwritten_.front();
+    write_changes(first, *disk_);
+    if (has_history_) history.insert(history.end(), first.records.begin(), first.records.end());
+  }
+  for (; history.size() > disk_->history_slices_max; history.erase(history.begin())) {
+    disk_->history_from = history.front().last + 1;
+  }
+  if (has_history_) return;
+  history.clear();
+  disk_->history_from = position + 1;
+}
+
+void MemoryStore::finish_write(Position position) {
+  if (position <= durable()) return;
+  write_to_disk(position);
+  become_durable(position, history_on_disk());
+}
+
+Position MemoryStore::open_history(bool is_wanted) {
+  has_history_ = is_wanted && disk_->history_slices_max != 0;
+  return history_on_disk();
+}
+
+// ---- Reading ----
+
+void MemoryStore::read_entry(const std::string& key,
+                             std::function<void(const std::optional<Entry>&)> done) {
+  later([this, key, done = std::move(done)] {
+    const auto found = disk_->entries.find(key);
+    later([done, entry = found == disk_->entries.end()
+                             ? std::nullopt
+                             : std::optional(found->second)] { done(entry); });
+  });
+}
+
+bool MemoryStore::read_saved_history(Position from,
+                                     FunctionRef<bool(std::string_view)> visit) const {
+  if (from < disk_->history_from) return false;
+  for (const RecordSlice& slice : disk_->history) {
+    if (slice.last >= from && !visit(slice.bytes)) break;
+  }
+  return true;
+}
+
+void MemoryStore::read_page(PageRequest request,
+                            std::function<void(std::optional<ScanPage>)> done) {
+  later([this, request = std::move(request), done = std::move(done)] {
+    const auto kept = kept_.find(request.wanted);
+    RangeReader reader(kept == kept_.end() ? disk_->entries : kept->second, request.scan,
+                       [](const auto& row) { return view_of(row.first, row.second); });
+    const std::optional<ScanPage> page = kv::read_page(
+        request, kept == kept_.end() ? disk_->position : request.wanted,
+        [&reader] { return reader.next(); },
+        [this](Position from, FunctionRef<bool(std::string_view)> visit) {
+          return read_saved_history(from, visit);
+        });
+    later([done, page] { done(page); });
+  });
+}
+
+void MemoryStore::read_history(const EventQuery& query, Position last,
+                               std::function<void(std::optional<EventPage>)> done) {
+  later([this, query, last, done = std::move(done)] {
+    constexpr std::size_t kBytesMax = 2000;  // so that some pages end early
+    EventFinder finder(query, last, kBytesMax);
+    const bool is_whole = read_saved_history(
+        query.from, [&finder](std::string_view records) { return finder.add(records); });
+    later([done, page = is_whole ? std::optional(finder.finish()) : std::nullopt] { done(page); });
+  });
 }
 
 void MemoryStore::hash(HashDone done) {
+  SavedState present = *disk_;
+  for (const Unwritten& changes : unwritten_) write_changes(changes, present);
   StateHasher hasher;
-  for (const auto& [key, entry] : table_) hasher.add(key, entry.version, entry.value, entry.lease);
-  for (const auto& [id, row] : coordination_.leases().rows()) hasher.add(id, row.lease);
-  done(hasher.finish(applied_));
+  for (const auto& [key, entry] : present.entries) {
+    hasher.add(key, entry.version, entry.value, entry.lease);
+  }
+  for (const auto& [id, lease] : present.leases) hasher.add(id, lease);
+  done(hasher.finish(applied()));
 }
 
 }  // namespace rkv::kv

@@ -1,65 +1,89 @@
 #pragma once
 
+#include <cstddef>
+#include <deque>
 #include <functional>
 #include <map>
+#include <memory>
+#include <optional>
 #include <string>
-#include <string_view>
+#include <utility>
 #include <vector>
 
-#include "kv/history.h"
-#include "kv/store.h"
+#include "kv/cached_store.h"
 
 namespace rkv::kv {
 
-// A store in memory: everything is durable as soon as it is written, and lost with the object.
-// Every callback runs before the call returns. For tests and simulation.
-class MemoryStore : public Store {
+using EntryMap = std::map<std::string, Entry, std::less<>>;
+
+// What a MemoryStore has saved: its disk.
+struct SavedState {
+  Position position = 0;
+  EntryMap entries;
+  std::map<ReplyId, Reply> replies;
+  std::map<LeaseId, Lease> leases;
+  StateMarks marks;
+  std::uint64_t epoch = 0;
+  MembersAt members;
+  // The records from `history_from` on. With a limit of 0 slices, saves write none.
+  RecordSlices history;
+  Position history_from = 1;
+  std::size_t history_slices_max = 0;
+};
+
+// The product's cache and journal on a disk that is in memory. For tests and simulation. By default
+// it evicts nothing, a write is durable at once, and every callback runs before the call returns.
+class MemoryStore : public CachedStore {
  public:
   using ReplyTable = std::map<ReplyId, Reply>;
   // Applies changes to a table of replies. Tests use it too.
   static void change(ReplyTable& table, const std::vector<ReplyChange>& changes);
 
-  MemoryStore() = default;
-  // Copies the other store without its listener, its pins and its history.
-  MemoryStore(const MemoryStore& other);
-  MemoryStore& operator=(const MemoryStore&) = delete;
+  MemoryStore() : MemoryStore(std::make_shared<SavedState>(), {}) {}
+  // If it evicts, it begins with an empty cache, and later() must defer its tasks.
+  MemoryStore(const std::shared_ptr<SavedState>& disk, const Memory& memory)
+      : CachedStore(content_of(*disk, memory), memory), disk_(disk), replies_(disk->replies) {}
 
-  void get(std::string_view key, GetDone done) override;
-  std::optional<std::size_t> find_value_size(std::string_view key) const override;
-  void scan(const Scan& scan, ScanDone done) override;
-  Position pin() override;
-  void unpin(Position at) override { history_.unpin(at); }
-  void release_up_to(Position at, std::string_view bound, bool reverse) override {
-    history_.release_up_to(at, bound, reverse);
-  }
   void apply(Position position, std::vector<Change> changes, OtherChanges others) override;
   void visit_replies(ReplyVisitor visitor) const override;
-  std::uint64_t epoch() const override { return epoch_; }
-  const MembersAt& members() const override { return members_; }
-  const Coordination& coordination() const override { return coordination_; }
-  void keep_history(std::size_t bytes_max) override { coordination_.keep_history(bytes_max); }
-  EventPage events(const EventQuery& query) const override;
-  void freeze() override { frozen_ = applied_; }
-  void write_frozen() override;
-  void set_durable_listener(DurableListener listener) override;
+  void freeze() override;
+  void write_frozen() override { finish_write(frozen_); }
+  // Of the state at applied().
   void hash(HashDone done) override;
-  Position applied() const override { return applied_; }
-  Position durable() const override { return durable_; }
-  std::uint64_t keys() const override { return table_.size(); }
-  std::uint64_t bytes() const override { return bytes_; }
+
+ protected:
+  // Runs a read of the disk, and later again its answer.
+  virtual void later(std::function<void()> task) { task(); }
+  Position frozen() const { return frozen_; }
+  // Writes the changes up to a position that was frozen. The second function announces that too.
+  void write_to_disk(Position position);
+  void finish_write(Position position);
 
  private:
-  EntryMap table_;
-  std::uint64_t bytes_ = 0;
-  History history_;
-  Coordination coordination_{0, {}, {}};
+  struct Unwritten {
+    Position position = 0;
+    OtherChanges others;
+    RecordSlices records = {};
+  };
+  static Content content_of(const SavedState& disk, const Memory& memory);
+  static void write_changes(const Unwritten& changes, SavedState& disk);
+  Position history_on_disk() const { return has_history_ ? disk_->history_from : 0; }
+  bool read_saved_history(Position from, FunctionRef<bool(std::string_view)> visit) const;
+
+  void read_entry(const std::string& key,
+                  std::function<void(const std::optional<Entry>&)> done) override;
+  void read_page(PageRequest request, std::function<void(std::optional<ScanPage>)> done) override;
+  void read_history(const EventQuery& query, Position last,
+                    std::function<void(std::optional<EventPage>)> done) override;
+  Position open_history(bool is_wanted) override;
+  void drop_kept_state(Position at) override { kept_.erase(at); }
+
+  const std::shared_ptr<SavedState> disk_;
   ReplyTable replies_;
-  std::uint64_t epoch_ = 0;
-  MembersAt members_;
-  Position applied_ = 0;
-  Position frozen_ = 0;
-  Position durable_ = 0;
-  DurableListener listener_;
+  std::deque<Unwritten> unwritten_;
+  std::map<Position, EntryMap> kept_;  // for pins
+  Position frozen_ = durable();
+  bool has_history_ = false;
 };
 
 }  // namespace rkv::kv

@@ -82,7 +82,7 @@ void Replica::make_manager(std::unique_ptr<protocol::Protocol> protocol) {
   invariants.process_started(id(), is_state_known_ ? image_.position() : 0);
   protocol = std::make_unique<WatchedProtocol>(std::move(protocol), id(), invariants);
   store_ = std::make_unique<SimStore>(
-      image_,
+      image_, protocol_->guarantees().total_order,
       [this, &invariants](Position position, const std::vector<kv::Change>& changes,
                           const kv::OtherChanges& others) {
         if (!is_state_known_) return;
@@ -407,9 +407,9 @@ void Replica::set_wake() {
 
 View Replica::view() const { return options_.protocol.view(*protocol_); }
 
-std::shared_ptr<const kv::MemoryStore> Replica::send_state() {
+SharedState Replica::send_state() {
   constexpr Duration kLogKept = seconds(10);
-  manager_->keep_more(local_now() + kLogKept, 0);
+  manager_->keep_more(local_now() + kLogKept);
   return image_.copy();
 }
 
@@ -417,15 +417,15 @@ void Replica::fetch_state() {
   constexpr Duration kTransferMax = seconds(3);
   arriving_ = world_.send_state(manager_->role().state_above);
   if (arriving_ == nullptr) return;
-  world_.scheduler.trace("replica {} fetches a state at {}", id().value, arriving_->applied());
+  world_.scheduler.trace("replica {} fetches a state at {}", id().value, arriving_->position);
   world_.scheduler.after(draw_between(random_, milliseconds(1), kTransferMax), *this,
                          EventKind::kStateComplete, incarnation_);
 }
 
 // The process starts again with the state that has arrived. Its log stays.
 void Replica::take_state() {
-  const std::shared_ptr<const kv::MemoryStore> state = std::exchange(arriving_, nullptr);
-  if (state->applied() <= image_.position()) return;
+  const SharedState state = std::exchange(arriving_, nullptr);
+  if (state->position <= image_.position()) return;
   crash(milliseconds(10));
   install(state);
   lost_at_ = 0;
@@ -443,6 +443,7 @@ void Replica::look_at_view() {
   if (options_.protocol.replication != Replication::kPaxos) return;
   const View it = view();
   if (it.needs_state && arriving_ == nullptr) fetch_state();
+  if (options_.log == LogKind::kDisk) log_prober_.probe(*manager_, it.truncated, invariants());
   const TimePoint now = world_.scheduler.now();
   // A wrong replicas file may lack a member. The replica then keeps no values for that member.
   if (replicas_file_ == options_.start.replicas) invariants().keeps_behind(id(), it.truncated);

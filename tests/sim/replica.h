@@ -22,6 +22,7 @@
 #include "sim/invariants.h"
 #include "sim/list_process.h"
 #include "sim/log_medium.h"
+#include "sim/log_prober.h"
 #include "sim/network.h"
 #include "sim/protocol_under_test.h"
 #include "sim/scheduler.h"
@@ -49,7 +50,7 @@ class Replica final : public Host, public Endpoint, public EventHandler {
     Counters& counters;
     Invariants& invariants;
     // The whole state of some other replica, if one has a state above this position; else null.
-    std::function<std::shared_ptr<const kv::MemoryStore>(Position above)> send_state;
+    std::function<SharedState(Position above)> send_state;
   };
   // Called when the process has ended, and with it every client call that waited there.
   using Stopped = std::function<void(ReplicaId replica)>;
@@ -92,7 +93,7 @@ class Replica final : public Host, public Endpoint, public EventHandler {
   const replica::Manager& manager() const { return *manager_; }
 
   // A copy of its state on disk, for another replica, which will need the writes after it.
-  std::shared_ptr<const kv::MemoryStore> send_state();
+  SharedState send_state();
 
   // Damages its log. The process must not run. False if there is nothing to damage.
   bool rot();
@@ -164,7 +165,7 @@ class Replica final : public Host, public Endpoint, public EventHandler {
   // A copy of its disk.
   struct Copy {
     std::any log;
-    std::shared_ptr<const kv::MemoryStore> state;
+    SharedState state;
     admission::Record record;
     Incarnation starts = 0;
     Position received = 0;
@@ -212,12 +213,13 @@ class Replica final : public Host, public Endpoint, public EventHandler {
   bool is_off_ = false;
   std::optional<Copy> copy_;
   bool is_replaced_ = false;
+  LogProber log_prober_{options_.start.self, world_.counters};
   Invariants nobodys_;  // for a disk that takes part in nothing
   bool kept_down_ = false;
   bool broken_ = false;
   bool damaged_ = false;
 
-  std::shared_ptr<const kv::MemoryStore> arriving_;  // the state of another replica
+  SharedState arriving_;  // the state of another replica
 
   // The process. Destroyed in reverse order.
   std::unique_ptr<env::LogDevice> log_;

@@ -79,6 +79,25 @@ void SimDisk::examine(std::function<void()> read, Done done) {
   });
 }
 
+void SimDisk::read_aside(std::function<void()> read, Done done) {
+  schedule_(draw_delay(),
+            [power = std::weak_ptr<bool>(power_), read = std::move(read), done = std::move(done)] {
+              if (power.expired()) return;
+              read();
+              done({});
+            });
+}
+
+Result<std::string> SimDisk::read_part(const std::string& name, std::size_t offset,
+                                       std::size_t size) const {
+  const auto found = files_.find(name);
+  if (found == files_.end() || !found->second.exists) {
+    return Status::invalid(name + ": there is no such file");
+  }
+  const std::string& content = found->second.content;
+  return content.substr(std::min(offset, content.size()), size);
+}
+
 std::uint64_t SimDisk::free_bytes() {
   return faults_.capacity - std::min(faults_.capacity, used());
 }

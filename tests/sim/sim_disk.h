@@ -78,6 +78,9 @@ class SimDisk final : public env::Disk {
   void rename(const std::string& name, const std::string& new_name, Done done) override;
   void remove(const std::string& name, Done done) override;
   void examine(std::function<void()> read, Done done) override;
+  void read_aside(std::function<void()> read, Done done) override;
+  Result<std::string> read_part(const std::string& name, std::size_t offset,
+                                std::size_t size) const override;
   std::uint64_t free_bytes() override;
 
   DiskFaults& faults() { return faults_; }

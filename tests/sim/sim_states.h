@@ -14,8 +14,6 @@
 
 namespace rkv::sim {
 
-using SharedState = std::shared_ptr<const kv::MemoryStore>;
-
 // All copies of states that were made in a run. The one file of a copy names its place here.
 struct StateCopy {
   SharedState state;

@@ -1,81 +1,93 @@
 #include "sim/sim_store.h"
 
-#include <optional>
 #include "base/check.h"
 #include "sim/draw.h"
 
 namespace rkv::sim {
+namespace {
+
+// No rows, a few, or all of them.
+kv::CachedStore::Memory draw_memory(Random& random, bool may_evict) {
+  const double which = draw_unit(random);
+  if (!may_evict || which < 0.3) return {};
+  return {which < 0.45 ? 0 : which < 0.85 ? draw_between(random, 300, 6000) : SIZE_MAX, true};
+}
+
+}  // namespace
+
+SharedState StateImage::copy() const {
+  const auto state = std::make_shared<kv::SavedState>(*state_);
+  state->history.clear();
+  state->history_from = state->position + 1;
+  return state;
+}
 
 void StateImage::handle(EventKind kind, std::uint64_t argument) {
   RKV_CHECK(kind == EventKind::kStoreWritten || kind == EventKind::kStoreRead,
             "not an event of a store");
   if (store_ == nullptr || argument != process_) return;
   if (host_.put_off(*this, kind, argument)) return;
-  if (kind == EventKind::kStoreWritten) return store_->finish_write();
-  const std::function<void()> answer = std::move(store_->late_answers_.front());
-  store_->late_answers_.pop_front();
-  answer();
+  if (kind == EventKind::kStoreWritten) return store_->end_write();
+  std::vector<std::function<void()>>& tasks = store_->late_tasks_;
+  std::swap(tasks[random_.below(tasks.size())], tasks.back());
+  const std::function<void()> task = std::move(tasks.back());
+  tasks.pop_back();
+  task();
 }
 
-SimStore::SimStore(StateImage& image, Watcher watcher, SavedWatcher saved_watcher)
-    : image_(image),
+SimStore::SimStore(StateImage& image, bool may_evict, Watcher watcher, SavedWatcher saved_watcher)
+    : MemoryStore(image.state_, draw_memory(image.random_, may_evict)),
+      image_(image),
       watcher_(std::move(watcher)),
       saved_watcher_(std::move(saved_watcher)),
-      state_(*image.state_),
-      late_share_(draw_chance(image.random_, 0.3) ? 0.3 * draw_unit(image.random_) : 0),
-      durable_(image.position()) {
+      slow_share_(draw_chance(image.random_, 0.5) ? 0.05 : 0) {
   RKV_CHECK(image_.store_ == nullptr, "a state is opened by one process at a time");
   image_.store_ = this;
   ++image_.process_;
+  const double which = draw_unit(image.random_);
+  image.state_->history_slices_max = which < 0.2   ? 0
+                                     : which < 0.6 ? draw_between(image.random_, 1, 100)
+                                                   : 10'000;
 }
 
 SimStore::~SimStore() { image_.store_ = nullptr; }
 
-void SimStore::get_head(std::string_view key, GetDone done) {
-  if (late_share_ == 0 || !draw_chance(image_.random_, late_share_))
-    return get(key, std::move(done));
-  get(key, [&](const kv::Entry* entry) {
-    late_answers_.emplace_back(
-        [done, head = entry == nullptr ? std::nullopt : std::optional(*entry)] {
-          done(head ? &*head : nullptr);
-        });
-  });
-  image_.scheduler_.after(draw_exponential(image_.random_, microseconds(500)), image_,
-                          EventKind::kStoreRead, image_.process_);
+// Some reads take so long that a change of their key is saved meanwhile.
+void SimStore::later(std::function<void()> task) {
+  late_tasks_.push_back(std::move(task));
+  const Duration mean =
+      draw_chance(image_.random_, slow_share_) ? milliseconds(30) : microseconds(200);
+  image_.scheduler_.after(draw_exponential(image_.random_, mean), image_, EventKind::kStoreRead,
+                          image_.process_);
 }
 
 void SimStore::apply(Position position, std::vector<kv::Change> changes, kv::OtherChanges others) {
   if (watcher_) watcher_(position, changes, others);
-  unwritten_.push_back({position, changes, others});
-  state_.apply(position, std::move(changes), std::move(others));
+  MemoryStore::apply(position, std::move(changes), std::move(others));
 }
 
 void SimStore::write_frozen() {
   if (writing_ != 0) {
     again_ = true;
-  } else if (frozen_ > durable_) {
+  } else if (frozen() > durable()) {
     begin_write();
   }
 }
 
 void SimStore::begin_write() {
-  writing_ = frozen_;
+  writing_ = frozen();
   constexpr Duration kWriteMin = milliseconds(1);
   constexpr Duration kWriteMean = milliseconds(5);
   image_.scheduler_.after(kWriteMin + draw_exponential(image_.random_, kWriteMean), image_,
                           EventKind::kStoreWritten, image_.process_);
 }
 
-void SimStore::finish_write() {
-  while (!unwritten_.empty() && unwritten_.front().position <= writing_) {
-    Unwritten& first = unwritten_.front();
-    image_.state_->apply(first.position, std::move(first.changes), std::move(first.others));
-    unwritten_.pop_front();
-  }
-  durable_ = std::exchange(writing_, 0);
-  if (saved_watcher_) saved_watcher_(durable_);
-  if (std::exchange(again_, false) && frozen_ > durable_) begin_write();
-  if (listener_) listener_(durable_);
+void SimStore::end_write() {
+  const Position written = std::exchange(writing_, 0);
+  write_to_disk(written);
+  if (saved_watcher_) saved_watcher_(written);
+  if (std::exchange(again_, false) && frozen() > written) begin_write();
+  finish_write(written);
 }
 
 }  // namespace rkv::sim

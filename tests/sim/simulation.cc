@@ -216,6 +216,9 @@ void Simulation::add_replicas() {
     options.limits.applied_unsaved_max = draw_between(random_, 1, 200);
     options.limits.unsaved_age_max = draw_between(random_, milliseconds(10), seconds(5));
     if (is(Replication::kPaxos)) options.limits.history_bytes_max = draw_history_bytes(random_);
+    if (is(Replication::kPaxos) && options_.log == LogKind::kDisk) {
+      options.limits.old_log_bytes_min = draw_between(random_, 0, 3) * (std::uint64_t{200} << 10);
+    }
     replicas_.push_back(std::make_unique<Replica>(
         options,
         Replica::World{scheduler_, *network_, counters_, *invariants_,
@@ -224,7 +227,7 @@ void Simulation::add_replicas() {
   }
 }
 
-std::shared_ptr<const kv::MemoryStore> Simulation::send_state(Position above) {
+SharedState Simulation::send_state(Position above) {
   std::vector<Replica*> sources;
   for (const auto& replica : replicas_) {
     const bool can_send = replica->running() && !replica->paused() && !replica->is_replaced();

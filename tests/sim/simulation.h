@@ -136,7 +136,7 @@ class Simulation final : public EventHandler {
   std::string describe_unrefused() const;
   std::string describe_positions() const;
   std::string describe_lacks() const;
-  std::shared_ptr<const kv::MemoryStore> send_state(Position above);
+  SharedState send_state(Position above);
   void check_history();
   Outcome outcome();
 

@@ -33,6 +33,10 @@ class WatchedLog final : public env::LogDevice {
   void set_durable_listener(DurableListener listener) override { listener_ = std::move(listener); }
   void truncate(Position slot) override;
   void set_live_records(LiveRecords live) override { device_->set_live_records(std::move(live)); }
+  void keep_old(const OldLimits& limits) override { device_->keep_old(limits); }
+  void read_settled(const SettledWanted& wanted, SettledDone done) override {
+    device_->read_settled(wanted, std::move(done));
+  }
   bool has_room() override { return device_->has_room(); }
   bool has_room_to_free() override { return device_->has_room_to_free(); }
   std::uint64_t size() const override { return device_->size(); }

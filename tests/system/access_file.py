@@ -33,7 +33,7 @@ WRONG_LINES = [
     'net ::1/129 read a/', 'net 127.0.0.256 read a/', 'net 127.0.0 read a/',
     'net localhost read a/', 'name ann.test read \u201ca/\u201d',
     'name ann.test,bob.test read a/', 'name ann.test read a/,b/',
-    'name ann.test read ' + 'k' * 1025,
+    'name ann.test read ' + 'k' * 4097,
 ]
 
 

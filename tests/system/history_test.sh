@@ -1,71 +1,101 @@
 #!/bin/bash
-# rkv --history: three shells at three replicas at once, with every kind of command, also over many
-# pages. check_history must accept their history, and reject it after a change.
-# timeout: 120
+# The history on disk: watches and reads at a revision go on after a restart of all replicas, after
+# a crash in a save, and after a compaction. After 0.2.0 or damage it is shorter, and never wrong.
+# timeout: 300
+# shellcheck disable=SC2154 # variables of the libraries
 . "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/coordination.sh"
 
+head -c 600000 /dev/zero >large
+count=0
 
-# Random commands on a few keys.
-commands() {   # how many
-  local i key
-  for ((i = 0; i < $1; ++i)); do
-    key=$((SRANDOM % 3))/$((SRANDOM % 4))
-    case $((SRANDOM % 16)) in
-      0 | 1 | 2 | 3) echo "put $key $((SRANDOM % 100))" ;;
-      4) echo "put $key $i --if-absent" ;;
-      5) echo "put $key $i --prev" ;;
-      6) echo "get $key" ;;
-      7) echo "get $key --consistency sequential" ;;
-      8) echo "get $key 1/1 2/2" ;;
-      9) echo "del $key" ;;
-      10) echo "del --prefix ${key%/*}/" ;;
-      11) echo "get --prefix ${key%/*}/ --limit 2 --reverse" ;;
-      12) echo "get --from 0 --consistency eventual --keys-only" ;;
-      13) echo "get --prefix ${key%/*} --count-only" ;;
-      14) printf '%s\n' txn "if modified $key > 0" "if created $key < 1000" \
-        then "put $key x" 'del 2/1' else "get $key" end ;;
-      15) echo "incr counter $i" ;;
-    esac
-  done
+# Puts the next numbers, and pushes them out of a memory of 1 MiB.
+write_numbers() {   # how many
+  local i
+  for ((i = 0; i < $1; ++i)); do expect_status 0 rkv put n $((++count)); done
+  for i in 1 2 3; do expect_status 0 rkv put large @large; done
 }
 
-start_cluster 3
-expect_status 0 rkv_at 1 del connected   # written by start_cluster, and in no history
-step 'three shells at once'
-declare -a shells=()
-for id in 1 2 3; do
-  commands 150 >"commands.$id"
-  start_process "shell.$id.log" bash -c 'exec "$@" <"$0"' "commands.$id" \
-    "$RKV" -s "${address_of_replica[id]}" --history "history.$id" shell
-  shells+=("$pid")
-done
-for pid in "${shells[@]}"; do wait_for_end "$pid"; done
-for id in 1 2 3; do
-  lines=$(grep -c . "history.$id")
-  ((lines >= 150)) || fail "shell $id recorded $lines lines only: $(tail -n 5 "shell.$id.log")"
-done
-for operation in put get del transact list; do
-  grep -q "\"operation\":\"$operation\"" history.* || fail "no $operation was recorded"
-done
-grep -qE '"removed":[1-9]' history.* || fail 'no range was removed'
-expect_status 0 "$BUILD/tests" check-history history.1 history.2 history.3
-expect_match 'what it prints' "$output" 'slots fit: [0-9]+ answers with slots, [0-9]+ values read'
-printf '  %s\n' "$output"
+# A state hash makes the replicas save.
+save() {
+  expect_equal_hashes
+}
 
-step 'a dump of many pages'
-value=$(printf %0100000d 7)
-for i in {1..30}; do echo "put big/$i $value"; done >puts
-expect_status 0 "$RKV" -s "${address_of_replica[2]}" --history history.1 shell <puts
-expect_status 0 "$RKV" -s "${address_of_replica[3]}" --history history.1 dump all
-grep -q '"goes_on":true' history.1 || fail 'the dump had one page'
-expect_status 0 "$BUILD/tests" check-history history.1 history.2 history.3
+numbers_from() {   # revision, how many
+  rkv watch n --from-revision "$1" --count "$2" | awk '{ print $NF }' | xargs
+}
 
-step 'a page that has lost a key'
-grep -m 1 '"goes_on":true' history.1 >page
-sed 's/"keys":\[{[^}]*},/"keys":[/' page >less
-cmp -s page less && fail 'there is nothing to take out'
-grep -v '"goes_on":true' history.1 >changed
-cat less >>changed
-expect_status 1 "$BUILD/tests" check-history changed history.2 history.3
-expect_match 'what it prints' "$output" 'SLOTS DO NOT FIT: .*
-key "big/[0-9]+": this read, at slot [0-9]+,'
+expect_whole_history() {
+  expect_equal 'the events' "$(numbers_from "$first" "$count")" "$(seq "$count" | xargs)"
+  expect_status 0 rkv get --at "$first" n
+  expect_equal 'the first value' "$output" 1
+}
+
+restart_all() {
+  kill_replicas 1 2 3
+  start_replicas 1 2 3
+  eventually all_connected
+}
+
+begin_replicas --history-mb 1
+first=$(field_of position put n $((++count)))
+
+step 'a watch and a read go back behind the memory, and behind a restart of all'
+write_numbers 20
+save
+expect_whole_history
+write_numbers 5
+restart_all
+expect_whole_history
+(($(counters_named history_bytes | sort -n | tail -n 1) <= 2 << 20)) || fail 'all is in memory'
+
+step 'a watcher that runs misses nothing'
+start_rkv running watch n --from-revision "$first" --count $((count + 3))
+watcher=$pid
+eventually has_lines running "$count"
+restart_all
+write_numbers 3
+expect_end "$watcher" 0 running
+expect_equal 'the events' "$(awk '{ print $NF }' running | xargs)" "$(seq "$count" | xargs)"
+
+step 'a crash between the history and the state loses nothing, and doubles nothing'
+for failpoint in history_before_write history_after_write store_before_flush; do
+  kill_replicas 1
+  RKVD=$BUILD/failpoints/rkvd RKVD_FAILPOINTS=$failpoint=kill launch 1
+  write_numbers 2
+  eventually process_ended "${pid_of_replica[1]}"
+  start_replicas 1
+  eventually all_connected
+  save
+  RKV_SERVERS=${address_of_replica[1]} expect_whole_history
+  expect_equal 'the first revisions' "$(counters_named history_oldest | sort -u)" 1
+done
+
+if [[ $released_commit == e38404c7 ]]; then
+  step 'a replica that has run 0.2.0 has no history of that time; the others serve it'
+  kill_replicas 1
+  RKVD=$released_build/rkvd start_replicas 1
+  write_numbers 3
+  save
+  kill_replicas 1
+  start_replicas 1
+  write_numbers 3
+  save
+  (($(counters_named history_oldest | head -n 1) > first)) || fail 'replica 1 claims all history'
+  expect_whole_history
+fi
+
+step 'damage shortens the history of one replica, which goes on'
+kill_replicas 2
+file=$(find replicas/2 -name '*.hist1' | sort | head -n 1)
+printf damage | dd of="$file" bs=1 seek=60 conv=notrunc status=none
+start_replicas 2
+eventually all_connected
+RKV_SERVERS=${address_of_replica[2]},${address_of_replica[3]} expect_whole_history
+grep -q 'the history in .* loses its older part' replicas/2/log || fail 'the log does not say it'
+
+step 'without a history on disk, a start removes the files'
+kill_replicas 3
+RKVD_HISTORY_DISK_MB=0 start_replicas 3
+expect_equal 'the files' "$(find replicas/3 -name '*.hist1')" ''
+expect_equal_hashes

@@ -25,7 +25,7 @@ import kv_client
 from kv_client import Encoder, KvClient, KvError, RpcError, TcpTransport, UdpTransport
 
 
-ONLY_1 = {"low": 1, "high": 1}   # the versions in a PROG_MISMATCH
+VERSIONS = {"low": 1, "high": 2}   # the versions in a PROG_MISMATCH
 
 
 def expect(holds, what):
@@ -100,11 +100,11 @@ def check_errors(client):
     call = client.call
     expect_error(RpcError, {"name": "PROC_UNAVAIL"}, call, 99, args)
     expect_error(RpcError, {"name": "PROC_UNAVAIL"}, call, 0xFFFFFFFF, args)
-    for version in 0, 2:
-        expect_error(RpcError, {"name": "PROG_MISMATCH", **ONLY_1}, call, 0, version=version)
+    for version in 0, 3:
+        expect_error(RpcError, {"name": "PROG_MISMATCH", **VERSIONS}, call, 0, version=version)
     expect_error(RpcError, {"name": "PROG_UNAVAIL"}, call, 0, program=kv_client.KV_PROG + 2)
     expect_error(RpcError, {"name": "AUTH_ERROR 2"}, call, kv_client.GET, args, flavor=77)
-    too_long = Encoder().opaque(bytes(kv_client.KV_KEY_MAX + 1)).extension().bytes()
+    too_long = Encoder().opaque(bytes(4097)).extension().bytes()
     for wrong in b"", args[:-1], args[:6], too_long, b"\xff" * 8:
         expect_error(RpcError, {"name": "GARBAGE_ARGS"}, call, kv_client.GET, wrong)
     empty_key = Encoder().opaque(b"").extension().bytes()
@@ -148,7 +148,7 @@ def check_records(client):
 
 def check_strange(arguments):
     with KvClient(*address_of(arguments[0])) as client:
-        mismatch = {"name": "PROG_MISMATCH", **ONLY_1}
+        mismatch = {"name": "PROG_MISMATCH", **VERSIONS}
         expect_error(RpcError, mismatch, client.call, 0, version=0xFFFFFFFF)
         mismatch = {"name": "RPC_MISMATCH", "low": 2, "high": 2}
         expect_error(RpcError, mismatch, client.call, 0, rpc_version=3)

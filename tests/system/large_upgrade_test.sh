@@ -41,7 +41,7 @@ step 'a mixed cluster refuses the higher limits, and a replica can go back'
 restart_as 1 "$new_rkvd"
 restart_as 2 "$new_rkvd"
 expect_status 6 rkv_at 1 put value @long
-expect_match 'the refusal' "$error" 'the limit is 1048576 for now.*replica 3.* runs an older version'
+expect_match 'the refusal' "$error" 'the limit is 1048576 for now.*replica 3.* runs an older'
 expect_status 2 rkv_at 1 limit 1G
 expect_status 0 rkv_at 1 lease grant 100
 restart_as 3 "$new_rkvd"

@@ -79,7 +79,8 @@ if ! with_tls && git -C "$repository" cat-file -e e38404c7 2>/dev/null; then
     git -C "$repository" show "e38404c7:src/librkv/$header" >"released/$header"
   done
   for name in features coordination; do
-    compile g++ -std=c++17 -Ireleased -o "released_$name" "${client/_client/_$name}" "${flags[@]}"
+    compile g++ -std=c++17 -Ireleased -DRELEASED_HEADERS -o "released_$name" \
+      "${client/_client/_$name}" "${flags[@]}"
   done
   "$RKV" -s "$servers" del --all >/dev/null || fail 'the keys cannot be removed'
   expect_status 0 ./released_features "$servers" replicas.conf

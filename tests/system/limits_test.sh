@@ -5,9 +5,9 @@
 . "$(dirname "$0")/lib.sh"
 
 start_cluster 3
-mebibyte=$((1024 * 1024))
-head -c $mebibyte /dev/urandom >largest
-head -c $((mebibyte + 1)) /dev/urandom >too-large
+value_max=$((3 * 1024 * 1024))
+head -c $value_max /dev/urandom >largest
+head -c $((value_max + 1)) /dev/urandom >too-large
 : >empty
 
 expect_same() {   # id, key, file
@@ -23,7 +23,7 @@ hex() {
   od -An -tx1 -v | tr -d ' \n'
 }
 
-step 'values of 0 bytes, 1 MiB, 1 MiB + 1'
+step 'values of 0 bytes, 3 MiB, 3 MiB + 1'
 for file in empty largest; do
   expect_status 0 rkv_at 1 put "$file" "@$file"
   expect_status 0 rkv_at 2 put "$file-from-stdin" - <"$file"
@@ -36,13 +36,13 @@ expect_status 0 rkv_at 1 put empty-argument ''
 expect_same 2 empty-argument empty
 expect_status 6 rkv_at 1 put too-large @too-large
 expect_one_line 'stderr' "$error"
-expect_match 'stderr' "$error" "$mebibyte"
+expect_match 'stderr' "$error" "$value_max"
 expect_status 6 rkv_at 1 put too-large - <too-large
-expect_match 'stderr' "$error" "$mebibyte"
+expect_match 'stderr' "$error" "$value_max"
 expect_status 1 rkv_at 1 get too-large
 
-step 'keys of 1, 1024, 1025 bytes, and of none'
-for length in 1 1024; do
+step 'keys of 1, 4096, 4097 bytes, and of none'
+for length in 1 4096; do
   expect_status 0 rkv_at 1 put "$(key_of $length)" "length $length"
   for id in 1 2 3; do
     expect_status 0 rkv_at "$id" get "$(key_of $length)"
@@ -51,16 +51,16 @@ for length in 1 1024; do
 done
 for command in 'put KEY value' 'get KEY' 'del KEY'; do
   # shellcheck disable=SC2086 # its words
-  expect_status 6 rkv_at 1 ${command/KEY/$(key_of 1025)}
+  expect_status 6 rkv_at 1 ${command/KEY/$(key_of 4097)}
   expect_one_line 'stderr' "$error"
-  expect_match 'stderr' "$error" 1024
+  expect_match 'stderr' "$error" 4096
 done
 expect_status 2 rkv_at 1 put '' value
 expect_one_line 'stderr' "$error"
 
 step 'the largest key with the largest value'
-expect_status 0 rkv_at 2 put "$(key_of 1024)" @largest
-expect_same 3 "$(key_of 1024)" largest
+expect_status 0 rkv_at 2 put "$(key_of 4096)" @largest
+expect_same 3 "$(key_of 4096)" largest
 
 step 'keys that are no text'
 for key in $'\xff\xfe\x80' $'a\nb' $'tab\there' '\x00' ' ' '@at' $'\x1b[31m'; do
@@ -87,11 +87,11 @@ END
 step 'load goes on after what is over a limit, and says so'
 {
   printf 'good-1\tvalue\n'
-  printf '%s\tvalue\n' "$(key_of 1025)"
+  printf '%s\tvalue\n' "$(key_of 4097)"
   printf 'good-2\tvalue\n'
 } >mixed.tsv
 expect_status 6 rkv_at 1 load mixed.tsv
-expect_match 'stderr' "$error$output" 1024
+expect_match 'stderr' "$error$output" 4096
 for key in good-1 good-2; do
   expect_status 0 rkv_at 2 get "$key"
 done

@@ -144,23 +144,23 @@ check_match 0 '"value_base64": "awD/",' '^$' -w json get binary
 rkv_at 3 get from-stdin | cmp - binary || fail 'a value from stdin came back changed'
 
 step 'limits'
-head -c 1048576 /dev/urandom >largest
-head -c 1048577 /dev/zero >too-large
+head -c 3145728 /dev/urandom >largest
+head -c 3145729 /dev/zero >too-large
 check 0 'ok version 1' '' put largest @largest
 rkv_at 2 get largest | cmp - largest || fail 'the largest value came back changed'
-over='more than 1048576 bytes, which is the limit; nothing happened'
+over='more than 3145728 bytes, which is the limit; nothing happened'
 check 6 '' "rkv: put: over a limit: too-large has $over" \
   put k @too-large
 expect_status 6 "$RKV" put k - <too-large
 expect_equal 'the error' "$error" \
   "rkv: put: over a limit: standard input has $over"
-long_key=$(printf 'k%.0s' {1..1024})
+long_key=$(printf 'k%.0s' {1..4096})
 check 0 'ok version 1' '' put "$long_key" v
 for command in "put ${long_key}k v" "del ${long_key}k"; do
-  check 6 '' "rkv: ${command%% *}: over a limit: the key has 1025 bytes, the limit is 1024; \
+  check 6 '' "rkv: ${command%% *}: over a limit: the key has 4097 bytes, the limit is 4096; \
 nothing happened" $command
 done
-check 6 '' 'rkv: get: over a limit: the key has 1025 bytes, the limit is 1024' get "${long_key}k"
+check 6 '' 'rkv: get: over a limit: the key has 4097 bytes, the limit is 4096' get "${long_key}k"
 check 2 '' 'rkv: get: invalid: the key is empty, it needs at least 1 byte' get ''
 check_match 7 '^$' '^rkv: put: error: absent: No such file or directory; .*; nothing happened$' \
   put k @absent
@@ -197,7 +197,7 @@ rkv_at 2 get sub/b | cmp - tree/sub/b || fail 'a loaded file came back changed'
 rkv_at 3 get link | cmp - tree/a || fail 'a loaded link came back changed'
 cp too-large tree/large
 check 6 'loaded 3 keys, 1 error, 6 bytes in T s (R keys/s)' \
-  'rkv: load: over a limit: tree/large has more than 1048576 bytes, which is the limit
+  'rkv: load: over a limit: tree/large has more than 3145728 bytes, which is the limit
 rkv: load: 1 name left out: it is no regular file' load tree
 printf 'l1\tone\nl2\tt\tw\0o\nl4\nl3\t' >lines
 check 2 'loaded 3 keys, 1 error, 8 bytes in T s (R keys/s)' \
@@ -386,7 +386,7 @@ get b
 put b 'y
 del b"
 run_shell 1 'ok' 'rkv: del: not found: no such key (replica 1, ADDRESS1)' $'del b\ndel b'
-run_shell 6 '' 'rkv: get: over a limit: the key has 1025 bytes, the limit is 1024
+run_shell 6 '' 'rkv: get: over a limit: the key has 4097 bytes, the limit is 4096
 rkv: del: not found: no such key (replica 1, ADDRESS1)' "get ${long_key}k"$'\ndel b'
 printf 'put bytes \\x00\\xff\\x41\nget bytes\n' | "$RKV" shell >bytes.out ||
   fail 'a shell with escapes'

@@ -17,7 +17,7 @@ for transport in tcp udp; do
 
   step "version 9 is a mismatch that says which versions there are, over $transport"
   expect_status 1 timeout 20 rpcinfo -a "$clients" -T "$transport" 536898422 9
-  expect_match 'rpcinfo' "$output$error" 'mismatch; low version = 1, high version = 1'
+  expect_match 'rpcinfo' "$output$error" 'mismatch; low version = 1, high version = 2'
 
   step "all versions, over $transport"
   expect_status 0 timeout 20 rpcinfo -a "$clients" -T "$transport" 536898422

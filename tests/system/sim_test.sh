@@ -10,8 +10,6 @@ set -uo pipefail
 repository=$(cd "$(dirname "$0")/../.." && pwd)
 
 cp -r "$repository/src" src
-mkdir src/sim
-cp "$repository/tests/sim/memory_store.cc" src/sim
 if ! patch -s -p1 -d src <"$repository/tests/sim/mutants/planted.patch"; then
   echo 'tests/sim/mutants/planted.patch does not fit the sources any more'
   exit 1

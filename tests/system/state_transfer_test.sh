@@ -8,26 +8,27 @@
 
 rounds_of_writes=0
 
-# Writes more than the logs keep while replica 3 is down, and waits until they are truncated.
+# Writes more than the logs keep while replica 3 is down, and waits until they are truncated. A log
+# keeps its present segment of 16 MiB, and one old one.
 leave_behind() {
-  local i missed
-  missed=$(json_field "$(statuses | grep '^{"id":3,')" applied)
+  local i
   kill_replicas 3
   ((++rounds_of_writes))
-  for i in {1..24}; do
-    head -c 300000 /dev/zero | tr '\0' "${i:0:1}" >value
-    expect_status 0 "$RKV" -s "$servers" put "large $i" - <value
+  for i in {1..38}; do
+    head -c 1000000 /dev/zero | tr '\0' "${i:0:1}" >value
+    expect_status 0 "$RKV" -s "$servers" put "large $((i % 6))" - <value
   done
   expect_status 0 "$RKV" -s "$servers" put round "$rounds_of_writes"
-  wait_until "$deadline" have_truncated "$missed" || fail "the logs are not truncated: $(statuses)"
+  wait_until "$deadline" have_truncated || fail "the logs are not truncated: $(statuses)"
 }
 
-have_truncated() {   # position
+# A hash has the states saved now.
+have_truncated() {
   local object cut
   while IFS= read -r object; do
     cut=$(json_field "$object" cut) || continue
-    ((cut > $1)) || return 1
-  done < <(statuses)
+    ((cut + 4 > $(json_field "$object" applied))) || return 1
+  done < <(statuses --state-hash)
 }
 
 serves_again() {

@@ -29,7 +29,8 @@ class Capture(Case):
         for each in replicas:
             self.rkv(0, each, *client, 'put', KEY, VALUE)
         replicas[2].stop()
-        missed = replicas[0].client(tls=bool(client)).status().applied + 1
+        # A log keeps its present segment and an old one, and each has room for 16 large values.
+        missed = replicas[0].client(tls=bool(client)).status().applied + 34
         writers = [each.client(tls=bool(client)) for each in replicas[:2]]
         self.rkv(0, replicas[:2], *client, 'put', KEY, VALUE)
 

@@ -110,6 +110,7 @@ expect_needs_files status
 expect_match 'the verdict' "$error" 'reads and writes work'
 expect_needs_files health
 expect_needs_files replicas
+expect_needs_files limit
 expect_works whoami
 expect_match 'the rights' "$output" 'app/'
 expect_works version

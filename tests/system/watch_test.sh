@@ -17,7 +17,7 @@ flush_history() {
   for _ in 1 2 3 4; do expect_status 0 rkv put large @large; done
 }
 
-begin_replicas --history-mb 1 --watches-max 6
+begin_replicas --history-mb 1 --history-disk-mb 0 --watches-max 6
 
 step 'mistakes'
 for words in '' 'a b' 'a --prefix b' 'a --count 0' 'a --initial --from-revision 1' 'a -t udp'; do

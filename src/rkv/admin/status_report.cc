@@ -14,6 +14,7 @@
 
 #include "base/byte_size.h"
 #include "base/bytes.h"
+#include "base/counted.h"
 #include "base/features.h"
 #include "rkv/io/output.h"
 
@@ -281,9 +282,34 @@ std::string describe_size(const std::vector<StatusRow>& rows) {
   return "the data has " + size_of_limit_text(size->bytes, size->limit_bytes) + "\n";
 }
 
+// Empty while all data is in memory.
+std::string describe_caches(const std::vector<StatusRow>& rows) {
+  constexpr std::uint64_t kQuickSizeMax = std::uint64_t{256} << 20;
+  std::string text;
+  bool starts_slowly = false;
+  for (const StatusRow& row : rows) {
+    if (!row.status.ok()) continue;
+    const auto counter = [&row](const char* name) {
+      return counter_of(row.status.value(), name).value_or(0);
+    };
+    starts_slowly |= counter(kSizeCounter) > kQuickSizeMax && counter("leases") > 0 &&
+                     (counter(kLevelCounter) & kFeatureLarge) == 0;
+    const std::uint64_t misses = counter(kCacheMissesCounter);
+    if (misses == 0) continue;
+    text +=
+        fmt::format("replica {} has {} in its cache, and has read {} from disk, in {} us each\n",
+                    row.replica.id.value, size_text(counter(kCacheCounter)), counted(misses, "key"),
+                    counter(kCacheMissTimeCounter) / misses);
+  }
+  if (!starts_slowly) return text;
+  return text +
+         "each start reads all data, because there are leases. 'rkv limit none' ends that, and the "
+         "way back to 0.2.0\n";
+}
+
 std::string describe_below(const std::vector<StatusRow>& rows) {
   return describe_in_doubt(rows) + describe_down_peers(rows) + describe_problems(rows) +
-         describe_size(rows);
+         describe_size(rows) + describe_caches(rows);
 }
 
 // A server without the counter is 0.1.0.

@@ -204,19 +204,17 @@ def limits(address):
                               ('kv/txn', {'compare': [dict(put, target='VALUE')]})):
             expect_error(client.ask(path, request), INVALID, 'etcdserver: request is too large',
                          f'{path} {list(request)} with {len(key)} and {len(value)} bytes')
-    too_long = b'k' * 1025
+    too_long = b'k' * 4097
     watch = Watch(address, *({'create_request': keys} for keys in (
         {'key': too_long}, prefix(too_long), {'key': b'short'})))
     expect(all((watch.next() or {}).get('created') for _ in range(3)), 'a watch is not created')
     for _ in range(3):
         watch.events_until(client.put(b'short', b''))
-    puts = [put_step(b'%d' % number, b'') for number in range(65)]
-    client.call('kv/txn', compare=[{'key': b'k'}] * 64, success=puts[:64], failure=puts[:64])
-    for request in ({'compare': [{'key': b'k'}] * 65}, {'success': puts}, {'failure': puts},
-                    {'success': [{'request_delete_range': prefix(key)} for key in (b'a', b'b')]}):
+    puts = [put_step(b'%d' % number, b'') for number in range(129)]
+    client.call('kv/txn', compare=[{'key': b'k'}] * 128, success=puts[:128], failure=puts[:128])
+    for request in ({'compare': [{'key': b'k'}] * 129}, {'success': puts}, {'failure': puts}):
         expect_error(client.ask('kv/txn', request), INVALID, 'too many operations', request)
-    for path, request in (('kv/txn', {'success': [{'request_txn': {}}]}),
-                          ('kv/txn', {'compare': [prefix(b'k')]}), ('maintenance/defragment', {})):
+    for path, request in (('kv/txn', {'compare': [prefix(b'k')]}), ('maintenance/hash', {})):
         expect_error(client.ask(path, request), UNIMPLEMENTED, '', f'{path} {request}')
     years = int(client.call('lease/grant', TTL=9000000000)['TTL']) // (365 * 86400)
     expect_equal(years, 10, 'the longest TTL in years')

@@ -42,7 +42,11 @@ kill -KILL "$filling"
 wait "$filling" 2>/dev/null
 before=$(put 15 1024 --in-flight 64 | per_second)
 kv_r kill 3
-put 5 1024 --in-flight 64 >/dev/null   # more than its log has room for
+# More than the logs keep: a quarter of the state, and a few segments.
+last_segment() { find "$work" -path '*/1/data/log/*.log' -printf '%f\n' | sort | tail -n 1; }
+segment=$(last_segment)
+wanted=$(printf '%016d.log' $((10#${segment%.log} + size / 64 + 8)))
+while [[ $(last_segment) < $wanted ]]; do put 5 1024 --in-flight 64 >/dev/null || exit 1; done
 began=$SECONDS
 KV_R_TIMEOUT=300 kv_r restart 3 &
 put 90 1024 --in-flight 64 >"$work/meanwhile" &

@@ -42,9 +42,8 @@ char* text_of(const char* text) { return const_cast<char*>(text); }
 class FakeReplica::State {
  public:
   State(std::uint32_t id, std::uint16_t port, bool with_program) : id_(id) {
-    for (const std::uint32_t version : {KV_V1, KV_V2}) {
-      server_.add_program(with_program ? KV_PROG : kOtherProgram, version, &State::dispatch, this);
-    }
+    server_.add_program(with_program ? KV_PROG : kOtherProgram, KV_V1, &State::dispatch, this);
+    server_.add_program(with_program ? KV_PROG : kOtherProgram, KV_V2, &State::dispatch, this);
     const Result<net::Address> bound =
         server_.listen(net::Address::parse("127.0.0.1", port).value());
     CPPUNIT_ASSERT_MESSAGE(bound.status().to_string(), bound.ok());

@@ -55,7 +55,8 @@ class LoggedWritesTest : public CppUnit::TestFixture {
     options.post = [](const std::function<void()>&) {};
     const std::unique_ptr<storage::RocksStore> store = storage::RocksStore::open(options).value();
     store->skip_to(2, {});
-    apply_logged(writes, true, *store);
+    net::EventLoop loop;
+    apply_logged(writes, true, *store, loop);
     store->get("key", [](const kv::Entry* entry) {
       CPPUNIT_ASSERT(entry != nullptr && entry->version == 3 && entry->modified == 900);
     });

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/random.h"
-#include "kv/history.h"
+#include "sim/memory_store.h"
 
 namespace rkv::kv {
 namespace {
@@ -49,7 +49,7 @@ class ScanTest : public CppUnit::TestFixture {
  public:
   void setUp() override {
     entries_.clear();
-    history_.emplace();
+    store_.emplace();
     position_ = 0;
   }
 
@@ -58,26 +58,24 @@ class ScanTest : public CppUnit::TestFixture {
     ++position_;
     const auto found = entries_.find(key);
     const Entry* before = found == entries_.end() ? nullptr : &found->second;
-    history_->save(key, before, position_);
     const Position created = before == nullptr ? position_ : before->created;
     const std::uint64_t version = before == nullptr ? 1 : before->version + 1;
     entries_.insert_or_assign(key, Entry{value, version, created, position_});
+    store_->apply(position_, {{key, entries_.at(key)}}, {});
   }
   void remove(const std::string& key) {
     ++position_;
-    const auto found = entries_.find(key);
-    history_->save(key, found == entries_.end() ? nullptr : &found->second, position_);
-    if (found != entries_.end()) entries_.erase(found);
+    entries_.erase(key);
+    store_->apply(position_, {{key, std::nullopt}}, {});
   }
-  Position pin() {
-    history_->pin(position_);
-    return position_;
-  }
-  ScanPage read(const Scan& scan) const {
-    return scan_entries(entries_, *history_, scan, position_);
+  Position pin() { return store_->pin(); }
+  ScanPage read(const Scan& scan) {
+    ScanPage result;
+    store_->scan(scan, [&result](ScanPage&& page) { result = std::move(page); });
+    return result;
   }
   // The keys of a page, with a comma behind each and "..." where there are more.
-  std::string keys(const Scan& scan) const {
+  std::string keys(const Scan& scan) {
     const ScanPage page = read(scan);
     CPPUNIT_ASSERT(!page.gone);
     CPPUNIT_ASSERT_EQUAL(page.entries.size(), static_cast<std::size_t>(page.count));
@@ -190,17 +188,19 @@ class ScanTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(read({.first = "", .end = "", .at = 1}).gone);
     pin();
     CPPUNIT_ASSERT(!read({.first = "", .end = "", .at = 1}).gone);
-    history_->unpin(1);
+    store_->unpin(1);
     const ScanPage page = read({.first = "", .end = "", .at = 1});
     CPPUNIT_ASSERT(page.gone && page.entries.empty() && !page.more);
   }
 
   // Keys that have come since: a page passes over so many, and the next one goes on.
   void what_was_not_there_ends_a_page_early() {
+    store_->keep_history(std::size_t{64} << 20);
     put("first", "");
     put("last", "");
     const Position at = pin();
-    for (std::size_t i = 0; i < 3 * kScanSkipsMax; ++i) put("in between " + std::to_string(i), "");
+    for (std::size_t i = 0; i < kScanSkipsMax * 3 / 2; ++i)
+      put("in between " + std::to_string(i), "");
     for (const bool reverse : {false, true}) {
       Scan scan = {.first = "", .end = "", .reverse = reverse, .entries_max = 1, .at = at};
       std::string found;
@@ -213,7 +213,7 @@ class ScanTest : public CppUnit::TestFixture {
         if (more) scan = rest_of(scan, page);
       }
       CPPUNIT_ASSERT_EQUAL(reverse ? "last,first,"s : "first,last,"s, found);
-      CPPUNIT_ASSERT(pages > 3 && pages < 8);
+      CPPUNIT_ASSERT(pages >= 2 && pages < 8);
     }
   }
 
@@ -224,7 +224,7 @@ class ScanTest : public CppUnit::TestFixture {
     for (int i = 0; i < kKeys; ++i) put(key(i), "before");
     const Position at = pin();
     for (int i = 0; i < kKeys; ++i) put(key(i), "after");
-    CPPUNIT_ASSERT(history_->keeps(at));
+    store_->write();
     for (const bool reverse : {false, true}) {
       Scan scan = {.first = "", .end = "", .reverse = reverse, .entries_max = 1, .at = at};
       for (int i = 0; i < kKeys; ++i) {
@@ -311,13 +311,15 @@ class ScanTest : public CppUnit::TestFixture {
     Random random(5);
     for (int round = 0; round < 400; ++round) {
       setUp();
+      store_->keep_history(random.below(3) * 1000);
       std::map<Position, EntryMap> pinned;
       for (int i = 0; i < 60; ++i) random_change(random);
       for (int i = 0; i < 30; ++i) {
         random_change(random);
+        if (random.below(8) == 0) store_->write();
         if (random.below(4) == 0) pinned.emplace(pin(), entries_);
         if (random.below(6) == 0 && !pinned.empty()) {
-          history_->unpin(pinned.begin()->first);
+          store_->unpin(pinned.begin()->first);
           pinned.erase(pinned.begin());
         }
         assert_reads(random, random_scan(random, 0), EntryMap(entries_));
@@ -329,7 +331,7 @@ class ScanTest : public CppUnit::TestFixture {
   }
 
   EntryMap entries_;
-  std::optional<History> history_;
+  std::optional<MemoryStore> store_;
   Position position_ = 0;
 };
 

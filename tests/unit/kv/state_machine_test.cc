@@ -73,13 +73,13 @@ class StateMachineTest : public CppUnit::TestFixture {
       machine_->apply(position, put_of("key " + std::to_string(position), "v"),
                       [&](const Applied& applied) { done.push_back(applied.position); });
     }
-    CPPUNIT_ASSERT(machine_->waiting() == 3 && store_.pending() == 1 && done.empty());
+    // The keys of the later ones are read ahead.
+    CPPUNIT_ASSERT(machine_->waiting() == 3 && store_.pending() == 3 && done.empty());
+    store_.finish(2);
+    CPPUNIT_ASSERT(done.empty());
     store_.finish(0);
-    CPPUNIT_ASSERT(machine_->waiting() == 2 && store_.pending() == 1);
-    CPPUNIT_ASSERT(store_.applied() == 1 && done.size() == 1);
-    store_.finish(0);
-    store_.finish(0);
-    CPPUNIT_ASSERT(machine_->waiting() == 0 && store_.pending() == 0);
+    CPPUNIT_ASSERT(machine_->waiting() == 2 && store_.applied() == 1 && done.size() == 1);
+    while (store_.pending() > 0) store_.finish(0);
     CPPUNIT_ASSERT((done == std::vector<Position>{1, 2, 3}));
   }
 
@@ -89,20 +89,18 @@ class StateMachineTest : public CppUnit::TestFixture {
     machine_->read("key", [&](const Entry* entry) { seen = entry->value; });
     CPPUNIT_ASSERT(machine_->waiting() == 2 && store_.pending() == 1);
     store_.finish(0);
-    CPPUNIT_ASSERT(machine_->waiting() == 0 && seen == "unanswered");
-    store_.finish(0);
     CPPUNIT_ASSERT_EQUAL(std::string("value"), seen);
   }
 
   void reads_do_not_hold_up_applies() {
-    bool read_absent = false;
-    machine_->read("key", [&](const Entry* entry) { read_absent = entry == nullptr; });
+    bool is_read = false;
+    machine_->read("key", [&](const Entry* entry) { is_read = entry != nullptr; });
     machine_->apply(1, put_of("key", "value"), nullptr);
     CPPUNIT_ASSERT(store_.pending() == 2);
     store_.finish(1);
-    CPPUNIT_ASSERT(store_.applied() == 1 && !read_absent);
+    CPPUNIT_ASSERT(store_.applied() == 1 && !is_read);
     store_.finish(0);
-    CPPUNIT_ASSERT(read_absent);
+    CPPUNIT_ASSERT(is_read);
   }
 
   void commands_and_short_reads_pass_long_reads() {
@@ -133,17 +131,22 @@ class StateMachineTest : public CppUnit::TestFixture {
 
   void values_that_are_not_needed_are_not_read() {
     struct CountingStore : MemoryStore {
-      void get_head(std::string_view key, GetDone done) override {
-        ++heads;
-        get(key, std::move(done));
+      Found find(std::string_view key) const override {
+        return is_loaded ? MemoryStore::find(key) : Found();
       }
-      int heads = 0;
+      void load(Wanted wanted, UniqueFunction<void()> done) override {
+        heads += wanted.keys.size() - wanted.values;
+        is_loaded = true;
+        done();
+      }
+      bool is_loaded = false;
+      std::size_t heads = 0;
     } store;
     StateMachine machine(store, {});
     const Transaction transaction{
         {Compare::absent("a"), Compare::absent("b")}, {step(Step::Kind::kGet, "c")}, {}};
     machine.read(std::make_shared<const Transaction>(transaction), [](const Applied&) {});
-    CPPUNIT_ASSERT_EQUAL(2, store.heads);
+    CPPUNIT_ASSERT_EQUAL(std::size_t{2}, store.heads);
   }
 
   void look_ups_behind_applies_wait() {
@@ -178,12 +181,8 @@ class StateMachineTest : public CppUnit::TestFixture {
     machine_->apply(2, read_both(), [&](const Applied& applied) { first = told(applied); });
     machine_->apply(3, put_of("b", "2"), nullptr);
     machine_->apply(4, read_both(), [&](const Applied& applied) { second = told(applied); });
-    CPPUNIT_ASSERT(machine_->waiting() == 4 && store_.pending() == 3);
-    store_.finish(2);
-    store_.finish(0);
-    CPPUNIT_ASSERT(store_.applied() == 0);
-    store_.finish(0);
-    CPPUNIT_ASSERT(store_.applied() == 1);
+    while (store_.pending() > 1) store_.finish(1);
+    CPPUNIT_ASSERT(machine_->waiting() == 4 && store_.applied() == 0);
     while (store_.pending() > 0) store_.finish(store_.pending() - 1);
     CPPUNIT_ASSERT(store_.applied() == 4 && machine_->waiting() == 0);
     CPPUNIT_ASSERT_EQUAL(std::string("11"), first);
@@ -328,7 +327,6 @@ class StateMachineTest : public CppUnit::TestFixture {
     machine_->read(transaction_of({step(Step::Kind::kGet, "a"), step(Step::Kind::kGet, "b")}),
                    [&](const Applied&) { called = true; });
     machine_->scan({}, true, [&](ScanPage&&) { called = true; });
-    store_.finish(0);
     machine_.reset();
     while (store_.pending() > 0) store_.finish(0);
     CPPUNIT_ASSERT(!called);

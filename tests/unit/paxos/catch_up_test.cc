@@ -29,6 +29,7 @@ class CatchUpTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(learns_what_it_is_told);
   CPPUNIT_TEST(says_when_nobody_can_help);
   CPPUNIT_TEST(waits_while_too_much_is_unsaved);
+  CPPUNIT_TEST(a_backlog_or_a_slow_disk_is_no_reason_to_fetch_a_state);
   CPPUNIT_TEST(answers_with_what_it_keeps);
   CPPUNIT_TEST(a_follower_says_how_many_values_it_took);
   CPPUNIT_TEST_SUITE_END();
@@ -95,8 +96,24 @@ class CatchUpTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(asked() == ReplicaId{});
     learner_->take_learned([](Slot, const Value&) {});
     learner_->saved(1);
-    CPPUNIT_ASSERT(learner_->truncate(TimePoint()));
+    CPPUNIT_ASSERT(learner_->truncate());
     CPPUNIT_ASSERT(asked() == kLeader);
+  }
+
+  void a_backlog_or_a_slow_disk_is_no_reason_to_fetch_a_state() {
+    catch_up_->ask_from_now_on(kLeader);
+    asked();
+    answer(kLeader, {}, 3);
+    context_->backlog_since = context_->now;
+    for (int i = 0; i < 100; ++i) CPPUNIT_ASSERT(asked() == ReplicaId{});
+    CPPUNIT_ASSERT(!catch_up_->needs_state());
+    context_->backlog_since = kNever;
+    CPPUNIT_ASSERT(asked() == kThird);
+    for (int i = 0; i < 100; ++i) CPPUNIT_ASSERT(asked() == ReplicaId{});
+    CPPUNIT_ASSERT(!catch_up_->needs_state());
+    answer(kThird, {}, 3);
+    asked();
+    CPPUNIT_ASSERT(catch_up_->needs_state());
   }
 
   void answers_with_what_it_keeps() {

@@ -12,7 +12,7 @@ class CensusTest : public PaxosFixture {
   CPPUNIT_TEST_SUITE(CensusTest);
   CPPUNIT_TEST(it_drops_what_all_have_learned_one_round_later);
   CPPUNIT_TEST(a_member_without_an_answer_may_need_everything);
-  CPPUNIT_TEST(nothing_is_dropped_while_another_replica_fetches_the_state);
+  CPPUNIT_TEST(a_member_that_has_forgotten_dropped_values_gets_them_from_the_log);
   CPPUNIT_TEST(it_stops_asking_when_little_is_left);
   CPPUNIT_TEST_SUITE_END();
 
@@ -41,12 +41,13 @@ class CensusTest : public PaxosFixture {
     CPPUNIT_ASSERT_EQUAL(Slot{0}, paxos_->view().truncated);
   }
 
-  void nothing_is_dropped_while_another_replica_fetches_the_state() {
-    step(protocol::KeepMore{now_ + seconds(60), 0});
+  void a_member_that_has_forgotten_dropped_values_gets_them_from_the_log() {
     reports(kSecond, 4);
     reports(kThird, 4);
     next_round();
-    CPPUNIT_ASSERT_EQUAL(Slot{0}, paxos_->view().truncated);
+    step(protocol::Request{kThird, ++call_, make<Fetch>({1})});
+    step(protocol::LogRead{{log_.records.at(0)}});
+    CPPUNIT_ASSERT_EQUAL(std::string("a"), text_of(as<Fetched>(*answers_.back()).values.at(0)));
   }
 
   void it_stops_asking_when_little_is_left() {

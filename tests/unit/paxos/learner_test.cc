@@ -70,10 +70,10 @@ class LearnerTest : public CppUnit::TestFixture {
   void values_are_kept_until_the_state_has_them() {
     for (int i = 0; i < 5; ++i) learner_->learn(value_of("value"));
     taken();
-    CPPUNIT_ASSERT(!learner_->truncate(TimePoint()));
+    CPPUNIT_ASSERT(!learner_->truncate());
     CPPUNIT_ASSERT_EQUAL(Slot{0}, learner_->truncated());
     learner_->saved(1);
-    CPPUNIT_ASSERT(learner_->truncate(TimePoint()));
+    CPPUNIT_ASSERT(learner_->truncate());
     CPPUNIT_ASSERT_EQUAL(Slot{1}, learner_->truncated());
   }
 
@@ -81,13 +81,13 @@ class LearnerTest : public CppUnit::TestFixture {
     for (int i = 0; i < 5; ++i) learner_->learn(value_of("value " + std::to_string(i)));
     taken();
     learner_->saved(5);
-    learner_->truncate(TimePoint());
+    learner_->truncate();
     CPPUNIT_ASSERT_EQUAL(Slot{3}, learner_->truncated());
     CPPUNIT_ASSERT_EQUAL(std::string("value 3"), text_of(learner_->value(4)));
     options_.kept_bytes = 7;
-    learner_->truncate(TimePoint());
+    learner_->truncate();
     CPPUNIT_ASSERT_EQUAL(Slot{4}, learner_->truncated());
-    learner_->truncate(TimePoint(), false);  // the disk is nearly full
+    learner_->truncate(false);  // the disk is nearly full
     CPPUNIT_ASSERT_EQUAL(Slot{5}, learner_->truncated());
   }
 
@@ -120,12 +120,12 @@ class LearnerTest : public CppUnit::TestFixture {
     for (const char* const text : {"a", "b", "c", "d"}) learner_->learn(value_of(text));
     taken();
     learner_->saved(2);
-    learner_->drop(4, TimePoint{0});
+    learner_->drop(4);
     CPPUNIT_ASSERT_EQUAL(Slot{2}, learner_->truncated());
-    CPPUNIT_ASSERT(!learner_->truncate(TimePoint{0}));
+    CPPUNIT_ASSERT(!learner_->truncate());
     CPPUNIT_ASSERT_EQUAL(Slot{0}, learner_->log_truncated());
     learner_->learn(value_of("e"));
-    CPPUNIT_ASSERT(learner_->truncate(TimePoint{0}));
+    CPPUNIT_ASSERT(learner_->truncate());
     CPPUNIT_ASSERT_EQUAL(Slot{1}, learner_->log_truncated());
     CPPUNIT_ASSERT_EQUAL(Slot{2}, learner_->truncated());
   }

@@ -91,6 +91,8 @@ class PaxosFixture : public CppUnit::TestFixture {
         applied_.push_back(apply->command == nullptr ? "no-op" : *apply->command);
       } else if (const auto* finish = std::get_if<protocol::Finish>(&effect)) {
         finished_.push_back(finish->status);
+      } else if (const auto* read = std::get_if<protocol::ReadLog>(&effect)) {
+        log_reads_.push_back(read->wanted);
       }
     }
   }
@@ -161,6 +163,7 @@ class PaxosFixture : public CppUnit::TestFixture {
   std::vector<protocol::Send> sent_;
   std::vector<std::string> applied_;
   std::vector<Status> finished_;
+  std::vector<SettledWanted> log_reads_;
 };
 
 }  // namespace rkv::paxos

@@ -284,8 +284,7 @@ class RoleFailuresTest : public PaxosFixture {
     start(log_, 1);
     stop("learner");
     start_role("learner");
-    const auto& fetched = ask<Fetched>(kThird, make<Fetch>({1}));
-    CPPUNIT_ASSERT(fetched.values.empty() && fetched.truncated == 1);
+    CPPUNIT_ASSERT_EQUAL(Slot{1}, paxos_->view().truncated);
   }
 
   void a_replica_without_learner_does_not_lead() {

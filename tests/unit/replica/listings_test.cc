@@ -19,7 +19,6 @@ class ListingsTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(the_last_page_may_be_repeated_for_a_while);
   CPPUNIT_TEST(listings_of_one_position_end_together);
   CPPUNIT_TEST(a_repeated_last_page_ends_no_other_listing);
-  CPPUNIT_TEST(a_listing_is_alone_when_the_others_have_ended);
   CPPUNIT_TEST(of_very_many_at_one_position_some_end_with_the_time);
   CPPUNIT_TEST(one_position_too_many_ends_the_soonest);
   CPPUNIT_TEST(what_the_store_has_dropped_ends_with_the_time);
@@ -119,19 +118,6 @@ class ListingsTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(is_pinned(at));
   }
 
-  void a_listing_is_alone_when_the_others_have_ended() {
-    listings_.began(store_.pin(), now_);
-    CPPUNIT_ASSERT(listings_.is_alone(store_.applied(), 1));
-    const Position at = begin();
-    CPPUNIT_ASSERT(!listings_.is_alone(at, 1) && !listings_.is_alone(at, 2));
-    listings_.ended(at, 1, now_);
-    CPPUNIT_ASSERT(listings_.is_alone(at, 2));
-    for (const Listings::Number other : {0U, 1U, 3U, 64U, 66U}) {
-      CPPUNIT_ASSERT(!listings_.is_alone(at, other));
-    }
-    CPPUNIT_ASSERT(!listings_.is_alone(at + 1, 2));
-  }
-
   void of_very_many_at_one_position_some_end_with_the_time() {
     Position at = 0;
     for (Listings::Number i = 1; i <= Listings::kNumberedMax; ++i) {
@@ -143,7 +129,6 @@ class ListingsTest : public CppUnit::TestFixture {
     }
     write();
     for (Listings::Number i = 0; i <= Listings::kNumberedMax; ++i) listings_.ended(at, i, now_);
-    CPPUNIT_ASSERT(!listings_.is_alone(at, 0));
     pass(kLimits.idle_max + Duration{-1});
     CPPUNIT_ASSERT(is_pinned(at));
     pass(Duration{1});
@@ -185,8 +170,8 @@ class ListingsTest : public CppUnit::TestFixture {
 
   void a_caller_ends_only_its_own_holds() {
     const Position at = begin(caller(1));
-    CPPUNIT_ASSERT(listings_.is_alone(at, caller(1)) && !listings_.is_alone(at, caller(2)));
-    CPPUNIT_ASSERT(listings_.went_on(at, now_, caller(2)) && !listings_.is_alone(at, caller(2)));
+    CPPUNIT_ASSERT(listings_.holds(at, caller(1)) && !listings_.holds(at, caller(2)));
+    CPPUNIT_ASSERT(listings_.went_on(at, now_, caller(2)) && listings_.holds(at, caller(2)));
     listings_.ended(at, caller(2), now_);
     for (int i = 0; i < 10; ++i) begin(caller(2));
     pass(kLimits.idle_max + Duration{-1});

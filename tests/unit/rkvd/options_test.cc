@@ -47,9 +47,22 @@ class OptionsTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(numbers_below_0_are_refused);
   CPPUNIT_TEST(a_cluster_id_may_have_the_dashes_of_a_uuid);
   CPPUNIT_TEST(variables_that_kubernetes_sets_are_no_options);
+  CPPUNIT_TEST(the_memory_is_shared_among_the_parts);
   CPPUNIT_TEST_SUITE_END();
 
  public:
+  void the_memory_is_shared_among_the_parts() {
+    constexpr std::size_t kMib = std::size_t{1} << 20;
+    const Options small = taken({"--memory-mb", "256"});
+    CPPUNIT_ASSERT_EQUAL(72 * kMib, small.store_limits.cache_bytes);
+    CPPUNIT_ASSERT_EQUAL(16 * kMib, small.history_bytes);
+    const Options given = taken({"--memory-mb", "256", "--history-mb", "26"});
+    CPPUNIT_ASSERT_EQUAL(62 * kMib, given.store_limits.cache_bytes);
+    CPPUNIT_ASSERT_EQUAL(1056 * kMib, taken({"--memory-mb", "2048"}).store_limits.cache_bytes);
+    assert_refused("at least 128", {"--memory-mb", "127"});
+    assert_refused("leave too little", {"--memory-mb", "256", "--history-mb", "200"});
+  }
+
   void a_coordinator_comes_from_the_command_line_or_the_environment() {
     CPPUNIT_ASSERT(!taken({}).coordinator);
     CPPUNIT_ASSERT_EQUAL(3U, *taken({"--coordinator", "3"}).coordinator);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/random.h"
+#include "kv/journal.h"
 
 namespace rkv::storage {
 namespace {
@@ -38,11 +39,16 @@ bool same(const kv::Reply& one, const kv::Reply& other) {
 
 kv::ReplyChange drop(std::uint64_t sequence) { return {{1, sequence}, std::nullopt}; }
 
-void add(RocksChanges& changes, kv::Change change) {
-  std::vector<kv::Change> one;
-  one.push_back(std::move(change));
-  changes.add(changes.position() + 1, one);
+// At the next position.
+void add_all(RocksChanges& changes, const std::vector<kv::Change>& all) {
+  kv::Journal journal(changes.position());
+  changes.add(changes.position() + 1);
+  journal.begin(changes.position());
+  for (const kv::Change& change : all) journal.add(change, nullptr);
+  changes.add(journal.take(), {});
 }
+
+void add(RocksChanges& changes, kv::Change change) { add_all(changes, {std::move(change)}); }
 
 class RocksChangesTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(RocksChangesTest);
@@ -59,7 +65,7 @@ class RocksChangesTest : public CppUnit::TestFixture {
   void nothing_is_empty() {
     RocksChanges changes;
     CPPUNIT_ASSERT(changes.empty());
-    changes.add(7, {});
+    changes.add(7);
     CPPUNIT_ASSERT(!changes.empty() && changes.position() == 7);
     CPPUNIT_ASSERT(changes.last_changes().entries.empty());
     CPPUNIT_ASSERT(changes.last_changes().replies.empty());
@@ -89,10 +95,10 @@ class RocksChangesTest : public CppUnit::TestFixture {
 
   void last_change_of_each_reply_in_order() {
     RocksChanges changes;
-    changes.add(1, {});
+    changes.add(1);
     changes.add(keep(5, 1), true);
     changes.add(drop(3), false);
-    changes.add(2, {});
+    changes.add(2);
     changes.add(keep(5, 2), false);
     changes.add(keep(4, 2), false);
     const std::vector<kv::ReplyChange> last = changes.last_changes().replies;
@@ -105,7 +111,7 @@ class RocksChangesTest : public CppUnit::TestFixture {
   // But not if the database holds one from before.
   void replies_that_came_and_went_are_left_out() {
     RocksChanges changes;
-    changes.add(1, {});
+    changes.add(1);
     changes.add(keep(1, 1), true);
     changes.add(drop(1), false);
     changes.add(keep(2, 1), false);  // in place of one that is there
@@ -126,13 +132,13 @@ class RocksChangesTest : public CppUnit::TestFixture {
   // Also where it does not fit the buffer that the changes before it are in.
   void what_is_told_belongs_to_its_reply() {
     RocksChanges changes;
-    changes.add(1, {put("key", "value", 1)});
+    add_all(changes, {put("key", "value", 1)});
     changes.add(keep(1, 1, bytes("one\0"s)), true);
     changes.add(keep(2, 1, bytes(std::string(1'000'000, 't'))), true);
     changes.add(keep(3, 1, bytes("first")), true);
     changes.add(keep(4, 1, bytes("goes")), false);
     changes.add(keep(5, 1, bytes("silent in the end")), true);
-    changes.add(2, {put("key", "other", 2)});
+    add_all(changes, {put("key", "other", 2)});
     changes.add(keep(3, 2, bytes("last")), false);
     changes.add(drop(4), false);
     changes.add(keep(5, 2), false);
@@ -148,18 +154,18 @@ class RocksChangesTest : public CppUnit::TestFixture {
 
   void the_last_epoch_counts() {
     RocksChanges changes;
-    changes.add(1, {});
+    changes.add(1);
     CPPUNIT_ASSERT(!changes.last_changes().epoch);
     changes.add_epoch(1);
-    changes.add(2, {});
+    changes.add(2);
     changes.add_epoch(2);
     CPPUNIT_ASSERT(changes.last_changes().epoch == 2);
     RocksChanges later;
-    later.add(3, {});
+    later.add(3);
     changes.append(std::move(later));
     CPPUNIT_ASSERT(changes.last_changes().epoch == 2);
     RocksChanges last;
-    last.add(4, {});
+    last.add(4);
     last.add_epoch(3);
     changes.append(std::move(last));
     CPPUNIT_ASSERT(changes.last_changes().epoch == 3);
@@ -167,9 +173,10 @@ class RocksChangesTest : public CppUnit::TestFixture {
 
   void what_is_appended_comes_later() {
     RocksChanges changes;
-    changes.add(1, {put("a", "first", 1), put("b", "stays", 1)});
+    add_all(changes, {put("a", "first", 1), put("b", "stays", 1)});
     RocksChanges later;
-    later.add(2, {put("a", "second", 2)});
+    later.add(1);
+    add_all(later, {put("a", "second", 2)});
     changes.append(std::move(later));
     CPPUNIT_ASSERT(changes.position() == 2);
     const RocksChanges::LastChanges last = changes.last_changes();

@@ -307,7 +307,8 @@ class RocksStoreTest : public StoreFixture {
     }
     CPPUNIT_ASSERT_EQUAL(
         "kkey=\2\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\1value;"
-        "mname=content;mposition=\0\0\0\0\0\0\0\1;"s,
+        "mname=content;mposition=\0\0\0\0\0\0\0\1;msummary=\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\1"
+        "\0\0\0\0\0\0\0\3\0\0\0\0\0\0\0\5\0\0\0\0\0\0\0\3\0\0\0\0;"s,
         content);
   }
 

@@ -113,11 +113,8 @@ class StateSenderTest : public CppUnit::TestFixture {
   NullLogger logger_;
   FakeSource source_{loop_};
   TimePoint kept_until_ = kLongAgo;
-  StateSender sender_{source_,
-                      [this](TimePoint until, std::uint64_t /*bytes*/) { kept_until_ = until; },
-                      timers_,
-                      logger_,
-                      {}};
+  StateSender sender_{
+      source_, [this](TimePoint until) { kept_until_ = until; }, timers_, logger_, {}};
 };
 
 CPPUNIT_TEST_SUITE_REGISTRATION(StateSenderTest);

@@ -76,5 +76,5 @@ rkv get --consistency strong get/a
 rkv get --max-staleness 1 get/a
 rkv get --consistency eventual --max-staleness 0 get/a
 RKV_CONSISTENCY=strong rkv get get/a
-rkv get --prefix "$(printf 'k%.0s' {1..1025})"
-rkv get "$(printf 'k%.0s' {1..1025})"
+rkv get --prefix "$(printf 'k%.0s' {1..4097})"
+rkv get "$(printf 'k%.0s' {1..4097})"

@@ -27,6 +27,6 @@ rkv get num/log
 rkv append num/log
 rkv append num/log a b
 rkv append num/log @absent
-head -c 1048576 /dev/zero | rkv put num/large -
+head -c 3145728 /dev/zero | rkv put num/large -
 rkv append num/large x
 rkv append --if-absent num/log x

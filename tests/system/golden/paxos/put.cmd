@@ -47,8 +47,8 @@ rkv put --limit 1 put/k v
 rkv put --consistency eventual put/k v
 rkv put '' v
 rkv put put/k @absent
-head -c 1048577 /dev/zero | rkv put put/k -
-rkv put "$(printf 'k%.0s' {1..1025})" v
+head -c 3145729 /dev/zero | rkv put put/k -
+rkv put "$(printf 'k%.0s' {1..4097})" v
 rkv get put/k
 # negative numbers are values
 rkv put put/temp -5.5

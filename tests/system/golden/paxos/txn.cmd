@@ -48,7 +48,7 @@ printf 'put a -\n' | rkv txn -
 printf 'get "a\n' | rkv txn -
 printf 'get ""\n' | rkv txn -
 printf '' | rkv txn -
-for i in {1..65}; do echo "get k$i"; done | rkv txn -
+for i in {1..129}; do echo "get k$i"; done | rkv txn -
 rkv txn absent.txn
 rkv txn a b
 rkv txn --prefix a

@@ -1,10 +1,10 @@
-#include "storage/row.h"
+#include "kv/row.h"
 
 #include <algorithm>
 #include <bit>
 #include <new>
 
-namespace rkv::storage {
+namespace rkv::kv {
 namespace {
 
 // Allocators hand out memory in steps: of 16 bytes, and from 128 on four between two powers of two.
@@ -24,18 +24,18 @@ char* write_number(std::uint64_t number, char* to) {
   return to;
 }
 
-std::uint64_t marked_size_of(const kv::EntryInRange& entry) {
-  return entry.value.size() * 2 + (entry.lease != 0 ? 1 : 0);
+std::uint64_t marked_size_of(const EntryInRange& entry) {
+  return entry.value_size() * 2 + (entry.lease != 0 ? 1 : 0);
 }
 
-std::size_t bytes_of(const kv::EntryInRange& entry) {
-  return size_of_number(entry.key.size()) + entry.key.size() +
+std::size_t bytes_of(const EntryInRange& entry) {
+  return 1 + size_of_number(entry.key.size()) + entry.key.size() +
          size_of_number(marked_size_of(entry)) + size_of_number(entry.version) +
          size_of_number(entry.created) + size_of_number(entry.modified) +
          (entry.lease != 0 ? size_of_number(entry.lease) : 0) + entry.value.size();
 }
 
-void write_entry(const kv::EntryInRange& entry, char* to) {
+void write_entry(const EntryInRange& entry, char* to) {
   for (const std::uint64_t number :
        {marked_size_of(entry), entry.version, entry.created, entry.modified}) {
     to = write_number(number, to);
@@ -51,22 +51,24 @@ void Row::Deleter::operator()(Row* row) const {
   ::operator delete(row);
 }
 
-Row::Ptr Row::make(const kv::EntryInRange& entry) {
+Row::Ptr Row::make(const EntryInRange& entry) {
   Ptr row(new (::operator new(memory_of(bytes_of(entry)))) Row);
-  char* const key = write_number(entry.key.size(), row->bytes());
+  *row->bytes() = flags_of(entry);
+  char* const key = write_number(entry.key.size(), row->bytes() + 1);
   write_entry(entry, std::copy(entry.key.begin(), entry.key.end(), key));
   return row;
 }
 
-bool Row::assign(const kv::EntryInRange& entry) {
-  const kv::EntryInRange present = view();
+bool Row::assign(const EntryInRange& entry) {
+  const EntryInRange present = view();
   if (memory_of(bytes_of(entry)) != memory_of(bytes_of(present))) return false;
+  *bytes() = flags_of(entry);
   write_entry(entry, bytes() + (present.key.end() - bytes()));
   return true;
 }
 
-kv::EntryInRange Row::view() const {
-  kv::EntryInRange entry;
+EntryInRange Row::view() const {
+  EntryInRange entry;
   entry.key = key();
   const char* at = entry.key.data() + entry.key.size();
   const std::uint64_t size = read_number(at);
@@ -74,14 +76,12 @@ kv::EntryInRange Row::view() const {
   entry.created = read_number(at);
   entry.modified = read_number(at);
   if (size % 2 != 0) entry.lease = read_number(at);
-  entry.value = {at, size / 2};
+  if ((*bytes() & kIsHead) != 0) {
+    entry.missing_bytes = size / 2;
+  } else {
+    entry.value = {at, size / 2};
+  }
   return entry;
 }
 
-std::size_t Row::size() const {
-  const std::string_view own_key = key();
-  const char* at = own_key.data() + own_key.size();
-  return own_key.size() + read_number(at) / 2;
-}
-
-}  // namespace rkv::storage
+}  // namespace rkv::kv

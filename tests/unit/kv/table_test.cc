@@ -1,9 +1,10 @@
-#include "storage/table.h"
+#include "kv/table.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -11,30 +12,35 @@
 
 #include "base/limits.h"
 #include "base/random.h"
-#include "kv/history.h"
 #include "kv/scan.h"
 
-namespace rkv::storage {
+namespace rkv::kv {
 namespace {
 
-kv::Change put(const std::string& key, const std::string& value) {
-  return {key, kv::Entry{value, 1, 0, 1}};
+Change plain_put(const std::string& key, const std::string& value) {
+  return {key, Entry{value, 1, 0, 1}};
 }
 
-kv::EntryInRange entry_of(std::string_view key, std::string_view value) {
+EntryInRange entry_of(std::string_view key, std::string_view value) {
   return {key, value, 1, 1, 1};
 }
 
 // The value of a key; "none" if there is no such key.
 std::string value_of(const Table& table, std::string_view key) {
-  kv::Entry entry;
-  return table.find(key, entry) ? entry.value : "none";
+  const std::optional<EntryInRange> entry = table.find(key);
+  return std::string(entry ? entry->value : "none");
+}
+
+void change(Table& table, const std::vector<Change>& changes) {
+  for (const Change& each : changes) table.change(each, [](const EntryInRange*) {});
 }
 
 // All keys and values, in the order of the table.
 std::vector<std::pair<std::string, std::string>> content_of(const Table& table) {
   std::vector<std::pair<std::string, std::string>> content;
-  for (const kv::ScannedEntry& each : table.scan(kv::History(), kv::Scan(), 1).entries) {
+  const Scan all;
+  const ScanPage page = table.page(all, Overlay(all, 1, 1)).value_or(ScanPage());
+  for (const ScannedEntry& each : page.entries) {
     content.emplace_back(each.key, each.value);
   }
   return content;
@@ -47,13 +53,14 @@ class TableTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(what_is_moved_to_finds_everything);
   CPPUNIT_TEST(numbers_and_sizes_of_any_length_are_kept);
   CPPUNIT_TEST(is_what_a_map_is_under_many_changes);
-  CPPUNIT_TEST(a_listing_is_of_one_state_and_little_is_kept_for_it);
+  CPPUNIT_TEST(a_sweep_spares_a_row_that_was_used_since_the_last_one);
   CPPUNIT_TEST_SUITE_END();
 
  public:
   void what_was_changed_last_is_found() {
     Table table;
-    table.change({put("a", "1"), put("b", "2"), put("a", "3"), {"b", std::nullopt}});
+    change(table,
+           {plain_put("a", "1"), plain_put("b", "2"), plain_put("a", "3"), {"b", std::nullopt}});
     CPPUNIT_ASSERT_EQUAL(std::string("3"), value_of(table, "a"));
     CPPUNIT_ASSERT_EQUAL(std::string("none"), value_of(table, "b"));
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, table.size());
@@ -63,7 +70,7 @@ class TableTest : public CppUnit::TestFixture {
     Table table(7);
     table.append(entry_of("a", "1"));
     table.append(entry_of("c", "3"));
-    table.change({put("b", "2"), put(std::string("a\0", 2), "0")});
+    change(table, {plain_put("b", "2"), plain_put(std::string("a\0", 2), "0")});
     std::string keys;
     for (const auto& [key, value] : content_of(table)) keys += value;
     CPPUNIT_ASSERT_EQUAL(std::string("1023"), keys);
@@ -72,7 +79,7 @@ class TableTest : public CppUnit::TestFixture {
 
   void what_is_moved_to_finds_everything() {
     Table table;
-    table.change({put("a", "1"), put("b", "2")});
+    change(table, {plain_put("a", "1"), plain_put("b", "2")});
     const Table moved(std::move(table));
     CPPUNIT_ASSERT_EQUAL(std::string("1"), value_of(moved, "a"));
     CPPUNIT_ASSERT_EQUAL(std::string("2"), value_of(moved, "b"));
@@ -88,20 +95,18 @@ class TableTest : public CppUnit::TestFixture {
     Random random(5);
     const auto number = [&] { return numbers[random.below(numbers.size())]; };
     Table table;
-    std::map<std::string, kv::Entry> expected;
+    std::map<std::string, Entry> expected;
     for (int i = 0; i < 2000; ++i) {
       const std::string& key = keys[random.below(keys.size())];
       const std::string value(sizes[random.below(sizes.size())], static_cast<char>('a' + i % 26));
-      const kv::Entry entry{value, number(), number(), number()};
-      table.change({{key, entry}});
-      kv::Entry found;
-      CPPUNIT_ASSERT(table.find(key, found) && found == entry);
+      const Entry entry{value, number(), number(), number()};
+      change(table, {{key, entry}});
+      CPPUNIT_ASSERT(table.find(key) && copy_of(*table.find(key)) == entry);
       expected[key] = entry;
     }
     CPPUNIT_ASSERT_EQUAL(expected.size(), table.size());
     for (const auto& [key, entry] : expected) {
-      kv::Entry found;
-      CPPUNIT_ASSERT(table.find(key, found) && found == entry);
+      CPPUNIT_ASSERT(table.find(key) && copy_of(*table.find(key)) == entry);
     }
   }
 
@@ -114,20 +119,20 @@ class TableTest : public CppUnit::TestFixture {
     for (int i = 0; i < kChanges; ++i) {
       const std::string key = "key " + std::to_string(random.below(kKeys));
       if (random.below(3) == 0) {
-        table.change({{key, std::nullopt}});
+        change(table, {{key, std::nullopt}});
         expected.erase(key);
       } else {
         const std::string value(random.below(100), static_cast<char>('a' + i % 26));
-        table.change({put(key, value)});
+        change(table, {plain_put(key, value)});
         expected[key] = value;
       }
-      kv::Entry found;
-      CPPUNIT_ASSERT_EQUAL(expected.contains(key), table.find(key, found));
+      CPPUNIT_ASSERT_EQUAL(expected.contains(key), table.find(key).has_value());
       CPPUNIT_ASSERT_EQUAL(expected.size(), table.size());
     }
-    std::uint64_t bytes = 0;
+    std::size_t bytes = 0;
     for (const auto& [key, value] : expected) bytes += key.size() + value.size();
-    CPPUNIT_ASSERT_EQUAL(bytes, table.bytes());
+    const std::size_t least = Table::memory_for(expected.size(), bytes);
+    CPPUNIT_ASSERT(table.memory() >= least && table.memory() <= least + bytes / 8);
     const auto content = content_of(table);
     CPPUNIT_ASSERT(std::equal(
         expected.begin(), expected.end(), content.begin(), content.end(),
@@ -135,49 +140,22 @@ class TableTest : public CppUnit::TestFixture {
     for (const auto& [key, value] : expected) CPPUNIT_ASSERT_EQUAL(value, value_of(table, key));
   }
 
-  // As many writes while it goes on as there is room for, with keys of 16 and values of 64 bytes.
-  void a_listing_is_of_one_state_and_little_is_kept_for_it() {
-    constexpr std::uint64_t kKeys = 200'000;
-    constexpr int kWritesAfterPage = 1'500;
-    const auto key = [](std::uint64_t i) { return "key " + std::to_string(100'000'000'000 + i); };
-    Table table(1);
-    for (std::uint64_t i = 0; i < kKeys; ++i) {
-      table.append(entry_of(key(i), std::string(64, 'v')));
-    }
-    kv::History history;
-    Position position = 1;
-    history.pin(position);
-    kv::Scan scan;
-    scan.at = position;
-    Random random(3);
-    std::uint64_t seen = 0;
-    std::size_t bytes_most = 0;
-    for (bool more = true; more;) {
-      const kv::ScanPage page = table.scan(history, scan, position);
-      CPPUNIT_ASSERT(!page.gone);
-      for (const kv::ScannedEntry& entry : page.entries) {
-        CPPUNIT_ASSERT_EQUAL(key(seen++), entry.key);
-        CPPUNIT_ASSERT(entry.modified == 1 && entry.value.front() == 'v');
-      }
-      more = page.more;
-      if (more) scan = kv::rest_of(scan, page);
-      for (int i = 0; i < kWritesAfterPage; ++i) {
-        const std::string written = key(random.below(kKeys));
-        kv::Entry before;
-        CPPUNIT_ASSERT(table.find(written, before));
-        history.save(written, &before, ++position);
-        table.change({{written, kv::Entry{std::string(64, 'w'), 2, 1, position}}});
-      }
-      bytes_most = std::max(bytes_most, history.bytes());
-    }
-    CPPUNIT_ASSERT_EQUAL(kKeys, seen);
-    CPPUNIT_ASSERT(bytes_most > kv::kHistoryBytesMax / 2 && bytes_most < kv::kHistoryBytesMax);
-    history.unpin(1);
-    CPPUNIT_ASSERT_EQUAL(std::size_t{0}, history.bytes());
+  void a_sweep_spares_a_row_that_was_used_since_the_last_one() {
+    Table table;
+    const std::string value(100, 'v');
+    change(table, {plain_put("a", value), plain_put("b", value), plain_put("c", value)});
+    const auto drop_value = [](const EntryInRange&) { return Table::Verdict::kDropValue; };
+    table.sweep(3, 0, drop_value);
+    CPPUNIT_ASSERT_EQUAL(value, value_of(table, "b"));
+    table.sweep(3, 0, drop_value);
+    CPPUNIT_ASSERT_EQUAL(std::size_t{1}, (table.memory() - table.memory_of_heads()) / value.size());
+    CPPUNIT_ASSERT(table.find("a")->missing_bytes == 100 && table.find("b")->value == value);
+    table.sweep(9, 0, [](const EntryInRange&) { return Table::Verdict::kDropRow; });
+    CPPUNIT_ASSERT(table.size() == 0 && table.memory() == 0);
   }
 };
 
 CPPUNIT_TEST_SUITE_REGISTRATION(TableTest);
 
 }  // namespace
-}  // namespace rkv::storage
+}  // namespace rkv::kv

@@ -7,16 +7,18 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/function_ref.h"
 #include "base/key_hash.h"
-#include "kv/history.h"
+#include "kv/changes.h"
+#include "kv/overlay.h"
+#include "kv/row.h"
 #include "kv/scan.h"
-#include "kv/store.h"
-#include "storage/row.h"
 
-namespace rkv::storage {
+namespace rkv::kv {
 
 // Keys and their entries in memory. A tree orders them by key, to read many of them. Hash tables
 // beside it find single keys, which is by far the most frequent use. They are many small ones, and
@@ -29,24 +31,33 @@ class Table {
   Table(Table&&) = default;
   Table& operator=(Table&&) = delete;
 
-  // The entry of a key, valid until the next change.
-  std::optional<kv::EntryInRange> find(std::string_view key) const;
-  // Copies the entry of a key. Returns false if there is no such key.
-  bool find(std::string_view key, kv::Entry& entry) const;
-  // Applies the changes in their order. `coordination` is told of each, unless it is null.
-  void change(const std::vector<kv::Change>& changes, kv::Coordination* coordination = nullptr);
+  // The entry of a key, valid until the next change. Marks its row as used.
+  std::optional<EntryInRange> find(std::string_view key) const;
+  // Makes a change, and returns whether the key had a row. `note` sees its entry before; else null.
+  bool change(const Change& change, FunctionRef<void(const EntryInRange* before)> note);
+  // Adds or replaces an entry, which may be a head.
+  void put(const EntryInRange& entry);
   // Adds an entry whose key must come after all others.
-  void append(const kv::EntryInRange& entry);
+  void append(const EntryInRange& entry);
 
   std::size_t size() const { return rows_.size(); }
-  // The bytes of all keys and values.
-  std::uint64_t bytes() const { return bytes_; }
-  // The bytes of the longest key that the table has ever had.
-  std::size_t longest_key() const { return longest_key_; }
-  // As kv::scan_entries().
-  kv::ScanPage scan(const kv::History& history, const kv::Scan& scan, Position now) const;
-  // The same with Scan::as_of.
-  kv::ScanPage scan(const kv::Coordination& coordination, const kv::Scan& scan) const;
+  // About the bytes that it has allocated: now, and if it had only heads.
+  std::size_t memory() const { return head_bytes_ + value_bytes_; }
+  std::size_t memory_of_heads() const { return head_bytes_; }
+  // The same for heads with keys of this many bytes in all.
+  static std::size_t memory_for(std::size_t keys, std::size_t key_bytes) {
+    constexpr std::size_t kRowOverhead = 72;  // its numbers, and its places in tree and shard
+    return keys * kRowOverhead + key_bytes;
+  }
+
+  // A clock: visits the next rows in a circle, until memory() is at most `bytes_max`. A row that
+  // is marked as used only loses the mark. `judge` decides about the others.
+  enum class Verdict { kKeep, kDropValue, kDropRow };
+  void sweep(std::size_t rows, std::size_t bytes_max,
+             FunctionRef<Verdict(const EntryInRange& entry)> judge);
+
+  // Overlay::page() with these rows as the base. Marks none as used.
+  std::optional<ScanPage> page(const Scan& scan, const Overlay& overlay) const;
 
  private:
   static constexpr std::size_t kShards = 256;
@@ -86,14 +97,16 @@ class Table {
   // The highest bits, as a shard itself uses the lowest ones.
   static std::size_t shard_of(std::size_t hash) { return hash >> 56U; }
 
-  void put(const kv::EntryInRange& entry, Shard& shard, Shard::iterator found);
-  void remove(Shard& shard, Shard::iterator found);
+  void put(const EntryInRange& entry, Shard& shard, Shard::iterator found);
+  void count(const EntryInRange& entry);
+  void uncount(const EntryInRange& entry);
 
   RowHash hash_;
   absl::btree_set<Owner, Less> rows_;
   std::vector<Shard> shards_;
-  std::uint64_t bytes_ = 0;
-  std::size_t longest_key_ = 0;
+  std::size_t head_bytes_ = 0;
+  std::size_t value_bytes_ = 0;
+  std::string hand_;  // the key at which sweep() goes on
 };
 
-}  // namespace rkv::storage
+}  // namespace rkv::kv

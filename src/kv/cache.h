@@ -1,0 +1,117 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/function_ref.h"
+#include "base/ids.h"
+#include "kv/changes.h"
+#include "kv/scan.h"
+#include "kv/store.h"
+#include "kv/table.h"
+
+namespace rkv::kv {
+
+// The entries of a state that are in memory. It gives up values first, and keys only when they do
+// not fit either. For one thread.
+//
+// 1. A key that has changed since the last save stays in memory, also a removed one. So the disk is
+//    right about every key that the cache does not know.
+// 2. A key that is being loaded is held: what the cache learns of it stays. So a read that comes
+//    back after a change of its key finds the newer entry, and is dropped.
+// 3. While the cache is complete, a key without a row does not exist.
+class Cache {
+ public:
+  // Begins to read a key from disk. take() must follow, in a later turn.
+  using Read = std::function<void(const std::string& key)>;
+  // More reads wait here, so that their results need little memory.
+  static constexpr std::size_t kReadsAtOnce = 32;
+
+  // `table` has entries of the state at `saved`. Without `read` it must be complete, and stays so.
+  Cache(Table table, bool is_complete, Position saved, Read read)
+      : table_(std::move(table)),
+        read_(std::move(read)),
+        saved_(saved),
+        is_complete_(is_complete) {}
+
+  const Table& table() const { return table_; }
+  bool is_complete() const { return is_complete_; }
+  bool is_filling() const { return is_filling_; }
+  std::uint64_t reads() const { return reads_; }
+
+  // As those of Store.
+  Found find(std::string_view key) const;
+  void load(Store::Wanted wanted, UniqueFunction<void()> done);
+  // The entry that the disk had at some moment since the read began.
+  void take(const std::string& key, const std::optional<Entry>& entry);
+
+  // Makes a change. `note` sees the entry before it; null if the cache has none.
+  void change(const Change& change, Position position,
+              FunctionRef<void(const EntryInRange* before)> note);
+  void saved(Position position);
+  // Does a bounded amount of work to stay within these bytes.
+  void evict(std::size_t bytes_max);
+
+  // A pass over all keys makes the cache complete. It ends early if a row must go. Each page of it
+  // is begin_page() before it is read, and fill() with its entries.
+  void begin_fill() { is_filling_ = true; }
+  void begin_page() { is_page_under_way_ = true; }
+  void fill(const ScanPage& page, std::size_t bytes_max);
+
+ private:
+  struct Load {
+    Store::Wanted wanted;
+    UniqueFunction<void()> done;
+    std::size_t unread = 0;     // keys that it waits for
+    bool holds_values = false;  // of the first Wanted::values keys
+  };
+  using LoadPointer = std::shared_ptr<Load>;
+  struct Hold {
+    std::size_t loads = 0;
+    std::size_t value_loads = 0;
+    bool is_missing = false;           // unless there is a row
+    Position read_for = 0;             // `modified` of the head whose value is being read
+    std::vector<LoadPointer> waiting;  // not empty: a read is under way
+  };
+
+  void advance(const LoadPointer& load);
+  bool hold_values(const LoadPointer& load);
+  void wait_for(const LoadPointer& load, const std::string& key, const Found& found);
+  void finish(const LoadPointer& load);
+  void begin_reads();
+  void note_missing(const std::string& key, Position position);
+  void forget_missing(std::size_t count);
+  Table::Verdict judge(const EntryInRange& entry) const;
+
+  Table table_;
+  const Read read_;
+  Position saved_;
+  bool is_complete_;
+  bool is_filling_ = false;
+  bool is_page_under_way_ = false;
+  // Keys that do not exist, with the position that has removed them; 0 for those of reads.
+  std::map<std::string, Position, std::less<>> missing_;
+  std::deque<std::pair<Position, std::string>> removed_;  // in the order of their positions
+  std::deque<std::string> not_found_;                     // by the latest reads
+  std::size_t not_found_max_ = 0;
+  std::map<std::string, Hold, std::less<>> holds_;  // bounded by the calls that wait
+  std::deque<std::string> reads_for_writes_;        // have not begun; these go first
+  std::deque<std::string> other_reads_;
+  std::size_t reads_under_way_ = 0;
+  std::uint64_t reads_ = 0;
+  // Loads of many bytes take turns. The first one has its turn.
+  std::deque<LoadPointer> long_loads_;
+  std::size_t fruitless_ = 0;  // rows that were visited since one has freed memory
+  std::size_t stuck_at_ = 0;   // the memory when no row could free any; 0 after a save
+};
+
+}  // namespace rkv::kv

@@ -1,0 +1,252 @@
+#include "kv/cached_store.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "base/check.h"
+#include "kv/event_finder.h"
+
+namespace rkv::kv {
+namespace {
+
+// As many as the disk has threads for. A request that waits there would become too old.
+constexpr std::size_t kDiskPagesAtOnce = 2;
+// A page of a pinned state is read from disk if more records than this have followed.
+constexpr std::size_t kRecordsAfterPinMax = 20'000;
+constexpr std::size_t kFilledKeysAtOnce = 2000;
+
+}  // namespace
+
+CachedStore::CachedStore(Content content, const Memory& memory)
+    : memory_(memory),
+      summary_(content.summary),
+      durable_(summary_.position),
+      epoch_(content.epoch),
+      members_(std::move(content.members)),
+      leases_(std::move(content.leases)),
+      marks_(content.marks),
+      journal_(durable_),
+      cache_(
+          std::move(content.table), content.is_complete, durable_,
+          !memory.evicts ? Cache::Read() : [this](const std::string& key) {
+            read_entry(key, [this, key](const std::optional<Entry>& entry) {
+              cache_.take(key, entry);
+              evict();
+            });
+          }) {
+  evict();
+}
+
+// ---- Memory ----
+
+void CachedStore::load(Wanted wanted, UniqueFunction<void()> done) {
+  cache_.load(std::move(wanted), std::move(done));
+}
+
+std::size_t CachedStore::table_bytes_max() const {
+  return memory_.bytes_max - std::min(leases_.bytes(), memory_.bytes_max / 2);
+}
+
+Store::Room CachedStore::room() const {
+  return memory_use().has_room_for_keys ? Room::kForAll : Room::kForDeletes;
+}
+
+MemoryUse CachedStore::memory_use() const {
+  const Table& table = cache_.table();
+  return {.bytes = table.memory() + leases_.bytes(),
+          .bytes_max = memory_.bytes_max,
+          .keys = table.size(),
+          .reads = cache_.reads(),
+          .has_room_for_keys = memory_.evicts || table.memory() < memory_.bytes_max,
+          .has_room_for_leases = leases_.bytes() < memory_.bytes_max / 2};
+}
+
+bool CachedStore::keys_fit(std::size_t eighths) const {
+  return Table::memory_for(summary_.keys, summary_.key_bytes) <= table_bytes_max() / 8 * eighths;
+}
+
+// Fills the cache in the background, if all keys would fit.
+void CachedStore::fill_cache() {
+  if (cache_.is_complete() || is_fill_under_way_ || !keys_fit(5)) return;
+  is_fill_under_way_ = true;
+  cache_.begin_fill();
+  Scan scan;
+  scan.entries_max = kFilledKeysAtOnce;
+  fill_from(scan);
+}
+
+void CachedStore::fill_from(const Scan& scan) {
+  cache_.begin_page();
+  pages_.push_back({scan, [this, scan](ScanPage&& page) {
+                      cache_.fill(page, table_bytes_max());
+                      evict();
+                      is_fill_under_way_ = cache_.is_filling();
+                      if (is_fill_under_way_) fill_from(rest_of(scan, page));
+                    }});
+  begin_pages();
+}
+
+// ---- Changes ----
+
+void CachedStore::apply_in_memory(Position position, const std::vector<Change>& changes,
+                                  const OtherChanges& others) {
+  RKV_CHECK(position > applied(), "changes are applied in the order of their positions");
+  summary_.position = position;
+  for (const LeaseChange& change : others.leases) leases_.change(change);
+  if (others.marks) marks_ = *others.marks;
+  if (others.epoch) epoch_ = *others.epoch;
+  if (others.members) members_ = *others.members;
+  journal_.begin(position);
+  for (const Change& change : changes) {
+    cache_.change(change, position, [&](const EntryInRange* before) { note(change, before); });
+  }
+  journal_.end();
+  evict();
+}
+
+void CachedStore::note(const Change& change, const EntryInRange* before) {
+  if (before == nullptr && !change.entry) return;
+  journal_.add(change, before);
+  if (before != nullptr) summary_.remove(change.key.size(), before->value_size());
+  if (change.entry) summary_.add(change.key.size(), change.entry->value.size());
+  const LeaseId from = before == nullptr ? 0 : before->lease;
+  const LeaseId to = change.entry ? change.entry->lease : 0;
+  if (from == to) return;
+  leases_.move_key(change.key, from, to);
+  note_lease(change.key, from, to);
+}
+
+// The keys must have shrunk well below the limit at which a pass ends.
+void CachedStore::become_durable(Position position, Position history_from) {
+  RKV_CHECK(position >= durable_ && position <= applied(),
+            "durable is between durable and applied");
+  durable_ = position;
+  journal_.saved(position, history_from);
+  cache_.saved(position);
+  evict();
+  if (keys_fit(3)) fill_cache();
+  if (listener_) listener_(durable_);
+}
+
+// ---- Pages ----
+
+Position CachedStore::pin() {
+  ++pins_[applied()];
+  return applied();
+}
+
+void CachedStore::unpin(Position at) {
+  const auto found = pins_.find(at);
+  if (found == pins_.end() || --found->second > 0) return;
+  pins_.erase(found);
+  drop_kept_state(at);
+}
+
+Position CachedStore::wanted_by(const Scan& scan) const {
+  return scan.as_of != 0 ? scan.as_of : scan.at != 0 ? scan.at : applied();
+}
+
+// The state before the first position of the history can be read too.
+bool CachedStore::is_kept(const Scan& scan) const {
+  if (scan.as_of == 0) return scan.at == 0 || is_pinned(scan.at);
+  return scan.as_of <= applied() && scan.as_of + 1 >= journal_.first() &&
+         scan.as_of >= std::min(marks_.compacted, applied());
+}
+
+void CachedStore::scan(const Scan& scan, ScanDone done) {
+  RKV_CHECK(scan.entries_max > 0, "a page has room for one entry at least");
+  WaitingPage waiting{scan, std::move(done)};
+  if (std::optional<ScanPage> page = page_in_memory(scan)) {
+    return end_page(waiting, std::move(*page));
+  }
+  pages_.push_back(std::move(waiting));
+  begin_pages();
+}
+
+std::optional<ScanPage> CachedStore::page_in_memory(const Scan& scan) const {
+  const Position wanted = wanted_by(scan);
+  ScanPage empty;
+  empty.position = wanted;
+  empty.gone = !is_kept(scan);
+  const Range range{scan.first, scan.end};
+  if (empty.gone || range.is_empty()) return empty;
+  const Found only = range.is_one_key() ? find(range.first) : Found();
+  if (!cache_.is_complete() && !only.is_known) return std::nullopt;
+  Overlay overlay(scan, wanted, applied());
+  if (wanted < applied() && !(only.entry && only.entry->modified <= wanted)) {
+    if (wanted + 1 < journal_.first_in_memory()) return std::nullopt;
+    if (scan.as_of == 0 && journal_.count_above(wanted) > kRecordsAfterPinMax) return std::nullopt;
+    journal_.visit_above(wanted, [&overlay](std::string_view records) {
+      overlay.add(records);
+      return true;
+    });
+  }
+  return cache_.table().page(scan, overlay);
+}
+
+void CachedStore::begin_pages() {
+  while (pages_under_way_ < kDiskPagesAtOnce && !pages_.empty()) {
+    const auto waiting = std::make_shared<WaitingPage>(std::move(pages_.front()));
+    pages_.pop_front();
+    const Position wanted = wanted_by(waiting->scan);
+    const bool has_history = wanted + 1 >= journal_.first();
+    const Position above =
+        has_history ? std::clamp(wanted, journal_.dropped(), durable_) : durable_;
+    ++pages_under_way_;
+    read_page({waiting->scan, wanted, applied(), above, journal_.slices_above(above),
+               has_history && journal_.has_history()},
+              [this, waiting](std::optional<ScanPage> page) {
+                --pages_under_way_;
+                if (page) end_page(*waiting, std::move(*page));
+                if (!page) pages_.push_front(std::move(*waiting));
+                begin_pages();
+              });
+  }
+}
+
+void CachedStore::end_page(const WaitingPage& waiting, ScanPage page) const {
+  if (waiting.scan.as_of != 0) {
+    page.present = applied();
+    page.oldest = std::max(coordination_.oldest(), page.gone ? waiting.scan.as_of + 1 : 0);
+  }
+  waiting.done(std::move(page));
+}
+
+// ---- Events ----
+
+void CachedStore::keep_history(std::size_t bytes_max) {
+  journal_.keep_history(bytes_max, open_history(bytes_max != 0));
+  fill_cache();
+}
+
+EventPage CachedStore::events(const EventQuery& query) const {
+  EventPage page;
+  const bool is_compacted = query.from < marks_.compacted;
+  if (!is_compacted && query.from >= journal_.first_in_memory()) {
+    EventFinder finder(query, applied());
+    journal_.visit_above(query.from - 1,
+                         [&finder](std::string_view records) { return finder.add(records); });
+    page = finder.finish();
+  } else if (const Found key = query.range.is_one_key() ? find(query.range.first) : Found();
+             !is_compacted && key.entry && key.entry->modified < query.from) {
+    page.next = applied() + 1;  // the key itself shows that nothing was missed
+  } else if (query.from >= coordination_.oldest()) {
+    page.is_on_disk = true;
+  } else {
+    page.oldest = coordination_.oldest();
+  }
+  page.position = applied();
+  return page;
+}
+
+void CachedStore::read_events(const EventQuery& query, EventsDone done) {
+  read_history(query, durable_,
+               [this, from = query.from, done = std::move(done)](std::optional<EventPage> page) {
+                 if (!page) page.emplace().oldest = std::max(coordination_.oldest(), from + 1);
+                 page->position = applied();
+                 done(std::move(*page));
+               });
+}
+
+}  // namespace rkv::kv

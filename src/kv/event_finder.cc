@@ -1,0 +1,73 @@
+#include "kv/event_finder.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+
+#include "base/limits.h"
+
+namespace rkv::kv {
+
+EventFinder::EventFinder(const EventQuery& query, Position last, std::size_t bytes_max)
+    : query_(query), last_(last), bytes_max_(bytes_max), to_skip_(query.skip) {
+  page_.next = std::max(query.from, last + 1);
+  page_.next_skip = query.from > last ? query.skip : 0;
+}
+
+bool EventFinder::add(std::string_view records) {
+  return visit_records(records, [this](const Record& record) { return add(record); });
+}
+
+bool EventFinder::add(const Record& record) {
+  constexpr std::size_t kWorkOfRecord = 64;
+  const Position position = record.position();
+  if (position < query_.from) return true;
+  if (position > last_) return false;
+  if (std::exchange(seen_, position) != position &&
+      (records_ >= kRecordsMax || bytes_ >= bytes_max_)) {
+    page_.next = position;
+    return false;
+  }
+  ++records_;
+  bytes_ += record.size();
+  page_.work += kWorkOfRecord;
+  const bool is_wanted = record.is_put() ? query_.wants_puts : query_.wants_dels;
+  if (!is_wanted || !query_.range.contains(record.key())) return true;
+  if (position == query_.from && to_skip_ > 0) {
+    --to_skip_;
+    return true;
+  }
+  const std::optional<EntryInRange> entry = record.entry();
+  const std::optional<EntryInRange> before =
+      query_.wants_previous ? record.before() : std::optional<EntryInRange>();
+  const bool lacks_value = before && before->missing_bytes != 0;
+  const std::size_t size =
+      record.key().size() + (entry ? entry->value.size() : 0) + (before ? before->value.size() : 0);
+  size_ += size;
+  const bool is_full = size_ > query_.size_max || page_.events.size() >= kEntriesMax;
+  if (lacks_value || (is_full && !page_.events.empty())) {
+    cut_at(position);
+    return false;
+  }
+  page_.work += size;
+  Event& event = page_.events.emplace_back(Event{position, std::string(record.key()), {}, {}});
+  if (entry) event.entry = copy_of(*entry);
+  if (before) event.previous = copy_of(*before);
+  return true;
+}
+
+// Ends the page before an event of this position. A position is split only if the page has no
+// other one.
+void EventFinder::cut_at(Position position) {
+  page_.next = position;
+  if (page_.events.empty()) {
+    page_.oldest = position + 1;
+  } else if (page_.events.front().position == position) {
+    const std::uint32_t skipped = position == query_.from ? query_.skip : 0;
+    page_.next_skip = skipped + static_cast<std::uint32_t>(page_.events.size());
+  } else {
+    while (page_.events.back().position == position) page_.events.pop_back();
+  }
+}
+
+}  // namespace rkv::kv

@@ -1,0 +1,82 @@
+#include "storage/rocks_reader.h"
+
+#include <chrono>
+#include <cstddef>
+#include <utility>
+
+#include "base/failpoint.h"
+#include "kv/event_finder.h"
+
+namespace rkv::storage {
+namespace {
+
+constexpr std::size_t kEntryReaders = 8;
+constexpr std::size_t kPageReaders = 2;
+
+}  // namespace
+
+RocksReader::RocksReader(RocksDatabase& database, HistoryFiles& history, Callbacks callbacks,
+                         bool reads_keys)
+    : database_(database),
+      history_(history),
+      callbacks_(std::move(callbacks)),
+      entries_(reads_keys ? kEntryReaders : 0),
+      pages_(kPageReaders) {}
+
+template <typename Value, typename Done>
+void RocksReader::hand_over(Result<Value> result, Done done) {
+  if (!result.ok()) return callbacks_.fatal(result.status());
+  callbacks_.post([alive = std::weak_ptr<bool>(alive_), done = std::move(done),
+                   value = std::make_shared<Value>(std::move(result).value())] {
+    if (!alive.expired()) done(std::move(*value));
+  });
+}
+
+void RocksReader::read_entry(const std::string& key,
+                             std::function<void(const std::optional<kv::Entry>&)> done) {
+  entries_.run([this, key, done = std::move(done)]() mutable {
+    const auto begun = std::chrono::steady_clock::now();
+    RKV_FAILPOINT(reader_before_key);
+    Result<std::optional<kv::Entry>> entry = database_.read_entry(key);
+    const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - begun;
+    {
+      const std::lock_guard lock(mutex_);
+      entry_times_.add({took.count()});
+    }
+    hand_over(std::move(entry), std::move(done));
+  });
+}
+
+void RocksReader::read_page(kv::PageRequest request,
+                            std::function<void(std::optional<kv::ScanPage>)> done) {
+  pages_.run([this, request = std::move(request), done = std::move(done)]() mutable {
+    RKV_FAILPOINT(reader_before_page);
+    const auto read_history = [this](Position from, FunctionRef<bool(std::string_view)> visit) {
+      return history_.read(from, visit);
+    };
+    hand_over(database_.snapshots().read_page(request, read_history), std::move(done));
+  });
+}
+
+void RocksReader::read_history(const kv::EventQuery& query, Position last,
+                               std::function<void(std::optional<kv::EventPage>)> done) {
+  events_.run([this, query, last, done = std::move(done)]() mutable {
+    kv::EventFinder finder(query, last, kv::EventFinder::kDiskBytesMax);
+    const bool is_whole = history_.read(
+        query.from, [&finder](std::string_view records) { return finder.add(records); });
+    std::optional<kv::EventPage> page;
+    if (is_whole) page = finder.finish();
+    hand_over(Result<std::optional<kv::EventPage>>(std::move(page)), std::move(done));
+  });
+}
+
+void RocksReader::drop_kept_state(Position at) {
+  pages_.run([this, at] { database_.snapshots().drop(at); });
+}
+
+LatencyCounts RocksReader::entry_times() const {
+  const std::lock_guard lock(mutex_);
+  return entry_times_;
+}
+
+}  // namespace rkv::storage
