@@ -85,6 +85,7 @@ $(call share_unit,src/common,\
   $(addprefix src/,base client net rpc rpc/rpcbind kv/command.cc kv/lease.cc \
     kv/range.cc kv/transaction.cc))
 $(call share_unit,src/kv,src/base/dump_format.cc)
+$(call share_unit,src/access,src/api/access_file.cc src/api/access_rules.cc)
 unit = $(or $(UNIT_$(1)/),$(UNIT_$(dir $(1))),$(patsubst %/,%,$(dir $(1))))
 object = $(BUILD)/$(if $(call united,$(1)),unity/$(call unit,$(1)),obj/$(1:.cc=)).o
 objects = $(sort $(foreach source,$(1),$(call object,$(source))\
@@ -150,7 +151,7 @@ $(BUILD)/rkv: $(filter %/rkv/main.o,$(MAINS)) $(BUILD)/src.a
 ETCD_OWN_OBJECTS := $(call objects,$(ETCD_SOURCES))
 ETCD_MAIN := $(call objects,src/etcd/main.cc)
 ETCD_OBJECTS := $(ETCD_OWN_OBJECTS) $(GEN)/etcd.pb.o
-ETCD_LIBS := -lprotobuf -lnghttp2
+ETCD_LIBS := -lprotobuf -lnghttp2 -lcrypt
 etcd: $(BUILD)/rkv-etcd $(BUILD)/rkv-etcd.8
 $(BUILD)/rkv-etcd: $(ETCD_MAIN) $(ETCD_OBJECTS) $(BUILD)/src.a
 	$(call SAY,link)

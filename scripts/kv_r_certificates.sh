@@ -219,6 +219,8 @@ certify_all_again() {
   in_authority renew_all
   echo "All certificates in $tls are valid for $certificate_days days from now."
   echo 'Run kv_r.sh reload, and give the clients their new .pem files. The keys have not changed.'
+  echo "With the packages, copy the files of $tls/replicas/HOST to /etc/rkv/tls at each host"
+  echo "instead, and run 'systemctl reload rkvd'; for a gateway /etc/rkv/etcd-tls and rkv-etcd."
 }
 
 # Sets $kind, $names and $certificate_days.

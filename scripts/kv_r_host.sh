@@ -543,7 +543,7 @@ draw_cluster_id() {
   od -An -N16 -tx1 /dev/urandom | tr -d ' \n'
 }
 
-# 2^20 for each second since 2020, as in src/datadir/first_revision.cc. A cluster that is restored
+# 2^20 for each second since 2020, as in src/posix/first_revision.cc. A cluster that is restored
 # begins there: above every earlier one, also above one that was restored from the same dump.
 draw_revision() {
   local seconds microseconds
@@ -573,7 +573,7 @@ creation_is_unfinished() {
 
 # The last line of a dump has its hash. A pipe can be read only once, and that is for rkvd.
 end_of_dump() {   # file
-  [[ ! -f $1 ]] || tail -c 200 "$1" | tail -n 1
+  [[ ! -f $1 ]] || tail -c 200 "$1" | tr -d '\0' | tail -n 1
 }
 
 # Fails unless the replicas here can be restored from this dump. A start that has failed may have

@@ -4,7 +4,8 @@ set -uo pipefail
 
 usage() {
   cat <<'END'
-usage: rkvd-join [--discard-local-data] [--tls FOLDER] MEMBER[:PORT] HOST[:PORT[:PEER_PORT]]
+usage: rkvd-join [--discard-local-data] [--tls FOLDER] [--etcd] MEMBER[:PORT]
+                 HOST[:PORT[:PEER_PORT]]
 
 Makes the replica of rkvd.service on this host a member of a running cluster. MEMBER is a replica
 of that cluster, and HOST a name or address of this host, under which all members reach it. As root:
@@ -23,9 +24,15 @@ an admin's files here:
 
     rkv -s MEMBER member add HOST --no-wait
 
+--etcd also starts rkv-etcd.service, at port 2379 of all addresses. With TLS it gets its files from
+the same FOLDER, and takes only clients of kv_r.sh certificate --etcd.
+
+A restored cluster is another one. To join it with a host of the old one, use --discard-local-data.
+
 To leave the cluster: rkv -s MEMBER member remove ID, then systemctl disable --now rkvd.
 
 Files: /etc/rkv/joined.env has the id of the replica, and a member to ask when it starts.
+/etc/rkv/joined-etcd.env has the options of the gateway.
 END
 }
 
@@ -42,9 +49,11 @@ settings=/etc/rkv/joined.env
 data=/var/lib/rkvd/single
 tls=/etc/rkv/tls
 tls_files=(rkvd.env access ca.pem peer-ca.pem server.pem server.key peer.pem peer.key)
+gateway_settings=/etc/rkv/joined-etcd.env
+gateway_tls=/etc/rkv/etcd-tls
 report_interval_s=5
 
-discards='' tls_source='' is_admin=yes
+discards='' has_gateway='' tls_source='' is_admin=yes
 arguments=()
 while (($# > 0)); do
   argument=$1 && shift
@@ -54,6 +63,7 @@ while (($# > 0)); do
     --tls=?*) tls_source=${argument#*=} ;;
     -h | --help) usage; exit 0 ;;
     --discard-local-data) discards=yes ;;
+    --etcd) has_gateway=yes ;;
     -*) fail "there is no option $argument; see rkvd-join --help" 2 ;;
     *) arguments+=("$argument") ;;
   esac
@@ -64,6 +74,8 @@ member=${arguments[0]} host=${arguments[1]}
 command -v rkv >/dev/null || fail 'there is no rkv in $PATH'
 [[ -d /run/systemd/system ]] ||
   fail 'this host does not run systemd; docs/operating.txt has the steps'
+[[ -z $has_gateway ]] || systemctl cat rkv-etcd.service >/dev/null 2>&1 ||
+  fail '--etcd needs the package rkv-etcd' 2
 
 field() {   # JSON, name
   sed -nE "s/^ *\"$2\": \"?([^\",]*)\"?,?\$/\\1/p" <<<"$1" | head -n 1
@@ -106,13 +118,17 @@ ask_local_replica() {   # address, argument of rkv...
     { [[ -n ${RKV_TLS_CA:-} ]] && rkv -s "$1" --timeout 5 "${@:2}"; }
 } 2>/dev/null
 
+# From "replica 1 takes clients at 127.0.0.1:7411 and ..."
+local_address() {
+  systemctl show --property=StatusText --value rkvd.service |
+    sed -nE 's/^.* takes clients at ([^ ,]*).*$/\1/p'
+}
+
 # Ends the command unless the local replica can go.
 check_local_replica() {
   local address members keys
   [[ -n $(ls -A "$data/" 2>/dev/null) ]] || return 0
-  # "replica 1 takes clients at 127.0.0.1:7411 and ..."
-  address=$(systemctl show --property=StatusText --value rkvd.service |
-    sed -nE 's/^.* takes clients at ([^ ,]*).*$/\1/p')
+  address=$(local_address)
   if [[ -n $address ]]; then
     members=$(ask_local_replica "$address" -w json member list | grep -c '"votes": true')
     ((members <= 1)) || fail "this host belongs to a cluster of $members replicas: remove it there \
@@ -126,7 +142,7 @@ or remove its data with --discard-local-data"
 rkv -s $address backup FILE, then use --discard-local-data"
 }
 
-# Sets $name and $port from HOST.
+# Sets $name, $port and $own_address from HOST.
 split_host() {
   name=${host#'['} port=''
   case $host in
@@ -135,6 +151,7 @@ split_host() {
     *) name=${host%%:*} port=${host#"$name"} ;;
   esac
   port=${port#:} && port=${port%%:*} && port=${port:-7411}
+  if [[ $name == *:* ]]; then own_address=[$name]:$port; else own_address=$name:$port; fi
 }
 
 # Ends the command if HOST is no known name. An address of another host may lead here, through NAT.
@@ -152,6 +169,40 @@ nothing is changed. HOST must be a name or address of this host, which calls its
 
 setting() {   # how its line begins
   sed -n "s/^$1//p" "$settings" 2>/dev/null
+}
+
+# Sets $cluster. A restored cluster has the hosts and ids of the old one, so only its own id tells.
+leave_former_cluster() {
+  local former
+  cluster=$(field "$(rkv -s "$member" -w json status)" cluster)
+  [[ -e $settings ]] || return 0
+  former=$(setting '# CLUSTER: ')
+  # An older rkvd-join has not noted it.
+  [[ -n $former ]] ||
+    former=$(field "$(ask_local_replica "$(local_address)" -w json status)" cluster)
+  [[ -n $cluster && -n $former && $former != "$cluster" ]] || return 0
+  [[ -n $discards ]] || fail "this host is a replica of the cluster $former, and $member is of \
+$cluster, as after a restore. --discard-local-data removes the local data, and joins that one"
+  say "the data of the cluster $former is removed"
+  systemctl stop rkvd.service || fail 'the local replica does not stop'
+  remove_data
+  rm "$settings" || exit
+}
+
+start_gateway() {
+  local lines=('# Written by rkvd-join.' "RKV_ETCD_SERVERS=$own_address,$member")
+  lines+=('RKV_ETCD_LISTEN=*:2379')
+  if [[ -n $tls_source ]]; then
+    install -d -m 700 "$gateway_tls" && install -m 600 -t "$gateway_tls" -- \
+      "$tls_source"/{{,etcd-}ca.pem,{server,gateway}.{pem,key}} ||
+      fail "--etcd needs --tls FOLDER, with the files of the gateway"
+    lines+=("RKV_ETCD_TLS_CERT=$gateway_tls/server.pem" "RKV_ETCD_TLS_KEY=$gateway_tls/server.key"
+      "RKV_ETCD_TLS_CA=$gateway_tls/etcd-ca.pem" "RKV_ETCD_CA=$gateway_tls/ca.pem"
+      "RKV_ETCD_CERT=$gateway_tls/gateway.pem" "RKV_ETCD_KEY=$gateway_tls/gateway.key")
+  fi
+  printf '%s\n' "${lines[@]}" >"$gateway_settings" || fail "$gateway_settings cannot be written"
+  systemctl enable --quiet rkv-etcd.service
+  systemctl restart rkv-etcd.service || fail 'the gateway does not start: journalctl -u rkv-etcd'
 }
 
 # Takes back an earlier join under another HOST, if that replica has not got its vote.
@@ -246,6 +297,7 @@ split_host
 check_host
 call_with_tls
 list_members
+leave_former_cluster
 withdraw_wrong_join
 has_joined "# HOST: $host" || check_local_replica
 if [[ -n $is_admin ]]; then add_member; else find_member; fi
@@ -253,7 +305,7 @@ install_tls_files
 if ! has_joined "RKVD_ID=$id"; then
   systemctl stop rkvd.service || fail 'the local replica does not stop'
   remove_data
-  printf '%s\n' '# Written by rkvd-join.' "# HOST: $host" "RKVD_ID=$id" \
+  printf '%s\n' '# Written by rkvd-join.' "# HOST: $host" "# CLUSTER: $cluster" "RKVD_ID=$id" \
     "RKVD_JOIN=$join" >"$settings.new" && mv "$settings.new" "$settings" ||
     fail "$settings cannot be written"
 fi
@@ -261,4 +313,5 @@ systemctl enable --quiet rkvd.service
 # It is ready when it has joined, which the next command waits for.
 systemctl start --no-block rkvd.service || exit
 if [[ -n $is_admin ]]; then wait_for_vote; else watch_member_list; fi
-echo "ok: this host is replica $id"
+[[ -z $has_gateway ]] || start_gateway
+echo "ok: this host is replica $id${has_gateway:+, with a gateway at port 2379}"

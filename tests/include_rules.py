@@ -21,7 +21,8 @@ HOUSE = {
     'paxos': 'protocol',
     'twopc': 'protocol',
     'forward': 'protocol',
-    'storage': 'kv env',
+    'storage': 'kv posix',
+    'snapshot': 'kv posix',
     'replica': 'env kv protocol',
     'net': 'env',
     'rpc': 'net',
@@ -29,7 +30,7 @@ HOUSE = {
     'redis': 'api',
     'wire': 'rpc kv env admission paxos twopc forward',
     'peers': 'wire replica',
-    'datadir': 'peers storage posix',
+    'datadir': 'peers storage snapshot',
     'transfer': 'datadir',
     'members': 'transfer api',
     'service': 'members',
@@ -39,9 +40,9 @@ HOUSE = {
     'monitor': 'service client http',
     'config': 'net',
     'rkvd': 'monitor redis config',
-    'rkv': 'client posix',
+    'rkv': 'client snapshot',
     'http': 'net',
-    'etcd': 'client posix http config',
+    'etcd': 'client snapshot http config api',
 }
 
 # These know no operating system, no time, no chance and no threads.

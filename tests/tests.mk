@@ -221,7 +221,7 @@ check-containers: deb
 
 # A program for each target, by clang, with everything that it tests.
 FUZZ_TARGETS := record_stream call_header reply_header connection xdr_types client_results \
-                peer_messages dump_reader command_files text_input etcd_session
+                peer_messages dump_reader command_files text_input etcd_session etcd_snapshot
 FUZZ_TARGETS += $(addprefix load_,lines csv env properties json get any packed)
 FUZZ_CXX ?= clang++
 FUZZ_CC ?= clang
@@ -237,6 +237,7 @@ FUZZ_LIBRARY := $(wildcard $(patsubst %,src/%/*.cc,base net rpc kv client wire r
                 src/paxos/paxos_messages.cc src/twopc/twopc_messages.cc src/peers/peer_checks.cc \
                 $(addprefix src/rkv/bulk/,load_source.cc load_choice.cc json_events.cc) \
                 $(wildcard src/rkv/bulk/load_*_form.cc) \
+                $(wildcard src/snapshot/*.cc) \
                 $(addprefix src/rkv/io/,text_input.cc unpacked_input.cc) src/http/http1.cc \
                 $(addprefix src/etcd/,errors.cc methods.cc grpc_session.cc json_session.cc \
                   ranges.cc request_parser.cc txn_path.cc txn_plan.cc) $(GEN)/etcd.pb.cc
@@ -247,7 +248,7 @@ $(FUZZ_TARGETS:%=$(FUZZ)/%): $(FUZZ)/%: $(FUZZ)/obj/tests/fuzz/%.o \
                               $(FUZZ)/obj/tests/fuzz/reference_records.o $(FUZZ)/src.a
 	$(call SAY,C++)
 	$(FUZZ_CXX) $(FUZZ_SANITIZE) -fsanitize=fuzzer -pthread -o $@ $^ \
-	  -ltirpc -lssl -lcrypto -lfmt -lxxhash -lz -lzstd -lcsv $(ETCD_LIBS)
+	  -ltirpc -lssl -lcrypto -lfmt -lxxhash -labsl_throw_delegate -lz -lzstd -lcsv $(ETCD_LIBS)
 $(FUZZ)/src.a: $(FUZZ_OBJECTS)
 	rm -f $@
 	ar rcs $@ $^

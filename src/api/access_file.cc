@@ -109,6 +109,13 @@ Result<Network> parse_network(std::string_view text) {
 }
 
 Status take_who(const std::string& kind, const std::string& who, AccessLine& line) {
+  if (kind == "cn" || kind == "user") {
+    line.kind = kind == "cn" ? AccessLine::Kind::kCommonName : AccessLine::Kind::kUser;
+    line.name = who;
+    if (!who.empty() && who.size() <= kAccessNameSizeMax && !who.starts_with("CN=")) return {};
+    return Status::invalid(fmt::format("behind {} comes a name of 1 to {} bytes, without CN=", kind,
+                                       kAccessNameSizeMax));
+  }
   if (who.find_first_of(",;") != std::string::npos) {
     return Status::invalid(printable(who) + ": a line has one " + kind +
                            ", so write a line for each");
@@ -140,10 +147,11 @@ Status take_rights(const std::string& rights, AccessLine& line) {
 
 Result<AccessLine> access_line_of(const std::vector<std::string>& words) {
   const std::string kind = in_lower_case(words[0]);
-  if (kind != "name" && kind != "net") {
-    return Status::invalid("a line begins with name or net, and not with " + printable(words[0]));
+  if (kind != "name" && kind != "net" && kind != "cn" && kind != "user") {
+    return Status::invalid("a line begins with name, net, cn or user, and not with " +
+                           printable(words[0]));
   }
-  if (words.size() < 3) return Status::invalid("a line is: name|net WHO RIGHTS PREFIX");
+  if (words.size() < 3) return Status::invalid("a line is: name|net|cn|user WHO RIGHTS PREFIX");
   AccessLine line;
   Status status = take_who(kind, words[1], line);
   if (status.ok()) status = take_rights(in_lower_case(words[2]), line);

@@ -24,17 +24,20 @@ struct Network {
 
 // A line of an access file. docs/security.txt describes the file.
 struct AccessLine {
-  std::string name;  // as in net::TlsPeer; empty: the line is for `network`
+  enum class Kind : std::uint8_t { kName, kCommonName, kUser };
+  std::string name;  // as in net::TlsPeer, or of a user; empty: the line is for `network`
   Network network;
   bool is_admin = false;
   bool may_read = false;
   bool may_write = false;
   std::string prefix;
+  Kind kind = Kind::kName;  // of `name`
 
   auto operator<=>(const AccessLine&) const = default;
 };
 
 constexpr std::size_t kAccessFileSizeMax = 4 << 20;
+constexpr std::size_t kAccessNameSizeMax = 255;  // of a common name or a user
 
 // Parses the file, with any encoding and line ends that editors write. kInvalid, with a reason that
 // names the file and the line.

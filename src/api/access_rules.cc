@@ -12,6 +12,7 @@
 #include "base/limits.h"
 #include "base/xdr.h"
 #include "kv/range.h"
+#include "net/files.h"
 
 namespace rkv::api {
 namespace {
@@ -49,6 +50,8 @@ AccessRules::AccessRules(std::vector<AccessLine> lines) : lines_(std::move(lines
                       xdr::encode(xdr::bytes(line.name, kAccessFileSizeMax), line.network.bytes,
                                   line.network.bits, line.is_admin, line.may_read, line.may_write,
                                   xdr::bytes(line.prefix, kLargeBounds.key_size)));
+    const auto kind = static_cast<char>(line.kind);
+    if (line.kind != AccessLine::Kind::kName) checksum = crc32c(checksum, {&kind, 1});
   }
   hash_ = checksum;
   // In this order, only the last prefix that was added can be the start of the next one.
@@ -58,7 +61,7 @@ AccessRules::AccessRules(std::vector<AccessLine> lines) : lines_(std::move(lines
     prefixes[prefix] = kv::Range::of_prefix(prefix).end;
   };
   for (const AccessLine* const line : by_prefix) {
-    Granted& granted = line->name.empty() ? by_network_[line->network] : by_name_[line->name];
+    Granted& granted = granted_by(*line);
     if (line->name.empty()) network_bits_.insert(line->network.bits);
     granted.is_admin |= line->is_admin;
     if (line->is_admin || line->may_read) add(granted.read, line->prefix);
@@ -66,11 +69,30 @@ AccessRules::AccessRules(std::vector<AccessLine> lines) : lines_(std::move(lines
   }
 }
 
+Result<AccessRules> AccessRules::read(const std::string& path) {
+  Result<std::string> bytes = net::read_file(path, kAccessFileSizeMax);
+  if (!bytes.ok()) return Status::invalid("--access " + bytes.status().reason());
+  Result<std::vector<AccessLine>> lines = parse_access_file(std::move(bytes).value(), path);
+  if (!lines.ok()) return lines.status();
+  return AccessRules(std::move(lines).value());
+}
+
+AccessRules::Granted& AccessRules::granted_by(const AccessLine& line) {
+  if (line.kind == AccessLine::Kind::kUser) return by_user_[line.name];
+  if (line.kind == AccessLine::Kind::kCommonName) return by_common_name_[line.name];
+  return line.name.empty() ? by_network_[line.network] : by_name_[line.name];
+}
+
 bool AccessRules::any(const Caller& caller, FunctionRef<bool(const Granted&)> test) const {
+  const auto holds = [test](const ByName& all, std::string_view name) {
+    const auto found = all.find(name);
+    return found != all.end() && test(found->second);
+  };
+  if (!caller.user.empty()) return holds(by_user_, caller.user);
   for (const std::string& name : caller.names()) {
-    const auto found = by_name_.find(name);
-    if (found != by_name_.end() && test(found->second)) return true;
+    if (holds(by_name_, name)) return true;
   }
+  if (holds(by_common_name_, caller.common_name())) return true;
   if (caller.address.raw_size() == 0) return false;
   return std::ranges::any_of(network_bits_, [&](unsigned bits) {
     const auto found = by_network_.find(Network::of(caller.address, bits));
@@ -168,6 +190,7 @@ const std::string* AccessRules::matched_name(const Caller& caller) const {
 std::string describe_caller(const Caller& caller, const AccessRules* rules) {
   const std::string host =
       caller.address.raw_size() == 0 ? "a lost connection" : caller.address.host();
+  if (!caller.user.empty()) return fmt::format("user {} ({})", printable(caller.user), host);
   if (only_reads(caller)) return host + " (over UDP, where rules grant only read)";
   if (caller.tls == nullptr || (!caller.tls->has_certificate && caller.tls->names.empty())) {
     return host + " (no certificate)";
@@ -177,10 +200,15 @@ std::string describe_caller(const Caller& caller, const AccessRules* rules) {
     return fmt::format("{} (with a peer certificate that names {}{})", host,
                        net::list_of_names(names), caller.is_outsider ? ", and no member" : "");
   }
+  const std::string_view common_name = caller.common_name();
+  if (rules != nullptr && rules->has_common_name(common_name)) {
+    return fmt::format("cn {} ({})", printable(common_name), host);
+  }
   if (names.empty()) {
-    return host +
-           " (its certificate has no DNS name or IP address in its subjectAltName; a URI or the "
-           "common name does not count)";
+    return fmt::format(
+        "{} (its certificate has no DNS name or IP address in its subjectAltName{})", host,
+        common_name.empty() ? ""
+                            : "; a line 'cn' can name its common name, " + printable(common_name));
   }
   const std::string* const matched = rules == nullptr ? nullptr : rules->matched_name(caller);
   if (matched != nullptr) return *matched + " (" + host + ")";
@@ -190,8 +218,12 @@ std::string describe_caller(const Caller& caller, const AccessRules* rules) {
                      has_wildcard ? "; a wildcard stands for no other name" : "");
 }
 
-std::string owner_name_of(const Caller& caller) {
+std::string owner_name_of(const Caller& caller, const AccessRules* rules) {
   if (!caller.names().empty()) return "name " + caller.names().front();
+  const std::string_view common_name = caller.common_name();
+  if (rules != nullptr && rules->has_common_name(common_name)) {
+    return "cn " + std::string(common_name);
+  }
   return "address " + (caller.address.raw_size() == 0 ? "unknown" : caller.address.host());
 }
 

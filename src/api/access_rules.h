@@ -55,6 +55,8 @@ struct Rights {
 class AccessRules {
  public:
   explicit AccessRules(std::vector<AccessLine> lines);
+  // Reads the file of --access, and so blocks. kInvalid, with a reason that names the file.
+  static Result<AccessRules> read(const std::string& path);
 
   // kDenied, with a reason that names the missing right and the caller.
   Status check(const Caller& caller, const Needs& needs) const;
@@ -68,7 +70,8 @@ class AccessRules {
 
   // Below 2^32. The order of the lines does not count.
   std::uint64_t hash() const { return hash_; }
-  bool has_names() const { return !by_name_.empty(); }
+  bool has_names() const { return !by_name_.empty() || !by_common_name_.empty(); }
+  bool has_common_name(std::string_view name) const { return by_common_name_.contains(name); }
   bool operator==(const AccessRules& other) const { return lines_ == other.lines_; }
 
  private:
@@ -80,14 +83,18 @@ class AccessRules {
     Prefixes read;
     Prefixes write;
   };
+  using ByName = std::map<std::string, Granted, std::less<>>;
 
+  Granted& granted_by(const AccessLine& line);
   // Whether `test` holds for what some name or network of the caller was granted.
   bool any(const Caller& caller, FunctionRef<bool(const Granted&)> test) const;
   bool has_standing(const Caller& caller, Needs::Standing standing) const;
   bool covers(const Caller& caller, const Needs::Keys& keys) const;
 
   std::vector<AccessLine> lines_;  // sorted, each once
-  std::map<std::string, Granted, std::less<>> by_name_;
+  ByName by_name_;
+  ByName by_common_name_;
+  ByName by_user_;
   std::map<Network, Granted> by_network_;
   std::set<unsigned> network_bits_;
   std::uint64_t hash_ = 0;
@@ -97,6 +104,6 @@ class AccessRules {
 // one of `rules` matches, or else the names of the certificate.
 std::string describe_caller(const Caller& caller, const AccessRules* rules = nullptr);
 // The owner of the leases that it is granted: see kv::Lease.
-std::string owner_name_of(const Caller& caller);
+std::string owner_name_of(const Caller& caller, const AccessRules* rules);
 
 }  // namespace rkv::api

@@ -92,7 +92,7 @@ void Requests::log_members(const std::string& line) {
 
 void Requests::log_foreign_lease(const Caller& caller, kv::Command::Kind kind, kv::LeaseId id) {
   const auto* const row = manager_->store().coordination().leases().find(id);
-  if (row == nullptr || row->lease.is_open_to(owner_name_of(caller))) return;
+  if (row == nullptr || row->lease.is_open_to(owner_name_of(caller, access_))) return;
   log_admin(caller, fmt::format("{} on the lease {} of another owner", name_of_coordination(kind),
                                 kv::lease_name(id)));
 }
@@ -156,7 +156,7 @@ Status Requests::denied(const net::Address& from, Status status) {
 }
 
 std::string Requests::lease_user_of(const Caller& caller) const {
-  return is_admin(caller) ? std::string() : owner_name_of(caller);
+  return is_admin(caller) ? std::string() : owner_name_of(caller, access_);
 }
 
 // Everybody who may ask for the status sees this reason. Those of Redis name keys.
@@ -217,7 +217,8 @@ void Requests::coordinate(const Caller& caller, kv::Command command, Coordinated
   Status valid = check_coordination(command.kind == kCompact ? "a compaction" : "a lease");
   if (valid.ok()) valid = rules_.check(command);
   if (access_ != nullptr && command.kind != kCompact) {
-    command.caller = command.kind == kGrant ? owner_name_of(caller) : lease_user_of(caller);
+    command.caller =
+        command.kind == kGrant ? owner_name_of(caller, access_) : lease_user_of(caller);
   }
   if (valid.ok() && !command.caller.empty() && command.transaction != nullptr) {
     valid =
@@ -258,7 +259,7 @@ Status Requests::check_lease(const Caller& caller, const char* procedure,
                              std::optional<Right> right, kv::LeaseId id) {
   const auto* const row = manager_->store().coordination().leases().find(id);
   if (row == nullptr || is_admin(caller)) return {};
-  const std::string user = owner_name_of(caller);
+  const std::string user = owner_name_of(caller, access_);
   Status status = row->lease.is_open_to(user) ? Status() : kv::lease_of_another(id, user);
   if (status.ok() && right) status = access_->check(caller, procedure, *right, id, row->keys);
   return status.ok() ? status : denied(caller.address, std::move(status));

@@ -28,7 +28,7 @@ Status OwnMetadata::begin_copy(const admission::Record& record) {
   copied_record_ = without_progress(record);
   const Status copied = storage::write_metadata_copy(copy_path_, copied_metadata());
   if (!copied.ok()) files_.logger().warning("{}", copied.reason());
-  copier_ = std::make_unique<storage::TaskThread>();
+  copier_ = std::make_unique<posix::TaskThread>();
   return {};
 }
 

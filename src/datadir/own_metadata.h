@@ -8,8 +8,8 @@
 #include "base/member_list.h"
 #include "base/status.h"
 #include "datadir/replica_files.h"
+#include "posix/task_thread.h"
 #include "storage/rocks_database.h"
-#include "storage/task_thread.h"
 
 namespace rkv::datadir {
 
@@ -37,7 +37,7 @@ class OwnMetadata {
   const std::string copy_path_;
   storage::RocksDatabase::OwnMetadata own_;  // without the members in the state
   admission::Record copied_record_;
-  std::unique_ptr<storage::TaskThread> copier_;  // null if no copy is kept; it uses the others
+  std::unique_ptr<posix::TaskThread> copier_;  // null if no copy is kept; it uses the others
 };
 
 }  // namespace rkv::datadir

@@ -277,7 +277,8 @@ std::optional<MembersAt> list_alone(const Survivor& survivor, const Identity& id
 // first: in its old cluster, the raised state would replace the states of all others.
 Status raise_state(const Survivor& survivor, const Identity& identity, ReplicaFiles& files) {
   // Two more positions: that of the member list, and that of the raised state.
-  const Result<Position> first = first_revision(survivor.last + 2, revision_by_clock());
+  const Result<Position> first =
+      posix::first_revision(survivor.last + 2, posix::revision_by_clock());
   if (!first.ok()) return first.status();
   Identity marked = survivor.identity;
   marked.recovering_to = first.value() - 1;

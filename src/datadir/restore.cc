@@ -25,6 +25,7 @@
 #include "datadir/first_revision.h"
 #include "kv/lease_evaluation.h"
 #include "posix/exit_on_stop.h"
+#include "snapshot/reader.h"
 
 namespace rkv::datadir {
 namespace {
@@ -49,7 +50,8 @@ constexpr std::array<OtherDumpForm, 5> kOtherDumpForms = {{
     {"\xff\xfe", "in UTF-16", "iconv -f UTF-16 -t UTF-8"},
     {"\xfe\xff", "in UTF-16", "iconv -f UTF-16 -t UTF-8"},
 }};
-constexpr std::size_t kOtherDumpMarkMax = 4;
+constexpr std::size_t kOtherDumpMarkMax = snapshot::kMarkedSize;
+constexpr std::size_t kRestoredHashSize = 16;
 
 // The dump that --restore names.
 class DumpToRestore {
@@ -98,8 +100,12 @@ class DumpToRestore {
           "it is {}; restore what '{} <FILE' prints, from a file or with --restore -", form.name,
           form.converter);
     }
+    if (snapshot::is_snapshot(beginning_)) return "a snapshot of etcd must be a regular file";
+    if (beginning_.starts_with("{\"header\"")) {
+      return "this is the JSON of 'etcdctl get'; restore the file of 'etcdctl snapshot save'";
+    }
     if (beginning_.empty() || beginning_.starts_with('{')) return failure.reason();
-    return "this is not a dump; unpack it first if it is compressed";
+    return "this is no dump and no snapshot of etcd; unpack it first if it is compressed";
   }
 
   const int descriptor_;
@@ -109,14 +115,13 @@ class DumpToRestore {
   DumpEntries entries_;
 };
 
-// Raises the store above the revision in the header of the dump.
-Result<Position> begin_above(const DataOptions& options, const DumpReader& dump,
+// Raises the store above the revision of the file.
+Result<Position> begin_above(const DataOptions& options, Position known,
                              storage::RocksStore& store) {
-  const Position known = std::max<Position>(find_number(dump.header(), "revision").value_or(0), 1);
   // The replicas of a cluster must agree, and their clocks do not.
   const bool uses_clock = options.restore_revision == 0 && options.replicas_file.empty();
-  const Result<Position> first =
-      first_revision(known, uses_clock ? revision_by_clock() : options.restore_revision);
+  const Result<Position> first = posix::first_revision(
+      known, uses_clock ? posix::revision_by_clock() : options.restore_revision);
   if (first.ok()) begin_at_revision(store, first.value());
   return first;
 }
@@ -210,10 +215,20 @@ std::string full_name_of_dump(const std::string& file) {
   return file == "-" || error ? file : path.lexically_normal().string();
 }
 
+// Of a snapshot, the last bytes take the place of the header: they are its digest.
+std::string end_in_hex(const std::string& file) {
+  const Result<snapshot::Source> source = snapshot::Source::of_file(file);
+  std::string end(snapshot::kDigestSize, '\0');
+  const bool is_read = source.ok() && source.value().size >= end.size() &&
+                       source.value().read(source.value().size - end.size(), end).ok();
+  return is_read ? to_hex(end) : "";
+}
+
 // Whether the file now has a dump with another header. A pipe is not read.
 bool is_other_dump(const std::string& file, std::string_view header_hex) {
   std::error_code error;
   if (file == "-" || !std::filesystem::is_regular_file(file, error)) return false;
+  if (snapshot::is_snapshot_file(file)) return end_in_hex(file) != header_hex;
   DumpToRestore dump(file);
   return dump.next().ok() && dump.reader().hash().header_hex() != header_hex;
 }
@@ -227,31 +242,95 @@ std::string with_revision(std::string hash, Position first) {
   return hash;
 }
 
+struct Restored {
+  Position first = 0;
+  std::uint64_t keys = 0;
+  std::string hash;        // kRestoredHashSize bytes
+  std::string hash_hex;    // for people
+  std::string header_hex;  // for kRestoredFromKey
+};
+
+void log_beginning(const DataOptions& options, Position first, Logger& logger) {
+  logger.info("restoring the keys of {}, from revision {} on", printable(options.restore_file, 300),
+              first);
+}
+
+Result<Restored> restore_dump(const DataOptions& options, storage::RocksStore& store,
+                              net::EventLoop& loop, Logger& logger) {
+  DumpToRestore dump(options.restore_file);
+  Result<std::optional<DumpReader::Entry>> entry = dump.next();
+  if (!entry.ok()) return entry.status();
+  const Position known = find_number(dump.reader().header(), "revision").value_or(0);
+  const Result<Position> first = begin_above(options, std::max<Position>(known, 1), store);
+  if (!first.ok()) return first.status();
+  log_beginning(options, first.value(), logger);
+  if (Status status = fill(options, std::move(entry), dump, store, loop); !status.ok()) {
+    return status;
+  }
+  const DumpHash& hash = dump.reader().hash();
+  return Restored{first.value(), hash.keys(), hash.bytes(), hash.hex(), hash.header_hex()};
+}
+
+// The entries keep their old revisions, so the cache takes them for saved, and may drop them early.
+// That is harmless: each key comes once, and nothing is read before all is written.
+Status fill(const snapshot::Reader& reader, storage::RocksStore& store, net::EventLoop& loop) {
+  kv::OtherChanges leases;
+  leases.marks = store.coordination().marks();
+  leases.marks->level |= kFeatureLeases | kFeatureLarge;
+  for (const auto& [id, ttl_ms] : reader.contents().lease_ttls_ms) {
+    leases.leases.push_back({id, kv::Lease{ttl_ms, store.applied() + 1}});
+  }
+  store.apply(store.applied() + 1, {}, std::move(leases));
+  return reader.visit([&](const snapshot::KeyRecord& record) {
+    std::vector<kv::Change> changes;
+    changes.push_back({std::string(record.key), kv::copy_of(record)});
+    store.apply(store.applied() + 1, std::move(changes), {});
+    return store.unwritten_bytes() < kUnwrittenMax ? Status() : write_applied(store, loop);
+  });
+}
+
+Result<Restored> restore_snapshot(const DataOptions& options, storage::RocksStore& store,
+                                  net::EventLoop& loop, Logger& logger) {
+  if (!restores_paxos(options))
+    return Status::invalid("a snapshot of etcd needs replication paxos");
+  const auto reader = snapshot::Reader::open(snapshot::Source::of_file(options.restore_file));
+  if (!reader.ok()) return reader.status();
+  const snapshot::Contents& contents = reader.value().contents();
+  if (Status status = contents.check_fit(); !status.ok()) return status;
+  for (const std::string& line : contents.warnings) logger.warning("--restore: {}", line);
+  const Result<Position> first = begin_above(options, contents.revision, store);
+  if (!first.ok()) return first.status();
+  log_beginning(options, first.value(), logger);
+  if (Status status = fill(reader.value(), store, loop); !status.ok()) return status;
+  // The records of those positions are no changes that a watcher could be given.
+  kv::OtherChanges end;
+  end.marks = store.coordination().marks();
+  end.marks->compacted = store.applied() + 1;
+  store.apply(store.applied() + 1, {}, std::move(end));
+  const std::string& digest = reader.value().digest();
+  return Restored{first.value(), contents.keys, digest.substr(0, kRestoredHashSize), to_hex(digest),
+                  end_in_hex(options.restore_file)};
+}
+
 }  // namespace
 
 Result<std::string> restore(const DataOptions& options, storage::RocksStore& store,
                             net::EventLoop& loop, Logger& logger) {
   const posix::ExitOnStop exit_on_stop(kRestoreIsStopped);
-  const std::string file = printable(options.restore_file, 300);
-  const auto refuse = [&file](const Status& status) {
-    return Status(status.code(), "--restore " + file + ": " + status.reason());
-  };
-  DumpToRestore dump(options.restore_file);
-  Result<std::optional<DumpReader::Entry>> entry = dump.next();
-  if (!entry.ok()) return refuse(entry.status());
-  const Result<Position> first = begin_above(options, dump.reader(), store);
-  if (!first.ok()) return refuse(first.status());
-  logger.info("restoring the keys of {}, from revision {} on", file, first.value());
-  const DumpHash& hash = dump.reader().hash();
-  Status status = fill(options, std::move(entry), dump, store, loop);
-  if (status.ok()) status = write_applied(store, loop);
+  const std::string& path = options.restore_file;
+  const bool is_snapshot = path != "-" && snapshot::is_snapshot_file(path);
+  const Result<Restored> done =
+      (is_snapshot ? restore_snapshot : restore_dump)(options, store, loop, logger);
+  Status status = done.ok() ? write_applied(store, loop) : done.status();
   if (status.ok()) {
     status = store.put_metadata(kRestoredFromKey,
-                                hash.header_hex() + " " + full_name_of_dump(options.restore_file));
+                                done.value().header_hex + " " + full_name_of_dump(path));
   }
-  if (!status.ok()) return refuse(status);
-  logger.info("restored {} of {}, hash {}", counted(hash.keys(), "key"), file, hash.hex());
-  return with_revision(hash.bytes(), first.value());
+  const std::string file = printable(path, 300);
+  if (!status.ok()) return Status(status.code(), "--restore " + file + ": " + status.reason());
+  logger.info("restored {} of {}, hash {}", counted(done.value().keys, "key"), file,
+              done.value().hash_hex);
+  return with_revision(done.value().hash, done.value().first);
 }
 
 Status check_restored_before(const DataOptions& options, storage::RocksStore& store,

@@ -17,14 +17,13 @@ constexpr const char* kRestoredKey = "restored";
 // of --restore as an absolute path, or "-".
 constexpr const char* kRestoredFromKey = "restored_from";
 
-// Fills an empty store from the dump (`rkv dump`) that the options name; "-" is standard input.
-// All is durable on success.
-// Each key gets version 1, and a position of its own, in the order of the dump and from the first
-// revision on (first_revision.h). So replicas of a cluster that are restored from one file, with
-// the same options, have the same state at the same position. Runs turns of the loop. Meanwhile
-// SIGTERM and SIGINT end the process.
-// Returns 16 bytes that stand for the state: the hash of the dump, combined with the first
-// revision.
+// Fills an empty store from the file that the options name; "-" is standard input. All is durable
+// on success. Keys and leases of etcd's snapshot stay as they are, below the first revision.
+// Each key of a dump gets version 1, and a position of its own, in the order of the dump and from
+// the first revision on (first_revision.h). So replicas of a cluster that are restored from one
+// file, with the same options, have the same state at the same position. Runs turns of the loop.
+// Meanwhile SIGTERM and SIGINT end the process. Returns 16 bytes that stand for the state: the hash
+// of the file, combined with the first revision.
 Result<std::string> restore(const DataOptions& options, storage::RocksStore& store,
                             net::EventLoop& loop, Logger& logger);
 

@@ -133,6 +133,15 @@ void Backend::warn(const std::string& line) {
   if (const auto due = warnings_.take(line, loop_.now())) logger_.warning("{}", *due);
 }
 
+void Backend::note_denial(const std::string& host, const std::string& line) {
+  ++denials_;
+  if (denied_hosts_.take(host, loop_.now())) logger_.warning("denied: {}", line);
+}
+
+void Backend::announce_new_rules() {
+  for (Observer* const observer : observers_) observer->on_new_rules();
+}
+
 void Backend::take_revision() {
   if (std::exchange(is_taking_revision_, true)) return;
   calls_.call(client::TryHealth{true},

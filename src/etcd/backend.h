@@ -43,6 +43,8 @@ class Backend {
     Observer& operator=(const Observer&) = delete;
 
     virtual void on_new_era() {}
+    // The files of --access and --users have been read again.
+    virtual void on_new_rules() {}
     // Repeatedly, when has_leader() has been false for longer than an election takes.
     virtual void on_no_leader() = 0;
 
@@ -80,6 +82,12 @@ class Backend {
   Error error_for(const Status& status);
   // Logs a line. Repeated lines are counted.
   void warn(const std::string& line);
+  // The same for a client that is refused. Each address gets a line at intervals.
+  void note_denial(const std::string& host, const std::string& line);
+  std::uint64_t denials() const { return denials_; }
+  void announce_new_rules();
+  // No call may begin any more.
+  bool is_closing() const { return is_closing_; }
   // Makes a write that changes no key, so that the cluster has a new revision.
   void take_revision();
   // The highest compacted revision that this gateway knows; 0 before its first compaction. The
@@ -120,6 +128,8 @@ class Backend {
   std::uint64_t leaderless_attempts_ = 0;  // in a row
   std::set<Observer*> observers_;
   RepeatedLines warnings_;
+  RepeatedLines denied_hosts_;
+  std::uint64_t denials_ = 0;
   net::EventLoop::TimerId timer_ = 0;  // 0 during an attempt
   std::optional<client::ReplicaStatus> last_status_;
   bool is_ready_ = false;

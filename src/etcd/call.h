@@ -3,16 +3,30 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
 
 #include "base/time.h"
 #include "etcd/errors.h"
 #include "etcd/methods.h"
+#include "net/address.h"
+#include "net/byte_stream.h"
 
 namespace rkv::etcd {
 
 // What the transports and the service know of each other. For the loop's thread.
 
 constexpr std::size_t kMessageSizeMax = std::size_t{4} << 20;  // bytes of a request
+
+constexpr std::size_t kLoginTokenSizeMax = 1024;  // a longer one is cut, and so is wrong
+constexpr std::string_view kPlainTextType = "text/plain; charset=utf-8";
+
+// Where a connection comes from.
+struct Origin {
+  net::Address address;
+  std::optional<net::TlsPeer> tls;
+};
 
 // One call of a client, over gRPC or JSON. It may be kept after its end, and then does nothing. No
 // function of it calls back into the service, except for on_end.
@@ -36,15 +50,22 @@ class Call {
     send(message);
     end({});
   }
+  // Only for a GET of HTTP.
+  virtual void answer_text(std::string_view /*type*/, std::string_view /*text*/) {
+    end(kNoSuchMethod);
+  }
 
   TimePoint deadline = kNever;  // of the client
   bool needs_leader = false;    // it is to fail while the cluster has no leader
   bool is_json = false;
+  bool is_serializable = false;  // its query has serializable=true
+  std::shared_ptr<const Origin> origin;
+  std::string token;                      // of a login; empty: none
   std::function<void(Code code)> on_end;  // if it is set, end() runs it
 };
 using CallPointer = std::shared_ptr<Call>;
 
-// The service's side of a call with many messages. The call owns it.
+// The service's side of a call with many messages, or with a long wait. The call owns it.
 class Stream {
  public:
   static constexpr std::size_t kEmptyQueueSize = 576;  // bytes that a std::deque takes at once
@@ -69,6 +90,7 @@ class Service {
   virtual void run(const Method& method, Message& request, CallPointer call) = 0;
   // Hears of a request that was refused before it could run, because it is kTooLarge.
   virtual void note_too_large() {}
+  virtual void note_left_out(const LeftOut& /*left_out*/) {}
   // For a stream; null if the call has ended.
   virtual std::shared_ptr<Stream> open(const Method& method, Call& call) = 0;
 };

@@ -20,9 +20,17 @@ void CallCounts::add_to(Metrics& metrics) const {
                       [this](MetricFamily::Add add) {
                         for (const auto& [key, count] : counts_) {
                           const auto& [method, code] = key;
-                          add({method->grpc_name.empty() ? method->http_name : method->grpc_name,
-                               std::to_string(static_cast<int>(code))},
+                          add({method->name(), std::to_string(static_cast<int>(code))},
                               static_cast<double>(count));
+                        }
+                      }});
+  metrics.add_family({"rkv_etcd_calls_left_out_total",
+                      Metric::Kind::kCounter,
+                      "calls of etcd's API that the gateway does not have",
+                      {"kind"},
+                      [this](MetricFamily::Add add) {
+                        for (const auto& [kind, count] : left_out_) {
+                          add({kind}, static_cast<double>(count));
                         }
                       }});
   metrics.add_histogram("rkv_etcd_read_duration_seconds", "time of Range",

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <string_view>
 #include <utility>
 
 #include "base/latency_counts.h"
@@ -16,11 +17,13 @@ namespace rkv::etcd {
 class CallCounts {
  public:
   void ended(const Method& method, Code code, Duration took);
+  void left_out(const LeftOut& kind) { ++left_out_[kind.name]; }
   // The object must outlive the use of the registry.
   void add_to(Metrics& metrics) const;
 
  private:
   std::map<std::pair<const Method*, Code>, std::uint64_t> counts_;
+  std::map<std::string_view, std::uint64_t> left_out_;
   LatencyCounts reads_;
   LatencyCounts writes_;
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
 
 #include "base/bytes.h"
 #include "client/cluster_verdict.h"
@@ -36,6 +37,32 @@ pb::MembersReply members_of(std::vector<ReplicaAddress> replicas, const Advertis
   return reply;
 }
 
+void answer_with_head_only(const WorkPointer& work) {
+  pb::HeadOnly reply;
+  work->answer(reply, work->backend.seen());
+}
+
+class ServingWatch final : public LongCall {
+ public:
+  using LongCall::LongCall;
+  ~ServingWatch() override { backend().loop().cancel_timer(timer_); }
+  ServingWatch(const ServingWatch&) = delete;
+  ServingWatch& operator=(const ServingWatch&) = delete;
+
+ private:
+  void begin(const Message& /*request*/) override { look(); }
+  void look() {
+    const pb::ServingReply reply = serving_of(backend());
+    if (call().has_room() && std::exchange(sent_, reply.status()) != reply.status()) {
+      call().send(reply);
+    }
+    timer_ = backend().loop().add_timer(backend().loop().now() + seconds(1), [this] { look(); });
+  }
+
+  pb::ServingReply::Serving sent_ = pb::ServingReply::UNKNOWN;
+  net::EventLoop::TimerId timer_ = 0;
+};
+
 }  // namespace
 
 void serve_members(const WorkPointer& work, const Advertised& advertised) {
@@ -55,7 +82,11 @@ void serve_status(const WorkPointer& work) {
     const client::PaxosStatus paxos = status.paxos.value_or(client::PaxosStatus());
     pb::StatusReply reply;
     reply.set_version(kEtcdVersion);
-    reply.set_dbsize(static_cast<std::int64_t>(counter_of(status, "disk_state_bytes").value_or(0)));
+    const auto bytes = [&status](const char* name) {
+      return static_cast<std::int64_t>(counter_of(status, name).value_or(0));
+    };
+    reply.set_dbsizeinuse(std::max<std::int64_t>(bytes("size_bytes"), 1));
+    reply.set_dbsize(std::max(bytes("disk_state_bytes"), reply.dbsizeinuse()));
     reply.set_leader(status.leader.value);
     reply.set_raftindex(std::max(paxos.chosen, status.applied));
     reply.set_raftappliedindex(status.applied);
@@ -72,8 +103,15 @@ void serve_status(const WorkPointer& work) {
 
 // rkv has no alarm that somebody must clear, so the list is always empty.
 void serve_alarm(const WorkPointer& work, const pb::AlarmCall& call) {
-  if (call.action() != pb::AlarmCall::GET) return work->fail(kNoSuchMethod);
-  pb::HeadOnly reply;
+  call.action() == pb::AlarmCall::ACTIVATE ? work->fail(kNoAlarms) : answer_with_head_only(work);
+}
+
+// rkv frees its space by itself.
+void serve_defragment(const WorkPointer& work) { answer_with_head_only(work); }
+
+void serve_auth_status(const WorkPointer& work, bool has_users) {
+  pb::AuthStatusReply reply;
+  reply.set_enabled(has_users);
   work->answer(reply, work->backend.seen());
 }
 
@@ -84,14 +122,33 @@ void serve_version(Call& call) {
   call.answer(reply);
 }
 
-void serve_health(const WorkPointer& work) {
-  const auto answer = [work](const Result<client::HealthTrial>& read) {
-    if (!read.ok() || !read.value().was_made) return work->fail(kNoLeader);
+// A serializable check needs only one replica that answers.
+void serve_health(const WorkPointer& work, bool is_text) {
+  const auto answer = [work, is_text](bool is_healthy) {
+    if (!is_healthy) return work->fail(kNoLeader);
     pb::HealthReply reply;
     reply.set_health("true");
-    work->answer(reply);
+    is_text ? work->call().answer_text(kPlainTextType, "ok\n") : work->answer(reply);
   };
-  work->backend.calls().call(client::TryHealth(), answer, {kHealthTimeout});
+  client::AsyncClient& client = work->backend.calls();
+  if (work->call().is_serializable) {
+    return client.call(client::AskStatus(), [answer](const auto& status) { answer(status.ok()); },
+                       {kHealthTimeout});
+  }
+  client.call(client::TryHealth(),
+              [answer](const auto& read) { answer(read.ok() && read.value().was_made); },
+              {kHealthTimeout});
+}
+
+pb::ServingReply serving_of(const Backend& backend) {
+  pb::ServingReply reply;
+  reply.set_status(backend.is_ready() && backend.has_leader() ? pb::ServingReply::SERVING
+                                                              : pb::ServingReply::NOT_SERVING);
+  return reply;
+}
+
+std::shared_ptr<Stream> open_serving_watch(StreamParts parts) {
+  return std::make_shared<ServingWatch>(std::move(parts));
 }
 
 }  // namespace rkv::etcd

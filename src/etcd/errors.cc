@@ -33,12 +33,15 @@ int http_status_of(Code code) {
     case Code::kFailedPrecondition:
     case Code::kOutOfRange:
       return 400;
+    case Code::kUnauthenticated:
+      return 401;
     case Code::kPermissionDenied:
       return 403;
     case Code::kNotFound:
       return 404;
     case Code::kResourceExhausted:
       return 429;
+    case Code::kUnknown:
     case Code::kInternal:
       return 500;
     case Code::kUnimplemented:

@@ -9,6 +9,7 @@ namespace rkv::etcd {
 // The status codes of gRPC that are used here.
 enum class Code {
   kOk = 0,
+  kUnknown = 2,
   kInvalidArgument = 3,
   kDeadlineExceeded = 4,
   kNotFound = 5,
@@ -19,6 +20,7 @@ enum class Code {
   kUnimplemented = 12,
   kInternal = 13,
   kUnavailable = 14,
+  kUnauthenticated = 16,
 };
 
 // How a call ends. The text is printable ASCII without %, \ and quotes, so that neither gRPC nor
@@ -51,14 +53,34 @@ constexpr Error kTooManySteps{Code::kInvalidArgument,
 constexpr Error kTooLarge{Code::kInvalidArgument, "etcdserver: request is too large"};
 constexpr Error kNoAuthentication{Code::kFailedPrecondition,
                                   "etcdserver: authentication is not enabled"};
+constexpr Error kBadLogin{Code::kInvalidArgument,
+                          "etcdserver: authentication failed, invalid user ID or password"};
+constexpr Error kNoUserName{Code::kInvalidArgument, "etcdserver: user name is empty"};
+constexpr Error kBadToken{Code::kUnauthenticated, "etcdserver: invalid auth token"};
 constexpr Error kNoPermission{Code::kPermissionDenied, "etcdserver: permission denied"};
 constexpr Error kNoLeader{Code::kUnavailable, "etcdserver: no leader"};
 constexpr Error kTimedOut{Code::kUnavailable, "etcdserver: request timed out"};  // outcome unknown
 constexpr Error kStopping{Code::kUnavailable, "etcdserver: server stopped"};
 constexpr Error kTooManyRequests{Code::kResourceExhausted, "etcdserver: too many requests"};
 constexpr Error kNoSpace{Code::kResourceExhausted, "etcdserver: mvcc: database space exceeded"};
+// With kResourceExhausted, the watches of Go's client would end.
+constexpr Error kTooManyLogins = kTimedOut;
+constexpr Error kSessionOver{Code::kUnknown, "mutex: session is expired"};
+constexpr Error kNotElected{Code::kUnknown, "election: not leader"};
+constexpr Error kNobodyElected{Code::kUnknown, "election: no leader"};
 
 // These are our own.
+constexpr Error kNoLeaderKey{Code::kUnknown, "the field leader must be provided"};
+// With this code, clients open a new stream.
+constexpr Error kVoidToken{Code::kUnavailable, "the token of this stream is not valid any more"};
+constexpr Error kNewCluster{Code::kUnavailable, "another cluster of rkv answers now"};
+constexpr Error kNoAlarms{Code::kUnimplemented, "rkv has no alarms: use rkv limit to stop puts"};
+constexpr Error kSnapshotUnderWay{Code::kResourceExhausted,
+                                  "this gateway is making another snapshot"};
+constexpr Error kSnapshotTooLarge{Code::kResourceExhausted,
+                                  "the snapshot needs over half of rkv-etcd --memory-mb: raise it"};
+constexpr Error kBadSpool{Code::kResourceExhausted,
+                          "rkv-etcd cannot write to its --spool-dir; its log says why"};
 constexpr Error kNoSuchMethod{Code::kUnimplemented, "rkv-etcd does not have this method"};
 constexpr Error kRangeCompare{Code::kUnimplemented, "rkv-etcd compares single keys only"};
 constexpr Error kCompressed{Code::kUnimplemented, "rkv-etcd takes no compressed messages"};

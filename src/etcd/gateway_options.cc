@@ -1,10 +1,12 @@
 #include "etcd/gateway_options.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <boost/program_options.hpp>
+#include <cerrno>
 #include <cstdint>
 #include <cstring>
 #include <map>
@@ -37,7 +39,7 @@ struct OptionText {
   const char* help;
   const char* same_as = nullptr;  // it is another name of this option
 };
-constexpr std::array<OptionText, 21> kGatewayOptions = {{
+constexpr std::array<OptionText, 24> kGatewayOptions = {{
     {"servers,s", "HOST[:PORT],...",
      "replicas of rkv; it prefers the first one, and learns of the others (default "
      "127.0.0.1:7411)"},
@@ -47,27 +49,29 @@ constexpr std::array<OptionText, 21> kGatewayOptions = {{
     {"advertise", "URL,...",
      "the gateways that the member list names, in the order of the replicas (default: the host of "
      "each replica with this port; at loopback, this gateway)"},
-    {"http", "HOST:PORT", "serve /metrics, /livez and /readyz there; HTTPS with --tls-cert"},
+    {"http", "HOST:PORT", "serve /metrics, /livez and /readyz there too; HTTPS with --tls-cert"},
     {"tls-cert", "FILE",
      "the certificate that etcd's clients see, in PEM. With it, they must use TLS 1.3"},
     {"tls-key", "FILE", "the key of --tls-cert"},
     {"tls-ca", "FILE",
-     "every client must show a certificate from these roots or intermediates. Without it, whoever "
-     "reaches the port "
-     "has all rights of the gateway"},
+     "every client must show a certificate from these roots or intermediates. Without it and "
+     "--access, whoever reaches the port has all rights of the gateway"},
     {"tls-crl", "FILE", "lists of the revoked certificates of clients, in PEM or DER"},
     {"cert-file", "FILE", "etcd's name of --tls-cert", "tls-cert"},
     {"key-file", "FILE", "etcd's name of --tls-key", "tls-key"},
     {"trusted-ca-file", "FILE", "etcd's name of --tls-ca", "tls-ca"},
     {"client-crl-file", "FILE", "etcd's name of --tls-crl", "tls-crl"},
     {"client-cert-auth", nullptr, "as in etcd: it does not start without --tls-ca"},
+    {"access", "FILE", "each client has only the rights that these rules grant it, as at rkvd"},
+    {"users", "FILE", "lines NAME:HASH, as of htpasswd -B; these users may log in. Needs --access"},
     {"ca", "FILE", "use TLS towards rkvd, whose certificates must come from these roots"},
-    {"cert", "FILE", "the certificate that rkvd sees; its name decides the rights of all clients"},
+    {"cert", "FILE", "the certificate that rkvd sees; its name bounds the rights of all clients"},
     {"key", "FILE", "the key of --cert"},
     {"crl", "FILE", "lists of the revoked certificates of rkvd"},
     {"memory-mb", "N",
      "MiB for replies that are being read from rkv, and as much for those that wait for their "
      "clients; one reply may have half of it (default 512)"},
+    {"spool-dir", "DIR", "a snapshot needs room for all data there (default /var/tmp)"},
     {"connections-max", "N", "further connections are closed (default 16384)"},
     {"log-level", "LEVEL", "error, warning or info (default)"},
 }};
@@ -205,6 +209,19 @@ Status read_count(Given& given, const std::string& name, std::size_t unit, std::
   return wrong_option(name, printable(given[name]) + " is no number from 1 to 1000000");
 }
 
+Status read_door(Given& given, GatewayOptions& options) {
+  Result<Door> door = Door::load(given["access"], given["users"]);
+  if (door.ok()) options.door = door.value();
+  return door.status();
+}
+
+Status read_spool_dir(const std::string& path, GatewayOptions& options) {
+  if (path.empty()) return {};
+  options.spool_dir = path;
+  if (access((path + "/.").c_str(), W_OK) == 0) return {};
+  return wrong_option("spool-dir", printable(path) + ": " + std::strerror(errno));
+}
+
 Status read_log_level(const std::string& text, LogLevel& level) {
   if (text == "error") level = LogLevel::kError;
   if (text == "warning") level = LogLevel::kWarning;
@@ -229,7 +246,8 @@ Result<GatewayOptions> read_gateway_options(int argument_count, const char* cons
   for (const Status& status :
        {read_servers(given, options), read_addresses(given, options), read_http(given, options),
         check_tls_options(given), read_tls_side(given, "tls-", options.client_tls),
-        read_tls_side(given, "", options.rkvd_tls),
+        read_tls_side(given, "", options.rkvd_tls), read_door(given, options),
+        read_spool_dir(given["spool-dir"], options),
         read_count(given, "memory-mb", std::size_t{1} << 20, options.limits.bytes_max),
         read_count(given, "connections-max", 1, options.limits.connections_max),
         read_log_level(given["log-level"], options.log_level)}) {

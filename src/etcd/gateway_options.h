@@ -8,6 +8,7 @@
 #include "base/status.h"
 #include "client/server.h"
 #include "etcd/cluster_calls.h"
+#include "etcd/door.h"
 #include "etcd/server.h"
 #include "http/server.h"
 #include "net/listen_address.h"
@@ -26,6 +27,8 @@ struct GatewayOptions {
   http::Server::Limits http_limits;
   net::TlsContexts client_tls;  // towards the clients; one context, or none
   net::TlsContexts rkvd_tls;    // towards rkvd; the same
+  Door door;
+  std::string spool_dir = "/var/tmp";
   LogLevel log_level = LogLevel::kInfo;
 };
 

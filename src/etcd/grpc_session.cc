@@ -73,7 +73,10 @@ struct GrpcLink {
 
 class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall> {
  public:
-  GrpcCall(GrpcLink& link, std::int32_t id) : link_(&link), id_(id) { account(); }
+  GrpcCall(GrpcLink& link, std::int32_t id) : link_(&link), id_(id) {
+    origin = link.environment.origin;
+    account();
+  }
 
   bool is_open() const override { return link_ != nullptr && !has_ended_; }
   bool has_room() const override { return output_.size() - sent_ < kUnreadMax; }
@@ -103,6 +106,8 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
 
   void take_header(std::string_view name, std::string_view value, TimePoint now) {
     if (name == ":path") method_ = find_grpc_method(value);
+    if (name == ":path" && method_ == nullptr) left_out_ = &left_out_at(value);
+    if (name == "token" || name == "authorization") token = value.substr(0, kLoginTokenSizeMax);
     if (name == ":method") is_post_ = value == "POST";
     if (name == "content-type") has_grpc_type_ = is_grpc_type(value);
     if (name == "hasleader") needs_leader = value == "true";
@@ -113,7 +118,11 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
 
   void begin() {
     if (!has_grpc_type_ || !is_post_) return end(kNotGrpc);
-    if (method_ == nullptr) return end(kNoSuchMethod);
+    if (method_ == nullptr) {
+      const LeftOut& left_out = left_out_ == nullptr ? left_out_at({}) : *left_out_;
+      link_->environment.service.note_left_out(left_out);
+      return end(left_out.error);
+    }
     if (method_->is_stream()) stream_ = link_->environment.service.open(*method_, *this);
     account();
   }
@@ -180,7 +189,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
 
   void account() {
     link_->bytes -= accounted_;
-    accounted_ = kStreamCost + input_.size() + output_.size();
+    accounted_ = kStreamCost + token.size() + input_.size() + output_.size();
     if (stream_ != nullptr) accounted_ += stream_->bytes();
     link_->bytes += accounted_;
   }
@@ -243,6 +252,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
   GrpcLink* link_;  // null after detach()
   const std::int32_t id_;
   const Method* method_ = nullptr;
+  const LeftOut* left_out_ = nullptr;  // if it has a path, but no method
   std::shared_ptr<Stream> stream_;
   std::string input_;  // received bytes that are not parsed yet
   std::string output_;

@@ -33,6 +33,7 @@ class JsonCall final : public Call {
   JsonCall(Session::Environment& environment, bool keeps_alive)
       : environment_(&environment), keeps_alive_(keeps_alive) {
     is_json = true;
+    origin = environment.origin;
   }
 
   bool is_open() const override { return environment_ != nullptr && !has_ended_; }
@@ -41,7 +42,7 @@ class JsonCall final : public Call {
 
   void send(const Message& message) override {
     if (!is_open()) return;
-    if (!is_stream) return respond(Code::kOk, json_of(message));
+    if (!has_many_replies) return respond(Code::kOk, json_of(message));
     if (!std::exchange(has_responded_, true)) {
       output += http::response_head(http_status_of(Code::kOk), kJsonType, {}, keeps_alive_);
     }
@@ -58,13 +59,18 @@ class JsonCall final : public Call {
           fmt::format(R"({{"error":"{0}","message":"{0}","code":{1}}})", error.text, code);
       return respond(error.code, error.ok() ? "" : is_health ? R"({"health":"false"})" : body);
     }
-    if (!error.ok() && is_stream) {
+    if (!error.ok() && has_many_replies) {
       const int status = http_status_of(error.code);
       add_chunk(fmt::format(
           R"({{"error":{{"grpc_code":{},"http_code":{},"message":"{}","http_status":"{}"}}}}{})",
           code, status, error.text, http::name_of_status(status), '\n'));
     }
-    if (is_stream) add_chunk("");
+    if (has_many_replies) add_chunk("");
+  }
+
+  void answer_text(std::string_view type, std::string_view text) override {
+    if (is_open()) respond(Code::kOk, text, type);
+    end({});
   }
 
   void detach() {
@@ -74,15 +80,15 @@ class JsonCall final : public Call {
   }
   bool keeps_alive() const { return keeps_alive_; }
 
-  bool is_stream = false;
+  bool has_many_replies = false;
   bool is_health = false;
   std::shared_ptr<Stream> stream;
   std::string output;
 
  private:
-  void respond(Code code, std::string_view body) {
+  void respond(Code code, std::string_view body, std::string_view type = kJsonType) {
     has_responded_ = true;
-    output += http::response_head(http_status_of(code), kJsonType, body.size(), keeps_alive_);
+    output += http::response_head(http_status_of(code), type, body.size(), keeps_alive_);
     output += body;
     environment_->wake();
   }
@@ -139,7 +145,7 @@ class JsonSession final : public Session {
   void end_late_calls(TimePoint /*now*/) override {}
   void stop() override {
     is_closing_ = true;
-    if (call_ != nullptr && call_->is_stream) call_->end(kStopping);
+    if (call_ != nullptr && call_->stream != nullptr) call_->end(kStopping);
   }
 
  private:
@@ -168,14 +174,19 @@ class JsonSession final : public Session {
         std::make_shared<JsonCall>(environment_, request.keeps_alive && request.method != "HEAD");
     const Method* const method = find_http_method(request.path);
     if (method == nullptr || request.method != (method->grpc_name.empty() ? "GET" : "POST")) {
-      return call_->end(kNoSuchMethod);
+      const LeftOut& left_out = left_out_at(method == nullptr ? request.path : "");
+      environment_.service.note_left_out(left_out);
+      return call_->end(left_out.error);
     }
     for (const auto& [name, value] : request.headers) {
       call_->needs_leader |= name == "grpc-metadata-hasleader" && value == "true";
+      if (name == "authorization") call_->token = value.substr(0, kLoginTokenSizeMax);
     }
+    call_->is_serializable =
+        ('&' + request.query + '&').find("&serializable=true&") != std::string::npos;
     call_->is_health = method->id == Method::Id::kHealth;
-    call_->is_stream = method->is_stream();
-    if (call_->is_stream) call_->stream = environment_.service.open(*method, *call_);
+    call_->has_many_replies = method->has_many_replies();
+    if (method->is_stream()) call_->stream = environment_.service.open(*method, *call_);
     take_body(*method,
               JsonParser(request.body).is_at_end() ? std::string_view("{}") : request.body);
   }
@@ -184,8 +195,8 @@ class JsonSession final : public Session {
     for (JsonParser parser(body); call_->is_open() && !parser.is_at_end();) {
       const std::unique_ptr<Message> request(method.request.New());
       if (const Error error = parser.next(*request); !error.ok()) return refuse(error);
-      if (!call_->is_stream && !parser.is_at_end()) return call_->end(kTwoObjects);
-      if (!call_->is_stream) return environment_.service.run(method, *request, call_);
+      if (!method.is_stream() && !parser.is_at_end()) return call_->end(kTwoObjects);
+      if (!method.is_stream()) return environment_.service.run(method, *request, call_);
       call_->stream->take(*request);
     }
     if (call_->is_open()) call_->stream->on_input_end();

@@ -19,9 +19,9 @@ constexpr std::int64_t kRkvTtlMax = kv::kTtlMsMax / 1000;
 
 std::int64_t whole_seconds(Duration duration) { return duration.ms() / 1000; }
 
-void read_time_left(const WorkPointer& work, const client::LeaseQuery& query,
+void read_time_left(const WorkPointer& work, const Pass& pass, const client::LeaseQuery& query,
                     pb::TimeLeftReply reply) {
-  auto take = [work, query, reply = std::move(reply)](client::LeasesOutcome read) mutable {
+  auto take = [work, pass, query, reply = std::move(reply)](client::LeasesOutcome read) mutable {
     if (read.status.code() == StatusCode::kNotFound) {
       pb::TimeLeftReply none;
       none.set_id(reply.id());
@@ -29,6 +29,9 @@ void read_time_left(const WorkPointer& work, const client::LeaseQuery& query,
       return work->answer(none, work->backend.seen());
     }
     if (!read.status.ok()) return work->fail(read.status);
+    const Error denial =
+        pass.check_keys("Lease/LeaseTimeToLive", api::Right::kRead, read.page.keys);
+    if (!denial.ok()) return work->fail(denial);
     reply.set_ttl(whole_seconds(read.page.leases.front().left));
     reply.set_grantedttl(whole_seconds(read.page.leases.front().ttl));
     for (std::string& key : read.page.keys) reply.add_keys(std::move(key));
@@ -36,7 +39,7 @@ void read_time_left(const WorkPointer& work, const client::LeaseQuery& query,
     if (!work->is_wanted()) return work->fail(kTooLate);
     if (const Error error = work->hold(kPageSizeMax); !error.ok()) return work->fail(error);
     const client::LeaseQuery rest{query.id, false, true, *reply.keys().rbegin()};
-    read_time_left(work, rest, std::move(reply));
+    read_time_left(work, pass, rest, std::move(reply));
   };
   work->backend.calls().call(client::ReadLeases{query}, std::move(take), work->options());
 }
@@ -60,8 +63,12 @@ class KeepAliveStream final : public Stream,
                               private Backend::Observer,
                               public std::enable_shared_from_this<KeepAliveStream> {
  public:
-  KeepAliveStream(Backend& backend, Call& call)
-      : Observer(backend), backend_(backend), call_(call) {}
+  explicit KeepAliveStream(StreamParts parts)
+      : Observer(parts.backend),
+        backend_(parts.backend),
+        method_(parts.method),
+        call_(parts.call),
+        pass_(std::move(parts.pass)) {}
 
   void take(Message& request) override {
     if (waiting_.size() == kWaitingMax) return call_.end(kTooManyRequests);
@@ -86,6 +93,9 @@ class KeepAliveStream final : public Stream,
   void on_no_leader() override {
     if (call_.needs_leader) call_.end(kNoLeader);
   }
+  void on_new_rules() override {
+    if (pass_.has_void_token()) call_.end(kVoidToken);
+  }
 
   void go_on() {
     if (is_renewing_ || !call_.is_open() || !call_.has_room()) return;
@@ -95,11 +105,20 @@ class KeepAliveStream final : public Stream,
     const auto count = static_cast<std::ptrdiff_t>(
         std::min(waiting_.size(), is_busy ? kShortRenewalSize : kv::kRenewMax));
     std::vector<client::LeaseId> ids(waiting_.begin(), waiting_.begin() + count);
-    backend_.renewals().call(client::Renew{std::move(ids)},
-                             [weak = weak_from_this(), count](const client::RenewOutcome& outcome) {
-                               if (const auto self = weak.lock())
-                                 self->answer(outcome, static_cast<std::size_t>(count));
-                             });
+    if (pass_.checks_nothing()) return renew(std::move(ids));
+    pass_.admit({method_.name(), method_.standing, {}, ids},
+                [weak = weak_from_this(), ids](const Error& error) {
+                  const auto self = weak.lock();
+                  if (self != nullptr) error.ok() ? self->renew(ids) : self->call_.end(error);
+                });
+  }
+
+  void renew(std::vector<client::LeaseId> ids) {
+    const auto take = [weak = weak_from_this(),
+                       count = ids.size()](const client::RenewOutcome& it) {
+      if (const auto self = weak.lock()) self->answer(it, count);
+    };
+    backend_.renewals().call(client::Renew{std::move(ids)}, take);
   }
 
   // A TTL of 0 tells the client that its lease is gone, so a failure must end the stream.
@@ -118,7 +137,9 @@ class KeepAliveStream final : public Stream,
   }
 
   Backend& backend_;
+  const Method& method_;
   Call& call_;
+  const Pass pass_;
   std::deque<client::LeaseId> waiting_;
   bool is_renewing_ = false;  // the first ones of them
   bool has_input_ended_ = false;
@@ -152,17 +173,17 @@ void serve_revoke(const WorkPointer& work, const pb::LeaseName& call) {
                              work->options());
 }
 
-void serve_time_left(const WorkPointer& work, const pb::TimeLeftCall& call) {
+void serve_time_left(const WorkPointer& work, const pb::TimeLeftCall& call, const Pass& pass) {
   pb::TimeLeftReply reply;
   reply.set_id(call.id());
-  read_time_left(work, {static_cast<client::LeaseId>(call.id()), false, call.keys()},
+  read_time_left(work, pass, {static_cast<client::LeaseId>(call.id()), false, call.keys()},
                  std::move(reply));
 }
 
 void serve_leases(const WorkPointer& work) { read_leases_above(work, 0, {}); }
 
-std::shared_ptr<Stream> open_keep_alive(Backend& backend, Call& call) {
-  return std::make_shared<KeepAliveStream>(backend, call);
+std::shared_ptr<Stream> open_keep_alive(StreamParts parts) {
+  return std::make_shared<KeepAliveStream>(std::move(parts));
 }
 
 }  // namespace rkv::etcd

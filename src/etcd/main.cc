@@ -48,9 +48,11 @@ class Program final : public net::EventLoop::Handler {
         backend_(loop, *logger_,
                  {options.servers, net::Transport::kTcp, options.rkvd_tls.context()},
                  [this](const Status& it) { take_attempt(it); }),
-        gateway_(backend_, memory_, counts_, options.advertised),
+        gateway_({backend_, memory_, counts_, options.door, metrics_, options.advertised,
+                  options.spool_dir}),
         server_(loop, *logger_, gateway_, options.limits, options.client_tls.context()) {
     loop_.watch(signals_, EPOLLIN, this);
+    add_metrics();
     warn_of_open_port();
     check_certificates();
   }
@@ -90,16 +92,17 @@ class Program final : public net::EventLoop::Handler {
     for (net::TlsContexts* const side : {&options_.client_tls, &options_.rkvd_tls}) {
       if (side->reload(*logger_)) warn_of_expiry(*side);
     }
+    options_.door.reload(*logger_);
+    backend_.announce_new_rules();
   }
 
  private:
   bool has_ended() const { return is_told_to_stop_ || !refusal_.ok(); }
 
   Status open_http_port() {
-    add_metrics();
     http::Server& server =
         http_server_.emplace(loop_, *logger_, options_.http_limits, options_.client_tls.context());
-    probes_.emplace(server, loop_, "rkv_etcd_", metrics_,
+    probes_.emplace(server, loop_, std::string(kMetricsPrefix), metrics_,
                     [this](http::Probes::TrialDone done) { try_to_serve(std::move(done)); });
     const Result<std::string> url = server.listen(options_.http);
     if (!url.ok()) return {url.status().code(), "--http " + url.status().reason()};
@@ -108,6 +111,7 @@ class Program final : public net::EventLoop::Handler {
   }
 
   void add_metrics() {
+    if (options_.http.empty()) http::add_process_metrics(metrics_);  // else http::Probes does
     counts_.add_to(metrics_);
     server_.add_to(metrics_);
     metrics_.add_gauge("watches", "watches of all streams",
@@ -116,10 +120,19 @@ class Program final : public net::EventLoop::Handler {
                        [this] { return memory_.bytes; });
     metrics_.add_gauge("cluster_answers", "1 if the last question to the cluster was answered",
                        [this] { return attempt_ == StatusCode::kOk ? 1 : 0; });
-    if (!options_.client_tls.context() && !options_.rkvd_tls.context()) return;
+    const bool has_tls = options_.client_tls.context() || options_.rkvd_tls.context();
+    if (options_.door.rules() != nullptr) {
+      metrics_.add_counter("denied",
+                           "calls and logins that the gateway has refused for their rights",
+                           [this] { return backend_.denials(); });
+    } else if (!has_tls) {
+      return;
+    }
     metrics_.add_gauge(kSecurityProblemsCounter, kSecurityProblemsHelp, [this] {
-      return options_.client_tls.problems() | options_.rkvd_tls.problems();
+      return options_.client_tls.problems() | options_.rkvd_tls.problems() |
+             (options_.door.has_reload_failed() ? kRulesNotReloaded : 0);
     });
+    if (!has_tls) return;
     metrics_.add_gauge(
         kCertificateCounter, "seconds until a certificate or a root expires", [this] {
           return std::min(options_.client_tls.seconds_left(), options_.rkvd_tls.seconds_left());
@@ -142,7 +155,15 @@ class Program final : public net::EventLoop::Handler {
 
   void warn_of_open_port() {
     const auto clients = options_.client_tls.context();
-    const bool checks_clients = clients != nullptr && clients->has_roots();
+    const bool has_roots = clients != nullptr && clients->has_roots();
+    const api::AccessRules* const rules = options_.door.rules();
+    if (clients == nullptr && !options_.door.users().empty()) {
+      logger_->warning("without --tls-cert, passwords and tokens cross the network as plain text");
+    }
+    if (rules != nullptr && rules->has_names() && !has_roots) {
+      logger_->warning("the 'name' and 'cn' lines of --access match nobody without --tls-ca");
+    }
+    const bool checks_clients = has_roots || rules != nullptr;
     if (checks_clients || options_.rkvd_tls.context() == nullptr ||
         net::is_loopback(options_.listen.front().address)) {
       return;
@@ -185,10 +206,10 @@ class Program final : public net::EventLoop::Handler {
   bool is_told_to_stop_ = false;
   ReplyMemory memory_;
   CallCounts counts_;
+  Metrics metrics_;
   Backend backend_;
   Gateway gateway_;
   Server server_;
-  Metrics metrics_;
   std::optional<http::Server> http_server_;  // with --http, as the next one
   std::optional<http::Probes> probes_;
 };

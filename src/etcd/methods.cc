@@ -3,37 +3,82 @@
 #include <etcd.pb.h>
 
 #include <algorithm>
+#include <array>
+#include <string>
 #include <vector>
+
+#include "base/plain_text.h"
 
 namespace rkv::etcd {
 namespace {
 
+template <typename Request>
+const Message& empty() {
+  return Request::default_instance();
+}
+
 const std::vector<Method>& all_methods() {
-  using Id = Method::Id;
+  using enum Method::Id;
+  using enum api::Needs::Standing;
+  const Message& nothing = empty<pb::Nothing>();
   static const std::vector<Method> kMethods = {
-      {Id::kRange, "KV/Range", "kv/range", pb::RangeCall::default_instance()},
-      {Id::kPut, "KV/Put", "kv/put", pb::PutCall::default_instance()},
-      {Id::kTxn, "KV/Txn", "kv/txn", pb::TxnCall::default_instance()},
-      {Id::kDelete, "KV/DeleteRange", "kv/deleterange", pb::DeleteCall::default_instance()},
-      {Id::kCompact, "KV/Compact", "kv/compaction", pb::CompactCall::default_instance()},
-      {Id::kWatch, "Watch/Watch", "watch", pb::WatchCall::default_instance()},
-      {Id::kGrant, "Lease/LeaseGrant", "lease/grant", pb::GrantCall::default_instance()},
-      {Id::kRevoke, "Lease/LeaseRevoke", "lease/revoke", pb::LeaseName::default_instance()},
-      {Id::kKeepAlive, "Lease/LeaseKeepAlive", "lease/keepalive",
-       pb::LeaseName::default_instance()},
-      {Id::kTimeLeft, "Lease/LeaseTimeToLive", "lease/timetolive",
-       pb::TimeLeftCall::default_instance()},
-      {Id::kLeases, "Lease/LeaseLeases", "lease/leases", pb::Nothing::default_instance()},
-      {Id::kMembers, "Cluster/MemberList", "cluster/member/list", pb::Nothing::default_instance()},
-      {Id::kStatus, "Maintenance/Status", "maintenance/status", pb::Nothing::default_instance()},
-      {Id::kAlarm, "Maintenance/Alarm", "maintenance/alarm", pb::AlarmCall::default_instance()},
-      {Id::kAuthenticate, "Auth/Authenticate", "auth/authenticate",
-       pb::Nothing::default_instance()},
-      {Id::kVersion, "", "/version", pb::Nothing::default_instance()},
-      {Id::kHealth, "", "/health", pb::Nothing::default_instance()},
+      {kRange, "KV/Range", "kv/range", empty<pb::RangeCall>()},
+      {kPut, "KV/Put", "kv/put", empty<pb::PutCall>()},
+      {kTxn, "KV/Txn", "kv/txn", empty<pb::TxnCall>()},
+      {kDelete, "KV/DeleteRange", "kv/deleterange", empty<pb::DeleteCall>()},
+      {kCompact, "KV/Compact", "kv/compaction", empty<pb::CompactCall>()},
+      {kWatch, "Watch/Watch", "watch", empty<pb::WatchCall>()},
+      {kGrant, "Lease/LeaseGrant", "lease/grant", empty<pb::GrantCall>(), kAnyWrite},
+      {kRevoke, "Lease/LeaseRevoke", "lease/revoke", empty<pb::LeaseName>(), kAnyWrite},
+      {kKeepAlive, "Lease/LeaseKeepAlive", "lease/keepalive", empty<pb::LeaseName>(), kAnyWrite},
+      {kTimeLeft, "Lease/LeaseTimeToLive", "lease/timetolive", empty<pb::TimeLeftCall>()},
+      {kLeases, "Lease/LeaseLeases", "lease/leases", nothing, kAdmin},
+      {kLock, "v3lockpb.Lock/Lock", "lock/lock", empty<pb::ContendCall>()},
+      {kUnlock, "v3lockpb.Lock/Unlock", "lock/unlock", empty<pb::UnlockCall>()},
+      {kCampaign, "v3electionpb.Election/Campaign", "election/campaign", empty<pb::ContendCall>()},
+      {kProclaim, "v3electionpb.Election/Proclaim", "election/proclaim", empty<pb::LeaderCall>()},
+      {kLeader, "v3electionpb.Election/Leader", "election/leader", empty<pb::ContendCall>()},
+      {kObserve, "v3electionpb.Election/Observe", "election/observe", empty<pb::ContendCall>()},
+      {kResign, "v3electionpb.Election/Resign", "election/resign", empty<pb::LeaderCall>()},
+      {kMembers, "Cluster/MemberList", "cluster/member/list", nothing, kNone},
+      {kStatus, "Maintenance/Status", "maintenance/status", nothing},
+      {kAlarm, "Maintenance/Alarm", "maintenance/alarm", empty<pb::AlarmCall>()},
+      {kDefragment, "Maintenance/Defragment", "maintenance/defragment", nothing, kAdmin},
+      {kSnapshot, "Maintenance/Snapshot", "maintenance/snapshot", nothing, kAdmin},
+      {kAuthenticate, "Auth/Authenticate", "auth/authenticate", empty<pb::LoginCall>(), kNone},
+      {kAuthStatus, "Auth/AuthStatus", "auth/status", nothing, kNone},
+      {kCheckServing, "grpc.health.v1.Health/Check", "", nothing, kNone},
+      {kWatchServing, "grpc.health.v1.Health/Watch", "", nothing, kNone},
+      {kVersion, "", "/version", nothing, kNone},
+      {kHealth, "", "/health", nothing, kNone},
+      {kLive, "", "/livez", nothing, kNone},
+      {kReady, "", "/readyz", nothing, kNone},
+      {kMetrics, "", "/metrics", nothing, kNone},
   };
   return kMethods;
 }
+
+// Each with two parts of paths, in lower case: of gRPC, and of HTTP.
+struct LeftOutPaths {
+  std::array<std::string_view, 2> parts;
+  LeftOut left_out;
+};
+constexpr Code kLacking = Code::kUnimplemented;
+constexpr std::array<LeftOutPaths, 6> kLeftOut = {{
+    {{".auth/", "/auth/"},
+     {"Auth",
+      {kLacking, "rkv-etcd has its users and rights in the files of --users and --access"}}},
+    {{".cluster/", "/cluster/"},
+     {"Cluster", {kLacking, "rkv-etcd changes no members: use rkv member"}}},
+    {{"/moveleader", "/transfer-leadership"},
+     {"MoveLeader", {kLacking, "rkv-etcd moves no leader: use rkv member move-leader"}}},
+    {{"maintenance/hash", "maintenance/hash"},
+     {"Hash", {kLacking, "rkv-etcd has no hashes: use rkv status --state-hash"}}},
+    {{"/downgrade", "/downgrade"},
+     {"Downgrade", {kLacking, "rkv-etcd has no downgrade: see docs/recovery.txt"}}},
+    {{"/v2/", "/v2/"}, {"v2", {kLacking, "rkv-etcd has no v2 API: use the v3 API"}}},
+}};
+constexpr LeftOut kOtherLeftOut = {"other", kNoSuchMethod};
 
 const Method* method_named(std::string_view name, std::string_view Method::*field) {
   const auto found = std::ranges::find(all_methods(), name, field);
@@ -49,7 +94,9 @@ bool take_prefix(std::string_view& text, std::string_view prefix) {
 }  // namespace
 
 const Method* find_grpc_method(std::string_view path) {
-  return take_prefix(path, "/etcdserverpb.") ? method_named(path, &Method::grpc_name) : nullptr;
+  const bool is_own = take_prefix(path, "/etcdserverpb.");
+  if (!is_own && !take_prefix(path, "/")) return nullptr;
+  return is_own == (path.find('.') == path.npos) ? method_named(path, &Method::grpc_name) : nullptr;
 }
 
 // Older clients have /v3beta/ or /v3alpha/, and kv/ before the calls of leases.
@@ -58,6 +105,15 @@ const Method* find_http_method(std::string_view path) {
       take_prefix(path, "/v3/") || take_prefix(path, "/v3beta/") || take_prefix(path, "/v3alpha/");
   if (is_v3 && path.starts_with("kv/lease/")) take_prefix(path, "kv/");
   return is_v3 != path.starts_with('/') ? method_named(path, &Method::http_name) : nullptr;
+}
+
+const LeftOut& left_out_at(std::string_view path) {
+  const std::string lower = in_lower_case(path);
+  for (const auto& [parts, left_out] : kLeftOut) {
+    const auto is_in_path = [&lower](std::string_view it) { return lower.find(it) != lower.npos; };
+    if (std::ranges::any_of(parts, is_in_path)) return left_out;
+  }
+  return kOtherLeftOut;
 }
 
 }  // namespace rkv::etcd

@@ -13,6 +13,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/bytes.h"
 #include "base/parse_number.h"
 #include "base/plain_text.h"
 
@@ -44,8 +45,9 @@ bool count_fields(std::string_view bytes, const Descriptor& type, FieldCount& co
     if (tag == 0 || ++count.items > kRequestItemsMax) return false;
     const FieldDescriptor* const field = type.FindFieldByNumber(static_cast<int>(tag >> 3U));
     const std::uint32_t wire = tag & 7U;
-    const bool is_sized = field != nullptr && (field->message_type() != nullptr ||
-                                               field->type() == FieldDescriptor::TYPE_BYTES);
+    const bool is_sized =
+        field != nullptr &&
+        (field->message_type() != nullptr || field->cpp_type() == FieldDescriptor::CPPTYPE_STRING);
     count.has_unknown |= field == nullptr || wire != (is_sized ? kSized : kVarint);
     std::uint64_t number = 0;
     if (wire == kFixed64 || wire == kFixed32) {
@@ -162,14 +164,29 @@ bool set_scalar(Message& message, const FieldDescriptor& field, const std::strin
     if (value) access.SetBool(&message, &field, *value);
     return value.has_value();
   }
-  if (field.type() != FieldDescriptor::TYPE_BYTES || !is_quoted) return false;
-  std::optional<std::string> value = bytes_of_base64(text);
+  if (field.cpp_type() != FieldDescriptor::CPPTYPE_STRING || !is_quoted) return false;
+  std::optional<std::string> value;
+  if (field.type() == FieldDescriptor::TYPE_BYTES) value = bytes_of_base64(text);
+  if (field.type() == FieldDescriptor::TYPE_STRING && is_text(text)) value = text;
   if (value) access.SetString(&message, &field, std::move(*value));
   return value.has_value();
 }
 
-std::string demand_of(const FieldDescriptor& field) {
+// Appends a unit of UTF-16 as UTF-8. The first half of a pair waits in `high`.
+void append_code_unit(std::string& text, unsigned unit, unsigned& high) {
+  const unsigned half = unit >> 10U;
+  if (half == 0x36) return void(high = unit);
+  const unsigned first = std::exchange(high, 0);
+  const bool is_pair = first != 0 && half == 0x37;
+  const unsigned code = is_pair ? 0x10000 + ((first & 0x3FFU) << 10U) + (unit & 0x3FFU) : unit;
+  const unsigned more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
+  text += static_cast<char>((more == 0 ? 0 : 0xFF80U >> more) | code >> 6 * more);
+  for (unsigned i = more; i-- > 0;) text += static_cast<char>(0x80U | (code >> 6 * i & 0x3FU));
+}
+
+std::string form_of(const FieldDescriptor& field) {
   if (field.type() == FieldDescriptor::TYPE_BYTES) return "must be a string in base64";
+  if (field.type() == FieldDescriptor::TYPE_STRING) return "must be a string of text";
   if (field.type() == FieldDescriptor::TYPE_BOOL) return "must be true or false";
   if (field.type() == FieldDescriptor::TYPE_INT64) return "must be an integer of 64 bits";
   if (field.enum_type() == nullptr) return "must be an object";
@@ -227,7 +244,7 @@ bool JsonParser::take(char wanted) {
 bool JsonParser::take_string(std::string& text) {
   constexpr std::string_view kEscapes = "bfnrtv";
   constexpr std::string_view kEscaped = "\b\f\n\r\t\v";
-  constexpr unsigned kNotAscii = 0x80;
+  unsigned high_surrogate = 0;
   const char quote = rest_.front();
   for (rest_.remove_prefix(1);;) {
     const auto* const end =
@@ -247,7 +264,7 @@ bool JsonParser::take_string(std::string& text) {
     if (std::from_chars(digits.begin(), digits.end(), code, 16).ptr - digits.begin() != 4) {
       return fail_syntax();
     }
-    text += static_cast<char>(std::min(code, kNotAscii));
+    append_code_unit(text, code, high_surrogate);
     rest_.remove_prefix(4);
   }
 }
@@ -292,7 +309,7 @@ bool JsonParser::take_member(const Place& object, Message* message) {
 bool JsonParser::take_value(const Place& place, Message* message) {
   const FieldDescriptor* const field = place.field;
   if (take('[')) {
-    if (field != nullptr && !field->is_repeated()) return fail(place, demand_of(*field));
+    if (field != nullptr && !field->is_repeated()) return fail(place, form_of(*field));
     return take_members(']', place, message);
   }
   const bool is_object = take('{');
@@ -302,7 +319,7 @@ bool JsonParser::take_value(const Place& place, Message* message) {
   if (!is_object && !is_quoted) {
     if (text == "null") return true;
     if (text != "true" && text != "false" && !real_of(text)) {
-      return field == nullptr ? fail_syntax() : fail(place, demand_of(*field));
+      return field == nullptr ? fail_syntax() : fail(place, form_of(*field));
     }
   }
   if (field == nullptr) return !is_object || take_members('}', place, nullptr);
@@ -317,7 +334,7 @@ bool JsonParser::take_value(const Place& place, Message* message) {
                                              : access.MutableMessage(message, field));
   }
   return (!is_object && set_scalar(*message, *field, text, is_quoted)) ||
-         fail(place, demand_of(*field));
+         fail(place, form_of(*field));
 }
 
 bool JsonParser::count_item() { return ++items_ <= kRequestItemsMax; }

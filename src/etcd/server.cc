@@ -25,11 +25,12 @@ constexpr std::string_view kTlsBeginning = "\x16\x03";  // of a record with a ha
 class Server::Connection final : public net::EventLoop::Handler {
  public:
   Connection(Server& server, Number number, std::unique_ptr<net::ByteStream> stream,
-             std::string host)
+             const net::Address& from)
       : server_(server),
         number_(number),
         stream_(std::move(stream)),
-        host_(std::move(host)),
+        from_(from),
+        host_(from.host()),
         waits_since_(server.loop_.now()) {
     server_.loop_.watch(stream_->descriptor(), events_, this);
     wait_for_client();
@@ -103,7 +104,9 @@ class Server::Connection final : public net::EventLoop::Handler {
     }
     const auto make =
         beginning_.starts_with(kGrpcBeginning) ? make_grpc_session : make_json_session;
-    session_ = make({server_.service_, [this] { wake(); }});
+    Origin origin{from_, {}};
+    if (const net::TlsPeer* const peer = stream_->tls_peer()) origin.tls = *peer;
+    session_ = make({server_.service_, [this] { wake(); }, std::make_shared<Origin>(origin)});
     waits_since_ = kNever;
     session_->take(std::exchange(beginning_, {}), server_.loop_.now());
   }
@@ -157,6 +160,7 @@ class Server::Connection final : public net::EventLoop::Handler {
   Server& server_;
   const Number number_;
   const std::unique_ptr<net::ByteStream> stream_;
+  const net::Address from_;
   const std::string host_;
   std::string beginning_;  // of the input, until there is a session
   std::unique_ptr<Session> session_;
@@ -227,7 +231,7 @@ void Server::add(std::unique_ptr<net::ByteStream> stream, const net::Address& fr
   setsockopt(stream->descriptor(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
   const Number number = ++last_number_;
   connections_.emplace(number,
-                       std::make_unique<Connection>(*this, number, std::move(stream), host));
+                       std::make_unique<Connection>(*this, number, std::move(stream), from));
 }
 
 void Server::flush() {

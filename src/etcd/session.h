@@ -18,6 +18,7 @@ class Session {
   struct Environment {
     Service& service;            // must outlive the session
     std::function<void()> wake;  // asks for a later produce()
+    std::shared_ptr<const Origin> origin = nullptr;
   };
 
   virtual ~Session() = default;

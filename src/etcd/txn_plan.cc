@@ -58,7 +58,7 @@ struct NestedWrite {
   int index = 0;                   // of that step
 };
 
-void add_writes(const pb::Step& step, NestedWrite place, std::vector<NestedWrite>& writes) {
+void add_writes(const pb::Step& step, const NestedWrite& place, std::vector<NestedWrite>& writes) {
   for (const Steps* steps : {&step.request_txn().success(), &step.request_txn().failure()}) {
     for (const pb::Step& nested : *steps) add_writes(nested, place, writes);
   }

@@ -54,8 +54,12 @@ class WatchStream final : public Stream,
                           private Backend::Observer,
                           public std::enable_shared_from_this<WatchStream> {
  public:
-  WatchStream(Backend& backend, ReplyMemory& memory, Call& call)
-      : Observer(backend), backend_(backend), memory_(memory), call_(call) {}
+  explicit WatchStream(StreamParts parts)
+      : Observer(parts.backend),
+        backend_(parts.backend),
+        memory_(parts.memory),
+        call_(parts.call),
+        pass_(std::move(parts.pass)) {}
   ~WatchStream() override {
     backend_.watch_count -= watches_.size();
     for (const auto& [id, watch] : watches_) memory_.bytes -= watch.held_bytes;
@@ -113,6 +117,20 @@ class WatchStream final : public Stream,
   }
   void on_no_leader() override {
     if (call_.needs_leader) call_.end(kNoLeader);
+  }
+  void on_new_rules() override {
+    if (pass_.has_void_token()) return call_.end(kVoidToken);
+    for (auto each = watches_.begin(); each != watches_.end();) {
+      const auto& [id, watch] = *each++;
+      if (!may_watch(watch.query.range)) end_as_denied(id);
+    }
+  }
+  bool may_watch(const kv::Range& range) const {
+    return pass_.checks_nothing() ||
+           pass_
+               .check({.method = "Watch/Watch",
+                       .keys = {{api::Right::kRead, range, range.is_one_key()}}})
+               .ok();
   }
 
   // The watch has its keys once, and its poll twice. Backend::kWatchesMax bounds the rest of it.
@@ -189,6 +207,7 @@ class WatchStream final : public Stream,
   }
 
   void create(const pb::WatchBegin& begin, Position present, bool is_denied) {
+    is_denied = is_denied || !may_watch(query_of(begin).range);
     pb::WatchReply reply = reply_for(kAllWatches, present);
     reply.set_created(true);
     reply.set_cancel_reason(std::string(is_denied ? kWatchDenied : refusal_of(begin)));
@@ -437,6 +456,7 @@ class WatchStream final : public Stream,
   Backend& backend_;
   ReplyMemory& memory_;
   Call& call_;
+  const Pass pass_;
   std::deque<pb::WatchCall> requests_;
   std::size_t waiting_bytes_ = 0;  // of those
   bool is_asking_ = false;         // for the present revision, for the first of them
@@ -452,8 +472,8 @@ class WatchStream final : public Stream,
 
 }  // namespace
 
-std::shared_ptr<Stream> open_watch_stream(Backend& backend, ReplyMemory& memory, Call& call) {
-  return std::make_shared<WatchStream>(backend, memory, call);
+std::shared_ptr<Stream> open_watch_stream(StreamParts parts) {
+  return std::make_shared<WatchStream>(std::move(parts));
 }
 
 }  // namespace rkv::etcd

@@ -2,16 +2,14 @@
 
 #include <memory>
 
-#include "etcd/backend.h"
-#include "etcd/call.h"
-#include "etcd/work.h"
+#include "etcd/long_call.h"
 
 namespace rkv::etcd {
 
 // A stream of etcd's service Watch. Each of its watches is a series of long polls, and the next one
 // begins only while the client reads. Events that arrive while the connection has too much unread
 // are dropped, and read again later. So nothing piles up, and a slow client falls behind the
-// history. All arguments must outlive the stream.
-std::shared_ptr<Stream> open_watch_stream(Backend& backend, ReplyMemory& memory, Call& call);
+// history.
+std::shared_ptr<Stream> open_watch_stream(StreamParts parts);
 
 }  // namespace rkv::etcd

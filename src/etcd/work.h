@@ -72,6 +72,7 @@ class Work {
     return memory_.bytes > memory_.bytes_max ? kTooManyRequests : Error();
   }
 
+  Call& call() const { return *call_; }
   void fail(const Error& error) { call_->end(error); }
   void fail(const Status& status) { fail(backend.error_for(status)); }
   void answer(const Message& reply) { call_->answer(reply); }

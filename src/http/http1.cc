@@ -37,6 +37,9 @@ struct RequestReader::Parser final : beast::http::basic_parser<true> {
   void on_request_impl(beast::http::verb, View method, View target, int version, Error&) override {
     request.method = text_of(method);
     request.path = path_of_target(text_of(target));
+    if (const std::size_t mark = target.find('?'); mark != View::npos) {
+      request.query = text_of(target.substr(mark + 1));
+    }
     head_bytes += method.size() + target.size();
     is_http11 = version == kHttp11;
   }

@@ -16,7 +16,8 @@ namespace rkv::http {
 
 struct Request {
   std::string method;
-  std::string path;  // without the query, and without a scheme and host
+  std::string path;   // without the query, and without a scheme and host
+  std::string query;  // behind the question mark, as it came
   std::vector<std::pair<std::string, std::string>> headers;  // the names are in lower case
   std::string body;
   bool keeps_alive = false;  // an HTTP/1.1 client wants to use the connection again

@@ -14,6 +14,8 @@ namespace {
 
 constexpr int kServiceUnavailable = 503;
 
+}  // namespace
+
 // The names are those that Prometheus' own libraries use.
 void add_process_metrics(Metrics& metrics) {
   static const std::time_t kStarted = std::time(nullptr);
@@ -39,8 +41,6 @@ void add_process_metrics(Metrics& metrics) {
                         add({}, resident * getpagesize());
                       }});
 }
-
-}  // namespace
 
 Result<std::vector<net::ListenAddress>> addresses_of_http_option(const std::string& option) {
   const Result<net::HostPort> given = net::split_listen_option(option, 0);

@@ -18,6 +18,9 @@ namespace rkv::http {
 // The addresses of the option --http: HOST:PORT, or PORT for all addresses of this machine.
 Result<std::vector<net::ListenAddress>> addresses_of_http_option(const std::string& option);
 
+// Adds the start, the processor time and the memory of this process.
+void add_process_metrics(Metrics& metrics);
+
 // The pages that every program of rkv has: /metrics, /livez and /readyz. For the loop's thread.
 class Probes {
  public:

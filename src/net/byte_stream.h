@@ -30,8 +30,9 @@ struct TlsPeer {
   // The DNS names, in lower case, and the IP addresses in the subjectAltName of its certificate.
   std::vector<std::string> names;
   bool has_certificate = false;
-  bool has_other_root = false;  // the root is of TlsFiles::other_ca
-  std::string protocol;         // that ALPN has chosen; empty: none
+  bool has_other_root = false;   // the root is of TlsFiles::other_ca
+  std::string protocol;          // that ALPN has chosen; empty: none
+  std::string common_name = {};  // of its subject; empty unless it has exactly one
 
   // Whether the certificate has this name or address. A wildcard matches nothing.
   bool is_named(std::string_view host) const;

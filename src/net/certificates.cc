@@ -271,6 +271,18 @@ std::vector<std::string> names_in(const X509* certificate) {
   return names;
 }
 
+std::string common_name_in(const X509* certificate) {
+  const X509_NAME* const subject = X509_get_subject_name(certificate);
+  const int index = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+  if (index < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, index) >= 0) return {};
+  unsigned char* text = nullptr;
+  const int size =
+      ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, index)));
+  std::string name(text, text + std::max(size, 0));
+  OPENSSL_free(text);
+  return name;
+}
+
 std::string list_of_names(const std::vector<std::string>& names) {
   constexpr std::size_t kShownMax = 4;
   if (names.empty()) return "no host in its subjectAltName";

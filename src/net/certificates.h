@@ -37,6 +37,8 @@ Result<std::vector<RevocationList>> read_revocation_lists(const TlsFile& file);
 
 // See TlsPeer::names. Names with other than printable ASCII characters are left out.
 std::vector<std::string> names_in(const X509* certificate);
+// See TlsPeer::common_name. It is UTF-8.
+std::string common_name_in(const X509* certificate);
 // The hash of its public key. It stays the same when a root is renewed with its key.
 std::string key_hash_of(const X509* certificate);
 // Seconds since 1970.

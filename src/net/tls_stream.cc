@@ -228,6 +228,7 @@ Result<bool> TlsStream::end_handshake() {
   if (sk_X509_num(chain) <= 0) return true;
   peer_.has_certificate = true;
   peer_.names = names_in(sk_X509_value(chain, 0));
+  peer_.common_name = common_name_in(sk_X509_value(chain, 0));
   failure_ = distrust();
   if (failure_.empty()) return true;
   return Status(StatusCode::kDenied, failure_);

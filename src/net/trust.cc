@@ -43,7 +43,8 @@ Result<std::shared_ptr<const Trust>> Trust::load(const TlsFiles& files, X509_STO
   for (const auto& [key, expiry] : is_barred ? trust->barred_ : trust->other_roots_) {
     if (!trust->roots_.contains(key)) continue;
     return wrong_file(is_barred ? files.barred_ca : files.other_ca,
-                      fmt::format("it has the same root as {} {}: each needs a root of its own",
+                      fmt::format("it has the same root as {} {}: each needs a root of its own, "
+                                  "unless rkvd has --one-root",
                                   files.ca.option, files.ca.path));
   }
   return std::shared_ptr<const Trust>(std::move(trust));

@@ -74,7 +74,8 @@ po::options_description identity_options(Options& options) {
   add("cluster-id", config::text(&options.cluster_id, "ID"),
       "the cluster's id: 32 hexadecimal digits, the same for all its replicas");
   add("restore", config::text(&options.restore_file, "FILE"),
-      "create the replica with the keys of this dump (rkv backup); - is standard input. For a "
+      "create the replica with the keys of this dump (rkv backup) or of etcd's snapshot; "
+      "- is standard input. For a "
       "cluster, give all its replicas the same dump. Later starts with this FILE go on with the "
       "replica's data. Refused if the data directory has other data");
   add("restore-revision", po::value<std::uint64_t>(&options.restore_revision)->value_name("N"),
@@ -277,9 +278,9 @@ Status check_restore(const Options& options) {
   if (options.restore_revision != 0 && options.restore_file.empty()) {
     return Status::invalid("--restore-revision is for --restore only");
   }
-  if (options.restore_revision <= datadir::kFirstRevisionMax) return {};
+  if (options.restore_revision <= posix::kFirstRevisionMax) return {};
   return Status::invalid("--restore-revision must be at most " +
-                         std::to_string(datadir::kFirstRevisionMax));
+                         std::to_string(posix::kFirstRevisionMax));
 }
 
 Status complete(const po::variables_map& values, Options& options) {

@@ -3,7 +3,6 @@
 #include <vector>
 
 #include "base/security_counters.h"
-#include "net/files.h"
 #include "service/client_service.h"
 #include "wire/peer_messages.h"
 
@@ -13,11 +12,12 @@ Result<std::unique_ptr<Security>> Security::load(const SecurityOptions& options,
   std::unique_ptr<Security> security(new Security(options, logger));
   if (const Status status = security->read_certificates(); !status.ok()) return status;
   if (options.access_file.empty()) return security;
-  Result<api::AccessRules> rules = security->read_rules();
+  Result<api::AccessRules> rules = api::AccessRules::read(options.access_file);
   if (!rules.ok()) return rules.status();
   const bool takes_names = options.tls != net::TlsMode::kOff && !options.files.ca.path.empty();
   if (rules.value().has_names() && !takes_names) {
-    logger.warning("{}: its 'name' lines match nobody without --tls and --ca", options.access_file);
+    logger.warning("{}: its 'name' and 'cn' lines match nobody without --tls and --ca",
+                   options.access_file);
   }
   security->access_ = std::move(rules).value();
   return security;
@@ -39,10 +39,11 @@ Status Security::read_certificates() {
     of_peers.crl = of_port.other_crl = of_caller.other_crl = options_.peer_crl;
     if (options_.tls != net::TlsMode::kOff) {
       of_peers.other_crl = options_.crl;
-      of_peers.barred_ca = options_.files.ca;  // a root of the peers may have issued it
+      // A root of the peers may have issued it.
+      if (!options_.has_one_root) of_peers.barred_ca = options_.files.ca;
     }
     status = certificates_.add(of_peers, &peers_, net::TlsContexts::Check::kMutual);
-    of_port.other_ca = options_.peer_files.ca;
+    if (!options_.has_one_root) of_port.other_ca = options_.peer_files.ca;
     of_caller.cert = options_.peer_files.cert;
     of_caller.key = options_.peer_files.key;
   }
@@ -51,22 +52,13 @@ Status Security::read_certificates() {
   return status.ok() ? certificates_.add(of_caller, &caller_) : status;
 }
 
-Result<api::AccessRules> Security::read_rules() const {
-  Result<std::string> bytes = net::read_file(options_.access_file, api::kAccessFileSizeMax);
-  if (!bytes.ok()) return Status::invalid("--access " + bytes.status().reason());
-  Result<std::vector<api::AccessLine>> lines =
-      api::parse_access_file(std::move(bytes).value(), options_.access_file);
-  if (!lines.ok()) return lines.status();
-  return api::AccessRules(std::move(lines).value());
-}
-
 bool Security::reload() {
   if (certificates_.context() == nullptr && !access_) {
     logger_.info("SIGHUP is ignored: there are no certificates and no access rules to read again");
   }
   if (certificates_.reload(logger_)) check_expiry();
   if (!access_) return false;
-  Result<api::AccessRules> rules = read_rules();
+  Result<api::AccessRules> rules = api::AccessRules::read(options_.access_file);
   has_rules_reload_failed_ = !rules.ok();
   if (!rules.ok()) {
     logger_.error("reload failed: {}; the old access rules stay in force", rules.status().reason());

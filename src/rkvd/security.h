@@ -53,7 +53,6 @@ class Security {
   Security(SecurityOptions options, Logger& logger)
       : options_(std::move(options)), logger_(logger) {}
   Status read_certificates();
-  Result<api::AccessRules> read_rules() const;
 
   const SecurityOptions options_;
   Logger& logger_;

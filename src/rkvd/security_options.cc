@@ -49,6 +49,9 @@ Status check_caller_options(const SecurityOptions& options) {
   if (!options.peer_crl.path.empty() && options.peer_files.ca.path.empty()) {
     return Status::invalid("--peer-crl needs --peer-ca");
   }
+  if (options.has_one_root && (options.access_file.empty() || options.files.ca.path.empty())) {
+    return Status::invalid("--one-root needs --tls, --ca and --access");
+  }
   const bool can_require = options.tls == net::TlsMode::kRequire && !options.files.ca.path.empty();
   if (!options.requires_client_certificate || can_require) return {};
   return Status::invalid("--client-cert require needs --tls require and --ca");
@@ -87,6 +90,14 @@ po::options_description security_options(SecurityOptions& options) {
   add("peer-ca", config::path(&options.peer_files.ca.path),
       "the same as --ca for the replicas' certificates; others than those of --ca");
   add("peer-crl", config::path(&options.peer_crl.path), "their lists of revoked certificates");
+  add("one-root",
+      po::value<bool>(&options.has_one_root)
+          ->implicit_value(true, "yes")
+          ->default_value(false, "no")
+          ->value_name("yes|no"),
+      "--ca and --peer-ca may be the same, as under kubeadm. Then whoever has a certificate with a "
+      "member's name can act as that replica. Needs --access, with the right admin for each "
+      "member");
   add("access", config::path(&options.access_file),
       "allow only what the rules in this file grant; without it, everything is allowed");
   add("handshakes-max", config::number(&options.handshakes.under_way_max),

@@ -23,6 +23,7 @@ struct SecurityOptions {
   net::TlsFile crl = {"", "--crl"};
   net::TlsFile peer_crl = {"", "--peer-crl"};
   bool requires_client_certificate = false;
+  bool has_one_root = false;        // clients and replicas may have certificates of the same root
   std::string access_file;          // empty: everything is allowed
   net::HandshakeLimits handshakes;  // of the client port
   net::HandshakeLimits peer_handshakes;

@@ -11,9 +11,9 @@
 #include "base/status.h"
 #include "kv/event.h"
 #include "kv/overlay.h"
+#include "posix/task_thread.h"
 #include "storage/history_files.h"
 #include "storage/rocks_database.h"
-#include "storage/task_thread.h"
 
 namespace rkv::storage {
 
@@ -56,9 +56,9 @@ class RocksReader {
   mutable std::mutex mutex_;
   LatencyCounts entry_times_;  // under mutex_
   // Last: they use everything above.
-  TaskThread entries_;
-  TaskThread pages_;
-  TaskThread events_;
+  posix::TaskThread entries_;
+  posix::TaskThread pages_;
+  posix::TaskThread events_;
 };
 
 }  // namespace rkv::storage

@@ -13,12 +13,12 @@
 #include "base/ids.h"
 #include "base/status.h"
 #include "kv/cached_store.h"
+#include "posix/task_thread.h"
 #include "storage/change_parts.h"
 #include "storage/history_files.h"
 #include "storage/rocks_database.h"
 #include "storage/rocks_reader.h"
 #include "storage/store_limits.h"
-#include "storage/task_thread.h"
 
 namespace rocksdb {
 class Env;
@@ -143,8 +143,8 @@ class RocksStore final : public kv::CachedStore {
   std::unique_ptr<RocksWriter> writer_;
   std::unique_ptr<RocksHasher> hasher_;
   std::unique_ptr<RocksReader> reader_;
-  bool has_metadata_failed_ = false;  // only metadata_writer_ uses it
-  TaskThread metadata_writer_;        // each write of metadata waits for the disk
+  bool has_metadata_failed_ = false;   // only metadata_writer_ uses it
+  posix::TaskThread metadata_writer_;  // each write of metadata waits for the disk
 };
 
 }  // namespace rkv::storage

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "env/state_files.h"
+#include "posix/task_thread.h"
 #include "storage/rocks_database.h"
-#include "storage/task_thread.h"
 
 namespace rkv::storage {
 
@@ -36,7 +36,7 @@ class StateExport final : public env::StateSource {
   // Used by the thread only:
   env::StateFiles present_;
   std::map<std::string, env::StateFile> known_;  // files that never change, by name
-  TaskThread thread_;                            // last: it uses everything above
+  posix::TaskThread thread_;                     // last: it uses everything above
 };
 
 }  // namespace rkv::storage

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "env/state_files.h"
-#include "storage/task_thread.h"
+#include "posix/task_thread.h"
 
 namespace rkv::storage {
 
@@ -40,7 +40,7 @@ class StateImport final : public env::StateSink {
   const StateFolders folders_;
   const std::function<void(std::function<void()>)> post_;
   env::StateFiles expected_;  // used by the thread only
-  TaskThread thread_;         // last: it uses everything above
+  posix::TaskThread thread_;  // last: it uses everything above
 };
 
 // Metadata of a received state: its position, 8 bytes. The log does not belong to the state up to

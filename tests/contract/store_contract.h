@@ -17,7 +17,7 @@ class StoreContract : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(StoreContract);
   CPPUNIT_TEST(a_new_store_is_empty);
   CPPUNIT_TEST(get_finds_what_was_applied);
-  CPPUNIT_TEST(get_sees_applies_before_it_and_none_after);
+  CPPUNIT_TEST(get_sees_the_state_at_its_answer);
   CPPUNIT_TEST(changes_of_one_position_are_applied_in_order);
   CPPUNIT_TEST(a_position_may_change_nothing);
   CPPUNIT_TEST(keys_and_values_are_any_bytes);
@@ -51,7 +51,7 @@ class StoreContract : public CppUnit::TestFixture {
  private:
   void a_new_store_is_empty();
   void get_finds_what_was_applied();
-  void get_sees_applies_before_it_and_none_after();
+  void get_sees_the_state_at_its_answer();
   void changes_of_one_position_are_applied_in_order();
   void a_position_may_change_nothing();
   void keys_and_values_are_any_bytes();

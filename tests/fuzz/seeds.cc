@@ -436,6 +436,7 @@ void add_types(Seeds& seeds, Parts& parts) {
 // ---- dumps --------------------------------------------------------------------------------------
 
 void add_dumps(Seeds& seeds) {
+  seeds["etcd_snapshot"] = {"", "\2\x30\1", "\3\x0a\2\5\x18\3", "\6\x20\x7f", "\x08\x44\2"};
   std::vector<std::string>& inputs = seeds["dump_reader"];
   for (const char* fields :
        {R"({"cluster":"c","replication":"paxos","revision":7})", R"({"prefix":"a"})",

@@ -53,7 +53,7 @@ class MemoryStore : public CachedStore {
 
  protected:
   // Runs a read of the disk, and later again its answer.
-  virtual void later(std::function<void()> task) { task(); }
+  virtual void later(std::function<void()> task) { std::exchange(task, nullptr)(); }
   Position frozen() const { return frozen_; }
   // Writes the changes up to a position that was frozen. The second function announces that too.
   void write_to_disk(Position position);

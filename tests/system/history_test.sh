@@ -7,7 +7,7 @@
 . "$(dirname "$0")/coordination.sh"
 
 head -c 600000 /dev/zero >large
-count=0
+count=1
 
 # Puts the next numbers, and pushes them out of a memory of 1 MiB.
 write_numbers() {   # how many
@@ -38,7 +38,7 @@ restart_all() {
 }
 
 begin_replicas --history-mb 1
-first=$(field_of position put n $((++count)))
+first=$(field_of position put n 1)
 
 step 'a watch and a read go back behind the memory, and behind a restart of all'
 write_numbers 20
@@ -47,6 +47,7 @@ expect_whole_history
 write_numbers 5
 restart_all
 expect_whole_history
+save
 (($(counters_named history_bytes | sort -n | tail -n 1) <= 2 << 20)) || fail 'all is in memory'
 
 step 'a watcher that runs misses nothing'

@@ -19,7 +19,9 @@
 #include "client/loader.h"
 #include "rkv/bulk/dump_leases.h"
 #include "rkv/bulk/load_checkpoint.h"
+#include "rkv/bulk/load_snapshot.h"
 #include "rkv/bulk/load_source.h"
+#include "rkv/bulk/load_trial.h"
 #include "rkv/bulk/replace_command.h"
 #include "rkv/handlers.h"
 #include "rkv/io/output.h"
@@ -196,7 +198,8 @@ class Load {
       return report_not_tried("load", status);
     }
     const auto started = std::chrono::steady_clock::now();
-    const Status status = load_source(source, file_.get(), rules_, sink(), progress_);
+    const Status status = snapshot_ ? load_snapshot(*snapshot_, options_, client_, loader_)
+                                    : load_source(source, file_.get(), rules_, sink(), progress_);
     if (status.ok()) loader_.drain();
     progress_.erase();
     if (!status.ok()) return report_not_tried("load", status);
@@ -226,6 +229,8 @@ class Load {
     if (options_.skip_hidden && (is_regular || source == "-")) {
       return Status::invalid("--skip-hidden goes with a DIR only");
     }
+    if (is_regular && snapshot::is_snapshot_file(source)) return prepare_snapshot(source);
+    if (options_.new_revisions) return Status::invalid("--new-revisions goes with etcd's snapshot");
     if (!is_regular) return Status();
     Result<std::unique_ptr<InputFile>> opened = InputFile::open(source);
     if (!opened.ok()) return opened.status();
@@ -238,6 +243,15 @@ class Load {
         *file_, rules_,
         [this](std::uint64_t done, std::uint64_t total) { progress_.show(done, total, 0); });
     return status.ok() ? file_->rewind() : status;
+  }
+
+  Status prepare_snapshot(const std::string& source) {
+    if (options_.resume || describes_file(options_)) {
+      return Status::invalid("etcd's snapshot goes without --resume, --format and --header");
+    }
+    Result<snapshot::Reader> reader = snapshot::Reader::open(snapshot::Source::of_file(source));
+    if (!reader.ok()) return reader.status();
+    return snapshot_.emplace(std::move(reader).value()).contents().check_fit();
   }
 
   // With --resume, finds where to continue, if this file was loaded into this cluster before.
@@ -324,8 +338,9 @@ class Load {
   Failures failures_;
   client::Loader loader_;
   LeasedKeys leased_;
-  std::unique_ptr<InputFile> file_;  // the source; null if it is not a regular file
-  FileStamp stamp_;                  // of the source
+  std::unique_ptr<InputFile> file_;           // the source; null if it is not a regular file
+  std::optional<snapshot::Reader> snapshot_;  // in place of that
+  FileStamp stamp_;                           // of the source
   std::optional<LoadCheckpoint> checkpoint_;
   std::uint64_t keys_ = 0;  // number of keys read from the source so far
   RepeatedKeys repeated_;
@@ -338,6 +353,10 @@ ExitStatus run_load(const Options& options, Session& session) {
     return report_not_tried(
         "load", Status::invalid(
                     "--replace takes a dump only, without --format, --header and --skip-hidden"));
+  }
+  if (options.dry_run) return run_load_trial(options);
+  if (options.replace && snapshot::is_snapshot_file(options.arguments[0])) {
+    return report_not_tried("load", Status::invalid("--replace takes no snapshot of etcd"));
   }
   if (options.replace) return run_replace(options, session);
   if (options.transport == net::Transport::kUdp) {

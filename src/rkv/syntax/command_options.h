@@ -80,11 +80,13 @@ struct Options : CommonOptions {
   bool all = false;          // del: every key; status: every column
   bool comments = false;     // load: lines that begin with # are comments
   bool ignore_hash = false;  // load: accept a dump whose hash is missing or different
-  bool replace = false;      // load: also remove what the dump does not have
-  bool write = false;        // health: also try a write
-  bool offline = false;      // replicas: read the file, and ask no server
-  bool no_wait = false;      // for a change of members, or for a lock
-  bool lost = false;         // member: the replica to remove or to replace never comes back
+  bool dry_run = false;
+  bool new_revisions = false;  // load: a snapshot of etcd may get lower revisions
+  bool replace = false;        // load: also remove what the dump does not have
+  bool write = false;          // health: also try a write
+  bool offline = false;        // replicas: read the file, and ask no server
+  bool no_wait = false;        // for a change of members, or for a lock
+  bool lost = false;           // member: the replica to remove or to replace never comes back
   LoadFormat load_format = LoadFormat::kNotGiven;
   std::optional<bool> header;  // load: whether the first row of CSV is a header
   bool skip_hidden = false;    // load: leave out names that begin with a dot

@@ -138,14 +138,13 @@ rkv lock --wait 60 -E 75 deploy -- ./deploy.sh
 )"},
     CommandSpec{Place::kEverywhere, "load", "", "DIR|FILE|-", 1, 1, true, "put many keys, fast",
                 R"(Loads the files under a DIR, with their paths as keys. A FILE, or standard input
-(-), may be a dump, lines KEY<TAB>VALUE, or a JSON export of Consul, etcd or
-get. Others need --format, or an ending: .csv, .env, .properties, .json. Each
-may be packed with gzip or zstd. Of a key that comes twice, the last value
+(-), may be a dump, etcd's snapshot, lines KEY<TAB>VALUE, or a JSON export of
+Consul, etcd or get. Others need --format, or end in .csv, .env, .properties or
+.json. gzip and zstd are unpacked. Of a key that comes twice, the last value
 stays. The exit status is that of the worst error.
 )",
                 R"(rkv load users.csv.gz
 rkv load --replace monday.dump
-consul kv export | rkv load -
 )"},
     CommandSpec{Place::kEverywhere, "dump", "backup", "[FILE|-]", 0, 1, false,
                 "write all keys, or a range, for load",

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Two PostgreSQL servers under Patroni, which speaks JSON to the gateways. The primary stays while
-# the leader of rkv and each gateway in turn are killed. When it is killed itself, its lease ends
-# and the other one takes over.
+# Two PostgreSQL servers under Patroni, which speaks JSON to the gateways and logs in with a
+# password. The primary stays while the leader of rkv and each gateway in turn are killed. When it
+# is killed itself, its lease ends and the other one takes over.
 # shellcheck disable=SC2154 # variables of the sourced files
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -15,6 +15,8 @@ scope: check
 name: node$1
 etcd3:
   hosts: $gateways
+  username: patroni
+  password: of-patroni
 restapi: {listen: "127.0.0.1:800$1", connect_address: "127.0.0.1:800$1"}
 watchdog: {mode: "off"}
 bootstrap:
@@ -50,7 +52,7 @@ sql() {   # number, statement
 
 # A field of the key that the primary holds.
 leader_key() {   # field
-  ctl get /service/check/leader -w fields | sed -n "s/^\"$1\" : //p"
+  ctl --user patroni:of-patroni get /service/check/leader -w fields | sed -n "s/^\"$1\" : //p"
 }
 
 # Both nodes learn of the change through their watches.
@@ -65,6 +67,9 @@ expect_new_setting() {   # megabytes
 
 step "$(patroni --version) and $(postgres --version) start"
 chmod 755 "$test_directory"
+echo 'user patroni read,write /service/' >rules
+(umask 077 && echo "patroni:$(openssl passwd -6 of-patroni)" >users)
+gateway_options=(--access rules --users users)
 start_servers
 start_node 1
 eventually 'node 1 does not become the primary' has_role 1 primary

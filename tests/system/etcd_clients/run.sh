@@ -3,12 +3,13 @@
 #
 #     kubernetes   kube-apiserver with its controller manager, while servers are killed
 #     kubernetes_limits   kube-apiserver with its largest objects, and at the limit of size
+#     kubernetes_move     from etcd to rkv, through a restore, and back
 #     patroni      two PostgreSQL servers under Patroni, while servers are killed
 #     coredns      CoreDNS with its records in keys
 #     traefik      Traefik with its routes in keys
 #     objects      the time in which kube-apiserver creates 5,000 objects, on rkv and on etcd
 #
-# Without a name it runs the first four. The programs come from PATH. It needs root, because each
+# Without a name it runs all but the last. The programs come from PATH. It needs root, because each
 # check has a network of its own, with loopback only. TIMEOUT_FACTOR multiplies the time limits.
 set -uo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -18,7 +19,8 @@ export BUILD
 declare -A programs_of=(
   [kubernetes]='kube-apiserver kube-controller-manager kubectl openssl'
   [kubernetes_limits]='kube-apiserver kubectl openssl'
-  [patroni]='patroni patronictl postgres psql setpriv etcdctl'
+  [kubernetes_move]='kube-apiserver kube-controller-manager kubectl openssl etcd etcdctl'
+  [patroni]='patroni patronictl postgres psql setpriv etcdctl openssl'
   [coredns]='coredns dig etcdctl'
   [traefik]='traefik etcdctl'
   [objects]='kube-apiserver kubectl openssl etcd'
@@ -54,7 +56,7 @@ source_of() {   # program
 check_programs() {   # name...
   local name program wanted=(curl ip unshare) more missing=''
   for name; do
-    [[ $name =~ ^[a-z]+$ && -n ${programs_of[$name]:-} ]] ||
+    [[ $name =~ ^[a-z_]+$ && -n ${programs_of[$name]:-} ]] ||
       refuse "there is no check '$name'; --help has the names"
     read -ra more <<<"${programs_of[$name]}"
     wanted+=("${more[@]}")
@@ -86,7 +88,7 @@ run_check() {   # name
   fi
 }
 
-(($# > 0)) || set -- kubernetes kubernetes_limits patroni coredns traefik
+(($# > 0)) || set -- kubernetes kubernetes_limits kubernetes_move patroni coredns traefik
 check_programs "$@"
 unshare --net --ipc --pid --mount-proc --fork true 2>/dev/null ||
   refuse 'the checks cannot get a network of their own; run them as root'

@@ -98,7 +98,7 @@ class AccessRulesTest : public CppUnit::TestFixture {
 
   void a_wrong_line_is_named() {
     const std::vector<std::pair<std::string, std::string>> cases = {
-        {"user a read k", "begins with name or net"},
+        {"group a read k", "begins with name, net, cn or user"},
         {"name a", "WHO RIGHTS PREFIX"},
         {"name a read", "prefix is missing"},
         {"name a rw k", "the rights are"},
@@ -144,7 +144,7 @@ class AccessRulesTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(std::string("app (10.0.0.1)"), described({"localhost", "app"}));
     CPPUNIT_ASSERT_EQUAL(std::string("localhost, b (10.0.0.1)"), described({"localhost", "b"}));
     CPPUNIT_ASSERT(described({"*.example"}).find("wildcard") != std::string::npos);
-    CPPUNIT_ASSERT(described({}).find("a URI") != std::string::npos);
+    CPPUNIT_ASSERT(described({}).find("no DNS name") != std::string::npos);
   }
 
  private:

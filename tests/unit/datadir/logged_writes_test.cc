@@ -72,11 +72,11 @@ class LoggedWritesTest : public CppUnit::TestFixture {
 
   void a_first_revision_is_above_what_is_known_and_within_its_limit() {
     constexpr Position kJump = Position{1} << 40;
-    CPPUNIT_ASSERT_EQUAL(Position{11}, first_revision(10, 11).value());
-    CPPUNIT_ASSERT_EQUAL(10 + kJump, first_revision(10, 10).value());
-    CPPUNIT_ASSERT_EQUAL(10 + kJump, first_revision(10, 0).value());
-    CPPUNIT_ASSERT(!first_revision(kFirstRevisionMax - 1, 0).ok());
-    CPPUNIT_ASSERT(!first_revision(~Position{0}, 0).ok());
+    CPPUNIT_ASSERT_EQUAL(Position{11}, posix::first_revision(10, 11).value());
+    CPPUNIT_ASSERT_EQUAL(10 + kJump, posix::first_revision(10, 10).value());
+    CPPUNIT_ASSERT_EQUAL(10 + kJump, posix::first_revision(10, 0).value());
+    CPPUNIT_ASSERT(!posix::first_revision(posix::kFirstRevisionMax - 1, 0).ok());
+    CPPUNIT_ASSERT(!posix::first_revision(~Position{0}, 0).ok());
   }
 };
 

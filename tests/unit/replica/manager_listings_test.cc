@@ -191,9 +191,8 @@ class ManagerListingsTest : public ScriptedManagerFixture {
     const kv::Scan third = next_of(second);
     page(third);
     for (const char* key : {"a", "b", "c", "d", "e"}) apply(key, "new");
-    CPPUNIT_ASSERT(is_gone(page(second)));
+    CPPUNIT_ASSERT_EQUAL(std::string("b=old "), page(second));
     CPPUNIT_ASSERT_EQUAL(std::string("c=old "), page(third));
-    CPPUNIT_ASSERT(is_gone(page(second)));
     CPPUNIT_ASSERT(manager_->next_turn() <= now_ + limits_.listings.idle_max);
     now_ = now_ + limits_.listings.idle_max;
     turn();

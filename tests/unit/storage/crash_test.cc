@@ -335,7 +335,7 @@ class FlushedCrashTest : public CrashFixture {
     rocksdb::TablePropertiesCollection tables;
     CPPUNIT_ASSERT(database->GetPropertiesOfAllTables(&tables).ok());
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, tables.size());
-    CPPUNIT_ASSERT_EQUAL(std::uint64_t{13}, tables.begin()->second->num_entries);
+    CPPUNIT_ASSERT_EQUAL(std::uint64_t{14}, tables.begin()->second->num_entries);
     CPPUNIT_ASSERT_EQUAL(std::uint64_t{0}, tables.begin()->second->num_deletions);
   }
 

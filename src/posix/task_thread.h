@@ -8,9 +8,9 @@
 #include <thread>
 #include <vector>
 
-namespace rkv::storage {
+namespace rkv::posix {
 
-// Runs tasks that wait for a disk, on threads of its own. They begin in their order.
+// Runs tasks that block, on threads of its own. They begin in their order.
 class TaskThread {
  public:
   explicit TaskThread(std::size_t threads = 1);
@@ -35,4 +35,4 @@ class TaskThread {
   std::vector<std::thread> threads_;         // last: they use everything above
 };
 
-}  // namespace rkv::storage
+}  // namespace rkv::posix

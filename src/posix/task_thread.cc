@@ -1,10 +1,10 @@
-#include "storage/task_thread.h"
+#include "posix/task_thread.h"
 
 #include <future>
 #include <memory>
 #include <utility>
 
-namespace rkv::storage {
+namespace rkv::posix {
 
 TaskThread::TaskThread(std::size_t threads) {
   while (threads_.size() < threads) threads_.emplace_back([this] { work(); });
@@ -47,4 +47,4 @@ void TaskThread::work() {
   }
 }
 
-}  // namespace rkv::storage
+}  // namespace rkv::posix

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "base/status.h"
+
+namespace rkv::etcd {
+
+struct User {
+  std::string name;
+  std::string hash;  // of the password, for crypt(3)
+  // Follows from both, so each gateway with the same file takes it. It does not expire.
+  std::string token;
+};
+
+// The file of --users: lines NAME:HASH, as htpasswd writes them. Pure.
+class Users {
+ public:
+  static constexpr std::size_t kFileSizeMax = std::size_t{4} << 20;
+
+  // kInvalid, with a reason that names the file and the line, and nothing of a hash.
+  static Result<Users> parse(std::string bytes, const std::string& file_name);
+
+  bool empty() const { return by_name_.empty(); }
+  // Null if there is none.
+  const User* named(std::string_view name) const;
+  const User* with_token(std::string_view token) const;
+  // The file must not be empty.
+  const User& first() const { return by_name_.begin()->second; }
+
+ private:
+  std::map<std::string, User, std::less<>> by_name_;
+};
+
+// HMAC with SHA-256.
+std::string keyed_digest(std::string_view key, std::string_view text);
+// Takes a time that does not depend on where two secrets differ.
+bool is_same_secret(std::string_view one, std::string_view other);
+
+}  // namespace rkv::etcd

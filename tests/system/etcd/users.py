@@ -1,0 +1,134 @@
+"""users.py matrix|reload|flood ADDRESS [PID]: for etcd_users_test.sh, whose files it knows."""
+
+import concurrent.futures
+import http.client
+import os
+import pathlib
+import signal
+import sys
+
+from json_client import (DEADLINE_S, Client, decode, encode, expect, expect_equal, prefix,
+                         put_step, step)
+
+DENIED = 403
+
+
+class User(Client):
+    """Calls from an address of loopback, with a token if it has a name."""
+
+    def __init__(self, address, name=None, source='127.0.0.1'):
+        super().__init__(address)
+        self.connection = http.client.HTTPConnection(address, timeout=DEADLINE_S,
+                                                     source_address=(source, 0))
+        self.token = ''
+        if name:
+            self.token = self.call('auth/authenticate', name=name, password=f'of {name}')['token']
+
+    def send(self, path, body, method='POST'):
+        self.connection.request(method, path, body, {'Authorization': self.token})
+        return self.connection.getresponse()
+
+    def first_answer(self, path, request):
+        """The HTTP status, also for a stream that refuses with its first message."""
+        response = self.send(f'/v3/{path}', encode(request))
+        reason = decode(response.readline()).get('result', {}).get('cancel_reason', '')
+        self.close()
+        return DENIED if 'permission denied' in reason else response.status
+
+
+def calls_about(root, own):
+    """The calls that reach keys of ann, each with its right. `own`: the prefix of the caller."""
+    key = b'ann/key'
+    lease = root.call('lease/grant', TTL=600)['ID']
+    leader = root.call('election/campaign', name=b'ann/vote-' + lease.encode(),
+                       lease=lease)['leader']
+    name = b'ann/vote-' + lease.encode()
+    nested = {'request_txn': {'failure': [put_step(key, b'')]}}
+    return [
+        ('read', 'kv/range', {'key': key}),
+        ('read', 'kv/range', {**prefix(b'ann/'), 'count_only': True}),
+        ('read', 'kv/txn', {'compare': [{'key': key}]}),
+        ('read', 'kv/txn', {'failure': [{'request_range': {'key': key}}]}),
+        ('read', 'watch', {'create_request': prefix(b'ann/')}),
+        ('read', 'watch', {'create_request': {'key': key, 'start_revision': 1}}),
+        ('read', 'lease/timetolive', {'ID': lease, 'keys': True}),
+        ('read', 'election/leader', {'name': name}),
+        ('read', 'election/observe', {'name': name}),
+        ('write', 'kv/put', {'key': key}),
+        ('write', 'kv/txn', {'success': [nested]}),
+        ('both', 'kv/put', {'key': key, 'prev_kv': True}),
+        ('both', 'kv/deleterange', {'key': key, 'prev_kv': True}),
+        ('write', 'kv/deleterange', prefix(b'ann/key')),
+        ('both', 'election/proclaim', {'leader': leader}),
+        ('write', 'lease/keepalive', {'ID': lease}),
+        ('write', 'kv/put', {'key': own + b'key', 'lease': lease}),
+        ('both', 'lock/lock', {'name': own + b'lock-' + lease.encode(), 'lease': lease}),
+        ('both', 'lock/lock', {'name': b'ann/job-' + lease.encode()}),
+        ('write', 'lock/unlock', {'key': key}),
+        ('write', 'lease/revoke', {'ID': lease}),
+        ('both', 'election/resign', {'leader': leader}),
+        ('admin', 'kv/range', {'key': b'\0', 'range_end': b'\0'}),
+        ('admin', 'kv/range', {'key': b'ann/', 'range_end': b'\0'}),
+        ('admin', 'kv/range', {'key': b'ann', 'range_end': b'ano'}),
+        ('admin', 'lease/leases', {}),
+        ('admin', 'maintenance/defragment', {}),
+        ('admin', 'maintenance/alarm', {'action': 'DEACTIVATE'}),
+        ('admin', 'kv/compaction', {'revision': 1}),
+        ('admin', 'maintenance/snapshot', {}),
+    ]
+
+
+def matrix(address):
+    step('each caller and each call')
+    root = User(address, 'root')
+    forged = User(address)
+    forged.token = b'root'.hex() + User(address, 'ann').token[len(b'ann'.hex()):]
+    for caller, own, rights, refusal in (
+            (User(address), b'ann/', (), 400), (forged, b'ann/', (), 401),
+            (User(address, 'n\u00f6\u20ac\U0001f511'), b'ann/', (), DENIED),
+            (User(address, 'bob'), b'bob/', (), DENIED),
+            (User(address, 'bob', '127.0.0.7'), b'bob/', (), DENIED),
+            (User(address, source='127.0.0.7'), b'ann/', ('read',), DENIED),
+            (User(address, 'writer'), b'ann/', ('write',), DENIED),
+            (User(address, 'ann'), b'ann/', ('read', 'write', 'both'), DENIED),
+            (User(address, 'root'), b'ann/', ('read', 'write', 'both', 'admin'), None)):
+        for right, path, request in calls_about(root, own):
+            expect_equal(caller.first_answer(path, request), 200 if right in rights else refusal,
+                         f'{caller.token[:14]} with {rights}: {path} {request}')
+        expect_equal(caller.first_answer('cluster/member/list', {}), 200, 'the member list')
+    expect(User(address).call('auth/status')['enabled'], 'the status says that it has no users')
+
+
+def reload(address, pid):
+    step('a reload ends the streams that have lost their right or their token')
+    streams = {name: User(address, name).send('/v3/watch', encode({'create_request': {'key': key}}))
+               for name, key in (('ann', b'ann/x'), ('bob', b'bob/x'), ('root', b'x'))}
+    for stream in streams.values():
+        stream.readline()
+    for name, gone in ('rules', 'user ann '), ('users', 'bob:'):
+        file = pathlib.Path(name)
+        file.write_text(file.read_text().replace(gone, f'# {gone}'))
+    os.kill(int(pid), signal.SIGHUP)
+    expect(b'permission denied' in streams['ann'].readline(), 'the watch of ann goes on')
+    expect(b'"grpc_code":14' in streams['bob'].readline(), 'the stream of bob goes on')
+    User(address, 'root').put(b'x', b'1')
+    expect(b'events' in streams['root'].readline(), 'the watch of root has ended')
+
+
+def flood(address):
+    step('wrong passwords use up the allowance of their own address only')
+
+    def guess(number):
+        request = {'name': 'root' if number % 2 else 'unknown', 'password': str(number)}
+        return User(address, source='127.0.0.9').ask('auth/authenticate', request)[0]
+
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        guesses = pool.map(guess, range(200))
+        for _ in range(20):
+            User(address, 'root').put(b'during', b'the flood')
+        statuses = list(guesses)
+    expect(set(statuses) == {400, 503} and statuses.count(503) > 100, statuses)
+
+
+if __name__ == '__main__':
+    globals()[sys.argv[1]](*sys.argv[2:])
