@@ -32,6 +32,8 @@ CLANG_FORMAT ?= clang-format
 CLANG_TIDY ?= clang-tidy
 
 BUILD := build$(if $(SAN),/$(SAN))
+# The kind of build that is there goes on, so that make install compiles nothing anew.
+UNITY ?= $(if $(wildcard $(BUILD)/unity/src),1)
 GEN := $(BUILD)/gen
 
 # -g1: functions and lines, for a backtrace.

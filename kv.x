@@ -571,6 +571,7 @@ const KV_FEATURE_LEASES = 8;        /* since 0.2.0: LEASE_*, COMPACT and RAISE_L
 const KV_FEATURE_ACCESS = 16;       /* since 0.2.0: WHOAMI and HEALTH */
 const KV_FEATURE_REPORT = 32;       /* since 0.2.0: REPORT */
 const KV_FEATURE_LARGE = 64;        /* since 0.3.0: version 2 of KV_PROG, and LIMIT */
+const KV_FEATURE_RECENT = 128;      /* since 0.3.0: RECENT and PEER_RECENT */
 
 struct kv_counter {
     kv_name name;
@@ -1227,6 +1228,56 @@ struct kv_limit_ok {
 union kv_limit_result switch (kv_status status) {
 case KV_OK:
     kv_limit_ok ok;
+default:
+    kv_failure failure;
+};
+
+/* ---- RECENT (KV_FEATURE_RECENT) --------------------------------------------------------------
+ *
+ * What a server has seen lately. It keeps all of this in memory only. No text names a key, or a
+ * client other than a gateway.
+ */
+
+const KV_GATEWAYS_MAX = 64;
+const KV_HAPPENINGS_MAX = 128;
+
+/* A gateway for etcd's clients names its address every 2 s, over TCP. It gets an empty answer. */
+struct kv_recent_args {
+    kv_host gateway_host;           /* empty: the address that the call comes from */
+    unsigned int gateway_port;      /* 0: the caller is no gateway, and wants the answer */
+    kv_extension extension;
+};
+
+struct kv_gateway {
+    kv_reason address;              /* HOST:PORT */
+    unsigned hyper age_ms;          /* of its last call. It is forgotten after an hour */
+};
+
+struct kv_happening {
+    unsigned hyper age_ms;
+    bool is_trouble;
+    kv_reason text;                 /* for people; later releases may change the words */
+};
+
+struct kv_recent {
+    kv_gateway gateways<KV_GATEWAYS_MAX>;
+    kv_happening happenings<KV_HAPPENINGS_MAX>;     /* the oldest first */
+    unsigned hyper memory_bytes;    /* that the process occupies */
+    unsigned hyper failed_calls;    /* since the start, as the next two */
+    unsigned hyper syncs;
+    unsigned hyper sync_us;         /* their time together */
+    unsigned int http_port;         /* of the status page; 0: none */
+    bool uses_https;
+};
+
+struct kv_recent_ok {
+    kv_recent recent;
+    kv_extension extension;
+};
+
+union kv_recent_result switch (kv_status status) {
+case KV_OK:
+    kv_recent_ok ok;
 default:
     kv_failure failure;
 };
@@ -2127,6 +2178,21 @@ default:
     kv_failure failure;
 };
 
+/* PEER_RECENT (KV_FEATURE_RECENT): the same as RECENT, for the status page of a peer. */
+
+struct kv_peer_recent_ok {
+    kv_envelope envelope;
+    kv_recent recent;
+    kv_extension extension;
+};
+
+union kv_peer_recent_result switch (kv_status status) {
+case KV_OK:
+    kv_peer_recent_ok ok;
+default:
+    kv_failure failure;
+};
+
 /* ---- the programs ---------------------------------------------------------------------------
  *
  * They come after all types: rpcgen for Java wants it so.
@@ -2154,6 +2220,7 @@ program KV_PROG {
         kv_whoami_result WHOAMI(kv_whoami_args) = 18;
         kv_health_result HEALTH(kv_health_args) = 19;
         kv_limit_result LIMIT(kv_limit_args) = 20;
+        kv_recent_result RECENT(kv_recent_args) = 21;
     } = 1;
     version KV_V2 {
         kv_put_result PUT(kv_put_args) = 1;
@@ -2176,6 +2243,7 @@ program KV_PROG {
         kv_whoami_result WHOAMI(kv_whoami_args) = 18;
         kv_health_result HEALTH(kv_health_args) = 19;
         kv_limit_result LIMIT(kv_limit_args) = 20;
+        kv_recent_result RECENT(kv_recent_args) = 21;
     } = 2;
 } = 0x20006b76;
 
@@ -2191,5 +2259,6 @@ program KV_PEER_PROG {
         kv_state_changes_result STATE_CHANGES(kv_state_changes_args) = 8;
         kv_features_result RAISE_LEVEL(kv_features_args) = 9;
         kv_report_result REPORT(kv_report_args) = 10;
+        kv_peer_recent_result PEER_RECENT(kv_report_args) = 11;
     } = 1;
 } = 0x20006b77;

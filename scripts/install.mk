@@ -71,6 +71,7 @@ INSTALLED = \
     644:scripts/kv_r_tls.sh:$(PREFIX)/share/rkv/kv_r_tls.sh \
     755:scripts/copy_keys.sh:$(PREFIX)/share/rkv/copy_keys.sh \
     644:scripts/rkv_alerts.yml:$(PREFIX)/share/rkv/rkv_alerts.yml \
+    644:scripts/rkv_dashboard.json:$(PREFIX)/share/rkv/rkv_dashboard.json \
     644:$(STAGE)/rkv.bash:$(PREFIX)/share/bash-completion/completions/rkv \
     644:$(STAGE)/rkv.zsh:$(PREFIX)/share/zsh/$(ZSH_FOLDER)/_rkv \
     644:$(STAGE)/rkv.fish:$(PREFIX)/share/fish/vendor_completions.d/rkv.fish \
@@ -108,6 +109,10 @@ install: stage
 	done
 	for link in $(LIBRARY_LINKS); do ln -sf librkv.so.$(VERSION) "$(DESTDIR)$$link" || exit; done
 	$(REFRESH_LINKER)
+	$(if $(DESTDIR)$(filter /usr /usr/local,$(PREFIX)),,printf '%s\n' \
+	  'Programs and librkv are found under this prefix after:' \
+	  '  export PATH=$(PREFIX)/bin:$(PREFIX)/sbin:$$PATH' \
+	  '  export PKG_CONFIG_PATH=$(LIBDIR)/pkgconfig LD_LIBRARY_PATH=$(LIBDIR)')
 
 # Folders that other programs use as well stay.
 uninstall:

@@ -26,12 +26,14 @@ groups:
             Start the replica, or check the network to its peer port. Under 2pc and forward, writes
             fail until it is back. If it is lost for good, see docs/operating.txt.
 
-      # Nobody else reports a single replica or a gateway. A target counts as rkv if it has had
-      # metrics of rkv in the last week.
+      # Nobody else reports a single replica, or a gateway to Redis. A target counts as rkv if it has
+      # had metrics of rkv in the last week. While another replica of its cluster answers, that one
+      # raises RkvReplicaDown or RkvNoLeader.
       - alert: RkvServerDown
         expr: >-
           up == 0 and on (job, instance)
-          (last_over_time(rkv_info[1w]) or last_over_time(rkv_etcd_connections[1w]))
+          (last_over_time(rkv_info[1w]) unless on (cluster)
+            (rkv_info and on (job, instance) rkv_peer_up))
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -39,6 +41,79 @@ groups:
           description: >-
             Start the server, and read its log. If it runs, check its option --http, its certificate
             and the network. If it was removed, remove its target too.
+
+      # The replicas report this, so it also finds a gateway that Prometheus does not scrape.
+      - alert: RkvGatewayDown
+        expr: >-
+          min by (cluster) (
+            (rkv_gateways_silent and rkv_gateways > 0) * on (job, instance) group_left (cluster)
+            rkv_info) > 0
+          unless on (cluster) count by (cluster) (
+            (rkv_peer_up == 0) * on (job, instance) group_left (cluster) rkv_info)
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} of the gateways for etcd's clients are silent"
+          description: >-
+            Start rkv-etcd. The status page and rkv status name its host. A gateway that was removed
+            is forgotten after an hour.
+
+      - alert: RkvNoGateway
+        expr: >-
+          max by (cluster) (
+            (rkv_gateways - rkv_gateways_silent and rkv_gateways > 0)
+            * on (job, instance) group_left (cluster) rkv_info) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "all gateways are silent, so etcd's clients have no store"
+          description: Start rkv-etcd. The status page and rkv status name its hosts.
+
+      - alert: RkvCallsFail
+        expr: >-
+          sum by (job) (rate(rkv_calls_ended_total{status=~"unavailable|busy|unknown"}[5m]))
+            / sum by (job) (rate(rkv_calls_ended_total[5m])) > 0.05
+          or sum by (job) (rate(rkv_etcd_calls_ended_total{code=~"4|8|13|14"}[5m]))
+            / sum by (job) (rate(rkv_etcd_calls_ended_total[5m])) > 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the calls of {{ $labels.job }} fail"
+          description: Read the events of the status page, and the logs of the gateways.
+
+      - alert: RkvSlowCalls
+        expr: >-
+          histogram_quantile(0.99, rate(rkv_write_duration_seconds_bucket[5m])) > 1
+          or histogram_quantile(0.99, rate(rkv_read_duration_seconds_bucket[5m])) > 1
+          or histogram_quantile(0.99, rate(rkv_etcd_write_duration_seconds_bucket[5m])) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            1 % of the calls of {{ $labels.instance }} take over {{ $value | humanizeDuration }}
+          description: >-
+            Compare the times of syncs, of round trips and of reads from disk in the dashboard. For
+            the last, raise --memory-mb.
+
+      - alert: RkvMemory
+        expr: process_resident_memory_bytes / rkv_memory_limit_bytes > 1.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its --memory-mb
+          description: >-
+            Look for many leases, connections or waiting calls in the dashboard. Raise --memory-mb
+            if the host has room.
+
+      - alert: RkvStateRepaired
+        expr: rkv_state_repaired == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "the state of {{ $labels.instance }} was damaged or wrong, and is replaced"
+          description: >-
+            The replica repairs itself, and its log has the cause. Check the disk and the memory of
+            its host.
 
       # A busy follower always lacks some writes. So the limit is a time: the writes of 30 s.
       - alert: RkvReplicaLags

@@ -178,8 +178,8 @@ leave_former_cluster() {
   [[ -e $settings ]] || return 0
   former=$(setting '# CLUSTER: ')
   # An older rkvd-join has not noted it.
-  [[ -n $former ]] ||
-    former=$(field "$(ask_local_replica "$(local_address)" -w json status)" cluster)
+  [[ -n $former ]] || former=$(field "$(ask_local_replica "$(local_address)" -w json status |
+    sed -n "/^    \"id\": $(setting RKVD_ID=),/,/^  }/p")" cluster)
   [[ -n $cluster && -n $former && $former != "$cluster" ]] || return 0
   [[ -n $discards ]] || fail "this host is a replica of the cluster $former, and $member is of \
 $cluster, as after a restore. --discard-local-data removes the local data, and joins that one"

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/latency_counts.h"
+#include "base/status.h"
 #include "base/time.h"
 #include "net/event_loop.h"
 
@@ -25,8 +26,10 @@ class LatencyMeter {
   LatencyMeter(const LatencyMeter&) = delete;
   LatencyMeter& operator=(const LatencyMeter&) = delete;
 
-  // `begun` is the loop's now() at the start of the request.
-  void ended(Kind kind, TimePoint begun) {
+  // `begun` is the loop's now() at the start of the request. A refusal is quick, and does not
+  // count.
+  void ended(Kind kind, TimePoint begun, const Status& status) {
+    if (!status.ok() && status.code() != StatusCode::kNotFound) return;
     if (ended_.empty() || ended_.back().begun != begun || ended_.back().kind != kind) {
       ended_.push_back({kind, begun, 0});
     }

@@ -126,7 +126,10 @@ Status Requests::check_memory(const kv::Command& command) const {
 // total order, a write without an operation id is not remembered.
 Result<ResultShares::Ticket> Requests::take_share(const Caller& caller,
                                                   const kv::Command& command) {
-  if (Status status = check_memory(command); !status.ok()) return status;
+  if (Status status = check_memory(command); !status.ok()) {
+    if (status.cause() == Cause::kStoreFull) ++writes_store_full_;
+    return status;
+  }
   replica::Manager* const keeper = backend_.keeper_of_results();
   if (keeper == nullptr) return ResultShares::Ticket{0};
   const TimePoint now = loop_.now();
@@ -162,6 +165,7 @@ std::string Requests::lease_user_of(const Caller& caller) const {
 // Everybody who may ask for the status sees this reason. Those of Redis name keys.
 void Requests::note_write(WriteWatch::Kind kind, const Status& status) {
   if (status.code() == StatusCode::kDenied) static_cast<void>(denied({}, status));
+  if (status.cause() == Cause::kStoreFull) ++writes_store_full_;
   const bool names_key = status.code() == StatusCode::kInternal &&
                          (cluster_.replication == Replication::kRedis ||
                           cluster_.replication == Replication::kRedisCluster);

@@ -62,6 +62,8 @@ class Requests {
   // may assign new ones.
   void enforce(const AccessRules& access) { access_ = &access; }
   // Null: everybody is an admin.
+  Logger& logger() const { return logger_; }
+  std::uint64_t writes_store_full() const { return writes_store_full_; }
   const AccessRules* access() const { return access_; }
   bool is_admin(const Caller& caller) const {
     return access_ == nullptr || access_->is_admin(caller);
@@ -176,6 +178,7 @@ class Requests {
   const WhyClosed why_closed_;
   net::EventLoop& loop_;
   Logger& logger_;
+  std::uint64_t writes_store_full_ = 0;
   WriteWatch writes_;
   LatencyMeter latency_{loop_};
   replica::Manager* manager_ = nullptr;  // both are null unless coordination is served
@@ -226,7 +229,7 @@ void Requests::propose(const Caller& caller, const kv::Command& command, Positio
                    const Status status =
                        write.status.ok() ? rules_.status_of(write.applied) : write.status;
                    note_write(kind, status);
-                   latency_.ended(LatencyMeter::kWrite, begun);
+                   latency_.ended(LatencyMeter::kWrite, begun, status);
                    end_trace(trace, status);
                    if (RKV_FAILPOINT_FAILS(client_before_answer))
                      return;  // its outcome is unknown then
@@ -252,7 +255,7 @@ void Requests::read(const Caller& caller, Read request, Done done) {
   backend_.read(std::move(request.key), used_options(request.options),
                 [this, begun = loop_.now(), trace = std::move(trace), done = std::move(done)](
                     const Status& status, const kv::Entry* entry, Position position) mutable {
-                  latency_.ended(LatencyMeter::kRead, begun);
+                  latency_.ended(LatencyMeter::kRead, begun, status);
                   if (trace != nullptr) {
                     const bool is_missing = status.ok() && entry == nullptr;
                     end_trace(trace,
@@ -277,7 +280,7 @@ void Requests::transact(const Caller& caller, Transact request, Done done) {
         [this, begun = loop_.now(), trace = std::move(trace), done = std::move(done)](
             const Status& read, const kv::Applied& applied) mutable {
           const Status status = read.ok() ? rules_.status_of(applied) : read;
-          latency_.ended(LatencyMeter::kRead, begun);
+          latency_.ended(LatencyMeter::kRead, begun, status);
           end_trace(trace, status);
           done(status, applied);
         });
@@ -306,7 +309,7 @@ void Requests::scan(const Caller& caller, const Page& request, Done done,
        done = std::move(done)](const Status& read, kv::ScanPage&& page) mutable {
         const Status status =
             read.ok() ? rules_.check_page_read(options, page.more && !is_only) : read;
-        latency_.ended(LatencyMeter::kRead, begun);
+        latency_.ended(LatencyMeter::kRead, begun, status);
         end_trace(trace, status);
         done(status, page);
       },

@@ -16,10 +16,12 @@ constexpr Features kFeatureLeases = 8;        // leases and COMPACT: new command
 constexpr Features kFeatureAccess = 16;       // WHOAMI and HEALTH
 constexpr Features kFeatureReport = 32;       // it tells its peers what the status page shows
 constexpr Features kFeatureLarge = 64;        // kLargeBounds, and the limit of size
+constexpr Features kFeatureRecent = 128;      // RECENT and PEER_RECENT
 
 // Those of this program.
 constexpr Features kOwnFeatures = kFeatureFeatures | kFeatureStateChanges | kFeatureWatch |
-                                  kFeatureLeases | kFeatureAccess | kFeatureReport | kFeatureLarge;
+                                  kFeatureLeases | kFeatureAccess | kFeatureReport | kFeatureLarge |
+                                  kFeatureRecent;
 
 // The counters of STATUS with the features of a server, and with those that it shares with all its
 // peers.

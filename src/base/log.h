@@ -4,6 +4,9 @@
 
 #include <string_view>
 #include <utility>
+#include <vector>
+
+#include "base/recent.h"
 
 namespace rkv {
 
@@ -19,6 +22,18 @@ class Logger {
   // Writes one line, without a newline at the end. The line says first what happened, then where,
   // then what to do.
   virtual void write(LogLevel level, std::string_view line) = 0;
+
+  // Keeps an event for the status page and `rkv status --events`, and writes no line. The text must
+  // name no key and no client. Only the logger of rkvd keeps any.
+  enum class Tone { kPlain, kTrouble };
+  virtual void note(Tone /*tone*/, std::string_view /*text*/) {}
+  virtual std::vector<Happening> happenings() const { return {}; }
+  // Both: an event, and a line with the same text.
+  void announce(Tone tone, std::string_view text) {
+    note(tone, text);
+    const LogLevel level = tone == Tone::kPlain ? LogLevel::kInfo : LogLevel::kWarning;
+    if (enabled(level)) write(level, text);
+  }
 
   bool enabled(LogLevel level) const { return level <= level_; }
 

@@ -184,6 +184,28 @@ struct Description<Whoami> {
 template struct Call<Whoami>;
 
 template <>
+struct Description<AskRecent> {
+  static constexpr auto kProcedure = procedure(RECENT, xdr_kv_recent_args, xdr_kv_recent_result);
+  static kv_recent_args args(const AskRecent& request, const Copy& /*copy*/) {
+    return {const_cast<char*>(request.gateway_host.c_str()), request.gateway_port, {}};
+  }
+  static Recent read(const kv_recent_ok& ok, const std::string& /*server*/) {
+    const kv_recent& it = ok.recent;
+    Recent recent{{},       {},         it.memory_bytes, it.failed_calls,
+                  it.syncs, it.sync_us, it.http_port,    it.uses_https != FALSE};
+    for (const auto& [address, age_ms] : items_of(it.gateways)) {
+      recent.gateways.push_back({one_line(address), age_ms});
+    }
+    for (const auto& [age_ms, is_trouble, text] : items_of(it.happenings)) {
+      recent.happenings.push_back({age_ms, is_trouble != FALSE, one_line(text)});
+    }
+    return recent;
+  }
+  static Recent of_older_server(const std::string& /*server*/) { return {}; }
+};
+template struct Call<AskRecent>;
+
+template <>
 struct Description<AskMembers> {
   static constexpr auto kProcedure =
       procedure(MEMBERS, xdr_kv_members_args, OwnResult<MembersOk>::xdr);

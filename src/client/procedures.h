@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/recent.h"
 #include "base/time.h"
 #include "base/unique_function.h"
 #include "client/client_options.h"
@@ -117,6 +118,14 @@ struct AskStatus {
 struct TryHealth {
   using Answer = Result<HealthTrial>;
   bool writes = false;
+};
+
+// What a server has seen lately; nothing from a release before 0.3.0. With a port, the caller
+// instead names itself as a gateway.
+struct AskRecent {
+  using Answer = Result<Recent>;
+  std::string gateway_host = {};  // empty: the address that the call comes from
+  std::uint16_t gateway_port = 0;
 };
 
 // Who this client is to the server, and what it may do there.

@@ -89,6 +89,7 @@ Status repair(ReplicaFiles& files, const LostState& lost) {
   if (const std::string damage = damage_of_log(files); !damage.empty()) {
     return Status::internal(lost.reason + "; its log has lost votes too: " + damage + advice);
   }
+  files.logger().note(Logger::Tone::kTrouble, kRepairHappening);
   files.logger().error("{}; the replica keeps its log, and gets the state of another one",
                        lost.reason);
   (*own)[std::string(storage::kLostName)] = xdr::encode(lost);

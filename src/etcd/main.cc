@@ -17,6 +17,7 @@
 #include "etcd/backend.h"
 #include "etcd/gateway.h"
 #include "etcd/gateway_options.h"
+#include "etcd/presence.h"
 #include "etcd/server.h"
 #include "http/probes.h"
 #include "posix/log_sink.h"
@@ -37,6 +38,10 @@ int refuse(const Status& status, int exit_status) {
   return exit_status;
 }
 
+client::Target target_of(const GatewayOptions& options) {
+  return {options.servers, net::Transport::kTcp, options.rkvd_tls.context()};
+}
+
 // The parts of the running program.
 class Program final : public net::EventLoop::Handler {
  public:
@@ -45,8 +50,7 @@ class Program final : public net::EventLoop::Handler {
         loop_(loop),
         logger_(posix::make_stderr_logger(options.log_level)),
         memory_{options.limits.bytes_max},
-        backend_(loop, *logger_,
-                 {options.servers, net::Transport::kTcp, options.rkvd_tls.context()},
+        backend_(loop, *logger_, target_of(options),
                  [this](const Status& it) { take_attempt(it); }),
         gateway_({backend_, memory_, counts_, options.door, metrics_, options.advertised,
                   options.spool_dir}),
@@ -74,6 +78,7 @@ class Program final : public net::EventLoop::Handler {
                                options_.listen.front().address.to_string() +
                                (options_.client_tls.context() == nullptr ? "" : " with TLS");
       logger_->info("{}", line);
+      const Presence presence(backend_, target_of(options_), options_.listen.front().address);
       log_failure(manager.ready(line));
       loop_.run_until([this] { return has_ended(); }, kNever);
     }

@@ -109,7 +109,8 @@ void Membership::publish() {
   now.has_just_left = was_member && !is_member_;
   for (const Listener& listener : listeners_) listener(now);
   if (is_new)
-    environment_.logger.info("the replicas of this cluster are now {}", describe(newest_.list));
+    environment_.logger.announce(Logger::Tone::kPlain,
+                                 "the replicas of this cluster are now " + describe(newest_.list));
 }
 
 }  // namespace rkv::members

@@ -1,13 +1,16 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/cluster.h"
+#include "base/recent.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "client/cluster_verdict.h"
+#include "monitor/past.h"
 #include "wire/peer_messages.h"
 
 namespace rkv::monitor {
@@ -18,6 +21,7 @@ struct Surveyed {
   Result<wire::Report> report = Status::unavailable("no answer");
   bool is_older_release = false;  // it is up, but has no REPORT
   Duration down_for = {};         // 0: it is up, or was a moment ago
+  std::optional<Recent> recent = {};
 };
 
 // A round of questions to all replicas.
@@ -29,11 +33,11 @@ struct Survey {
   Position chosen_earlier = 0;
 };
 
-// What the status page shows. Pure.
+// What the status page shows. Pure. The survey is added to `past`.
 struct ClusterView {
   std::string json;  // docs/monitoring.txt has its fields
   Position chosen = 0;
 };
-ClusterView view_of(const Cluster& cluster, const Survey& survey);
+ClusterView view_of(const Cluster& cluster, const Survey& survey, Past& past, TimePoint now);
 
 }  // namespace rkv::monitor

@@ -64,7 +64,16 @@ void add_cache_metrics(const datadir::ReplicaFiles& files, Metrics& metrics) {
                         [&files] { return files.store().read_times(); });
 }
 
-void add_peer_metrics(const peers::Peers& peers, Metrics& metrics) {
+void add_peer_metrics(const peers::Peers& peers, const rpc::Server& peer_port, Metrics& metrics) {
+  metrics.add_counter(
+      "peer_received_bytes", "bytes that other replicas have sent to this one",
+      [&] { return peers.traffic().received + peer_port.counters().bytes_received; }, kNotInStatus);
+  metrics.add_counter(
+      "peer_sent_bytes", "bytes that this replica has sent to the others",
+      [&] { return peers.traffic().sent + peer_port.counters().bytes_sent; }, kNotInStatus);
+  metrics.add_histogram("rkv_peer_round_trip_duration_seconds",
+                        "time of a short call to another replica, twice a second",
+                        [&peers] { return peers.round_trips(); });
   metrics.add_family({"rkv_peer_up",
                       Metric::Kind::kGauge,
                       "1 if this replica is connected with the other one",

@@ -5,6 +5,7 @@
 #include "paxos/paxos.h"
 #include "peers/peers.h"
 #include "replica/manager.h"
+#include "rpc/server.h"
 #include "twopc/twopc.h"
 
 namespace rkv::monitor {
@@ -15,7 +16,7 @@ namespace rkv::monitor {
 void add_disk_metrics(const datadir::ReplicaFiles& files, const replica::Manager& manager,
                       Metrics& metrics);
 void add_cache_metrics(const datadir::ReplicaFiles& files, Metrics& metrics);
-void add_peer_metrics(const peers::Peers& peers, Metrics& metrics);
+void add_peer_metrics(const peers::Peers& peers, const rpc::Server& peer_port, Metrics& metrics);
 void add_paxos_metrics(const paxos::Paxos& paxos, const peers::Peers& peers, Metrics& metrics);
 void add_twopc_metrics(const twopc::TwoPc& twopc, Metrics& metrics);
 

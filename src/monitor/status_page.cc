@@ -26,6 +26,12 @@ StatusPage::StatusPage(http::Server& server, Environment environment)
   });
   server.add("/status.json",
              [this](http::Server::Respond respond) { request(std::move(respond)); });
+  plan_survey();
+}
+
+void StatusPage::plan_survey() {
+  timer_ = environment_.loop.add_timer(environment_.loop.now() + Past::kStep,
+                                       [this] { begin_survey(); });
 }
 
 void StatusPage::request(http::Server::Respond respond) {
@@ -38,11 +44,17 @@ void StatusPage::request(http::Server::Respond respond) {
 
 void StatusPage::begin_survey() {
   const Cluster& cluster = environment_.cluster;
+  environment_.loop.cancel_timer(timer_);
   survey_ = std::make_shared<Survey>();
   for (const ReplicaAddress& address : cluster.for_clients()) {
     if (environment_.peers != nullptr || address.id == cluster.self) {
       survey_->replicas.push_back({address, Status::unavailable("it has not answered within 1 s")});
     }
+  }
+  for (const Member& member : cluster.members.members) {
+    const auto is_it = [&member](const Surveyed& it) { return it.address.id == member.address.id; };
+    if (member.votes || std::ranges::any_of(survey_->replicas, is_it)) continue;
+    survey_->replicas.push_back({member.address, Status::unavailable("it has not joined yet")});
   }
   std::ranges::sort(survey_->replicas, {}, [](const Surveyed& each) { return each.address.id; });
   survey_->read = Status::unavailable("a read has not ended in time");
@@ -61,15 +73,25 @@ void StatusPage::ask(std::size_t index) {
   Surveyed& asked = survey_->replicas[index];
   if (asked.address.id == environment_.cluster.self) {
     asked.report = environment_.own_report();
+    asked.recent = environment_.own_recent();
     return;
   }
+  const Member* const member = environment_.cluster.members.find(asked.address.id);
+  if (member != nullptr && !member->votes && !member->has_joined()) return;
   for (const env::PeerState& peer : environment_.peers->states()) {
     if (peer.id != asked.address.id || peer.up) continue;
     asked.report = Status::unavailable(peer.reason);
     asked.down_for = environment_.loop.now() - peer.since;
     return;
   }
-  ++missing_;
+  missing_ += 2;
+  environment_.peers->call(
+      wire::kPeerRecent, asked.address.id, {},
+      [this, index, weak = std::weak_ptr(survey_)](env::Called<Recent> called) {
+        if (weak.expired()) return;
+        if (called.status.ok()) survey_->replicas[index].recent = std::move(called.answer);
+        arrived();
+      });
   environment_.peers->call(
       wire::kReport, asked.address.id, {},
       [this, index, weak = std::weak_ptr(survey_)](env::Called<wire::Report> called) {
@@ -91,7 +113,8 @@ void StatusPage::end_survey() {
   const TimePoint now = environment_.loop.now();
   const bool is_mark_due = now - newer_.at >= kLagTime;
   survey_->chosen_earlier = (is_mark_due ? newer_ : older_).chosen;
-  ClusterView view = view_of(environment_.cluster, *std::exchange(survey_, nullptr));
+  ClusterView view = view_of(environment_.cluster, *std::exchange(survey_, nullptr), past_, now);
+  plan_survey();
   if (is_mark_due) older_ = std::exchange(newer_, {now, view.chosen});
   json_ = std::move(view.json);
   surveyed_at_ = now;

@@ -19,14 +19,15 @@
 namespace rkv::monitor {
 
 // Serves the status page, and its data at /status.json. It asks the other replicas at their peer
-// ports. All browsers share one survey, so their number does not matter to the cluster. For the
-// loop's thread.
+// ports. All browsers share one survey, so their number does not matter to the cluster. Without
+// any it still makes one for each point of the plots. For the loop's thread.
 class StatusPage {
  public:
   struct Environment {
     const Cluster& cluster;
     peers::Peers* peers;  // null for a gateway to Redis, which shows itself only
     std::function<wire::Report()> own_report;
+    std::function<Recent()> own_recent;
     http::Probes& probes;
     net::EventLoop& loop;
   };
@@ -39,6 +40,7 @@ class StatusPage {
 
  private:
   void request(http::Server::Respond respond);
+  void plan_survey();
   void begin_survey();
   void ask(std::size_t index);
   void arrived();
@@ -46,9 +48,10 @@ class StatusPage {
 
   const Environment environment_;
   std::vector<http::Server::Respond> waiting_;
-  std::shared_ptr<Survey> survey_;  // null between two; answers hold it weakly
-  std::size_t missing_ = 0;         // answers of that survey
-  net::EventLoop::TimerId timer_ = 0;
+  std::shared_ptr<Survey> survey_;     // null between two; answers hold it weakly
+  std::size_t missing_ = 0;            // answers of that survey
+  net::EventLoop::TimerId timer_ = 0;  // ends that survey, or begins the next one
+  Past past_;
   std::string json_;  // of the last survey
   TimePoint surveyed_at_ = kLongAgo;
   // The chosen slots at two earlier moments, at least a second apart.

@@ -30,11 +30,12 @@ bool TlsContexts::reload(Logger& logger) {
   const std::string name = owner_.empty() ? "certificates" : "certificates of " + owner_;
   has_reload_failed_ = !status.ok();
   if (!status.ok()) {
+    logger.note(Logger::Tone::kTrouble, "a reload of certificates has failed");
     logger.error("reload failed: {}; the old {} stay in force", status.reason(), name);
     return false;
   }
   for (std::size_t i = 0; i < all_.size(); ++i) *all_[i].context = *fresh.all_[i].context;
-  logger.info("reloaded the {}", name);
+  logger.announce(Logger::Tone::kPlain, fmt::format("reloaded the {}", name));
   return true;
 }
 

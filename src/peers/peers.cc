@@ -1,5 +1,7 @@
 #include "peers/peers.h"
 
+#include <fmt/format.h>
+
 #include <kv.h>
 
 #include <utility>
@@ -17,8 +19,10 @@ constexpr Duration kPassing = seconds(1);  // then a reason that may pass by its
 // If nothing comes through on a connection, it is closed as soon as the peer counts as down, and
 // opened again without a pause. TCP itself would wait longer and longer, and a cluster whose
 // network works again would wait with it.
-rpc::ChannelOptions channel_options(const Peers::Options& peers) {
+rpc::ChannelOptions channel_options(const Peers::Options& peers,
+                                    std::shared_ptr<rpc::Traffic> traffic) {
   rpc::ChannelOptions options;
+  options.traffic = std::move(traffic);
   options.stay_connected = true;
   options.connect_timeout = peers.meeting_timeout;
   options.silence_timeout = peers.meeting_timeout;
@@ -74,7 +78,7 @@ void Peers::start(Listener* listener) {
 void Peers::connect(Peer& peer) {
   const auto make_channel = [this, &peer] {
     return std::make_unique<PeerChannel>(cluster_, peer.address, loop_, resolver_, logger_,
-                                         channel_options(options_));
+                                         channel_options(options_, traffic_));
   };
   peer.channel = make_channel();
   peer.large_channel = make_channel();
@@ -144,7 +148,8 @@ void Peers::meet(Peer& peer) {
                             meetings_.meeting_for(peer.state.id)};
   peer.channel->call<wire::MeetArgs, wire::MeetResult>(
       wire::kMeet, args, loop_.now() + options_.meeting_timeout,
-      [this, &peer](const rpc::CallOutcome& outcome, wire::MeetResult& result) {
+      [this, &peer, sent = loop_.now()](const rpc::CallOutcome& outcome, wire::MeetResult& result) {
+        if (outcome.answered()) round_trips_.add(net::EventLoop::read_clock() - sent);
         met(peer, outcome, result);
       });
 }
@@ -207,15 +212,22 @@ void Peers::ask_features(Peer& peer) {
                     });
 }
 
+void Peers::note(const Peer& peer, Logger::Tone tone, std::string_view what) {
+  logger_.note(tone, fmt::format("{} ({}) {}", name_of(peer.state.id), peer.address.host, what));
+}
+
 void Peers::set_up(Peer& peer) {
   if (peer.state.up) return;
   peer.state = {peer.state.id, true, "", loop_.now()};
   logger_.info("{} is up", name_of(peer.state.id));
+  if (std::exchange(peer.is_noted_down, false)) note(peer, Logger::Tone::kPlain, "is back");
   if (listener_ != nullptr) listener_->peer_up(peer.state.id);
 }
 
 // A reason that may pass by itself, as after a start, is logged only if it lasts.
 void Peers::set_down(Peer& peer, const std::string& reason, bool is_passing) {
+  if (peer.state.up) note(peer, Logger::Tone::kTrouble, "is down");
+  peer.is_noted_down |= peer.state.up;
   const bool is_same = !peer.state.up && peer.state.reason == reason;
   const std::string line = name_of(peer.state.id) + " is down: " + reason;
   if (!is_same) peer.log_at = is_passing ? loop_.now() + kPassing : loop_.now();
@@ -294,6 +306,7 @@ std::unique_ptr<PeerChannel> Peers::open_channel(ReplicaId to) const {
   if (address == nullptr) return nullptr;
   rpc::ChannelOptions options;
   options.record_size_max = kPeerRecordSizeMax;
+  options.traffic = traffic_;
   options.source = options_.source;
   options.tls = options_.tls;
   return std::make_unique<PeerChannel>(cluster_, *address, loop_, resolver_, logger_, options);

@@ -6,12 +6,14 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/cluster.h"
 #include "base/features.h"
 #include "base/ids.h"
+#include "base/latency_counts.h"
 #include "base/log.h"
 #include "base/time.h"
 #include "env/transport.h"
@@ -109,6 +111,9 @@ class Peers final : public env::Transport<protocol::Message> {
 
   std::vector<env::PeerState> states() const;
   bool is_up(ReplicaId peer) const;
+  // Of the connections that this replica has opened.
+  const rpc::Traffic& traffic() const { return *traffic_; }
+  const LatencyCounts& round_trips() const { return round_trips_; }
   // The features that this replica and all its peers have. A peer that is down has none.
   Features common_features() const;
   // kUnavailable, with advice, unless this peer is up and has named these features.
@@ -128,6 +133,7 @@ class Peers final : public env::Transport<protocol::Message> {
     std::unique_ptr<PeerChannel> large_channel;  // for all others
     net::EventLoop::TimerId meeting_timer = 0;
     bool is_meeting = false;           // a meeting has no answer yet
+    bool is_noted_down = false;        // the last event about it says so
     bool has_news = false;             // another meeting must follow at once
     bool is_older_release = false;     // that knows only KV_PHASE_HELLO
     std::optional<Features> features;  // as it has named them on this connection
@@ -136,6 +142,7 @@ class Peers final : public env::Transport<protocol::Message> {
   };
 
   Status why_down(ReplicaId peer) const;
+  void note(const Peer& peer, Logger::Tone tone, std::string_view what);
   void add(const ReplicaAddress& address);
   void connect(Peer& peer);
   void end_connections(Peer& peer);
@@ -156,6 +163,8 @@ class Peers final : public env::Transport<protocol::Message> {
   net::EventLoop& loop_;
   net::Resolver& resolver_;
   Logger& logger_;
+  const std::shared_ptr<rpc::Traffic> traffic_ = std::make_shared<rpc::Traffic>();
+  LatencyCounts round_trips_;  // of meetings
   const Options options_;
   Listener* listener_ = nullptr;
   std::map<ReplicaId, Peer> peers_;

@@ -50,4 +50,11 @@ std::uint64_t memory_allowed() {
   return std::min(least, memory_of_cgroup());
 }
 
+std::uint64_t memory_resident() {
+  std::uint64_t pages = 0;
+  std::uint64_t resident = 0;
+  std::ifstream("/proc/self/statm") >> pages >> resident;
+  return resident * static_cast<std::uint64_t>(getpagesize());
+}
+
 }  // namespace rkv::posix

@@ -30,6 +30,9 @@ ExitStatus usage_error(const std::string& what, const Session& session,
 }
 
 std::string no_such_command(const std::string& typed, const Session& session) {
+  if (const CommandSpec* const outside = find_command(typed, false)) {
+    return fmt::format("{0} works only outside the shell: run 'rkv {0}'", outside->name);
+  }
   std::string text = fmt::format("there is no command {}", printable(typed));
   const CommandSpec* const nearest = nearest_command(typed, session.in_shell());
   if (nearest != nullptr) text += fmt::format(" (did you mean {}?)", nearest->name);

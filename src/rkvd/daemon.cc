@@ -147,6 +147,9 @@ void Daemon::add_metrics() {
   metrics_.add_gauge(
       "rpcbind_registered", "network ids (tcp, tcp6, udp, udp6) registered with rpcbind",
       [this] { return std::uint64_t{registration_ == nullptr ? 0 : registration_->registered()}; });
+  metrics_.add_gauge(
+      "memory_limit_bytes", "the value of --memory-mb", [this] { return options_.memory_bytes; },
+      Metric::Shown::kNowhere);
   metrics_.add_gauge(kFeaturesCounter, "the features of this server, as bits",
                      [] { return kOwnFeatures; });
   metrics_.add_gauge(
@@ -208,6 +211,7 @@ void Daemon::announce() {
   const ReplicaAddress* const own = cluster_.find(cluster_.self);
   if (own != nullptr && node_->has_peers()) security_->check_own_host(own->host);
   check_certificates();
+  limit_watch_.emplace(metrics_, loop_, logger_);
   loop_.post([this] {
     tell_manager(service_manager_.ready("replica " + std::to_string(cluster_.self.value) +
                                         " takes clients at " + list_of(ports_.clients)));

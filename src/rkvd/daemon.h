@@ -13,6 +13,7 @@
 #include "net/resolver.h"
 #include "posix/service_manager.h"
 #include "rkvd/daemon_options.h"
+#include "rkvd/event_log.h"
 #include "rkvd/http_port.h"
 #include "rkvd/node.h"
 #include "rkvd/ports.h"
@@ -86,6 +87,7 @@ class Daemon {
   std::unique_ptr<HttpPort> http_port_;                     // null without --http
   std::unique_ptr<rpc::RpcbindRegistration> registration_;  // null with --rpcbind=off
   std::optional<Watchdog> watchdog_;                        // while it serves
+  std::optional<LimitWatch> limit_watch_;                   // the same
 
   // While clients are drained: the number of calls that they have made, and when it last grew.
   std::uint64_t calls_seen_ = 0;

@@ -23,8 +23,9 @@ HttpPort::HttpPort(const Node::Environment& environment, Node& node,
               environment.security.for_https()),
       probes_(server_, environment.loop, "rkv_", environment.metrics,
               trial_of(node.service().requests(), std::move(is_stopping))),
-      page_(server_, {environment.cluster, node.peers(), [&node] { return node.report(); }, probes_,
-                      environment.loop}) {}
+      page_(server_,
+            {environment.cluster, node.peers(), [&node] { return node.report(); },
+             [&node] { return node.service().recent().report(); }, probes_, environment.loop}) {}
 
 Result<std::unique_ptr<HttpPort>> HttpPort::open(const Node::Environment& environment, Node& node,
                                                  std::function<bool()> is_stopping) {
@@ -34,6 +35,8 @@ Result<std::unique_ptr<HttpPort>> HttpPort::open(const Node::Environment& enviro
   std::unique_ptr<HttpPort> port(new HttpPort(environment, node, std::move(is_stopping)));
   const Result<std::string> url = port->server_.listen(addresses.value());
   if (!url.ok()) return Status(url.status().code(), "--http " + url.status().reason());
+  node.service().recent().show_http_port(addresses.value().front().address.port(),
+                                         environment.security.for_https() != nullptr);
   environment.logger.info("the status page is at {0}, and the metrics at {0}metrics", url.value());
   return port;
 }

@@ -12,6 +12,7 @@
 #include "posix/system.h"
 #include "rkvd/daemon.h"
 #include "rkvd/daemon_options.h"
+#include "rkvd/event_log.h"
 #include "rkvd/ports.h"
 
 namespace rkv::daemon {
@@ -39,9 +40,10 @@ int run_program(int argument_count, char** arguments, char** environment) {
   if (!manager.ok()) return refuse_to_start(manager.status());
   const std::string lowered = set_port_limits(posix::raise_descriptor_limit(), options);
   if (!lowered.empty()) logger->warning("{}", lowered);
+  EventLog events(*logger, options.log_level);
   bool starts_again = true;
   while (starts_again) {
-    Result<std::unique_ptr<Daemon>> daemon = Daemon::start(options, *logger, manager.value());
+    Result<std::unique_ptr<Daemon>> daemon = Daemon::start(options, events, manager.value());
     if (!daemon.ok()) return refuse_to_start(daemon.status());
     options.restore_file.clear();  // the replica has data now
     starts_again = daemon.value()->run();

@@ -7,6 +7,7 @@
 
 #include "base/counted.h"
 #include "base/election_times.h"
+#include "base/version.h"
 #include "monitor/replica_metrics.h"
 #include "posix/system.h"
 #include "service/client_metrics.h"
@@ -196,7 +197,7 @@ void ReplicaNode::serve_status() {
   Metrics& metrics = environment_.metrics;
   service::StatusService& status = client_service_.status();
   status.show_peers(peers_);
-  monitor::add_peer_metrics(peers_, metrics);
+  monitor::add_peer_metrics(peers_, environment_.peer_server, metrics);
   monitor::add_disk_metrics(data_->files, manager_, metrics);
   monitor::add_cache_metrics(data_->files, metrics);
   if (protocol_.twopc != nullptr) {
@@ -212,6 +213,9 @@ void ReplicaNode::serve_status() {
   }
   peer_service_.add(wire::kReport,
                     [this](ReplicaId, const wire::ReportWanted&, auto done) { done(report()); });
+  peer_service_.add(wire::kPeerRecent, [this](ReplicaId, const wire::ReportWanted&, auto done) {
+    done(client_service_.recent().report());
+  });
 }
 
 wire::Report ReplicaNode::report() {
@@ -286,6 +290,9 @@ Status ReplicaNode::begin(const Ports& ports) {
   const bool takes_udp =
       std::any_of(endpoints.begin(), endpoints.end(),
                   [](const net::Endpoint& each) { return each.transport == net::Transport::kUdp; });
+  environment_.logger.note(Logger::Tone::kPlain,
+                           fmt::format("replica {} has started, with version {}",
+                                       environment_.cluster.self.value, kSoftwareVersion));
   environment_.logger.info(
       "replica {} of cluster {}, replication {}, has started (start number {}): {}, "
       "clients at {} ({}){}{}",

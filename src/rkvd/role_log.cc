@@ -23,8 +23,9 @@ void RoleLog::log_leader(const protocol::Role& role, const paxos::Paxos& paxos, 
     logger_.warning("this replica does not lead any more: {}", view.stepped_down_because);
   }
   if (role.leader == ReplicaId{}) {
-    if (!is_planned) logger_.warning("there is no leader");
+    if (!is_planned) logger_.announce(Logger::Tone::kTrouble, "there is no leader");
   } else {
+    logger_.note(Logger::Tone::kPlain, fmt::format("replica {} leads", role.leader.value));
     logger_.info("the leader is replica {}, with ballot {}.{}", role.leader.value,
                  view.ballot.round, view.ballot.replica.value);
   }

@@ -61,12 +61,14 @@ bool Security::reload() {
   Result<api::AccessRules> rules = api::AccessRules::read(options_.access_file);
   has_rules_reload_failed_ = !rules.ok();
   if (!rules.ok()) {
+    logger_.note(Logger::Tone::kTrouble, "a reload of the access rules has failed");
     logger_.error("reload failed: {}; the old access rules stay in force", rules.status().reason());
     return false;
   }
   const bool is_same = rules.value() == *access_;
   *access_ = std::move(rules).value();
-  logger_.info("reloaded the access rules: they {}", is_same ? "are the same" : "have changed");
+  logger_.announce(Logger::Tone::kPlain, std::string("reloaded the access rules: they ") +
+                                             (is_same ? "are the same" : "have changed"));
   return !is_same;
 }
 

@@ -34,6 +34,12 @@ struct ChannelTls {
   std::uint32_t version = 0;
 };
 
+// Bytes of records, without those of TLS.
+struct Traffic {
+  std::uint64_t sent = 0;
+  std::uint64_t received = 0;
+};
+
 struct ChannelOptions {
   Duration connect_timeout = seconds(5);  // for one attempt with its look-up; again for TLS
   // A connection counts as lost when the other machine's TCP has acknowledged neither data nor
@@ -49,6 +55,7 @@ struct ChannelOptions {
   SourceChoice source;                      // empty: the system's choice
   // If either side refuses TLS, that is a failed attempt with the error RPC_AUTHERROR.
   ChannelTls tls;
+  std::shared_ptr<Traffic> traffic = nullptr;  // is added to, unless it is null
 };
 
 // A connection to one server that carries many calls at once. Connects when it is first needed, and

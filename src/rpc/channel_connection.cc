@@ -297,6 +297,7 @@ void Channel::Connection::flush() {
   if (now - written_at_ >= kPauseBeforeCheck && is_closed_by_server(stream_->descriptor())) return;
   written_at_ = now;
   net::IoResult result = output_.write(*stream_);
+  if (options_.traffic != nullptr) options_.traffic->sent += result.bytes;
   if (result.kind == net::IoResult::Kind::kBytes) result = stream_->flush();
   is_writable_ = result.kind == net::IoResult::Kind::kBytes;
   if (result.kind == net::IoResult::Kind::kError) {
@@ -337,6 +338,7 @@ void Channel::Connection::read() {
     const net::IoResult result = stream_->read(space.data(), space.size());
     switch (result.kind) {
       case net::IoResult::Kind::kBytes:
+        if (options_.traffic != nullptr) options_.traffic->received += result.bytes;
         reader_->received(result.bytes);
         if (!take_replies()) return;
         reader_->keep_rest();

@@ -117,6 +117,7 @@ void Connection::read_once() {
       if (!std::exchange(has_input_, true) && space[0] == kTlsHandshake && tls_peer_ == nullptr) {
         return take_client_hello({space.data(), result.bytes});
       }
+      server_.counters_.bytes_received += result.bytes;
       reader_.received(result.bytes);
       take_records();
       if (!closed_ && !paused_ && stream_->has_buffered_input()) go_on_next_turn();
@@ -384,6 +385,7 @@ void Connection::flush() {
     if (result.kind != net::IoResult::Kind::kBytes) break;
     output_.consume(result.bytes);
     server_.counters_.output_bytes -= result.bytes;
+    server_.counters_.bytes_sent += result.bytes;
     active_ = write_progress_ = server_.loop_.now();
     if (result.bytes < content.size()) break;
   }

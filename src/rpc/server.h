@@ -90,6 +90,8 @@ struct ServerCounters {
   std::uint64_t calls_parked = 0;       // not counted in calls_waiting, now
   std::uint64_t output_bytes = 0;       // encoded and not written, now
   std::uint64_t input_bytes = 0;        // of memory for incomplete records, now
+  std::uint64_t bytes_received = 0;     // of records over TCP, as the next one
+  std::uint64_t bytes_sent = 0;
   std::uint64_t accepted = 0;
   std::uint64_t refused = 0;     // connections over a limit, or refused by the filter
   std::uint64_t calls = 0;       // understood as calls

@@ -27,6 +27,10 @@ void add_port_metrics(const rpc::Server& server, Metrics& metrics) {
                     of(&Counters::output_bytes));
   metrics.add_gauge("input_bytes", "bytes of memory for calls that have arrived in part",
                     of(&Counters::input_bytes));
+  metrics.add_counter("client_received_bytes", "bytes of calls over TCP",
+                      of(&Counters::bytes_received), Metric::Shown::kNowhere);
+  metrics.add_counter("client_sent_bytes", "bytes of answers over TCP", of(&Counters::bytes_sent),
+                      Metric::Shown::kNowhere);
   metrics.add_counter("connections_accepted", "connections that were accepted",
                       of(&Counters::accepted));
   metrics.add_counter("connections_refused",
@@ -118,10 +122,14 @@ void add_server_metrics(const api::Requests& requests, Metrics& metrics) {
   metrics.add_gauge(
       "has_problem", "1 if the server reports a problem; rkv status shows it",
       [&metrics] { return metrics.problems().empty() ? 0 : 1; }, kShown);
+  metrics.add_counter(
+      "writes_store_full", "writes refused at the limit of size, or of the memory for leases",
+      [&requests] { return requests.writes_store_full(); }, kShown);
   metrics.add_histogram("rkv_read_duration_seconds",
-                        "time of gets, pages and transactions that only read",
+                        "time of gets, pages and transactions that only read, unless they fail",
                         [&requests] { return requests.latency().of(api::LatencyMeter::kRead); });
-  metrics.add_histogram("rkv_write_duration_seconds", "time of writes, until their answer",
+  metrics.add_histogram("rkv_write_duration_seconds",
+                        "time of writes, until their answer, unless they fail",
                         [&requests] { return requests.latency().of(api::LatencyMeter::kWrite); });
 }
 

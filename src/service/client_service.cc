@@ -108,6 +108,8 @@ bool_t serve(const Args& args, WireResult* result, svc_req* request) {
     Row::kHandler(requests, args, std::move(reply));
   } else if constexpr (std::is_invocable_v<Handler, StatusService&, Args, decltype(reply)>) {
     (service.status().*Row::kHandler)(args, std::move(reply));
+  } else if constexpr (std::is_invocable_v<Handler, RecentService&, Args, decltype(reply)>) {
+    (service.recent().*Row::kHandler)(args, std::move(reply));
   } else if (service.members()) {
     (*service.members().*Row::kHandler)(args, std::move(reply));
   } else {
@@ -122,7 +124,10 @@ bool_t serve(const Args& args, WireResult* result, svc_req* request) {
 
 ClientService::ClientService(api::Requests& requests, rpc::Server& server, Metrics& metrics,
                              net::EventLoop& loop, const api::AccessRules* access)
-    : requests_(requests), counts_(server, metrics), status_(requests, metrics, loop) {
+    : requests_(requests),
+      counts_(server, metrics),
+      status_(requests, metrics, loop),
+      recent_(requests, metrics, loop) {
   add_client_metrics(server, requests, metrics);
   server.add_program(KV_PROG, KV_V1, kv_prog_1, this);
   server.add_program(KV_PROG, KV_V2, kv_prog_2, this);

@@ -12,6 +12,7 @@
 #include "rpc/server.h"
 #include "service/call_counts.h"
 #include "service/member_service.h"
+#include "service/recent_service.h"
 #include "service/status_service.h"
 
 namespace rkv::service {
@@ -39,12 +40,14 @@ class ClientService {
 
   api::Requests& requests() { return requests_; }
   StatusService& status() { return status_; }
+  RecentService& recent() { return recent_; }
   std::optional<MemberService>& members() { return members_; }
 
  private:
   api::Requests& requests_;
   CallCounts counts_;
   StatusService status_;
+  RecentService recent_;
   std::optional<MemberService> members_;
 };
 

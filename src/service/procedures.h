@@ -35,8 +35,8 @@ enum ProcedureTraits : unsigned {
 //      calls JOIN (MemberService).
 //
 // The handler of a FUNCTION is in one of the files client_*.cc. That of a METHOD belongs to
-// StatusService or MemberService. BY_HAND is a FUNCTION whose NAME_1_svc is written out in
-// client_service.cc.
+// StatusService, RecentService or MemberService. BY_HAND is a FUNCTION whose NAME_1_svc is written
+// out in client_service.cc.
 // clang-format off
 #define RKV_PROCEDURES(BY_HAND, FUNCTION, METHOD)                                                 \
   BY_HAND(PUT, put, kv_put_args, kv_put_result, put,                                              \
@@ -84,7 +84,9 @@ enum ProcedureTraits : unsigned {
   FUNCTION(LIMIT, limit, kv_limit_args, kv_limit_result, limit,                                   \
            kShortResult | kRemembered | kHasAdminForm,                                            \
            args.set != FALSE ? needs_admin("LIMIT with a size")                                   \
-                             : needs_standing(Standing::kAnyLine))
+                             : needs_standing(Standing::kAnyLine))                                \
+  METHOD(RECENT, recent, kv_recent_args, kv_recent_result, RecentService::recent,                 \
+         kAlwaysServed, needs_standing(Standing::kAnyLine))
 // clang-format on
 
 #define RKV_SKIP_ROW(...)

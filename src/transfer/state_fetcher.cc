@@ -122,6 +122,9 @@ void StateFetcher::begin(const env::StateFiles& files) {
     is_waiting_ = false;
     received_bytes_ = 0;
     for (const std::uint64_t bytes : present_) received_bytes_ += bytes;
+    environment_.logger.note(Logger::Tone::kPlain,
+                             fmt::format("the state of replica {} is being fetched: {} MiB",
+                                         source_.value, expected_bytes_ >> 20));
     environment_.logger.info(
         "replica {} sends its state at position {}: {} MiB, of which {} MiB are here already",
         source_.value, files_.position, expected_bytes_ >> 20, received_bytes_ >> 20);
@@ -178,19 +181,20 @@ void StateFetcher::finish() {
   is_waiting_ = true;  // nothing else is to be done
   is_finishing_ = true;
   remind_source();
-  environment_.sink.finish(
-      [this, alive = std::weak_ptr<bool>(alive_), attempt = attempt_](const Status& status) {
-        if (alive.expired() || attempt != attempt_) return;
-        if (!status.ok()) {
-          environment_.timers.cancel(std::exchange(remind_timer_, 0));
-          is_finishing_ = false;
-          is_source_damaged_ = true;
-          same_source_until_ = kLongAgo;
-          return fail(status.reason());
-        }
-        environment_.logger.info("the state of replica {} is complete", source_.value);
-        environment_.complete();
-      });
+  environment_.sink.finish([this, alive = std::weak_ptr<bool>(alive_),
+                            attempt = attempt_](const Status& status) {
+    if (alive.expired() || attempt != attempt_) return;
+    if (!status.ok()) {
+      environment_.timers.cancel(std::exchange(remind_timer_, 0));
+      is_finishing_ = false;
+      is_source_damaged_ = true;
+      same_source_until_ = kLongAgo;
+      return fail(status.reason());
+    }
+    environment_.logger.announce(Logger::Tone::kPlain,
+                                 fmt::format("the state of replica {} is complete", source_.value));
+    environment_.complete();
+  });
 }
 
 // The check reads the whole state. The source keeps the later writes only while it is called.

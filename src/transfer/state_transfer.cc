@@ -84,6 +84,7 @@ std::string StateTransfer::progress() const {
 void StateTransfer::stop_serving(const std::string& reason) {
   const std::string line = "this replica does not serve, because its state is damaged: ";
   environment_.logger.error("{}", line + reason);
+  environment_.logger.note(Logger::Tone::kTrouble, kRepairHappening);
   // The reason may name a key, and clients without a right on that key see this line too.
   environment_.peers.refuse_clients(line + "its log has the cause");
   comparer_.stop("its state is damaged");

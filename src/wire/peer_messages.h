@@ -12,6 +12,7 @@
 #include "base/features.h"
 #include "base/ids.h"
 #include "base/limits.h"
+#include "base/recent.h"
 #include "base/xdr.h"
 #include "env/state_files.h"
 #include "protocol/list_change.h"
@@ -142,6 +143,7 @@ inline constexpr auto kChangeList =
 inline constexpr auto kFeatures = peer_procedure<FeatureList, FeatureList>(FEATURES);
 inline constexpr auto kRaiseLevel = peer_procedure<FeatureList, FeatureList>(RAISE_LEVEL);
 inline constexpr auto kReport = peer_procedure<ReportWanted, Report>(REPORT);
+inline constexpr auto kPeerRecent = peer_procedure<ReportWanted, Recent>(PEER_RECENT);
 inline constexpr auto kStateChanges =
     peer_procedure<protocol::ChangesWanted, protocol::ChangesPart>(STATE_CHANGES);
 

@@ -87,6 +87,10 @@ def health(writes):
     return 'HEALTH', words(writes) + END
 
 
+def recent(gateway_port=0):
+    return 'RECENT', opaque('') + words(gateway_port) + END
+
+
 def limit(sets):
     return 'LIMIT', words(sets) + NO_OPERATION + hypers(0) + END
 

@@ -25,7 +25,7 @@ EDITORS = {
 }
 
 WRONG_LINES = [
-    'user ann read a/', 'name', 'name ann.test', 'name ann.test read', 'name ann.test reed a/',
+    'role ann read a/', 'name', 'name ann.test', 'name ann.test read', 'name ann.test reed a/',
     'name ann.test read write a/', 'name ann.test read a/ b/', 'name ann.test admin a/',
     'name ann.test read,admin a/', 'name ann.test read "a/', 'name ann.test read "\\q"',
     'name ann.test read "\\x4"', 'name *.test read a/', 'name "" read a/',

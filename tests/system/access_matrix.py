@@ -129,6 +129,7 @@ OTHER_CALLS = [
     (calls.read_lease(NO_LEASE), {'line'}),
     (calls.read_lease(0, True), {'admin'}),
     (calls.compact(1), {'write all'}),
+    (calls.recent(), {'look'}),
     (calls.limit(False), {'look'}),
     (calls.limit(True), {'admin'}),
 ]

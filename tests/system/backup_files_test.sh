@@ -111,7 +111,7 @@ done
 sed '2s/{/{"x":1e999,/' all.dump >number.dump
 expect_status 2 "$RKV" load number.dump
 expect_refused_restore number.dump 'line 2: '
-expect_refused_restore /dev/zero 'this is not a dump'
+expect_refused_restore /dev/zero 'this is no dump'
 expect_refused_restore - 'line 2: it has more than' < <(head -n 1 all.dump; cat /dev/zero)
 
 step 'a refused restore gives advice that works'

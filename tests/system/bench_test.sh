@@ -169,7 +169,11 @@ expect_no_keys
 step 'a cluster without a leader'
 start_process lost.log "$RKV" "${replicas[@]}" --timeout 2 bench put --duration 600 --keys 5 \
   --key-prefix 'lost keys/'
-wait_until "$deadline" has_keys 'lost keys/' || fail 'no key was put'
+is_measuring() {   # the puts before that make no version of two digits
+  "$RKV" "${replicas[@]}" -w json get --prefix 'lost keys/' |
+    grep -E '"version": [0-9]{2}' >/dev/null
+}
+wait_until "$deadline" is_measuring || fail 'no key was put'
 kill_replicas 2 3
 has_no_leader() {
   ! "$RKV" "${replicas[@]}" --timeout 1 get other/1 >/dev/null 2>&1

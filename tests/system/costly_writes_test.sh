@@ -1,7 +1,7 @@
 #!/bin/bash
 # Appends of one byte to long values cause megabytes of changes each. Replicas with little memory
 # must live through them, and through the replay of their log.
-# timeout: 300
+# timeout: 400
 # shellcheck disable=SC2154 # variables of lib.sh
 # shellcheck source=tests/system/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -19,7 +19,7 @@ append_often() {   # count
 
 for replication in paxos 2pc; do
   step "$replication: 96 transactions change 1.5 GB"
-  start_cluster 2 --replication "$replication" --election-ms 2000
+  start_cluster 2 --replication "$replication" --election-ms 2000 --history-disk-mb 256
   for key in $(seq 16); do expect_status 0 rkv_at 1 put "journal/$key" @value; done
   writers=()
   for _ in $(seq 12); do
@@ -27,7 +27,7 @@ for replication in paxos 2pc; do
     writers+=("$pid")
   done
   for writer in "${writers[@]}"; do
-    wait_for_end "$writer"
+    deadline=$((6 * deadline)) wait_for_end "$writer"   # the history has each value twice
     expect_equal "the exit status after '$(<writers.log)'" "$ended_with" 0
   done
 

@@ -6,7 +6,7 @@
 . "$(dirname "$0")/coordination.sh"
 . "$(dirname "$0")/etcd_lib.sh"
 
-begin_replicas
+begin_replicas --replication paxos
 start_gateway 1
 check services "$gateway"
 

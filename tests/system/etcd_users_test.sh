@@ -29,7 +29,7 @@ cat users users >twice
 expect_refusal 'twice:6: this user comes twice' --access rules --users twice
 expect_refusal '--spool-dir: absent: No such file' --spool-dir absent
 
-begin_replicas
+begin_replicas --replication paxos
 start_gateway 1 --access rules --users users
 grep -q 'passwords and tokens cross the network as plain text' gateway-1.log || fail 'no warning'
 

@@ -152,7 +152,8 @@ def reads_of_a_lease(scene):
 
 def small_questions(scene):
     names = 'REPLICAS', 'SESSION', 'MEMBERS', 'WHOAMI'
-    return [*map(calls.bare, names), calls.status(), calls.health(True)] * scene.times(512)
+    return [*map(calls.bare, names), calls.status(), calls.health(True), calls.recent(),
+            calls.recent(scene.random.randrange(1, 65536))] * scene.times(512)
 
 
 def hashes(scene):

@@ -104,8 +104,10 @@ def check_errors(client):
         expect_error(RpcError, {"name": "PROG_MISMATCH", **VERSIONS}, call, 0, version=version)
     expect_error(RpcError, {"name": "PROG_UNAVAIL"}, call, 0, program=kv_client.KV_PROG + 2)
     expect_error(RpcError, {"name": "AUTH_ERROR 2"}, call, kv_client.GET, args, flavor=77)
-    too_long = Encoder().opaque(bytes(4097)).extension().bytes()
-    for wrong in b"", args[:-1], args[:6], too_long, b"\xff" * 8:
+    too_long = [Encoder().opaque(bytes(4097)).extension().bytes()]
+    if isinstance(client.transport, UdpTransport):
+        too_long = []  # no datagram may have it
+    for wrong in b"", args[:-1], args[:6], *too_long, b"\xff" * 8:
         expect_error(RpcError, {"name": "GARBAGE_ARGS"}, call, kv_client.GET, wrong)
     empty_key = Encoder().opaque(b"").extension().bytes()
     expect_error(KvError, {"status": kv_client.KV_INVALID}, get_encoded, client, empty_key)

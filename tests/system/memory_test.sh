@@ -81,11 +81,9 @@ end_replicas
 step 'under 2pc, puts are refused at the limit; deletes make room'
 begin_replicas --replication 2pc --memory-mb 128
 expect_status 0 rkv load data.tsv
-is_refused() {
-  lines "$((++keys))" "$keys" | cut -f2 | rkv --timeout 2 put "more/$keys" - >/dev/null 2>refusal
-  (($? == 3))
-}
-for _ in {1..150}; do is_refused && break; done
+for number in {1..150}; do
+  rkv --timeout 2 put "more/$number" "$filler" >/dev/null 2>refusal || break
+done
 expect_match 'the refusal' "$(<refusal)" 'the memory of replica . is nearly full.*--memory-mb'
 for number in {1..5}; do expect_status 0 rkv del "key/000$number"; done
 expect_status 0 rkv put again yes

@@ -160,7 +160,7 @@ class Faults(Case):
                                        view['reads'] == 'work' and
                                        states_in(view)[second.id] == 'up')
         self.assertEqual(states_in(view)[leader.id], 'down')
-        self.assertRegex(view['advice'][0], f'Start replica {leader.id},.*one more replica fails')
+        self.assertRegex(view['advice'][0], f'Start replica {leader.id} .*one more replica fails')
         metrics = last.http.metrics()
         self.assertGreater(metrics['rkv_elections_total'], elections)
         self.assertEqual([metrics[f'rkv_peer_up{{peer="{each.id}"}}'] for each in (leader, second)],
@@ -277,7 +277,9 @@ class Manual(Case):
         else:
             self.assertEqual(old, table, 'UPDATE=1 python3 tests/run.py monitoring_test writes it')
         rules = tls.read(f'{REPOSITORY}/scripts/rkv_alerts.yml').decode()
-        for name in set(re.findall(r'\brkv_\w+', rules + text)) - {'rkv_alerts'}:
+        board = json.dumps(json.loads(tls.read(f'{REPOSITORY}/scripts/rkv_dashboard.json')))
+        names = set(re.findall(r'\b(?:rkv|process)_\w+', rules + board + text))
+        for name in names - {'rkv_alerts', 'rkv_dashboard'}:
             self.assertIn(f'\n    {re.sub("_bucket$", "", name)} ', table)
         self.assertEqual(re.findall(r'^    (Rkv\w+)', text, re.M), re.findall('alert: (.*)', rules))
 

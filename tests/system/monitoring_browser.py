@@ -6,6 +6,7 @@ import json
 import os
 import shutil
 import signal
+import subprocess
 import threading
 
 import kv_client
@@ -134,7 +135,7 @@ class Page(Case):
         leader, second, last = self.calm_cluster()
         self.load(last)
         browser.open(last.http.address)
-        for count in range(5, 25, 5):  # points of a plot
+        for count in range(1, 5):  # points of a plot
             wait_until(lambda: browser.value(
                 'document.querySelector("path")?.getAttribute("d").split("L").length ?? 0') > count,
                 browser.text)
@@ -149,7 +150,7 @@ class Page(Case):
 
         self.kill(leader)
         self.expect(reads='✓ work', writes='✓ work', leader='replica', count='▲ 2 of 3 up',
-                    advice=f'Start replica {leader.id},', replicas='✕ down for 4')
+                    advice=f'Start replica {leader.id} ({leader.host}),', replicas='✕ down for 4')
         self.assertNotIn(str(leader.id), browser.text('#leader'))
         browser.shoot('leader_killed')
         browser.shoot('leader_killed_phone', PHONE, 'dark')
@@ -171,6 +172,35 @@ class Page(Case):
         wait_until(lambda: not browser.text('#stale'), browser.text)
         self.expect_only_own_requests(last.http.address)
 
+    def test_somebody_is_woken_up(self):
+        browser = self.browser
+        leader, second, last = self.calm_cluster()
+        gateways = [self.etcd_gateway(each) for each in (leader, second)]
+        self.load(last)
+        last.http.wait_for_view(lambda view: len(view['past']) > 3 and len(view['gateways']) == 2)
+        self.kill(leader)
+        self.kill(second)
+        last.http.wait_for_view(lambda view: sum(each[3] > 0 for each in view['past']) > 2)
+        leader.start()
+        second.start()
+        last.http.wait_for_view(lambda view: all(each[3] == 0 for each in view['past'][-6:]))
+        browser.open(last.http.address)
+        self.expect(count='✓ 3 of 3 up', may_fail='1 may fail', lately='ago: ', events='is back',
+                    gateways='✓ 2 of 2 up')
+        browser.shoot('after_outage', 1200)
+        for each in gateways:
+            each.process.kill()
+        self.expect(gateways='✕ 0 of 2 up', advice='all gateways are silent')
+        self.assertIn('no gateway', browser.value('document.title'))
+        browser.shoot('no_gateway', 1200)
+        self.kill(second)
+        subprocess.run([os.environ['RKV'], '-s', last.address, 'member', 'replace', str(second.id),
+                        f'{LOCAL}:1:2', '--no-wait'], check=True, capture_output=True)
+        self.expect(advice=f'is replacing replica {second.id}', replicas='to join')
+        browser.shoot('replacement', 1200)
+        browser.shoot('replacement_phone', PHONE)
+        self.expect_only_own_requests(last.http.address)
+
     def test_markup_stays_text(self):
         port = self.single().http
         view = port.view()
@@ -178,12 +208,15 @@ class Page(Case):
         view['replicas'] += [{**own, 'id': 2, 'state': 'lagging', 'lag': 123456},
                              {'id': 3, 'state': 'down', 'address': 'h' * 255, 'problem': MARKUP}]
         own.update(address=MARKUP, role='<b>', version='<b>', problem=MARKUP, state='problem')
+        own.update(page='javascript:document.title=1')
+        view.update(events=[{'age_ms': 1, 'is_trouble': False, 'text': MARKUP, 'replicas': [1]}],
+                    gateways=[{'address': MARKUP, 'age_ms': 1, 'is_silent': False}], self=9)
         view.update(cluster=MARKUP, replication=MARKUP, summary=MARKUP, advice=[MARKUP])
         address = self.serve_view(port.page('/'), view)  # without the policy of the real server
         self.browser.open(address)
         self.expect(about=MARKUP, summary=MARKUP, advice=MARKUP, replicas=MARKUP)
-        self.assertEqual(self.browser.text().count(MARKUP), 7)
-        self.assertEqual(self.browser.value('document.querySelectorAll("img, b").length'), 0)
+        self.assertEqual(self.browser.text().count(MARKUP), 7)  # a reason stands once
+        self.assertEqual(self.browser.value('document.querySelector("img, b, a[href^=j]")'), None)
         self.assertIn('123,456', self.browser.text('#replicas'))
         self.browser.shoot('markup')
         self.browser.shoot('markup_phone', PHONE)

@@ -6,8 +6,8 @@ import subprocess
 import urllib.parse
 
 import tls_harness as tls
-from http_harness import REPOSITORY, Case, Port, https
-from tls_harness import listens, wait_until
+from http_harness import REPOSITORY, Case, Port, fetch, https
+from tls_harness import LOCAL, listens, wait_until
 
 RULES = f'{REPOSITORY}/scripts/rkv_alerts.yml'
 DAY_S = 86400
@@ -44,7 +44,23 @@ SITUATIONS = {
     'a peer is down': (['RkvReplicaDown'], {**INFO, 'rkv_peer_up{peer="2"}': '1x5 0x24'}),
     'a single replica or a gateway to Redis is down': (['RkvServerDown'], {
         'up': '1x5 0x24', 'rkv_info': '1x5 stale'}),
-    'rkv-etcd is down': (['RkvServerDown'], {'up': '1x5 0x24', 'rkv_etcd_connections': '0 stale'}),
+    'a gateway is down': (['RkvGatewayDown'], {
+        **INFO, 'rkv_gateways': '3x30', 'rkv_gateways_silent': '0x5 1x24'}),
+    'a host is down, with its gateway': (['RkvReplicaDown'], {
+        **INFO, 'rkv_peer_up{peer="2"}': '1x5 0x24', 'rkv_gateways': '3x30',
+        'rkv_gateways_silent': '0x5 1x24'}),
+    'all gateways are down': (['RkvGatewayDown', 'RkvNoGateway'], {
+        **INFO, 'rkv_gateways': '3x30', 'rkv_gateways_silent': '0x5 3x24'}),
+    'a cluster without gateways': ([], {
+        **INFO, 'rkv_gateways': '0x30', 'rkv_gateways_silent': '0x30'}),
+    'a tenth of the calls fail': (['RkvCallsFail'], {
+        'rkv_etcd_calls_ended_total{code="0"}': '0+900x30',
+        'rkv_etcd_calls_ended_total{code="14"}': '0+100x30'}),
+    'slow writes': (['RkvSlowCalls'], {
+        name.replace('sync', 'write'): values for name, values in syncs(900, 100).items()}),
+    'much memory': (['RkvMemory'], {
+        'process_resident_memory_bytes': '1300x30', 'rkv_memory_limit_bytes': '1000x30'}),
+    'a repair': (['RkvStateRepaired'], {'rkv_state_repaired': '0x5 1x24'}),
     'a follower is too slow': (['RkvReplicaLags'], {
         'rkv_peer_lag_writes{peer="2"}': '0+2000x30', 'rkv_chosen_revision': '0+6000x30'}),
     'a follower is stuck in an idle cluster': (['RkvReplicaLags'], {
@@ -132,12 +148,15 @@ class Prometheus(Case):
     def test_it_scrapes_and_fires(self):
         replicas = leader, second, _ = self.calm_cluster()
         single = self.single(*tls.tls_options(), context=https())
-        self.start_prometheus([*replicas, self.etcd_gateway(second)], [single])
+        gateway = self.etcd_gateway(second)
+        self.start_prometheus([*replicas, gateway], [single])
         client = second.client()
 
         def is_scraped_under_load():
             for _ in range(20):
                 client.put(b'key', b'value')
+            for path in 'put', 'range':
+                fetch(LOCAL, gateway.port, f'/v3/kv/{path}', 'POST', '{"key": "a2V5"}')
             return self.query('count(sum_over_time(up[1m]) > 4) == 5')
 
         wait_until(is_scraped_under_load, lambda: self.ask('targets'))
@@ -147,11 +166,15 @@ class Prometheus(Case):
         rates, failures, latency = re.findall(r'^    (.*rate\(.*?)   ', manual, re.M)
         self.assertEqual([bool(self.query(each)) for each in (rates, failures, latency)],
                          [True, False, True])
+        for panel in json.loads(tls.read(f'{REPOSITORY}/scripts/rkv_dashboard.json'))['panels']:
+            for target in panel['targets']:
+                query = target['expr'].replace('$job', '.*').replace('$__rate_interval', '1m')
+                self.assertTrue({each['value'][1] for each in self.query(query)} - {'NaN'}, query)
 
         self.kill(leader)
         self.kill(single)
-        expected = [f'2 of the others cannot reach replica {leader.id}', *sorted(
-            f'Prometheus cannot scrape {each.http.address}' for each in (leader, single))]
+        expected = [f'2 of the others cannot reach replica {leader.id}',
+                    f'Prometheus cannot scrape {single.http.address}']
         wait_until(lambda: sorted(each['annotations']['summary'] for each in self.alerts('firing'))
                    == expected, self.alerts)
         leader.start()

@@ -395,7 +395,7 @@ cmp bytes.out <(printf 'ok version 1\n\0\xffA\n') || fail 'bytes given as escape
   "$RKV" shell >/dev/null || fail 'the largest value, all escapes'
 "$RKV" get largest | cmp - <(head -c 1048576 /dev/zero | tr '\0' '\1') ||
   fail 'the largest value came back changed'
-expect_status 6 "$RKV" shell < <(head -c 5000000 /dev/zero | tr '\0' x; printf '\nget color\n')
+expect_status 6 "$RKV" shell < <(head -c 14000000 /dev/zero | tr '\0' x; printf '\nget color\n')
 expect_match 'the error' "$error" '^rkv: shell: over a limit: a line has more than [0-9]+ bytes'
 for format in 'replicas -w table' 'STATUS --output=table' 'help get' 'help' 'demo' 'version'; do
   expect_status 0 "$RKV" shell <<<"$format"

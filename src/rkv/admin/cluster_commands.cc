@@ -10,6 +10,7 @@
 #include "client/security_notes.h"
 #include "client/status_query.h"
 #include "kv/transaction.h"
+#include "rkv/admin/recent_report.h"
 #include "rkv/admin/status_report.h"
 #include "rkv/handlers.h"
 #include "rkv/io/output.h"
@@ -209,6 +210,22 @@ Status try_to_write(Options options, Session& session) {
   });
 }
 
+// Says how many replicas did not answer.
+ExitStatus exit_status_after(const std::vector<StatusRow>& rows,
+                             const std::vector<StatusRow>& judged, const Status& read) {
+  const auto failed = std::count_if(rows.begin(), rows.end(),
+                                    [](const StatusRow& row) { return !row.status.ok(); });
+  if (failed == 0) return read.ok() ? kExitOk : kExitUnavailable;
+  write_error(fmt::format("status: {} of {} replicas did not answer", failed, rows.size()));
+  if (const std::size_t hidden = rows.size() - judged.size(); hidden > 0) {
+    write_error(fmt::format(
+        "status: the cluster reaches {} of them, but this host does not: name them with -s too, by "
+        "addresses that work here",
+        hidden));
+  }
+  return kExitUnavailable;
+}
+
 }  // namespace
 
 ExitStatus run_replicas(const Options& options, Session& session) {
@@ -230,6 +247,13 @@ ExitStatus run_status(const Options& options, Session& session) {
   const std::vector<StatusRow> judged = has_other_addresses ? without_hidden(rows) : rows;
   if (const Status refusal = refusal_in(rows, options); !refusal.ok())
     return report("status", refusal);
+  const auto recent = [&] {
+    return ask_recent(rows, cluster.target, std::min(options.timeout, kTrialTime));
+  };
+  if (options.events) {
+    write_output(describe_events(recent(), options.format));
+    return exit_status_after(rows, judged, Status());
+  }
   const Status read = try_to_read(options, session);
   if (options.format == OutputFormat::kJson) {
     write_output(to_text(status_json(rows, options.state_hash)));
@@ -242,21 +266,11 @@ ExitStatus run_status(const Options& options, Session& session) {
     write_output(status_table(rows, options.format, options.state_hash));
   }
   if (options.format != OutputFormat::kJson)
-    write_output(describe_security(rows, cluster.target.tls()));
+    write_output(describe_gateways(recent()) + describe_security(rows, cluster.target.tls()));
   if (options.all && options.format != OutputFormat::kJson) {
     write_output(describe_features(rows) + describe_way_back(rows));
   }
-  const auto failed = std::count_if(rows.begin(), rows.end(),
-                                    [](const StatusRow& row) { return !row.status.ok(); });
-  if (failed == 0) return read.ok() ? kExitOk : kExitUnavailable;
-  write_error(fmt::format("status: {} of {} replicas did not answer", failed, rows.size()));
-  if (const std::size_t hidden = rows.size() - judged.size(); hidden > 0) {
-    write_error(fmt::format(
-        "status: the cluster reaches {} of them, but this host does not: name them with -s too, by "
-        "addresses that work here",
-        hidden));
-  }
-  return kExitUnavailable;
+  return exit_status_after(rows, judged, read);
 }
 
 ExitStatus run_health(const Options& options, Session& session) {

@@ -80,6 +80,7 @@ struct Options : CommonOptions {
   bool all = false;          // del: every key; status: every column
   bool comments = false;     // load: lines that begin with # are comments
   bool ignore_hash = false;  // load: accept a dump whose hash is missing or different
+  bool events = false;       // status: in place of the table
   bool dry_run = false;
   bool new_revisions = false;  // load: a snapshot of etcd may get lower revisions
   bool replace = false;        // load: also remove what the dump does not have

@@ -147,7 +147,7 @@ stays. The exit status is that of the worst error.
 rkv load --replace monday.dump
 )"},
     CommandSpec{Place::kEverywhere, "dump", "backup", "[FILE|-]", 0, 1, false,
-                "write all keys, or a range, for load",
+                "write all keys or a range; also named backup",
                 R"(`rkv backup` is another name for it. Without a range, a dump is a backup of the
 whole state: `rkvd --restore FILE` starts a new cluster from it. Under paxos, it
 shows one revision, whatever is written meanwhile. The other replications need

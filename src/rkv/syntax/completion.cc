@@ -31,6 +31,8 @@ void add_commands(std::vector<Choices::Word>& words, bool in_shell) {
   for (const CommandSpec& command : command_table()) {
     if (find_command(command.name, in_shell) != &command) continue;
     words.push_back({std::string(command.name), command.summary});
+    // Other aliases are short forms, or the habits of other programs.
+    if (command.aliases == "backup") words.push_back({"backup", command.summary});
   }
 }
 

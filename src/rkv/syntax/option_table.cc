@@ -73,13 +73,24 @@ Status take_number(const GivenOption& given, Options* options) {
   return Status();
 }
 
+// A number of seconds, or a number with one of the units ms, s, m, h and d.
+std::optional<double> parse_seconds(std::string_view text, double min_s, double max_s) {
+  constexpr std::array<std::pair<std::string_view, double>, 6> kUnits = {
+      {{"ms", 0.001}, {"s", 1}, {"m", 60}, {"h", 3600}, {"d", 86'400}, {"", 1}}};
+  const auto [unit, unit_s] =
+      *std::ranges::find_if(kUnits, [text](const auto& it) { return text.ends_with(it.first); });
+  text.remove_suffix(unit.size());
+  const std::optional<double> number = parse_number(text, min_s / unit_s, max_s / unit_s);
+  return number ? std::optional(*number * unit_s) : std::nullopt;
+}
+
 template <auto Field, int Max, bool MayBeZero = false>
 Status take_seconds(const GivenOption& given, Options* options) {
   constexpr double kMin = MayBeZero ? 0 : 0.001;
-  const std::optional<double> number = parse_number(given.value, kMin, double{Max});
+  const std::optional<double> number = parse_seconds(given.value, kMin, Max);
   if (!number)
     return must_be(given.shown, given.value, fmt::format("seconds from {:g} to {}", kMin, Max));
-  field_of(options, Field) = Duration{static_cast<std::int64_t>(*number * 1e9)};
+  field_of(options, Field) = Duration{std::llround(*number * 1e9)};
   return Status();
 }
 
@@ -205,6 +216,8 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
      "continue where an earlier run with it was interrupted"},
     {"all", '\0', "", "", "del status", true, take_flag<&Options::all>,
      "del: every key; status: every column"},
+    {"events", '\0', "", "", "status", true, take_flag<&Options::events>,
+     "what has happened lately: elections, failures, changes"},
     {"format", '\0', "tsv|csv|env|properties|json|get|consul|etcd", "", "load", true,
      take_load_format, "of the file, if neither its name nor its content tells it"},
     {"header", '\0', "yes|no", "", "load", true, take_choice<&Options::header, true, false>,
@@ -346,7 +359,7 @@ bool is_given(const std::vector<GivenOption>& given, std::string_view name) {
 Result<Duration> parse_ttl(std::string_view name, const std::string& text) {
   constexpr double kMsPerSecond = 1000;
   const std::optional<double> ttl_s =
-      parse_number(text, kv::kTtlMsMin / kMsPerSecond, kv::kTtlMsMax / kMsPerSecond);
+      parse_seconds(text, kv::kTtlMsMin / kMsPerSecond, kv::kTtlMsMax / kMsPerSecond);
   if (ttl_s) return milliseconds(std::llround(*ttl_s * kMsPerSecond));
   return must_be(name, text, "a number of seconds, from 1 to ten years");
 }

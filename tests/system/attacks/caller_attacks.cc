@@ -50,7 +50,8 @@ void short_appends(Scene& scene) {
     for (int i = 0; i < kTransactions; ++i) socket.send_all(append);
     for (int i = 0; i < kTransactions && !scene.failed(); ++i) {
       const auto status = read_answer(socket.read_message().value_or("")).status();
-      scene.expect(status == 0U || status == kStatusBusy, "an append was neither run nor refused");
+      const bool has_run = status == 0U;
+      scene.expect(has_run || status == kStatusBusy, "an append was neither run nor refused");
     }
   }
   scene.hold();

@@ -14,7 +14,7 @@ create_pod() {   # name, bytes of an annotation
 }
 
 refuses_pods() {
-  create_pod refused 20000 2>&1 | grep 'database space exceeded'
+  [[ $(create_pod refused 20000 2>&1) == *'database space exceeded'* ]]
 }
 
 replace_a_pod() {
@@ -35,7 +35,7 @@ letters $(((1 << 20) - 4)) >text
 expect_status 0 kubectl create configmap full --from-file text
 kubectl get configmap full -o 'jsonpath={.data.text}' | cmp - text || fail 'it has other data'
 
-step 'a custom resource of 2 MiB'
+step 'a custom resource of 2 MB; the API server itself sends no more than 2 MiB'
 expect_status 0 kubectl create -f - <<'END'
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -50,7 +50,7 @@ spec:
       storage: true
       schema: {openAPIV3Schema: {type: object, properties: {text: {type: string}}}}
 END
-letters $((2 << 20)) >text
+letters 2000000 >text
 printf '{"apiVersion":"check.example/v1","kind":"Text","metadata":{"name":"long"},"text":"%s"}' \
   "$(<text)" >long.json
 eventually 'it is not created' kubectl create -f long.json

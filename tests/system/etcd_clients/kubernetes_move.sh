@@ -58,9 +58,11 @@ has_pods() {   # count
 
 expect_scaling() {   # count
   eventually 'the deployment cannot be scaled' kubectl scale deployment web --replicas "$1"
-  echo "  a write works $((SECONDS - ${stopped_s:-SECONDS})) s after the store was stopped"
+  local written_s=$SECONDS
   eventually "the deployment does not get $1 pods" has_pods "$1"
-  echo "  its pods are there after $((SECONDS - ${stopped_s:-SECONDS})) s"
+  [[ -n ${stopped_s:-} ]] || return 0
+  echo "  since the stop: $((written_s - stopped_s)) s to a write, $((SECONDS - stopped_s)) to pods"
+  stopped_s=''
 }
 
 step "$(kube-apiserver --version) starts on $(etcd --version | head -n 1)"

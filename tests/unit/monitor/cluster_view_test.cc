@@ -19,6 +19,7 @@ class ClusterViewTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(the_advice_counts_the_majority);
   CPPUNIT_TEST(an_older_release_is_not_down);
   CPPUNIT_TEST(a_damaged_report_is_a_reason);
+  CPPUNIT_TEST(the_past_has_a_point_for_each_step);
   CPPUNIT_TEST_SUITE_END();
 
  public:
@@ -36,7 +37,7 @@ class ClusterViewTest : public CppUnit::TestFixture {
     survey_.chosen_earlier = 91;
     CPPUNIT_ASSERT(view()["replicas"][2]["state"] == "lagging" &&
                    view()["replicas"][2]["lag"] == 10);
-    expect_advice("Replica 3 lags");
+    expect_advice("Replica 3 (kv) lags");
   }
 
   void the_advice_counts_the_majority() {
@@ -59,6 +60,20 @@ class ClusterViewTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(view()["replicas"][1]["problem"] == "its report cannot be read");
   }
 
+  void the_past_has_a_point_for_each_step() {
+    Past past;
+    Tally tally;
+    for (int i = 1; i <= 1000; ++i) {
+      tally.uptime = seconds(i);
+      tally.reads.add(microseconds(90), 10);
+      tally.failed_calls += 2;
+      past.add({{{1}, tally}}, TimePoint() + tally.uptime);
+    }
+    const Json points = past.json(TimePoint() + tally.uptime);
+    CPPUNIT_ASSERT_EQUAL(std::size_t{301}, points.size());
+    CPPUNIT_ASSERT_EQUAL(std::string("[900000,10.0,0.0,2.0,0.1,null,null]"), points[0].dump());
+  }
+
  private:
   static wire::Report report(std::uint32_t id, Position applied) {
     const std::string empty;
@@ -76,7 +91,10 @@ class ClusterViewTest : public CppUnit::TestFixture {
     made.status.resize(xdr_getpos(&stream));
     return made;
   }
-  Json view() const { return parse_json(view_of(cluster_, survey_).json); }
+  Json view() const {
+    Past past;
+    return parse_json(view_of(cluster_, survey_, past, {}).json);
+  }
   void expect_advice(const std::string& part) const {
     const std::string advice = to_line(view()["advice"]);
     CPPUNIT_ASSERT_MESSAGE(advice, advice.find(part) != std::string::npos);

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "client/cluster_verdict.h"
+#include "client/recent_view.h"
+#include "client/target.h"
+#include "rkv/syntax/command_options.h"
+
+namespace rkv::cli {
+
+// Asks the replicas that have answered STATUS. One of an older release adds nothing.
+client::RecentView ask_recent(const std::vector<client::StatusRow>& rows,
+                              const client::Target& target, Duration timeout);
+
+// The lines of `rkv status` about gateways; empty if there are none.
+std::string describe_gateways(const client::RecentView& view);
+// What `rkv status --events` prints.
+std::string describe_events(const client::RecentView& view, OutputFormat format);
+
+}  // namespace rkv::cli
