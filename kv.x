@@ -570,7 +570,7 @@ const KV_FEATURE_WATCH = 4;         /* since 0.2.0: WATCH, and RANGE at a revisi
 const KV_FEATURE_LEASES = 8;        /* since 0.2.0: LEASE_*, COMPACT and RAISE_LEVEL */
 const KV_FEATURE_ACCESS = 16;       /* since 0.2.0: WHOAMI and HEALTH */
 const KV_FEATURE_REPORT = 32;       /* since 0.2.0: REPORT */
-const KV_FEATURE_LARGE = 64;        /* since 0.3.0: version 2 of KV_PROG, and LIMIT */
+const KV_FEATURE_LARGE = 64;        /* since 0.3.0: version 2 of KV_PROG, LIMIT and CANCEL */
 const KV_FEATURE_RECENT = 128;      /* since 0.3.0: RECENT and PEER_RECENT */
 
 struct kv_counter {
@@ -1087,6 +1087,14 @@ case KV_OK:
     kv_watch_ok ok;
 default:
     kv_failure failure;
+};
+
+/* CANCEL (KV_FEATURE_LARGE) ends a WATCH that waits on the same connection, so that the replica
+ * sends no events that nobody wants. That WATCH is answered as when the replica stops. The result
+ * is a kv_number_result with the number of calls that were ended; its position is 0. */
+struct kv_cancel_args {
+    unsigned int xid;               /* of the WATCH (RFC 5531, section 9) */
+    kv_extension extension;
 };
 
 /* ---- leases (KV_FEATURE_LEASES) ---------------------------------------------------------------
@@ -2221,6 +2229,7 @@ program KV_PROG {
         kv_health_result HEALTH(kv_health_args) = 19;
         kv_limit_result LIMIT(kv_limit_args) = 20;
         kv_recent_result RECENT(kv_recent_args) = 21;
+        kv_number_result CANCEL(kv_cancel_args) = 22;
     } = 1;
     version KV_V2 {
         kv_put_result PUT(kv_put_args) = 1;
@@ -2244,6 +2253,7 @@ program KV_PROG {
         kv_health_result HEALTH(kv_health_args) = 19;
         kv_limit_result LIMIT(kv_limit_args) = 20;
         kv_recent_result RECENT(kv_recent_args) = 21;
+        kv_number_result CANCEL(kv_cancel_args) = 22;
     } = 2;
 } = 0x20006b76;
 

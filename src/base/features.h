@@ -15,7 +15,7 @@ constexpr Features kFeatureWatch = 4;         // WATCH, and reads at a revision
 constexpr Features kFeatureLeases = 8;        // leases and COMPACT: new commands and records
 constexpr Features kFeatureAccess = 16;       // WHOAMI and HEALTH
 constexpr Features kFeatureReport = 32;       // it tells its peers what the status page shows
-constexpr Features kFeatureLarge = 64;        // kLargeBounds, and the limit of size
+constexpr Features kFeatureLarge = 64;        // kLargeBounds, the limit of size, and CANCEL
 constexpr Features kFeatureRecent = 128;      // RECENT and PEER_RECENT
 
 // Those of this program.
@@ -35,10 +35,10 @@ constexpr const char* kLevelCounter = "level";
 constexpr const char* kSizeCounter = "size_bytes";
 constexpr const char* kSizeLimitCounter = "size_limit_bytes";
 
-// The counters of the cache: its bytes, its reads from disk, and their microseconds.
+// The counters of the cache: its bytes, its reads from disk, and their milliseconds.
 constexpr const char* kCacheCounter = "cache_bytes";
 constexpr const char* kCacheMissesCounter = "cache_misses";
-constexpr const char* kCacheMissTimeCounter = "cache_miss_us";
+constexpr const char* kCacheMissTimeCounter = "cache_miss_ms";
 
 // The names with ", " between them, or "none". A feature of a later release reads "bit 7".
 std::string names_of_features(Features features);

@@ -29,6 +29,9 @@ class AsyncClient::State final : private Delivery::Listener {
   State& operator=(const State&) = delete;
 
   void start(std::unique_ptr<Operation> operation, const Status& refused);
+  void cancel(std::uint64_t tag) {
+    if (Operation* const operation = operations_.with_tag(tag)) delivery_.cancel(*operation);
+  }
 
   std::size_t count() const { return operations_.count(); }
   std::size_t bytes() const { return operations_.bytes(); }
@@ -122,6 +125,7 @@ void AsyncClient::start(std::unique_ptr<Operation> operation, const Status& refu
   state_->start(std::move(operation), refused);
 }
 
+void AsyncClient::cancel(std::uint64_t tag) { state_->cancel(tag); }
 std::size_t AsyncClient::operations_under_way() const { return state_->count(); }
 std::size_t AsyncClient::bytes_under_way() const { return state_->bytes(); }
 Position AsyncClient::seen() const { return state_->seen(); }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <utility>
 
@@ -52,6 +53,10 @@ class AsyncClient {
   void call(Request request, Done<Request> done, const CallOptions& options = {}) {
     Call<Request>::start(*this, std::move(request), std::move(done), options);
   }
+
+  // Gives up the Watch with this tag, if it is under way. Its callback runs later, with
+  // kUnavailable.
+  void cancel(std::uint64_t tag);
 
   std::size_t operations_under_way() const;
   std::size_t bytes_under_way() const;  // of their keys and values

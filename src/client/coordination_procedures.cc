@@ -45,7 +45,8 @@ struct Description<Watch> {
     const Duration wait = std::clamp(watch.wait, Duration(), kv::kWatchWaitMax);
     return {.reads_history = true,
             .needs_features = true,
-            .wait = watch.query.from == 0 ? Duration() : wait};
+            .wait = watch.query.from == 0 ? Duration() : wait,
+            .tag = watch.tag};
   }
   static kv_watch_args args(const Watch& watch, const Copy& copy) {
     const EventQuery& query = watch.query;
@@ -168,6 +169,15 @@ struct Description<Compact> : NumberDescription<Effect::kReads> {
   }
 };
 template struct Call<Compact>;
+
+template <>
+struct Description<Cancel> : NumberDescription<Effect::kReads> {
+  static constexpr auto kProcedure = procedure(CANCEL, xdr_kv_cancel_args, xdr_kv_number_result);
+  static kv_cancel_args args(const Cancel& cancel, const Copy& /*copy*/) {
+    return {cancel.xid, {}};
+  }
+};
+template struct Call<Cancel>;
 
 template <>
 struct Description<Limit> {

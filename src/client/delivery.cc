@@ -58,7 +58,17 @@ std::optional<ServerPool::Index> Delivery::choose_server(Operation& operation) {
   return server ? server : pool_->choose(operation.tried);
 }
 
+// A server without version 2 lacks CANCEL. It answers the copy when its wait is over.
+void Delivery::cancel(Operation& operation) {
+  operation.is_canceled = true;
+  if (is_closing_ || !operation.sent || !operation.is_large) return;
+  Call<Cancel>::send(pool_->channel(operation.sent->server), {operation.sent->xid},
+                     {.is_large = true}, operation.deadline,
+                     [](const rpc::CallOutcome& /*outcome*/, const NumberOutcome& /*ended*/) {});
+}
+
 void Delivery::send(Operation& operation) {
+  if (operation.is_canceled) return listener_.ended(operation, Status::unavailable("canceled"));
   const std::optional<ServerPool::Index> server = choose_server(operation);
   const bool may_give_up =
       !options_.retry_until_deadline && !operation.may_have_run && !operation.was_busy;
@@ -98,6 +108,7 @@ void Delivery::send(Operation& operation) {
                    if (is_loss && answer.position != 0 && seen == seen_) seen_ = answer.position;
                    copy_ended(operation, index, outcome, answer);
                  });
+  if (operation.tag != 0) operation.sent = {*server, channel.last_xid()};
 }
 
 // True if a write cannot have been applied, every server has been tried, and a copy that is sent
@@ -153,6 +164,8 @@ void Delivery::copy_ended(Operation& operation, ServerPool::Index server,
     listener_.gave_up(operation);
     return;
   }
+  operation.sent.reset();
+  if (operation.is_canceled) return send(operation);
   if (operation.is_repeatable_change) {
     operation.may_have_run |= outcome.kind == rpc::CallOutcome::Kind::kUnknown ||
                               answer.status.code() == StatusCode::kUnknown;

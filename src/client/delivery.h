@@ -40,6 +40,8 @@ class Delivery {
 
   // The operation may end before this returns.
   void send(Operation& operation);
+  // The operation is sent no more, and its server is told. It ends later, as kUnavailable.
+  void cancel(Operation& operation);
   // Gives up every operation that awaits an answer. Must be called before the destructor if there
   // are any. Nothing may be sent afterwards.
   void close();

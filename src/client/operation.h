@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,6 +37,7 @@ struct Traits {
   // is, without an operation id. Without a clear answer its outcome is unknown.
   bool is_repeatable_change = false;
   Duration wait = {};               // for which a server may hold it back on purpose
+  std::uint64_t tag = 0;            // not 0: it can be canceled
   bool is_of_first_server = false;  // no other server can execute it, even if that one is busy
   std::string first_server = {};    // the server to try first; empty: any
 };
@@ -56,6 +58,10 @@ class Operation : public Traits {
   struct Answer {
     Status status;
     Position position = 0;
+  };
+  struct SentCopy {
+    ServerPool::Index server = 0;
+    std::uint32_t xid = 0;
   };
   // `answer` is set if the outcome is kAnswered.
   using CopyDone = std::function<void(const rpc::CallOutcome& outcome, const Answer& answer)>;
@@ -111,10 +117,12 @@ class Operation : public Traits {
   int rounds = 0;                        // number of times that all servers have been tried
   Answerer answerer;                     // server of the latest answer
   std::vector<ServerPool::Index> tried;  // in this round
-  bool is_for_older_server = false;      // the next copy forgoes leases
-  bool is_large = false;                 // the next or the latest copy is a call of version 2
-  Status over_plain_bounds;              // why version 1 cannot carry it
-  Status gone;                           // a server has not kept the history that it reads
+  std::optional<SentCopy> sent;          // its copy under way, if it has a tag
+  bool is_canceled = false;
+  bool is_for_older_server = false;  // the next copy forgoes leases
+  bool is_large = false;             // the next or the latest copy is a call of version 2
+  Status over_plain_bounds;          // why version 1 cannot carry it
+  Status gone;                       // a server has not kept the history that it reads
   bool was_unavailable = false;  // in this round, a server that may have kept it could not serve
   // The latest reason of each server why the operation did not end there.
   std::vector<Reason> reasons;

@@ -71,7 +71,13 @@ Operation& OperationTable::add(std::unique_ptr<Operation> operation) {
   taken.begun = net::EventLoop::read_clock();
   taken.deadline = taken.begun + taken.wait + (timeout.ns > 0 ? timeout : options_.timeout);
   operations_.emplace(&taken, std::move(operation));
+  if (taken.tag != 0) tagged_.emplace(taken.tag, &taken);
   return taken;
+}
+
+Operation* OperationTable::with_tag(std::uint64_t tag) const {
+  const auto found = tagged_.find(tag);
+  return found == tagged_.end() ? nullptr : found->second;
 }
 
 std::unique_ptr<Operation> OperationTable::remove(Operation& operation) {
@@ -79,6 +85,7 @@ std::unique_ptr<Operation> OperationTable::remove(Operation& operation) {
   RKV_CHECK(found != operations_.end(), "an operation ends once");
   std::unique_ptr<Operation> removed = std::move(found->second);
   operations_.erase(found);
+  if (removed->tag != 0) tagged_.erase(removed->tag);
   loop_.cancel_timer(std::exchange(removed->timer, 0));
   if (removed->is_counted) {
     --count_;

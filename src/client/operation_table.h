@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <memory>
 #include <unordered_map>
@@ -38,6 +39,8 @@ class OperationTable {
   void end_refused();
   // Any operation under way; null if there is none.
   Operation* any() const { return operations_.empty() ? nullptr : operations_.begin()->first; }
+  // Null if no operation under way has this tag.
+  Operation* with_tag(std::uint64_t tag) const;
 
   // Of the operations that the program began.
   std::size_t count() const { return count_; }
@@ -58,6 +61,7 @@ class OperationTable {
   // Posted tasks hold a weak pointer to it.
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::unordered_map<Operation*, std::unique_ptr<Operation>> operations_;
+  std::unordered_map<std::uint64_t, Operation*> tagged_;
   std::size_t count_ = 0;
   std::size_t bytes_ = 0;
   std::deque<Refused> refused_;

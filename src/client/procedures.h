@@ -66,6 +66,13 @@ struct Watch {
   using Answer = EventsOutcome;
   EventQuery query;
   Duration wait = {};
+  std::uint64_t tag = 0;  // not 0: for AsyncClient::cancel(); no other watch under way has it
+};
+
+// For one connection; programs use AsyncClient::cancel().
+struct Cancel {
+  using Answer = NumberOutcome;
+  std::uint32_t xid = 0;
 };
 
 // The number of the answer is the id of the lease.

@@ -33,7 +33,7 @@ Status failed_attempt(const Status& status) {
 
 }  // namespace
 
-// A canceled watch leaves its last poll behind for some seconds.
+// A watch may have two polls. At a replica before 0.3.0, a canceled one stays for some seconds.
 Backend::Backend(net::EventLoop& loop, Logger& logger, const client::Target& target,
                  std::function<void(const Status&)> on_tried)
     : loop_(loop),
@@ -104,6 +104,7 @@ void Backend::begin_era(const ClusterId& cluster, Position revision, std::string
   renewals_.saw(revision);
   if (cluster != cluster_) take_id(cluster);
   compacted_ = 0;
+  rest_counts_.clear();
   last_status_.reset();
   is_ready_ = is_ready_ && revision > 0;
   for (Observer* const observer : observers_) observer->on_new_era();

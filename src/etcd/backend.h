@@ -14,6 +14,7 @@
 #include "base/repeated_lines.h"
 #include "client/async_client.h"
 #include "etcd/errors.h"
+#include "etcd/rest_counts.h"
 #include "net/event_loop.h"
 
 namespace rkv::etcd {
@@ -94,6 +95,8 @@ class Backend {
   // gateway refuses lower revisions itself, because a lagging replica would still serve them.
   Position compacted() const { return compacted_; }
   void saw_compaction(Position revision);
+  // Those of this era.
+  RestCounts& rest_counts() { return rest_counts_; }
 
   // Each has connections and limits of its own. So long answers hold up no write, and no load ends
   // a lease.
@@ -125,6 +128,7 @@ class Backend {
   std::uint64_t era_ = 0;
   Position seen_formerly_ = 0;
   Position compacted_ = 0;
+  RestCounts rest_counts_;
   std::uint64_t leaderless_attempts_ = 0;  // in a row
   std::set<Observer*> observers_;
   RepeatedLines warnings_;

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/time.h"
+#include "etcd/encoded_fields.h"
 #include "etcd/errors.h"
 #include "etcd/methods.h"
 #include "net/address.h"
@@ -43,11 +44,13 @@ class Call {
   virtual bool has_room() const = 0;
   // Bytes of all calls of its connection that wait for the client.
   virtual std::size_t unread_of_connection() const = 0;
-  virtual void send(const Message& message) = 0;
+  // Sends one message, which has the fields of `head` and of `parts`.
+  virtual void send_parts(const Message& head, const ReplyParts& parts) = 0;
   virtual void end(const Error& error) = 0;
 
-  void answer(const Message& message) {
-    send(message);
+  void send(const Message& message) { send_parts(message, {}); }
+  void answer(const Message& head, const ReplyParts& parts = {}) {
+    send_parts(head, parts);
     end({});
   }
   // Only for a GET of HTTP.

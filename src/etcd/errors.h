@@ -93,7 +93,7 @@ constexpr Error kNotGrpc{Code::kInvalidArgument,
                          "HTTP/2 is only for POST with application/grpc here: use HTTP/1.1"};
 constexpr Error kTooLate{Code::kDeadlineExceeded, "the deadline of the call has passed"};
 constexpr Error kReplyTooLarge{Code::kResourceExhausted,
-                               "the reply needs over half of rkv-etcd --memory-mb: give a limit"};
+                               "the reply is too large for rkv-etcd --memory-mb: give a limit"};
 
 // For a failure of rkv's client. Only kTimedOut leaves open whether a write has happened.
 Error error_of(const Status& status);

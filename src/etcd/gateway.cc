@@ -142,7 +142,7 @@ std::shared_ptr<Stream> Gateway::open(const Method& method, Call& call) {
     call.end(error);
     return nullptr;
   }
-  if (method.id == kWatch) return open_watch_stream(std::move(parts));
+  if (method.id == kWatch) return open_watch_stream(std::move(parts), polls_);
   if (method.id == kKeepAlive) return open_keep_alive(std::move(parts));
   if (method.id == kSnapshot) return open_snapshot(std::move(parts), snapshots_);
   return method.id == kObserve ? open_observer(std::move(parts)) : open_contender(std::move(parts));

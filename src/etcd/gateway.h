@@ -14,6 +14,7 @@
 #include "etcd/logins.h"
 #include "etcd/pass.h"
 #include "etcd/snapshot_stream.h"
+#include "etcd/watch_polls.h"
 #include "etcd/work.h"
 
 namespace rkv::etcd {
@@ -35,7 +36,10 @@ class Gateway final : public Service {
     std::string spool_dir;
   };
   explicit Gateway(Parts parts)
-      : parts_(std::move(parts)), logins_(parts_.backend.loop()), snapshots_{parts_.spool_dir} {}
+      : parts_(std::move(parts)),
+        logins_(parts_.backend.loop()),
+        snapshots_{parts_.spool_dir},
+        polls_(parts_.backend) {}
 
   void run(const Method& method, Message& request, CallPointer call) override;
   std::shared_ptr<Stream> open(const Method& method, Call& call) override;
@@ -52,6 +56,7 @@ class Gateway final : public Service {
   const Parts parts_;
   Logins logins_;
   SnapshotDesk snapshots_;
+  WatchPolls polls_;
 };
 
 }  // namespace rkv::etcd

@@ -70,7 +70,7 @@ constexpr std::array<OptionText, 24> kGatewayOptions = {{
     {"crl", "FILE", "lists of the revoked certificates of rkvd"},
     {"memory-mb", "N",
      "MiB for replies that are being read from rkv, and as much for those that wait for their "
-     "clients; one reply may have half of it (default 512)"},
+     "clients; a list may have 3/4 of it, another reply half (default 512)"},
     {"spool-dir", "DIR", "a snapshot needs room for all data there (default /var/tmp)"},
     {"connections-max", "N", "further connections are closed (default 16384)"},
     {"log-level", "LEVEL", "error, warning or info (default)"},

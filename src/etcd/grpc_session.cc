@@ -16,13 +16,14 @@
 #include "base/parse_number.h"
 #include "base/plain_text.h"
 #include "etcd/call_window.h"
+#include "etcd/reply_queue.h"
 #include "etcd/request_parser.h"
 #include "etcd/session.h"
 
 namespace rkv::etcd {
 namespace {
 
-constexpr std::size_t kFrameHeadSize = 5;
+constexpr std::size_t kFrameHeadSize = ReplyQueue::kFrameHeadSize;
 constexpr std::uint32_t kStreamsMax = 10'000;  // on one connection
 constexpr std::size_t kStreamCost = 1024;      // bytes of an open stream, roughly
 constexpr std::int32_t kStreamWindow = 4 << 20;
@@ -73,24 +74,22 @@ struct GrpcLink {
 
 class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall> {
  public:
-  GrpcCall(GrpcLink& link, std::int32_t id) : link_(&link), id_(id) {
+  GrpcCall(GrpcLink& link, std::int32_t id)
+      : link_(&link), id_(id), output_(*link.environment.shared_bytes) {
     origin = link.environment.origin;
     account();
   }
 
   bool is_open() const override { return link_ != nullptr && !has_ended_; }
-  bool has_room() const override { return output_.size() - sent_ < kUnreadMax; }
+  bool has_room() const override { return output_.unsent() < kUnreadMax; }
   std::size_t unread_of_connection() const override { return link_ == nullptr ? 0 : link_->unread; }
 
-  void send(const Message& message) override {
+  void send_parts(const Message& head, const ReplyParts& parts) override {
     if (!is_open()) return;
-    output_ += '\0';
-    append_uint32(output_, static_cast<std::uint32_t>(message.ByteSizeLong()));
-    const std::size_t at = output_.size();
-    output_.resize(at + static_cast<std::size_t>(message.GetCachedSize()));
-    message.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(&output_[at]));
-    link_->unread += kFrameHeadSize + output_.size() - at;
-    has_short_reply_ = output_.size() <= CallWindow::kShortReplySize;
+    link_->unread -= output_.unsent();
+    output_.add(head, parts);
+    link_->unread += output_.unsent();
+    has_short_reply_ = output_.unsent() <= CallWindow::kShortReplySize;
     account();
     go_on();
   }
@@ -164,11 +163,11 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
   // The stream or the session is closed.
   void detach() {
     link_->bytes -= accounted_;
-    link_->unread -= output_.size() - sent_;
+    link_->unread -= output_.unsent();
     link_->waiting.erase(id_);
     link_ = nullptr;
     stream_.reset();
-    std::string().swap(output_);
+    output_.clear();
   }
 
  private:
@@ -189,7 +188,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
 
   void account() {
     link_->bytes -= accounted_;
-    accounted_ = kStreamCost + token.size() + input_.size() + output_.size();
+    accounted_ = kStreamCost + token.size() + input_.size() + output_.bytes();
     if (stream_ != nullptr) accounted_ += stream_->bytes();
     link_->bytes += accounted_;
   }
@@ -219,7 +218,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
                            std::uint32_t* flags, nghttp2_data_source* source, void*) {
     auto& call = *static_cast<GrpcCall*>(source->ptr);
     const std::size_t count = call.take_output(reinterpret_cast<char*>(buffer), size);
-    if (call.has_ended_ && call.output_.empty()) {
+    if (call.has_ended_ && call.output_.unsent() == 0) {
       *flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
       call.send_trailers();
     } else if (count == 0) {
@@ -231,13 +230,9 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
 
   std::size_t take_output(char* buffer, std::size_t size) {
     const bool had_room = has_room();
-    const std::size_t count = output_.copy(buffer, size, sent_);
-    sent_ += count;
+    const std::size_t count = output_.take(buffer, size);
     link_->unread -= count;
-    if (sent_ >= output_.size() / 2) {
-      output_.substr(std::exchange(sent_, 0)).swap(output_);
-      account();
-    }
+    account();
     if (!had_room && has_room()) link_->roomy.push_back(id_);
     return count;
   }
@@ -255,8 +250,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
   const LeftOut* left_out_ = nullptr;  // if it has a path, but no method
   std::shared_ptr<Stream> stream_;
   std::string input_;  // received bytes that are not parsed yet
-  std::string output_;
-  std::size_t sent_ = 0;       // bytes of output_
+  ReplyQueue output_;
   std::size_t accounted_ = 0;  // the bytes that this call has added to GrpcLink::bytes
   Error error_;
   bool is_post_ = false;

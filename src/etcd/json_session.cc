@@ -5,6 +5,7 @@
 #include <google/protobuf/message.h>
 #include <google/protobuf/util/json_util.h>
 
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -18,7 +19,13 @@ namespace {
 constexpr std::string_view kJsonType = "application/json";
 constexpr std::size_t kBodySizeMax = 2 * kMessageSizeMax;  // bytes are in base64
 
-std::string json_of(const Message& message) {
+std::string json_of(const Message& message, const ReplyParts& parts) {
+  if (!parts.empty()) {
+    const std::unique_ptr<Message> whole(message.New());
+    whole->CopyFrom(message);
+    for (const auto& part : parts) RKV_CHECK(whole->MergeFromString(part->bytes), "a part decodes");
+    return json_of(*whole, {});
+  }
   google::protobuf::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
   std::string json;
@@ -40,13 +47,13 @@ class JsonCall final : public Call {
   bool has_room() const override { return output.size() < kUnreadMax; }
   std::size_t unread_of_connection() const override { return output.size(); }
 
-  void send(const Message& message) override {
+  void send_parts(const Message& head, const ReplyParts& parts) override {
     if (!is_open()) return;
-    if (!has_many_replies) return respond(Code::kOk, json_of(message));
+    if (!has_many_replies) return respond(Code::kOk, json_of(head, parts));
     if (!std::exchange(has_responded_, true)) {
       output += http::response_head(http_status_of(Code::kOk), kJsonType, {}, keeps_alive_);
     }
-    add_chunk(fmt::format("{{\"result\":{}}}\n", json_of(message)));
+    add_chunk(fmt::format("{{\"result\":{}}}\n", json_of(head, parts)));
   }
 
   void end(const Error& error) override {

@@ -11,9 +11,7 @@ namespace rkv::etcd {
 
 void serve_range(const WorkPointer& work, pb::RangeCall& call) {
   if (const Error error = check_range(call); !error.ok()) return work->fail(error);
-  read_range(work, std::move(call), [work](const Error& error, const pb::RangeReply& reply) {
-    error.ok() ? work->answer(reply) : work->fail(error);
-  });
+  answer_range(work, std::move(call));
 }
 
 // A plain put costs a replica less than a transaction.

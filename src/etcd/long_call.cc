@@ -10,7 +10,7 @@ class InnerCall final : public Call {
   bool is_open() const override { return true; }
   bool has_room() const override { return true; }
   std::size_t unread_of_connection() const override { return 0; }
-  void send(const Message& /*message*/) override {}
+  void send_parts(const Message& /*head*/, const ReplyParts& /*parts*/) override {}
   void end(const Error& /*error*/) override {}
 };
 

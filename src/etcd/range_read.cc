@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "base/limits.h"
@@ -45,23 +46,33 @@ void read_key(WorkPointer work, pb::RangeCall call, RangeDone done) {
   client.call(client::Get{std::move(key)}, std::move(take), options);
 }
 
-// It collects entries until it has all that the reply needs, and then counts the rest.
+// It collects entries until it has all that the reply needs, and then counts the rest. With
+// `parts`, the pairs go there instead of into the reply.
 class RangeRead : public std::enable_shared_from_this<RangeRead> {
  public:
-  RangeRead(WorkPointer work, pb::RangeCall call, RangeDone done)
-      : work_(std::move(work)), call_(std::move(call)), done_(std::move(done)) {}
+  RangeRead(WorkPointer work, pb::RangeCall call, RangeDone done, std::shared_ptr<ReplyParts> parts)
+      : work_(std::move(work)),
+        call_(std::move(call)),
+        done_(std::move(done)),
+        parts_(std::move(parts)) {}
 
   void begin() {
     ++attempts_;
     reply_.Clear();
+    if (parts_ != nullptr) parts_->clear();
+    pairs_ = 0;
     query_ = {};
     query_.range = span_of(call_.key(), call_.range_end());
     query_.revision = static_cast<Position>(std::max<std::int64_t>(call_.revision(), 0));
     query_.one_page = query_.revision == 0;
-    query_.reverse = call_.sort_order() == pb::RangeCall::DESCEND && is_in_key_order(call_);
+    query_.reverse = call_.sort_order() == pb::RangeCall::DESCEND && is_in_key_order(call_) &&
+                     !call_.count_only();
     query_.what = call_.count_only()    ? client::RangeWhat::kCount
                   : needs_values(call_) ? client::RangeWhat::kEntries
                                         : client::RangeWhat::kKeys;
+    if (query_.revision != 0 && missing() != INT64_MAX && !is_counting()) {
+      known_count_ = work_->backend.rest_counts().take(query_.revision, query_.range);
+    }
     ask();
   }
 
@@ -70,7 +81,7 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
   // The entries that are still needed, if the first ones are the answer.
   std::int64_t missing() const {
     if (call_.limit() <= 0 || !is_in_key_order(call_)) return INT64_MAX;
-    return call_.limit() - reply_.kvs_size();
+    return call_.limit() - pairs_;
   }
 
   void ask() {
@@ -108,14 +119,23 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
     } else {
       query_.token = std::move(page.next);
     }
-    if (missing() <= 0) query_.what = client::RangeWhat::kCount;
     query_.revision = page.position;
     query_.one_page = false;
-    ask();
+    missing() <= 0 && !is_counting() ? count_rest() : ask();
+  }
+
+  void count_rest() {
+    query_.what = client::RangeWhat::kCount;
+    query_.reverse = false;  // a replica counts faster forward
+    if (!known_count_) return ask();
+    reply_.set_count(*known_count_);
+    finish();
   }
 
   Error add(client::PageOutcome& page) {
     reply_.set_count(reply_.count() + static_cast<std::int64_t>(page.count));
+    pairs_ += std::ssize(page.entries);
+    if (parts_ != nullptr) return add_part(page);
     for (client::RangeEntry& each : page.entries) {
       size_ += kPairCost + each.key.size() + each.entry.value.size();
       fill_pair(*reply_.add_kvs(), std::move(each.key), std::move(each.entry));
@@ -128,16 +148,34 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
         size_ += kPairCost + each.key().size() + each.value().size();
       }
     }
+    return hold();
+  }
+
+  Error add_part(client::PageOutcome& page) {
+    if (page.entries.empty()) return {};
+    pb::RangeReply part;
+    for (client::RangeEntry& each : page.entries) {
+      fill_pair(*part.add_kvs(), std::move(each.key), std::move(each.entry));
+    }
+    size_ += parts_->emplace_back(std::make_shared<EncodedFields>(part))->bytes.size();
+    return hold();
+  }
+
+  Error hold() {
     if (size_ <= held_) return {};
     const std::size_t growth = size_ - held_;
     held_ = size_;
-    return work_->hold(growth);
+    return work_->hold(growth, parts_ != nullptr);
   }
 
   void finish() {
     finish_range(call_, reply_);
     if (is_in_key_order(call_) && !call_.count_only()) {
-      reply_.set_more(reply_.count() > reply_.kvs_size());
+      reply_.set_more(reply_.count() > pairs_);
+      if (reply_.more()) {
+        work_->backend.rest_counts().remember(query_.revision, query_.range,
+                                              reply_.count() - pairs_);
+      }
     }
     done_({}, reply_);
   }
@@ -156,21 +194,37 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
   const bool is_compacted_ =  // when the call came
       call_.revision() > 0 && std::cmp_less(call_.revision(), work_->backend.compacted());
   RangeDone done_;
-  client::RangeQuery query_;
+  const std::shared_ptr<ReplyParts> parts_;
+  client::RangeQuery query_;  // its range begins behind the last pair
   pb::RangeReply reply_;
-  std::size_t size_ = 0;  // of the reply
-  std::size_t held_ = 0;  // the highest size so far
+  std::int64_t pairs_ = 0;                   // that were read
+  std::optional<std::int64_t> known_count_;  // of the whole range
+  std::size_t size_ = 0;                     // of the reply
+  std::size_t held_ = 0;                     // the highest size so far
   int attempts_ = 0;
 };
+
+bool is_of_present_key(const pb::RangeCall& call) {
+  return call.range_end().empty() && call.revision() <= 0 &&
+         call.key().size() <= kLargeBounds.key_size;
+}
 
 }  // namespace
 
 void read_range(WorkPointer work, pb::RangeCall call, RangeDone done) {
-  if (call.range_end().empty() && call.revision() <= 0 &&
-      call.key().size() <= kLargeBounds.key_size) {
-    return read_key(std::move(work), std::move(call), std::move(done));
-  }
-  std::make_shared<RangeRead>(std::move(work), std::move(call), std::move(done))->begin();
+  if (is_of_present_key(call)) return read_key(std::move(work), std::move(call), std::move(done));
+  std::make_shared<RangeRead>(std::move(work), std::move(call), std::move(done), nullptr)->begin();
+}
+
+void answer_range(const WorkPointer& work, pb::RangeCall call) {
+  const bool has_parts = !is_of_present_key(call) && is_in_key_order(call) && !work->call().is_json;
+  const auto parts = has_parts ? std::make_shared<ReplyParts>() : nullptr;
+  auto answer = [work, parts](const Error& error, const pb::RangeReply& reply) {
+    if (!error.ok()) return work->fail(error);
+    parts == nullptr ? work->answer(reply) : work->call().answer(reply, *parts);
+  };
+  if (!has_parts) return read_range(work, std::move(call), std::move(answer));
+  std::make_shared<RangeRead>(work, std::move(call), std::move(answer), parts)->begin();
 }
 
 }  // namespace rkv::etcd

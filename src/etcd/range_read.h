@@ -13,5 +13,8 @@ using RangeDone = UniqueFunction<void(const Error& error, pb::RangeReply& reply)
 // Reads a range of any size at one revision: the first page as it is now, and the others from the
 // history. The call must have passed check_range(). `done` runs once, after this has returned.
 void read_range(WorkPointer work, pb::RangeCall call, RangeDone done);
+// The same, and answers the call of `work`. Pairs in the order of their keys are encoded page by
+// page for gRPC. So a long list holds up no other client, and is in memory only once.
+void answer_range(const WorkPointer& work, pb::RangeCall call);
 
 }  // namespace rkv::etcd

@@ -106,7 +106,8 @@ class Server::Connection final : public net::EventLoop::Handler {
         beginning_.starts_with(kGrpcBeginning) ? make_grpc_session : make_json_session;
     Origin origin{from_, {}};
     if (const net::TlsPeer* const peer = stream_->tls_peer()) origin.tls = *peer;
-    session_ = make({server_.service_, [this] { wake(); }, std::make_shared<Origin>(origin)});
+    session_ = make({server_.service_, [this] { wake(); }, std::make_shared<Origin>(origin),
+                     server_.shared_bytes_});
     waits_since_ = kNever;
     session_->take(std::exchange(beginning_, {}), server_.loop_.now());
   }
@@ -208,7 +209,7 @@ void Server::add_to(Metrics& metrics) const {
   metrics.add_gauge("connections", "open connections of etcd's clients",
                     [this] { return connections_.size(); });
   metrics.add_gauge("connection_bytes", "bytes of unread replies and unfinished requests",
-                    [this] { return bytes_; });
+                    [this] { return used_bytes(); });
   if (!port_.has_tls()) return;
   metrics.add_counter("handshakes_failed",
                       "TLS handshakes of clients that failed, or were over a limit",
@@ -239,7 +240,7 @@ void Server::flush() {
     const auto found = connections_.find(number);
     if (found != connections_.end() && !found->second->flush()) close(number, {});
   }
-  while (bytes_ > limits_.bytes_max) {
+  while (used_bytes() > limits_.bytes_max) {
     const auto largest = std::ranges::max_element(
         connections_, {}, [](const auto& each) { return each.second->bytes(); });
     close(largest->first, "--memory-mb is used up, and it holds the most");

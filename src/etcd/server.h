@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -54,6 +55,8 @@ class Server {
   using Number = std::uint64_t;
 
   void add(std::unique_ptr<net::ByteStream> stream, const net::Address& from);
+  // Events that several calls send count once.
+  std::size_t used_bytes() const { return bytes_ - std::min(bytes_, *shared_bytes_); }
   void flush();
   void tick();
   // `why`: for the log; empty if it is no trouble.
@@ -68,7 +71,8 @@ class Server {
   Number last_number_ = 0;
   std::vector<Number> woken_;  // have work at the end of the turn
   std::size_t bytes_ = 0;      // of all connections
-  std::string buffer_;         // for reads
+  const std::shared_ptr<std::size_t> shared_bytes_ = std::make_shared<std::size_t>();  // of those
+  std::string buffer_;                                                                 // for reads
   net::EventLoop::HookId hook_;
   net::EventLoop::TimerId timer_ = 0;
 };

@@ -19,6 +19,8 @@ class Session {
     Service& service;            // must outlive the session
     std::function<void()> wake;  // asks for a later produce()
     std::shared_ptr<const Origin> origin = nullptr;
+    // How much more bytes() of all sessions are than their memory, because they share events.
+    std::shared_ptr<std::size_t> shared_bytes = std::make_shared<std::size_t>();
   };
 
   virtual ~Session() = default;

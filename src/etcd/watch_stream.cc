@@ -4,21 +4,18 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
-#include "etcd/ranges.h"
+#include "etcd/watch_requests.h"
 
 namespace rkv::etcd {
 namespace {
 
-// Also the interval of progress_notify.
-constexpr Duration kPollWait = seconds(5);
-constexpr Duration kPollTimeout = seconds(5);
 constexpr Duration kPollPause = milliseconds(200);  // after a failure
 constexpr std::int64_t kAllWatches = -1;
-constexpr std::size_t kChangeCost = 400;  // bytes of an event beside its keys and values, roughly
 // Parts of ReplyMemory::bytes_max: for the unread replies of a connection, beyond which its events
 // are put off; and for the events of all streams that are being read again.
 constexpr std::size_t kUnreadDivisor = 8;
@@ -27,51 +24,30 @@ constexpr std::size_t kRefetchDivisor = 16;
 constexpr std::string_view kWatchDenied =
     "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
 
-// All but its first revision.
-client::EventQuery query_of(const pb::WatchBegin& begin) {
-  client::EventQuery query;
-  query.range =
-      span_of(begin.key().empty() ? std::string(1, '\0') : begin.key(), begin.range_end());
-  query.wants_previous = begin.prev_kv();
-  query.wants_puts = std::ranges::count(begin.filters(), pb::WatchBegin::NOPUT) == 0;
-  query.wants_dels = std::ranges::count(begin.filters(), pb::WatchBegin::NODELETE) == 0;
-  // rkv can have no key of such a range, and takes no watch of it.
-  if (query.range.is_empty()) {
-    query.range = kv::Range::of_key(query.range.first);
-    query.wants_puts = query.wants_dels = false;
-  }
-  return query;
-}
-
-client::CallOptions options_of(Duration timeout) {
-  client::CallOptions options{timeout};
-  options.wants_cluster = true;
-  return options;
-}
-
 // A message without events promises that all changes up to its revision have been sent.
-class WatchStream final : public Stream,
-                          private Backend::Observer,
-                          public std::enable_shared_from_this<WatchStream> {
+class WatchStream final : public Stream, private Backend::Observer {
  public:
-  explicit WatchStream(StreamParts parts)
+  WatchStream(StreamParts parts, WatchPolls& polls)
       : Observer(parts.backend),
         backend_(parts.backend),
         memory_(parts.memory),
         call_(parts.call),
-        pass_(std::move(parts.pass)) {}
+        pass_(std::move(parts.pass)),
+        polls_(polls),
+        requests_(backend_, [this](const Error& error) {
+          error.ok() ? serve_requests() : call_.end(error);
+        }) {}
   ~WatchStream() override {
     backend_.watch_count -= watches_.size();
-    for (const auto& [id, watch] : watches_) memory_.bytes -= watch.held_bytes;
+    for (auto& [id, watch] : watches_) release(watch);
     backend_.loop().cancel_timer(pause_);
   }
   WatchStream(const WatchStream&) = delete;
   WatchStream& operator=(const WatchStream&) = delete;
 
   void take(Message& request) override {
-    requests_.push_back(std::move(static_cast<pb::WatchCall&>(request)));
-    waiting_bytes_ += requests_.back().SpaceUsedLong();
-    if (waiting_bytes_ > kMessageSizeMax) return call_.end(kTooManyRequests);
+    requests_.add(std::move(static_cast<pb::WatchCall&>(request)));
+    if (requests_.bytes() > kMessageSizeMax) return call_.end(kTooManyRequests);
     serve_requests();
   }
   void on_input_end() override {}
@@ -80,32 +56,30 @@ class WatchStream final : public Stream,
     poll_all();
   }
   std::size_t bytes() const override {
-    return sizeof *this + 2 * kEmptyQueueSize + waiting_bytes_ + key_bytes_;
+    return sizeof *this + 2 * kEmptyQueueSize + requests_.bytes() + key_bytes_;
   }
 
  private:
   struct Watch {
     client::EventQuery query;  // from where it goes on
     bool notifies = false;
-    pb::WatchReply held;  // the events of a revision that has more
+    ReplyParts held;  // the events of a revision that has more
     std::size_t held_bytes = 0;
     Position held_from = 0;         // the revision at which they begin
     std::size_t put_off_bytes = 0;  // not 0: it is in put_off_, with events of this size
     Position progress = 0;          // all changes up to here have been sent
     Position told = 0;  // the client goes on after this revision, so no message may be below it
-    std::uint64_t serial = 0;      // is new after each answer with events, which voids older polls
-    bool is_waiting = false;       // a long poll is under way
-    bool is_probing = false;       // a poll without a wait is under way
+    WatchPolls::TicketPointer long_poll;  // null: none is under way
+    WatchPolls::TicketPointer probe;      // a poll without a wait
+    std::size_t refetched_bytes = 0;      // its part of ReplyMemory::refetched_bytes
     bool needs_long_poll = false;  // only its answer can show that the watch has missed nothing
     bool owes_progress = false;
   };
   // What a poll has asked for.
   struct Poll {
     std::int64_t id = 0;
-    std::uint64_t serial = 0;
     Position from = 0;
     bool is_probe = false;
-    Backend::Mark mark;
   };
 
   // The client lists again. A request for progress has no watch left to answer it.
@@ -133,9 +107,9 @@ class WatchStream final : public Stream,
                .ok();
   }
 
-  // The watch has its keys once, and its poll twice. Backend::kWatchesMax bounds the rest of it.
+  // The watch has its keys once, and its poll three times. Backend::kWatchesMax bounds the rest.
   static std::size_t key_bytes_of(const Watch& watch) {
-    return 3 * (watch.query.range.first.size() + watch.query.range.end.size());
+    return 4 * (watch.query.range.first.size() + watch.query.range.end.size());
   }
   pb::WatchReply reply_for(std::int64_t id, Position revision) const {
     pb::WatchReply reply;
@@ -144,49 +118,15 @@ class WatchStream final : public Stream,
     return reply;
   }
 
-  // While the cluster has not reached the revisions of a former one, a future start is of that one.
-  bool is_foreign(const pb::WatchBegin& begin, Position present) const {
-    return present < backend_.seen_formerly() &&
-           std::cmp_greater(begin.start_revision(), present + 1);
-  }
-  bool needs_present(const pb::WatchBegin& begin) const {
-    return begin.start_revision() <= 0 || is_foreign(begin, backend_.seen());
-  }
-
-  // Clients rely on the order of the answers, so a request waits for the one before it. A watch
-  // from the present first asks for the present revision.
   void serve_requests() {
-    while (!requests_.empty() && !is_asking_ && call_.is_open() && call_.has_room()) {
-      const pb::WatchCall& next = requests_.front();
-      if (next.has_create_request() && needs_present(next.create_request())) {
-        return ask_for_present(query_of(next.create_request()).range);
-      }
-      serve_first(backend_.seen(), false);
+    while (call_.is_open() && call_.has_room()) {
+      const std::optional<WatchRequests::Ready> next = requests_.next();
+      if (!next) return;
+      serve(next->request, next->present, next->is_denied);
     }
   }
 
-  void ask_for_present(kv::Range range) {
-    is_asking_ = true;
-    const auto done = [weak = weak_from_this(),
-                       mark = backend_.mark()](const client::EventsOutcome& present) {
-      if (const auto self = weak.lock()) self->take_present(mark, present);
-    };
-    backend_.watches().call(client::Watch{{std::move(range)}}, done, options_of({}));
-  }
-
-  void take_present(const Backend::Mark& mark, const client::EventsOutcome& present) {
-    const bool is_of_this_era = backend_.check(mark, present, present.status.ok());
-    const Error error = backend_.error_for(present.status);
-    if (!error.ok() && error != kNoPermission) return call_.end(error);
-    is_asking_ = false;
-    if (is_of_this_era) serve_first(error.ok() ? present.next - 1 : backend_.seen(), !error.ok());
-    serve_requests();
-  }
-
-  void serve_first(Position present, bool is_denied) {
-    waiting_bytes_ -= requests_.front().SpaceUsedLong();
-    const pb::WatchCall request = std::move(requests_.front());
-    requests_.pop_front();
+  void serve(const pb::WatchCall& request, Position present, bool is_denied) {
     if (request.has_create_request()) create(request.create_request(), present, is_denied);
     if (request.has_progress_request()) ask_for_progress();
     if (request.has_cancel_request() && watches_.contains(request.cancel_request().watch_id())) {
@@ -219,7 +159,6 @@ class WatchStream final : public Stream,
 
     ++backend_.watch_count;
     Watch& watch = watches_[reply.watch_id()];
-    watch.serial = ++last_serial_;
     watch.notifies = begin.progress_notify();
     watch.query = query_of(begin);
     key_bytes_ += key_bytes_of(watch);
@@ -228,16 +167,28 @@ class WatchStream final : public Stream,
     watch.told = watch.query.from - 1;
     watch.owes_progress = owing_ > 0;
     if (watch.owes_progress) ++owing_;
-    if (is_foreign(begin, present)) return end_as_foreign(reply.watch_id());
+    if (is_foreign(backend_, begin, present)) return end_as_foreign(reply.watch_id());
     if (begin.start_revision() > 0 && watch.query.from < backend_.compacted()) {
       return end_as_compacted(reply.watch_id(), backend_.compacted());
     }
     poll(reply.watch_id(), watch);
   }
 
+  // Gives up its polls, and the events that it holds.
+  void release(Watch& watch) {
+    drop_polls(watch);
+    memory_.bytes -= std::exchange(watch.held_bytes, 0);
+    watch.held.clear();
+  }
+  void drop_polls(Watch& watch) {
+    watch.long_poll.reset();
+    watch.probe.reset();
+    memory_.refetched_bytes -= std::exchange(watch.refetched_bytes, 0);
+  }
+
   void cancel(pb::WatchReply reply) {
     const auto ended = watches_.extract(reply.watch_id());
-    memory_.bytes -= ended.mapped().held_bytes;
+    release(ended.mapped());
     key_bytes_ -= key_bytes_of(ended.mapped());
     if (ended.mapped().put_off_bytes != 0) std::erase(put_off_, reply.watch_id());
     --backend_.watch_count;
@@ -296,19 +247,16 @@ class WatchStream final : public Stream,
 
   void begin_poll(std::int64_t id, Watch& watch, std::size_t refetched_bytes) {
     const bool is_probe = watch.owes_progress && !watch.needs_long_poll;
-    if (std::exchange(is_probe ? watch.is_probing : watch.is_waiting, true)) return;
+    WatchPolls::TicketPointer& ticket = is_probe ? watch.probe : watch.long_poll;
+    if (ticket != nullptr) return;
     memory_.refetched_bytes += refetched_bytes;
-    const Poll asked{id, watch.serial, watch.query.from, is_probe, backend_.mark()};
-    const auto done = [weak = weak_from_this(), asked, &memory = memory_,
-                       refetched_bytes](client::EventsOutcome outcome) {
-      memory.refetched_bytes -= refetched_bytes;
-      const auto self = weak.lock();
-      if (self == nullptr) return;
-      self->take_answer(asked, std::move(outcome));
-      self->refetch();
-    };
-    const Duration wait = is_probe || refetched_bytes != 0 ? Duration() : kPollWait;
-    backend_.watches().call(client::Watch{watch.query, wait}, done, options_of(kPollTimeout));
+    watch.refetched_bytes += refetched_bytes;
+    const auto done =
+        [this, asked = Poll{id, watch.query.from, is_probe}](const WatchPolls::Answer& answer) {
+          take_answer(asked, answer);
+          refetch();
+        };
+    ticket = polls_.poll({watch.query, !is_probe && refetched_bytes == 0, call_.is_json}, done);
   }
 
   bool is_crowded() const {
@@ -329,16 +277,12 @@ class WatchStream final : public Stream,
     }
   }
 
-  // A new era ends all watches, so the answer of another cluster finds none.
-  void take_answer(const Poll& asked, client::EventsOutcome outcome) {
-    // A failure has no position, but the replica has applied all before its history.
-    if (outcome.oldest != 0) outcome.position = outcome.oldest - 1;
-    // A replica may lag when it sends changes. It catches up before it says that there are none.
-    backend_.check(asked.mark, outcome, outcome.status.ok() && outcome.position < asked.from);
-    const auto found = watches_.find(asked.id);
-    if (!call_.is_open() || found == watches_.end() || found->second.serial != asked.serial) return;
-    Watch& watch = found->second;
-    (asked.is_probe ? watch.is_probing : watch.is_waiting) = false;
+  void take_answer(const Poll& asked, const WatchPolls::Answer& answer) {
+    if (!call_.is_open()) return;
+    const client::EventsOutcome& outcome = answer.outcome;
+    Watch& watch = watches_.at(asked.id);
+    (asked.is_probe ? watch.probe : watch.long_poll).reset();
+    memory_.refetched_bytes -= std::exchange(watch.refetched_bytes, 0);
     watch.needs_long_poll = false;
     if (!outcome.status.ok()) return take_failure(asked, watch, outcome);
     if (watch.held_bytes == 0) watch.held_from = watch.query.from;
@@ -347,8 +291,8 @@ class WatchStream final : public Stream,
       watch.query.skip = outcome.next_skip;
     }
     const Position reached = std::max(watch.progress, std::min(outcome.next - 1, outcome.position));
-    if (!outcome.events.empty() || watch.held_bytes != 0) {
-      if (!take_events(asked.id, watch, outcome, reached)) return;
+    if (answer.events != nullptr || watch.held_bytes != 0) {
+      if (!take_events(asked.id, watch, answer, reached)) return;
     } else {
       watch.progress = reached;
       if (watch.notifies && !asked.is_probe && outcome.next > outcome.position) {
@@ -364,16 +308,15 @@ class WatchStream final : public Stream,
 
   // False: the watch has ended, or is put off. A revision that can never fit is reported as
   // compacted, so that the client lists again.
-  bool take_events(std::int64_t id, Watch& watch, client::EventsOutcome& outcome,
+  bool take_events(std::int64_t id, Watch& watch, const WatchPolls::Answer& answer,
                    Position reached) {
-    watch.serial = ++last_serial_;
-    watch.is_waiting = watch.is_probing = false;
-    for (client::Event& event : outcome.events) {
-      watch.held_bytes += kChangeCost + event.size();
-      memory_.bytes += kChangeCost + event.size();
-      add_change(*watch.held.add_events(), event);
+    drop_polls(watch);  // the other one asks for the same events
+    if (answer.events != nullptr) {
+      watch.held.push_back(answer.events);
+      watch.held_bytes += answer.events->bytes.size();
+      memory_.bytes += answer.events->bytes.size();
     }
-    const bool has_more = outcome.next_skip != 0;
+    const bool has_more = answer.outcome.next_skip != 0;
     if (has_more && watch.held_bytes > memory_.bytes_max / 2) {
       end_as_compacted(id, watch.query.from + 1);
       return false;
@@ -383,35 +326,25 @@ class WatchStream final : public Stream,
       return false;
     }
     if (has_more) return true;
-    memory_.bytes -= std::exchange(watch.held_bytes, 0);
     watch.progress = watch.told = reached;
-    pb::WatchReply reply = reply_for(id, reached);
-    reply.mutable_events()->Swap(watch.held.mutable_events());
-    call_.send(reply);
+    call_.send_parts(reply_for(id, reached), watch.held);
+    release(watch);
     return true;
   }
 
   void put_off(std::int64_t id, Watch& watch, std::size_t expected_bytes) {
     watch.put_off_bytes = expected_bytes;
-    memory_.bytes -= std::exchange(watch.held_bytes, 0);
-    pb::WatchReply().Swap(&watch.held);
+    release(watch);
     watch.query.from = watch.held_from;
     watch.query.skip = 0;
     put_off_.push_back(id);
-  }
-
-  static void add_change(pb::Change& change, client::Event& event) {
-    if (event.previous) fill_pair(*change.mutable_prev_kv(), event.key, std::move(*event.previous));
-    if (!event.entry) change.set_type(pb::Change::DELETE);
-    fill_pair(*change.mutable_kv(), std::move(event.key),
-              event.entry ? std::move(*event.entry) : kv::Entry{{}, 0, 0, event.position});
   }
 
   void take_failure(const Poll& asked, Watch& watch, const client::EventsOutcome& outcome) {
     if (outcome.status.code() == StatusCode::kRevisionGone) {
       if (asked.from < watch.query.from) return poll(asked.id, watch);
       // The long poll began before the compaction, and its replica has kept it up to date.
-      watch.needs_long_poll = asked.is_probe && watch.is_waiting;
+      watch.needs_long_poll = asked.is_probe && watch.long_poll != nullptr;
       if (watch.needs_long_poll) return;
       return end_as_compacted(asked.id, std::max(outcome.oldest, asked.from + 1));
     }
@@ -422,7 +355,7 @@ class WatchStream final : public Stream,
     }
     // Behind many large answers a poll times out. To repeat all such polls would do that again.
     const bool is_congested = !put_off_.empty() || memory_.refetched_bytes != 0;
-    if (is_congested && !watch.is_waiting && !watch.is_probing) {
+    if (is_congested && watch.long_poll == nullptr && watch.probe == nullptr) {
       if (watch.held_bytes == 0) watch.held_from = watch.query.from;
       put_off(asked.id, watch, kPageSizeMax);
     }
@@ -457,13 +390,11 @@ class WatchStream final : public Stream,
   ReplyMemory& memory_;
   Call& call_;
   const Pass pass_;
-  std::deque<pb::WatchCall> requests_;
-  std::size_t waiting_bytes_ = 0;  // of those
-  bool is_asking_ = false;         // for the present revision, for the first of them
+  WatchPolls& polls_;
+  WatchRequests requests_;
   std::map<std::int64_t, Watch> watches_;
   std::size_t key_bytes_ = 0;  // of those
   std::int64_t next_id_ = 0;
-  std::uint64_t last_serial_ = 0;
   std::size_t owing_ = 0;  // watches that a progress request waits for
   Position wanted_progress_ = 0;
   std::deque<std::int64_t> put_off_;  // watches whose events are to be read again
@@ -472,8 +403,8 @@ class WatchStream final : public Stream,
 
 }  // namespace
 
-std::shared_ptr<Stream> open_watch_stream(StreamParts parts) {
-  return std::make_shared<WatchStream>(std::move(parts));
+std::shared_ptr<Stream> open_watch_stream(StreamParts parts, WatchPolls& polls) {
+  return std::make_shared<WatchStream>(std::move(parts), polls);
 }
 
 }  // namespace rkv::etcd

@@ -64,11 +64,12 @@ class Work {
     return memory_.request_bytes > max ? kTooManyRequests : Error();
   }
 
-  // Counts bytes of the reply, until the work is over. One reply may have half of the memory.
-  Error hold(std::size_t bytes) {
+  // Counts bytes of the reply, until the work is over. One reply may have half of the memory,
+  // because its encoding needs as much again. If it `is_encoded`, it may have three quarters.
+  Error hold(std::size_t bytes, bool is_encoded = false) {
     bytes_ += bytes;
     memory_.bytes += bytes;
-    if (bytes_ > memory_.bytes_max / 2) return kReplyTooLarge;
+    if (bytes_ > memory_.bytes_max / 4 * (is_encoded ? 3 : 2)) return kReplyTooLarge;
     return memory_.bytes > memory_.bytes_max ? kTooManyRequests : Error();
   }
 

@@ -12,7 +12,8 @@ namespace {
 
 // As many as the disk has threads for. A request that waits there would become too old.
 constexpr std::size_t kDiskPagesAtOnce = 2;
-// A page of a pinned state is read from disk if more records than this have followed.
+// If more records than this have followed a state, its pages are counted row by row. If it is
+// pinned, they are read from disk.
 constexpr std::size_t kRecordsAfterPinMax = 20'000;
 constexpr std::size_t kFilledKeysAtOnce = 2000;
 
@@ -173,6 +174,7 @@ std::optional<ScanPage> CachedStore::page_in_memory(const Scan& scan) const {
   if (empty.gone || range.is_empty()) return empty;
   const Found only = range.is_one_key() ? find(range.first) : Found();
   if (!cache_.is_complete() && !only.is_known) return std::nullopt;
+  if (std::optional<ScanPage> counted = count_in_memory(scan, wanted)) return counted;
   Overlay overlay(scan, wanted, applied());
   if (wanted < applied() && !(only.entry && only.entry->modified <= wanted)) {
     if (wanted + 1 < journal_.first_in_memory()) return std::nullopt;
@@ -183,6 +185,30 @@ std::optional<ScanPage> CachedStore::page_in_memory(const Scan& scan) const {
     });
   }
   return cache_.table().page(scan, overlay);
+}
+
+// Nothing if the page must be made row by row.
+std::optional<ScanPage> CachedStore::count_in_memory(const Scan& scan, Position wanted) const {
+  if (scan.what != RangeWhat::kCount || scan.reverse || !cache_.is_complete()) return std::nullopt;
+  const Range range{scan.first, scan.end};
+  Table::Growth growth;
+  if (wanted < applied()) {
+    if (wanted + 1 < journal_.first_in_memory() ||
+        journal_.count_above(wanted) > kRecordsAfterPinMax) {
+      return std::nullopt;
+    }
+    journal_.visit_above(wanted, [&](std::string_view records) {
+      return visit_records(records, [&](const Record& record) {
+        if (record.growth() != 0 && range.contains(record.key())) {
+          growth[record.key()] += record.growth();
+        }
+        return true;
+      });
+    });
+  }
+  ScanPage page = cache_.table().count_keys(scan, growth);
+  page.position = wanted;
+  return page;
 }
 
 void CachedStore::begin_pages() {

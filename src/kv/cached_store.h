@@ -109,6 +109,7 @@ class CachedStore : public Store {
   Position wanted_by(const Scan& scan) const;
   bool is_kept(const Scan& scan) const;
   std::optional<ScanPage> page_in_memory(const Scan& scan) const;
+  std::optional<ScanPage> count_in_memory(const Scan& scan, Position wanted) const;
   void begin_pages();
   void end_page(const WaitingPage& waiting, ScanPage page) const;
   bool keys_fit(std::size_t eighths) const;

@@ -59,7 +59,7 @@ std::optional<ScanPage> Overlay::page(NextEntry next, std::size_t read_max) cons
   std::size_t read = 0;
   while (base != nullptr || kept != kept_.end()) {
     const bool is_kept_first =
-        kept != kept_.end() && (base == nullptr || !order_(base->key, kept->first));
+        base == nullptr || (kept != kept_.end() && !order_(base->key, kept->first));
     const std::string_view key = is_kept_first ? kept->first : base->key;
     if (read > read_max || !is_covered(key)) return page.finish_early();
     std::optional<EntryInRange> entry;

@@ -41,6 +41,8 @@ class Record {
   Position position() const { return head_.position; }
   std::string_view key() const { return {bytes_ + sizeof head_, head_.key_size}; }
   bool is_put() const { return (head_.flags & kHasEntry) != 0; }
+  // 1 if it creates its key, -1 if it removes it, else 0. Only for the records of a history.
+  int growth() const { return (is_put() ? 1 : 0) - ((head_.flags & kHasBefore) != 0 ? 1 : 0); }
   std::optional<EntryInRange> entry() const;
   // EntryInRange::missing_bytes is not 0 if the old value was not kept.
   std::optional<EntryInRange> before() const;

@@ -1,5 +1,6 @@
 #include "kv/table.h"
 
+#include <iterator>
 #include <utility>
 
 #include "base/check.h"
@@ -107,6 +108,31 @@ void Table::sweep(std::size_t rows, std::size_t bytes_max,
 std::optional<ScanPage> Table::page(const Scan& scan, const Overlay& overlay) const {
   RangeReader reader(rows_, scan, [](const Owner& owner) { return owner.row->view(); });
   return overlay.page([&reader] { return reader.next(); });
+}
+
+ScanPage Table::count_keys(const Scan& scan, const Growth& growth) const {
+  ScanPage page;
+  auto row = rows_.lower_bound(std::string_view(scan.first));
+  const auto count_up_to = [&](const auto stop) {
+    std::uint64_t count = page.count;
+    for (; row != stop && count < scan.entries_max; ++row) ++count;
+    if (std::exchange(page.count, count) != count) page.last = std::prev(row)->row->key();
+    page.more = row != stop;
+  };
+  for (const auto& [key, change] : growth) {
+    if (change == 0) continue;
+    count_up_to(rows_.lower_bound(key));
+    page.more = page.more || (change < 0 && page.count == scan.entries_max);
+    if (page.more) return page;
+    if (change > 0) {
+      ++row;
+    } else {
+      ++page.count;
+      page.last = key;
+    }
+  }
+  count_up_to(scan.end.empty() ? rows_.end() : rows_.lower_bound(std::string_view(scan.end)));
+  return page;
 }
 
 }  // namespace rkv::kv

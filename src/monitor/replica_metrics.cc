@@ -1,6 +1,7 @@
 #include "monitor/replica_metrics.h"
 
 #include <algorithm>
+#include <cmath>
 #include <optional>
 #include <string>
 
@@ -57,8 +58,10 @@ void add_cache_metrics(const datadir::ReplicaFiles& files, Metrics& metrics) {
   metrics.add_counter(kCacheMissesCounter, "keys that were read from disk",
                       of(&kv::MemoryUse::reads), kShown);
   metrics.add_counter(
-      kCacheMissTimeCounter, "microseconds that those reads have taken",
-      [&files] { return static_cast<std::uint64_t>(files.store().read_times().sum_s * 1e6); },
+      kCacheMissTimeCounter, "milliseconds that those reads have taken",
+      [&files] {
+        return static_cast<std::uint64_t>(std::ceil(files.store().read_times().sum_s * 1e3));
+      },
       kShown);
   metrics.add_histogram("rkv_disk_read_duration_seconds", "time of a read of a key from disk",
                         [&files] { return files.store().read_times(); });

@@ -66,6 +66,8 @@ class CallChannel {
             std::function<void(const CallOutcome&, Results&)> done);
 
   virtual std::size_t calls_outstanding() const = 0;
+  // The xid of the latest call. Over UDP it is always 0, and says nothing.
+  virtual std::uint32_t last_xid() const { return 0; }
   // While this number stays, all answers come over one connection, and so from one process. Over
   // UDP it is always 0, and says nothing.
   virtual std::uint64_t connections_lost() const { return 0; }

@@ -38,6 +38,8 @@ bool Channel::connected() const { return connection_->connected(); }
 
 std::size_t Channel::calls_outstanding() const { return connection_->calls_outstanding(); }
 
+std::uint32_t Channel::last_xid() const { return connection_->last_xid(); }
+
 std::uint64_t Channel::connections_lost() const { return connection_->connections_lost(); }
 
 const std::string& Channel::name() const { return connection_->name(); }

@@ -91,6 +91,7 @@ class Channel : public CallChannel {
   void connect_now();
   bool connected() const;
   std::size_t calls_outstanding() const override;
+  std::uint32_t last_xid() const override;
   std::uint64_t connections_lost() const override;
   const std::string& name() const override;
 

@@ -39,6 +39,7 @@ class Channel::Connection final : public net::EventLoop::Handler {
   void close();
 
   void connect_now();
+  std::uint32_t last_xid() const { return calls_.last_xid(); }
   std::uint64_t connections_lost() const { return connections_lost_; }
   void set_state_listener(StateListener listener) { listener_ = std::move(listener); }
   bool connected() const { return state_ == State::kConnected; }

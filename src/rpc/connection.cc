@@ -327,7 +327,8 @@ void Connection::call_answered() {
   active_ = server_.loop_.now();
 }
 
-std::uint64_t Connection::park(UniqueFunction<void()> must_end) {
+// The upper half of the number is the xid. The lower half tells calls with equal xids apart.
+std::uint64_t Connection::park(std::uint32_t xid, UniqueFunction<void()> must_end) {
   const auto of_host = server_.parked_per_host_.find(host_);
   const bool host_is_full = of_host != server_.parked_per_host_.end() &&
                             of_host->second >= server_.limits_.parked_per_host_max;
@@ -335,8 +336,11 @@ std::uint64_t Connection::park(UniqueFunction<void()> must_end) {
   ++server_.parked_per_host_[host_];
   ++server_.counters_.calls_parked;
   --calls_waiting_;
-  parked_.emplace_hint(parked_.end(), ++last_parked_, std::move(must_end));
-  return last_parked_;
+  std::uint64_t number = 0;
+  while (number == 0 || parked_.contains(number))
+    number = std::uint64_t{xid} << 32U | ++last_parked_;
+  parked_.emplace(number, std::move(must_end));
+  return number;
 }
 
 void Connection::unpark(std::uint64_t number) {
@@ -352,12 +356,18 @@ void Connection::forget_parked(std::size_t count) {
 }
 
 // A call that ends removes itself from the table.
-void Connection::end_parked() {
-  for (auto each = parked_.begin(); each != parked_.end();) {
+std::size_t Connection::end_parked(std::uint32_t first_xid, std::uint32_t last_xid) {
+  std::size_t told = 0;
+  auto each = parked_.lower_bound(std::uint64_t{first_xid} << 32U);
+  while (each != parked_.end() && each->first >> 32U <= last_xid) {
     const std::uint64_t number = each->first;
-    if (UniqueFunction<void()> must_end = std::move(each->second)) must_end();
+    if (UniqueFunction<void()> must_end = std::move(each->second)) {
+      must_end();
+      ++told;
+    }
     each = parked_.upper_bound(number);
   }
+  return told;
 }
 
 void Connection::end_waiting() {

@@ -56,10 +56,10 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   void when_room(UniqueFunction<void()> task);
 
   // For ReplyToken::park(). Returns a number for unpark(); 0: a limit is reached.
-  std::uint64_t park(UniqueFunction<void()> must_end);
+  std::uint64_t park(std::uint32_t xid, UniqueFunction<void()> must_end);
   void unpark(std::uint64_t number);
-  // Tells all parked calls to end.
-  void end_parked();
+  // Tells the parked calls with these xids to end. Returns how many it has told.
+  std::size_t end_parked(std::uint32_t first_xid = 0, std::uint32_t last_xid = UINT32_MAX);
   // The same, and calls that wait for room get SYSTEM_ERR.
   void end_waiting();
 
@@ -118,7 +118,7 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   std::list<UniqueFunction<void()>> waiting_for_room_;      // a deque takes memory even when empty
   std::size_t calls_waiting_ = 0;                           // without the parked ones
   std::map<std::uint64_t, UniqueFunction<void()>> parked_;  // empty function: it was told to end
-  std::uint64_t last_parked_ = 0;
+  std::uint32_t last_parked_ = 0;
   std::size_t input_held_ = 0;     // bytes of memory of reader_ that the server has counted
   std::size_t stream_output_ = 0;  // the same for the buffered output of stream_
 

@@ -31,6 +31,7 @@ class PendingCalls {
 
   // Returns a number that no call under way has.
   std::uint32_t draw_xid();
+  std::uint32_t last_xid() const { return next_xid_ - 1; }
   void add(std::uint32_t xid, PendingCall call);
   // Null if there is no such call.
   const PendingCall* find(std::uint32_t xid) const;

@@ -45,9 +45,14 @@ void ReplyToken::send(xdrproc_t routine, const void* result) {
 bool ReplyToken::park(UniqueFunction<void()> must_end) {
   RKV_CHECK(parked_ == 0, "a call is parked once");
   Connection* connection = server_->connection_at(handle_);
-  if (connection != nullptr) parked_ = connection->park(std::move(must_end));
+  if (connection != nullptr) parked_ = connection->park(xid_, std::move(must_end));
   if (parked_ != 0) server_->token_released(request_size_);
   return parked_ != 0;
+}
+
+std::size_t ReplyToken::end_parked(std::uint32_t xid) {
+  Connection* connection = server_->connection_at(handle_);
+  return connection == nullptr ? 0 : connection->end_parked(xid, xid);
 }
 
 void ReplyToken::unpark() {

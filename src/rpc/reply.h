@@ -63,6 +63,8 @@ class ReplyToken {
   // the limits of parked calls; false: they are reached. `must_end` runs once if the call should be
   // answered at once: its client has closed the connection, or the server stops.
   [[nodiscard]] bool park(UniqueFunction<void()> must_end);
+  // Runs `must_end` of the parked calls with this xid on the same connection. Returns their number.
+  std::size_t end_parked(std::uint32_t xid);
 
  private:
   void unpark();
@@ -90,6 +92,7 @@ class Reply {
   [[nodiscard]] bool park(UniqueFunction<void()> must_end) {
     return token_.park(std::move(must_end));
   }
+  std::size_t end_parked(std::uint32_t xid) { return token_.end_parked(xid); }
   void wait_for_room(UniqueFunction<void(Reply)> task) && {
     std::move(token_).wait_for_room(
         [routine = routine_, task = std::move(task)](ReplyToken token) mutable {

@@ -1,4 +1,4 @@
-// WATCH.
+// WATCH and CANCEL.
 
 #include <algorithm>
 #include <memory>
@@ -137,6 +137,14 @@ void watch(api::Requests& requests, const kv_watch_args& args, rpc::Reply<kv_wat
                {StatusCode::kBusy,
                 "too many watches wait at this replica, or from this host (rkvd --watches-max)"},
                self);
+}
+
+void cancel(api::Requests& /*requests*/, const kv_cancel_args& args,
+            rpc::Reply<kv_number_result> reply) {
+  kv_number_result result{};
+  result.status = KV_OK;
+  result.kv_number_result_u.ok.number = reply.end_parked(args.xid);
+  reply.send(result);
 }
 
 }  // namespace rkv::service

@@ -86,7 +86,9 @@ enum ProcedureTraits : unsigned {
            args.set != FALSE ? needs_admin("LIMIT with a size")                                   \
                              : needs_standing(Standing::kAnyLine))                                \
   METHOD(RECENT, recent, kv_recent_args, kv_recent_result, RecentService::recent,                 \
-         kAlwaysServed, needs_standing(Standing::kAnyLine))
+         kAlwaysServed, needs_standing(Standing::kAnyLine))                                       \
+  FUNCTION(CANCEL, cancel, kv_cancel_args, kv_number_result, cancel,                              \
+           kShortResult | kAlwaysServed, needs_standing(Standing::kAnyLine))
 // clang-format on
 
 #define RKV_SKIP_ROW(...)

@@ -87,6 +87,10 @@ def health(writes):
     return 'HEALTH', words(writes) + END
 
 
+def cancel(xid):
+    return 'CANCEL', words(xid) + END
+
+
 def recent(gateway_port=0):
     return 'RECENT', opaque('') + words(gateway_port) + END
 

@@ -130,6 +130,7 @@ OTHER_CALLS = [
     (calls.read_lease(0, True), {'admin'}),
     (calls.compact(1), {'write all'}),
     (calls.recent(), {'look'}),
+    (calls.cancel(1), {'look'}),
     (calls.limit(False), {'look'}),
     (calls.limit(True), {'admin'}),
 ]

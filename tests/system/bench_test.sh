@@ -171,7 +171,7 @@ start_process lost.log "$RKV" "${replicas[@]}" --timeout 2 bench put --duration 
   --key-prefix 'lost keys/'
 is_measuring() {   # the puts before that make no version of two digits
   "$RKV" "${replicas[@]}" -w json get --prefix 'lost keys/' |
-    grep -E '"version": [0-9]{2}' >/dev/null
+    grep -E '"version":[0-9]{2}' >/dev/null
 }
 wait_until "$deadline" is_measuring || fail 'no key was put'
 kill_replicas 2 3

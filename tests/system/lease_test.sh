@@ -46,7 +46,7 @@ for words in 'lease show 1f' 'lease renew 1f' 'lease renew --keep 1f' 'lease rev
   # shellcheck disable=SC2086 # its words
   expect_status 1 rkv $words
 done
-for words in lease 'lease grant' 'lease grant 0' 'lease grant 5s' 'lease show xyz' 'lease list 1' \
+for words in lease 'lease grant' 'lease grant 0' 'lease grant 5x' 'lease show xyz' 'lease list 1' \
   'lease renew 0' 'lease grant 5 --keep' 'lease extend 1' 'put --ttl 5 --lease 1 a b'; do
   # shellcheck disable=SC2086 # its words
   expect_status 2 rkv $words

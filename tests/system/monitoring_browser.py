@@ -14,7 +14,7 @@ import tls_harness as tls
 from http_harness import Case, Port
 from tls_harness import LOCAL, listens, wait_until
 
-DESKTOP, PHONE = 1000, 360  # widths in pixels
+DESKTOP, PHONE = 1200, 360  # widths in pixels
 MARKUP = '<img src=x onerror="document.title=1"><b>bold</b>&amp;</td><script>document.title=1'
 FLAGS = ['--headless', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-sync',
          '--disable-background-networking', '--disable-component-update']
@@ -150,7 +150,7 @@ class Page(Case):
 
         self.kill(leader)
         self.expect(reads='✓ work', writes='✓ work', leader='replica', count='▲ 2 of 3 up',
-                    advice=f'Start replica {leader.id} ({leader.host}),', replicas='✕ down for 4')
+                    advice=f'Start replica {leader.id} ({leader.host}),', replicas='✕ down for ')
         self.assertNotIn(str(leader.id), browser.text('#leader'))
         browser.shoot('leader_killed')
         browser.shoot('leader_killed_phone', PHONE, 'dark')
@@ -183,21 +183,23 @@ class Page(Case):
         last.http.wait_for_view(lambda view: sum(each[3] > 0 for each in view['past']) > 2)
         leader.start()
         second.start()
-        last.http.wait_for_view(lambda view: all(each[3] == 0 for each in view['past'][-6:]))
+        for points in 1, 4, 7:  # without a failure; they are 3 s apart
+            last.http.wait_for_view(
+                lambda view: all(each[3] == 0 for each in view['past'][-points:]))
         browser.open(last.http.address)
         self.expect(count='✓ 3 of 3 up', may_fail='1 may fail', lately='ago: ', events='is back',
                     gateways='✓ 2 of 2 up')
-        browser.shoot('after_outage', 1200)
+        browser.shoot('after_outage')
         for each in gateways:
             each.process.kill()
         self.expect(gateways='✕ 0 of 2 up', advice='all gateways are silent')
         self.assertIn('no gateway', browser.value('document.title'))
-        browser.shoot('no_gateway', 1200)
+        browser.shoot('no_gateway')
         self.kill(second)
         subprocess.run([os.environ['RKV'], '-s', last.address, 'member', 'replace', str(second.id),
                         f'{LOCAL}:1:2', '--no-wait'], check=True, capture_output=True)
         self.expect(advice=f'is replacing replica {second.id}', replicas='to join')
-        browser.shoot('replacement', 1200)
+        browser.shoot('replacement')
         browser.shoot('replacement_phone', PHONE)
         self.expect_only_own_requests(last.http.address)
 

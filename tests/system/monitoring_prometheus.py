@@ -176,7 +176,7 @@ class Prometheus(Case):
         expected = [f'2 of the others cannot reach replica {leader.id}',
                     f'Prometheus cannot scrape {single.http.address}']
         wait_until(lambda: sorted(each['annotations']['summary'] for each in self.alerts('firing'))
-                   == expected, self.alerts)
+                   == expected, self.alerts, deadline_s=90)  # the rules wait for 30 s
         leader.start()
         single.start(*tls.tls_options())
         wait_until(lambda: not self.alerts(), self.alerts)

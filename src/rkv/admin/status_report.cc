@@ -299,7 +299,7 @@ std::string describe_caches(const std::vector<StatusRow>& rows) {
     text +=
         fmt::format("replica {} has {} in its cache, and has read {} from disk, in {} us each\n",
                     row.replica.id.value, size_text(counter(kCacheCounter)), counted(misses, "key"),
-                    counter(kCacheMissTimeCounter) / misses);
+                    counter(kCacheMissTimeCounter) * 1000 / misses);
   }
   if (!starts_slowly) return text;
   return text +

@@ -233,13 +233,14 @@ void EtcdConnection::take_data(const Frame& frame) {
   if (found == streams_.end()) fail("a response of etcd to no call");
   Stream& stream = found->second;
   stream.response += frame.payload;
-  if (stream.stays_open) {
-    stream.received += frame.payload.size();
-    if (stream.received >= kWindowGivenBackAt) {
-      append_window_update(output(), frame.stream, std::exchange(stream.received, 0));
-    }
-    take_responses(stream);
+  if (stream.response.size() >= kMessageHeadSize) {
+    stream.response.reserve(kMessageHeadSize + read_word(stream.response.data() + 1));
   }
+  stream.received += frame.payload.size();
+  if (stream.received >= kWindowGivenBackAt) {
+    append_window_update(output(), frame.stream, std::exchange(stream.received, 0));
+  }
+  if (stream.stays_open) take_responses(stream);
   if ((frame.flags & kEndStream) != 0) end_stream(frame.stream, false);
 }
 
@@ -297,9 +298,9 @@ struct Field {
   std::string_view bytes;
 };
 
-// The first field of this number; nothing if there is none. Other wire types do not come before
-// what is looked for here.
-std::optional<Field> find_field(std::string_view message, unsigned wanted) {
+// Takes the fields up to the first one of this number; nothing if there is none. Other wire types
+// do not come before what is looked for here.
+std::optional<Field> take_field(std::string_view& message, unsigned wanted) {
   while (!message.empty()) {
     const std::uint64_t tag = take_number(message);
     Field field{take_number(message), {}};
@@ -330,13 +331,23 @@ void append_protobuf(std::string& message, unsigned field, std::uint64_t number)
 }
 
 std::optional<std::string_view> protobuf_bytes(std::string_view message, unsigned field) {
-  const std::optional<Field> found = find_field(message, field);
+  const std::optional<Field> found = take_field(message, field);
   if (!found) return std::nullopt;
   return found->bytes;
 }
 
+std::string_view protobuf_part(std::string_view message, unsigned field) {
+  return protobuf_bytes(message, field).value_or(std::string_view());
+}
+
+std::vector<std::string_view> protobuf_all(std::string_view message, unsigned field) {
+  std::vector<std::string_view> all;
+  while (const std::optional<Field> found = take_field(message, field)) all.push_back(found->bytes);
+  return all;
+}
+
 std::uint64_t protobuf_number(std::string_view message, unsigned field) {
-  const std::optional<Field> found = find_field(message, field);
+  const std::optional<Field> found = take_field(message, field);
   return found ? found->number : 0;
 }
 

@@ -55,7 +55,7 @@ class EtcdConnection final : private SocketConnection {
   struct Stream {
     std::size_t slot = 0;
     bool stays_open = false;
-    std::size_t received = 0;  // as received_, if it stays open
+    std::size_t received = 0;  // as received_
     std::string response;
   };
   struct Frame;
@@ -87,7 +87,11 @@ void append_protobuf(std::string& message, unsigned field, std::string_view byte
 void append_protobuf(std::string& message, unsigned field, std::uint64_t number);
 // The first such field of a message; nothing if it is not there.
 std::optional<std::string_view> protobuf_bytes(std::string_view message, unsigned field);
-// The same; 0 where it is not there, as protobuf has it.
+// The same; empty if it is not there.
+std::string_view protobuf_part(std::string_view message, unsigned field);
+// All such fields.
+std::vector<std::string_view> protobuf_all(std::string_view message, unsigned field);
+// The first one; 0 where it is not there, as protobuf has it.
 std::uint64_t protobuf_number(std::string_view message, unsigned field);
 
 }  // namespace rkv::bench

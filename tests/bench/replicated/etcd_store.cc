@@ -9,6 +9,7 @@
 #include "../fail.h"
 #include "../loopback.h"
 #include "etcd_connection.h"
+#include "etcd_fields.h"
 
 namespace rkv::bench {
 namespace {
@@ -16,20 +17,6 @@ namespace {
 constexpr Duration kStatusTimeout = seconds(1);
 // More than a long run fills; the default of 2 GiB stops writes when it is reached.
 constexpr const char* kBackendBytes = "8589934592";
-
-// Fields of etcd's messages, by the names that they have there.
-constexpr unsigned kPutRequestKey = 1, kPutRequestValue = 2;
-constexpr unsigned kRangeRequestKey = 1, kRangeResponseKvs = 2;
-constexpr unsigned kKeyValueModRevision = 3, kKeyValueValue = 5;
-constexpr unsigned kTxnRequestCompare = 1, kTxnRequestSuccess = 2, kTxnRequestFailure = 3;
-constexpr unsigned kCompareTarget = 2, kCompareKey = 3, kCompareModRevision = 6;
-constexpr std::uint64_t kTargetMod = 2;
-constexpr unsigned kRequestOpRange = 1, kRequestOpPut = 2, kResponseOpRange = 1;
-constexpr unsigned kTxnResponseSucceeded = 2, kTxnResponseResponses = 3;
-constexpr unsigned kResponseHeader = 1, kHeaderMemberId = 2, kHeaderRevision = 3;
-constexpr unsigned kStatusResponseLeader = 4;
-constexpr unsigned kWatchRequestCreateRequest = 1, kWatchCreateRequestKey = 1;
-constexpr unsigned kWatchResponseCreated = 3, kWatchResponseCanceled = 4, kWatchResponseEvents = 11;
 
 class EtcdStoreConnection final : public StoreConnection, private EtcdConnection::Sink {
  public:
@@ -107,24 +94,20 @@ class EtcdStoreConnection final : public StoreConnection, private EtcdConnection
 
   // Whether it has a value.
   static bool take_range(std::string_view response, std::uint64_t* revision) {
-    const std::string_view pair = part_of(response, kRangeResponseKvs);
+    const std::string_view pair = protobuf_part(response, kRangeResponseKvs);
     if (revision != nullptr) *revision = protobuf_number(pair, kKeyValueModRevision);
-    return !part_of(pair, kKeyValueValue).empty();
+    return !protobuf_part(pair, kKeyValueValue).empty();
   }
 
   // Whether it has put.
   static bool take_txn(std::string_view response, std::uint64_t* revision) {
     if (protobuf_number(response, kTxnResponseSucceeded) == 0) {
-      take_range(part_of(part_of(response, kTxnResponseResponses), kResponseOpRange), revision);
+      take_range(protobuf_part(protobuf_part(response, kTxnResponseResponses), kResponseOpRange),
+                 revision);
       return false;
     }
-    *revision = protobuf_number(part_of(response, kResponseHeader), kHeaderRevision);
+    *revision = protobuf_number(protobuf_part(response, kResponseHeader), kHeaderRevision);
     return true;
-  }
-
-  // Empty if the field is missing.
-  static std::string_view part_of(std::string_view message, unsigned field) {
-    return protobuf_bytes(message, field).value_or(std::string_view());
   }
 
   OperationSink& sink_;
@@ -177,11 +160,13 @@ class LeaderQuestion final : private EtcdConnection::Sink {
     loop_.run_until([this] { return is_answered_; }, net::EventLoop::read_clock() + kStatusTimeout);
     return leads_;
   }
+  const std::string& version() const { return version_; }
 
  private:
   void call_ended(std::size_t, std::optional<std::string_view> response) override {
     is_answered_ = true;
     if (!response) return;
+    version_ = protobuf_part(*response, kStatusResponseVersion);
     const auto header = protobuf_bytes(*response, kResponseHeader);
     leads_ = header && protobuf_number(*header, kHeaderMemberId) ==
                            protobuf_number(*response, kStatusResponseLeader);
@@ -191,6 +176,7 @@ class LeaderQuestion final : private EtcdConnection::Sink {
   Flusher flusher_{loop_};
   bool is_answered_ = false;
   bool leads_ = false;
+  std::string version_;
 };
 
 std::string address(std::uint16_t port) { return "127.0.0.1:" + std::to_string(port); }
@@ -231,7 +217,7 @@ EtcdStore::EtcdStore(const std::string& folder, std::size_t replicas) {
                   "new",         "--quota-backend-bytes",
                   kBackendBytes, "--logger",
                   "zap",         "--log-level",
-                  "error",       "--enable-v2=false"},
+                  "error"},
                  data + ".log");
   }
 }
@@ -268,7 +254,9 @@ std::size_t EtcdApiStore::find_leader() {
   for (std::size_t i = 0; i < replicas(); ++i) {
     const int descriptor = try_connect_to(ports_[i]);
     if (descriptor < 0) return replicas();
-    if (LeaderQuestion().ask(descriptor)) leader = i;
+    LeaderQuestion question;
+    if (question.ask(descriptor)) leader = i;
+    version_ = question.version();
   }
   return leader;
 }

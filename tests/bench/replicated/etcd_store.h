@@ -23,6 +23,7 @@ class EtcdApiStore : public Store {
 
  protected:
   std::vector<std::uint16_t> ports_;  // for clients
+  std::string version_;               // that the servers name, once leader() has run
 
  private:
   std::size_t find_leader() override;
@@ -39,6 +40,7 @@ class EtcdStore final : public EtcdApiStore {
   EtcdStore(const std::string& folder, std::size_t replicas);
 
   const char* name() const override { return "etcd"; }
+  std::string peer_version() const override { return "etcd " + version_; }
 };
 
 // A cluster of rkvd under paxos, with an rkv-etcd before each replica. The gateways stand for the

@@ -1,7 +1,3 @@
-#include <filesystem>
-#include <memory>
-
-#include "etcd_store.h"
 #include "systems.h"
 #include "table.h"
 
@@ -9,14 +5,6 @@ namespace rkv::bench {
 namespace {
 
 constexpr Workload kUpdates = {"transaction", 0, false, true};
-
-std::unique_ptr<Store> start(const std::string& system, const Options& options,
-                             const std::string& parent) {
-  if (system != "rkv") return start_store(system, options, parent, kReplicas);
-  const std::string folder = parent + "/gateways";
-  std::filesystem::create_directory(folder);
-  return std::make_unique<GatewayStore>(options.rkvd, options.gateway_program, folder, kReplicas);
-}
 
 double all_servers_us(const LoadResult& result) {
   return result.server_cpu_us + result.backend_cpu_us;
@@ -31,7 +19,7 @@ double rkvd_us(const LoadRuns& runs) {
 void measure_gateway(Table& table, const std::string& folder) {
   const Options& options = table.options();
   for (const std::string& system : table.columns()) {
-    table.add_cluster(system, start(system, options, folder));
+    table.add_cluster(system, start_etcd_api(system, options, folder));
   }
   LoadRuns puts;
   LoadRuns reads;
@@ -43,8 +31,8 @@ void measure_gateway(Table& table, const std::string& folder) {
     table.measure_once({kUpdates, kInFlight, kConnections, options.seconds}, &updates);
   }
   const auto rate = &LoadResult::operations_per_second;
-  table.add_row("puts a second", Better::kMore, figures_of(puts, rate));
-  table.add_row("reads a second", Better::kMore, figures_of(reads, rate));
+  table.add_row("puts a second", Better::kMore, figures_of(puts, rate), Peer::kStandsAbove);
+  table.add_row("reads a second", Better::kMore, figures_of(reads, rate), Peer::kStandsAbove);
   table.add_row("transactions a second", Better::kMore, figures_of(updates, rate));
   table.add_row("servers: a put, us", Better::kLess, figures_of(puts, all_servers_us));
   table.add_row("servers: a read, us", Better::kLess, figures_of(reads, all_servers_us));

@@ -111,10 +111,11 @@ void make_tables(const Options& options, const std::string& folder) {
   std::vector<std::string> two = options.systems;  // the other systems have only rates
   std::erase_if(two, [](const auto& name) { return name != "rkv" && name != "etcd"; });
   // What is missing is refused now, not after all runs.
-  if (options.rates || options.watches || options.gateway) {
+  const bool has_gateways = options.gateway || options.lists;
+  if (options.rates || options.watches || has_gateways) {
     check_installed(options.rates ? options.systems : two);
   }
-  if (options.gateway && access(options.gateway_program.c_str(), X_OK) != 0) {
+  if (has_gateways && access(options.gateway_program.c_str(), X_OK) != 0) {
     fail(("make bench builds the missing program " + options.gateway_program).c_str());
   }
   struct Section {
@@ -128,6 +129,7 @@ void make_tables(const Options& options, const std::string& folder) {
   }
   if (options.watches) sections.push_back({{options, "Watches and leases", two}, measure_watches});
   if (options.gateway) sections.push_back({{options, "Through etcd's API", two}, measure_gateway});
+  if (options.lists) sections.push_back({{options, "Lists and many watchers", two}, measure_lists});
   if (options.tls) {
     sections.push_back({{options, "With TLS and access rules", {"rkv", "plain"}}, measure_tls});
   }

@@ -31,9 +31,10 @@ constexpr const char* kUsage = R"(usage: bench_replicated [OPTION...]
   --table PAGE         measure the tables of docs/performance.txt and write them into that page.
                        Only --seconds, --runs, --systems, --replication, --sections, --many-keys,
                        --folder and --rkvd have an effect on them
-  --sections NAME,...  rates,watches,etcd,tls: only these tables. The page keeps the others. etcd is
-                       that of rkv-etcd, which is taken from the folder of rkvd
-  --many-keys N        for its lines about restart and memory, more than 10000 (1000000)
+  --sections NAME,...  rates,watches,etcd,lists,tls: only these tables. The page keeps the others.
+                       etcd and lists are those of rkv-etcd, which is taken from the folder of rkvd
+  --many-keys N        for its lines about restart and memory, more than 10000 (1000000). The
+                       lists have a tenth and a hundredth of them
 )";
 
 [[noreturn]] void refuse(const std::string& why) {
@@ -98,13 +99,15 @@ void set_systems(const std::string& text, Systems* systems) {
 void set_sections(const std::string& text, Options* options) {
   const std::vector<std::string> names = split(text);
   for (const std::string& name : names) {
-    if (name != "rates" && name != "watches" && name != "etcd" && name != "tls") {
+    if (name != "rates" && name != "watches" && name != "etcd" && name != "lists" &&
+        name != "tls") {
       refuse("no such section: " + name);
     }
   }
   options->rates = std::ranges::count(names, "rates") > 0;
   options->watches = std::ranges::count(names, "watches") > 0;
   options->gateway = std::ranges::count(names, "etcd") > 0;
+  options->lists = std::ranges::count(names, "lists") > 0;
   options->tls = std::ranges::count(names, "tls") > 0;
 }
 
@@ -201,12 +204,12 @@ Options parse_options(int argc, char** argv) {
   if (!systems.replications.empty()) options.replications = systems.replications;
   if (!systems.has("rkv") && options.table.empty()) options.replications.clear();
   if (options.table.empty() &&
-      !(options.rates && options.watches && options.gateway && options.tls)) {
+      !(options.rates && options.watches && options.gateway && options.lists && options.tls)) {
     refuse("--sections needs --table");
   }
-  if (!options.table.empty() && (options.watches || options.gateway) &&
+  if (!options.table.empty() && (options.watches || options.gateway || options.lists) &&
       (!systems.has("rkv") || options.replications.front() != "paxos")) {
-    refuse("the sections watches and etcd need rkv with paxos; --sections rates leaves them out");
+    refuse("watches, etcd and lists need rkv with paxos; --sections rates leaves them out");
   }
   if (optind != argc) refuse("what is " + std::string(argv[optind]) + "?");
   return options;

@@ -35,6 +35,7 @@ struct Options {
   bool rates = true;  // the sections of that page
   bool watches = true;
   bool gateway = true;
+  bool lists = true;
   bool tls = true;
   std::size_t many_keys = 1'000'000;  // in the table
 };

@@ -85,7 +85,7 @@ void SocketConnection::on_ready(std::uint32_t events) {
 }
 
 void SocketConnection::receive() {
-  static char bytes[kReadSize];
+  static thread_local char bytes[kReadSize];
   const net::IoResult result = stream_->read(bytes, sizeof bytes);
   if (result.kind == net::IoResult::Kind::kWouldBlock) return;
   if (result.kind != net::IoResult::Kind::kBytes) fail("a server has closed a connection");

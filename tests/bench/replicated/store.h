@@ -73,6 +73,8 @@ class Store {
   Store& operator=(const Store&) = delete;
 
   virtual const char* name() const = 0;
+  // The name and version of a program that is taken from PATH, once leader() has run; else empty.
+  virtual std::string peer_version() const { return {}; }
   std::size_t replicas() const { return servers_.size(); }
 
   // The index of the replica that leads, from 0, by its own account; waits until there is one.

@@ -19,5 +19,8 @@ bool is_installed(const std::string& system);
 // the first replication protocol of the options.
 std::unique_ptr<Store> start_store(const std::string& system, const Options& options,
                                    const std::string& parent, std::size_t replicas);
+// The same for three servers with etcd's API: of rkv, each replica has an rkv-etcd before it.
+std::unique_ptr<Store> start_etcd_api(const std::string& system, const Options& options,
+                                      const std::string& parent);
 
 }  // namespace rkv::bench

@@ -66,6 +66,7 @@ Table::Table(const Options& options, const std::string& heading, std::vector<std
 
 Store& Table::add_cluster(const std::string& column, std::unique_ptr<Store> store) {
   ClosedLoop(*store, data_, store->leader(), {kWrites, 64, kConnections}).populate();
+  if (!store->peer_version().empty()) peer_version_ = ", " + store->peer_version();
   return *(stores_[column] = std::move(store));
 }
 
@@ -101,13 +102,15 @@ void Table::measure_once(const LoadPlan& plan, LoadRuns* runs) {
   }
 }
 
-void Table::add_row(const std::string& name, Better better, const Runs& runs) {
+void Table::add_row(const std::string& name, Better better, const Runs& runs, Peer peer) {
   const auto figure = [&runs](const std::string& column) {
     return runs.contains(column) ? median(runs.at(column)) : 0;
   };
   std::string row = fmt::format("    {:34}", name);
   for (const std::string& column : columns_) {
-    row += fmt::format(" {:>9}", runs.contains(column) ? number(figure(column)) : "-");
+    const bool is_shown = column == "rkv" || peer == Peer::kIsShown;
+    const std::string shown = is_shown ? number(figure(column)) : "above";
+    row += fmt::format(" {:>9}", runs.contains(column) ? shown : "-");
   }
   for (const std::string& column : columns_) {
     if (column == "rkv") continue;
@@ -124,8 +127,8 @@ void Table::add_row(const std::string& name, Better better, const Runs& runs) {
 void Table::finish() {
   end_clusters();
   replace_table(place_, rows_,
-                fmt::format("Medians of {} runs of {:g} s in turns; rkv {}, {} cores of {}.",
-                            options_.runs, options_.seconds, kSoftwareVersion,
+                fmt::format("Medians of {} runs of {:g} s in turns; rkv {}{}, {} cores of {}.",
+                            options_.runs, options_.seconds, kSoftwareVersion, peer_version_,
                             std::thread::hardware_concurrency(), processor_name()));
 }
 

@@ -33,6 +33,8 @@ double median(std::vector<double> values);
 std::string grouped(std::size_t number);
 
 enum class Better { kMore, kLess };
+// Each rate of another system stands once in the page. A row that measures it again has the ratio.
+enum class Peer { kIsShown, kStandsAbove };
 
 // A table of docs/performance.txt, with a cluster for each column. The clusters run at the same
 // time and take turns, run by run. A row has the median of each column, and then how many times as
@@ -58,7 +60,8 @@ class Table {
   void measure_once(const LoadPlan& plan, LoadRuns* runs);
 
   // Prints the row at once. A column without runs has a hyphen.
-  void add_row(const std::string& name, Better better, const Runs& runs);
+  void add_row(const std::string& name, Better better, const Runs& runs,
+               Peer peer = Peer::kIsShown);
   // Ends the clusters, and writes the rows into the page. Throws std::runtime_error if it cannot.
   void finish();
 
@@ -71,6 +74,7 @@ class Table {
   const DataSet data_{kFewKeys};
   std::map<std::string, std::unique_ptr<Store>> stores_;
   std::string rows_;
+  std::string peer_version_;  // for the caption
 };
 
 // Each of these starts the clusters of one table and adds its rows. `folder` exists; the clusters
@@ -82,6 +86,8 @@ void measure_rates(Table& table, const std::string& folder);
 void measure_watches(Table& table, const std::string& folder);
 // The same columns. One client of etcd's API calls rkv-etcd, and etcd.
 void measure_gateway(Table& table, const std::string& folder);
+// The same columns and servers, with the lists and watches of Kubernetes.
+void measure_lists(Table& table, const std::string& folder);
 // The columns are rkv, with TLS and access rules, and plain. Needs the command openssl.
 void measure_tls(Table& table, const std::string& folder);
 

@@ -123,7 +123,7 @@ int run(const Options& options) {
   const std::vector<Attack> attacks = chosen(options);
   std::vector<Line> lines;
   std::size_t passed = 0;
-  std::size_t failed = 0;
+  std::vector<std::string> failures;
   lines.reserve(attacks.size());
   for (const Attack& attack : attacks) lines.push_back({&attack, {}});
   for (const Kind kind : options.targets) {
@@ -133,12 +133,18 @@ int run(const Options& options) {
       line.outcomes.emplace_back(kind, run_attack(*line.attack, kind, options.programs));
       const Outcome& outcome = line.outcomes.back().second;
       print_outcome(*line.attack, kind, outcome);
-      ++(outcome.verdict == Verdict::kPassed ? passed : failed);
+      if (outcome.verdict == Verdict::kPassed) {
+        ++passed;
+      } else {
+        failures.push_back(fmt::format("{}: {}", line.attack->name, outcome.problem));
+      }
     }
   }
   if (!options.table.empty()) write_table(options.table, lines);
-  fmt::print("{} passed, {} failed\n", passed, failed);
-  return failed == 0 ? 0 : 1;
+  // The failures are repeated, since a log may keep only its end.
+  for (const std::string& failure : failures) fmt::print("FAILED {}\n", failure);
+  fmt::print("{} passed, {} failed\n", passed, failures.size());
+  return failures.empty() ? 0 : 1;
 }
 
 int checked_main(int argc, char** argv) {

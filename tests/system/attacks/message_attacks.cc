@@ -47,7 +47,7 @@ void version(Scene& scene) {
 }
 
 void procedure(Scene& scene) {
-  for (const std::uint32_t number : {22U, 1000U, UINT32_MAX}) {
+  for (const std::uint32_t number : {100U, 1000U, UINT32_MAX}) {
     expect_refusal(scene, call({.procedure = number}), "PROC_UNAVAIL");
   }
   scene.hold();

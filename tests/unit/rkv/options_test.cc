@@ -107,7 +107,7 @@ class RkvOptionsTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(std::string("unrecognised option '--time'"), why_refused({"--time", "1"}));
     CPPUNIT_ASSERT_EQUAL(std::string("-w is xml, but must be simple, table or json"),
                          why_refused({"-w", "xml"}));
-    for (const char* text : {"0", "-1", "nan", "inf", "1s", "", "1e9", "86401"}) {
+    for (const char* text : {"0", "-1", "nan", "inf", "1x", "", "1e9", "86401"}) {
       const std::string option = std::string("--timeout=") + text;
       CPPUNIT_ASSERT_MESSAGE(option, why_refused({option.c_str()}) != "parsed");
     }

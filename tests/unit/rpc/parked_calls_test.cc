@@ -16,6 +16,7 @@ class ParkedCallsTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(they_have_limits_of_their_own);
   CPPUNIT_TEST(they_are_told_when_their_client_is_gone);
   CPPUNIT_TEST(they_are_told_once_when_the_server_stops);
+  CPPUNIT_TEST(a_call_ends_only_those_of_its_connection_and_xid);
   CPPUNIT_TEST(an_urgent_call_passes_a_full_server);
   CPPUNIT_TEST_SUITE_END();
 
@@ -64,6 +65,19 @@ class ParkedCallsTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(1, told_);
   }
 
+  void a_call_ends_only_those_of_its_connection_and_xid() {
+    LedgerServer server;
+    RawClient other(server.address());
+    RawClient client(server.address());
+    CPPUNIT_ASSERT(park(server, other, 7));
+    for (const std::uint32_t xid : {7U, 0U, UINT32_MAX, 7U, 8U})
+      CPPUNIT_ASSERT(park(server, client, xid));
+    auto& reply = server.ledger().waiting.back().reply;
+    CPPUNIT_ASSERT(reply.end_parked(6) == 0 && told_ == 0);
+    CPPUNIT_ASSERT(reply.end_parked(7) == 2 && reply.end_parked(7) == 0 && told_ == 2);
+    CPPUNIT_ASSERT(reply.end_parked(0) == 1 && reply.end_parked(UINT32_MAX) == 1 && told_ == 4);
+  }
+
   void an_urgent_call_passes_a_full_server() {
     ServerLimits limits;
     limits.calls_max = 1;
@@ -80,9 +94,9 @@ class ParkedCallsTest : public CppUnit::TestFixture {
 
  private:
   // Makes a call, and tries to park it.
-  bool park(LedgerServer& server, RawClient& client) {
+  bool park(LedgerServer& server, RawClient& client, std::uint32_t xid = 1) {
     const std::size_t before = server.ledger().waiting.size();
-    client.send_call(call_of(1, ADD_LATER), ledger_add_bytes({1}));
+    client.send_call(call_of(xid, ADD_LATER), ledger_add_bytes({1}));
     server.wait_until("it waits", [&] { return server.ledger().waiting.size() > before; });
     return server.ledger().waiting.back().reply.park([this] { ++told_; });
   }
