@@ -24,7 +24,7 @@
 #   make fuzz-merge       makes tests/fuzz/corpus anew, with what runs have found
 #   make bench            rkv beside etcd, ZooKeeper and Redis, which it installs: writes tables of
 #                         docs/performance.txt; also BENCH_OPTIONS="--runs 5 ...". With
-#                         "--sections watches", "etcd" or "tls": only that part, in two minutes
+#                         "--sections watches", "etcd", "lists" or "tls": only that table
 #   make bench-disks      only the table "On bad disks", in 9 minutes; make bench includes it unless
 #                         it has BENCH_OPTIONS
 #   make bench-rpc        src/rpc beside libtirpc's svc_run(): calls per second, in three minutes
