@@ -69,7 +69,7 @@ struct Watch {
   std::uint64_t tag = 0;  // not 0: for AsyncClient::cancel(); no other watch under way has it
 };
 
-// For one connection; programs use AsyncClient::cancel().
+// Ends a WATCH on the same connection. Programs use AsyncClient::cancel() instead.
 struct Cancel {
   using Answer = NumberOutcome;
   std::uint32_t xid = 0;

@@ -95,7 +95,7 @@ class Backend {
   // gateway refuses lower revisions itself, because a lagging replica would still serve them.
   Position compacted() const { return compacted_; }
   void saw_compaction(Position revision);
-  // Those of this era.
+  // The counts belong to this era. A new era clears them.
   RestCounts& rest_counts() { return rest_counts_; }
 
   // Each has connections and limits of its own. So long answers hold up no write, and no load ends

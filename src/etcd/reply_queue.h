@@ -17,8 +17,8 @@ class ReplyQueue {
   // A message follows a flag and its size.
   static constexpr std::size_t kFrameHeadSize = 5;
 
-  // All queues add up in `shared_bytes` how much more their bytes() are than their memory, because
-  // they share parts. It must outlive the content of the queue.
+  // Queues share parts, so the sum of their bytes() exceeds their memory. They count that excess in
+  // `shared_bytes`, which must outlive the content of the queue.
   explicit ReplyQueue(std::size_t& shared_bytes) : shared_bytes_(shared_bytes) {}
   ~ReplyQueue() { clear(); }
   ReplyQueue(const ReplyQueue&) = delete;
@@ -31,7 +31,7 @@ class ReplyQueue {
   void clear();
 
   std::size_t unsent() const { return bytes_ - sent_; }
-  // With the sent beginning of the first piece.
+  // Includes the part of the first piece that is already sent.
   std::size_t bytes() const { return bytes_; }
 
  private:

@@ -71,8 +71,9 @@ class Server {
   Number last_number_ = 0;
   std::vector<Number> woken_;  // have work at the end of the turn
   std::size_t bytes_ = 0;      // of all connections
-  const std::shared_ptr<std::size_t> shared_bytes_ = std::make_shared<std::size_t>();  // of those
-  std::string buffer_;                                                                 // for reads
+  // The part of bytes_ that is counted more than once.
+  const std::shared_ptr<std::size_t> shared_bytes_ = std::make_shared<std::size_t>();
+  std::string buffer_;  // for reads
   net::EventLoop::HookId hook_;
   net::EventLoop::TimerId timer_ = 0;
 };

@@ -19,7 +19,7 @@ class Session {
     Service& service;            // must outlive the session
     std::function<void()> wake;  // asks for a later produce()
     std::shared_ptr<const Origin> origin = nullptr;
-    // How much more bytes() of all sessions are than their memory, because they share events.
+    // Sessions share events. The sum of their bytes() exceeds their memory by this amount.
     std::shared_ptr<std::size_t> shared_bytes = std::make_shared<std::size_t>();
   };
 

@@ -27,7 +27,7 @@ WatchPolls::Answer encode_events(client::EventsOutcome outcome) {
 
 }  // namespace
 
-// Its tickets own it.
+// One call of WATCH. Its tickets own it, and the last one to go cancels it.
 class WatchPolls::SharedCall : public std::enable_shared_from_this<SharedCall> {
  public:
   SharedCall(WatchPolls& polls, Calls::iterator place)

@@ -35,7 +35,7 @@ class WatchPolls {
   };
   using Done = std::function<void(const Answer& answer)>;
 
-  // The place of one watch at a call. To destroy it gives the place up.
+  // A ticket subscribes one watch to a call. Its destructor unsubscribes the watch.
   class Ticket;
   using TicketPointer = std::unique_ptr<Ticket>;
 

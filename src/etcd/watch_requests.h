@@ -17,7 +17,7 @@
 
 namespace rkv::etcd {
 
-// What a request asks for, but for its first revision.
+// Returns the query of a request, without its start revision.
 client::EventQuery query_of(const pb::WatchBegin& begin);
 // While the cluster has not reached the revisions of a former one, a future start is of that one.
 bool is_foreign(const Backend& backend, const pb::WatchBegin& begin, Position present);
@@ -50,7 +50,7 @@ class WatchRequests {
     bool is_denied = false;
   };
   using Bounds = std::pair<std::string, std::string>;
-  // One round of questions, which have begun after all its requests had come.
+  // A round asks for the present revisions. It serves only requests that came before it began.
   struct Round {
     std::uint64_t era = 0;
     std::size_t requests = 0;  // the first ones of the queue

@@ -58,7 +58,7 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   // For ReplyToken::park(). Returns a number for unpark(); 0: a limit is reached.
   std::uint64_t park(std::uint32_t xid, UniqueFunction<void()> must_end);
   void unpark(std::uint64_t number);
-  // Tells the parked calls with these xids to end. Returns how many it has told.
+  // Tells the parked calls with these xids to end. Returns their number.
   std::size_t end_parked(std::uint32_t first_xid = 0, std::uint32_t last_xid = UINT32_MAX);
   // The same, and calls that wait for room get SYSTEM_ERR.
   void end_waiting();
