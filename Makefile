@@ -305,7 +305,7 @@ check: $(RELEASED_PROGRAMS) $(if $(UNITY),$(UNITS_BY_SIZE:%=$(BUILD)/unity/%.o))
 
 lint: $(TEST_HEADERS)
 	CXX='$(CXX)' CLANG_FORMAT='$(CLANG_FORMAT)' CLANG_TIDY='$(CLANG_TIDY)' \
-	  python3 -B tests/lint.py --base=$(RELEASED) --only='$(ONLY)' \
+	  python3 -B tests/lint.py --base=$(LAST_RELEASE) --only='$(ONLY)' \
 	  --includes='$(INCLUDE) -isystem src/librkv' --warnings='$(WARNINGS) -pthread' \
 	  --precompile='$(PRECOMPILED)'
 format:

@@ -21,6 +21,9 @@ The first lines of a test say what it is about:
     # also with TLS           it runs a second time, as NAME_test+tls, with WITH_TLS=1. Its replicas
                               then require TLS and have access rules (tests/system/lib.sh).
 
+A test that leaves a step out prints "SKIPPED: " and the reason. Each such step counts as skipped. A
+test that has run no step ends with status 77, and does not count as passed.
+
 TIMEOUT_FACTOR=4 gives every test four times as long: for sanitizers and slow machines. A test fails
 when the sanitizer of any program that it ran has something to report.
 """
@@ -48,6 +51,8 @@ MEMORY_FREE_MIN = 8 << 30  # bytes
 COUNTS = re.compile(r'(\d+) passed, (\d+) failed')
 # The first line of a failure: of lib.sh, of Python, of CppUnit, of a sanitizer, of this program.
 FAILURE = re.compile(r'FAIL|^ERROR: |^Traceback|sanitizer of|did not end within|^left behind')
+SKIPPED_STEP = 'SKIPPED: '
+SKIPPED_STATUS = 77
 EXCERPT_LINES = 16
 EXCERPT_COLUMNS = 300
 
@@ -75,11 +80,6 @@ def has_slow_networks():
                 'rate', '1mbit', 'burst', '32k', 'latency', '50ms')
 
 
-def has_history():
-    """Whether git has the commits of releases: upgrade_test uses their programs."""
-    return runs('git', '-C', TOP, 'cat-file', '-e', os.environ.get('RELEASED', 'e38404c7'))
-
-
 def has_lint_tools():
     """Whether the packages of the lint are installed: scripts/check.sh does without them."""
     return all(map(shutil.which, ('git', 'clang-tidy', 'clang-format', 'shellcheck', 'flake8',
@@ -98,11 +98,9 @@ def memory_folder():
 # The only tests that may be skipped as root, and what a machine must have for them.
 MACHINE_NEEDS = {
     'failed_write_back_test': ('a loop device', has_loop_device),
-    'large_upgrade_test': ('the history of the repository', has_history),
     'lint_test': ('the tools of the lint (sh scripts/deps.sh lint)', has_lint_tools),
     'power_cut_test': ('a loop device', has_loop_device),
     'slow_network_test': ('the packet scheduler tbf', has_slow_networks),
-    'upgrade_test': ('the history of the repository', has_history),
 }
 
 
@@ -257,7 +255,7 @@ class Runner:
         return 1, [f'{test.name} did not end within {test.timeout} s\n']
 
     def execute(self, test):
-        """Runs a test: whether it succeeded, what it has said, and its counts if it ends so."""
+        """Runs a test: its result, what it has said, and its counts if it ends so."""
         directory = self.directory(test)
         os.mkdir(directory)
         command = (self.network if self.has_networks else []) + test.command
@@ -275,8 +273,8 @@ class Runner:
             with open(report, encoding='utf-8', errors='replace') as file:
                 reports += [f'the sanitizer of process {report.split(".")[-1]} reports:\n', *file]
         counts = COUNTS.fullmatch(lines[-1].strip()) if lines else None
-        succeeded = status == 0 and not left and not reports
-        return succeeded, lines + complaints + left + reports, counts
+        results = {} if left or reports else {0: 'ok', SKIPPED_STATUS: 'skipped'}
+        return results.get(status, 'FAILED'), lines + complaints + left + reports, counts
 
     def run(self, test):
         """Runs a test and prints how it ended."""
@@ -287,16 +285,20 @@ class Runner:
             need, is_failure = missing
             self.report(test, 'FAILED' if is_failure else 'skipped', f'needs {need}', [])
             return
-        succeeded, lines, counts = self.execute(test)
+        result, lines, counts = self.execute(test)
+        for line in lines:
+            if line.startswith(SKIPPED_STEP):
+                self.report(test, 'skipped', line.removeprefix(SKIPPED_STEP).strip(), [])
         more = f'{time.monotonic() - began:.0f} s' + (f', {counts[0]}' if counts else '')
         directory = self.directory(test)
-        if succeeded:
+        if result != 'FAILED':
             shutil.rmtree(directory)
             os.remove(f'{directory}.out')
             lines = []
         else:
             more += f'; its files: {directory}, {directory}.out'
-        self.report(test, 'ok' if succeeded else 'FAILED', more, lines, counts)
+        if result != 'skipped':
+            self.report(test, result, more, lines, counts)
 
     def report(self, test, result, more, lines, counts=None):
         """Counts a result, and prints it behind what the test has said."""

@@ -107,11 +107,13 @@ $(GEN)/kv_refusals.c: $(GEN)/kv.h
 
 CHECK_PROGRAMS := $(addprefix $(BUILD)/,tests failpoints/rkvd stock_client stock_threads \
                   stock_server service_launcher attacks_stock_server)
-# Programs of a release, for tests of upgrades; a clone without history does without them.
-# This is 0.2.0. make check RELEASED=02d8c1b upgrades from the second 0.1.0, 59fe9ec from the first.
-RELEASED := e38404c7
-RELEASED_PROGRAMS := $(if $(shell git cat-file -e $(RELEASED) 2>&1 || echo none),, \
-                       build/released/$(RELEASED)/rkv)
+# Programs of releases; a tree without history does without them. The tests of upgrades begin at the
+# last release, or at another one with make check RELEASED=COMMIT. Those of levels need 0.2.0.
+LAST_RELEASE := $(lastword $(file <tests/releases.txt))
+RELEASED := $(LAST_RELEASE)
+TESTED_RELEASES := $(sort $(RELEASED) $(shell sed -n 's/^0\.2\.0 //p' tests/releases.txt))
+RELEASED_PROGRAMS := $(foreach commit,$(TESTED_RELEASES),\
+  $(if $(shell git cat-file -e $(commit) 2>&1 || echo none),,build/released/$(commit)/rkv))
 CHECK_PROGRAMS += $(RELEASED_PROGRAMS)
 build/released/%/rkv: tests/system/released/build.sh $(wildcard tests/system/released/*.names)
 	$(call SAY,old)

@@ -90,9 +90,8 @@ expect_status 0 "$RKV" put user/2 c
 expect_status 0 "$RKV" load --replace unhashed.dump
 expect_equal 'the keys' "$("$RKV" ls)" $'order/1\nuser/1'
 
-old_rkv=$released_build/rkv
-if [[ -x $old_rkv ]]; then   # make check builds it from the history of the repository
-  step 'dumps go both ways between this rkv and the released one'
+if needs_release last 'dumps go both ways between this rkv and the released one'; then
+  old_rkv=$released_build/rkv
   expect_status 0 "$old_rkv" load user.dump
   expect_status 0 "$old_rkv" dump --from $'\x01' --to z old.dump
   expect_status 0 "$RKV" load --replace old.dump

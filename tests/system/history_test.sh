@@ -72,8 +72,7 @@ for failpoint in history_before_write history_after_write store_before_flush; do
   expect_equal 'the first revisions' "$(counters_named history_oldest | sort -u)" 1
 done
 
-if [[ $released_commit == e38404c7 ]]; then
-  step 'a replica that has run 0.2.0 has no history of that time; the others serve it'
+if needs_release 0.2.0 'a replica has no history of its time with 0.2.0; the others serve it'; then
   kill_replicas 1
   RKVD=$released_build/rkvd start_replicas 1
   write_numbers 3

@@ -6,6 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/coordination.sh"
 
+needs_release 0.2.0 'a cluster of 0.2.0' || skip_test
 new_rkvd=$RKVD old_rkvd=$released_build/rkvd
 long_key=long/$(head -c 2000 /dev/zero | tr '\0' k)
 plain_key=$(head -c 1024 /dev/zero | tr '\0' p)
@@ -26,7 +27,6 @@ expect_refusal() {   # status, regular expression, arguments of the old rkv...
   expect_match "the refusal of ${*:3:2}" "$error" "$2"
 }
 
-[[ $released_commit == e38404c7 ]] || exit 0
 RKVD=$old_rkvd start_cluster 3 --replication paxos
 export RKV_SERVERS=$servers
 

@@ -10,9 +10,6 @@ repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 export BUILD=${BUILD:-$repository/build}
 export RKVD=${RKVD:-$BUILD/rkvd} RKV=${RKV:-$BUILD/rkv}
 export RKVD_RPCBIND=off   # replicas of tests are not registered with this machine's rpcbind
-# The release of the upgrade tests. make check builds its rkv and rkvd, if git has its commit.
-released_commit=${RELEASED:-e38404c7}
-released_build=$repository/build/released/$released_commit
 test_directory=$PWD
 last_port_file=$PWD/.last-port   # for free_ports
 [[ -z $(ls -A) ]] || { echo 'a system test runs in an empty directory; see tests/run.py'; exit 1; }
@@ -57,6 +54,39 @@ holds_within() {   # milliseconds, command...
     pause_briefly
     began_us=${EPOCHREALTIME/./}
   done
+}
+
+# ---- releases -----------------------------------------------------------------------------------
+
+# Prints the commits of the releases in tests/releases.txt, from one of them on.
+commits_since() {   # name
+  awk -v name="$1" '$1 == name { found = 1 } found { print $2 }' "$repository/tests/releases.txt"
+}
+
+commit_of() {   # name
+  commits_since "$1" | sed -n 1p
+}
+
+# Sets $released_commit, and $released_build to the folder where make check puts rkv and rkvd of that
+# release. If git lacks the commit, it fails, and tests/run.py counts the step as skipped.
+needs_release() {   # name, or "last"; the step
+  if [[ $1 == last ]]; then
+    released_commit=${RELEASED:-$(commits_since 0.1.0 | tail -n 1)}
+  else
+    released_commit=$(commit_of "$1")
+  fi
+  [[ -n $released_commit ]] || fail "there is no release $1"
+  released_build=$repository/build/released/$released_commit
+  if ! git -C "$repository" cat-file -e "$released_commit" 2>/dev/null; then
+    echo "SKIPPED: $2: needs the commit $released_commit"
+    return 1
+  fi
+  step "$2"
+}
+
+# Ends a test that has skipped its only step.
+skip_test() {
+  exit 77
 }
 
 # ---- exit statuses and output -------------------------------------------------------------------

@@ -63,9 +63,9 @@ expect_status 0 ./coordination "$servers"
 step 'a program forks, and runs out of descriptors and of memory'
 sanitized || expect_status 0 ./process "$servers"   # a sanitizer has an allocator of its own
 
-step 'a program that was compiled with the header of release 0.1.0'
 mkdir released
-if git -C "$repository" show 02d8c1b:src/librkv/librkv.h >released/librkv.h 2>/dev/null; then
+if needs_release 0.1.0 'a program that was compiled with the header of release 0.1.0'; then
+  git -C "$repository" show "$released_commit:src/librkv/librkv.h" >released/librkv.h
   sed -i "s/\"0.1.0\"/\"$(pkg-config --modversion librkv)\"/" released/librkv.h
   compile g++ -std=c++17 -Ireleased -o released_client "$client" "${flags[@]}"
   ! nm -C released_client | grep -q 'librkv::.*v2' || fail 'it has the present header'
@@ -73,10 +73,11 @@ if git -C "$repository" show 02d8c1b:src/librkv/librkv.h >released/librkv.h 2>/d
   expect_status 0 ./released_client "$servers"
 fi
 
-if ! with_tls && git -C "$repository" cat-file -e e38404c7 2>/dev/null; then
-  step 'programs that were compiled with the headers of release 0.2.0'
+for release in 0.2.0 0.3.0; do
+  ! with_tls || break
+  needs_release $release "programs that were compiled with the headers of $release" || continue
   for header in librkv.h librkv_coordination.h; do
-    git -C "$repository" show "e38404c7:src/librkv/$header" >"released/$header"
+    git -C "$repository" show "$released_commit:src/librkv/$header" >"released/$header"
   done
   for name in features coordination; do
     compile g++ -std=c++17 -Ireleased -DRELEASED_HEADERS -o "released_$name" \
@@ -85,7 +86,7 @@ if ! with_tls && git -C "$repository" cat-file -e e38404c7 2>/dev/null; then
   "$RKV" -s "$servers" del --all >/dev/null || fail 'the keys cannot be removed'
   expect_status 0 ./released_features "$servers" replicas.conf
   expect_status 0 ./released_coordination "$servers"
-fi
+done
 
 step 'the static library'
 "$RKV" -s "$servers" del --all >/dev/null || fail 'the keys cannot be removed'

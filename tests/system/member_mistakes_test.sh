@@ -80,7 +80,8 @@ for replication in paxos 2pc; do
   step "a replica was lost before an upgrade from the first 0.1.0, $replication"
   new_cluster 3 --replication "$replication"
   mkdir replicas
-  tar xJf "$repository/tests/system/released/59fe9ec-$replication.tar.xz" -C replicas
+  tar xJf "$repository/tests/system/released/$(commit_of 0.1.0-first)-$replication.tar.xz" \
+    -C replicas
   launch 1
   launch 2
   wait_until "$deadline" rkv_at 1 member list >/dev/null 2>&1 || fail 'there is no list'

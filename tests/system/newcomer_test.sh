@@ -87,10 +87,12 @@ for replication in 2pc forward; do
   a_damaged_sender_is_left
 done
 
+needs_release last 'a new replica joins released members, and a released one joins' || exit 0
+if [[ $released_commit == "$(commit_of 0.1.0-first)" ]]; then
+  echo 'SKIPPED: the first 0.1.0 has no --join'
+  exit 0
+fi
 old_rkvd=$released_build/rkvd
-[[ -x $old_rkvd ]] || exit 0   # a clone without history
-[[ $released_commit != 59fe9ec ]] || exit 0   # the first 0.1.0 has no --join
-step "a new replica joins members of $released_commit, and one of that release joins"
 RKVD=$old_rkvd new_cluster 2pc
 name_member 3 1 add
 RKVD=$BUILD/failpoints/rkvd RKVD_FAILPOINTS=newcomer_after_origin=kill launch_new 3 1

@@ -45,6 +45,10 @@ check_directories() {   # commit, replication
     expect_keys "$2" "${address_of_replica[id]}"
   done
   ! has_leases "$1" "$2" || expect_leases "${address_of_replica[1]}"
+  if has_large "$1" "$2"; then
+    expect_large "${address_of_replica[1]}"
+    expect_history_and_limit "${address_of_replica[1]}"
+  fi
   kill_replicas "${!pid_of_replica[@]}"
 }
 
@@ -56,11 +60,11 @@ check_dump() {   # commit, replication
   expect_status 0 rkv_at 1 load replicas/dump
   expect_keys "$2" "${address_of_replica[1]}"
   ! has_leases "$1" "$2" || expect_leases "${address_of_replica[1]}"
+  ! has_large "$1" "$2" || expect_large "${address_of_replica[1]}"
   kill_replicas 1
 }
 
-# The first and the second 0.1.0, and 0.2.0.
-for released in 59fe9ec 02d8c1b e38404c7; do
+for released in $(commits_since 0.1.0-first); do
   for replication in paxos 2pc forward; do
     step "the data directories and the dump of $released, $replication"
     check_directories "$released" "$replication"
@@ -69,7 +73,7 @@ for released in 59fe9ec 02d8c1b e38404c7; do
 done
 
 pid_of_replica=()
-for released in 02d8c1b e38404c7; do
+for released in $(commits_since 0.1.0); do
   step "the keys of $released in Redis"
   read -rd '' redis_port gateway_port < <(free_ports 2)
   mkdir "redis.$redis_port"

@@ -4,9 +4,12 @@
 
 declare -A input_of_client=() process_of_client=()
 
+client_names=(present)
+! needs_release last 'a client of the last release runs too' || client_names+=(released)
+
 start_clients() {   # servers
   local name program input
-  for name in present released; do
+  for name in "${client_names[@]}"; do
     program=$RKV
     [[ $name == present ]] || program=$released_build/rkv
     rm -f "$name.in"
@@ -27,7 +30,7 @@ end_clients() {
 # Each client runs a command, and must print a line that matches.
 expect_of_clients() {   # command, extended regular expression
   local name
-  for name in present released; do
+  for name in "${client_names[@]}"; do
     : >"$name.out"
     echo "$1" >&"${input_of_client[$name]}"
     wait_until $((2 * deadline)) test -s "$name.out" || fail "the $name client does not answer"

@@ -11,6 +11,7 @@
 . "$(dirname "$0")/chaos/members.sh"
 . "$(dirname "$0")/coordination.sh"
 
+needs_release last 'the upgrade of a released cluster' || skip_test
 old_rkvd=$released_build/rkvd old_rkv=$released_build/rkv
 present_rkvd=$RKVD
 declare -A rkv_of=([released]=$old_rkv [present]=$RKV)

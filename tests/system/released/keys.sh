@@ -19,7 +19,34 @@ write_keys() {   # kind, address
 
 # Whether the sample of a release has leases.
 has_leases() {   # commit, kind
-  [[ $2 == paxos && $1 != 59fe9ec && $1 != 02d8c1b ]]
+  [[ $2 == paxos && $(commits_since 0.2.0) == *$1* ]]
+}
+
+# Whether it has a long key with a long value, a limit of size, and a history on disk.
+has_large() {   # commit, kind
+  [[ $2 == paxos && $(commits_since 0.3.0) == *$1* ]]
+}
+
+sample_long_key=long/$(printf 'k%.0s' {1..4000})
+
+write_large() {   # address
+  expect_status 0 "$RKV" -s "$1" put "$sample_long_key" - < <(head -c 2000000 /dev/zero)
+  expect_status 0 "$RKV" -s "$1" limit 1G
+}
+
+expect_large() {   # address
+  "$RKV" -s "$1" get "$sample_long_key" | cmp - <(head -c 2000000 /dev/zero) ||
+    fail "the long value differs at $1"
+}
+
+# Only the replica that has run write_keys has the first value of kept/1 in its history.
+expect_history_and_limit() {   # address
+  local rkv=(expect_status 0 "$RKV" -s "$1")
+  "${rkv[@]}" -w json get kept/2
+  "${rkv[@]}" get --at "$(json_field "${output//[[:space:]]/}" created)" kept/1
+  expect_equal 'a value in the history' "$output" 'value 1'
+  "${rkv[@]}" -w json limit
+  expect_match 'the limit' "$output" "$((1 << 30))"
 }
 
 # A lease with two keys below leased/NAME/, and a revoked one. A replica begins the time to live

@@ -5,7 +5,8 @@
 #   COMMIT-REPLICATION.tar.xz   the data of three replicas, their replicas.conf, a dump of their
 #                               state, and its hash. The members have changed, and large values
 #                               have files of their own. Under paxos, a log has a reused file.
-#                               From 0.2.0 on it has leases: one in the state, one only in the log
+#                               From 0.2.0 on it has leases: one in the state, one only in the log.
+#                               From 0.3.0 on it has a history, a long key and value, and a limit
 #   COMMIT-redis.rdb            the data of a Redis server that a gateway has written to
 #
 #   write_directories.sh COMMIT DIRECTORY     DIRECTORY as given to build.sh
@@ -76,6 +77,7 @@ for replication in paxos 2pc forward; do
   [[ $replication != paxos ]] || fill_log
   write_keys "$replication" "${address_of_replica[1]}"
   ! has_leases "$commit" "$replication" || write_leases state "${address_of_replica[1]}"
+  ! has_large "$commit" "$replication" || write_large "${address_of_replica[1]}"
   # A replica that sends its state to a new one writes its large values to files first.
   give_ports 2 3 4
   add_member 2 1 add
