@@ -4,7 +4,8 @@
 #   make sim SEED=n       simulates the cluster of a seed; also STEPS=n REPLICAS=3|5|7 REPLICATION=
 #                         LOG=disk LOST_DISKS=1 LIGHT=1 TRACE=1 SHRINK=1
 #   make sim-many FROM=n COUNT=n   many seeds, in WORKERS=2 processes; also REPLICAS= ... LIGHT=1
-#   make mutants          plants bugs in what is simulated, and says how each is found
+#   make mutants          plants bugs in what is simulated, and says how each is found;
+#                         BUGS="..." for some of them
 #   make chaos            kills, pauses, cut links, power cuts, bad disks, failing roles: ROUNDS=n,
 #                         CHAOS_TESTS="crash pause ..." for some of them
 #   make redis-nemesis    gateways to real Redis servers under resharding, failovers, kills and
@@ -44,11 +45,11 @@ TEST_STUBS := $(GEN)/ledger_xdr.c $(GEN)/ledger_svc.c $(GEN)/ledger_clnt.c
 $(call share_unit,tests/core,tests/contract tests/system/exactly_once/main.cc \
   $(addprefix tests/unit/,admission forward history kv paxos posix replica sim storage twopc \
     wire/twopc_messages_test.cc))
-$(call share_unit,tests/programs,tests tests/fuzz tests/sim/scenario $(wildcard tests/system/*) \
+$(call share_unit,tests/programs,tests tests/sim/scenario $(wildcard tests/system/*) \
   tests/bench \
   tests/unit $(addprefix tests/unit/,api base client config datadir http members monitor net peers \
     redis rkv rkvd rpc service transfer wire sim/invariants_txn_test.cc))
-$(call share_unit,tests/unit/etcd,tests/fuzz/etcd_session.cc)
+$(call share_unit,tests/fuzz,tests/unit/rpc/ledger_service.cc)
 $(call share_unit,tests/simulator,tests/sim tests/sim/history)
 SIM_SOURCES := $(filter-out tests/sim/scenario/%,$(filter tests/sim/%.cc,$(TEST_SOURCES)))
 SIM_OBJECTS := $(call objects,$(SIM_SOURCES))
@@ -106,7 +107,7 @@ $(GEN)/kv_refusals.c: $(GEN)/kv.h
 	  'caddr_t result) { return kv_prog_1_freeresult(transport, routine, result); }' >>$@
 
 CHECK_PROGRAMS := $(addprefix $(BUILD)/,tests failpoints/rkvd stock_client stock_threads \
-                  stock_server service_launcher attacks_stock_server)
+                  stock_server service_launcher attacks_stock_server simulator fuzz_targets.so)
 # Programs of releases; a tree without history does without them. The tests of upgrades begin at the
 # last release, or at another one with make check RELEASED=COMMIT. Those of levels need 0.2.0.
 LAST_RELEASE := $(lastword $(file <tests/releases.txt))
@@ -157,7 +158,18 @@ sim-many: $(BUILD)/tests
 	$< sim --from $(or $(FROM),1) --count $(or $(COUNT),100) --workers $(or $(WORKERS),2) \
 	  $(SIM_FLAGS)
 
-include tests/sim/mutants/mutants.mk
+# The simulator as a program of its own. make check links it, to notice when make mutants could not.
+$(BUILD)/simulator: $(BUILD)/obj/tests/sim/mutants/main.o $(SIM_OBJECTS) $(BUILD)/src.a
+	$(call SAY,link)
+	$(LINK) -o $@ $^ $(LIBS) $(ALLOCATOR)
+
+# That program with bugs in it: this Makefile builds it in a copy of the tree with planted.patch.
+# RKV_PLANTED names the bug of a run.
+MUTANTS := build/mutants
+mutants:
+	bash tests/sim/mutants/plant.sh $(MUTANTS)
+	$(MAKE) -C $(MUTANTS) BUILD=planted UNITY=1 planted/simulator
+	bash tests/sim/mutants/run.sh $(MUTANTS)/planted/simulator $(BUGS)
 
 # ---- real clusters under stress ------------------------------------------------------------------
 
@@ -196,53 +208,39 @@ check-containers: deb
 
 # ---- libFuzzer -----------------------------------------------------------------------------------
 
-# A program for each target, by clang, with everything that it tests.
-FUZZ_TARGETS := record_stream call_header reply_header connection xdr_types client_results \
-                peer_messages dump_reader command_files text_input etcd_session etcd_snapshot
-FUZZ_TARGETS += $(addprefix load_,lines csv env properties json get any packed)
-FUZZ_CXX ?= clang++
-FUZZ_CC ?= clang
-FUZZ := build/fuzz
-# Without the check of function types: ONC RPC calls every XDR routine as an xdrproc_t.
-FUZZ_SANITIZE := -fsanitize=address,undefined -fno-sanitize=function -fno-sanitize-recover=all \
-                 -fno-omit-frame-pointer
-FUZZ_FLAGS := -O1 -g $(INCLUDE) $(FUZZ_SANITIZE) -fsanitize=fuzzer-no-link -pthread
-# An archive: each target takes from it what it needs.
-FUZZ_LIBRARY := $(wildcard $(patsubst %,src/%/*.cc,base net rpc kv client wire rkv/syntax)) \
-                tests/unit/rpc/ledger_service.cc src/config/options_text.cc src/api/access_file.cc \
-                $(addprefix src/rkv/,io/line_source.cc keys/txn_parser.cc shell_line.cc) \
-                src/paxos/paxos_messages.cc src/twopc/twopc_messages.cc src/peers/peer_checks.cc \
-                $(addprefix src/rkv/bulk/,load_source.cc load_choice.cc json_events.cc) \
-                $(wildcard src/rkv/bulk/load_*_form.cc) \
-                $(wildcard src/snapshot/*.cc) \
-                $(addprefix src/rkv/io/,text_input.cc unpacked_input.cc) src/http/http1.cc \
-                $(addprefix src/etcd/,errors.cc methods.cc grpc_session.cc json_session.cc \
-                  ranges.cc request_parser.cc txn_path.cc txn_plan.cc) $(GEN)/etcd.pb.cc
-FUZZ_OBJECTS := $(FUZZ_LIBRARY:%.cc=$(FUZZ)/obj/%.o) \
-                $(addprefix $(FUZZ)/obj/,kv_xdr.o ledger_xdr.o ledger_svc.o)
-
-$(FUZZ_TARGETS:%=$(FUZZ)/%): $(FUZZ)/%: $(FUZZ)/obj/tests/fuzz/%.o \
-                              $(FUZZ)/obj/tests/fuzz/reference_records.o $(FUZZ)/src.a
-	$(call SAY,C++)
-	$(FUZZ_CXX) $(FUZZ_SANITIZE) -fsanitize=fuzzer -pthread -o $@ $^ \
-	  -ltirpc -lssl -lcrypto -lfmt -lxxhash -labsl_throw_delegate -lz -lzstd -lcsv $(ETCD_LIBS)
-$(FUZZ)/src.a: $(FUZZ_OBJECTS)
+# Each target is a program. It takes what it needs from archives of all other sources.
+FUZZ_SOURCES := $(wildcard tests/fuzz/*.cc) tests/unit/rpc/ledger_service.cc
+FUZZ_MAINS := $(shell grep -l '^RKV_FUZZ_TARGET' $(FUZZ_SOURCES))
+FUZZ_TARGETS := $(basename $(notdir $(FUZZ_MAINS)))
+FUZZ_HELPERS := $(patsubst %.cc,$(BUILD)/obj/%.o,$(filter-out $(FUZZ_MAINS),$(FUZZ_SOURCES)))
+FUZZ_ARCHIVES := $(BUILD)/fuzzed.a $(BUILD)/src.a
+FUZZ_LIBS := -Wl,--as-needed $(LIBS) $(ETCD_LIBS) -ledit
+$(BUILD)/fuzzed.a: $(ETCD_OBJECTS) $(TEST_STUBS:%.c=%.o)
+$(BUILD)/fuzz_helpers.a: $(FUZZ_HELPERS)
+$(BUILD)/fuzzed.a $(BUILD)/fuzz_helpers.a:
 	rm -f $@
 	ar rcs $@ $^
-$(FUZZ)/obj/%.o: %.cc | $(TEST_HEADERS)
-	@mkdir -p $(@D)
-	$(call SAY,C++)
-	$(FUZZ_CXX) -std=c++20 $(FUZZ_FLAGS) -DRKV_LIBFUZZER -MD -MP -c -o $@ $<
-$(FUZZ)/obj/%.o: $(GEN)/%.c
-	@mkdir -p $(@D)
-	$(call SAY,C)
-	$(FUZZ_CC) $(FUZZ_FLAGS) -c -o $@ $<
+$(FUZZ_SOURCES:%.cc=$(BUILD)/obj/%.o): | $(TEST_HEADERS)
+$(FUZZ_TARGETS:%=$(BUILD)/%): $(BUILD)/%: $(BUILD)/obj/tests/fuzz/%.o $(BUILD)/fuzz_helpers.a \
+                                          $(FUZZ_ARCHIVES)
+	$(call SAY,link)
+	$(LINK) -fsanitize=fuzzer -o $@ $^ $(FUZZ_LIBS)
+# make check links all targets without libFuzzer, to notice when make fuzz could not.
+$(BUILD)/fuzz_targets.so: $(call objects,$(FUZZ_SOURCES)) $(FUZZ_ARCHIVES)
+	$(call SAY,link)
+	$(LINK) -shared $(if $(SAN),,-z defs) -o $@ $^ $(FUZZ_LIBS)
 
-fuzz: $(FUZZ_TARGETS:%=$(FUZZ)/%)
+FUZZ_CXX ?= clang++
+FUZZ_CC ?= clang
+# Without the check of function types: ONC RPC calls every XDR routine as an xdrproc_t.
+FUZZ_FLAGS := -O1 -g1 -fsanitize=fuzzer-no-link -fno-sanitize=function
 TARGETS ?= $(FUZZ_TARGETS)
-fuzz-run: $(TARGETS:%=$(FUZZ)/%) $(BUILD)/tests
+fuzz:
+	$(MAKE) BUILD=build/fuzz UNITY=1 SAN=address,undefined CXX=$(FUZZ_CXX) CC=$(FUZZ_CC) \
+	  CXXFLAGS='$(FUZZ_FLAGS) -DRKV_LIBFUZZER' CFLAGS='$(FUZZ_FLAGS)' $(TARGETS:%=build/fuzz/%)
+fuzz-run: fuzz $(BUILD)/tests
 	bash tests/fuzz/run.sh "$(SECONDS)" "$(RUNS)" $(TARGETS)
-fuzz-merge: $(TARGETS:%=$(FUZZ)/%) $(BUILD)/tests
+fuzz-merge: fuzz $(BUILD)/tests
 	bash tests/fuzz/merge.sh $(TARGETS)
 
 # ---- benches -------------------------------------------------------------------------------------

@@ -1,4 +1,4 @@
-// The simulator as a program of its own, to be built with planted bugs: build/mutants/sim.
+// The simulator as a program of its own, to be built with planted bugs by make mutants.
 
 #include "programs.h"
 

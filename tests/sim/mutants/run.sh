@@ -14,7 +14,7 @@
 # its own ballot is chosen; the unit test MembersTest finds that. Under 2pc, a member that has
 # prepared its own removal goes on serving reads; no test finds that.
 #
-#   run.sh build/mutants/sim [BUG...]
+#   run.sh SIMULATOR [BUG...]
 set -u
 sim=$1
 shift

@@ -1,0 +1,21 @@
+#!/bin/bash
+# Copies the sources to a folder, with the bugs of planted.patch in them. A file that is unchanged
+# since the last call keeps its time, so make does not compile it again.
+#
+#   plant.sh FOLDER
+set -euo pipefail
+mkdir -p "$1"
+folder=$(realpath "$1")
+cd "$(dirname "$0")/../../.."
+parts=(Makefile kv.x scripts src tests)
+rm -rf "$folder/next"
+mkdir "$folder/next"
+cp -r "${parts[@]}" "$folder/next"
+cd "$folder/next"
+patch --silent --batch --no-backup-if-mismatch -p1 -d src <tests/sim/mutants/planted.patch
+find . -type f | while read -r file; do
+  ! cmp -s "$file" "../$file" || touch -r "../$file" "$file"
+done
+rm -rf "${parts[@]/#/../}"
+mv "${parts[@]}" ..
+rmdir "$folder/next"
