@@ -18,7 +18,8 @@
 #   V=1                                    shows the commands
 #   FAILPOINTS=1                           also build/failpoints/rkvd, in which RKVD_FAILPOINTS has
 #                                          something go wrong at named places; RKVD_FAILPOINTS=list
-#                                          prints them (src/posix/failpoints.h)
+#                                          prints them (src/posix/failpoints.h).
+#                                          RKVD_THRESHOLD_DIVISOR=n scales src/base/thresholds.h
 
 SAN ?=
 ifeq ($(origin CXX),default)
@@ -207,7 +208,7 @@ $(FAILPOINT_MAIN): FLAGS := -DRKV_FAILPOINTS
 $(BUILD)/failpoints/rkvd: $(FAILPOINT_MAIN) $(BUILD)/src.a
 	@mkdir -p $(@D)
 	$(call SAY,link)
-	$(LINK) -o $@ $^ $(LIBS)
+	$(LINK) -o $@ $^ $(LIBS) $(ALLOCATOR)
 
 # Newer than what is made of all sources of a folder when one has come or gone: the times of the
 # files themselves do not tell that.

@@ -3,16 +3,15 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/thresholds.h"
 
 namespace rkv::kv {
 namespace {
 
-constexpr std::size_t kShortLoadBytes = std::size_t{64} << 10;
-// A write that was loaded ahead of its turn needs to know that its key is new.
-constexpr std::size_t kNotFoundMax = 1024;
-// Rows that one call of evict() visits: usually, and when the memory is far over its limit.
-constexpr std::size_t kSweptRows = 2048;
-constexpr std::size_t kSweptRowsMax = 32'768;
+// A small cache remembers fewer keys that the disk lacks.
+constexpr std::size_t kBytesPerNotFoundKey = 1024;
+// The cache is far over its limit if it exceeds it by this part.
+constexpr std::size_t kFarOverPart = 16;
 
 }  // namespace
 
@@ -58,7 +57,7 @@ bool Cache::hold_values(const LoadPointer& load) {
     lacks_value = lacks_value || !found.is_whole();
   }
   const bool has_turn = !long_loads_.empty() && long_loads_.front() == load;
-  if (wanted.keys.size() > 1 && lacks_value && bytes > kShortLoadBytes && !has_turn) {
+  if (wanted.keys.size() > 1 && lacks_value && bytes > thresholds().short_read_bytes && !has_turn) {
     const bool goes_next = wanted.is_for_write && !long_loads_.empty();
     long_loads_.insert(goes_next ? long_loads_.begin() + 1 : long_loads_.end(), load);
     if (long_loads_.size() > 1) return false;
@@ -79,7 +78,8 @@ void Cache::wait_for(const LoadPointer& load, const std::string& key, const Foun
 }
 
 void Cache::begin_reads() {
-  while (reads_under_way_ < kReadsAtOnce && !(reads_for_writes_.empty() && other_reads_.empty())) {
+  while (reads_under_way_ < thresholds().reads_at_once &&
+         !(reads_for_writes_.empty() && other_reads_.empty())) {
     std::deque<std::string>& keys = reads_for_writes_.empty() ? other_reads_ : reads_for_writes_;
     ++reads_under_way_;
     ++reads_;
@@ -163,18 +163,22 @@ void Cache::forget_missing(std::size_t count) {
 void Cache::saved(Position position) {
   saved_ = position;
   stuck_at_ = 0;
-  forget_missing(kSweptRowsMax);
+  forget_missing(thresholds().swept_rows_max);
 }
 
 // ---- Eviction, and the pass that fills it ----
 
 void Cache::evict(std::size_t bytes_max) {
   if (!read_) return;
-  not_found_max_ = std::min(kNotFoundMax, bytes_max / kNotFoundMax);
+  not_found_max_ = std::min(thresholds().not_found_keys, bytes_max / kBytesPerNotFoundKey);
   const std::size_t before = table_.memory();
-  if (before <= bytes_max || (stuck_at_ != 0 && before <= stuck_at_ + bytes_max / 16)) return;
-  if (table_.memory_of_heads() > bytes_max / 4 * 3) is_complete_ = is_filling_ = false;
-  const std::size_t rows_max = before - bytes_max > bytes_max / 16 ? kSweptRowsMax : kSweptRows;
+  if (before <= bytes_max || (stuck_at_ != 0 && before <= stuck_at_ + bytes_max / kFarOverPart))
+    return;
+  if (table_.memory_of_heads() > eighths_of(bytes_max, kHeadEighthsMax))
+    is_complete_ = is_filling_ = false;
+  const std::size_t rows_max = before - bytes_max > bytes_max / kFarOverPart
+                                   ? thresholds().swept_rows_max
+                                   : thresholds().swept_rows;
   const std::size_t rows = std::min(rows_max, 2 * table_.size());
   table_.sweep(rows, bytes_max, [this](const EntryInRange& entry) { return judge(entry); });
   fruitless_ = table_.memory() < before ? 0 : fruitless_ + rows;
@@ -198,7 +202,8 @@ void Cache::fill(const ScanPage& page, std::size_t bytes_max) {
     if (find(each.key).is_known) continue;
     const EntryInRange entry{each.key,     each.value,    each.version,
                              each.created, each.modified, each.lease};
-    table_.put(table_.memory() < bytes_max / 8 * 7 ? entry : Row::head_of(entry));
+    table_.put(table_.memory() < eighths_of(bytes_max, kWarmValueEighths) ? entry
+                                                                          : Row::head_of(entry));
   }
   is_complete_ = !page.more;
   is_filling_ = page.more;

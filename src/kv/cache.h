@@ -21,6 +21,13 @@
 
 namespace rkv::kv {
 
+// Shares of the cache's memory, in eighths.
+constexpr std::size_t kWarmValueEighths = 7;    // a start and a warm-up add values up to here
+constexpr std::size_t kHeadEighthsMax = 6;      // if the keys need more, they leave the cache too
+constexpr std::size_t kWarmUpEighths = 5;       // the first warm-up begins if the keys need no more
+constexpr std::size_t kWarmUpAgainEighths = 3;  // the same for a later one
+constexpr std::size_t eighths_of(std::size_t bytes, std::size_t count) { return bytes / 8 * count; }
+
 // The entries of a state that are in memory. It gives up values first, and keys only when they do
 // not fit either. For one thread.
 //
@@ -33,8 +40,6 @@ class Cache {
  public:
   // Begins to read a key from disk. take() must follow, in a later turn.
   using Read = std::function<void(const std::string& key)>;
-  // More reads wait here, so that their results need little memory.
-  static constexpr std::size_t kReadsAtOnce = 32;
 
   // `table` has entries of the state at `saved`. Without `read` it must be complete, and stays so.
   Cache(Table table, bool is_complete, Position saved, Read read)

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/thresholds.h"
 #include "kv/event_finder.h"
 
 namespace rkv::kv {
@@ -12,10 +13,6 @@ namespace {
 
 // As many as the disk has threads for. A request that waits there would become too old.
 constexpr std::size_t kDiskPagesAtOnce = 2;
-// If more records than this have followed a state, its pages are counted row by row. If it is
-// pinned, they are read from disk.
-constexpr std::size_t kRecordsAfterPinMax = 20'000;
-constexpr std::size_t kFilledKeysAtOnce = 2000;
 
 }  // namespace
 
@@ -64,16 +61,17 @@ MemoryUse CachedStore::memory_use() const {
 }
 
 bool CachedStore::keys_fit(std::size_t eighths) const {
-  return Table::memory_for(summary_.keys, summary_.key_bytes) <= table_bytes_max() / 8 * eighths;
+  return Table::memory_for(summary_.keys, summary_.key_bytes) <=
+         eighths_of(table_bytes_max(), eighths);
 }
 
 // Fills the cache in the background, if all keys would fit.
 void CachedStore::fill_cache() {
-  if (cache_.is_complete() || is_fill_under_way_ || !keys_fit(5)) return;
+  if (cache_.is_complete() || is_fill_under_way_ || !keys_fit(kWarmUpEighths)) return;
   is_fill_under_way_ = true;
   cache_.begin_fill();
   Scan scan;
-  scan.entries_max = kFilledKeysAtOnce;
+  scan.entries_max = thresholds().warm_up_page_keys;
   fill_from(scan);
 }
 
@@ -126,7 +124,7 @@ void CachedStore::become_durable(Position position, Position history_from) {
   journal_.saved(position, history_from);
   cache_.saved(position);
   evict();
-  if (keys_fit(3)) fill_cache();
+  if (keys_fit(kWarmUpAgainEighths)) fill_cache();
   if (listener_) listener_(durable_);
 }
 
@@ -178,7 +176,8 @@ std::optional<ScanPage> CachedStore::page_in_memory(const Scan& scan) const {
   Overlay overlay(scan, wanted, applied());
   if (wanted < applied() && !(only.entry && only.entry->modified <= wanted)) {
     if (wanted + 1 < journal_.first_in_memory()) return std::nullopt;
-    if (scan.as_of == 0 && journal_.count_above(wanted) > kRecordsAfterPinMax) return std::nullopt;
+    if (scan.as_of == 0 && journal_.count_above(wanted) > thresholds().records_after_pin)
+      return std::nullopt;
     journal_.visit_above(wanted, [&overlay](std::string_view records) {
       overlay.add(records);
       return true;
@@ -194,7 +193,7 @@ std::optional<ScanPage> CachedStore::count_in_memory(const Scan& scan, Position 
   Table::Growth growth;
   if (wanted < applied()) {
     if (wanted + 1 < journal_.first_in_memory() ||
-        journal_.count_above(wanted) > kRecordsAfterPinMax) {
+        journal_.count_above(wanted) > thresholds().records_after_pin) {
       return std::nullopt;
     }
     journal_.visit_above(wanted, [&](std::string_view records) {

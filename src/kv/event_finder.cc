@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/limits.h"
+#include "base/thresholds.h"
 
 namespace rkv::kv {
 
@@ -24,7 +25,7 @@ bool EventFinder::add(const Record& record) {
   if (position < query_.from) return true;
   if (position > last_) return false;
   if (std::exchange(seen_, position) != position &&
-      (records_ >= kRecordsMax || bytes_ >= bytes_max_)) {
+      (records_ >= thresholds().page_records || bytes_ >= bytes_max_)) {
     page_.next = position;
     return false;
   }

@@ -14,13 +14,8 @@ namespace rkv::kv {
 // Makes a page of events from the records of a history, in memory or on disk.
 class EventFinder {
  public:
-  // A page ends at the first position after this many records, or after this many of their bytes
-  // if they come from disk.
-  static constexpr std::size_t kRecordsMax = 50'000;
-  static constexpr std::size_t kDiskBytesMax = std::size_t{8} << 20;
-
-  // The page covers the positions from EventQuery::from up to `last`. `query` must outlive the
-  // object.
+  // The page covers the positions from EventQuery::from up to `last`. It ends early at the first
+  // position after `bytes_max` of records. `query` must outlive the object.
   EventFinder(const EventQuery& query, Position last, std::size_t bytes_max = SIZE_MAX);
 
   // Takes the next records; it ignores those below the query. False: it needs no more.

@@ -2,11 +2,11 @@
 
 #include <utility>
 
+#include "base/thresholds.h"
+
 namespace rkv::kv {
 namespace {
 
-// Small enough for the allocator to reuse the memory.
-constexpr std::size_t kChunkSizeMax = std::size_t{64} << 10;
 constexpr std::size_t kChunksMin = 16;  // memory is freed chunk by chunk
 
 }  // namespace
@@ -37,7 +37,8 @@ void Journal::add(const Change& change, const EntryInRange* before) {
 char* Journal::allocate(std::size_t size) {
   if (chunks_.size() == hidden_ || chunks_.back().size - chunks_.back().used < size) {
     const std::size_t usual =
-        has_history() ? std::min(bytes_max_ / kChunksMin, kChunkSizeMax) : kChunkSizeMax;
+        has_history() ? std::min(bytes_max_ / kChunksMin, thresholds().journal_chunk_bytes)
+                      : thresholds().journal_chunk_bytes;
     // Few long records would leave much of a usual chunk empty.
     const std::size_t chunk_size = size > usual / 4 ? size : usual;
     const std::size_t records = chunks_.empty() ? 0 : chunks_.back().starts.size();
@@ -73,7 +74,7 @@ void Journal::saved(Position position, Position on_disk) {
 
 // With a history on disk, a chunk counts until it is saved, so that the history has no gap.
 void Journal::trim() {
-  const std::size_t bytes_max = has_history() ? bytes_max_ : kChunkSizeMax;
+  const std::size_t bytes_max = has_history() ? bytes_max_ : thresholds().journal_chunk_bytes;
   while (bytes_ > bytes_max && (on_disk_ == 0 || chunks_[hidden_].last <= saved_)) {
     const Chunk& chunk = chunks_[hidden_++];
     bytes_ -= chunk.size;

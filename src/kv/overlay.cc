@@ -4,15 +4,10 @@
 #include <iterator>
 #include <utility>
 
+#include "base/thresholds.h"
 #include "kv/page_builder.h"
 
 namespace rkv::kv {
-namespace {
-
-// Of the records that one page copies, and of the entries that it reads from disk.
-constexpr std::size_t kPageWorkBytesMax = std::size_t{8} << 20;
-
-}  // namespace
 
 Overlay::Overlay(const Scan& scan, Position wanted, Position base)
     : scan_(scan), wanted_(wanted), base_(base), order_{scan.reverse}, kept_(order_) {}
@@ -43,8 +38,10 @@ void Overlay::add(const Record& record, bool copies) {
   }
   const std::string_view kept_key = Record(kept.record).key();
   kept_.insert_or_assign(kept_key, std::move(kept));
-  const std::size_t count_max = scan_.entries_max + (wanted_ < base_ ? 0 : kScanSkipsMax);
-  while (kept_.size() > count_max || (copied_bytes_ > kPageWorkBytesMax && kept_.size() > 1)) {
+  const std::size_t count_max =
+      scan_.entries_max + (wanted_ < base_ ? 0 : thresholds().page_skipped_keys);
+  while (kept_.size() > count_max ||
+         (copied_bytes_ > thresholds().page_read_bytes && kept_.size() > 1)) {
     const auto last = std::prev(kept_.end());
     end_ = last->first;
     if (last->second.copy != nullptr) copied_bytes_ -= Record(last->second.record).size();
@@ -98,7 +95,7 @@ std::optional<ScanPage> read_page(const PageRequest& request, Position base, Nex
     if (!is_whole) return gone;
   }
   for (const RecordSlice& slice : request.records) overlay.add(slice.bytes);
-  std::optional<ScanPage> page = overlay.page(next, kPageWorkBytesMax);
+  std::optional<ScanPage> page = overlay.page(next, thresholds().page_read_bytes);
   return page ? page : gone;
 }
 

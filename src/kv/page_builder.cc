@@ -3,6 +3,8 @@
 #include <string>
 #include <utility>
 
+#include "base/thresholds.h"
+
 namespace rkv::kv {
 
 PageBuilder::PageBuilder(const Scan& scan, Position position) : scan_(scan) {
@@ -28,7 +30,7 @@ bool PageBuilder::add(const EntryInRange& entry) {
 
 bool PageBuilder::skip(std::string_view key) {
   last_skipped_ = key;
-  if (++skipped_ < kScanSkipsMax) return true;
+  if (++skipped_ < thresholds().page_skipped_keys) return true;
   page_.last = key;
   page_.more = true;
   return false;

@@ -15,10 +15,6 @@
 
 namespace rkv::kv {
 
-// A page skips keys that do not exist at its position, but did at another. After this many of them
-// it ends early.
-constexpr std::size_t kScanSkipsMax = 10'000;
-
 // A request for a page of a range of keys.
 struct Scan {
   std::string first;     // empty: from the first key on
@@ -52,7 +48,7 @@ struct ScanPage {
   std::vector<ScannedEntry> entries;  // in the requested order; none with kCount
   std::uint64_t count = 0;            // the keys that the page covers
   std::string last;                   // the key where the page ends; meaningless without `more`
-  // There are more keys of the range after this page. If it ended early, after kScanSkipsMax keys
+  // There are more keys of the range after this page. If it ended early, after many skipped keys
   // or much reading from disk, there may be none, and the page can be empty.
   bool more = false;
   bool gone = false;          // the state is not kept any more: the page has nothing else

@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "base/thresholds.h"
 #include "kv/change_notes.h"
 #include "kv/evaluation.h"
 #include "kv/lease_evaluation.h"
@@ -21,10 +22,6 @@ namespace {
 // The cost of a key beside its bytes: its row, and the time to find it.
 constexpr std::size_t kChangeOverhead = 32;
 constexpr std::size_t kWorkOfKey = 512;
-// A read of more bytes than this lets commands and other reads pass while it waits.
-constexpr std::size_t kCheapReadBytes = std::size_t{64} << 10;
-// While a command waits for the disk, this many keys of the next ones are loaded.
-constexpr std::size_t kPrefetchedKeysMax = 256;
 
 // Those whose values the transaction needs come first.
 Store::Wanted wanted_by(const Transaction& transaction, bool is_write) {
@@ -183,7 +180,7 @@ void StateMachine::read(std::string_view key, Store::GetDone done) {
   auto task = [this, key = std::string(key), done = std::move(done)]() mutable {
     read_now(key, std::move(done));
   };
-  if (store_.value_size(key) > kCheapReadBytes) return read_much(std::move(task), 0);
+  if (store_.value_size(key) > thresholds().short_read_bytes) return read_much(std::move(task), 0);
   after_applies(std::move(task));
 }
 
@@ -200,7 +197,7 @@ void StateMachine::read(std::shared_ptr<const Transaction> transaction, ApplyDon
              done(evaluate(*transaction, read_set, store_.applied(), {}, is_large).applied);
            });
   };
-  if (bytes > kCheapReadBytes) return read_much(std::move(task), 0);
+  if (bytes > thresholds().short_read_bytes) return read_much(std::move(task), 0);
   after_applies(std::move(task));
 }
 
@@ -300,8 +297,8 @@ void StateMachine::search_ranges(const std::shared_ptr<RangeSearch>& search) {
 // The commands are still applied in their order. They only wait for the disk together.
 void StateMachine::prefetch() {
   std::size_t keys = 0;
-  for (auto each = waiting_.begin() + 1; each != waiting_.end() && keys < kPrefetchedKeysMax;
-       ++each) {
+  for (auto each = waiting_.begin() + 1;
+       each != waiting_.end() && keys < thresholds().prefetched_keys; ++each) {
     const Command& command = each->command;
     const Transaction* const transaction = command.transaction.get();
     keys += transaction == nullptr ? 1 : 1 + transaction->then.size() / 2;

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "base/thresholds.h"
 #include "base/time.h"
 #include "kv/session_table.h"
 #include "replica/listings.h"
@@ -17,10 +18,10 @@ struct Limits {
   std::size_t costly_writes_bytes_max = std::size_t{32} << 20;
   std::size_t cheap_write_bytes = std::size_t{4} << 10;
   // After this much kv::StateMachine::Costs::work, commands and reads wait for the next turn.
-  std::size_t work_per_turn_max = std::size_t{32} << 20;
+  std::size_t work_per_turn_max = thresholds().work_per_turn;
   // While this many commands or bytes wait to be applied, the protocol takes no further ones.
-  std::size_t backlog_max = 8192;
-  std::size_t backlog_bytes_max = std::size_t{64} << 20;
+  std::size_t backlog_max = thresholds().backlog_commands;
+  std::size_t backlog_bytes_max = thresholds().backlog_bytes;
   // The most pages of listings that are being read or wait for their answer. A request of a few
   // bytes makes this replica read up to kEntriesMax keys, which takes a few milliseconds. More
   // pages at once would delay all other calls until the end of the turn, and fill the memory. Pages
@@ -48,8 +49,8 @@ struct Limits {
   //
   // During a save more changes gather. At twice unsaved_bytes_max of them, applying pauses until
   // the next save has begun.
-  std::uint64_t applied_unsaved_max = 200000;
-  std::size_t unsaved_bytes_max = std::size_t{32} << 20;
+  std::uint64_t applied_unsaved_max = thresholds().unsaved_commands;
+  std::size_t unsaved_bytes_max = thresholds().unsaved_bytes;
   Duration unsaved_age_max = seconds(10);
   // At least this much of the truncated log stays on disk for other replicas (old_log_budget.h).
   // 0: none of it does, however large the state is.

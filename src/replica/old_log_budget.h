@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/thresholds.h"
 #include "base/time.h"
 #include "env/log_device.h"
 
@@ -12,7 +13,6 @@ namespace rkv::replica {
 // Decides how much of the truncated log stays on disk for lagging replicas. Pure.
 class OldLogBudget {
  public:
-  static constexpr std::uint64_t kUsualBytesMax = std::uint64_t{8} << 30;
   static constexpr std::uint64_t kPartOfState = 4;      // that is usually kept
   static constexpr std::uint64_t kPartLeftFree = 8;     // of the state: for its merges and reserve
   static constexpr Duration kAfterRead = seconds(120);  // see keep_more()
@@ -33,7 +33,7 @@ class OldLogBudget {
     if (std::exchange(was_read_, false) && keeps_more) keep_more(now + kAfterRead);
     if (bytes_min_ == 0 || needs_state) return {};
     const std::uint64_t usual =
-        std::max(bytes_min_, std::min(state_bytes / kPartOfState, kUsualBytesMax));
+        std::max(bytes_min_, std::min(state_bytes / kPartOfState, thresholds().old_log_bytes));
     return {usual + (keeps_more ? state_bytes : 0), state_bytes / kPartLeftFree};
   }
 

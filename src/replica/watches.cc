@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "base/thresholds.h"
+
 namespace rkv::replica {
 namespace {
 
@@ -72,7 +74,7 @@ void Watches::unpark(Id id, Call& call) {
 }
 
 void Watches::end_turn(TimePoint now, bool has_leader) {
-  for (std::size_t work = 0; !ready_.empty() && work < kWorkPerTurnMax;) {
+  for (std::size_t work = 0; !ready_.empty() && work < thresholds().watch_work_per_turn;) {
     const auto call = calls_.find(ready_.front());
     ready_.pop_front();
     if (call != calls_.end()) work += serve(call, now);

@@ -34,8 +34,6 @@ class Watches {
   // Calls end when the replica has known no leader for this long: it may be cut off from the
   // others.
   static constexpr Duration kLeaderlessMax = milliseconds(1500);
-  // One write may wake thousands. After this much EventPage::work, the rest wait for the next turn.
-  static constexpr std::size_t kWorkPerTurnMax = std::size_t{4} << 20;
 
   // All arguments must outlive the object.
   Watches(kv::StateMachine& state_machine, kv::Store& store, ReadQueue& reads, TurnQueue& queue)

@@ -8,7 +8,9 @@
 #include <memory>
 #include <string>
 
+#include "base/parse_number.h"
 #include "base/status.h"
+#include "base/thresholds.h"
 #include "posix/failpoints.h"
 #include "rkvd/program.h"
 
@@ -37,13 +39,14 @@ void shorten_stacks() {
 
 #ifdef RKV_FAILPOINTS
 constexpr const char* kFailpointsVariable = "RKVD_FAILPOINTS";
+constexpr const char* kDivisorVariable = "RKVD_THRESHOLD_DIVISOR";
 constexpr const char* kListFailpoints = "list";  // prints the names instead of arming any
 
 // Removes the variable from the environment, so that only options are left there.
-std::string take_failpoints() {
-  const char* const value = std::getenv(kFailpointsVariable);
+std::string take_variable(const char* name) {
+  const char* const value = std::getenv(name);
   const std::string taken = value == nullptr ? "" : value;
-  unsetenv(kFailpointsVariable);
+  unsetenv(name);
   return taken;
 }
 #endif
@@ -53,7 +56,7 @@ std::string take_failpoints() {
 int main(int argument_count, char** arguments) {
   shorten_stacks();
 #ifdef RKV_FAILPOINTS
-  const std::string failpoints = take_failpoints();
+  const std::string failpoints = take_variable(kFailpointsVariable);
   if (failpoints == kListFailpoints) {
     std::fputs(rkv::posix::failpoint_names().c_str(), stdout);
     return EXIT_SUCCESS;
@@ -61,6 +64,13 @@ int main(int argument_count, char** arguments) {
   const rkv::Result<std::unique_ptr<rkv::posix::ArmedFailpoints>> armed =
       rkv::posix::ArmedFailpoints::arm(failpoints);
   if (!armed.ok()) return rkv::daemon::refuse_to_start(armed.status());
+  const std::string given = take_variable(kDivisorVariable);
+  const std::size_t divisor = given.empty() ? 1 : rkv::parse_number<std::size_t>(given).value_or(0);
+  if (divisor == 0) {
+    return rkv::daemon::refuse_to_start(
+        rkv::Status::invalid(std::string(kDivisorVariable) + " must be a number above 0"));
+  }
+  const rkv::ScaledThresholds scaled(divisor);
 #endif
   return rkv::daemon::run_program(argument_count, arguments, environ);
 }

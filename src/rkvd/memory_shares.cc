@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "base/thresholds.h"
+
 namespace rkv::daemon {
 namespace {
 
@@ -28,8 +30,11 @@ Status share_memory(Options& options, std::uint64_t allowed,
     bytes = std::min(bytes, memory / parts);
   };
   const auto share = [&](std::size_t& bytes, std::size_t parts, const char* option) {
-    if (!is_given(option)) return lower(bytes, parts);
-    beyond_shares += bytes - std::min(bytes, shared / parts);
+    if (is_given(option)) {
+      beyond_shares += bytes - std::min(bytes, shared / parts);
+    } else {
+      bytes = std::min(thresholds().scaled(bytes), memory / parts);
+    }
   };
   share(options.history_bytes, 16, "history-mb");
   share(options.paxos.kept_bytes, 16, "log-keep-mb");
@@ -48,8 +53,9 @@ Status share_memory(Options& options, std::uint64_t allowed,
     return Status::invalid(
         "--history-mb and --log-keep-mb leave too little of --memory-mb for keys");
   }
-  store.cache_bytes = std::max(cache - std::min(cache, beyond_shares), kCacheMin);
-  store.block_cache_bytes = shared / 32 * 3 + (memory - shared) / 32;
+  store.cache_bytes =
+      thresholds().scaled(std::max(cache - std::min(cache, beyond_shares), kCacheMin));
+  store.block_cache_bytes = thresholds().scaled(shared / 32 * 3 + (memory - shared) / 32, kMib);
   store.all_keys_bytes = memory - shared / 2;
   return {};
 }

@@ -19,16 +19,14 @@
 
 #include "base/failpoint.h"
 #include "base/parse_number.h"
+#include "base/thresholds.h"
 #include "storage/state_folder.h"
 
 namespace rkv::storage {
 namespace {
 
 constexpr std::string_view kHistoryEnding = ".hist1";  // the number is the version of the format
-constexpr std::uint64_t kHistoryFileSizeMax = std::uint64_t{64} << 20;  // a save may exceed it
-constexpr int kHistoryFilesMin = 16;  // the history is dropped file by file
-// A slow disk must not have the log wait for much of the history.
-constexpr std::uint64_t kHistoryBytesPerSync = std::uint64_t{4} << 20;
+constexpr int kHistoryFilesMin = 16;                   // the history is dropped file by file
 
 // A save is a block for each of its slices, and an empty block with its position.
 struct BlockHead {
@@ -105,7 +103,7 @@ Result<std::uint64_t> write_save(int descriptor, Position file, Position positio
     const Status status = write_block(descriptor, file, slice.last, slice.bytes);
     if (!status.ok()) return status;
     size += sizeof(BlockHead) + slice.bytes.size();
-    if (size - synced < kHistoryBytesPerSync) continue;
+    if (size - synced < thresholds().history_sync_bytes) continue;
     if (fdatasync(descriptor) != 0) return history_failure("cannot sync");
     synced = size;
   }
@@ -202,9 +200,10 @@ void HistoryFiles::append(Position after, Position position, const kv::RecordSli
     return;
   }
   const std::optional<File> last = file_with(UINT64_MAX, false);
-  const bool goes_on = last_descriptor_ >= 0 && last && last->first == last_first_ &&
-                       last->size < std::min(kHistoryFileSizeMax, bytes_max_ / kHistoryFilesMin) &&
-                       Clock::now() - last_begun_ < options_.age_max / kHistoryFilesMin;
+  const bool goes_on =
+      last_descriptor_ >= 0 && last && last->first == last_first_ &&
+      last->size < std::min(thresholds().history_file_bytes, bytes_max_ / kHistoryFilesMin) &&
+      Clock::now() - last_begun_ < options_.age_max / kHistoryFilesMin;
   Status status = goes_on ? Status() : begin_file(after + 1);
   if (RKV_FAILPOINT_FAILS(history_before_write)) status = Status::internal("failpoint");
   const Result<std::uint64_t> size =

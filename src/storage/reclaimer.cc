@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/thresholds.h"
 #include "storage/dead_tables.h"
 #include "storage/format.h"
 #include "storage/small_tables.h"
@@ -15,11 +16,10 @@
 namespace rkv::storage {
 namespace {
 
-constexpr std::uint64_t kGainMin = 1U << 20U;   // bytes that a step must free
 constexpr std::uint64_t kWritesPerGainMax = 8;  // bytes that it may write for each of them
 
 bool is_worth(std::uint64_t gain, std::uint64_t writes) {
-  return gain >= std::max(kGainMin, writes / kWritesPerGainMax);
+  return gain >= std::max(thresholds().reclaimed_bytes_min, writes / kWritesPerGainMax);
 }
 
 // 0 if RocksDB does not know it.
@@ -131,14 +131,14 @@ void Reclaimer::shrink_tables(rocksdb::DB& database, std::uint64_t state_bytes) 
     garbage = static_cast<std::uint64_t>(present - *least_excess_);
   }
   largest_state_ = std::max(largest_state_, state_bytes);
-  if (garbage < kGainMin) return;
+  if (garbage < thresholds().reclaimed_bytes_min) return;
   const std::uint64_t kept =
       state_bytes + other_record_bytes(database) + carried_delete_bytes(database);
   const std::uint64_t copy = std::min(table_bytes(database), kept) + unflushed_bytes(database);
   if (copy <= space_.room() && is_worth(garbage, copy)) {
     compact(database, 0);
     least_excess_ = excess();
-  } else if (largest_state_ - state_bytes >= kGainMin) {
+  } else if (largest_state_ - state_bytes >= thresholds().reclaimed_bytes_min) {
     largest_state_ = state_bytes;
     remove_dead_tables(database);
   }

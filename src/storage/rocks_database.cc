@@ -17,6 +17,7 @@
 #include "base/function_ref.h"
 #include "base/limits.h"
 #include "base/parse_number.h"
+#include "base/thresholds.h"
 #include "kv/state_hash.h"
 #include "storage/format.h"
 #include "storage/rocks_batch.h"
@@ -26,10 +27,6 @@
 
 namespace rkv::storage {
 namespace {
-
-// After a batch of this size the next one comes soon, and takes over its memory. The page faults of
-// new memory cost four times as much as the copy into it.
-constexpr std::size_t kBusyBatchSize = std::size_t{24} << 20;  // bytes
 
 constexpr std::size_t kFailureLengthMax = 300;  // characters of a reason from RocksDB
 
@@ -189,8 +186,9 @@ bool RocksDatabase::has_room_for(const RocksChanges& changes) const {
 bool RocksDatabase::is_nearly_full() const { return space_.is_nearly_full(); }
 
 std::uint64_t RocksDatabase::reserve() const {
-  constexpr std::uint64_t kPartOfState = 20;
-  return std::max(kDiskReserve, file_bytes() / kPartOfState);
+  const double growth =
+      static_cast<double>(file_bytes()) / static_cast<double>(thresholds().large_state_bytes);
+  return static_cast<std::uint64_t>(std::max(growth, 1.0) * kDiskReserve);
 }
 
 std::chrono::milliseconds RocksDatabase::write_delay() const {
@@ -225,7 +223,7 @@ Status RocksDatabase::write(RocksChanges changes) {
   if (batch_ == nullptr) batch_ = std::make_unique<rocksdb::WriteBatch>();
   fill_batch(std::exchange(changes, RocksChanges()), *batch_);
   rocksdb::Status status = db_->Write(options, batch_.get());
-  if (batch_->GetDataSize() < kBusyBatchSize) batch_.reset();
+  if (batch_->GetDataSize() < thresholds().busy_batch_bytes) batch_.reset();
   if (status.ok() && flushes) {
     if (RKV_FAILPOINT_FAILS(store_before_flush)) return failure("cannot flush", "failpoint");
     rocksdb::FlushOptions flush;

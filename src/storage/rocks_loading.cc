@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/features.h"
 #include "base/limits.h"
+#include "base/thresholds.h"
 #include "base/xdr.h"
 #include "kv/command.h"
 #include "storage/format.h"
@@ -14,9 +15,6 @@
 
 namespace rkv::storage {
 namespace {
-
-// A start reads a state of up to this many bytes whole. That is quick, and finds damage at once.
-constexpr std::uint64_t kSmallStateMax = std::uint64_t{32} << 20;
 
 std::string above(Position position, Position last) {
   return "its position " + std::to_string(position) + " is above the replica's, " +
@@ -30,7 +28,7 @@ bool may_skip_entries(const RocksDatabase::Content& content, const kv::Summary& 
       content.leases.rows().empty() || (content.marks.level & kFeatureLarge) != 0;
   return summary.position == content.summary.position && knows_leased_keys &&
          kv::Table::memory_for(summary.keys, summary.key_bytes) + summary.value_bytes >
-             kSmallStateMax;
+             thresholds().small_state_bytes;
 }
 
 }  // namespace
@@ -50,7 +48,10 @@ Result<RocksDatabase::Content> RocksDatabase::load(std::uint64_t table_seed,
     });
   } else {
     status = load_records(kEntryPrefix, [&](std::string_view key, std::string_view record) {
-      return load_entry(key, record, memory.evicts ? memory.bytes_max / 8 * 7 : SIZE_MAX, content);
+      return load_entry(
+          key, record,
+          memory.evicts ? kv::eighths_of(memory.bytes_max, kv::kWarmValueEighths) : SIZE_MAX,
+          content);
     });
   }
   if (!status.ok()) return status;

@@ -7,18 +7,18 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "base/thresholds.h"
+
 namespace rkv::storage {
 namespace {
 
 constexpr std::uint32_t kTableFormat = 5;              // RocksDB reads it from 6.6 on
 constexpr int kOpenFilesMax = 256;                     // descriptors RocksDB may hold
-constexpr std::size_t kWriteBufferSize = 32U << 20;    // bytes in memory before a flush
 constexpr std::uint64_t kSyncWhileWriting = 1U << 19;  // bytes of a new file between two syncs
 constexpr std::size_t kReadAhead = 1U << 20;           // bytes
 constexpr int kTablesBeforeCompaction = 8;             // successively flushed tables
 constexpr int kTablesUnlimited = 1 << 30;              // of them
 constexpr std::uint64_t kBlobSizeMin = 4096;           // bytes of a record that is not in a table
-constexpr std::uint64_t kBlobFileSize = 32U << 20;     // bytes; a nearly full disk must hold a copy
 constexpr std::size_t kManifestSizeMax = 4U << 20;     // bytes; each flush adds about 200
 constexpr std::size_t kInfoLogSizeMax = 1U << 20;      // bytes of one of RocksDB's own log files
 constexpr std::size_t kInfoLogsMax = 4;                // of those files
@@ -73,14 +73,16 @@ rocksdb::Options database_options(std::size_t block_cache_bytes) {
   options.hard_pending_compaction_bytes_limit = 0;
   options.max_manifest_file_size = kManifestSizeMax;
   options.max_open_files = kOpenFilesMax;
+  options.max_bytes_for_level_base = thresholds().level_bytes;
+  options.target_file_size_base = thresholds().table_bytes;
   options.target_file_size_multiplier = 2;  // so that the tables of a large state stay open
   options.max_background_jobs = 2;
-  options.write_buffer_size = kWriteBufferSize;
+  options.write_buffer_size = thresholds().memtable_bytes;
   // Large values are in files of their own, and tables refer to them. So a compaction rewrites only
   // those in its oldest files.
   options.enable_blob_files = true;
   options.min_blob_size = kBlobSizeMin;
-  options.blob_file_size = kBlobFileSize;
+  options.blob_file_size = thresholds().value_file_bytes;
   options.enable_blob_garbage_collection = true;
   options.blob_garbage_collection_age_cutoff = 0;  // DiskSpace raises it when there is garbage
   // With a compaction filter, RocksDB would rewrite every file once a month.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/failpoint.h"
+#include "base/thresholds.h"
 #include "kv/event_finder.h"
 
 namespace rkv::storage {
@@ -61,7 +62,7 @@ void RocksReader::read_page(kv::PageRequest request,
 void RocksReader::read_history(const kv::EventQuery& query, Position last,
                                std::function<void(std::optional<kv::EventPage>)> done) {
   events_.run([this, query, last, done = std::move(done)]() mutable {
-    kv::EventFinder finder(query, last, kv::EventFinder::kDiskBytesMax);
+    kv::EventFinder finder(query, last, thresholds().page_read_bytes);
     const bool is_whole = history_.read(
         query.from, [&finder](std::string_view records) { return finder.add(records); });
     std::optional<kv::EventPage> page;

@@ -12,6 +12,7 @@
 
 #include "base/limits.h"
 #include "base/status.h"
+#include "base/thresholds.h"
 #include "env/disk.h"
 #include "env/log_device.h"
 #include "storage/log_format.h"
@@ -40,7 +41,7 @@ class SegmentedLog final : public env::LogDevice {
     LogIdentity identity;
     // Bytes of a new segment. Every record must fit into one, and the live records should take only
     // a small part of it.
-    std::size_t segment_size = std::size_t{16} << 20;
+    std::size_t segment_size = thresholds().log_segment_bytes;
     // has_room() is false if the disk has fewer free bytes than this, has_room_to_free() if it has
     // fewer than half of this. Must be at least two segments, so that batches that must be written
     // even then have room.

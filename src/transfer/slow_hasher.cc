@@ -6,12 +6,11 @@
 #include <cstddef>
 #include <utility>
 
+#include "base/thresholds.h"
+
 namespace rkv::transfer {
 namespace {
 
-// A page takes about 0.2 ms.
-constexpr std::size_t kKeysAtOnce = 500;
-constexpr std::size_t kBytesAtOnce = std::size_t{256} << 10;
 constexpr int kPauseAfterPage = 10;  // times the time that a page takes
 // Reading a page costs about as much as hashing it.
 constexpr int kCostOfHash = 2;
@@ -32,8 +31,8 @@ void SlowHasher::begin(Done done) {
   alive_ = std::make_shared<bool>(true);
   busy_ = {};
   scan_ = {};
-  scan_.entries_max = kKeysAtOnce;
-  scan_.size_max = kBytesAtOnce;
+  scan_.entries_max = thresholds().hashed_page_keys;
+  scan_.size_max = thresholds().hashed_page_bytes;
   scan_.at = store_.pin();
   leases_.clear();
   for (const auto& [id, row] : store_.coordination().leases().rows())

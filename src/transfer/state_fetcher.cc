@@ -4,6 +4,8 @@
 #include <functional>
 #include <utility>
 
+#include "base/thresholds.h"
+
 namespace rkv::transfer {
 namespace {
 
@@ -12,6 +14,8 @@ constexpr Duration kRoomPause = seconds(10);  // the same without room; each cos
 constexpr Duration kRemindPause = seconds(20);     // well below StateSender::Options::log_kept
 constexpr Duration kSameSourceTime = seconds(30);  // in which a source may restart
 constexpr std::size_t kUnwrittenMax = 4;           // parts in memory that wait for the disk
+
+static_assert(Thresholds().state_part_bytes <= env::kStatePartMax);
 
 // A name must not lead out of the folder.
 bool is_plain(const std::string& name) {
@@ -142,7 +146,8 @@ void StateFetcher::read_on() {
   }
   if (file_ < files_.files.size()) {
     const std::uint64_t missing = files_.files[file_].size - present_[file_];
-    ask_part(static_cast<std::uint32_t>(std::min<std::uint64_t>(missing, env::kStatePartMax)));
+    ask_part(static_cast<std::uint32_t>(
+        std::min<std::uint64_t>(missing, thresholds().state_part_bytes)));
   } else if (unwritten_ == 0) {
     finish();
   }

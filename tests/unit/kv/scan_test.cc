@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/random.h"
+#include "base/thresholds.h"
 #include "sim/memory_store.h"
 
 namespace rkv::kv {
@@ -199,7 +200,7 @@ class ScanTest : public CppUnit::TestFixture {
     put("first", "");
     put("last", "");
     const Position at = pin();
-    for (std::size_t i = 0; i < kScanSkipsMax * 3 / 2; ++i)
+    for (std::size_t i = 0; i < thresholds().page_skipped_keys * 3 / 2; ++i)
       put("in between " + std::to_string(i), "");
     for (const bool reverse : {false, true}) {
       Scan scan = {.first = "", .end = "", .reverse = reverse, .entries_max = 1, .at = at};

@@ -1,0 +1,108 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+namespace rkv {
+
+// The sizes at which kv, storage, replica and transfer go another way. Tests scale them down, so
+// that a small state takes the ways of a large one. Replicas may differ in them: none decides the
+// result of a command, or a format. Those limits are in limits.h.
+struct Thresholds {
+  static constexpr std::size_t kKib = 1024;
+  static constexpr std::size_t kMib = 1024 * kKib;
+
+  std::size_t divisor = 1;  // only tests have another one
+
+  // Also for the sizes that rkvd derives from --memory-mb.
+  constexpr std::size_t scaled(std::size_t size, std::size_t least = 1) const {
+    return std::max(size / divisor, std::min(size, least));
+  }
+
+  // ---- kv ----
+  // A read of more bytes takes turns with others of its kind, and lets short ones pass.
+  std::size_t short_read_bytes = scaled(64 * kKib);
+  // The keys that the cache reads from disk at once. Others wait, so results need little memory.
+  std::size_t reads_at_once = scaled(32, 4);
+  // While a command waits for the disk, this many keys of the next ones are loaded.
+  std::size_t prefetched_keys = scaled(256, 8);
+  // The cache remembers this many keys that the disk lacks. A prefetched write needs that.
+  std::size_t not_found_keys = scaled(1024, 32);
+  // The rows that one eviction visits: usually, and when the cache is far over its limit.
+  std::size_t swept_rows = scaled(2048, 16);
+  std::size_t swept_rows_max = scaled(32'768, 256);
+  std::size_t warm_up_page_keys = scaled(2000);
+  // If more records have followed a state, its pages are counted row by row. If it is pinned, they
+  // are read from disk.
+  std::size_t records_after_pin = scaled(20'000);
+  // A page skips keys that do not exist at its position. After this many it ends early.
+  std::size_t page_skipped_keys = scaled(10'000);
+  // A page of keys or events ends early after this many bytes from disk.
+  std::size_t page_read_bytes = scaled(8 * kMib);
+  // A page of events ends at the first position after this many records.
+  std::size_t page_records = scaled(50'000);
+  // Small enough for the allocator to reuse the memory.
+  std::size_t journal_chunk_bytes = scaled(64 * kKib, 256);
+
+  // ---- storage ----
+  // A start reads a state of up to this size whole. That is quick, and finds damage at once.
+  std::size_t small_state_bytes = scaled(32 * kMib);
+  // For files of more than this size, the reserve on the disk grows in proportion to them.
+  std::size_t large_state_bytes = scaled(1280 * kMib);
+  // After a batch of this size the next one comes soon, and takes over its memory. The page faults
+  // of new memory cost four times as much as the copy into it.
+  std::size_t busy_batch_bytes = scaled(24 * kMib);
+  std::size_t memtable_bytes = scaled(32 * kMib, 64 * kKib);
+  // RocksDB's level 1, and each of its tables. The next level has ten times the size, in tables of
+  // twice the size.
+  std::size_t level_bytes = scaled(256 * kMib);
+  std::size_t table_bytes = scaled(64 * kMib);
+  // A file of large values. A nearly full disk must hold a copy of it.
+  std::size_t value_file_bytes = scaled(32 * kMib);
+  // No file is rewritten to free less than this.
+  std::size_t reclaimed_bytes_min = scaled(kMib);
+  std::size_t history_file_bytes = scaled(64 * kMib);  // a save may exceed it
+  // A slow disk must not have the log wait for more of the history than this.
+  std::size_t history_sync_bytes = scaled(4 * kMib);
+  std::size_t log_segment_bytes = scaled(16 * kMib, 4 * kMib);  // holds the longest command
+
+  // ---- replica: replica::Limits explains the first five ----
+  std::size_t work_per_turn = scaled(32 * kMib);
+  std::size_t backlog_commands = scaled(8192, 4);
+  std::size_t backlog_bytes = scaled(64 * kMib);
+  std::size_t unsaved_commands = scaled(200'000);
+  std::size_t unsaved_bytes = scaled(32 * kMib);
+  // One write may wake thousands of watches. After this much kv::EventPage::work, the rest wait for
+  // the next turn.
+  std::size_t watch_work_per_turn = scaled(4 * kMib);
+  std::size_t old_log_bytes = scaled(8192 * kMib);  // that usually stay for lagging replicas
+
+  // ---- transfer ----
+  // A page of the hash that replicas compare takes about 0.2 ms.
+  std::size_t hashed_page_keys = scaled(500, 50);
+  std::size_t hashed_page_bytes = scaled(256 * kKib, 16 * kKib);
+  std::size_t state_part_bytes = scaled(kMib, 64 * kKib);  // that a receiver asks for at once
+};
+
+// Divides the thresholds of the whole process while it lives. For tests. Make it before the first
+// store and its threads, and destroy it after the last one.
+class ScaledThresholds {
+ public:
+  explicit ScaledThresholds(std::size_t divisor)
+      : before_(std::exchange(in_force, Thresholds{divisor})) {}
+  ~ScaledThresholds() { in_force = before_; }
+  ScaledThresholds(const ScaledThresholds&) = delete;
+  ScaledThresholds& operator=(const ScaledThresholds&) = delete;
+
+ private:
+  friend const Thresholds& thresholds();
+
+  static inline constinit Thresholds in_force;
+  const Thresholds before_;
+};
+
+// For any thread.
+inline const Thresholds& thresholds() { return ScaledThresholds::in_force; }
+
+}  // namespace rkv
