@@ -30,23 +30,28 @@ void Cache::load(Store::Wanted wanted, UniqueFunction<void()> done) {
   advance(std::make_shared<Load>(Load{std::move(wanted), std::move(done)}));
 }
 
-// The heads come first, because their sizes decide which values are loaded.
+// Loads the heads first, because their sizes decide which values are needed. Writes may change
+// these sizes during any read, so the values are chosen again after each one.
 void Cache::advance(const LoadPointer& load) {
+  if (load->wanted.keys.size() > 1) wait_for_missing(load);
+  if (load->unread == 0) {
+    if (!hold_values(load)) return;
+    wait_for_missing(load);
+  }
+  load->unread == 0 ? finish(load) : begin_reads();
+}
+
+void Cache::wait_for_missing(const LoadPointer& load) {
   const std::vector<std::string>& keys = load->wanted.keys;
-  if (keys.size() == 1 && !load->holds_values) hold_values(load);
   for (std::size_t i = 0; i < keys.size(); ++i) {
     const Found found = find(keys[i]);
-    const bool needs_value = load->holds_values && i < load->wanted.values;
-    if (needs_value ? !found.is_whole() : !found.is_known) wait_for(load, keys[i], found);
+    if (i < load->held_values ? !found.is_whole() : !found.is_known) wait_for(load, keys[i], found);
   }
-  if (load->unread > 0) return begin_reads();
-  if (load->holds_values) return finish(load);
-  if (hold_values(load)) advance(load);
 }
 
 // False if the load must wait for its turn.
 bool Cache::hold_values(const LoadPointer& load) {
-  Store::Wanted& wanted = load->wanted;
+  const Store::Wanted& wanted = load->wanted;
   std::size_t count = 0;
   std::size_t bytes = 0;
   bool lacks_value = false;
@@ -62,9 +67,7 @@ bool Cache::hold_values(const LoadPointer& load) {
     long_loads_.insert(goes_next ? long_loads_.begin() + 1 : long_loads_.end(), load);
     if (long_loads_.size() > 1) return false;
   }
-  wanted.values = count;
-  for (std::size_t i = 0; i < count; ++i) ++holds_[wanted.keys[i]].value_loads;
-  load->holds_values = true;
+  while (load->held_values < count) ++holds_[wanted.keys[load->held_values++]].value_loads;
   return true;
 }
 
@@ -114,12 +117,18 @@ void Cache::finish(const LoadPointer& load) {
   const Store::Wanted& wanted = load->wanted;
   for (std::size_t i = 0; i < wanted.keys.size(); ++i) {
     const auto hold = holds_.find(wanted.keys[i]);
-    if (i < wanted.values) --hold->second.value_loads;
+    if (i < load->held_values) --hold->second.value_loads;
     if (--hold->second.loads == 0) holds_.erase(hold);
   }
   if (long_loads_.empty() || long_loads_.front() != load) return;
   long_loads_.pop_front();
-  if (!long_loads_.empty()) advance(LoadPointer(long_loads_.front()));
+  if (!long_loads_.empty()) give_turn();
+}
+
+// A loop and not a recursion: thousands of loads in a row may need no read any more.
+void Cache::give_turn() {
+  if (++turns_to_give_ > 1) return;
+  for (; turns_to_give_ > 0; --turns_to_give_) advance(LoadPointer(long_loads_.front()));
 }
 
 // ---- Changes ----

@@ -76,8 +76,8 @@ class Cache {
   struct Load {
     Store::Wanted wanted;
     UniqueFunction<void()> done;
-    std::size_t unread = 0;     // keys that it waits for
-    bool holds_values = false;  // of the first Wanted::values keys
+    std::size_t unread = 0;       // keys that it waits for
+    std::size_t held_values = 0;  // it holds the values of this many of its first keys
   };
   using LoadPointer = std::shared_ptr<Load>;
   struct Hold {
@@ -89,9 +89,11 @@ class Cache {
   };
 
   void advance(const LoadPointer& load);
+  void wait_for_missing(const LoadPointer& load);
   bool hold_values(const LoadPointer& load);
   void wait_for(const LoadPointer& load, const std::string& key, const Found& found);
   void finish(const LoadPointer& load);
+  void give_turn();
   void begin_reads();
   void note_missing(const std::string& key, Position position);
   void forget_missing(std::size_t count);
@@ -115,8 +117,9 @@ class Cache {
   std::uint64_t reads_ = 0;
   // Loads of many bytes take turns. The first one has its turn.
   std::deque<LoadPointer> long_loads_;
-  std::size_t fruitless_ = 0;  // rows that were visited since one has freed memory
-  std::size_t stuck_at_ = 0;   // the memory when no row could free any; 0 after a save
+  std::size_t turns_to_give_ = 0;  // not 0: give_turn() is on the stack
+  std::size_t fruitless_ = 0;      // rows that were visited since one has freed memory
+  std::size_t stuck_at_ = 0;       // the memory when no row could free any; 0 after a save
 };
 
 }  // namespace rkv::kv
