@@ -291,6 +291,9 @@ void Paxos::on(const protocol::LogRoom& room) {
   context_.log_has_room_to_free = room.has_room_to_free;
   context_.backlog_since =
       room.has_backlog ? std::min(context_.backlog_since, context_.now) : kNever;
+  if (room.has_backlog || leadership_ != nullptr) return;
+  const auto [chosen, ballot] = std::exchange(deferred_, {});
+  if (ballot == acceptor_.promised()) learner_.learn_up_to(chosen, ballot, acceptor_);
 }
 
 void Paxos::on(const protocol::Request& request) {
@@ -429,7 +432,10 @@ void Paxos::on_accept(ReplicaId from, protocol::CallId call, const Accept& messa
 // proposed at this ballot; none: it is not known.
 void Paxos::learn_up_to(ReplicaId from, Slot chosen, const Ballot& ballot) {
   if (chosen <= learner_.learned()) return;
-  learner_.learn_up_to(chosen, ballot, acceptor_);
+  // During a backlog it only notes what is chosen, since each learned value stays in memory until
+  // it is applied. The acceptor soon takes no more votes, and the replica lags.
+  if (context_.has_backlog() && ballot != Ballot{}) deferred_ = {chosen, ballot};
+  learner_.learn_up_to(chosen, context_.has_backlog() ? Ballot{} : ballot, acceptor_);
   if (learner_.learned() < chosen) catch_up_.ask_from_now_on(from);
 }
 

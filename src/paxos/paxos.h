@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "paxos/acceptor.h"
@@ -128,6 +129,7 @@ class Paxos final : public protocol::Protocol {
   Submissions submissions_;
   Reads reads_;
   std::unique_ptr<Leadership> leadership_;  // while this replica leads
+  std::pair<Slot, Ballot> deferred_;        // the last call of learn_up_to() during a backlog
   bool is_state_lost_ = false;              // protocol::Recovery
   Slot logged_chosen_ = 0;                  // as last written to the log
   TimePoint hard_state_due_ = kNever;       // when the hard state must be written again

@@ -115,7 +115,7 @@ class Context {
         [this](const auto& peer) { return !peer.second && quorum.contains(peer.first); });
     return quorum.size() - static_cast<std::size_t>(full) >= quorum.majority();
   }
-  // A leader lets writes wait during a backlog, and a follower fetches nothing.
+  // A leader lets writes wait during a backlog, and a follower learns and fetches nothing.
   bool has_backlog() const { return backlog_since != kNever; }
   // Whether the replica keeps too many values that the saved state does not have yet. A backlog
   // that lasts means that the state is not being saved.
