@@ -48,7 +48,7 @@ class Backend {
                     ScanWanted is_wanted) = 0;
   virtual void last_page_sent(const kv::Scan& scan) = 0;
   // A failure if it cannot hash its state; then `done` is dropped.
-  virtual Status hash(HashDone done) = 0;
+  virtual Status hash(HashDone done, CallerProbe caller) = 0;
 
   // The replica whose table of results remembers the writes; null if there is no such table.
   virtual replica::Manager* keeper_of_results() { return nullptr; }

@@ -34,8 +34,8 @@ class ReplicaBackend final : public Backend {
     manager_.scan(std::move(scan), may_follow, options, std::move(done), std::move(is_wanted));
   }
   void last_page_sent(const kv::Scan& scan) override { manager_.last_page_sent(scan); }
-  Status hash(HashDone done) override {
-    manager_.hash(std::move(done));
+  Status hash(HashDone done, CallerProbe caller) override {
+    manager_.hash(std::move(done), caller);
     return {};
   }
 

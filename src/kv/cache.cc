@@ -33,6 +33,7 @@ void Cache::load(Store::Wanted wanted, UniqueFunction<void()> done) {
 // Loads the heads first, because their sizes decide which values are needed. Writes may change
 // these sizes during any read, so the values are chosen again after each one.
 void Cache::advance(const LoadPointer& load) {
+  if (load->wanted.caller.has_left()) return finish(load);
   if (load->wanted.keys.size() > 1) wait_for_missing(load);
   if (load->unread == 0) {
     if (!hold_values(load)) return;
@@ -84,10 +85,24 @@ void Cache::begin_reads() {
   while (reads_under_way_ < thresholds().reads_at_once &&
          !(reads_for_writes_.empty() && other_reads_.empty())) {
     std::deque<std::string>& keys = reads_for_writes_.empty() ? other_reads_ : reads_for_writes_;
+    const std::string key = std::move(keys.front());
+    keys.pop_front();
+    Hold& hold = holds_.at(key);
+    const auto has_left = [](const LoadPointer& load) { return load->wanted.caller.has_left(); };
+    if (std::ranges::all_of(hold.waiting, has_left)) {
+      end_wait(hold);
+      continue;
+    }
     ++reads_under_way_;
     ++reads_;
-    read_(keys.front());
-    keys.pop_front();
+    read_(key);
+  }
+}
+
+// The hold may be gone afterwards.
+void Cache::end_wait(Hold& hold) {
+  for (const LoadPointer& load : std::exchange(hold.waiting, {})) {
+    if (--load->unread == 0) advance(load);
   }
 }
 
@@ -106,14 +121,12 @@ void Cache::take(const std::string& key, const std::optional<Entry>& entry) {
               "the disk has the value of a head");
     if (is_its_value) table_.put(view_of(key, *entry));
   }
-  for (const LoadPointer& load : std::exchange(hold.waiting, {})) {
-    if (--load->unread == 0) advance(load);
-  }
+  end_wait(hold);
   begin_reads();
 }
 
 void Cache::finish(const LoadPointer& load) {
-  load->done();
+  if (!load->wanted.caller.has_left()) load->done();
   const Store::Wanted& wanted = load->wanted;
   for (std::size_t i = 0; i < wanted.keys.size(); ++i) {
     const auto hold = holds_.find(wanted.keys[i]);

@@ -95,6 +95,7 @@ class Cache {
   void finish(const LoadPointer& load);
   void give_turn();
   void begin_reads();
+  void end_wait(Hold& hold);
   void note_missing(const std::string& key, Position position);
   void forget_missing(std::size_t count);
   Table::Verdict judge(const EntryInRange& entry) const;

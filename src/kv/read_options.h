@@ -1,5 +1,6 @@
 #pragma once
 
+#include "base/caller_probe.h"
 #include "base/ids.h"
 #include "base/time.h"
 
@@ -20,7 +21,8 @@ struct ReadOptions {
   Position seen = 0;  // the highest position of any answer so far
   // kEventual: the read sees every write that was acknowledged at least this long ago. 0: no bound.
   Duration max_staleness;
-  bool is_large = false;  // not on the wire: the results of a transaction have kLargeBounds
+  bool is_large = false;    // not on the wire: the results of a transaction have kLargeBounds
+  CallerProbe caller = {};  // not on the wire: if it leaves, the read may end without a result
 };
 
 }  // namespace rkv::kv

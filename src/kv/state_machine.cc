@@ -24,9 +24,9 @@ constexpr std::size_t kChangeOverhead = 32;
 constexpr std::size_t kWorkOfKey = 512;
 
 // Those whose values the transaction needs come first.
-Store::Wanted wanted_by(const Transaction& transaction, bool is_write) {
+Store::Wanted wanted_by(const Transaction& transaction, bool is_write, CallerProbe caller) {
   const std::set<std::string, std::less<>> with_value = keys_of_values(transaction);
-  Store::Wanted wanted{{with_value.begin(), with_value.end()}, with_value.size(), is_write};
+  Store::Wanted wanted{{with_value.begin(), with_value.end()}, with_value.size(), is_write, caller};
   for (std::string& key : keys_of(transaction)) {
     if (!with_value.contains(key)) wanted.keys.push_back(std::move(key));
   }
@@ -172,27 +172,27 @@ void StateMachine::read_much(UniqueFunction<void()> task, std::size_t work) {
   });
 }
 
-void StateMachine::read(std::string_view key, Store::GetDone done) {
+void StateMachine::read(std::string_view key, Store::GetDone done, CallerProbe caller) {
   if (may_read_now()) {
-    read_now(key, std::move(done));
+    read_now(key, std::move(done), caller);
     return;
   }
-  auto task = [this, key = std::string(key), done = std::move(done)]() mutable {
-    read_now(key, std::move(done));
+  auto task = [this, key = std::string(key), caller, done = std::move(done)]() mutable {
+    read_now(key, std::move(done), caller);
   };
   if (store_.value_size(key) > thresholds().short_read_bytes) return read_much(std::move(task), 0);
   after_applies(std::move(task));
 }
 
 void StateMachine::read(std::shared_ptr<const Transaction> transaction, ApplyDone done,
-                        bool is_large) {
+                        bool is_large, CallerProbe caller) {
   std::size_t bytes = 0;
   if (!may_read_now()) {
     for (const std::string& key : keys_of_values(*transaction)) bytes += store_.value_size(key);
   }
-  auto task = [this, transaction = std::move(transaction), is_large,
+  auto task = [this, transaction = std::move(transaction), is_large, caller,
                done = std::move(done)]() mutable {
-    gather(transaction, false,
+    gather(transaction, false, caller,
            [this, transaction, is_large, done = std::move(done)](const ReadSet& read_set) {
              done(evaluate(*transaction, read_set, store_.applied(), {}, is_large).applied);
            });
@@ -221,13 +221,15 @@ void StateMachine::look_up(const OperationId& operation, LookUpDone done) {
   });
 }
 
-void StateMachine::read_now(std::string_view key, Store::GetDone done) {
+void StateMachine::read_now(std::string_view key, Store::GetDone done, CallerProbe caller) {
   store_.get(
-      key, [this, alive = std::weak_ptr<bool>(alive_), done = std::move(done)](const Entry* entry) {
+      key,
+      [this, alive = std::weak_ptr<bool>(alive_), done = std::move(done)](const Entry* entry) {
         if (alive.expired()) return;
         if (entry != nullptr) costs_.work += entry->value.size();
         done(entry);
-      });
+      },
+      caller);
 }
 
 void StateMachine::load(Store::Wanted wanted, UniqueFunction<void()> done) {
@@ -238,9 +240,10 @@ void StateMachine::load(Store::Wanted wanted, UniqueFunction<void()> done) {
 }
 
 void StateMachine::gather(const std::shared_ptr<const Transaction>& transaction, bool is_write,
-                          Gathered done) {
+                          CallerProbe caller, Gathered done) {
   if (ReadSet read_set; read_from_memory(*transaction, read_set)) return done(read_set);
-  load(wanted_by(*transaction, is_write), [this, transaction, done = std::move(done)]() mutable {
+  load(wanted_by(*transaction, is_write, caller), [this, transaction,
+                                                   done = std::move(done)]() mutable {
     ReadSet read_set;
     RKV_CHECK(read_from_memory(*transaction, read_set), "a load brings what a transaction reads");
     done(read_set);
@@ -383,7 +386,7 @@ void StateMachine::begin_first() {
 void StateMachine::begin_transaction(const std::shared_ptr<const Transaction>& transaction,
                                      Position position) {
   const auto run_steps = [this, transaction, position](RangeSearch& found) {
-    gather(transaction, true,
+    gather(transaction, true, {},
            [this, transaction, position, then = std::move(found.then.keys),
             otherwise = std::move(found.otherwise.keys)](ReadSet& read_set) mutable {
              read_set.then_range = std::move(then);

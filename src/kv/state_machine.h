@@ -97,10 +97,12 @@ class StateMachine {
   // a long read waits for a limit, later commands and short reads pass it. Each allow() begins with
   // one long read. A read() of long values is a long read too.
   void run_long_read(UniqueFunction<void()> task);
-  void read(std::string_view key, Store::GetDone done);
+  // If the caller leaves while a read waits for the disk, `done` may be dropped.
+  void read(std::string_view key, Store::GetDone done, CallerProbe caller = {});
   // Runs a transaction that only reads. The outcome is kApplied, kInvalid or kOverLimit.
   // `is_large`: its results have kLargeBounds.
-  void read(std::shared_ptr<const Transaction> transaction, ApplyDone done, bool is_large = false);
+  void read(std::shared_ptr<const Transaction> transaction, ApplyDone done, bool is_large = false,
+            CallerProbe caller = {});
   // Reads a page of a range. With `pins`, if the page is of the present state and not the last one,
   // its position stays pinned (Store::pin()).
   void scan(Scan scan, bool pins, Store::ScanDone done);
@@ -148,12 +150,13 @@ class StateMachine {
   bool may_read_now() const { return waiting_.empty() && costs_.work < limits_.work; }
   bool has_session(const Command& command) const;
   using Gathered = UniqueFunction<void(ReadSet& read_set)>;
-  void gather(const std::shared_ptr<const Transaction>& transaction, bool is_write, Gathered done);
+  void gather(const std::shared_ptr<const Transaction>& transaction, bool is_write,
+              CallerProbe caller, Gathered done);
   bool read_from_memory(const Transaction& transaction, ReadSet& read_set);
   void search_ranges(const std::shared_ptr<RangeSearch>& search);
   void load(Store::Wanted wanted, UniqueFunction<void()> done);
   void prefetch();
-  void read_now(std::string_view key, Store::GetDone done);
+  void read_now(std::string_view key, Store::GetDone done, CallerProbe caller);
   void finish_known(const Applied& known);
   void finish_epoch();
   void finish_members();

@@ -2,10 +2,10 @@
 
 namespace rkv::kv {
 
-void Store::get(std::string_view key, GetDone done) {
+void Store::get(std::string_view key, GetDone done, CallerProbe caller) {
   const Found found = find(key);
   if (found.is_whole()) return answer(found, done);
-  load({{std::string(key)}, 1},
+  load({{std::string(key)}, 1, false, caller},
        [this, key = std::string(key), done = std::move(done)] { answer(find(key), done); });
 }
 

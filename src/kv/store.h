@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/caller_probe.h"
 #include "base/function_ref.h"
 #include "base/ids.h"
 #include "base/member_list.h"
@@ -59,13 +60,14 @@ class Store {
     std::vector<std::string> keys;
     std::size_t values = 0;
     bool is_for_write = false;  // it goes before other loads
+    CallerProbe caller = {};    // if it leaves, the load may be dropped with its `done`
   };
   virtual void load(Wanted wanted, UniqueFunction<void()> done) = 0;
 
   // Reads a key as it is when `done` runs. `entry` is null if there is no such key; it is valid
   // during the callback only.
   using GetDone = std::function<void(const Entry* entry)>;
-  void get(std::string_view key, GetDone done);
+  void get(std::string_view key, GetDone done, CallerProbe caller = {});
   // The bytes of a key's value, for an estimate of costs; 0 if it is not known.
   std::size_t value_size(std::string_view key) const {
     const Found found = find(key);
@@ -130,9 +132,10 @@ class Store {
   virtual void set_durable_listener(DurableListener listener) = 0;
 
   // Hashes the state at a position between durable() at the call and applied() at the callback.
-  // This takes as long as reading the whole state. Simultaneous calls share the work.
+  // This takes as long as reading the whole state. Simultaneous calls share the work. A long hash
+  // is dropped with its `done` when all its callers have left.
   using HashDone = std::function<void(const StateHash& hash)>;
-  virtual void hash(HashDone done) = 0;
+  virtual void hash(HashDone done, CallerProbe caller = {}) = 0;
 
   // The last position applied, and the last one that would survive a crash now.
   virtual Position applied() const = 0;

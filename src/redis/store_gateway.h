@@ -22,7 +22,7 @@ class StoreGateway : public api::Backend {
 
   bool keeps_states() const final { return false; }
   void last_page_sent(const kv::Scan& /*scan*/) final {}
-  Status hash(HashDone /*done*/) final {
+  Status hash(HashDone /*done*/, CallerProbe /*caller*/) final {
     return Status::invalid(
         "needs paxos, 2pc or forward: a state hash; Redis compares its replicas itself");
   }

@@ -145,13 +145,14 @@ void Manager::read(std::shared_ptr<const kv::Transaction> transaction,
   }
   const Status room = check_room_for_read();
   if (!room.ok()) return done(room, {});
-  reads_.wait(options, [this, transaction = std::move(transaction), is_large = options.is_large,
+  reads_.wait(options, [this, transaction = std::move(transaction), options,
                         done = std::move(done)](const Status& status) mutable {
     if (!status.ok()) return done(status, {});
     auto shared = std::make_shared<TransactionDone>(std::move(done));
     state_machine_.read(
         std::move(transaction),
-        [shared](const kv::Applied& applied) { (*shared)(Status(), applied); }, is_large);
+        [shared](const kv::Applied& applied) { (*shared)(Status(), applied); }, options.is_large,
+        options.caller);
   });
 }
 

@@ -84,7 +84,7 @@ class Manager {
 
   // Each `done` runs once: from turn(), or when a sync is done. It runs within the call itself only
   // if a limit refuses the call. Callbacks that have not run when the manager is destroyed are
-  // dropped.
+  // dropped. So may be that of a read or a hash whose caller has left.
 
   // A client's write. Must not be a kEpoch or a kExpire, which only the manager proposes. A command
   // that needs a level (kv::StateMarks) must not come before the store has it.
@@ -188,7 +188,7 @@ class Manager {
   // Hashes the state at a position between the last write applied at the call and the last one
   // applied at the callback.
   using HashDone = StateSaver::HashDone;
-  void hash(HashDone done) { saver_.hash(std::move(done)); }
+  void hash(HashDone done, CallerProbe caller = {}) { saver_.hash(std::move(done), caller); }
 
   // Processes everything that came since the last turn: steps the protocol through the events,
   // executes its effects, and hands the store one write.

@@ -22,7 +22,7 @@ ReadQueue::ReadQueue(kv::StateMachine& state_machine, const kv::Store& store,
       queue_(queue) {}
 
 void ReadQueue::read(std::string key, const kv::ReadOptions& options, Done done) {
-  begin(options, {std::move(key), std::move(done), {}});
+  begin(options, {std::move(key), std::move(done), {}, options.caller});
 }
 
 void ReadQueue::wait(const kv::ReadOptions& options, Proceed proceed) {
@@ -145,8 +145,9 @@ void ReadQueue::run(Read&& read, const Status& status) {
   } else {
     // The store may answer later and copies its callback, but `done` can only be moved.
     auto done = std::make_shared<Done>(std::move(read.done));
-    state_machine_.read(read.key,
-                        [this, done](const kv::Entry* entry) { finish(std::move(*done), entry); });
+    state_machine_.read(
+        read.key, [this, done](const kv::Entry* entry) { finish(std::move(*done), entry); },
+        read.caller);
   }
 }
 

@@ -66,6 +66,7 @@ class ReadQueue {
     std::string key;
     Done done;
     Proceed proceed;
+    CallerProbe caller = {};
   };
   // The reads for which the protocol was asked once.
   struct Question {

@@ -64,18 +64,18 @@ void StateSaver::save_soon() {
   is_wanted_ = true;
 }
 
-void StateSaver::hash(HashDone done) {
+void StateSaver::hash(HashDone done, CallerProbe caller) {
   queue_.want_turn();
   is_asked_ = true;
-  hashes_.emplace_back(store_.applied(), std::move(done));
+  hashes_.push_back({store_.applied(), std::move(done), caller});
 }
 
 // The store hashes the state on disk.
 void StateSaver::begin_hashes() {
-  while (!hashes_.empty() && hashes_.front().first <= store_.durable()) {
-    const HashDone done = std::move(hashes_.front().second);
+  while (!hashes_.empty() && hashes_.front().after <= store_.durable()) {
+    const WaitingHash hash = std::move(hashes_.front());
     hashes_.pop_front();
-    store_.hash(done);
+    store_.hash(hash.done, hash.caller);
   }
 }
 

@@ -39,7 +39,7 @@ class StateSaver {
   // applied at the callback. Writes that are not saved yet are saved first. If the whole state must
   // be read, calls share that work.
   using HashDone = kv::Store::HashDone;
-  void hash(HashDone done);
+  void hash(HashDone done, CallerProbe caller);
   // The store has made more writes durable.
   void begin_hashes();
 
@@ -50,6 +50,12 @@ class StateSaver {
   TimePoint next_turn() const { return save_at_; }
 
  private:
+  struct WaitingHash {
+    Position after = 0;  // it waits until this position is saved
+    HashDone done;
+    CallerProbe caller;
+  };
+
   void begin_save(TimePoint now);
 
   kv::Store& store_;
@@ -60,13 +66,13 @@ class StateSaver {
   TurnQueue& queue_;
   Position saving_;                   // the last position of the present or latest save
   std::uint64_t saving_changes_ = 0;  // kv::StateMachine::Costs::changes at that position
-  std::optional<protocol::SyncPoint> save_after_;     // when to start it; nothing: it has started
-  std::size_t unsaved_bytes_ = 0;                     // of commands applied since
-  TimePoint unsaved_since_ = kNever;                  // when the first of them was applied
-  TimePoint save_at_ = kNever;                        // when to save them; kNever during a save
-  std::deque<std::pair<Position, HashDone>> hashes_;  // wait until this position is saved
-  bool is_asked_ = false;                             // since the last turn
-  bool is_wanted_ = false;                            // save_soon() was called
+  std::optional<protocol::SyncPoint> save_after_;  // when to start it; nothing: it has started
+  std::size_t unsaved_bytes_ = 0;                  // of commands applied since
+  TimePoint unsaved_since_ = kNever;               // when the first of them was applied
+  TimePoint save_at_ = kNever;                     // when to save them; kNever during a save
+  std::deque<WaitingHash> hashes_;
+  bool is_asked_ = false;   // since the last turn
+  bool is_wanted_ = false;  // save_soon() was called
 };
 
 }  // namespace rkv::replica

@@ -73,10 +73,16 @@ void Watches::unpark(Id id, Call& call) {
   if (early_.erase({call.query.from, id}) == 0) parked_.remove(call.query.range, id);
 }
 
+Watches::Id Watches::take_next() {
+  if (may_read_disk()) return for_disk_.extract(for_disk_.begin()).value();
+  const Id id = ready_.front();
+  ready_.pop_front();
+  return id;
+}
+
 void Watches::end_turn(TimePoint now, bool has_leader) {
-  for (std::size_t work = 0; !ready_.empty() && work < thresholds().watch_work_per_turn;) {
-    const auto call = calls_.find(ready_.front());
-    ready_.pop_front();
+  for (std::size_t work = 0; has_work() && work < thresholds().watch_work_per_turn;) {
+    const auto call = calls_.find(take_next());
     if (call != calls_.end()) work += serve(call, now);
   }
   confirm_due(now);
@@ -127,8 +133,12 @@ std::size_t Watches::serve(Calls::iterator found, TimePoint now) {
 // The answer comes even without events: the client learns how far the call has come. But a call
 // that has come to the present waits as any other, because this replica may lag.
 void Watches::serve_from_disk(Id id, const kv::EventQuery& query) {
+  if (disk_reads_ >= kDiskReadsAtOnce) return void(for_disk_.insert(id));
+  ++disk_reads_;
   store_.read_events(query, [this, id, alive = std::weak_ptr<bool>(alive_)](kv::EventPage&& page) {
     if (alive.expired()) return;
+    --disk_reads_;
+    if (may_read_disk()) queue_.want_turn();
     const auto call = calls_.find(id);
     if (call == calls_.end()) return;
     if (page.oldest == 0 && page.events.empty() && page.next > page.position) {
@@ -179,6 +189,7 @@ kv::EventPage Watches::without_events(const Call& call) const {
 
 void Watches::end(Calls::iterator call, const Status& status, kv::EventPage&& page) {
   unpark(call->first, call->second);
+  for_disk_.erase(call->first);
   deadlines_.erase({call->second.deadline, call->first});
   Done done = std::move(call->second.done);
   calls_.erase(call);

@@ -35,6 +35,9 @@ class Watches {
   // others.
   static constexpr Duration kLeaderlessMax = milliseconds(1500);
 
+  // Further reads of the history on disk wait here, where a call that ends takes its read along.
+  static constexpr std::size_t kDiskReadsAtOnce = 2;
+
   // All arguments must outlive the object.
   Watches(kv::StateMachine& state_machine, kv::Store& store, ReadQueue& reads, TurnQueue& queue)
       : state_machine_(state_machine), store_(store), reads_(reads), queue_(queue) {}
@@ -48,7 +51,7 @@ class Watches {
   void changed(Position position, const std::vector<kv::Change>& changes);
 
   std::size_t size() const { return calls_.size(); }
-  bool has_work() const { return !ready_.empty(); }
+  bool has_work() const { return !ready_.empty() || may_read_disk(); }
   void end_turn(TimePoint now, bool has_leader);
   TimePoint next_turn() const;
 
@@ -66,6 +69,8 @@ class Watches {
 
   // Returns the work that it took.
   std::size_t serve(Calls::iterator call, TimePoint now);
+  bool may_read_disk() const { return !for_disk_.empty() && disk_reads_ < kDiskReadsAtOnce; }
+  Id take_next();
   void serve_from_disk(Id id, const kv::EventQuery& query);
   void unpark(Id id, Call& call);
   void confirm_due(TimePoint now);
@@ -79,7 +84,9 @@ class Watches {
   TurnQueue& queue_;
   Calls calls_;
   Id last_id_ = 0;
-  std::deque<Id> ready_;  // are to read the history; some may have ended
+  std::deque<Id> ready_;   // are to read the history; some may have ended
+  std::set<Id> for_disk_;  // wait until fewer reads from disk are under way
+  std::size_t disk_reads_ = 0;
   RangeIndex parked_;
   // Parked calls for a later revision than the next. No change looks at them until then.
   std::set<std::pair<Position, Id>> early_;

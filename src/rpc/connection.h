@@ -51,6 +51,7 @@ class Connection final : public net::EventLoop::Handler, public Caller {
 
   // True while the output that waits is below the limit for one connection.
   bool has_room() const;
+  bool has_client_closed() const { return !reading_; }
   bool has_waiting_answers() const { return !waiting_for_room_.empty(); }
   // Runs the task in a later turn, when there is room. The task is destroyed with the connection.
   void when_room(UniqueFunction<void()> task);

@@ -72,6 +72,22 @@ bool ReplyToken::is_wanted() const {
   return handle_.transport == net::Transport::kUdp || server_->connection_at(handle_) != nullptr;
 }
 
+template <bool kIsEager>
+CallerProbe ReplyToken::make_probe() const {
+  if (handle_.transport != net::Transport::kTcp) return {};
+  const auto has_left = [](const void* server, std::uint64_t caller) {
+    const Connection* const connection = static_cast<const Server*>(server)->connection_at(
+        {.slot = static_cast<std::uint32_t>(caller >> 32U),
+         .generation = static_cast<std::uint32_t>(caller)});
+    return connection == nullptr || (kIsEager && connection->has_client_closed());
+  };
+  return {has_left, server_, std::uint64_t{handle_.slot} << 32U | handle_.generation};
+}
+
+CallerProbe ReplyToken::probe() const { return make_probe<false>(); }
+
+CallerProbe ReplyToken::eager_probe() const { return make_probe<true>(); }
+
 bool ReplyToken::has_room(std::size_t size) const {
   const Connection* connection = server_->connection_at(handle_);
   return connection == nullptr || (connection->has_room() && server_->turn_has_room(size));

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/caller_probe.h"
 #include "base/function_ref.h"
 #include "base/unique_function.h"
 #include "net/byte_stream.h"
@@ -49,6 +50,11 @@ class ReplyToken {
 
   // True if a reply can still reach the client: false once its connection is lost.
   bool is_wanted() const;
+  // The same for code that does not have the token.
+  CallerProbe probe() const;
+  // For this probe a client has also left if it has closed only its side. Without a reply, TCP does
+  // not tell such a client from one that has ended.
+  CallerProbe eager_probe() const;
 
   // True if there is room for a reply of about `size` bytes: the client reads its replies (fewer
   // bytes wait than ServerLimits allow one connection), and this turn has not produced too much
@@ -67,6 +73,8 @@ class ReplyToken {
   std::size_t end_parked(std::uint32_t xid);
 
  private:
+  template <bool kIsEager>
+  CallerProbe make_probe() const;
   void unpark();
 
   Server* server_ = nullptr;  // null: answered, or moved from
@@ -88,6 +96,8 @@ class Reply {
   net::Address sender() const { return token_.sender(); }
   const net::TlsPeer* tls_peer() const { return token_.tls_peer(); }
   bool is_wanted() const { return token_.is_wanted(); }
+  CallerProbe probe() const { return token_.probe(); }
+  CallerProbe eager_probe() const { return token_.eager_probe(); }
   bool has_room(std::size_t size) const { return token_.has_room(size); }
   [[nodiscard]] bool park(UniqueFunction<void()> must_end) {
     return token_.park(std::move(must_end));

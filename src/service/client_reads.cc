@@ -43,6 +43,7 @@ void read_key(api::Requests& requests, api::Read request, u_int extension,
               rpc::Reply<kv_get_result> reply) {
   const api::Caller caller = caller_of(reply);
   api::Read copy = request;
+  copy.options.caller = reply.probe();
   requests.read(
       caller, std::move(copy),
       [&requests, request = std::move(request), extension, reply = std::move(reply)](

@@ -66,6 +66,7 @@ void run_transaction(api::Requests& requests, api::Transact request, bool wants_
   const api::Caller caller = caller_of(reply);
   api::Transact again = kv::only_reads(*request.transaction) ? request : api::Transact();
   const Position seen = api::used_options(request.options).seen;
+  request.options.caller = reply.probe();
   requests.transact(
       caller, std::move(request),
       [&requests, seen, wants_leases, again = std::move(again), reply = std::move(reply)](

@@ -68,7 +68,8 @@ void StatusService::status(const kv_status_args& args, rpc::Reply<kv_status_resu
   // The callback must be copyable, but a reply can only be moved.
   auto waiting = std::make_shared<rpc::Reply<kv_status_result>>(std::move(reply));
   const Status begun = backend_.hash(
-      [this, waiting](const kv::StateHash& hash) { send_status(std::move(*waiting), &hash); });
+      [this, waiting](const kv::StateHash& hash) { send_status(std::move(*waiting), &hash); },
+      waiting->eager_probe());
   if (begun.ok()) return;
   send_failure(*waiting, &kv_status_result::kv_status_result_u, begun, cluster_.self);
 }

@@ -293,7 +293,7 @@ Result<std::uint64_t> RocksDatabase::read_number(std::string_view name,
   return *number;
 }
 
-Result<std::optional<kv::StateHash>> RocksDatabase::hash(const std::atomic<bool>& stop) {
+Result<std::optional<kv::StateHash>> RocksDatabase::hash(FunctionRef<bool()> goes_on) {
   // A snapshot contains only complete batches, so its entries match its position.
   rocksdb::ManagedSnapshot snapshot(db_.get());
   const Result<Position> position = read_number(kPositionName, snapshot.snapshot());
@@ -305,7 +305,7 @@ Result<std::optional<kv::StateHash>> RocksDatabase::hash(const std::atomic<bool>
   const rocksdb::Slice prefix(&kEntryPrefix, 1);
   for (records->Seek(prefix); records->Valid() && records->key().starts_with(prefix);
        records->Next()) {
-    if (stop) return std::optional<kv::StateHash>();
+    if (!goes_on()) return std::optional<kv::StateHash>();
     const std::string_view key = records->key().ToStringView().substr(1);
     const Result<kv::EntryInRange> entry = decode_entry(key, records->value().ToStringView());
     if (!entry.ok()) return failure("key " + printable(key), entry.status().reason());

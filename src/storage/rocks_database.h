@@ -101,8 +101,8 @@ class RocksDatabase {
   // Nothing if there is no such key.
   Result<std::optional<kv::Entry>> read_entry(std::string_view key);
 
-  // Hashes the present state. The result is empty if `stop` became true meanwhile.
-  Result<std::optional<kv::StateHash>> hash(const std::atomic<bool>& stop);
+  // Hashes the present state. It asks `goes_on` before each entry; after a no, the result is empty.
+  Result<std::optional<kv::StateHash>> hash(FunctionRef<bool()> goes_on);
 
   Result<std::optional<std::string>> metadata(std::string_view name);
   // The value is durable when this returns success, with either kind of Durability. Not for the

@@ -1,45 +1,46 @@
 #include "storage/rocks_hasher.h"
 
-#include <optional>
+#include <algorithm>
 #include <utility>
+
+#include "base/failpoint.h"
 
 namespace rkv::storage {
 
-RocksHasher::RocksHasher(RocksDatabase& database, Done done)
-    : database_(database), done_(std::move(done)), thread_([this] { run(); }) {}
-
-RocksHasher::~RocksHasher() {
-  {
-    const std::lock_guard lock(mutex_);
-    stop_ = true;
-  }
-  changed_.notify_one();
-  thread_.join();
+void RocksHasher::hash(kv::Store::HashDone done, CallerProbe caller) {
+  waiting_.push_back({std::move(done), caller});
+  if (under_way_.empty()) begin();
 }
 
 void RocksHasher::begin() {
-  {
-    const std::lock_guard lock(mutex_);
-    wanted_ = true;
-  }
-  changed_.notify_one();
+  under_way_ = std::exchange(waiting_, {});
+  is_canceled_ = false;
+  thread_.run([this] { run(); });
 }
 
 void RocksHasher::run() {
-  std::unique_lock lock(mutex_);
-  while (true) {
-    changed_.wait(lock, [this] { return wanted_ || stop_; });
-    if (stop_) return;
-    wanted_ = false;
-    lock.unlock();
-    const Result<std::optional<kv::StateHash>> hash = database_.hash(stop_);
-    if (!hash.ok()) {
-      done_(hash.status());
-    } else if (hash.value()) {
-      done_(*hash.value());
+  auto probed_at = std::chrono::steady_clock::now();
+  const Result<std::optional<kv::StateHash>> hash = database_.hash([&] {
+    RKV_FAILPOINT(reader_before_hash);
+    if (const auto now = std::chrono::steady_clock::now(); now - probed_at >= kProbeInterval) {
+      probed_at = now;
+      callbacks_.post([this] { probe_callers(); });
     }
-    lock.lock();
-  }
+    return !is_canceled_;
+  });
+  if (!hash.ok()) return callbacks_.fatal(hash.status());
+  callbacks_.post([this, result = hash.value()] { finish(result); });
+}
+
+void RocksHasher::probe_callers() {
+  is_canceled_ = std::ranges::all_of(under_way_, &CallerProbe::has_left, &Request::caller);
+}
+
+void RocksHasher::finish(const std::optional<kv::StateHash>& hash) {
+  const std::vector<Request> finished = std::exchange(under_way_, {});
+  if (!waiting_.empty()) begin();
+  if (!hash) return;
+  for (const Request& request : finished) request.done(*hash);
 }
 
 }  // namespace rkv::storage

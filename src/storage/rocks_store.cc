@@ -57,11 +57,9 @@ RocksStore::RocksStore(const Options& options, std::unique_ptr<RocksDatabase> da
       *database_, history_, summary(), coordination().marks().compacted,
       RocksWriter::Callbacks{written, passed, options.fatal, options.synced, cut});
   const auto fail = [this](const Status& failure) { writer_->fail(failure); };
-  hasher_ =
-      std::make_unique<RocksHasher>(*database_, [this, fail](const Result<kv::StateHash>& hash) {
-        if (!hash.ok()) return fail(hash.status());
-        post([this, hash = hash.value()] { finish_hash(hash); });
-      });
+  hasher_ = std::make_unique<RocksHasher>(
+      *database_,
+      RocksHasher::Callbacks{[this](std::function<void()> task) { post(std::move(task)); }, fail});
   reader_ = std::make_unique<RocksReader>(*database_, history_, RocksReader::Callbacks{post_, fail},
                                           memory.evicts);
   database_->set_failure_handler(fail);
@@ -223,23 +221,6 @@ void RocksStore::finish_write(Position position) {
   become_durable(position, history_from(position));
 }
 
-// The hasher reads the database, so it hashes only written changes. A request that comes while a
-// hash is under way waits for the next one. All waiting requests share that hash, so at most two
-// hashes are due at any time.
-void RocksStore::hash(HashDone done) {
-  hash_waiting_.push_back(std::move(done));
-  if (hash_under_way_.empty()) begin_hash();
-}
-
-void RocksStore::begin_hash() {
-  hash_under_way_ = std::exchange(hash_waiting_, {});
-  hasher_->begin();
-}
-
-void RocksStore::finish_hash(const kv::StateHash& hash) {
-  const std::vector<HashDone> finished = std::exchange(hash_under_way_, {});
-  if (!hash_waiting_.empty()) begin_hash();
-  for (const HashDone& done : finished) done(hash);
-}
+void RocksStore::hash(HashDone done, CallerProbe caller) { hasher_->hash(std::move(done), caller); }
 
 }  // namespace rkv::storage

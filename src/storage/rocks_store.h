@@ -85,7 +85,7 @@ class RocksStore final : public kv::CachedStore {
   void visit_replies(ReplyVisitor visitor) const override;
   void freeze() override;
   void write_frozen() override;
-  void hash(HashDone done) override;
+  void hash(HashDone done, CallerProbe caller = {}) override;
   // The state on disk, for copies of it.
   RocksDatabase& database() { return *database_; }
   std::uint64_t history_disk_bytes() const { return history_.bytes(); }
@@ -123,8 +123,6 @@ class RocksStore final : public kv::CachedStore {
   void count_deletes(Position position, const std::vector<kv::Change>& changes);
   void finish_write(Position position);
   Position history_from(Position saved) const;
-  void begin_hash();
-  void finish_hash(const kv::StateHash& hash);
 
   const std::function<void(std::function<void()>)> post_;
   std::map<kv::ReplyId, kv::Reply> replies_;
@@ -134,8 +132,6 @@ class RocksStore final : public kv::CachedStore {
   // The positions above durable() that remove keys, and the bytes that this takes on disk.
   std::deque<std::pair<Position, std::uint64_t>> unwritten_deletes_;
   std::uint64_t unwritten_delete_bytes_ = 0;  // their sum
-  std::vector<HashDone> hash_waiting_;        // for the next hash
-  std::vector<HashDone> hash_under_way_;      // for the one that was begun
   // Posted tasks hold this weakly: none runs after the store is gone.
   std::shared_ptr<bool> alive_;
   const std::unique_ptr<RocksDatabase> database_;

@@ -1,7 +1,6 @@
 #include "storage/state_import.h"
 
 #include <algorithm>
-#include <atomic>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -181,8 +180,7 @@ Status StateImport::assemble() {
     const Result<std::unique_ptr<RocksDatabase>> database = open_database(folder);
     if (!database.ok()) return database.status();
     // Reads every entry, and so compares every checksum.
-    const std::atomic<bool> stop = false;
-    const Result<std::optional<kv::StateHash>> hash = database.value()->hash(stop);
+    const Result<std::optional<kv::StateHash>> hash = database.value()->hash([] { return true; });
     if (!hash.ok()) return hash.status();
   }
   RKV_FAILPOINT(import_before_ready);

@@ -38,7 +38,7 @@ void DeferringStore::write_frozen() {
   pending_.emplace_back([this, position = asked_] { finish_write(position); });
 }
 
-void DeferringStore::hash(HashDone done) {
+void DeferringStore::hash(HashDone done, CallerProbe /*caller*/) {
   kv::StateHash now;
   MemoryStore::hash([&now](const kv::StateHash& hash) { now = hash; });
   pending_.emplace_back([now, done = std::move(done)] { done(now); });

@@ -25,7 +25,7 @@ class DeferringStore final : public kv::MemoryStore {
   void load(Wanted wanted, UniqueFunction<void()> done) override;
   void scan(const kv::Scan& scan, ScanDone done) override;
   void write_frozen() override;
-  void hash(HashDone done) override;
+  void hash(HashDone done, CallerProbe caller = {}) override;
 
  private:
   std::deque<UniqueFunction<void()>> pending_;

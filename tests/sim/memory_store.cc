@@ -143,7 +143,7 @@ void MemoryStore::read_history(const EventQuery& query, Position last,
   });
 }
 
-void MemoryStore::hash(HashDone done) {
+void MemoryStore::hash(HashDone done, CallerProbe /*caller*/) {
   SavedState present = *disk_;
   for (const Unwritten& changes : unwritten_) write_changes(changes, present);
   StateHasher hasher;

@@ -49,7 +49,7 @@ class MemoryStore : public CachedStore {
   void freeze() override;
   void write_frozen() override { finish_write(frozen_); }
   // Of the state at applied().
-  void hash(HashDone done) override;
+  void hash(HashDone done, CallerProbe caller = {}) override;
 
  protected:
   // Runs a read of the disk, and later again its answer.
