@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/features.h"
 #include "base/json.h"
 #include "client/client.h"
 #include "client/health.h"
@@ -70,8 +71,8 @@ std::vector<StatusRow> ask_all(const std::vector<ReplicaAddress>& replicas, cons
                                const client::Target& target) {
   const std::vector<client::Server> servers = client::servers_of(replicas);
   if (servers.empty()) return {};
-  std::vector<Result<client::ReplicaStatus>> answers = ask_each(
-      target.with_servers(servers), client::AskStatus{options.state_hash}, options.timeout);
+  std::vector<Result<client::ReplicaStatus>> answers =
+      ask_each(target.with_servers(servers), client::AskStatus(), options.timeout);
   std::vector<StatusRow> rows;
   for (std::size_t i = 0; i < replicas.size(); ++i) {
     StatusRow row{replicas[i], servers[i].name(), std::move(answers[i])};
@@ -98,10 +99,9 @@ bool ask_named(const client::Target& target, const Options& options, std::vector
     return std::ranges::find(rows, server.name(), &StatusRow::address) != rows.end();
   });
   if (named.empty()) return false;
-  const Duration timeout =
-      options.state_hash ? options.timeout : std::min(options.timeout, kTrialTime);
+  const Duration timeout = std::min(options.timeout, kTrialTime);
   std::vector<Result<client::ReplicaStatus>> answers =
-      ask_each(target.with_servers(named), client::AskStatus{options.state_hash}, timeout);
+      ask_each(target.with_servers(named), client::AskStatus(), timeout);
   bool stands_in = false;
   for (std::size_t i = 0; i < named.size(); ++i) {
     if (!answers[i].ok()) continue;
@@ -151,6 +151,48 @@ client::Server server_of(const StatusRow& row, const client::Target& target) {
   return named != target.servers().end()
              ? *named
              : client::Server{row.replica.host, row.replica.client_port};
+}
+
+// The time that a slow disk needs to hash the state of a replica.
+Duration time_to_hash(const client::ReplicaStatus& status) {
+  constexpr std::uint64_t kBytesPerMs = 10'000;
+  constexpr std::uint64_t kMsMax = 86'400'000;
+  const std::uint64_t bytes = counter_of(status, kSizeCounter).value_or(0);
+  return milliseconds(static_cast<std::int64_t>(std::min(bytes / kBytesPerMs, kMsMax)));
+}
+
+// Asks the replicas that have answered for their hashes. A replica that takes too long for that,
+// but still answers, keeps a status without a hash. Returns whether there is no such replica.
+bool add_hashes(const client::Target& target, const Options& options,
+                std::vector<StatusRow>& rows) {
+  std::vector<StatusRow*> asked;
+  std::vector<client::Server> servers;
+  Duration timeout;
+  for (StatusRow& row : rows) {
+    if (!row.status.ok()) continue;
+    asked.push_back(&row);
+    servers.push_back(server_of(row, target));
+    timeout = std::max(timeout, options.timeout + time_to_hash(row.status.value()));
+  }
+  if (servers.empty()) return true;
+  std::vector<Result<client::ReplicaStatus>> answers =
+      ask_each(target.with_servers(servers), client::AskStatus{true}, timeout);
+  bool has_all = true;
+  for (std::size_t i = 0; i < asked.size(); ++i) {
+    StatusRow& row = *asked[i];
+    row.status = std::move(answers[i]);
+    const StatusCode code = row.status.status().code();
+    if (code != StatusCode::kUnavailable && code != StatusCode::kUnknown) continue;
+    row.status = ask_each(target.with_servers({servers[i]}), client::AskStatus(),
+                          std::min(options.timeout, kTrialTime))
+                     .front();
+    if (!row.status.ok()) continue;
+    has_all = false;
+    write_error(fmt::format(
+        "status: replica {} is up, but was still hashing after {:.1f} s: raise --timeout",
+        row.replica.id.value, static_cast<double>(timeout.ms()) / 1000));
+  }
+  return has_all;
 }
 
 std::vector<ReplicaId> members_without_vote(const std::vector<StatusRow>& rows,
@@ -244,6 +286,7 @@ ExitStatus run_status(const Options& options, Session& session) {
   const Cluster& cluster = *session.cluster().value();
   std::vector<StatusRow> rows = ask_all(replicas.value(), options, cluster.target);
   const bool has_other_addresses = ask_named(cluster.target, options, rows);
+  const bool has_hashes = !options.state_hash || add_hashes(cluster.target, options, rows);
   const std::vector<StatusRow> judged = has_other_addresses ? without_hidden(rows) : rows;
   if (const Status refusal = refusal_in(rows, options); !refusal.ok())
     return report("status", refusal);
@@ -270,7 +313,8 @@ ExitStatus run_status(const Options& options, Session& session) {
   if (options.all && options.format != OutputFormat::kJson) {
     write_output(describe_features(rows) + describe_way_back(rows));
   }
-  return exit_status_after(rows, judged, read);
+  const ExitStatus status = exit_status_after(rows, judged, read);
+  return has_hashes ? status : kExitUnavailable;
 }
 
 ExitStatus run_health(const Options& options, Session& session) {
