@@ -50,6 +50,9 @@ Result<bool> open_store(const DataOptions& options, ReplicaFiles& files) {
   const Result<bool> installed = storage::install_received_state(files.state_folders());
   if (!installed.ok()) return installed.status();
   if (files.directory().has_store()) {
+    if (const auto reason = storage::read_damage_mark(files.directory().store_path())) {
+      return Status(StatusCode::kInternal, *reason, Cause::kStateDamaged);
+    }
     // The identity tells whether there must be a log, but it is in the store.
     Status status = files.directory().forget_cached_store();
     if (status.ok()) status = files.open_store(false, files.directory().has_log_folder());
@@ -78,7 +81,10 @@ Result<bool> open_state(const DataOptions& options, ReplicaData& data) {
   if (!found.ok()) {
     files.close_store();
     // Not for what only looks like damage: a disk that does not answer, or a newer release.
-    if (!storage::is_damaged(files.directory().store_path())) return found;
+    if (found.status().cause() != Cause::kStateDamaged &&
+        !storage::is_damaged(files.directory().store_path())) {
+      return found;
+    }
     return open_repaired(options, {found.status().reason(), {}}, data);
   }
   if (!found.value()) return false;
@@ -242,12 +248,10 @@ Status open_files(const DataOptions& options, const Status& fits, ReplicaData& d
   return open_log(options, data.files, way_out(data.files.identity(), data.members.newest()));
 }
 
-}  // namespace
-
-Result<std::unique_ptr<ReplicaData>> open_replica(const DataOptions& options,
-                                                  const std::vector<ReplicaAddress>& replicas,
-                                                  const Status& fits, net::EventLoop& loop,
-                                                  Logger& logger) {
+Result<std::unique_ptr<ReplicaData>> try_to_open(const DataOptions& options,
+                                                 const std::vector<ReplicaAddress>& replicas,
+                                                 const Status& fits, net::EventLoop& loop,
+                                                 Logger& logger) {
   Result<posix::DataDirectory> directory =
       posix::DataDirectory::open(options.data_dir, options.create || options.replicas_file.empty());
   if (!directory.ok()) return directory.status();
@@ -264,8 +268,26 @@ Result<std::unique_ptr<ReplicaData>> open_replica(const DataOptions& options,
   if (status.ok()) warn_of_other_addresses(options, replicas, *data);
   if (status.ok()) status = count_start(options, *data);
   if (status.ok()) status = data->metadata.begin_copy(data->record);
-  if (!status.ok()) return status;
-  return data;
+  if (status.ok()) return data;
+  if (status.cause() != Cause::kStateDamaged) return status;
+  const bool has_peers = replicas.size() > 1 || data->members.newest().list.members.size() > 1;
+  const bool is_marked =
+      data->files.has_common_log() && has_peers &&
+      storage::mark_as_damaged(data->files.directory().store_path(), status.reason()).ok();
+  return is_marked ? status : Status::internal(status.reason());
+}
+
+}  // namespace
+
+// A merge may find damage after the store was opened, and so fail the writes of this start. The
+// second attempt then finds the mark.
+Result<std::unique_ptr<ReplicaData>> open_replica(const DataOptions& options,
+                                                  const std::vector<ReplicaAddress>& replicas,
+                                                  const Status& fits, net::EventLoop& loop,
+                                                  Logger& logger) {
+  Result<std::unique_ptr<ReplicaData>> data = try_to_open(options, replicas, fits, loop, logger);
+  if (data.status().cause() != Cause::kStateDamaged) return data;
+  return try_to_open(options, replicas, fits, loop, logger);
 }
 
 }  // namespace rkv::datadir

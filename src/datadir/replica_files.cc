@@ -34,7 +34,10 @@ Status ReplicaFiles::open_store(bool create, bool has_log) {
   options.create = create;
   posix::fill_random(&options.table_seed, sizeof options.table_seed);
   options.post = net::poster(loop_);
-  options.fatal = [this](const Status& failure) { store_failed(failure); };
+  store_life_ = std::make_shared<bool>();
+  options.fatal = [this, life = std::weak_ptr(store_life_)](const Status& failure) {
+    store_failed(failure, life);
+  };
   options.warn = [this](const std::string& line) { logger_.warning("{}", line); };
   options.evicts = [&](storage::RocksDatabase& database) {
     return create ? has_common_log() : is_of_paxos(database);
@@ -85,11 +88,14 @@ void ReplicaFiles::note_sync(Duration took) {
 }
 
 // On a thread of the store. If a read has found damage, the disk has still done what it reported.
-void ReplicaFiles::store_failed(const Status& failure) {
-  if (!has_common_log() || !storage::is_damaged(directory_.store_path())) end_process(failure);
-  loop_.post([this, failure] {
-    if (!damaged_) end_process(failure);
-    damaged_(failure.reason());
+void ReplicaFiles::store_failed(const Status& failure, const std::weak_ptr<bool>& life) {
+  if (failure.cause() != Cause::kStateDamaged) end_process(failure);
+  loop_.post([this, failure, life] {
+    if (life.expired()) return;
+    if (!damaged_ || !damaged_(failure.reason())) end_process(failure);
+    // The loop waits for the disk here, but the replica serves no more.
+    const Status marked = storage::mark_as_damaged(directory_.store_path(), failure.reason());
+    if (!marked.ok()) end_process(marked);
   });
 }
 

@@ -64,15 +64,15 @@ class ReplicaFiles {
   // The times of the syncs that clients wait for: those of the log, or without one of the store.
   LatencyCounts syncs() const;
 
-  // `damaged` is called on the loop's thread if a read finds that the state is damaged. The next
-  // start has no state. Without a handler, the process ends.
-  void set_damage_handler(std::function<void(const std::string& reason)> damaged) {
+  // `damaged` is called on the loop's thread if a read finds that the state is damaged. If it
+  // returns true, the next start has no state. If not, or without a handler, the process ends.
+  void set_damage_handler(std::function<bool(const std::string& reason)> damaged) {
     damaged_ = std::move(damaged);
   }
 
  private:
   void note_sync(Duration took);
-  void store_failed(const Status& failure);
+  void store_failed(const Status& failure, const std::weak_ptr<bool>& life);
   [[noreturn]] void end_process(const Status& failure);
 
   net::EventLoop& loop_;
@@ -80,9 +80,10 @@ class ReplicaFiles {
   const posix::DataDirectory directory_;
   Identity identity_;
   storage::StoreLimits store_limits_;
-  std::function<void(const std::string& reason)> damaged_;
+  std::function<bool(const std::string& reason)> damaged_;
   mutable std::mutex syncs_mutex_;
-  LatencyCounts syncs_;  // under syncs_mutex_
+  LatencyCounts syncs_;               // under syncs_mutex_
+  std::shared_ptr<bool> store_life_;  // each store has its own, so a late report blames no other
   std::unique_ptr<storage::RocksStore> store_;
   std::unique_ptr<posix::PosixDisk> log_disk_;
   std::unique_ptr<storage::SegmentedLog> log_;  // uses log_disk_

@@ -2,6 +2,7 @@
 
 #include <rocksdb/db.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -12,8 +13,11 @@
 
 #include "base/crc32c.h"
 #include "base/failpoint.h"
+#include "base/limits.h"
 #include "base/xdr.h"
+#include "storage/rocks_failure.h"
 #include "storage/rocks_open.h"
+#include "storage/rocks_options.h"
 #include "storage/state_folder.h"
 
 namespace rkv::storage {
@@ -48,9 +52,7 @@ std::string parent_of(const std::string& path) {
   return std::filesystem::path(path).parent_path().string();
 }
 
-bool is_damage(const rocksdb::Status& status) {
-  return status.IsCorruption() || status.IsPathNotFound();
-}
+std::string mark_path(const std::string& folder) { return folder + "/DAMAGED"; }
 
 // VerifyChecksum() reads the tables, and not the files with large values.
 rocksdb::Status read_all(rocksdb::DB& database) {
@@ -67,11 +69,29 @@ rocksdb::Status read_all(rocksdb::DB& database) {
 }  // namespace
 
 bool is_damaged(const std::string& folder) {
-  rocksdb::Options options;
-  options.paranoid_checks = true;
   std::unique_ptr<rocksdb::DB> database;
-  const rocksdb::Status status = open_rocksdb(options, folder, OpenFor::kReading, database);
+  const rocksdb::Status status =
+      open_rocksdb(database_options(), folder, OpenFor::kReading, database);
   return is_damage(status.ok() ? read_all(*database) : status);
+}
+
+// The name is the mark. A full disk may have no room for the reason.
+Status mark_as_damaged(const std::string& folder, const std::string& reason) {
+  const Status created = append_part(mark_path(folder), "");
+  if (!created.ok()) return created;
+  static_cast<void>(append_part(mark_path(folder), reason));
+  return sync_folder(folder);
+}
+
+std::optional<std::string> read_damage_mark(const std::string& folder) {
+  const std::string path = mark_path(folder);
+  if (std::error_code error; !std::filesystem::exists(path, error)) return std::nullopt;
+  const Result<std::string> reason = read_part(path, 0, std::min(size_of(path), kReasonSizeMax));
+  const auto is_text = [](char each) { return static_cast<unsigned char>(each) >= ' '; };
+  if (reason.ok() && !reason.value().empty() && std::ranges::all_of(reason.value(), is_text)) {
+    return reason.value();
+  }
+  return "a read has found damage in " + folder;
 }
 
 Status write_metadata_copy(const std::string& path, const RocksDatabase::OwnMetadata& values) {

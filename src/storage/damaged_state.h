@@ -14,8 +14,14 @@ namespace rkv::storage {
 
 // Whether RocksDB finds damage in the database of a folder: a wrong checksum, or a missing file.
 // False if the disk does not answer, or if the database is only in use or of another release. Reads
-// all tables. The database may be open.
+// all tables. The database must not be open.
 bool is_damaged(const std::string& folder);
+
+// Notes damage for the next start, which does not read a large state. The mark is a file in the
+// database's folder, and goes with it. Durable when this returns success.
+Status mark_as_damaged(const std::string& folder, const std::string& reason);
+// The reason of that mark; nothing if there is no mark.
+std::optional<std::string> read_damage_mark(const std::string& folder);
 
 // A copy of the metadata in a file of its own, because it may be needed when the database cannot be
 // read. Durable when write_metadata_copy() returns success; a crash leaves the old copy or the new

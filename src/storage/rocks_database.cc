@@ -21,6 +21,7 @@
 #include "kv/state_hash.h"
 #include "storage/format.h"
 #include "storage/rocks_batch.h"
+#include "storage/rocks_failure.h"
 #include "storage/rocks_open.h"
 #include "storage/rocks_options.h"
 #include "storage/small_tables.h"
@@ -28,13 +29,7 @@
 namespace rkv::storage {
 namespace {
 
-constexpr std::size_t kFailureLengthMax = 300;  // characters of a reason from RocksDB
-
 rocksdb::Slice slice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
-
-std::string one_line(const rocksdb::Status& status) {
-  return printable(status.ToString(), kFailureLengthMax);
-}
 
 // For reading the whole database once: does not fill the cache, and verifies the checksum of each
 // block.
@@ -79,10 +74,10 @@ Status visit_leases(rocksdb::Iterator& records, FunctionRef<void(const kv::Lease
   for (records.Seek(prefix); records.Valid() && records.key().starts_with(prefix); records.Next()) {
     const Result<kv::LeaseChange> lease =
         decode_lease(records.key().ToStringView().substr(1), records.value().ToStringView());
-    if (!lease.ok()) return lease.status();
+    if (!lease.ok()) return bad_record("a lease", lease.status());
     visit(lease.value());
   }
-  return records.status().ok() ? Status() : Status::internal(one_line(records.status()));
+  return records.status().ok() ? Status() : failure_of("cannot read", records.status());
 }
 
 }  // namespace
@@ -105,7 +100,7 @@ class RocksDatabase::Listener final : public rocksdb::EventListener {
     }
     const std::lock_guard lock(mutex_);
     if (!failure_.ok()) return;
-    failure_ = Status::internal("RocksDB failed in the background: " + one_line(*status));
+    failure_ = failure_of("RocksDB failed in the background", *status);
     report();
   }
 
@@ -169,9 +164,16 @@ void RocksDatabase::set_failure_handler(FailureHandler handler) {
   listener_->set_handler(std::move(handler));
 }
 
+std::string RocksDatabase::place_of(std::string_view what) const {
+  return "data directory " + directory_ + ": " + std::string(what);
+}
+
 Status RocksDatabase::failure(std::string_view what, const std::string& reason) const {
-  return Status::internal("data directory " + directory_ + ": " + std::string(what) + ": " +
-                          reason);
+  return Status::internal(place_of(what) + ": " + reason);
+}
+
+Status RocksDatabase::failure(std::string_view what, const rocksdb::Status& status) const {
+  return failure_of(place_of(what), status);
 }
 
 bool RocksDatabase::has_room_for(const RocksChanges& changes) const {
@@ -232,19 +234,21 @@ Status RocksDatabase::write(RocksChanges changes) {
     status = db_->Flush(flush);
     if (status.ok()) merge_small_tables(*db_);
   }
-  if (!status.ok()) return failure("cannot write", one_line(status));
+  if (!status.ok()) return failure("cannot write", status);
   RKV_FAILPOINT(store_after_write);
   return {};
 }
 
 Result<std::optional<kv::Entry>> RocksDatabase::read_entry(std::string_view key) {
+  if (RKV_FAILPOINT_FAILS(reader_before_key))
+    return failure("cannot read", rocksdb::Status::IOError("failpoint"));
   rocksdb::PinnableSlice record;
   const rocksdb::Status status =
       db_->Get({}, db_->DefaultColumnFamily(), std::string(1, kEntryPrefix).append(key), &record);
   if (status.IsNotFound()) return std::optional<kv::Entry>();
-  if (!status.ok()) return failure("cannot read", one_line(status));
+  if (!status.ok()) return failure("cannot read", status);
   const Result<kv::EntryInRange> entry = decode_entry(key, record.ToStringView());
-  if (!entry.ok()) return failure("key " + printable(key), entry.status().reason());
+  if (!entry.ok()) return bad_record(place_of("key " + printable(key)), entry.status());
   return std::optional(kv::copy_of(entry.value()));
 }
 
@@ -258,7 +262,7 @@ Status RocksDatabase::load_records(
     Status status = take(records->key().ToStringView().substr(1), records->value().ToStringView());
     if (!status.ok()) return status;
   }
-  return records->status().ok() ? Status() : failure("cannot read", one_line(records->status()));
+  return records->status().ok() ? Status() : failure("cannot read", records->status());
 }
 
 // Looks at the first record of each kind.
@@ -276,7 +280,7 @@ Status RocksDatabase::check_kinds() {
       return failure("a record of an unknown kind", printable(key));
     }
   }
-  return records->status().ok() ? Status() : failure("cannot read", one_line(records->status()));
+  return records->status().ok() ? Status() : failure("cannot read", records->status());
 }
 
 // 0 if there is no metadata of that name.
@@ -287,7 +291,7 @@ Result<std::uint64_t> RocksDatabase::read_number(std::string_view name,
   std::string record;
   const rocksdb::Status status = db_->Get(options, metadata_key(name), &record);
   if (status.IsNotFound()) return std::uint64_t{0};
-  if (!status.ok()) return failure("cannot read", one_line(status));
+  if (!status.ok()) return failure("cannot read", status);
   const std::optional<std::uint64_t> number = decode_number(record);
   if (!number) return failure("metadata \"" + std::string(name) + "\"", "it is not a number");
   return *number;
@@ -308,13 +312,13 @@ Result<std::optional<kv::StateHash>> RocksDatabase::hash(FunctionRef<bool()> goe
     if (!goes_on()) return std::optional<kv::StateHash>();
     const std::string_view key = records->key().ToStringView().substr(1);
     const Result<kv::EntryInRange> entry = decode_entry(key, records->value().ToStringView());
-    if (!entry.ok()) return failure("key " + printable(key), entry.status().reason());
+    if (!entry.ok()) return bad_record(place_of("key " + printable(key)), entry.status());
     hasher.add(key, entry.value().version, entry.value().value, entry.value().lease);
   }
-  if (!records->status().ok()) return failure("cannot read", one_line(records->status()));
+  if (!records->status().ok()) return failure("cannot read", records->status());
   const Status status =
       visit_leases(*records, [&hasher](const auto& each) { hasher.add(each.id, *each.lease); });
-  if (!status.ok()) return failure("a lease", status.reason());
+  if (!status.ok()) return status.with_reason(place_of(status.reason()));
   return std::optional(hasher.finish(position.value()));
 }
 
@@ -322,7 +326,7 @@ Result<std::optional<std::string>> RocksDatabase::metadata(std::string_view name
   std::string value;
   const rocksdb::Status status = db_->Get(scan_options(), metadata_key(name), &value);
   if (status.IsNotFound()) return std::optional<std::string>();
-  if (!status.ok()) return failure("cannot read", one_line(status));
+  if (!status.ok()) return failure("cannot read", status);
   return std::optional(std::move(value));
 }
 
@@ -333,7 +337,7 @@ Status RocksDatabase::put_metadata(std::string_view name, std::string_view value
   options.sync = true;
   if (RKV_FAILPOINT_FAILS(store_before_metadata)) return failure("cannot write", "failpoint");
   const rocksdb::Status status = db_->Put(options, metadata_key(name), slice(value));
-  if (!status.ok()) return failure("cannot write", one_line(status));
+  if (!status.ok()) return failure("cannot write", status);
   RKV_FAILPOINT(store_after_metadata);
   return {};
 }
@@ -347,7 +351,7 @@ Result<RocksDatabase::OwnMetadata> RocksDatabase::own_metadata() {
     const std::string name(records->key().ToStringView().substr(1));
     if (!is_of_state(name)) values[name] = records->value().ToStringView();
   }
-  if (!records->status().ok()) return failure("cannot read", one_line(records->status()));
+  if (!records->status().ok()) return failure("cannot read", records->status());
   return values;
 }
 
@@ -365,7 +369,7 @@ Status RocksDatabase::replace_own_metadata(const OwnMetadata& values) {
   rocksdb::WriteOptions options;
   options.sync = true;
   if (status.ok()) status = db_->Write(options, &batch);
-  return status.ok() ? Status() : failure("cannot write", one_line(status));
+  return status.ok() ? Status() : failure("cannot write", status);
 }
 
 Result<Position> RocksDatabase::position() { return read_number(kPositionName, nullptr); }
@@ -379,7 +383,7 @@ Status RocksDatabase::make_copy(const std::string& folder) {
   rocksdb::Status status = rocksdb::Checkpoint::Create(db_.get(), &made);
   const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
   if (status.ok()) status = checkpoint->CreateCheckpoint(folder);
-  return status.ok() ? Status() : failure("cannot copy the state", one_line(status));
+  return status.ok() ? Status() : failure("cannot copy the state", status);
 }
 
 }  // namespace rkv::storage

@@ -26,6 +26,7 @@ class DB;
 class Env;
 class Iterator;
 class Snapshot;
+class Status;
 class WriteBatch;
 }  // namespace rocksdb
 
@@ -41,6 +42,7 @@ enum class Durability {
 };
 
 // A RocksDB database in the format of FORMAT.txt. Every call blocks on the disk. Thread-safe.
+// A call that meets damage fails with Cause::kStateDamaged.
 class RocksDatabase {
  public:
   struct Options {
@@ -125,6 +127,8 @@ class RocksDatabase {
   class Listener;
 
   RocksDatabase(const Options& options, rocksdb::Env* env, std::shared_ptr<Listener> listener);
+  std::string place_of(std::string_view what) const;
+  Status failure(std::string_view what, const rocksdb::Status& status) const;
   Status failure(std::string_view what, const std::string& reason) const;
   Status load_head(Content& content, std::optional<kv::Summary>& summary);
   Status load_records(char prefix,

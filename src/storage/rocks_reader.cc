@@ -37,7 +37,6 @@ void RocksReader::read_entry(const std::string& key,
                              std::function<void(const std::optional<kv::Entry>&)> done) {
   entries_.run([this, key, done = std::move(done)]() mutable {
     const auto begun = std::chrono::steady_clock::now();
-    RKV_FAILPOINT(reader_before_key);
     Result<std::optional<kv::Entry>> entry = database_.read_entry(key);
     const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - begun;
     {

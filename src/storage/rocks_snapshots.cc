@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "storage/format.h"
+#include "storage/rocks_failure.h"
 
 namespace rkv::storage {
 namespace {
@@ -31,9 +32,7 @@ struct Bounds {
   const rocksdb::Slice end_slice;
 };
 
-Status unreadable(const rocksdb::Status& status) {
-  return Status::internal("cannot read: " + printable(status.ToString(), 300));
-}
+Status unreadable(const rocksdb::Status& status) { return failure_of("cannot read", status); }
 
 // A kv::NextEntry by next(). It ends early at a failure.
 class EntryReader {
@@ -50,7 +49,7 @@ class EntryReader {
     const std::string_view key = records_.key().ToStringView().substr(1);
     const Result<kv::EntryInRange> entry = decode_entry(key, records_.value().ToStringView());
     if (entry.ok()) return &(entry_ = entry.value());
-    failure_ = Status::internal("key " + printable(key) + ": " + entry.status().reason());
+    failure_ = bad_record("key " + printable(key), entry.status());
     return nullptr;
   }
   Status status() const {

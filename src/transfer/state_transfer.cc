@@ -38,8 +38,10 @@ StateTransfer::StateTransfer(const Environment& environment)
                    state_is_wrong(reason, equal);
                  }}) {
   environment_.data.files.set_damage_handler([this](const std::string& reason) {
+    if (environment_.cluster.replicas.size() < 2) return false;
     stop_serving(reason);
     environment_.wants_restart("because its state is damaged");
+    return true;
   });
   if (environment_.data.lost) stop_serving(environment_.data.lost->reason);
   serve(environment.service, environment.metrics);
