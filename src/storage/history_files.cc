@@ -40,22 +40,25 @@ struct BlockHead {
   }
 };
 
-Status history_failure(std::string_view what) {
-  return Status::internal(fmt::format("{}: {}", what, std::strerror(errno)));
+Status history_failure(std::string_view what, int error = errno) {
+  return Status::internal(fmt::format("{}: {}", what, std::strerror(error)));
 }
 
 // Reads the blocks of one file in their order.
 class BlockReader {
  public:
   BlockReader(const std::string& path, Position first)
-      : descriptor_(::open(path.c_str(), O_RDONLY | O_CLOEXEC)), first_(first) {}
+      : descriptor_(::open(path.c_str(), O_RDONLY | O_CLOEXEC)),
+        first_(first),
+        error_(descriptor_ < 0 ? errno : 0) {}
   ~BlockReader() {
     if (descriptor_ >= 0) close(descriptor_);
   }
   BlockReader(const BlockReader&) = delete;
   BlockReader& operator=(const BlockReader&) = delete;
 
-  bool is_open() const { return descriptor_ >= 0; }
+  // The errno of the call that has failed; 0 if none has, though the file may be damaged.
+  int error() const { return error_; }
   // Of the block whose head was read last.
   std::uint64_t end() const { return end_; }
   // Nothing if the next head is missing or damaged.
@@ -67,19 +70,24 @@ class BlockReader {
     end_ += sizeof head + head.size;
     return head;
   }
-  bool read_records(const BlockHead& head, std::string& records) const {
+  bool read_records(const BlockHead& head, std::string& records) {
     records.resize(head.size);
     return read_at(end_ - head.size, records.data(), records.size()) &&
            XXH3_64bits(records.data(), records.size()) == head.checksum;
   }
 
  private:
-  bool read_at(std::uint64_t offset, void* to, std::size_t size) const {
-    return pread(descriptor_, to, size, static_cast<off_t>(offset)) == static_cast<ssize_t>(size);
+  bool read_at(std::uint64_t offset, void* to, std::size_t size) {
+    if (error_ == 0 && RKV_FAILPOINT_FAILS(history_before_read)) error_ = EIO;
+    if (error_ != 0) return false;
+    const ssize_t count = pread(descriptor_, to, size, static_cast<off_t>(offset));
+    if (count < 0) error_ = errno;
+    return count == static_cast<ssize_t>(size);
   }
 
   const int descriptor_;
   const Position first_;
+  int error_;
   std::uint64_t end_ = 0;
 };
 
@@ -132,7 +140,9 @@ void HistoryFiles::open(Position position, bool is_wanted) {
     unlink(path_of(files_.back().first).c_str());
     files_.pop_back();
   }
-  if (bytes_max_ == 0 || (!files_.empty() && !cut_last_file(position))) drop_through(UINT64_MAX);
+  if (bytes_max_ == 0) drop_through(UINT64_MAX);
+  const Status cut = files_.empty() ? Status() : cut_last_file(position);
+  if (!cut.ok()) lose(UINT64_MAX, cut);
   const std::lock_guard lock(mutex_);
   end_ = position;
   is_open_ = bytes_max_ != 0;
@@ -153,18 +163,22 @@ void HistoryFiles::list_files() {
   std::ranges::sort(files_, {}, &File::first);
 }
 
-// False if no save of the file ends at this position: an older program has written the state.
-bool HistoryFiles::cut_last_file(Position position) {
+// Fails if no save of the file ends at this position.
+Status HistoryFiles::cut_last_file(Position position) {
   File& file = files_.back();
   const std::string path = path_of(file.first);
   BlockReader reader(path, file.first);
   for (auto head = reader.next_head(); head && head->last <= position; head = reader.next_head()) {
     if (head->size != 0 || head->last != position) continue;
     const bool is_longer = std::exchange(file.size, reader.end()) > reader.end();
-    return !is_longer ||
-           (truncate(path.c_str(), static_cast<off_t>(file.size)) == 0 && sync_file(path).ok());
+    if (!is_longer) return {};
+    const bool is_cut = truncate(path.c_str(), static_cast<off_t>(file.size)) == 0;
+    return is_cut ? sync_file(path) : history_failure("cannot cut " + path);
   }
-  return false;
+  if (reader.error() != 0) return history_failure("cannot read " + path, reader.error());
+  return Status::internal(
+      fmt::format("{} does not reach revision {}: it is damaged, or an older release has run here",
+                  path, position));
 }
 
 // ---- Writing ----
@@ -253,6 +267,12 @@ void HistoryFiles::lose(Position first, const Status& why) {
 
 // ---- Reading ----
 
+// The file stays, because the error may pass. Further errors in the same file are not logged.
+void HistoryFiles::note_read_error(Position first, int error) {
+  if (unreadable_.exchange(first) == first || !options_.warn) return;
+  options_.warn(history_failure("cannot read the history in " + path_of(first), error).reason());
+}
+
 Position HistoryFiles::first() const {
   const std::lock_guard lock(mutex_);
   return !is_open_ ? 0 : files_.empty() ? end_ + 1 : files_.front().first;
@@ -284,7 +304,7 @@ bool HistoryFiles::read(Position from, FunctionRef<bool(std::string_view records
     const std::optional<File> file = file_with(from, false);
     if (!file) return false;
     BlockReader reader(path_of(file->first), file->first);
-    if (!reader.is_open() && (errno != ENOENT || first() > from)) return false;
+    if (reader.error() == ENOENT && first() > from) return false;
     Position reached = 0;
     while (reader.end() < file->size) {
       const std::optional<BlockHead> head = reader.next_head();
@@ -292,6 +312,10 @@ bool HistoryFiles::read(Position from, FunctionRef<bool(std::string_view records
       if (!head || (is_wanted && !reader.read_records(*head, records))) break;
       if (is_wanted && !visit(records)) return true;
       if (reader.end() == file->size && head->size == 0) reached = head->last;
+    }
+    if (reader.error() != 0 && reader.error() != ENOENT) {
+      note_read_error(file->first, reader.error());
+      return false;
     }
     if (reached < from) {
       lose(file->first, Status::internal(path_of(file->first) + " is damaged"));

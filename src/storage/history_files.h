@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <deque>
@@ -17,8 +18,9 @@
 namespace rkv::storage {
 
 // The history of a state on disk: the records of its saves, in files that FORMAT.txt describes. It
-// removes old files by itself. A failure or damage only shortens the history, and is reported to
-// Options::warn. Every function but first() and bytes() blocks on the disk.
+// removes old files by itself. A failed write or damage only shortens the history, and a failed
+// read fails only its call. All are reported to Options::warn. Every function but first() and
+// bytes() blocks on the disk.
 class HistoryFiles {
  public:
   struct Options {
@@ -66,12 +68,13 @@ class HistoryFiles {
   std::string path_of(Position first) const;
   std::string parent() const;
   void list_files();
-  bool cut_last_file(Position position);
+  Status cut_last_file(Position position);
   Status begin_file(Position first);
   void close_last();
   // Removes the files that begin at or below this position.
   void drop_through(Position first);
   std::optional<File> file_with(Position position, bool is_after) const;
+  void note_read_error(Position first, int error);
   void lose(Position first, const Status& why);
 
   const std::string folder_;
@@ -79,7 +82,8 @@ class HistoryFiles {
   std::uint64_t bytes_max_ = 0;
   int last_descriptor_ = -1;  // of the last file, if it takes further saves
   Clock::time_point last_begun_;
-  Position last_first_ = 0;  // of that file
+  Position last_first_ = 0;               // of that file
+  std::atomic<Position> unreadable_ = 0;  // the file of the last I/O error
   mutable std::mutex mutex_;
   // Under mutex_:
   bool is_open_ = false;
