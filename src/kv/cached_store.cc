@@ -65,9 +65,14 @@ bool CachedStore::keys_fit(std::size_t eighths) const {
          eighths_of(table_bytes_max(), eighths);
 }
 
+void CachedStore::warm_up() {
+  may_fill_ = true;
+  fill_cache();
+}
+
 // Fills the cache in the background, if all keys would fit.
 void CachedStore::fill_cache() {
-  if (cache_.is_complete() || is_fill_under_way_ || !keys_fit(kWarmUpEighths)) return;
+  if (!may_fill_ || cache_.is_complete() || is_fill_under_way_ || !keys_fit(kWarmUpEighths)) return;
   is_fill_under_way_ = true;
   cache_.begin_fill();
   Scan scan;
@@ -242,7 +247,6 @@ void CachedStore::end_page(const WaitingPage& waiting, ScanPage page) const {
 
 void CachedStore::keep_history(std::size_t bytes_max) {
   journal_.keep_history(bytes_max, open_history(bytes_max != 0));
-  fill_cache();
 }
 
 EventPage CachedStore::events(const EventQuery& query) const {

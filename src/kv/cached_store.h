@@ -56,6 +56,7 @@ class CachedStore : public Store {
   const MembersAt& members() const override { return members_; }
   const Coordination& coordination() const override { return coordination_; }
   void keep_history(std::size_t bytes_max) override;
+  void warm_up() override;
   EventPage events(const EventQuery& query) const override;
   void read_events(const EventQuery& query, EventsDone done) override;
   void set_durable_listener(DurableListener listener) override { listener_ = std::move(listener); }
@@ -129,6 +130,7 @@ class CachedStore : public Store {
   std::map<Position, std::size_t> pins_;  // with their counts
   std::deque<WaitingPage> pages_;         // for the disk; their callers limit them
   std::size_t pages_under_way_ = 0;
+  bool may_fill_ = false;
   bool is_fill_under_way_ = false;
   DurableListener listener_;
 };

@@ -111,6 +111,9 @@ class Store {
   // keep earlier ones on disk. Then the changes of each position must be in the order of their
   // keys. Call it once, before the loop runs: it blocks on the disk.
   virtual void keep_history(std::size_t bytes_max) = 0;
+  // From now on it may fill its cache in the background. That slows other reads of the disk.
+  virtual void warm_up() {}
+
   // The changes from a position on, which is not 0. Takes at most about as long as a scan. If it
   // returns EventPage::is_on_disk, read_events() must follow in the same turn.
   virtual EventPage events(const EventQuery& query) const = 0;

@@ -237,9 +237,17 @@ void Manager::turn(TimePoint now) {
   pages_.end_turn(now);
   watches_.end_turn(now, leader != ReplicaId{});
   saver_.end_turn(now);
+  if (!is_warm_) warm_up_after_replay(leader);
   if (now - noted_at_ >= kHistoryAgeStep) applied_at_.add(store_.applied(), (noted_at_ = now).ns);
   if (room_.has_backlog) look_at_log_room();
   queue_.end(has_work());
+}
+
+// The first reads wait for the replay of the log and for a leader, so these go first.
+void Manager::warm_up_after_replay(ReplicaId leader) {
+  if (!replay_end_ && leader != ReplicaId{}) replay_end_ = state_machine_.last_position();
+  is_warm_ = replay_end_ && store_.applied() >= *replay_end_;
+  if (is_warm_) store_.warm_up();
 }
 
 TimePoint Manager::next_turn() const {

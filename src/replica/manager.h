@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -180,6 +181,8 @@ class Manager {
   void load_sessions() { state_machine_.load_sessions(); }
   // Saves everything that is applied without the usual delay.
   void save_soon() { saver_.save_soon(); }
+  // See StateSaver.
+  void save_at_stop() { saver_.save_at_stop(); }
 
   // Calls `reached` as soon as the state is at this position, before a later write is applied. It
   // must not be above it already. Each call replaces the one before; 0: no position.
@@ -224,6 +227,7 @@ class Manager {
   void look_at_log_room();
 
   void look_at_position();
+  void warm_up_after_replay(ReplicaId leader);
   void execute(protocol::Effects& effects);
   void execute(protocol::Persist&& persist);
   void execute(protocol::Apply&& apply);
@@ -258,7 +262,9 @@ class Manager {
   // Requests of other replicas without an answer yet. Not iterated: looked up by number only.
   std::unordered_map<protocol::CallId, Answer> requests_;
   protocol::LogRoom room_;
-  bool has_applied_late_ = false;  // since the last turn; reads and saves may wait for that
+  bool has_applied_late_ = false;       // since the last turn; reads and saves may wait for that
+  std::optional<Position> replay_end_;  // the last position when a leader was first known
+  bool is_warm_ = false;                // the store has begun its warm-up
   bool is_proposing_epoch_ = false;
   Position awaited_ = 0;  // see when_at()
   std::function<void()> reached_;

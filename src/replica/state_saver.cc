@@ -64,6 +64,12 @@ void StateSaver::save_soon() {
   is_wanted_ = true;
 }
 
+void StateSaver::save_at_stop() {
+  if (log_ == nullptr) return;
+  const std::optional<protocol::SyncPoint> logged = protocol_.applied_sync();
+  if (logged && *logged <= log_->durable()) store_.write();
+}
+
 void StateSaver::hash(HashDone done, CallerProbe caller) {
   queue_.want_turn();
   is_asked_ = true;

@@ -34,6 +34,9 @@ class StateSaver {
   }
   // Saves what is applied in the next turn, or as soon as the present save has ended.
   void save_soon();
+  // After the last turn: hands the store all that is applied, if its log is durable. The store
+  // writes that before it closes, so the next start need not replay it.
+  void save_at_stop();
 
   // Hashes the state at a position between the last write applied at the call and the last one
   // applied at the callback. Writes that are not saved yet are saved first. If the whole state must

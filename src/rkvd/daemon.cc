@@ -230,6 +230,7 @@ void Daemon::tell_manager(const Status& status) {
 
 bool Daemon::run() {
   loop_.run();
+  if (stage_ == Stage::kClosing && !restarts_) node_->end();
   return restarts_;
 }
 

@@ -58,6 +58,8 @@ class Node {
   virtual void turn() = 0;
   // Whether all work that it has begun has ended.
   virtual bool quiet() const = 0;
+  // The last turn is over, and the process ends.
+  virtual void end() {}
 };
 
 }  // namespace rkv::daemon

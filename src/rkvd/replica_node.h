@@ -47,6 +47,7 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   wire::Report report() override;
   Status begin(const Ports& ports) override;
   void turn() override;
+  void end() override { manager_.save_at_stop(); }
   bool quiet() const override { return manager_.quiet(); }
 
  private:
