@@ -9,12 +9,6 @@
 #include "kv/event_finder.h"
 
 namespace rkv::kv {
-namespace {
-
-// As many as the disk has threads for. A request that waits there would become too old.
-constexpr std::size_t kDiskPagesAtOnce = 2;
-
-}  // namespace
 
 CachedStore::CachedStore(Content content, const Memory& memory)
     : memory_(memory),
@@ -164,7 +158,7 @@ void CachedStore::scan(const Scan& scan, ScanDone done) {
   if (std::optional<ScanPage> page = page_in_memory(scan)) {
     return end_page(waiting, std::move(*page));
   }
-  pages_.push_back(std::move(waiting));
+  pages_.insert(scan.is_for_write ? pages_.begin() : pages_.end(), std::move(waiting));
   begin_pages();
 }
 
@@ -216,7 +210,8 @@ std::optional<ScanPage> CachedStore::count_in_memory(const Scan& scan, Position 
 }
 
 void CachedStore::begin_pages() {
-  while (pages_under_way_ < kDiskPagesAtOnce && !pages_.empty()) {
+  while (!pages_.empty() &&
+         (pages_under_way_ < kDiskPagesAtOnce || pages_.front().scan.is_for_write)) {
     const auto waiting = std::make_shared<WaitingPage>(std::move(pages_.front()));
     pages_.pop_front();
     const Position wanted = wanted_by(waiting->scan);

@@ -15,6 +15,10 @@
 
 namespace rkv::kv {
 
+// The pages that a store reads from disk at once, besides the one of a write. A request that waited
+// for a thread would become too old.
+constexpr std::size_t kDiskPagesAtOnce = 2;
+
 // A request for a page of a range of keys.
 struct Scan {
   std::string first;     // empty: from the first key on
@@ -31,7 +35,8 @@ struct Scan {
   // Only for a store that does not list keys in their order: the last key of the page before. Then
   // `first` and `end` are those of the whole range.
   std::string behind = {};
-  Position as_of = 0;  // not 0: read the state at this position from the history; `at` is 0
+  Position as_of = 0;         // not 0: read the state at this position from the history; `at` is 0
+  bool is_for_write = false;  // it waits for no other page; there is one such scan at a time
 };
 
 struct ScannedEntry {

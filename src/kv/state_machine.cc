@@ -287,6 +287,7 @@ void StateMachine::search_ranges(const std::shared_ptr<RangeSearch>& search) {
   scan.what = RangeWhat::kKeys;
   scan.entries_max = kRangeKeysMax - branch.keys.size();
   scan.size_max = SIZE_MAX;
+  scan.is_for_write = true;
   store_.scan(scan, [this, alive = std::weak_ptr<bool>(alive_), search, &branch](ScanPage&& page) {
     if (alive.expired()) return;
     costs_.work += page.entries.size() * kWorkOfKey;

@@ -12,7 +12,7 @@ namespace rkv::storage {
 namespace {
 
 constexpr std::size_t kEntryReaders = 8;
-constexpr std::size_t kPageReaders = 2;
+constexpr std::size_t kPageReaders = kv::kDiskPagesAtOnce + 1;  // one is for writes
 
 }  // namespace
 
