@@ -10,6 +10,7 @@
 #include "base/function_ref.h"
 #include "base/ids.h"
 #include "base/limits.h"
+#include "base/time.h"
 #include "kv/entry.h"
 #include "kv/range.h"
 
@@ -62,6 +63,8 @@ struct ScanPage {
   // With Scan::as_of: the last position that was applied, and Coordination::oldest().
   Position present = 0;
   Position oldest = 0;
+  Duration reader_time =
+      {};  // the processor time of the thread that read it from disk; 0: none did
 };
 
 // The rest of a range after a page that has `more`.

@@ -7,6 +7,7 @@
 #include "base/failpoint.h"
 #include "base/thresholds.h"
 #include "kv/event_finder.h"
+#include "posix/thread_time.h"
 
 namespace rkv::storage {
 namespace {
@@ -54,7 +55,11 @@ void RocksReader::read_page(kv::PageRequest request,
     const auto read_history = [this](Position from, FunctionRef<bool(std::string_view)> visit) {
       return history_.read(from, visit);
     };
-    hand_over(database_.snapshots().read_page(request, read_history), std::move(done));
+    const Duration before = posix::thread_time();
+    Result<std::optional<kv::ScanPage>> page =
+        database_.snapshots().read_page(request, read_history);
+    if (page.ok() && page.value()) page.value()->reader_time = posix::thread_time() - before;
+    hand_over(std::move(page), std::move(done));
   });
 }
 

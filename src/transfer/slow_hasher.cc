@@ -7,20 +7,16 @@
 #include <utility>
 
 #include "base/thresholds.h"
+#include "posix/thread_time.h"
 
 namespace rkv::transfer {
 namespace {
 
-constexpr int kPauseAfterPage = 10;  // times the time that a page takes
-// Reading a page costs about as much as hashing it.
+// The loop's other work for a page costs about as much as hashing it.
 constexpr int kCostOfHash = 2;
 
-// Of this thread. On a busy machine, a clock would count the time of others too.
-Duration processor_time() {
-  timespec time{};
-  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-  return Duration{seconds(time.tv_sec).ns + time.tv_nsec};
-}
+// A byte from disk counts as this many nanoseconds of it: 500 MB a second.
+constexpr std::int64_t kDiskNsOfByte = 2;
 
 }  // namespace
 
@@ -29,7 +25,7 @@ void SlowHasher::begin(Done done) {
   done_ = std::move(done);
   hasher_ = std::make_unique<kv::StateHasher>();
   alive_ = std::make_shared<bool>(true);
-  busy_ = {};
+  busy_ = disk_time_ = {};
   scan_ = {};
   scan_.entries_max = thresholds().hashed_page_keys;
   scan_.size_max = thresholds().hashed_page_bytes;
@@ -53,9 +49,9 @@ void SlowHasher::read() {
   store_.scan(scan_, [this, alive = std::weak_ptr<bool>(alive_)](kv::ScanPage&& page) {
     if (alive.expired()) return;
     if (page.gone) return finish(std::nullopt);
-    const Duration before = processor_time();
+    const Duration before = posix::thread_time();
     take(page);
-    const Duration took = (processor_time() - before) * kCostOfHash;
+    const Duration took = (posix::thread_time() - before) * kCostOfHash + page.reader_time;
     busy_ = busy_ + took;
     if (!page.more) {
       for (const auto& [id, lease] : std::exchange(leases_, {})) hasher_->add(id, lease);
@@ -70,6 +66,9 @@ void SlowHasher::read() {
 void SlowHasher::take(const kv::ScanPage& page) {
   for (const kv::ScannedEntry& entry : page.entries) {
     hasher_->add(entry.key, entry.version, entry.value, entry.lease);
+    if (page.reader_time == Duration()) continue;
+    disk_time_.ns +=
+        static_cast<std::int64_t>(entry.key.size() + entry.value.size()) * kDiskNsOfByte;
   }
 }
 

@@ -18,6 +18,8 @@ namespace rkv::transfer {
 // and pauses for ten times as long, so that clients do not notice it. For the loop's thread.
 class SlowHasher {
  public:
+  static constexpr int kPauseAfterPage = 10;  // times the processor time of the page
+
   // Both must outlive the object.
   SlowHasher(kv::Store& store, net::EventLoop& loop) : store_(store), loop_(loop) {}
   ~SlowHasher() { cancel(); }
@@ -30,8 +32,10 @@ class SlowHasher {
   void begin(Done done);
   void cancel();
 
-  // The processor time that the last hash took, about.
+  // The processor time that the last hash took on all threads, about.
   Duration busy() const { return busy_; }
+  // The time for which it has kept a usual disk busy.
+  Duration disk_time() const { return disk_time_; }
 
  private:
   void read();
@@ -45,6 +49,7 @@ class SlowHasher {
   std::vector<std::pair<kv::LeaseId, kv::Lease>> leases_;  // of the pinned state
   kv::Scan scan_;                                          // the next page
   Duration busy_;
+  Duration disk_time_;
   net::EventLoop::TimerId timer_ = 0;
   std::shared_ptr<bool> alive_;  // a page of a cancelled hash is dropped
 };

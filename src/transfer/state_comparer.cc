@@ -12,7 +12,7 @@ namespace {
 constexpr Duration kLookAhead = seconds(1);   // the leader counts its writes for this long
 constexpr Duration kReachTime = seconds(10);  // then writes have ended: try again
 constexpr Duration kRetryPause = seconds(5);  // after a comparison that lacks an answer
-constexpr int kPauseAfterHash = 200;          // times the processor time of a hash
+constexpr int kPauseAfterHash = 200;          // times the cost of a hash
 constexpr std::size_t kHashShown = 8;         // digits
 constexpr std::size_t kWaitingMax = 64;       // calls of others
 
@@ -113,6 +113,7 @@ void StateComparer::begin(Position position) {
   is_open_ = true;
   is_complete_ = true;
   hashes_.clear();
+  longest_delay_ = {};
   asked_.clear();
   round_ = std::make_shared<bool>(true);
   deadline_ = environment_.loop.add_timer(environment_.loop.now() + kReachTime, [this] {
@@ -140,6 +141,7 @@ void StateComparer::ask(const env::PeerState& peer) {
                  --missing_;
                  if (hashed.status.ok() && hashed.answer.position == position_) {
                    hashes_[id] = hashed.answer.hash;
+                   if (own_.ok()) longest_delay_ = environment_.loop.now() - hashed_at_;
                  } else if (!hashed.is_older_release) {
                    is_complete_ = false;
                  }
@@ -151,22 +153,29 @@ void StateComparer::ask(const env::PeerState& peer) {
 void StateComparer::hashed(const std::optional<kv::StateHash>& hash) {
   if (!hash) {
     end("there is no room to keep the state while it is hashed");
-    return wait(environment_.interval);
+    return wait(std::max(least_pause(), environment_.interval));
   }
   environment_.logger.debug("hashed {} keys at slot {} in {} ms of processor time", hash->keys,
                             hash->position, hasher_.busy().ms());
+  hashed_at_ = environment_.loop.now();
   own_ = wire::HashedState{hash->hash, hash->position, hash->keys};
   hashes_[environment_.cluster.self] = hash->hash;
   for (HashDone& each : std::exchange(waiting_, {})) each(own_);
   end_if_complete();
 }
 
+// Another replica may have less memory or a slower disk. The delay of its answer shows its further
+// cost.
+Duration StateComparer::least_pause() const {
+  const Duration further = longest_delay_ / (SlowHasher::kPauseAfterPage + 1);
+  return std::max(hasher_.busy() + further, hasher_.disk_time()) * kPauseAfterHash;
+}
+
 void StateComparer::end_if_complete() {
   if (!own_.ok() || missing_ > 0) return;
   is_open_ = false;
   drop_channels();
-  const Duration cost = hasher_.busy() * kPauseAfterHash;
-  wait(std::max(cost, is_complete_ ? environment_.interval : kRetryPause));
+  wait(std::max(least_pause(), is_complete_ ? environment_.interval : kRetryPause));
   judge();
 }
 

@@ -41,7 +41,7 @@ class StateComparer {
     net::EventLoop& loop;
     Logger& logger;
     // How often the leader begins a comparison; 0: never. If that would take more than half a
-    // percent of a processor, it is less often.
+    // percent of a processor or of the disk, it is less often.
     Duration interval;
     // The state of this replica differs from those of `equal`, which are a majority.
     std::function<void(const std::string& reason, const std::vector<ReplicaId>& equal)> is_wrong;
@@ -72,6 +72,7 @@ class StateComparer {
   void ask(const env::PeerState& peer);
   void hashed(const std::optional<kv::StateHash>& hash);
   void end_if_complete();
+  Duration least_pause() const;
   void judge();
   void end(const std::string& why);
   void drop_channels();
@@ -91,6 +92,8 @@ class StateComparer {
   Result<wire::HashedState> own_;  // kUnavailable: it is not known yet, or there is none
   std::vector<HashDone> waiting_;  // for it
   std::set<ReplicaId> asked_;      // the replicas that have asked for it
+  TimePoint hashed_at_;            // when it became known
+  Duration longest_delay_;         // of the hashes of others after that
   std::vector<std::unique_ptr<peers::PeerChannel>> channels_;
 
   std::string problem_;
