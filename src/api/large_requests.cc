@@ -50,16 +50,21 @@ bool Requests::must_raise_level(const Caller& caller, kv::Command& command) cons
 }
 
 // A command that only may outgrow kPlainBounds goes on without the level, as it did in 0.2.0.
-void Requests::raise_level(const Caller& caller, kv::Command command, Raised done) {
+void Requests::submit_at_level(const Caller& caller, kv::Command command, TracePtr trace,
+                               Submitted done) {
   gate_->pass(kFeatureLarge, true,
-              [kept = KeptCaller(caller), command = std::move(command),
-               done = std::move(done)](const Status& passed) mutable {
+              [this, kept = KeptCaller(caller), command = std::move(command),
+               trace = std::move(trace), done = std::move(done)](const Status& passed) mutable {
                 command.is_large = passed.ok();
                 const Status plain = kv::validate_bounds(command, kPlainBounds);
-                if (passed.ok() || plain.ok()) return done(Status(), kept.get(), command);
-                const StatusCode code =
-                    passed.cause() == Cause::kOlderRelease ? StatusCode::kOverLimit : passed.code();
-                done({code, plain.reason() + " for now: " + passed.reason()}, kept.get(), command);
+                if (passed.ok() || plain.ok()) {
+                  return propose(kept.get(), command, 0, std::move(trace), std::move(done));
+                }
+                const Status refusal(
+                    passed.cause() == Cause::kOlderRelease ? StatusCode::kOverLimit : passed.code(),
+                    plain.reason() + " for now: " + passed.reason());
+                end_trace(trace, refusal);
+                done(refusal, {});
               });
 }
 

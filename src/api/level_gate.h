@@ -19,6 +19,10 @@ class LevelGate {
   // Cause::kOlderRelease. `done` runs once, perhaps before the call returns.
   using Passed = UniqueFunction<void(const Status& status)>;
   virtual void pass(Features feature, bool may_raise, Passed done) = 0;
+  // Whether the cluster is new, and is about to raise its level.
+  virtual bool is_founding() const = 0;
+  // Runs `task` when that is no longer so: at once, or within seconds.
+  virtual void after_founding(UniqueFunction<void()> task) = 0;
   // The features that a new member must have.
   virtual Features level() const = 0;
 };

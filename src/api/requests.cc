@@ -29,6 +29,17 @@ const char* name_of_coordination(kv::Command::Kind kind) {
   }
 }
 
+// Whether a command fails in every state that has no lease.
+bool fails_without_lease(const kv::Command& command) {
+  const kv::Transaction* const transaction = command.transaction.get();
+  if (transaction == nullptr) {
+    return command.kind == kv::Command::Kind::kRenew || command.kind == kv::Command::Kind::kRevoke;
+  }
+  const auto has_lease = [](const kv::Step& step) { return step.lease != 0; };
+  return std::ranges::any_of(transaction->then, has_lease) &&
+         (transaction->compares.empty() || std::ranges::any_of(transaction->otherwise, has_lease));
+}
+
 std::uint64_t draw_seed() {
   std::random_device device;
   return std::uint64_t{device()} << 32U | device();
@@ -178,6 +189,13 @@ void Requests::note_write(WriteWatch::Kind kind, const Status& status) {
 // as a put is. No client has the key, so it waits for no lock.
 void Requests::try_health(const Caller& caller, bool writes,
                           UniqueFunction<void(const Status&)> done) {
+  // A script that has waited for health may stop a replica next, and the level needs all of them.
+  if (gate_ != nullptr && gate_->is_founding()) {
+    return gate_->after_founding(
+        [this, kept = KeptCaller(caller), writes, done = std::move(done)]() mutable {
+          try_health(kept.get(), writes, std::move(done));
+        });
+  }
   auto ended = [done = std::move(done)](const Status& status, const auto&... /*result*/) mutable {
     done(status.code() == StatusCode::kNotFound ? Status() : status);
   };
@@ -207,6 +225,23 @@ Status Requests::admit() const {
 void Requests::serve_coordination(replica::Manager& manager, LevelGate& gate) {
   manager_ = &manager;
   gate_ = &gate;
+  held_.emplace(manager.store(), gate);
+}
+
+void Requests::hold(const Caller& caller, kv::Command command, TracePtr trace, Submitted done) {
+  const kv::Transaction* const transaction = command.transaction.get();
+  held_->hold(transaction, [this, kept = KeptCaller(caller), command = std::move(command),
+                            trace = std::move(trace),
+                            done = std::move(done)](const Status& status) mutable {
+    if (!status.ok()) {
+      end_trace(trace, status);
+      done(status, {});
+    } else if (must_raise_level(kept.get(), command)) {
+      submit_at_level(kept.get(), std::move(command), std::move(trace), std::move(done));
+    } else {
+      propose(kept.get(), command, 0, std::move(trace), std::move(done));
+    }
+  });
 }
 
 // Under 2pc and forward a position means nothing at another replica. Redis can lose writes that it
@@ -269,13 +304,10 @@ Status Requests::check_lease(const Caller& caller, const char* procedure,
   return status.ok() ? status : denied(caller.address, std::move(status));
 }
 
-// Before the level is raised there is no lease, so a call that names one need not raise it.
+// Before the level is raised there is no lease, so a call that needs one need not raise it.
 void Requests::pass_gate(const Caller& caller, kv::Command command, kv::LeaseId named,
                          TracePtr trace, Coordinated done) {
-  using enum kv::Command::Kind;
-  const bool may_raise =
-      command.kind != kRenew && command.kind != kRevoke && (command.kind == kGrant || named == 0);
-  gate_->pass(kFeatureLeases, may_raise,
+  gate_->pass(kFeatureLeases, !fails_without_lease(command),
               [this, kept = KeptCaller(caller), named, command = std::move(command),
                trace = std::move(trace), done = std::move(done)](const Status& passed) mutable {
                 if (!passed.ok()) {

@@ -11,6 +11,7 @@
 
 #include "api/access_rules.h"
 #include "api/backend.h"
+#include "api/held_writes.h"
 #include "api/latency_meter.h"
 #include "api/level_gate.h"
 #include "api/request.h"
@@ -61,9 +62,9 @@ class Requests {
   // From now on only what these rules grant is allowed. They must outlive the object; their owner
   // may assign new ones.
   void enforce(const AccessRules& access) { access_ = &access; }
-  // Null: everybody is an admin.
   Logger& logger() const { return logger_; }
   std::uint64_t writes_store_full() const { return writes_store_full_; }
+  // Null: everybody is an admin.
   const AccessRules* access() const { return access_; }
   bool is_admin(const Caller& caller) const {
     return access_ == nullptr || access_->is_admin(caller);
@@ -161,13 +162,15 @@ class Requests {
 
   // Sets Command::is_large. True if the command needs that, and the cluster lacks the level.
   bool must_raise_level(const Caller& caller, kv::Command& command) const;
-  using Raised = UniqueFunction<void(const Status&, const Caller&, const kv::Command&)>;
-  void raise_level(const Caller& caller, kv::Command command, Raised done);
+  using Submitted = UniqueFunction<void(const Status& status, const replica::WriteResult& write)>;
   void read_size(LimitDone done);
 
-  // Proposes a command that has passed the rules, after the level is raised if it needs that.
+  // Proposes a command that has passed the rules. First it may wait among the held writes, and then
+  // for the level.
   template <typename Done>
   void submit(const Caller& caller, kv::Command& command, Position seen, TracePtr trace, Done done);
+  void hold(const Caller& caller, kv::Command command, TracePtr trace, Submitted done);
+  void submit_at_level(const Caller& caller, kv::Command command, TracePtr trace, Submitted done);
   template <typename Done>
   void propose(const Caller& caller, const kv::Command& command, Position seen, TracePtr trace,
                Done done);
@@ -183,6 +186,7 @@ class Requests {
   LatencyMeter latency_{loop_};
   replica::Manager* manager_ = nullptr;  // both are null unless coordination is served
   LevelGate* gate_ = nullptr;
+  std::optional<HeldWrites> held_;  // the same
   const AccessRules* access_ = nullptr;
   Random lease_ids_;
   ResultShares shares_;
@@ -199,16 +203,13 @@ class Requests {
 template <typename Done>
 void Requests::submit(const Caller& caller, kv::Command& command, Position seen, TracePtr trace,
                       Done done) {
-  if (!must_raise_level(caller, command)) {
-    return propose(caller, command, seen, std::move(trace), std::move(done));
+  if (held_ && held_->must_hold(command)) {
+    hold(caller, std::move(command), std::move(trace), std::move(done));
+  } else if (must_raise_level(caller, command)) {
+    submit_at_level(caller, std::move(command), std::move(trace), std::move(done));
+  } else {
+    propose(caller, command, seen, std::move(trace), std::move(done));
   }
-  raise_level(caller, std::move(command),
-              [this, trace = std::move(trace), done = std::move(done)](
-                  const Status& status, const Caller& kept, const kv::Command& marked) mutable {
-                if (status.ok()) return propose(kept, marked, 0, std::move(trace), std::move(done));
-                end_trace(trace, status);
-                done(status, replica::WriteResult());
-              });
 }
 
 template <typename Done>

@@ -19,6 +19,9 @@ constexpr const char* kDiskIsNearlyFull =
     "the disk has less than 64 MiB free: only deletes are taken, and below 32 MiB nothing";
 constexpr const char* kRedisTakesNoPuts = "Redis takes no puts";
 
+// The first use of a feature in an upgraded cluster waits for a member.
+constexpr const char* kNeedsAllMembers = "needs all members, with version";
+
 // Why a write is refused.
 inline std::string full_disk_of(ReplicaId replica) {
   return "the disk of replica " + std::to_string(replica.value) + " " + kIsNearlyFull;
@@ -32,6 +35,7 @@ inline std::string full_memory_of(ReplicaId replica) {
 
 // The cause of a refusal by a server.
 inline Cause cause_of_refusal(std::string_view reason) {
+  if (reason.find(kNeedsAllMembers) != std::string_view::npos) return Cause::kNeedsAllMembers;
   const bool is_full = reason.find(kIsNearlyFull) != std::string_view::npos ||
                        reason.find(kNoMajorityHasRoom) != std::string_view::npos;
   return is_full ? Cause::kDiskFull : Cause::kOther;

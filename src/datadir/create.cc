@@ -70,6 +70,8 @@ Status create_replica(const DataOptions& options, ReplicaFiles& files) {
   status = store.put_metadata(kRecordKey, first_record(files.identity()).encode());
   if (status.ok() && !options.join.empty()) {
     status = store.put_metadata(kJoinedKey, xdr::encode(MembersAt()));
+  } else if (status.ok() && files.has_common_log()) {
+    status = store.put_metadata(kFounderKey, "yes");
   }
   if (status.ok()) status = store.put_metadata(kIdentityKey, files.identity().encode());
   return status.ok() ? files.directory().finish_replica() : status;

@@ -47,6 +47,8 @@ constexpr const char* kJoinedKey = "joined";
 constexpr const char* kNewestMembersKey = "told";
 // Under 2pc and forward: protocol::ListRecord.
 constexpr const char* kListKey = "list";
+// Not empty: the replica was created with its cluster, which is to raise its level at once.
+constexpr const char* kFounderKey = "founder";
 // replica::LeaseTimer::Memory.
 constexpr const char* kLeaseTimesKey = "lease_times";
 // This replica, as it was in the last list that had it.

@@ -176,6 +176,12 @@ Status load_lease_times(ReplicaData& data) {
   return found.status();
 }
 
+Status load_founder(ReplicaData& data) {
+  const Result<std::optional<std::string>> found = data.files.store().metadata(kFounderKey);
+  data.is_founder = found.ok() && !found.value().value_or("").empty();
+  return found.status();
+}
+
 Status check_replicas(const DataOptions& options, const std::vector<ReplicaAddress>& replicas,
                       const ReplicaData& data) {
   if (data.files.identity().single) return {};
@@ -261,6 +267,7 @@ Result<std::unique_ptr<ReplicaData>> try_to_open(const DataOptions& options,
   if (status.ok()) status = load_record(options, data->files, data->record);
   if (status.ok()) status = load_received(options, data->files, data->received);
   if (status.ok()) status = load_lease_times(*data);
+  if (status.ok()) status = load_founder(*data);
   if (status.ok()) status = meet_cluster(options, data->files, data->record.disk, data->members);
   if (status.ok() && data->members.newest().slot == 0) {
     status = fits.ok() ? check_replicas(options, replicas, *data) : fits;

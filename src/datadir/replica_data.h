@@ -35,6 +35,7 @@ struct ReplicaData {
   Incarnation incarnation = 0;
   std::string lease_times;  // replica::LeaseTimer::Memory::saved
   Position received = 0;    // protocol::Recovery::received
+  bool is_founder = false;  // see kFounderKey
   // Set if the state was damaged. The store is empty then, and must not be used: the replica waits
   // for the state of another one, and then starts again. Only with paxos, and with a whole log.
   std::optional<LostState> lost;

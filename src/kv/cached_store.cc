@@ -255,7 +255,8 @@ EventPage CachedStore::events(const EventQuery& query) const {
   } else if (const Found key = query.range.is_one_key() ? find(query.range.first) : Found();
              !is_compacted && key.entry && key.entry->modified < query.from) {
     page.next = applied() + 1;  // the key itself shows that nothing was missed
-  } else if (query.from >= coordination_.oldest()) {
+  } else if (query.from >= coordination_.oldest() ||
+             (!is_compacted && query.range.is_one_key() && !key.is_known)) {
     page.is_on_disk = true;
   } else {
     page.oldest = coordination_.oldest();
@@ -264,7 +265,14 @@ EventPage CachedStore::events(const EventQuery& query) const {
   return page;
 }
 
+// A watch of one key loads that key first, which may show that it needs no history.
 void CachedStore::read_events(const EventQuery& query, EventsDone done) {
+  if (query.range.is_one_key() && !find(query.range.first).is_known) {
+    return load({{query.range.first}}, [this, query, done = std::move(done)] {
+      EventPage page = events(query);
+      page.is_on_disk ? read_events(query, done) : done(std::move(page));
+    });
+  }
   read_history(query, durable_,
                [this, from = query.from, done = std::move(done)](std::optional<EventPage> page) {
                  if (!page) page.emplace().oldest = std::max(coordination_.oldest(), from + 1);

@@ -46,6 +46,7 @@ class CachedStore : public Store {
   CachedStore& operator=(const CachedStore&) = delete;
 
   Found find(std::string_view key) const override { return cache_.find(key); }
+  bool knows_all_keys() const override { return cache_.is_complete(); }
   void load(Wanted wanted, UniqueFunction<void()> done) override;
   void scan(const Scan& scan, ScanDone done) override;
   Position pin() override;

@@ -21,14 +21,16 @@ void Journal::keep_history(std::size_t bytes_max, Position on_disk) {
 void Journal::begin(Position position) {
   last_ = position;
   if (!has_history()) begun_ = first_ = position + 1;
-  old_value_bytes_max_ = old_value_bytes_ + kOldValuesMax;
+  replaced_bytes_ = 0;
 }
 
 void Journal::add(const Change& change, const EntryInRange* before) {
   Record::Content content{last_, change.key, change.entry ? &*change.entry : nullptr,
                           has_history() ? before : nullptr};
   if (content.before != nullptr) {
-    content.keeps_old_value = old_value_bytes_ + before->value.size() <= old_value_bytes_max_;
+    // A value that the cache lacks counts too. So the same records lack theirs at every replica.
+    replaced_bytes_ += before->value_size();
+    content.keeps_old_value = replaced_bytes_ <= kOldValuesMax;
     if (content.keeps_old_value) old_value_bytes_ += before->value.size();
   }
   Record::write(content, allocate(Record::size_of(content)));

@@ -92,7 +92,7 @@ class Journal {
   std::size_t bytes_ = 0;   // of the others
   std::size_t untaken_bytes_ = 0;
   std::uint64_t old_value_bytes_ = 0;
-  std::uint64_t old_value_bytes_max_ = 0;  // for the present position
+  std::uint64_t replaced_bytes_ = 0;  // of the values that the present position has replaced
 };
 
 }  // namespace rkv::kv

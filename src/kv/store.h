@@ -53,6 +53,8 @@ class Store {
 
   // Answers from memory, at applied().
   virtual Found find(std::string_view key) const = 0;
+  // If true, every find() has Found::is_known.
+  virtual bool knows_all_keys() const { return false; }
   // Brings keys into memory. While `done` runs, find() knows all of them. It also has the values of
   // the first `values` keys, as far as these have kLoadedBytesMax together.
   static constexpr std::size_t kLoadedBytesMax = Journal::kOldValuesMax;

@@ -4,12 +4,16 @@
 #include <string>
 #include <utility>
 
+#include "base/reasons.h"
 #include "kv/command.h"
 #include "wire/peer_messages.h"
 
 namespace rkv::members {
 
-LevelRaiser::LevelRaiser(const Environment& environment) : environment_(environment) {
+LevelRaiser::LevelRaiser(const Environment& environment)
+    : environment_(environment),
+      founding_(founding_environment(), environment.data.is_founder && !environment.data.lost &&
+                                            (level_of_state() & kFeatureLarge) == 0) {
   environment.service.add(
       wire::kRaiseLevel, [this](ReplicaId, const wire::FeatureList& wanted, auto done) {
         if ((wanted.features & ~kOwnFeatures) != 0)
@@ -17,6 +21,14 @@ LevelRaiser::LevelRaiser(const Environment& environment) : environment_(environm
         const auto waiting = std::make_shared<decltype(done)>(std::move(done));
         mark_directory(wanted.features, [waiting, wanted] { (*waiting)(wanted); });
       });
+}
+
+FoundingLevel::Environment LevelRaiser::founding_environment() {
+  return {environment_.timers, [this] { return check_members(kFeatureLeases | kFeatureLarge); },
+          [this](const std::function<void()>& ended) {
+            pass_now(kFeatureLarge, true, [ended](const Status& /*status*/) { ended(); });
+          },
+          [this] { environment_.data.metadata.put(datadir::kFounderKey, "", [] {}); }};
 }
 
 Features LevelRaiser::level_of_state() const {
@@ -29,6 +41,10 @@ Features LevelRaiser::level() const {
 
 void LevelRaiser::after_turn() {
   if (level() != environment_.data.files.identity().level) mark_directory(level(), [] {});
+  if (!founding_.is_open()) return;
+  const ReplicaId leader = environment_.manager.role().leader;
+  founding_.step(
+      {is_raised(kFeatureLarge), leader != ReplicaId{}, leader == environment_.cluster.self});
 }
 
 void LevelRaiser::mark_directory(Features features, std::function<void()> done) {
@@ -44,8 +60,15 @@ void LevelRaiser::mark_directory(Features features, std::function<void()> done) 
   environment_.data.metadata.put(datadir::kIdentityKey, identity.encode(), std::move(done));
 }
 
-// This replica may only lag behind the command that has raised the level.
 void LevelRaiser::pass(Features feature, bool may_raise, Passed done) {
+  if (is_raised(feature)) return done(Status());
+  founding_.await([this, feature, may_raise, done = std::move(done)]() mutable {
+    pass_now(feature, may_raise, std::move(done));
+  });
+}
+
+// This replica may only lag behind the command that has raised the level.
+void LevelRaiser::pass_now(Features feature, bool may_raise, Passed done) {
   if (is_raised(feature)) return done(Status());
   environment_.manager.when_readable(
       {}, [this, feature, may_raise, done = std::move(done)](const Status& status) mutable {
@@ -67,14 +90,22 @@ std::set<ReplicaId> LevelRaiser::other_members() const {
   return ids;
 }
 
+// An older member is named before one that is only down.
+Status LevelRaiser::check_members(Features features) const {
+  Status first;
+  for (const ReplicaId id : other_members()) {
+    Status status = environment_.peers.check_features(id, features);
+    if (status.cause() == Cause::kOlderRelease) return status;
+    if (first.ok()) first = std::move(status);
+  }
+  return first;
+}
+
 // A mark is never taken back. So a first round marks nothing, and only shows that every member
 // answers and can write its disk.
 void LevelRaiser::raise() {
   others_ = other_members();
-  for (const ReplicaId id : others_) {
-    const Status status = environment_.peers.check_features(id, wanted());
-    if (!status.ok()) return finish(status);
-  }
+  if (const Status status = check_members(wanted()); !status.ok()) return finish(status);
   members_slot_ = environment_.manager.store().members().slot;
   call_all(0, [this] { call_all(wanted(), [this] { propose(); }); });
 }
@@ -109,16 +140,17 @@ void LevelRaiser::propose() {
 // Whatever became of the attempt, the calls that waited for it were not run.
 void LevelRaiser::finish(const Status& status) {
   const Features feature = waiting_.front().feature;
-  const char* const need =
-      feature == kFeatureLarge
-          ? "the first use of the higher limits, or of a limit of size, needs all members, with "
-            "version 0.3.0 or later; "
-          : "the first use of leases needs all members, with version 0.2.0 or later; ";
+  const bool is_large = feature == kFeatureLarge;
+  const std::string need =
+      fmt::format("the first use of {} {} {} or later; ",
+                  is_large ? "the higher limits, or of a limit of size," : "leases or compactions",
+                  kNeedsAllMembers, is_large ? "0.3.0" : "0.2.0");
   const Status result =
       status.ok() ? status
                   : Status(StatusCode::kUnavailable, need + status.reason(), status.cause());
   for (Waiting& each : std::exchange(waiting_, {})) {
-    each.feature == feature ? each.done(result) : pass(each.feature, true, std::move(each.done));
+    each.feature == feature ? each.done(result)
+                            : pass_now(each.feature, true, std::move(each.done));
   }
 }
 

@@ -9,14 +9,16 @@
 #include "base/cluster.h"
 #include "base/log.h"
 #include "datadir/replica_data.h"
+#include "members/founding_level.h"
 #include "peers/peer_service.h"
 #include "peers/peers.h"
 #include "replica/manager.h"
 
 namespace rkv::members {
 
-// Raises the level of a paxos cluster at the first use of a feature, and serves RAISE_LEVEL; kv.x
-// has the steps. Until then each replica can go back to the older program. For the loop's thread.
+// Raises the level of a paxos cluster, and serves RAISE_LEVEL; kv.x has the steps. A new cluster
+// raises it at once. An upgraded one waits for the first use of a feature, and until then each
+// replica can go back to the older program. For the loop's thread.
 class LevelRaiser final : public api::LevelGate {
  public:
   struct Environment {
@@ -26,12 +28,15 @@ class LevelRaiser final : public api::LevelGate {
     peers::Peers& peers;
     peers::PeerService& service;
     Logger& logger;
+    env::Timers& timers;
   };
   // Everything passed by reference must outlive the object.
   explicit LevelRaiser(const Environment& environment);
 
   bool is_raised(Features feature) const override { return (level_of_state() & feature) != 0; }
   void pass(Features feature, bool may_raise, Passed done) override;
+  bool is_founding() const override { return founding_.is_awaited(); }
+  void after_founding(UniqueFunction<void()> task) override { founding_.await(std::move(task)); }
   Features level() const override;
   // Call it after each turn. A replica that has joined while the level was raised learns of it
   // here.
@@ -47,6 +52,9 @@ class LevelRaiser final : public api::LevelGate {
   Features wanted() const { return waiting_.front().feature | kFeatureLeases; }
   void mark_directory(Features features, std::function<void()> done);
   std::set<ReplicaId> other_members() const;
+  Status check_members(Features features) const;
+  FoundingLevel::Environment founding_environment();
+  void pass_now(Features feature, bool may_raise, Passed done);
   void raise();
   // Calls RAISE_LEVEL at all members, and then `next` if all have answered.
   void call_all(Features features, const std::function<void()>& next);
@@ -61,6 +69,8 @@ class LevelRaiser final : public api::LevelGate {
   std::set<ReplicaId> others_;
   std::size_t unanswered_ = 0;
   Status failure_;
+
+  FoundingLevel founding_;
 };
 
 }  // namespace rkv::members

@@ -139,6 +139,7 @@ class Manager {
   // For how long this replica has had the oldest change in its history, at least.
   Duration history_age(TimePoint now) const;
   const kv::Store& store() const { return store_; }
+  kv::Store& store() { return store_; }  // for loads; only the manager applies and saves
 
   const protocol::Guarantees& guarantees() const { return guarantees_; }
   // The current epoch of operations, as far as this replica knows.

@@ -185,7 +185,7 @@ members::Changes& ReplicaNode::make_changes() {
 
 void ReplicaNode::serve_coordination() {
   level_raiser_.emplace(members::LevelRaiser::Environment{
-      environment_.cluster, *data_, manager_, peers_, peer_service_, environment_.logger});
+      environment_.cluster, *data_, manager_, peers_, peer_service_, environment_.logger, timers_});
   requests_.serve_coordination(manager_, *level_raiser_);
   environment_.metrics.add_gauge(
       kLevelCounter, "the features that a program needs to open this directory, as bits",

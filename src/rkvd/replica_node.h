@@ -90,10 +90,10 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   members::Changes& changes_;
   members::Membership membership_;
   members::Editor editor_;
+  net::LoopTimers timers_{environment_.loop};
   std::optional<members::LevelRaiser> level_raiser_;  // under paxos
   std::unique_ptr<RoleFailures> role_failures_;       // null without --fail
   RoleLog role_log_;
-  net::LoopTimers timers_{environment_.loop};
   std::optional<transfer::DailyHash> daily_hash_;  // without state_transfer_
   net::EventLoop::TimerId turn_timer_ = 0;
   TimePoint turn_timer_at_ = kNever;
