@@ -20,6 +20,7 @@
 #include "http/probes.h"
 #include "net/descriptor_budget.h"
 #include "net/files.h"
+#include "posix/memory_allowed.h"
 
 namespace rkv::etcd {
 namespace {
@@ -70,7 +71,8 @@ constexpr std::array<OptionText, 24> kGatewayOptions = {{
     {"crl", "FILE", "lists of the revoked certificates of rkvd"},
     {"memory-mb", "N",
      "MiB for replies that are being read from rkv, and as much for those that wait for their "
-     "clients; a list may have 3/4 of it, another reply half (default 512)"},
+     "clients; a list may have 3/4 of it, another reply half (default 512, or a quarter of what "
+     "its cgroup, ulimit and the machine allow)"},
     {"spool-dir", "DIR", "a snapshot needs room for all data there (default /var/tmp)"},
     {"connections-max", "N", "further connections are closed (default 16384)"},
     {"log-level", "LEVEL", "error, warning or info (default)"},
@@ -243,6 +245,9 @@ Result<GatewayOptions> read_gateway_options(int argument_count, const char* cons
   Result<Given> read = given_options(all.value());
   if (!read.ok()) return read.status();
   Given& given = read.value();
+  // The gateway may take twice this, and so half of what is allowed, as rkvd does.
+  options.limits.bytes_max =
+      std::min<std::uint64_t>(options.limits.bytes_max, posix::memory_allowed() / 4);
   for (const Status& status :
        {read_servers(given, options), read_addresses(given, options), read_http(given, options),
         check_tls_options(given), read_tls_side(given, "tls-", options.client_tls),

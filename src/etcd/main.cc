@@ -21,6 +21,7 @@
 #include "etcd/server.h"
 #include "http/probes.h"
 #include "posix/log_sink.h"
+#include "posix/memory_allowed.h"
 #include "posix/service_manager.h"
 #include "posix/system.h"
 
@@ -78,6 +79,7 @@ class Program final : public net::EventLoop::Handler {
                                options_.listen.front().address.to_string() +
                                (options_.client_tls.context() == nullptr ? "" : " with TLS");
       logger_->info("{}", line);
+      posix::log_memory(*logger_, options_.limits.bytes_max, 2);
       const Presence presence(backend_, target_of(options_), options_.listen.front().address);
       log_failure(manager.ready(line));
       loop_.run_until([this] { return has_ended(); }, kNever);

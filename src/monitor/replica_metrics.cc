@@ -63,6 +63,14 @@ void add_cache_metrics(const datadir::ReplicaFiles& files, Metrics& metrics) {
         return static_cast<std::uint64_t>(std::ceil(files.store().read_times().sum_s * 1e3));
       },
       kShown);
+  metrics.add_problem(
+      [&files] {
+        if (files.store().memory_use().has_room_for_leases) return std::string();
+        return std::string(
+            "leases take half of the cache, so new leases and locks are refused: let some end, or "
+            "raise rkvd --memory-mb");
+      },
+      kShown);
   metrics.add_histogram("rkv_disk_read_duration_seconds", "time of a read of a key from disk",
                         [&files] { return files.store().read_times(); });
 }

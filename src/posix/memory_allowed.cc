@@ -21,24 +21,40 @@ std::uint64_t least_along(const std::string& root, std::filesystem::path group, 
   }
 }
 
-// A line is "0::PATH" for version 2, and "N:memory:PATH" for version 1.
-std::uint64_t memory_of_cgroup() {
+// Version 1 also tells the limits of groups above this one that a container cannot see.
+std::uint64_t inherited_limit(const std::string& folder) {
+  std::ifstream numbers(folder + "/memory.stat");
+  std::string name;
+  for (std::uint64_t bytes = 0; numbers >> name >> bytes;) {
+    if (name == "hierarchical_memory_limit") return bytes;
+  }
+  return UINT64_MAX;
+}
+
+}  // namespace
+
+// A line is "0::PATH" for version 2, and "N:CONTROLLER,...:PATH" for version 1.
+std::uint64_t memory_of_cgroup(const std::string& root) {
   std::uint64_t least = UINT64_MAX;
-  std::ifstream groups("/proc/self/cgroup");
+  const std::string mounts = root + "/sys/fs/cgroup/";
+  std::ifstream groups(root + "/proc/self/cgroup");
   for (std::string line; std::getline(groups, line);) {
     const std::size_t path_at = line.find(":/");
     if (path_at == std::string::npos) continue;
     const std::string group = line.substr(path_at + 1);
-    if (line.starts_with("0::")) {
-      least = std::min(least, least_along("/sys/fs/cgroup", group, "memory.max"));
-    } else if (line.substr(0, path_at).ends_with(":memory")) {
-      least = std::min(least, least_along("/sys/fs/cgroup/memory", group, "memory.limit_in_bytes"));
+    const std::size_t controllers_at = line.find(':') + 1;
+    const std::string controllers = line.substr(controllers_at, path_at - controllers_at);
+    const std::string mount = mounts + controllers;
+    if (controllers.empty()) {
+      least = std::min({least, least_along(mount, group, "memory.max"),
+                        least_along(mount, group, "memory.high")});
+    } else if (controllers.find("memory") != std::string::npos) {
+      least = std::min({least, least_along(mount, group, "memory.limit_in_bytes"),
+                        inherited_limit(mount + group), inherited_limit(mount)});
     }
   }
   return least;
 }
-
-}  // namespace
 
 std::uint64_t memory_allowed() {
   std::uint64_t least = static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)) *
@@ -47,7 +63,17 @@ std::uint64_t memory_allowed() {
     rlimit limit{};
     if (getrlimit(resource, &limit) == 0) least = std::min<std::uint64_t>(least, limit.rlim_cur);
   }
-  return std::min(least, memory_of_cgroup());
+  return std::min(least, memory_of_cgroup(""));
+}
+
+void log_memory(Logger& logger, std::uint64_t option_bytes, unsigned times) {
+  const std::uint64_t option_mib = option_bytes >> 20U;
+  const std::uint64_t allowed_mib = memory_allowed() >> 20U;
+  const std::string line = fmt::format("--memory-mb is {}; cgroup, ulimit and machine allow {} MiB",
+                                       option_mib, allowed_mib);
+  if (option_mib * times <= allowed_mib) return logger.info("{}", line);
+  logger.warning("{}, but this process may take {} MiB, and then be killed", line,
+                 option_mib * times);
 }
 
 std::uint64_t memory_resident() {

@@ -11,6 +11,7 @@
 #include "base/security_counters.h"
 #include "datadir/open.h"
 #include "net/files.h"
+#include "posix/memory_allowed.h"
 #include "posix/system.h"
 #include "rkvd/daemon_redis_options.h"
 #include "rkvd/gateway_node.h"
@@ -210,6 +211,7 @@ Status Daemon::register_with_rpcbind() {
 void Daemon::announce() {
   const ReplicaAddress* const own = cluster_.find(cluster_.self);
   if (own != nullptr && node_->has_peers()) security_->check_own_host(own->host);
+  posix::log_memory(logger_, options_.memory_bytes, 1);
   check_certificates();
   limit_watch_.emplace(metrics_, loop_, logger_);
   loop_.post([this] {
