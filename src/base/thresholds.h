@@ -55,11 +55,15 @@ struct Thresholds {
   std::size_t busy_batch_bytes = scaled(24 * kMib);
   std::size_t memtable_bytes = scaled(32 * kMib, 64 * kKib);
   // RocksDB's level 1, and each of its tables. The next level has ten times the size, in tables of
-  // twice the size.
+  // twice the size. So the reserve on the disk always holds a copy of a table.
   std::size_t level_bytes = scaled(256 * kMib);
-  std::size_t table_bytes = scaled(64 * kMib);
+  std::size_t table_bytes = scaled(16 * kMib);
   // A file of large values. A nearly full disk must hold a copy of it.
-  std::size_t value_file_bytes = scaled(32 * kMib);
+  std::size_t value_file_bytes = scaled(16 * kMib);
+  // If the state has fewer bytes for each of these files, they are merged.
+  std::size_t bytes_per_value_file = scaled(2 * kMib);
+  // One step copies this much of them. It holds the largest file of any release.
+  std::size_t copied_bytes = scaled(256 * kMib, 40 * kMib);
   // No file is rewritten to free less than this.
   std::size_t reclaimed_bytes_min = scaled(kMib);
   std::size_t history_file_bytes = scaled(64 * kMib);  // a save may exceed it

@@ -18,9 +18,12 @@ namespace {
 constexpr const char* kClientSocketName = "client";
 constexpr const char* kPeerSocketName = "peer";
 
-// RocksDB holds up to 256 files. The rest is for the log, transfers of the state, connections to
-// peers and Redis, listeners, and files that a reload reads.
-constexpr std::size_t kDescriptorReserve = 512;
+// For the log, transfers of the state, connections to peers and Redis, listeners, and files that a
+// reload reads.
+constexpr std::size_t kDescriptorReserve = 256;
+// RocksDB gets this part of the descriptors. The most is enough for 128 GiB of large values.
+constexpr std::size_t kPartForStore = 16;
+constexpr std::size_t kStoreFilesMax = 8192;
 
 // Other replicas have a port and limits of their own, so that clients cannot use up its capacity.
 rpc::ServerLimits peer_limits() {
@@ -126,7 +129,9 @@ std::string set_port_limits(std::uint64_t descriptors, Options& options) {
   }
   ports.push_back({"client port", &options.client_limits.connections_max,
                    with_tls(security.tls != net::TlsMode::kOff, security.handshakes)});
-  return net::fit_to_descriptors(descriptors, kDescriptorReserve, ports);
+  std::size_t& files = options.store_limits.open_files_max;
+  files = std::clamp<std::uint64_t>(descriptors / kPartForStore, files, kStoreFilesMax);
+  return net::fit_to_descriptors(descriptors, kDescriptorReserve + files, ports);
 }
 
 Result<Ports> open_ports(const Options& options, const ReplicaAddress& own,

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "base/thresholds.h"
 #include "storage/small_tables.h"
 
 namespace rkv::storage {
@@ -25,12 +26,7 @@ constexpr std::uint64_t kCompactionBuffer = std::uint64_t{1} << 60U;
 
 // Large values are in files of their own. A compaction copies those that it meets in the oldest
 // files, up to this share of the files. The first one is RocksDB's default.
-struct CopiedShare {
-  double value;
-  const char* text;
-};
-constexpr std::array<CopiedShare, 5> kCopiedShares = {
-    {{0.25, "0.25"}, {0.125, "0.125"}, {0.0625, "0.0625"}, {0.03125, "0.03125"}, {0, "0"}}};
+constexpr std::array kCopiedShares = {0.25, 0.125, 0.0625, 0.03125, 0.0};
 
 // Large values are copied only while there is a byte of garbage for this many live ones.
 constexpr std::uint64_t kLivePerGarbageMax = 4;
@@ -47,34 +43,18 @@ ValueFile sum_of(const std::vector<ValueFile>& files, double share) {
 }
 
 // The garbage of all files counts, because the oldest ones must go before later ones can.
-const CopiedShare& share_to_copy(const std::vector<ValueFile>& files, std::uint64_t bytes_max) {
+double share_to_copy(const std::vector<ValueFile>& files, std::uint64_t bytes_max) {
   const ValueFile all = sum_of(files, 1);
   if (all.garbage * kLivePerGarbageMax <= all.live) return kCopiedShares.back();
-  return *std::find_if(kCopiedShares.begin(), kCopiedShares.end(), [&](const CopiedShare& share) {
-    return sum_of(files, share.value).live <= bytes_max;  // true for the last one
+  return *std::find_if(kCopiedShares.begin(), kCopiedShares.end(), [&](double share) {
+    return sum_of(files, share).live <= bytes_max;  // true for the last one
   });
 }
 
 }  // namespace
 
-std::vector<ValueFile> value_files(rocksdb::DB& database) {
-  rocksdb::ColumnFamilyMetaData content;
-  database.GetColumnFamilyMetaData(&content);
-  std::sort(content.blob_files.begin(), content.blob_files.end(),
-            [](const auto& a, const auto& b) { return a.blob_file_number < b.blob_file_number; });
-  std::vector<ValueFile> files;
-  files.reserve(content.blob_files.size());
-  for (const rocksdb::BlobMetaData& file : content.blob_files) {
-    files.push_back({file.total_blob_bytes - file.garbage_blob_bytes, file.garbage_blob_bytes});
-  }
-  return files;
-}
-
 DiskSpace::DiskSpace(std::string directory, rocksdb::Env* env)
-    : directory_(std::move(directory)),
-      env_(env),
-      files_(rocksdb::NewSstFileManager(env)),
-      copied_share_(kCopiedShares.back().text) {
+    : directory_(std::move(directory)), env_(env), files_(rocksdb::NewSstFileManager(env)) {
   files_->SetCompactionBufferSize(kCompactionBuffer);
 }
 
@@ -95,30 +75,39 @@ std::uint64_t DiskSpace::file_bytes() const { return files_->GetTotalSize(); }
 
 std::uint64_t DiskSpace::room() const { return std::max(free_bytes(), kFloor) - kFloor; }
 
-bool DiskSpace::is_nearly_full() const { return free_bytes() < 2 * kDiskReserve; }
+std::uint64_t DiskSpace::reserve() const {
+  const double growth =
+      static_cast<double>(file_bytes()) / static_cast<double>(thresholds().large_state_bytes);
+  return static_cast<std::uint64_t>(std::max(growth, 1.0) * kDiskReserve);
+}
+
+bool DiskSpace::is_nearly_full() const { return free_bytes() < reserve() + kDiskReserve; }
 
 // If space is scarce, copies of large values may take a quarter of it. New tables take the rest.
 void DiskSpace::bound_compactions(rocksdb::DB& database) {
   const std::uint64_t room = std::max(free_bytes(), kCompactionReserve) - kCompactionReserve;
   const std::uint64_t total = files_->GetTotalSize();
-  if (std::exchange(listed_at_bytes_, total) != total) value_files_ = value_files(database);
-  const CopiedShare& share = share_to_copy(value_files_, room < 2 * total ? room / 4 : room);
-  set_copied_share(database, share.text);
-  const std::uint64_t copied = sum_of(value_files_, share.value).live;
+  if (std::exchange(listed_at_bytes_, total) != total)
+    value_files_ = FileLayout::of(database).values;
+  const double share =
+      fixed_share_.value_or(share_to_copy(value_files_, room < 2 * total ? room / 4 : room));
+  set_copied_share(database, share);
+  const std::uint64_t copied = std::min(sum_of(value_files_, share).live, room);
   const std::uint64_t tables = std::max(room - copied, kSmallTablesMax);
   files_->SetMaxAllowedSpaceUsage(total + tables + kCompactionBuffer);
 }
 
 // RocksDB writes its options to the disk each time.
-void DiskSpace::set_copied_share(rocksdb::DB& database, const char* share) {
+void DiskSpace::set_copied_share(rocksdb::DB& database, double share) {
   if (share == copied_share_) return;
   copied_share_ = share;
   // It is in force even if RocksDB cannot write its options.
-  database.SetOptions({{"blob_garbage_collection_age_cutoff", share}}).PermitUncheckedError();
+  database.SetOptions({{"blob_garbage_collection_age_cutoff", std::to_string(share)}})
+      .PermitUncheckedError();
 }
 
-void DiskSpace::lift_bound(rocksdb::DB& database) {
-  set_copied_share(database, kCopiedShares.back().text);
+void DiskSpace::lift_bound(rocksdb::DB& database, double copied_share) {
+  set_copied_share(database, copied_share);
   files_->SetMaxAllowedSpaceUsage(0);  // no limit
 }
 

@@ -4,8 +4,11 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
+
+#include "storage/file_layout.h"
 
 namespace rocksdb {
 class DB;
@@ -14,14 +17,6 @@ class SstFileManager;
 }  // namespace rocksdb
 
 namespace rkv::storage {
-
-// A file of large values, in bytes.
-struct ValueFile {
-  std::uint64_t live = 0;
-  std::uint64_t garbage = 0;  // as far as compactions have found it
-};
-// The oldest file comes first. RocksDB copies large values in this order only.
-std::vector<ValueFile> value_files(rocksdb::DB& database);
 
 // The space on the disk of a RocksDB database. A compaction writes new files before it removes the
 // old ones, so it may run only if there is space for both. FORMAT.txt lists the reserves.
@@ -44,6 +39,9 @@ class DiskSpace {
   std::uint64_t recent_free_bytes() const;
   // The free bytes above the floor.
   std::uint64_t room() const;
+  // The free bytes that puts must leave. A large state needs room for its merges.
+  std::uint64_t reserve() const;
+  // Whether puts are refused, or soon will be.
   bool is_nearly_full() const;
 
   // Permits compactions that have space at present. RocksDB postpones the others. They copy large
@@ -52,19 +50,23 @@ class DiskSpace {
   void bound_compactions(rocksdb::DB& database);
   // Permits every compaction of tables until the next bound_compactions(). RocksDB's own bound
   // rests on what a compaction reads, which after deletes is far more than it writes.
-  void lift_bound(rocksdb::DB& database);
+  // They copy this share of the files of large values.
+  void lift_bound(rocksdb::DB& database, double copied_share);
+  // Later calls of bound_compactions() take this share; nothing: they choose one.
+  void fix_copied_share(std::optional<double> share) { fixed_share_ = share; }
 
  private:
   using Clock = std::chrono::steady_clock;
 
-  void set_copied_share(rocksdb::DB& database, const char* share);
+  void set_copied_share(rocksdb::DB& database, double share);
 
   const std::string directory_;
   rocksdb::Env* const env_;
   const std::shared_ptr<rocksdb::SstFileManager> files_;
   mutable std::atomic<std::uint64_t> last_free_ = 0;
   mutable std::atomic<Clock::time_point> last_free_expires_ = Clock::time_point();
-  const char* copied_share_;  // as the database has it
+  std::optional<double> fixed_share_;
+  double copied_share_ = 0;  // as the database has it
   std::vector<ValueFile> value_files_;
   std::uint64_t listed_at_bytes_ = 0;  // the size of all files when value_files_ was read
 };

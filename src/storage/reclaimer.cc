@@ -1,179 +1,213 @@
 #include "storage/reclaimer.h"
 
+#include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
-#include <rocksdb/sst_file_manager.h>
 
 #include <algorithm>
-#include <cstddef>
-#include <string>
-#include <vector>
+#include <utility>
 
 #include "base/thresholds.h"
-#include "storage/dead_tables.h"
-#include "storage/format.h"
+#include "storage/reclaim_pass.h"
+#include "storage/shadow_filter.h"
 #include "storage/small_tables.h"
 
 namespace rkv::storage {
 namespace {
 
-constexpr std::uint64_t kWritesPerGainMax = 8;  // bytes that it may write for each of them
+// The bytes that it may write for each one that it frees.
+constexpr std::uint64_t kWritesPerGain = 4;
+constexpr std::uint64_t kWritesPerGainWhenFull = 32;
+// A pass may end when this part of its garbage is left.
+constexpr std::uint64_t kPartLeftByPass = 16;
+constexpr int kPauseAfterStep = 3;  // times the time of a step in the background
+constexpr std::chrono::milliseconds kReclaimPauseMin{10};
 
-bool is_worth(std::uint64_t gain, std::uint64_t writes) {
-  return gain >= std::max(thresholds().reclaimed_bytes_min, writes / kWritesPerGainMax);
-}
-
-// 0 if RocksDB does not know it.
-std::uint64_t number_of(rocksdb::DB& database, const std::string& property) {
-  std::uint64_t number = 0;
-  return database.GetIntProperty(property, &number) ? number : 0;
-}
-
-std::uint64_t table_bytes(rocksdb::DB& database) {
-  return number_of(database, rocksdb::DB::Properties::kLiveSstFilesSize);
-}
-
-// The bytes of all records, without the garbage that merges have found among large values. Copying
-// a file of values frees that garbage. If the garbage counted here, the copy would lower this
-// number, and as many bytes of later deletes would go unnoticed.
-std::uint64_t held_bytes(rocksdb::DB& database) {
-  std::uint64_t bytes = table_bytes(database) + unflushed_bytes(database);
-  for (const ValueFile& file : value_files(database)) bytes += file.live;
-  return bytes;
-}
-
-// The bytes in tables of the records that are no entries: metadata and replies.
-std::uint64_t other_record_bytes(rocksdb::DB& database) {
-  const std::string first(1, kMetadataPrefix);
-  const std::string end(1, kReplyPrefix + 1);
-  const rocksdb::Range range(first, end);
-  std::uint64_t bytes = 0;
-  return database.GetApproximateSizes(&range, 1, &bytes).ok() ? bytes : table_bytes(database);
-}
-
-// The bytes of the deletes that a merge writes again, on their way to the last level.
-std::uint64_t carried_delete_bytes(rocksdb::DB& database) {
-  rocksdb::ColumnFamilyMetaData content;
-  database.GetColumnFamilyMetaData(&content);
-  std::uint64_t above = 0;
-  std::uint64_t carried = 0;
-  for (const rocksdb::LevelMetaData& level : content.levels) {
-    if (level.level > 1 && !level.files.empty()) carried = above;
-    for (const rocksdb::SstFileMetaData& table : level.files) {
-      above += table.size * table.num_deletions / std::max<std::uint64_t>(table.num_entries, 1);
-    }
+// A start does not know what was deleted before it. Each delete in the tables probably shadows a
+// record of the mean size.
+std::uint64_t garbage_of_deletes(const FileLayout& files, std::uint64_t held_bytes) {
+  std::uint64_t deletes = 0;
+  std::uint64_t puts = 1;
+  for (const TableFile& table : files.tables) {
+    deletes += table.deletes;
+    puts += table.records - table.deletes;
   }
-  return carried;
-}
-
-// How many of the oldest files to copy now. Garbage in later files may be worth the copies of
-// earlier ones that have none, and may take several steps to reach.
-std::size_t files_to_copy(const std::vector<ValueFile>& files, std::uint64_t tables,
-                          std::uint64_t room) {
-  if (room <= tables) return 0;
-  ValueFile sum;
-  std::size_t fitting = 0;
-  std::size_t worthwhile = 0;
-  for (std::size_t count = 1; count <= files.size(); ++count) {
-    const ValueFile& file = files[count - 1];
-    if (file.live > room - tables) break;
-    sum.live += file.live;
-    sum.garbage += file.garbage;
-    const std::uint64_t steps = 1 + sum.live / (room - tables);
-    if (steps == 1) fitting = count;
-    if (file.garbage > 0 && is_worth(sum.garbage, sum.live + steps * tables)) worthwhile = count;
-  }
-  return std::min(fitting, worthwhile);
+  return held_bytes / puts * std::min(deletes, puts);
 }
 
 }  // namespace
 
 std::uint64_t unflushed_bytes(rocksdb::DB& database) {
-  return number_of(database, rocksdb::DB::Properties::kCurSizeAllMemTables);
+  std::uint64_t bytes = 0;
+  return database.GetIntProperty(rocksdb::DB::Properties::kCurSizeAllMemTables, &bytes) ? bytes : 0;
 }
 
-Reclaimer::Reclaimer(DiskSpace& space)
-    : space_(space), dead_tables_(std::make_shared<DeadTables>()) {}
+Reclaimer::Reclaimer(rocksdb::DB& database, DiskSpace& space)
+    : database_(database), space_(space) {}
 
-std::shared_ptr<rocksdb::CompactionFilterFactory> Reclaimer::filters() const {
-  return dead_tables_;
+Reclaimer::~Reclaimer() { rocksdb::CancelAllBackgroundWork(&database_); }
+
+// ---- When and where the steps run ----
+
+std::chrono::milliseconds Reclaimer::pause() const {
+  const Clock::time_point next = next_step_;
+  if (next == Clock::time_point::max()) return kReclaimPauseMin;
+  return std::clamp(std::chrono::ceil<std::chrono::milliseconds>(next - Clock::now()),
+                    kReclaimPauseMin, kInterval);
 }
 
-// A snapshot keeps deleted values, so a compaction would write more than the state.
-void Reclaimer::step(rocksdb::DB& database, std::uint64_t state_bytes) {
-  if (std::chrono::steady_clock::now() < next_step_) return;
-  if (flush(database) && number_of(database, rocksdb::DB::Properties::kNumSnapshots) == 0) {
-    shrink_tables(database, state_bytes);
-    shrink_value_files(database);
+void Reclaimer::step(std::uint64_t state_bytes) {
+  if (state_bytes < state_bytes_) {
+    deleted_bytes_ += state_bytes_ - state_bytes;
+    has_shrunk_ = has_shrunk_ || deleted_bytes_ >= thresholds().reclaimed_bytes_min;
+    idle_at_bytes_ = 0;
   }
-  next_step_ = std::chrono::steady_clock::now() + kInterval;
+  state_bytes_ = state_bytes;
+  if (Clock::now() < next_step_.load()) return;
+  next_step_ = Clock::now() + kInterval;
+  space_.fix_copied_share(std::nullopt);
+  space_.is_nearly_full() ? step_in_turn() : step_in_background();
 }
 
-// Keeps the write-ahead log short: a start must write its content again. The flush frees that log,
-// so it may use a part of the floor meanwhile. False: it has no room, or has failed.
-bool Reclaimer::flush(rocksdb::DB& database) {
-  const std::uint64_t bytes = unflushed_bytes(database);
-  if (bytes < kSmallTablesMax / 2) return true;
-  if (space_.free_bytes() < bytes + DiskSpace::kFloor / 4) return false;
-  space_.bound_compactions(database);
+// The flush frees the write-ahead log, so it may use a part of the floor meanwhile. False: it has
+// no room, or has failed.
+bool Reclaimer::flush() {
+  if (space_.free_bytes() < unflushed_bytes(database_) + DiskSpace::kFloor / 4) return false;
+  space_.bound_compactions(database_);
   // RocksDB reports a failed disk to its listener as well.
-  if (!database.Flush({}).ok()) return false;
-  merge_small_tables(database);
+  if (!database_.Flush({}).ok()) return false;
+  merge_small_tables(database_);
   return true;
 }
 
-// Merges all tables. That also frees each file of large values that has only garbage.
-void Reclaimer::shrink_tables(rocksdb::DB& database, std::uint64_t state_bytes) {
-  const auto excess = [&] { return static_cast<std::int64_t>(held_bytes(database) - state_bytes); };
-  std::uint64_t garbage = held_bytes(database);
-  if (least_excess_) {
-    const std::int64_t present = excess();
-    least_excess_ = std::min(*least_excess_, present);
-    garbage = static_cast<std::uint64_t>(present - *least_excess_);
+// It keeps the write-ahead log short, because a start must write its content again.
+void Reclaimer::step_in_turn() {
+  if (unflushed_bytes(database_) >= kSmallTablesMax / 2 && !flush()) return;
+  begin_pass_if_due(true);
+  if (!pick(space_.room(), true) || !database_.PauseBackgroundWork().ok()) return;
+  for (const auto end = Clock::now() + kInterval; Clock::now() < end && space_.is_nearly_full();) {
+    const std::optional<Compaction> next = pick(space_.room(), true);
+    if (!next) break;
+    space_.lift_bound(database_, next->copied_share);
+    if (!run(*next)) break;
   }
-  largest_state_ = std::max(largest_state_, state_bytes);
-  if (garbage < thresholds().reclaimed_bytes_min) return;
-  const std::uint64_t kept =
-      state_bytes + other_record_bytes(database) + carried_delete_bytes(database);
-  const std::uint64_t copy = std::min(table_bytes(database), kept) + unflushed_bytes(database);
-  if (copy <= space_.room() && is_worth(garbage, copy)) {
-    compact(database, 0);
-    least_excess_ = excess();
-  } else if (largest_state_ - state_bytes >= thresholds().reclaimed_bytes_min) {
-    largest_state_ = state_bytes;
-    remove_dead_tables(database);
+  space_.bound_compactions(database_);
+  database_.ContinueBackgroundWork().PermitUncheckedError();  // fails only without a pause
+  next_step_ = Clock::now() + kInterval;
+}
+
+// A step leaves half of the room to the writes that go on meanwhile.
+void Reclaimer::step_in_background() {
+  const std::uint64_t file_bytes = space_.file_bytes();
+  if (file_bytes == idle_at_bytes_) return;
+  begin_pass_if_due(false);
+  const bool has_pass = pass_ != nullptr;
+  const std::uint64_t reserve = space_.reserve();
+  std::optional<Compaction> next =
+      pick((std::max(space_.free_bytes(), reserve) - reserve) / 2, false);
+  if (!has_pass && last_file_ == 0) idle_at_bytes_ = file_bytes;
+  if (!next) return;
+  space_.fix_copied_share(next->copied_share);
+  space_.bound_compactions(database_);
+  next_step_ = Clock::time_point::max();
+  thread_.run([this, compaction = std::move(*next)] {
+    const Clock::time_point begun = Clock::now();
+    const Clock::duration least = run(compaction) ? Clock::duration() : kInterval;
+    const Clock::time_point now = Clock::now();
+    next_step_ = now + std::max((now - begun) * kPauseAfterStep, least);
+  });
+}
+
+// It fails if RocksDB itself is compacting one of the tables.
+bool Reclaimer::run(const Compaction& compaction) {
+  std::optional<ShadowFilter> filter;
+  if (compaction.purges) filter.emplace(database_, pass_->snapshot());
+  rocksdb::CompactionOptions options;
+  options.compression = rocksdb::kDisableCompressionOption;  // that of the database
+  if (compaction.level > 0) {
+    options.output_file_size_limit = thresholds().table_bytes << (compaction.level - 1);
   }
+  return database_.CompactFiles(options, compaction.tables, compaction.level).ok();
 }
 
-void Reclaimer::remove_dead_tables(rocksdb::DB& database) {
-  if (!DeadTables::exist_in(database) || !database.PauseBackgroundWork().ok()) return;
-  space_.lift_bound(database);
-  dead_tables_->remove(database);
-  space_.bound_compactions(database);
-  database.ContinueBackgroundWork().PermitUncheckedError();  // fails only without a pause
+// ---- What they do ----
+
+// Garbage that merges have found among large values does not count. Otherwise a copy of values
+// would lower the excess, and as many bytes of later deletes would go unnoticed.
+std::uint64_t Reclaimer::estimate_garbage(const FileLayout& files) {
+  const std::uint64_t held =
+      files.table_bytes() + files.live_value_bytes() + unflushed_bytes(database_);
+  const auto excess = static_cast<std::int64_t>(held - state_bytes_);
+  if (!least_excess_) {
+    deleted_bytes_ = std::max(
+        {deleted_bytes_, held - std::min(held, state_bytes_), garbage_of_deletes(files, held)});
+    least_excess_ = excess - static_cast<std::int64_t>(deleted_bytes_);
+  }
+  least_excess_ = std::min(*least_excess_, excess);
+  const auto garbage = static_cast<std::uint64_t>(excess - *least_excess_);
+  deleted_bytes_ = std::min(deleted_bytes_, garbage);
+  return garbage;
 }
 
-void Reclaimer::shrink_value_files(rocksdb::DB& database) {
-  const std::uint64_t file_bytes = space_.files()->GetTotalSize();
-  if (file_bytes == copied_at_bytes_) return;  // the last attempt has failed
-  const std::vector<ValueFile> files = value_files(database);
-  const std::uint64_t tables = table_bytes(database) + unflushed_bytes(database);
-  const std::size_t count = files_to_copy(files, tables, space_.room());
-  if (count == 0) return;
-  copied_at_bytes_ = file_bytes;
-  // RocksDB rounds the number of files down.
-  const double share = (static_cast<double>(count) + 0.5) / static_cast<double>(files.size());
-  compact(database, std::min(share, 1.0));
+// With room, RocksDB's own compactions keep up with overwrites, so only deletes count. Without,
+// an operator waits for the room of each delete, so a pass begins anew for it.
+void Reclaimer::begin_pass_if_due(bool is_nearly_full) {
+  const FileLayout files = FileLayout::of(database_);
+  const std::uint64_t garbage = estimate_garbage(files);
+  const bool is_due =
+      !is_nearly_full ? pass_ == nullptr && is_worth(deleted_bytes_, state_bytes_, kWritesPerGain)
+                      : deleted_bytes_ >= thresholds().reclaimed_bytes_min ||
+                            (pass_ == nullptr &&
+                             is_worth(garbage, files.table_bytes(), kWritesPerGainWhenFull));
+  if (!is_due || !flush()) return;
+  pass_ = std::make_unique<ReclaimPass>(database_);
+  garbage_before_pass_ = garbage;
+  deleted_bytes_ = 0;
 }
 
-// `copied_share`: of the files of large values, the oldest first.
-void Reclaimer::compact(rocksdb::DB& database, double copied_share) {
-  space_.lift_bound(database);
-  rocksdb::CompactRangeOptions options;
-  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
-  options.blob_garbage_collection_policy = rocksdb::BlobGarbageCollectionPolicy::kForce;
-  options.blob_garbage_collection_age_cutoff = copied_share;
-  database.CompactRange(options, nullptr, nullptr).PermitUncheckedError();
-  space_.bound_compactions(database);
+std::optional<Compaction> Reclaimer::pick(std::uint64_t room, bool is_nearly_full) {
+  if (pass_ != nullptr && pass_->must_wait()) return std::nullopt;
+  const FileLayout files = FileLayout::of(database_);
+  std::optional<Compaction> next;
+  if (pass_ != nullptr) next = pick_for_tables(files, room, is_nearly_full);
+  return next ? next : pick_for_values(files, room, is_nearly_full);
+}
+
+// Ends the pass if it returns nothing.
+std::optional<Compaction> Reclaimer::pick_for_tables(const FileLayout& files, std::uint64_t room,
+                                                     bool is_nearly_full) {
+  const std::uint64_t garbage = estimate_garbage(files);
+  const std::uint64_t left = garbage - deleted_bytes_;
+  if (is_nearly_full || left > garbage_before_pass_ / kPartLeftByPass) {
+    if (std::optional<Compaction> next = pass_->next(files, room)) return next;
+  }
+  // The tables that were skipped may fit into the room that the others have made.
+  if (pass_->has_skipped() && left + thresholds().reclaimed_bytes_min <= garbage_before_pass_) {
+    deleted_bytes_ += left;
+  } else {
+    *least_excess_ += static_cast<std::int64_t>(left);
+  }
+  pass_.reset();
+  has_shrunk_ = true;
+  return std::nullopt;
+}
+
+// With little room, a copy makes many small files itself. So only twice as many are too many.
+std::optional<Compaction> Reclaimer::pick_for_values(const FileLayout& files, std::uint64_t room,
+                                                     bool is_nearly_full) {
+  if (last_file_ != 0 && (files.values.empty() || files.values.front().number > last_file_)) {
+    last_file_ = 0;
+    files_after_copy_ = files.values.size();
+  }
+  if (last_file_ == 0 &&
+      files.values.size() > std::max(value_files_max(files), 2 * files_after_copy_)) {
+    last_file_ = files.values.back().number;
+  }
+  if (last_file_ == 0 && (is_nearly_full || has_shrunk_)) {
+    last_file_ =
+        last_file_to_copy(files, room, is_nearly_full ? kWritesPerGainWhenFull : kWritesPerGain);
+    has_shrunk_ = last_file_ == 0;
+  }
+  return pick_copy(files, last_file_, room);
 }
 
 }  // namespace rkv::storage

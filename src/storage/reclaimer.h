@@ -1,57 +1,81 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
 
+#include "posix/task_thread.h"
+#include "storage/compaction_picker.h"
 #include "storage/disk_space.h"
-
-namespace rocksdb {
-class CompactionFilterFactory;
-class DB;
-}  // namespace rocksdb
 
 namespace rkv::storage {
 
-class DeadTables;
+class ReclaimPass;
 
 // The bytes that the database has in its write-ahead log, and has yet to write into a table.
 std::uint64_t unflushed_bytes(rocksdb::DB& database);
 
-// Frees the space of deleted and overwritten values on a nearly full disk, where RocksDB's own
-// compactions have no room. It takes only steps whose new files fit, and that are worth their
-// writes. For the thread that writes the entries.
+// Frees the space of deleted and overwritten values, and merges small files of large values.
+// RocksDB's own compactions come only with further writes, and need more room than a nearly full
+// disk has. It takes only steps whose new files fit, and that are worth their writes.
+//
+// On a disk with room, the steps run on a thread of its own, a quarter of the time at most. On a
+// nearly full disk they take turns with the writes, since both need the same room. For the thread
+// that writes the entries.
 class Reclaimer {
  public:
-  // The least time between two steps.
+  // How often it looks for work.
   static constexpr std::chrono::milliseconds kInterval{500};
 
-  // `space` must outlive the object.
-  explicit Reclaimer(DiskSpace& space);
+  // Both must outlive the object.
+  Reclaimer(rocksdb::DB& database, DiskSpace& space);
+  // Ends all compactions of the database, for good.
+  ~Reclaimer();
+  Reclaimer(const Reclaimer&) = delete;
+  Reclaimer& operator=(const Reclaimer&) = delete;
 
-  // For the options of the database.
-  std::shared_ptr<rocksdb::CompactionFilterFactory> filters() const;
-
-  // Takes the next step, if one is due. Blocks until it is done. A failure changes nothing.
-  // `state_bytes`: an upper limit for the records of the entries that the database has now.
-  void step(rocksdb::DB& database, std::uint64_t state_bytes);
+  // Call it after each write, and when pause() has passed. It blocks on a nearly full disk. A step
+  // that fails changes nothing. `state_bytes`: an upper limit for the records of the entries that
+  // the database has now.
+  void step(std::uint64_t state_bytes);
+  std::chrono::milliseconds pause() const;
 
  private:
-  bool flush(rocksdb::DB& database);
-  void shrink_tables(rocksdb::DB& database, std::uint64_t state_bytes);
-  void remove_dead_tables(rocksdb::DB& database);
-  void shrink_value_files(rocksdb::DB& database);
-  void compact(rocksdb::DB& database, double copied_share);
+  using Clock = std::chrono::steady_clock;
 
+  bool flush();
+  void step_in_turn();
+  void step_in_background();
+  void begin_pass_if_due(bool is_nearly_full);
+  std::optional<Compaction> pick(std::uint64_t room, bool is_nearly_full);
+  std::uint64_t estimate_garbage(const FileLayout& files);
+  std::optional<Compaction> pick_for_tables(const FileLayout& files, std::uint64_t room,
+                                            bool is_nearly_full);
+  std::optional<Compaction> pick_for_values(const FileLayout& files, std::uint64_t room,
+                                            bool is_nearly_full);
+  bool run(const Compaction& compaction);
+
+  rocksdb::DB& database_;
   DiskSpace& space_;
-  const std::shared_ptr<DeadTables> dead_tables_;
-  std::chrono::steady_clock::time_point next_step_;
-  // The least by which the stored records have exceeded the state since the tables were last
-  // merged. Any further excess is garbage. Compression can make it negative.
+  std::uint64_t state_bytes_ = 0;
+  std::uint64_t idle_at_bytes_ = 0;  // the size of all files when it last found nothing to do
+
+  // The least by which the stored records have exceeded the state since the last pass. Any further
+  // excess is garbage. Compression can make it negative.
   std::optional<std::int64_t> least_excess_;
-  std::uint64_t largest_state_ = UINT64_MAX;  // bytes, since the last search for dead tables
-  std::uint64_t copied_at_bytes_ = 0;  // the size of all files before large values were last copied
+  std::uint64_t deleted_bytes_ = 0;  // the part of that garbage by which the state has shrunk
+  std::unique_ptr<ReclaimPass> pass_;
+  std::uint64_t garbage_before_pass_ = 0;
+
+  bool has_shrunk_ = true;       // since large values were last copied
+  std::uint64_t last_file_ = 0;  // large values are being copied up to this file; 0: they are not
+  std::size_t files_after_copy_ = 0;
+
+  // While a step runs in the background, this is the end of time, and pass_ does not change.
+  std::atomic<Clock::time_point> next_step_ = Clock::time_point();
+  posix::TaskThread thread_;  // last: it uses everything above
 };
 
 }  // namespace rkv::storage

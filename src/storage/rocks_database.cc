@@ -16,7 +16,6 @@
 #include "base/failpoint.h"
 #include "base/function_ref.h"
 #include "base/limits.h"
-#include "base/parse_number.h"
 #include "base/thresholds.h"
 #include "kv/state_hash.h"
 #include "storage/format.h"
@@ -24,10 +23,15 @@
 #include "storage/rocks_failure.h"
 #include "storage/rocks_open.h"
 #include "storage/rocks_options.h"
+#include "storage/shadow_filter.h"
 #include "storage/small_tables.h"
 
 namespace rkv::storage {
 namespace {
+
+// Writes slow down, and then wait, when level 0 has this many tables.
+constexpr std::uint64_t kTablesBeforeDelay = 24;
+constexpr std::uint64_t kTablesBeforeStall = 64;
 
 rocksdb::Slice slice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 
@@ -130,9 +134,10 @@ Result<std::unique_ptr<RocksDatabase>> RocksDatabase::open(const Options& option
   rocksdb::Options settings = database_options(options.block_cache_bytes);
   settings.create_if_missing = options.create;
   settings.env = env;
+  settings.max_open_files = static_cast<int>(options.open_files_max);
   settings.listeners.push_back(database->listener_);
   settings.sst_file_manager = database->space_.files();
-  settings.compaction_filter_factory = database->reclaimer_.filters();
+  settings.compaction_filter_factory = ShadowFilter::factory();
   settings.disable_auto_compactions = true;  // until their limit is set
   const OpenFor purpose = options.is_read_only ? OpenFor::kReading : OpenFor::kWriting;
   rocksdb::Status status = open_rocksdb(settings, directory, purpose, database->db_);
@@ -141,6 +146,7 @@ Result<std::unique_ptr<RocksDatabase>> RocksDatabase::open(const Options& option
   database->snapshots_ = std::make_unique<RocksSnapshots>(*opened);
   database->space_.bound_compactions(*opened);
   if (options.compacts) {
+    database->reclaimer_.emplace(*opened, database->space_);
     status = opened->EnableAutoCompaction({opened->DefaultColumnFamily()});
   }
   if (!status.ok()) return open_failure(directory, status);
@@ -155,8 +161,7 @@ RocksDatabase::RocksDatabase(const Options& options, rocksdb::Env* env,
     : directory_(options.directory),
       durability_(options.durability),
       listener_(std::move(listener)),
-      space_(options.directory, env),
-      reclaimer_(space_) {}
+      space_(options.directory, env) {}
 
 RocksDatabase::~RocksDatabase() = default;
 
@@ -187,28 +192,24 @@ bool RocksDatabase::has_room_for(const RocksChanges& changes) const {
 
 bool RocksDatabase::is_nearly_full() const { return space_.is_nearly_full(); }
 
-std::uint64_t RocksDatabase::reserve() const {
-  const double growth =
-      static_cast<double>(file_bytes()) / static_cast<double>(thresholds().large_state_bytes);
-  return static_cast<std::uint64_t>(std::max(growth, 1.0) * kDiskReserve);
-}
-
 std::chrono::milliseconds RocksDatabase::write_delay() const {
-  constexpr std::uint64_t kTablesMax = 24;
-  constexpr std::uint64_t kDelayedTablesMax = 40;
   constexpr std::uint64_t kMsOfTable = 50;
-  std::string text;
-  const bool is_told =
-      db_->GetProperty(rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &text);
-  const std::uint64_t tables = is_told ? parse_number<std::uint64_t>(text).value_or(0) : 0;
-  if (tables <= kTablesMax || free_bytes() < 2 * reserve()) return {};
-  return std::chrono::milliseconds(std::min(tables - kTablesMax, kDelayedTablesMax) * kMsOfTable);
+  const std::uint64_t tables = std::min(tables_of_level_0(*db_), kTablesBeforeStall);
+  if (tables <= kTablesBeforeDelay || free_bytes() < 2 * reserve()) return {};
+  return std::chrono::milliseconds((tables - kTablesBeforeDelay) * kMsOfTable);
 }
 
-void RocksDatabase::make_room(std::uint64_t state_bytes) {
-  if (!is_nearly_full()) return;
-  snapshots_->drop_all();
-  reclaimer_.step(*db_, state_bytes);
+// RocksDB's own stall would also wait for a merge that has no room, and so would keep deletes out.
+bool RocksDatabase::is_stalled() const {
+  return tables_of_level_0(*db_) >= kTablesBeforeStall &&
+         std::ranges::any_of(FileLayout::of(*db_).tables, &TableFile::is_being_compacted);
+}
+
+std::chrono::milliseconds RocksDatabase::make_room(std::uint64_t state_bytes) {
+  if (is_nearly_full()) snapshots_->drop_all();
+  if (!reclaimer_) return Reclaimer::kInterval;
+  reclaimer_->step(state_bytes);
+  return reclaimer_->pause();
 }
 
 // A write that bypasses the write-ahead log is durable once its table in memory is flushed. A batch

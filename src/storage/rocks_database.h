@@ -20,6 +20,7 @@
 #include "storage/reclaimer.h"
 #include "storage/rocks_changes.h"
 #include "storage/rocks_snapshots.h"
+#include "storage/store_limits.h"
 
 namespace rocksdb {
 class DB;
@@ -53,6 +54,7 @@ class RocksDatabase {
     bool compacts = true;         // false: for a database that is opened only for a moment
     bool is_read_only = false;    // no file changes, and every write fails; not with `compacts`
     std::size_t block_cache_bytes = std::size_t{8} << 20;
+    std::size_t open_files_max = StoreLimits().open_files_max;
   };
   // Fails with kUnavailable if there is no database and `create` is false, or if another process
   // has it open. Fails with kInternal if it is damaged, or after a disk error.
@@ -75,15 +77,17 @@ class RocksDatabase {
   // Cheap, and up to a tenth of a second old.
   std::uint64_t file_bytes() const { return space_.file_bytes(); }
   std::uint64_t free_bytes() const { return space_.recent_free_bytes(); }
-  // The free bytes that puts must leave. A large state needs room for its merges.
-  std::uint64_t reserve() const;
+  std::uint64_t reserve() const { return space_.reserve(); }
   // How long the next write should wait, because merges lag. Each table that waits for its merge
   // costs every read of a key.
   std::chrono::milliseconds write_delay() const;
-  // If the disk is nearly full: drops all snapshots, and takes a step to free the space of deleted
-  // and overwritten values (Reclaimer). Only for the thread that calls write(). `state_bytes`: that
-  // of the changes that were written last.
-  void make_room(std::uint64_t state_bytes);
+  // Whether it should wait even longer, for the end of a merge.
+  bool is_stalled() const;
+
+  // Takes a step of the Reclaimer. If the disk is nearly full, it drops all snapshots first.
+  // Returns the time until the next call. Only for the thread that calls write(). `state_bytes`:
+  // that of the changes that were written last.
+  std::chrono::milliseconds make_room(std::uint64_t state_bytes);
 
   // Writes the last change of each key and reply, and their position, atomically. `changes` must
   // not be empty. All is durable when this returns success. After a failure the content of the disk
@@ -144,10 +148,10 @@ class RocksDatabase {
   const Durability durability_;
   const std::shared_ptr<Listener> listener_;
   DiskSpace space_;
-  Reclaimer reclaimer_;
   std::unique_ptr<rocksdb::WriteBatch> batch_;  // of the last write(), if that was a large one
   std::unique_ptr<rocksdb::DB> db_;
   std::unique_ptr<RocksSnapshots> snapshots_;  // of db_
+  std::optional<Reclaimer> reclaimer_;         // the same; only if it compacts
 };
 
 }  // namespace rkv::storage

@@ -8,12 +8,12 @@
 #include <cstdint>
 
 #include "base/thresholds.h"
+#include "storage/store_limits.h"
 
 namespace rkv::storage {
 namespace {
 
 constexpr std::uint32_t kTableFormat = 5;              // RocksDB reads it from 6.6 on
-constexpr int kOpenFilesMax = 256;                     // descriptors RocksDB may hold
 constexpr std::uint64_t kSyncWhileWriting = 1U << 19;  // bytes of a new file between two syncs
 constexpr std::size_t kReadAhead = 1U << 20;           // bytes
 constexpr int kTablesBeforeCompaction = 8;             // successively flushed tables
@@ -72,7 +72,7 @@ rocksdb::Options database_options(std::size_t block_cache_bytes) {
   options.soft_pending_compaction_bytes_limit = 0;  // no limit
   options.hard_pending_compaction_bytes_limit = 0;
   options.max_manifest_file_size = kManifestSizeMax;
-  options.max_open_files = kOpenFilesMax;
+  options.max_open_files = static_cast<int>(StoreLimits().open_files_max);
   options.max_bytes_for_level_base = thresholds().level_bytes;
   options.target_file_size_base = thresholds().table_bytes;
   options.target_file_size_multiplier = 2;  // so that the tables of a large state stay open

@@ -26,7 +26,7 @@ static_assert(room_after_deletes(kLargeBounds.key_size) < kDiskReserve);
 Result<std::unique_ptr<RocksStore>> RocksStore::open(const Options& options) {
   Result<std::unique_ptr<RocksDatabase>> database = RocksDatabase::open(
       {options.directory, options.create, options.durability, options.env, !options.is_read_only,
-       options.is_read_only, options.limits.block_cache_bytes});
+       options.is_read_only, options.limits.block_cache_bytes, options.limits.open_files_max});
   if (!database.ok()) return database.status();
   const bool evicts = options.evicts && options.evicts(*database.value());
   const Memory memory{evicts ? options.limits.cache_bytes : options.limits.all_keys_bytes, evicts};

@@ -71,13 +71,21 @@ void RocksWriter::run() {
     unwritten_bytes_ -= size;
     callbacks_.durable(position);
     make_room();
-    const std::chrono::milliseconds delay = database_.write_delay();
+    wait_for_merges();
     lock.lock();
-    if (delay.count() > 0) changed_.wait_for(lock, delay, [this] { return stop_; });
   }
   const Status failure = failure_;
   lock.unlock();
   callbacks_.fatal(failure);
+}
+
+void RocksWriter::wait_for_merges() {
+  std::chrono::milliseconds delay = database_.write_delay();
+  while (delay.count() > 0 || database_.is_stalled()) {
+    std::unique_lock lock(mutex_);
+    const auto pause = delay.count() > 0 ? std::exchange(delay, {}) : Reclaimer::kInterval;
+    if (changed_.wait_for(lock, pause, [this] { return stop_ || !failure_.ok(); })) return;
+  }
 }
 
 // The history comes first: a start cuts it back to the position of the state.
@@ -101,13 +109,14 @@ void RocksWriter::make_room() {
   if (std::exchange(history_first_, first) != first && callbacks_.history_cut) {
     callbacks_.history_cut();
   }
-  database_.make_room(summary_.key_bytes + summary_.value_bytes + summary_.keys * kEntryOverhead);
+  room_pause_ = database_.make_room(summary_.key_bytes + summary_.value_bytes +
+                                    summary_.keys * kEntryOverhead);
 }
 
-// Makes room meanwhile: a replica with a full disk may get no write that would start this.
+// Makes room meanwhile: after deletes, no further write may come that would start this.
 void RocksWriter::wait_for_work(std::unique_lock<std::mutex>& lock) {
   const auto has_work = [this] { return !gathered_.empty() || stop_ || !failure_.ok(); };
-  while (!changed_.wait_for(lock, Reclaimer::kInterval, has_work)) {
+  while (!changed_.wait_for(lock, room_pause_, has_work)) {
     lock.unlock();
     make_room();
     lock.lock();

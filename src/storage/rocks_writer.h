@@ -21,7 +21,7 @@ namespace rkv::storage {
 // The thread that writes a store's changes into its database. Changes that come while a write is
 // under way are gathered for the next one, which writes only the last change of each key. Where a
 // state is to be kept, another write begins. While the disk has no room, the changes are gathered
-// too. Between the writes the thread makes room on a nearly full disk.
+// too. Between the writes the thread makes room on the disk.
 class RocksWriter {
  public:
   struct Callbacks {
@@ -60,6 +60,7 @@ class RocksWriter {
  private:
   void run();
   void wait_for_work(std::unique_lock<std::mutex>& lock);
+  void wait_for_merges();
   void keep(Position at);
   Status save(RocksChanges changes);
   void make_room();
@@ -73,6 +74,7 @@ class RocksWriter {
   kv::Summary summary_;
   Position compacted_;
   Position history_first_ = 0;
+  std::chrono::milliseconds room_pause_ = Reclaimer::kInterval;  // until the next make_room()
   std::atomic<std::size_t> unwritten_bytes_ = 0;
   std::mutex mutex_;
   std::condition_variable changed_;

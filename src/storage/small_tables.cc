@@ -8,37 +8,42 @@
 #include <string>
 #include <vector>
 
+#include "base/parse_number.h"
+#include "storage/file_layout.h"
+
 namespace rkv::storage {
 namespace {
 
 constexpr std::uint64_t kTablesMax = 32;  // of level 0, before small ones are merged
 constexpr std::size_t kMergedMin = 8;     // tables in one merge
 
-// The latest tables, as far as they are small together.
+// The longest run of tables in level 0 that are small together.
 std::vector<std::string> small_tables(rocksdb::DB& database) {
-  rocksdb::ColumnFamilyMetaData content;
-  database.GetColumnFamilyMetaData(&content);
-  std::vector<rocksdb::SstFileMetaData> tables = content.levels.front().files;
-  std::sort(tables.begin(), tables.end(),
-            [](const auto& a, const auto& b) { return a.largest_seqno > b.largest_seqno; });
-  std::vector<std::string> names;
-  std::uint64_t bytes = 0;
-  for (const rocksdb::SstFileMetaData& table : tables) {
-    bytes += table.size;
-    if (bytes > kSmallTablesMax || table.being_compacted) break;
-    names.push_back(table.name);
+  const std::vector<TableFile> tables = FileLayout::of(database).tables;
+  std::vector<std::string> longest;
+  for (auto first = tables.begin(); first != tables.end(); ++first) {
+    std::vector<std::string> names;
+    std::uint64_t bytes = 0;
+    for (auto each = first; each != tables.end() && each->level == 0; ++each) {
+      bytes += each->bytes;
+      if (bytes > kSmallTablesMax || each->is_being_compacted) break;
+      names.push_back(each->name);
+    }
+    if (names.size() > longest.size()) longest = std::move(names);
   }
-  return names;
+  return longest;
 }
 
 }  // namespace
 
-void merge_small_tables(rocksdb::DB& database) {
-  std::uint64_t tables = 0;
+std::uint64_t tables_of_level_0(rocksdb::DB& database) {
   std::string text;
-  const std::string property = rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0";
-  if (database.GetProperty(property, &text)) tables = std::stoull(text);
-  if (tables <= kTablesMax) return;
+  database.GetProperty(rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &text);
+  return parse_number<std::uint64_t>(text).value_or(0);
+}
+
+void merge_small_tables(rocksdb::DB& database) {
+  if (tables_of_level_0(database) <= kTablesMax) return;
   const std::vector<std::string> names = small_tables(database);
   if (names.size() < kMergedMin) return;
   // RocksDB reports a failed disk to its listener as well.

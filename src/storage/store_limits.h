@@ -13,6 +13,7 @@ struct StoreLimits {
   std::size_t block_cache_bytes = std::size_t{8} << 20;  // RocksDB's indexes, filters and blocks
   std::uint64_t history_disk_bytes = 0;
   std::chrono::seconds history_age{0};
+  std::size_t open_files_max = 256;  // descriptors that RocksDB may hold
 };
 
 }  // namespace rkv::storage
