@@ -52,7 +52,8 @@ struct Counters {
   std::uint64_t syncs = 0;
   std::uint64_t states_lost = 0;       // that were damaged
   std::uint64_t states_received = 0;   // whole states that a replica got from another one
-  std::uint64_t values_read_back = 0;  // from logs on disk, and compared with the chosen ones
+  std::uint64_t values_read_back = 0;  // from old logs, and compared with the chosen ones
+  std::uint64_t reads_failed = 0;      // of states
   std::uint64_t broken = 0;            // replicas whose log could not be opened any more
 
   // Events in the clients.

@@ -185,9 +185,9 @@ void print_counters(const Counters& it) {
       it.replies_lost);
   fmt::print(
       "replicas: restarts {}, elections {}, slots chosen {}, syncs {}, broken {}, states lost {}, "
-      "received {}, values read back {}\n",
+      "received {}, values read back {}, reads failed {}\n",
       it.restarts, it.elections, it.slots_chosen, it.syncs, it.broken, it.states_lost,
-      it.states_received, it.values_read_back);
+      it.states_received, it.values_read_back, it.reads_failed);
   if (it.transactions > 0) {
     fmt::print(
         "transactions {}: committed {}, aborted {}, conflicts {}; doubts ended by coordinators {}, "

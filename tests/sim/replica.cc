@@ -207,6 +207,14 @@ void Replica::crash(Duration restart_after) {
   world_.scheduler.after(restart_after, *this, EventKind::kRestart);
 }
 
+void Replica::fail_reads(Duration time, std::function<void()> end) {
+  world_.scheduler.trace("replica {} cannot read its state", id().value);
+  store_->fail_reads(world_.counters.reads_failed);
+  tasks_.after(time, [this, end = std::move(end), process = incarnation_] {
+    if (running() && process == incarnation_) end();
+  });
+}
+
 void Replica::lose_state(Duration restart_after) {
   if (broken_ || is_replaced_ || damaged_ || image_.position() == 0) return;
   crash(restart_after);

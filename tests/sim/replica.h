@@ -100,6 +100,8 @@ class Replica final : public Host, public Endpoint, public EventHandler {
   // Whether its log was damaged. It may have been repaired since.
   bool is_damaged() const { return damaged_; }
 
+  // From now on the reads of its state fail. `end` runs after `time`, and must end the process.
+  void fail_reads(Duration time, std::function<void()> end);
   // Ends its process. The next one has the log, but no state.
   void lose_state(Duration restart_after);
   // Copies its disk, and keeps the copy for put_back_copy().

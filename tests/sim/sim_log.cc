@@ -30,6 +30,10 @@ class SimLog::Device final : public env::LogDevice {
   void truncate(Position slot) override { log_.truncate(slot); }
   // Nothing after the truncated slots is dropped, so that no record has to be written again.
   void set_live_records(LiveRecords /*live*/) override {}
+  void keep_old(const OldLimits& limits) override { log_.old_bytes_max_ = limits.bytes; }
+  void read_settled(const SettledWanted& wanted, SettledDone done) override {
+    done(log_.settled(wanted));
+  }
   bool has_room() override { return !log_.full_; }
   bool has_room_to_free() override { return true; }
   std::uint64_t size() const override { return log_.kept_.records.size(); }
@@ -126,9 +130,33 @@ void SimLog::truncate(Position slot) {
   if (kept_.lost_up_to && kept_.truncated >= *kept_.lost_up_to) kept_.lost_up_to.reset();
   constexpr std::size_t kSlack = 1024;  // records that may stay although they are not needed
   if (kept_.records.size() < 2 * kept_.kept_at_last_cut + kSlack) return;
+  for (const LogRecord& record : kept_.records) {
+    if (record.slot <= kept_.truncated) kept_.old[record.slot] = record;
+  }
+  constexpr std::size_t kBytesOfRecord = 512;
+  while (kept_.old.size() * kBytesOfRecord > old_bytes_max_) kept_.old.erase(kept_.old.begin());
   std::erase_if(kept_.records,
                 [this](const LogRecord& record) { return record.slot <= kept_.truncated; });
   kept_.kept_at_last_cut = kept_.records.size();
+}
+
+std::vector<LogRecord> SimLog::settled(const SettledWanted& wanted) {
+  if (old_bytes_max_ == 0 || wanted.first <= kept_.rotten_up_to) return {};
+  std::map<Position, LogRecord> last(kept_.old.lower_bound(wanted.first),
+                                     kept_.old.upper_bound(wanted.last));
+  for (const LogRecord& record : kept_.records) {
+    if (record.slot >= wanted.first && record.slot <= wanted.last) last[record.slot] = record;
+  }
+  std::vector<LogRecord> records;
+  std::size_t bytes = 0;
+  for (const auto& [slot, record] : last) {
+    bytes += record.body == nullptr ? 0 : record.body->size();
+    if (slot != wanted.first + records.size() || (!records.empty() && bytes > wanted.bytes_max))
+      break;
+    records.push_back(record);
+  }
+  counters_.values_read_back += records.size();
+  return records;
 }
 
 void SimLog::crash() {
@@ -156,6 +184,7 @@ bool SimLog::rot() {
   kept_.records.erase(kept_.records.begin() + static_cast<std::ptrdiff_t>(first),
                       kept_.records.begin() + static_cast<std::ptrdiff_t>(first + count));
   kept_.lost_up_to = lost;
+  kept_.rotten_up_to = std::max(kept_.rotten_up_to, lost);
   return true;
 }
 

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -52,6 +53,8 @@ class SimLog final : public LogMedium, public EventHandler {
     Position truncated = 0;
     std::size_t kept_at_last_cut = 0;
     std::uint64_t batches = 0;
+    std::map<Position, LogRecord> old;  // the last record of truncated slots
+    Position rotten_up_to = 0;          // up to here, the last record of a slot may be missing
   };
 
   void append(LogBatch batch);
@@ -60,6 +63,7 @@ class SimLog final : public LogMedium, public EventHandler {
   void synced();
   void keep(LogBatch batch);
   void truncate(Position slot);
+  std::vector<LogRecord> settled(const SettledWanted& wanted);
 
   Scheduler& scheduler_;
   Host& host_;
@@ -70,6 +74,7 @@ class SimLog final : public LogMedium, public EventHandler {
   bool fails_ = false;
   bool full_ = false;
   std::uint64_t rate_ = 0;
+  std::uint64_t old_bytes_max_ = 0;
   Content kept_;  // remains after a crash
 
   // For the present process. Its number is in its events, to tell them from those of earlier

@@ -54,6 +54,7 @@ SimStore::~SimStore() { image_.store_ = nullptr; }
 
 // Some reads take so long that a change of their key is saved meanwhile.
 void SimStore::later(std::function<void()> task) {
+  if (failed_reads_ != nullptr) return void(++*failed_reads_);
   late_tasks_.push_back(std::move(task));
   const Duration mean =
       draw_chance(image_.random_, slow_share_) ? milliseconds(30) : microseconds(200);

@@ -69,6 +69,8 @@ class SimStore final : public kv::MemoryStore {
 
   void apply(Position position, std::vector<kv::Change> changes, kv::OtherChanges others) override;
   void write_frozen() override;
+  // From now on no read ends, as in a store that has reported a failure. `failed` counts them.
+  void fail_reads(std::uint64_t& failed) { failed_reads_ = &failed; }
 
  private:
   friend class StateImage;
@@ -81,8 +83,9 @@ class SimStore final : public kv::MemoryStore {
   const SavedWatcher saved_watcher_;
   const double slow_share_;  // of the reads
   std::vector<std::function<void()>> late_tasks_;
-  Position writing_ = 0;  // position of the write under way; 0: there is none
-  bool again_ = false;    // another write was requested meanwhile
+  std::uint64_t* failed_reads_ = nullptr;  // null: reads work
+  Position writing_ = 0;                   // position of the write under way; 0: there is none
+  bool again_ = false;                     // another write was requested meanwhile
 };
 
 }  // namespace rkv::sim

@@ -30,6 +30,12 @@ Network::Options draw_network(Random& random) {
 
 // In most runs so small that many epochs pass and tables get full. In runs with plain puts, gets
 // and dels only, the default limits.
+// The simulated states have a few KiB, so half of the runs have thresholds of that size.
+std::size_t draw_divisor(std::uint64_t seed) {
+  Random random(seed ^ 0xD1715'0A);
+  return draw_chance(random, 0.5) ? 1 : std::size_t{1} << draw_between(random, 8, 14);
+}
+
 replica::Manager::Limits draw_limits(Random& random) {
   replica::Manager::Limits limits;
   limits.listings.positions_max = draw_between(random, 1, 8);
@@ -82,7 +88,8 @@ class Simulation::Watcher final : public MessageWatcher {
 };
 
 Simulation::Simulation(const Options& options, Schedule schedule)
-    : options_(options),
+    : thresholds_(draw_divisor(options.seed)),
+      options_(options),
       schedule_(std::move(schedule)),
       events_left_(kEventsMax *
                    static_cast<std::uint64_t>(1 + options.schedule.length.ms() / 60'000)),
@@ -215,8 +222,8 @@ void Simulation::add_replicas() {
     // Small, so that a restart finds a state that lags, and a truncated log.
     options.limits.applied_unsaved_max = draw_between(random_, 1, 200);
     options.limits.unsaved_age_max = draw_between(random_, milliseconds(10), seconds(5));
-    if (is(Replication::kPaxos)) options.limits.history_bytes_max = draw_history_bytes(random_);
-    if (is(Replication::kPaxos) && options_.log == LogKind::kDisk) {
+    if (is(Replication::kPaxos)) {
+      options.limits.history_bytes_max = draw_history_bytes(random_);
       options.limits.old_log_bytes_min = draw_between(random_, 0, 3) * (std::uint64_t{200} << 10);
     }
     replicas_.push_back(std::make_unique<Replica>(
@@ -394,11 +401,24 @@ void Simulation::apply_to_replica(Replica& replica, const Step& step) {
       ++counters_.network_changes;
       return network_->set_unreachable(replica.id(), step.b != 0);
     case StepKind::kLoseState:
-      return lose_state(replica, time);
+      return fail_reads(replica, time);
     default:
       ++counters_.clock_changes;
       return replica.set_drift(static_cast<std::int64_t>(step.b) - kDriftBias);
   }
+}
+
+// The replica goes on for a while with reads that never end. Then it stops, as after an I/O error,
+// or starts again without its state, as after damage.
+void Simulation::fail_reads(Replica& replica, Duration restart_after) {
+  const Duration time = draw_between(random_, milliseconds(1), milliseconds(500));
+  if (!replica.running() || (scheduler_.now() + time).ns >= options_.schedule.length.ns) {
+    return lose_state(replica, restart_after);
+  }
+  replica.fail_reads(time, [this, &replica, restart_after] {
+    if (draw_chance(random_, 0.8)) lose_state(replica, restart_after);
+    if (replica.running()) replica.crash(restart_after);
+  });
 }
 
 // One at a time: the others must have the state.

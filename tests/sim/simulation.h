@@ -9,6 +9,7 @@
 
 #include "admission/disk_record.h"
 #include "base/random.h"
+#include "base/thresholds.h"
 #include "base/time.h"
 #include "sim/clients.h"
 #include "sim/counters.h"
@@ -101,6 +102,7 @@ class Simulation final : public EventHandler {
   void apply_to_network(const Step& step);
   void apply_to_replica(Replica& replica, const Step& step);
   void crash_and_rot(Replica& replica, Duration restart_after);
+  void fail_reads(Replica& replica, Duration restart_after);
   void lose_state(Replica& replica, Duration restart_after);
   void lose_disk(Replica& replica, Duration restart_after);
   void put_back_copy(Replica& replica, Duration restart_after);
@@ -140,6 +142,7 @@ class Simulation final : public EventHandler {
   void check_history();
   Outcome outcome();
 
+  const ScaledThresholds thresholds_;  // first: the parts read them when they are made
   const Options options_;
   const Schedule schedule_;
   std::uint64_t events_left_;

@@ -9,8 +9,7 @@
 set -uo pipefail
 repository=$(cd "$(dirname "$0")/../.." && pwd)
 
-cp -r "$repository/src" src
-if ! patch -s -p1 -d src <"$repository/tests/sim/mutants/planted.patch"; then
+if ! bash "$repository/tests/sim/mutants/plant.sh" planted; then
   echo 'tests/sim/mutants/planted.patch does not fit the sources any more'
   exit 1
 fi
@@ -33,11 +32,13 @@ expect_work() {   # the counters of the last run that must not be 0
 for replicas in 3 5; do
   run paxos $replicas 250
   expect_work 'events checked' 'revisions split' 'watches gone' 'pages checked' 'pages gone' \
-    renewals expiries 'void expiries' 'ended while the lead moved' 'while replicas restarted'
+    renewals expiries 'void expiries' 'ended while the lead moved' 'while replicas restarted' \
+    'values read back' 'reads failed'
   run 2pc $replicas 250
   run 2pc-coordinator $replicas 25
   run forward $replicas 50
   run paxos $replicas 50 --log disk
+  expect_work 'values read back'
   run 2pc $replicas 50 --log disk
 done
 
