@@ -15,7 +15,7 @@ The first lines of a test say what it is about:
     # timeout: 60             seconds that it may take (120). This limit is for a test that hangs:
                               at least three times what it takes on a busy machine.
     # only computes           it runs beside the JOBS others, and takes the processor time that they
-                              leave
+                              leave. Its timeout is the processor time of each of its processes.
     # on disk                 its directory is on a disk. Other tests get one in memory, unless
                               TMPDIR is set or /dev/shm is too small.
     # also with TLS           it runs a second time, as NAME_test+tls, with WITH_TLS=1. Its replicas
@@ -110,9 +110,10 @@ class Test:
     def __init__(self, name, command, timeout=DEFAULT_TIMEOUT, needs=(), only_computes=False,
                  on_disk=False):
         self.name = name
-        self.command = ['nice', '-n', '19', *command] if only_computes else command
         self.only_computes = only_computes
         self.timeout = timeout * int(os.environ['TIMEOUT_FACTOR'])
+        humble = ['nice', '-n', '19', 'prlimit', f'--cpu={self.timeout}']
+        self.command = [*humble, *command] if only_computes else command
         self.needs = needs
         self.on_disk = on_disk
 
@@ -244,7 +245,7 @@ class Runner:
     def wait(self, process, test):
         """Its exit status, and a line if it took too long."""
         try:
-            return process.wait(test.timeout), []
+            return process.wait(None if test.only_computes else test.timeout), []
         except subprocess.TimeoutExpired:
             process.terminate()
         try:

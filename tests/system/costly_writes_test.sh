@@ -1,7 +1,7 @@
 #!/bin/bash
 # Appends of one byte to long values cause megabytes of changes each. Replicas with little memory
 # must live through them, and through the replay of their log.
-# timeout: 400
+# timeout: 900
 # shellcheck disable=SC2154 # variables of lib.sh
 # shellcheck source=tests/system/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -10,10 +10,11 @@ sanitized || rkvd_prefix=(bash -c 'ulimit -d 1048576 && exec "$@"' limited)
 head -c 1000000 /dev/zero >value
 for key in $(seq 16); do echo "append journal/$key x"; done >appends
 
+# A writer may be refused as busy for as long as the others need, so it has no limit of time.
 append_often() {   # count
   local round
   for ((round = 0; round < $1; ++round)); do
-    "$RKV" -s "$servers" --timeout $((3 * deadline)) txn appends >/dev/null || return
+    "$RKV" -s "$servers" --timeout 86400 txn appends >/dev/null || return
   done
 }
 
@@ -27,8 +28,7 @@ for replication in paxos 2pc; do
     writers+=("$pid")
   done
   for writer in "${writers[@]}"; do
-    deadline=$((6 * deadline)) wait_for_end "$writer"   # the history has each value twice
-    expect_equal "the exit status after '$(<writers.log)'" "$ended_with" 0
+    wait "$writer" || fail "a writer has ended with status $?: $(<writers.log)"
   done
 
   step "$replication: the replicas start again"

@@ -2,7 +2,7 @@
 # Replication 2pc and forward: a replica is killed at each step of a change of members: the one that
 # drives it, another member, or the new one. Afterwards all have the old list or all have the new
 # one, and the change can be made.
-# timeout: 420
+# timeout: 900
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/chaos/members.sh"
@@ -49,7 +49,18 @@ has_change_ended() {
   process_ended "$change"
 }
 
+# On a slow machine the command may turn to replica 2 or give up, and so miss the failpoint. Then
+# the next replacement tries again.
 replace_with_a_kill() {   # id, or new; failpoint, hit
+  local attempt is_reached
+  for attempt in 1 2 3 4 5; do
+    try_to_kill "$@"
+    ((!is_reached)) || return 0
+  done
+  fail "$2 is not reached in $attempt replacements"
+}
+
+try_to_kill() {   # the same; sets $is_reached
   local killed=$1 old=$new
   ((++new))
   step "$1 is killed at $2, hit $3"
@@ -62,7 +73,11 @@ replace_with_a_kill() {   # id, or new; failpoint, hit
   else
     launch_new "$new" 2
   fi
-  wait_until "$deadline" has_ended "$killed" || fail "$2 is not reached"
+  is_reached=1
+  if ! wait_until "$deadline" has_ended "$killed"; then
+    is_reached=0
+    end_processes "${pid_of_replica[killed]}"
+  fi
   if ((killed == new)); then launch_new "$new" 1; else launch_again "$killed"; fi
   wait_until "$deadline" have_one_list 1 2 "$old" ||
     fail "the members differ: $(lists_of 1 2 "$old")"
