@@ -20,6 +20,8 @@ The first lines of a test say what it is about:
                               TMPDIR is set or /dev/shm is too small.
     # also with TLS           it runs a second time, as NAME_test+tls, with WITH_TLS=1. Its replicas
                               then require TLS and have access rules (tests/system/lib.sh).
+    # also made small         it runs a second time, as NAME_test+small, with MADE_SMALL=1: on a
+                              large cluster made small (tests/system/made_small.sh).
 
 A test that leaves a step out prints "SKIPPED: " and the reason. Each such step counts as skipped. A
 test that has run no step ends with status 77, and does not count as passed.
@@ -147,6 +149,8 @@ def read_tests(path):
     if '# also with TLS\n' in head:
         yield Test(f'{name}+tls', ['env', 'WITH_TLS=1', 'bash', path], timeout,
                    [*needs, 'openssl'], *traits)
+    if '# also made small\n' in head:
+        yield Test(f'{name}+small', ['env', 'MADE_SMALL=1', 'bash', path], timeout, needs, *traits)
 
 
 def all_tests(unit_parts):
@@ -169,7 +173,7 @@ def choose(tests, names):
     for name in names:
         name = os.path.basename(name).removesuffix('.sh').removesuffix('_test')
         found = [test for test in tests
-                 if test.name in (name, f'{name}_test', f'{name}_test+tls') or
+                 if test.name == name or test.name.partition('+')[0] == f'{name}_test' or
                  name == 'unit' and test.name.startswith('unit_')]
         if not found:
             sys.exit(f'run.py: there is no test {name}')

@@ -20,6 +20,8 @@
 #   make attacks          attacks rkvd and libtirpc's svc_run(): a table of docs/performance.txt
 #   make heavy-caller     legal calls with the largest effects, beside a plain client: MINUTES=10
 #                         SEED=n TLS=1
+#   make large-store      three replicas with GB=4 each in 512 MiB, through damage, a full disk and
+#                         kills; as root, with 35 GB free
 #   make fuzz             the libFuzzer targets of tests/fuzz, with clang, into build/fuzz
 #   make fuzz-run         runs them: SECONDS=n or RUNS=n for each, TARGETS="..." for some of them
 #   make fuzz-merge       makes tests/fuzz/corpus anew, with what runs have found
@@ -50,6 +52,7 @@ $(call share_unit,tests/programs,tests tests/sim/scenario $(wildcard tests/syste
   tests/unit $(addprefix tests/unit/,api base client config datadir http members monitor net peers \
     redis rkv rkvd rpc service transfer wire sim/invariants_txn_test.cc))
 $(call share_unit,tests/fuzz,tests/unit/rpc/ledger_service.cc)
+$(call share_unit,tests/fuzz_etcd,tests/fuzz/etcd_session.cc)
 $(call share_unit,tests/simulator,tests/sim tests/sim/history)
 SIM_SOURCES := $(filter-out tests/sim/scenario/%,$(filter tests/sim/%.cc,$(TEST_SOURCES)))
 SIM_OBJECTS := $(call objects,$(SIM_SOURCES))
@@ -124,7 +127,7 @@ include-rules:
 	python3 tests/include_rules.py
 
 .PHONY: unit scenarios sim sim-many mutants chaos failover redis-nemesis attacks heavy-caller
-.PHONY: fuzz fuzz-run fuzz-merge bench bench-disks bench-rpc bench-replicated
+.PHONY: large-store fuzz fuzz-run fuzz-merge bench bench-disks bench-rpc bench-replicated
 
 unit: $(BUILD)/tests
 	TSAN_OPTIONS="suppressions=tests/tsan.supp die_after_fork=0" $< unit
@@ -193,6 +196,13 @@ heavy-caller: all
 	cd $(BUILD)/heavy-caller && RKVD=$(abspath $(BUILD))/rkvd RKV=$(abspath $(BUILD))/rkv \
 	  python3 -B $(CURDIR)/tests/system/heavy_caller.py $(MINUTES:%=--minutes %) \
 	  $(SEED:%=--seed %) $(if $(TLS),--tls)
+
+# After a failure, the logs and the data stay in $(BUILD)/large-store until the next run.
+large-store: all
+	rm -rf $(BUILD)/large-store && mkdir $(BUILD)/large-store
+	cd $(BUILD)/large-store && RKVD=$(abspath $(BUILD))/rkvd RKV=$(abspath $(BUILD))/rkv \
+	  unshare --mount python3 -B $(CURDIR)/tests/system/large_store.py $(GB:%=--gb %)
+	rm -r $(BUILD)/large-store
 
 # ---- etcd's clients; monitoring; packages and containers, after sh scripts/deps.sh build deb -----
 

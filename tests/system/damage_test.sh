@@ -4,6 +4,7 @@
 # a write. Without an equal majority the replicas say so, and go on.
 # needs: python3
 # timeout: 300
+# also made small
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/chaos/lib.sh"

@@ -2,6 +2,7 @@
 # The history on disk: watches and reads at a revision go on after a restart of all replicas, after
 # a crash in a save, and after a compaction. After 0.2.0 or damage it is shorter, and never wrong.
 # timeout: 300
+# also made small
 # shellcheck disable=SC2154 # variables of the libraries
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/coordination.sh"

@@ -160,6 +160,7 @@ stops_at_end=0
 end_all() {
   local status=$? process
   trap '' INT TERM HUP
+  ((status != 0)) || ! made_small || expect_rest
   ((status != 0 || !stops_at_end)) || stop_cluster
   for process in $(jobs -pr); do end_processes "$process"; done
   if [[ -d $test_directory/cluster ]]; then
@@ -199,6 +200,12 @@ require_tls() {
     RKV_TLS_CA=$tls/ca.pem RKV_TLS_CERT=$tls/operator.pem RKV_TLS_KEY=$tls/operator.key
 }
 ! with_tls || require_tls
+
+made_small() {
+  [[ ${MADE_SMALL:-} == 1 ]]
+}
+# shellcheck source=tests/system/made_small.sh
+! made_small || . "$repository/tests/system/made_small.sh"
 
 # ---- the launcher of clusters -------------------------------------------------------------------
 # Replicas are children of the test. The data and the log of replica ID are in replicas/ID.
@@ -255,6 +262,7 @@ launch_all() {
   local id
   for id in $(all_ids); do launch "$id"; done
   wait_for_cluster
+  ! made_small || make_cluster_large
 }
 
 # Starts replicas, and waits until each answers reads. They write no key, and $pid stays.
@@ -276,11 +284,13 @@ start_cluster() {   # count, rkvd options...
   start_replicas $(all_ids)
   wait_until "$deadline" all_connected || fail 'the replicas do not find one another'
   stops_at_end=1
+  ! made_small || make_cluster_large
 }
 
 # Ends the replicas that run with SIGTERM. Their data stays.
 stop_cluster() {
   local process running=()
+  ! made_small || expect_budgets "${!pid_of_replica[@]}"
   for process in "${pid_of_replica[@]}"; do
     process_ended "$process" || running+=("$process")
   done
@@ -303,6 +313,7 @@ have_ended() {   # pid...
 # Ends several replicas at once with kill -9.
 kill_replicas() {   # id...
   local id processes=() ended=()
+  ! made_small || expect_budgets "$@"
   for id; do
     processes+=("${pid_of_replica[id]}")
     ! process_ended "${pid_of_replica[id]}" || ended+=("$id")

@@ -2,6 +2,7 @@
 # Keys and values at their limits and one byte longer, with bytes that are not text: they must be
 # stored exactly, or refused with a message that names the limit.
 # timeout: 120
+# also made small
 . "$(dirname "$0")/lib.sh"
 
 start_cluster 3

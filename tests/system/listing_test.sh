@@ -2,6 +2,7 @@
 # Lists and dumps many keys while writes go on. The listing must show one revision, and its server
 # must need far less memory for it than a copy of the state.
 # timeout: 300
+# also made small
 . "$(dirname "$0")/lib.sh"
 
 keys=${LISTING_KEYS:-300000}

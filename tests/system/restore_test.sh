@@ -2,6 +2,7 @@
 # A restored cluster begins above every revision of the old one, and running clients go on. A
 # restore that has failed, or was interrupted, can be repeated.
 # timeout: 180
+# also made small
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/running_clients.sh"
@@ -24,6 +25,7 @@ restore_cluster() {   # dump, replication
 
 prepare_cluster 3
 expect_status 0 kv_r start --epoch-s 1
+! made_small || load_ballast
 start_clients "$servers"
 expect_status 0 rkv_at 1 put a value
 expect_status 0 rkv_at 1 backup first.dump

@@ -2,6 +2,7 @@
 # rkv limit: all replicas refuse the same writes, a delete frees room at once, and the limit
 # outlives a change of leader, a compaction, a restart and a recovery.
 # needs: etcd
+# also made small
 # shellcheck disable=SC2154 # variables of the libraries
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/coordination.sh"
@@ -23,7 +24,9 @@ status_says() {   # regular expression
   rkv status 2>/dev/null | grep -qE "$1"
 }
 
-begin_replicas --replication paxos
+# The sizes below are exact, so there is no ballast. In its place, the cache holds next to nothing.
+! made_small || export RKVD_THRESHOLD_DIVISOR=100000
+MADE_SMALL=0 begin_replicas --replication paxos
 expect_limit '^[0-9]+ bytes, no limit$'
 eventually all_connected
 expect_status 0 rkv del --from a

@@ -1,0 +1,292 @@
+"""The promises of the store on a large cluster made small. Verdicts count bytes, files and calls."""
+
+import os
+import random
+import subprocess
+import unittest
+
+import access_calls as calls
+import launcher
+import store_cluster as store
+from launcher import DEADLINE_S, wait_until
+from store_cluster import MIB, names, puts
+
+RKVD = f'{os.environ["BUILD"]}/failpoints/rkvd'
+MEMORY_MB = 128
+BALLAST = names('ballast/', 2000, 500)  # these keys do not fit into the cache
+LEASES, LARGE = 8, 64  # bits of the level
+
+
+def spawn_small(command, log, env):
+    """A released rkvd does not know the divisor."""
+    divisor = {'RKVD_THRESHOLD_DIVISOR': '64'} if command[0] == RKVD else {}
+    return launcher.spawn(command, log, {**divisor, **(env or {})})
+
+
+class Case(unittest.TestCase):
+    def make(self, count, *options):
+        replicas = store.make_cluster(count, RKVD, '--memory-mb', MEMORY_MB, *options,
+                                      starter=spawn_small)
+        for each in replicas:
+            self.addCleanup(each.kill)
+        return replicas
+
+    def start(self, replicas):
+        """With the ballast, and after a restart."""
+        store.start_all(replicas)
+        replicas[0].run(puts(BALLAST, 2000))
+        store.equal_hash(replicas)
+        for each in replicas:
+            each.stop()
+        store.start_all(replicas)
+        return replicas
+
+    def single(self, *options):
+        return self.start(self.make(1, *options))[0]
+
+    def rkv(self, replica, *arguments):
+        result = replica.rkv('--timeout', 3 * DEADLINE_S, *arguments)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        return result.stdout
+
+
+class Damage(Case):
+    def test_each_kind_of_read_leads_to_a_repair(self):
+        replicas = self.start(self.make(3, '--compare-s', 0))
+        hurt = replicas[2]
+        replicas[0].run(puts(names('long/', 200), 5000))
+        for pattern, read in (('*.sst', ['get', '--prefix', 'ballast/']),
+                              ('*.blob', ['get', *names('long/', 200)[:64]]),
+                              ('*.sst', ['status', '--state-hash'])):
+            before = store.equal_hash(replicas)
+            hurt.restart()
+            for path, size in hurt.files(pattern).items():
+                if size > 100_000:
+                    store.flip_byte(path)
+            hurt.rkv('--timeout', 1, *read)
+            hurt.wait_for_log('the state of replica . is complete')
+            hurt.wait_to_serve()
+            self.assertEqual(store.equal_hash(replicas), before)
+            self.assertEqual(hurt.log().count('gets the state of another one'), 1)
+
+    def test_an_io_error_leaves_no_mark(self):
+        replicas = self.start(self.make(3, '--compare-s', 0))
+        hurt = replicas[2]
+        hurt.restart(failpoints='reader_before_key=fail@20')
+        hurt.rkv('--timeout', 1, 'get', *BALLAST[:40])
+        self.assertEqual(hurt.process.wait(DEADLINE_S), 1)
+        hurt.launch().wait_to_serve()
+        self.assertNotIn('damaged', hurt.log())
+
+    def test_a_replica_without_peers_stops_and_keeps_its_state(self):
+        replica = self.single()
+        tables = replica.files('*.sst')
+        store.flip_byte(max(tables, key=tables.get))
+        replica.rkv('--timeout', 1, 'get', '--prefix', 'ballast/')
+        self.assertEqual(replica.process.wait(DEADLINE_S), 1)
+        self.assertFalse(replica.files('DAMAGED'))
+
+    def test_the_history_outlives_an_io_error_and_its_loss_is_logged(self):
+        replica = self.single()
+        files = replica.files('history/*')
+        replica.restart(failpoints='history_before_read=fail@2000')
+        watch = calls.watch('quiet/', 'quiet0', start=1)
+        while (status := replica.ask(watch).status) == 'OK':
+            pass
+        self.assertEqual(status, 'REVISION_GONE')
+        replica.wait_for_log('cannot read the history')
+        self.assertEqual(replica.ask(watch).status, 'OK')
+        self.assertEqual(replica.files('history/*'), files)
+        store.flip_byte(max(files), 0)
+        replica.restart()
+        replica.wait_for_log('the history in .* loses its older part')
+
+
+class Space(Case):
+    def test_deletes_end_a_full_disk(self):
+        for size in (2000, 16_000):
+            replicas = self.make(1)
+            subprocess.run(['mount', '-t', 'tmpfs', '-o', 'size=500M', 'disk', replicas[0].data],
+                           check=True)
+            replica, = self.start(replicas)
+            count = 10 * MIB // size
+            replica.run(puts(names('gone/', count) + names('stays/', 4 * count), size))
+            replica.status(True)
+            replica.wait_for_rest()
+            # The reserve is 64 MiB for each 20 MiB of files.
+            replica.leave_free(replica.state_bytes() * 64 // 20 - 10 * MIB)
+            self.wait_for_put(replica, 'UNAVAILABLE')
+            self.rkv(replica, 'del', '--prefix', 'gone/')
+            self.wait_for_put(replica, 'OK')
+            replica.stop()
+
+    @staticmethod
+    def wait_for_put(replica, status):
+        wait_until(lambda: replica.ask(calls.put('key')).status == status,
+                   f'a put does not end as {status}', 3 * DEADLINE_S)
+
+    def test_deleted_space_comes_back_without_further_writes(self):
+        for size, restarts in ((2000, False), (5000, False), (5000, True)):
+            replica = self.single()
+            keys = names('key/', 20 * MIB // size)
+            random.Random(1).shuffle(keys)
+            replica.run(puts(keys, size))
+            replica.status(True)
+            gone = [key for key in keys if not key.endswith('0')]
+            replica.run(store.in_transactions(map(calls.del_step, gone)))
+            if restarts:
+                replica.restart()
+            before = replica.status(True).state_hash
+            wait_until(lambda: replica.state_bytes() < 10 * MIB,
+                       lambda: f'7 MiB of data take {replica.state_bytes()} bytes', 3 * DEADLINE_S)
+            replica.wait_for_rest()
+            self.assertEqual(replica.status(True).state_hash, before)
+            replica.stop()
+
+    def test_the_number_of_files_follows_the_size(self):
+        replica, = replicas = self.make(1)
+        store.start_all(replicas)
+        for key in names('key/', 250):
+            replica.run(puts([key], 5000))
+            before = replica.status(True).state_hash
+        wait_until(lambda: len(replica.files('*.blob')) < 110, 'the files are not merged')
+        self.assertEqual(replica.status(True).state_hash, before)
+
+
+class Work(Case):
+    def test_a_slow_follower_lags_within_its_memory(self):
+        replicas = self.start(self.make(3, '--election-ms', 2000, '--history-mb', 0))
+        leader, slow, _ = store.leader_first(replicas)
+        slow.restart(failpoints='reader_before_key=delay:1000')
+        leader.run(puts(BALLAST, 1))
+        leader.run([calls.put('long', bytes(MIB))] * MEMORY_MB, 2)
+        self.assertLess(slow.status().applied, leader.status().applied)
+        if not os.environ.get('SANITIZED'):
+            self.assertLess(slow.peak_mib(), MEMORY_MB)
+        slow.kill()
+        slow.launch().wait_to_serve(3 * DEADLINE_S)
+        store.equal_hash(replicas)
+
+    def read_for_a_caller_that_leaves(self, replica, all_calls):
+        """The bytes that the replica reads. It sees the calls only when their client has left."""
+        before = replica.wait_for_rest()
+        with replica.client() as client:
+            client.null()
+            replica.pause()
+            for xid, call in enumerate(all_calls):
+                store.send(client, xid, call)
+        replica.resume()
+        return replica.wait_for_rest() - before
+
+    def test_watches_end_with_their_caller(self):
+        replica = self.single()
+        watches = [calls.watch(f'{number}/', f'{number}0', start=1) for number in range(500)]
+        self.assertLess(self.read_for_a_caller_that_leaves(replica, watches), 10 * MIB)
+
+    def test_reads_end_with_their_caller(self):
+        replica = self.single()
+        keys = names('long/', 400)
+        replica.run(puts(keys, 50_000))
+        replica.status(True)
+        replica.restart(failpoints='reader_before_key=delay:10')
+        for reads in (map(calls.get, keys), store.in_transactions(map(calls.get_step, keys), 2)):
+            self.assertLess(self.read_for_a_caller_that_leaves(replica, reads), 5 * MIB)
+
+    def test_a_long_hash_is_no_outage_and_ends_with_its_caller(self):
+        replica = self.single()
+        replica.restart(failpoints='reader_before_hash=delay:25')
+        before = replica.wait_for_rest()
+        result = replica.rkv('--timeout', 3, 'status', '--state-hash')
+        self.assertEqual(result.returncode, 3)
+        self.assertIn('replica 1 is up, but was still hashing', result.stderr)
+        self.assertNotIn('unreachable', result.stdout)
+        self.assertLess(replica.wait_for_rest() - before, replica.state_bytes() / 2)
+
+    def test_a_clean_stop_saves_and_a_start_with_a_lease_reads_little(self):
+        replica = self.single()
+        replica.run(puts(names('key/', 4000), 10_000))
+        replica.run([calls.grant(7)])
+        replica.run(puts(['leased'], 10, 7))
+        replica.wait_for_rest()
+        applied = replica.status().applied
+        replica.restart()
+        self.assertLess(replica.read_bytes(), replica.state_bytes() / 2)
+        self.assertGreaterEqual(replica.status().durable, applied)
+
+    def test_the_status_names_a_cache_that_is_full_of_leases(self):
+        replica = self.single()
+        while replica.ask(calls.grant()).status == 'OK':
+            pass
+        self.assertIn('leases take half of the cache', replica.rkv('status').stdout)
+
+
+class NewCluster(Case):
+    def test_its_first_lock_works_with_a_replica_down(self):
+        replicas = self.make(3)
+        store.start_all(replicas)
+        wait_until(lambda: replicas[0].status().applied > 0, 'it does not raise its level')
+        replicas[2].kill()
+        self.rkv(replicas[0], 'lock', 'name', '--', 'true')
+        self.assertEqual(replicas[0].status().counters['level'], LEASES | LARGE)
+
+    def test_a_restored_one_raises_its_level(self):
+        source, = replicas = self.make(1, '--replication', '2pc')
+        store.start_all(replicas)
+        self.rkv(source, 'put', 'key', 'value')
+        self.rkv(source, '--consistency', 'eventual', 'dump', 'plain.dump')
+        replicas = self.make(3, '--restore', 'plain.dump')
+        store.start_all(replicas)
+        wait_until(lambda: all(each.status().counters['level'] == LEASES | LARGE
+                               for each in replicas), 'it does not raise its level')
+
+
+class Upgraded(Case):
+    """OLD_RKVD in the environment is release 0.2.0."""
+
+    def upgraded(self, old_founders):
+        replicas = self.make(3)
+        for number, each in enumerate(replicas):
+            self.launch_old(each) if number < old_founders else each.launch()
+        for each in replicas:
+            each.wait_to_serve()
+        replicas[0].rkv('put', 'key', 'value')
+        for each in replicas:
+            each.stop()
+        return self.start(replicas)
+
+    @staticmethod
+    def launch_old(replica):
+        base = replica.base
+        replica.base = base[:base.index('--memory-mb')]
+        replica.launch(program=os.environ['OLD_RKVD'])
+        replica.base = base
+
+    def expect_way_back(self, replicas, level):
+        self.assertEqual({each.status().counters['level'] for each in replicas}, {level})
+        replicas[2].stop()
+        self.launch_old(replicas[2])
+        store.equal_hash(replicas)
+
+    def test_one_older_founder_keeps_the_way_back(self):
+        self.expect_way_back(self.upgraded(1), 0)
+
+    def test_an_unknown_lease_fails_only_its_own_branch(self):
+        replicas = self.upgraded(3)
+        leased = [calls.put_leased_step('leased', 77)]
+        self.assertEqual(replicas[0].ask(calls.txn(then=leased)).status, 'NOT_FOUND')
+        self.assertEqual(replicas[0].status().counters['level'], 0)
+        replicas[0].run([calls.txn([calls.compare('key')], [calls.put_step('key')], leased)])
+        self.expect_way_back(replicas, LEASES)
+
+    def test_the_first_long_append_does_not_depend_on_the_cache(self):
+        replicas = self.upgraded(3)
+        replicas[0].run(puts(['long'], MIB))
+        store.equal_hash(replicas)
+        replicas[0].restart()
+        wait_until(lambda: replicas[0].status().counters['cluster_features'] & LARGE, 'no peers')
+        self.assertEqual(replicas[0].status().counters['level'], 0)
+        self.rkv(replicas[0], 'append', 'long', 'x')
+
+
+if __name__ == '__main__':
+    unittest.main(verbosity=2)
