@@ -307,7 +307,8 @@ Status Requests::check_lease(const Caller& caller, const char* procedure,
 // Before the level is raised there is no lease, so a call that needs one need not raise it.
 void Requests::pass_gate(const Caller& caller, kv::Command command, kv::LeaseId named,
                          TracePtr trace, Coordinated done) {
-  gate_->pass(kFeatureLeases, !fails_without_lease(command),
+  const bool may_raise = !fails_without_lease(command);
+  gate_->pass(kFeatureLeases, may_raise,
               [this, kept = KeptCaller(caller), named, command = std::move(command),
                trace = std::move(trace), done = std::move(done)](const Status& passed) mutable {
                 if (!passed.ok()) {
