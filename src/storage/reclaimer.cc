@@ -23,14 +23,17 @@ constexpr int kPauseAfterStep = 3;  // times the time of a step in the backgroun
 constexpr std::chrono::milliseconds kReclaimPauseMin{10};
 
 // A start does not know what was deleted before it. Each delete in the tables probably shadows a
-// record of the mean size.
+// record of the mean size. RocksDB has counted the records of only some tables by then.
 std::uint64_t garbage_of_deletes(const FileLayout& files, std::uint64_t held_bytes) {
   std::uint64_t deletes = 0;
   std::uint64_t puts = 1;
+  std::uint64_t counted_bytes = 1;
   for (const TableFile& table : files.tables) {
     deletes += table.deletes;
     puts += table.records - table.deletes;
+    if (table.records > 0) counted_bytes += table.bytes;
   }
+  puts *= std::max<std::uint64_t>(files.table_bytes() / counted_bytes, 1);
   return held_bytes / puts * std::min(deletes, puts);
 }
 
@@ -198,6 +201,7 @@ std::optional<Compaction> Reclaimer::pick_for_values(const FileLayout& files, st
     last_file_ = 0;
     files_after_copy_ = files.values.size();
   }
+  files_after_copy_ = std::min(files_after_copy_, files.values.size());
   if (last_file_ == 0 &&
       files.values.size() > std::max(value_files_max(files), 2 * files_after_copy_)) {
     last_file_ = files.values.back().number;
