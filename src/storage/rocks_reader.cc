@@ -25,18 +25,27 @@ RocksReader::RocksReader(RocksDatabase& database, HistoryFiles& history, Callbac
       entries_(reads_keys ? kEntryReaders : 0),
       pages_(kPageReaders) {}
 
+template <typename Done>
+std::weak_ptr<Done> RocksReader::keep(Done done) {
+  const auto shared = std::make_shared<Done>(std::move(done));
+  kept_.insert(shared);
+  return shared;
+}
+
 template <typename Value, typename Done>
-void RocksReader::hand_over(Result<Value> result, Done done) {
-  if (!result.ok()) return callbacks_.fatal(result.status());
-  callbacks_.post([alive = std::weak_ptr<bool>(alive_), done = std::move(done),
-                   value = std::make_shared<Value>(std::move(result).value())] {
-    if (!alive.expired()) done(std::move(*value));
+void RocksReader::hand_over(Result<Value> result, const std::weak_ptr<Done>& done) {
+  if (!result.ok()) callbacks_.fatal(result.status());
+  callbacks_.post([this, done, read = std::make_shared<Result<Value>>(std::move(result))] {
+    const std::shared_ptr<Done> kept = done.lock();
+    if (kept == nullptr) return;  // the object is gone
+    kept_.erase(kept);
+    if (read->ok()) (*kept)(std::move(*read).value());
   });
 }
 
 void RocksReader::read_entry(const std::string& key,
                              std::function<void(const std::optional<kv::Entry>&)> done) {
-  entries_.run([this, key, done = std::move(done)]() mutable {
+  entries_.run([this, key, done = keep(std::move(done))] {
     const auto begun = std::chrono::steady_clock::now();
     Result<std::optional<kv::Entry>> entry = database_.read_entry(key);
     const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - begun;
@@ -44,13 +53,13 @@ void RocksReader::read_entry(const std::string& key,
       const std::lock_guard lock(mutex_);
       entry_times_.add({took.count()});
     }
-    hand_over(std::move(entry), std::move(done));
+    hand_over(std::move(entry), done);
   });
 }
 
 void RocksReader::read_page(kv::PageRequest request,
                             std::function<void(std::optional<kv::ScanPage>)> done) {
-  pages_.run([this, request = std::move(request), done = std::move(done)]() mutable {
+  pages_.run([this, request = std::move(request), done = keep(std::move(done))] {
     RKV_FAILPOINT(reader_before_page);
     const auto read_history = [this](Position from, FunctionRef<bool(std::string_view)> visit) {
       return history_.read(from, visit);
@@ -59,19 +68,19 @@ void RocksReader::read_page(kv::PageRequest request,
     Result<std::optional<kv::ScanPage>> page =
         database_.snapshots().read_page(request, read_history);
     if (page.ok() && page.value()) page.value()->reader_time = posix::thread_time() - before;
-    hand_over(std::move(page), std::move(done));
+    hand_over(std::move(page), done);
   });
 }
 
 void RocksReader::read_history(const kv::EventQuery& query, Position last,
                                std::function<void(std::optional<kv::EventPage>)> done) {
-  events_.run([this, query, last, done = std::move(done)]() mutable {
+  events_.run([this, query, last, done = keep(std::move(done))] {
     kv::EventFinder finder(query, last, thresholds().page_read_bytes);
     const bool is_whole = history_.read(
         query.from, [&finder](std::string_view records) { return finder.add(records); });
     std::optional<kv::EventPage> page;
     if (is_whole) page = finder.finish();
-    hand_over(Result<std::optional<kv::EventPage>>(std::move(page)), std::move(done));
+    hand_over(Result<std::optional<kv::EventPage>>(std::move(page)), done);
   });
 }
 

@@ -5,6 +5,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <unordered_set>
 
 #include "base/ids.h"
 #include "base/latency_counts.h"
@@ -45,14 +46,18 @@ class RocksReader {
   LatencyCounts entry_times() const;
 
  private:
-  // Runs `done(value)` on the loop's thread, or reports the failure.
+  // A callback may own the reply to a call, so it must not end on another thread. It stays here,
+  // and the thread gets a weak pointer.
+  template <typename Done>
+  std::weak_ptr<Done> keep(Done done);
+  // Runs `done(value)` on the loop's thread, or reports the failure and drops `done` there.
   template <typename Value, typename Done>
-  void hand_over(Result<Value> result, Done done);
+  void hand_over(Result<Value> result, const std::weak_ptr<Done>& done);
 
   RocksDatabase& database_;
   HistoryFiles& history_;
   const Callbacks callbacks_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // posted tasks hold it weakly
+  std::unordered_set<std::shared_ptr<void>> kept_;  // the callbacks of the reads under way
   mutable std::mutex mutex_;
   LatencyCounts entry_times_;  // under mutex_
   // Last: they use everything above.
