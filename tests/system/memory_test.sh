@@ -31,6 +31,21 @@ step 'mistakes'
 expect_status 2 "$RKVD" --data-dir none --memory-mb 64
 expect_match 'the error' "$error" '--memory-mb must be at least 128'
 
+if ! sanitized; then
+  step 'both programs take their default from what they may use, and warn of more'
+  expect_memory_line() {   # extended regular expression, command...
+    start_process limited.log prlimit --data=$((800 << 20)) "${@:2}" \
+      --listen "127.0.0.1:$(free_ports 1)"
+    eventually grep -sqE -- "$1" limited.log
+    end_processes "$pid"
+  }
+  expect_memory_line 'info +--memory-mb is 400; .* allow 800 MiB' "$RKVD" --data-dir limited
+  expect_memory_line 'warning +--memory-mb is 801;' "$RKVD" --data-dir limited --memory-mb 801
+  nobody=127.0.0.1:$(free_ports 1)
+  expect_memory_line 'info +--memory-mb is 200;' "$BUILD/rkv-etcd" -s "$nobody"
+  expect_memory_line 'warning +--memory-mb is 401;' "$BUILD/rkv-etcd" -s "$nobody" --memory-mb 401
+fi
+
 step 'the data outgrows the cache'
 begin_replicas --memory-mb 128
 lines 1 $keys >data.tsv

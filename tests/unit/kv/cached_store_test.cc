@@ -40,6 +40,9 @@ class CachedStoreTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(events_and_states_are_those_of_the_model);
   CPPUNIT_TEST(a_cache_of_any_size_and_a_history_on_disk_give_the_same_answers);
   CPPUNIT_TEST(a_late_read_brings_no_key_back);
+  CPPUNIT_TEST(a_load_brings_the_values_that_fit_at_its_end);
+  CPPUNIT_TEST(the_scan_of_a_write_waits_for_no_other_page);
+  CPPUNIT_TEST(a_watch_of_an_unchanged_key_needs_neither_cache_nor_history);
   CPPUNIT_TEST(a_row_stays_until_it_is_saved);
   CPPUNIT_TEST(values_leave_the_memory_before_keys);
   CPPUNIT_TEST(a_start_fills_the_cache);
@@ -67,6 +70,7 @@ class CachedStoreTest : public CppUnit::TestFixture {
       restart(
           {.bytes_max = std::size_t{600} * static_cast<std::size_t>(round % 5), .evicts = true});
       store_->keep_history(2048);
+      store_->warm_up();
       CPPUNIT_ASSERT(round == 0 || store_->coordination().oldest() + 20 < store_->applied());
       for (int i = 0; i < 100; ++i) change_and_read();
     }
@@ -84,6 +88,50 @@ class CachedStoreTest : public CppUnit::TestFixture {
     store_->write();
     run_until([&exists] { return exists.has_value(); });
     CPPUNIT_ASSERT(!*exists);
+  }
+
+  void a_load_brings_the_values_that_fit_at_its_end() {
+    const std::string value(100, 'v');
+    apply({{"a", value}, {"m", std::string(Store::kLoadedBytesMax - 100, 'v')}, {"z", value}});
+    store_->write();
+    restart({.bytes_max = 0, .evicts = true});
+    std::optional<bool> has_last;
+    store_->load({.keys = {"a", "m", "z"}, .values = 3},
+                 [&] { has_last = store_->find("z").is_whole(); });
+    run_until([this] { return store_->memory_use().reads > 3; });  // it has chosen "a" and "m"
+    store_->apply(2, {{"m", std::nullopt}}, {});
+    store_->write();
+    CPPUNIT_ASSERT(!store_->find("z").is_whole());
+    run_until([&has_last] { return has_last.has_value(); });
+    CPPUNIT_ASSERT(*has_last);
+  }
+
+  void the_scan_of_a_write_waits_for_no_other_page() {
+    restart({.bytes_max = 0, .evicts = true});
+    Scan scan;
+    for (int i = 0; i < 5; ++i) store_->scan(scan, [](ScanPage&&) {});
+    scan.is_for_write = true;
+    bool is_read = false;
+    store_->scan(scan, [&is_read](ScanPage&&) { is_read = true; });
+    store_->step(kDiskPagesAtOnce);
+    store_->step(kDiskPagesAtOnce);
+    CPPUNIT_ASSERT(is_read);
+  }
+
+  void a_watch_of_an_unchanged_key_needs_neither_cache_nor_history() {
+    apply({{"a", "1"}});
+    apply({{"b", "2"}});
+    store_->write();
+    restart({.bytes_max = 0, .evicts = true});
+    store_->keep_history(2048);
+    EventQuery query;
+    query.range = Range::of_key("a");
+    query.from = 2;
+    CPPUNIT_ASSERT(store_->events(query).is_on_disk);
+    std::optional<EventPage> page;
+    store_->read_events(query, [&page](EventPage&& read) { page = std::move(read); });
+    run_until([&page] { return page.has_value(); });
+    CPPUNIT_ASSERT(page->oldest == 0 && page->next == 3);
   }
 
   void a_row_stays_until_it_is_saved() {
@@ -112,6 +160,8 @@ class CachedStoreTest : public CppUnit::TestFixture {
     store_->write();
     restart({.bytes_max = 10'000, .evicts = true});
     store_->keep_history(0);
+    CPPUNIT_ASSERT_EQUAL(std::size_t{0}, store_->steps());  // the replay of the log goes first
+    store_->warm_up();
     CPPUNIT_ASSERT(!store_->find("b").is_known);
     run_until([this] { return store_->steps() == 0; });
     CPPUNIT_ASSERT(store_->find("b").is_whole() && store_->find("absent").is_known);

@@ -3,12 +3,15 @@
 #include "storage/reclaimer.h"
 
 #include <chrono>
+#include <map>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "base/limits.h"
 #include "base/random.h"
+#include "base/thresholds.h"
 #include "small_disk.h"
 #include "store_fixture.h"
 
@@ -21,6 +24,8 @@ class ReclaimerTest : public StoreFixture {
   CPPUNIT_TEST(deletes_make_room_with_a_write_ahead_log);
   CPPUNIT_TEST(room_is_made_without_a_write_after_a_start);
   CPPUNIT_TEST(a_dead_table_goes_without_room_for_a_copy);
+  CPPUNIT_TEST(scattered_deletes_make_room_where_no_merge_fits);
+  CPPUNIT_TEST(purges_beside_writes_lose_no_entry_and_bring_none_back);
   CPPUNIT_TEST(large_values_are_copied_in_steps_that_fit);
   CPPUNIT_TEST(deletes_right_after_a_copy_make_room_too);
   CPPUNIT_TEST(no_more_deletes_are_taken_than_can_be_written);
@@ -31,7 +36,10 @@ class ReclaimerTest : public StoreFixture {
     disk_ = std::make_shared<SmallDisk>(std::uint64_t{1} << 40U);
     env_ = rocksdb::NewCompositeEnv(disk_);
   }
-  void tearDown() override { store_.reset(); }
+  void tearDown() override {
+    store_.reset();
+    scaled_.reset();
+  }
 
  private:
   static constexpr std::uint64_t kMib = 1U << 20U;
@@ -114,19 +122,53 @@ class ReclaimerTest : public StoreFixture {
     assert_makes_room();
   }
 
-  // Eight writes are merged into tables of 64 MiB.
   void a_dead_table_goes_without_room_for_a_copy() {
-    fill(8, 12, kInTable);
-    wait_for([this] {
-      int tables = 0;
-      for (const auto& file : std::filesystem::directory_iterator(directory())) {
-        tables += file.path().extension() == ".sst" ? 1 : 0;
-      }
-      return tables == 2;
-    });
+    fill(2, 48, kInTable);
     leave_room_for_deletes();
     remove(keys_ * 7 / 10);
     assert_makes_room();
+  }
+
+  void scattered_deletes_make_room_where_no_merge_fits() {
+    fill(8, 12, kInTable);
+    store_.reset();  // ends the merge that has just begun
+    disk_->resize(kJustForDeletes);
+    store_ = open(env_.get());
+    remove(keys_, 2);
+    assert_makes_room();
+  }
+
+  // The disk always reports room for some tables, but never for a merge of level 0.
+  void purges_beside_writes_lose_no_entry_and_bring_none_back() {
+    constexpr int kKeys = 5000;
+    scaled_.emplace(64);
+    store_ = open(env_.get());
+    std::map<std::string, std::string> model;
+    const auto change = [&](bool removes) {
+      const std::string key = key_of(static_cast<int>(random_.below(kKeys)));
+      if (!removes) return put(*store_, key, model[key] = noise(random_.below(5000)));
+      model.erase(key);
+      store_->apply(store_->applied() + 1, {{key, std::nullopt}}, {});
+    };
+    for (int i = 1; i <= 2 * kKeys; ++i) {
+      change(false);
+      if (i % 200 == 0) write_all(*store_);
+    }
+    disk_->set_free_bytes(DiskSpace::kFloor + kMib);
+    for (int round = 0; round < 3; ++round) {
+      const std::uint64_t before = store_->database().file_bytes();
+      for (int i = 0; i < kKeys; ++i) change(true);
+      wait_for([&] {
+        change(false);
+        write_all(*store_);
+        return store_->database().file_bytes() < before * 3 / 4;
+      });
+    }
+    store_.reset();
+    store_ = open(env_.get());
+    CPPUNIT_ASSERT_EQUAL(model.size(), store_->keys());
+    for (const auto& [key, value] : model)
+      CPPUNIT_ASSERT(store_->find(key).entry.value().value == value);
   }
 
   void large_values_are_copied_in_steps_that_fit() {
@@ -164,6 +206,7 @@ class ReclaimerTest : public StoreFixture {
   }
 
   Durability durability_ = Durability::kFlush;
+  std::optional<ScaledThresholds> scaled_;
   std::shared_ptr<SmallDisk> disk_;
   std::unique_ptr<rocksdb::Env> env_;
   std::unique_ptr<RocksStore> store_;

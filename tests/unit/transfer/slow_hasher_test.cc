@@ -16,6 +16,7 @@ class SlowHasherTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(SlowHasherTest);
   CPPUNIT_TEST(hashes_the_state_of_its_beginning_while_others_write);
   CPPUNIT_TEST(a_cancelled_hash_does_not_end);
+  CPPUNIT_TEST(the_cost_includes_the_readers_and_the_disk);
   CPPUNIT_TEST_SUITE_END();
 
   void put(const std::string& key, const std::string& value) {
@@ -64,6 +65,23 @@ class SlowHasherTest : public CppUnit::TestFixture {
     loop_.run_until([&] { return ended > 0 && ++turns > 5; },
                     net::EventLoop::read_clock() + seconds(20));
     CPPUNIT_ASSERT_EQUAL(1, ended);
+  }
+
+  void the_cost_includes_the_readers_and_the_disk() {
+    struct StoreOnDisk final : kv::MemoryStore {
+      void scan(const kv::Scan& wanted, ScanDone done) override {
+        MemoryStore::scan(wanted, [&done](kv::ScanPage&& page) {
+          page.reader_time = seconds(1000);
+          done(std::move(page));
+        });
+      }
+    } store;
+    store.apply(1, {{"key", kv::Entry{"value", 1, 1, 1}}}, {});
+    SlowHasher hasher(store, loop_);
+    bool has_ended = false;
+    hasher.begin([&has_ended](const auto& /*hash*/) { has_ended = true; });
+    loop_.run_until([&has_ended] { return has_ended; }, kNever);
+    CPPUNIT_ASSERT(hasher.busy() >= seconds(1000) && hasher.disk_time() > Duration());
   }
 
   kv::MemoryStore store_;
