@@ -13,6 +13,10 @@ namespace rkv::storage {
 namespace {
 
 constexpr std::size_t kEntryReaders = 8;
+// A read this quick has not waited for the disk. Waking a thread for it costs more than the read,
+// so such reads go in batches.
+constexpr Duration kQuickRead = microseconds(50);
+constexpr std::size_t kBatchKeysMax = 16;
 constexpr std::size_t kPageReaders = kv::kDiskPagesAtOnce + 1;  // one is for writes
 
 }  // namespace
@@ -45,16 +49,43 @@ void RocksReader::hand_over(Result<Value> result, const std::weak_ptr<Done>& don
 
 void RocksReader::read_entry(const std::string& key,
                              std::function<void(const std::optional<kv::Entry>&)> done) {
-  entries_.run([this, key, done = keep(std::move(done))] {
+  keys_.push_back(key);
+  dones_.push_back(std::move(done));
+  if (!is_disk_quick_ || batches_under_way_ == 0 || keys_.size() >= kBatchKeysMax) begin_batch();
+}
+
+void RocksReader::begin_batch() {
+  ++batches_under_way_;
+  auto done = keep(
+      [this, dones = std::exchange(dones_, {})](const Entries& read) { end_batch(read, dones); });
+  entries_.run(
+      [this, keys = std::exchange(keys_, {}), done] { hand_over(read_entries(keys), done); });
+}
+
+Result<RocksReader::Entries> RocksReader::read_entries(const std::vector<std::string>& keys) {
+  Entries read;
+  for (const std::string& key : keys) {
     const auto begun = std::chrono::steady_clock::now();
     Result<std::optional<kv::Entry>> entry = database_.read_entry(key);
+    if (!entry.ok()) return entry.status();
     const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - begun;
-    {
-      const std::lock_guard lock(mutex_);
-      entry_times_.add({took.count()});
-    }
-    hand_over(std::move(entry), done);
-  });
+    read.entries.push_back(std::move(entry).value());
+    read.times.push_back({took.count()});
+  }
+  return read;
+}
+
+// The batch counts until its callbacks have run, so the reads that they begin make the next one.
+void RocksReader::end_batch(const Entries& read, const std::vector<EntryDone>& dones) {
+  Duration sum;
+  for (const Duration took : read.times) {
+    entry_times_.add(took);
+    sum = sum + took;
+  }
+  is_disk_quick_ = sum < kQuickRead * static_cast<int>(dones.size());
+  for (std::size_t i = 0; i < dones.size(); ++i) dones[i](read.entries[i]);
+  --batches_under_way_;
+  if (!keys_.empty()) begin_batch();
 }
 
 void RocksReader::read_page(kv::PageRequest request,
@@ -86,11 +117,6 @@ void RocksReader::read_history(const kv::EventQuery& query, Position last,
 
 void RocksReader::drop_kept_state(Position at) {
   pages_.run([this, at] { database_.snapshots().drop(at); });
-}
-
-LatencyCounts RocksReader::entry_times() const {
-  const std::lock_guard lock(mutex_);
-  return entry_times_;
 }
 
 }  // namespace rkv::storage

@@ -2,10 +2,10 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <unordered_set>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/latency_counts.h"
@@ -43,9 +43,18 @@ class RocksReader {
   void drop_kept_state(Position at);
 
   // How long the calls of read_entry() have taken on their threads.
-  LatencyCounts entry_times() const;
+  LatencyCounts entry_times() const { return entry_times_; }
 
  private:
+  using EntryDone = std::function<void(const std::optional<kv::Entry>&)>;
+  struct Entries {
+    std::vector<std::optional<kv::Entry>> entries;
+    std::vector<Duration> times;  // of their reads
+  };
+
+  void begin_batch();
+  Result<Entries> read_entries(const std::vector<std::string>& keys);
+  void end_batch(const Entries& read, const std::vector<EntryDone>& dones);
   // A callback may own the reply to a call, so it must not end on another thread. It stays here,
   // and the thread gets a weak pointer.
   template <typename Done>
@@ -58,8 +67,12 @@ class RocksReader {
   HistoryFiles& history_;
   const Callbacks callbacks_;
   std::unordered_set<std::shared_ptr<void>> kept_;  // the callbacks of the reads under way
-  mutable std::mutex mutex_;
-  LatencyCounts entry_times_;  // under mutex_
+  // The next batch of keys.
+  std::vector<std::string> keys_;
+  std::vector<EntryDone> dones_;
+  std::size_t batches_under_way_ = 0;
+  bool is_disk_quick_ = false;  // by the last batch
+  LatencyCounts entry_times_;
   // Last: they use everything above.
   posix::TaskThread entries_;
   posix::TaskThread pages_;
