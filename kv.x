@@ -18,8 +18,9 @@
  * - Version 1 never returns a key or value over its limits, and never leaves one out. A GET, TXN,
  *   RANGE or LEASE_READ whose answer would have one is KV_OVER_LIMIT. A WATCH ends before it, and
  *   the next WATCH is KV_INVALID. The reason names the key. Deletes and overwrites work.
- * - The first write over the limits of version 1 raises the level of the cluster, and so does the
- *   first LIMIT that sets. From then on no release before 0.3.0 can be a member. That call is
+ * - A cluster that 0.4.0 or later has created raises its level at once, unless a founder is older
+ *   than 0.3.0. In another cluster the first write over the limits of version 1 does, or the first
+ *   LIMIT that sets. From then on no release before 0.3.0 can be a member. That call is
  *   KV_OVER_LIMIT (LIMIT: KV_INVALID) while a member runs an older release, and KV_UNAVAILABLE
  *   while one is down.
  *
@@ -546,7 +547,8 @@ default:
 
 struct kv_status_args {
     bool state_hash;                /* hash the whole state: reads every key and value, which takes
-                                       time */
+                                       time. After a second, the hash ends if its client has closed
+                                       its side of the connection */
     kv_extension extension;
 };
 
@@ -1114,9 +1116,9 @@ struct kv_cancel_args {
  * A lease and a revision mean something only in the cluster that gave them out. STATUS names it. A
  * client that runs long should ask that on each new connection.
  *
- * The first LEASE_GRANT, COMPACT or writing TXN with KV_COMPARE_LEASE raises the level of the
- * cluster: from then on release 0.1.0 cannot be a member. That call is KV_UNAVAILABLE unless all
- * members are up and have the feature.
+ * In a cluster without a level, the first LEASE_GRANT or COMPACT raises it. So does a writing TXN
+ * with KV_COMPARE_LEASE, or with a lease in a branch that may not run. From then on release 0.1.0
+ * cannot be a member. That call is KV_UNAVAILABLE unless all members are up and have the feature.
  */
 
 struct kv_lease_grant_args {

@@ -479,12 +479,12 @@ std::string describe_way_back(const std::vector<StatusRow>& rows) {
   }
   std::string text;
   for (const auto& [level, ids] : levels) {
-    text += fmt::format("way back of replica{} {}: {}\n", ids.size() == 1 ? "" : "s",
-                        fmt::join(ids, ", "),
-                        level == 0 ? "open to 0.2.0 and to the second 0.1.0"
-                        : (level & kFeatureLarge) != 0
-                            ? "closed to 0.2.0 by the higher limits, or by 'rkv limit'"
-                            : "open to 0.2.0; closed to 0.1.0 by a lease or a compaction");
+    text += fmt::format(
+        "way back of replica{} {}: {}\n", ids.size() == 1 ? "" : "s", fmt::join(ids, ", "),
+        level == 0 ? "open to 0.2.0 and to the second 0.1.0"
+        : (level & kFeatureLarge) != 0
+            ? "closed to 0.2.0, since the cluster has the higher limits; open to 0.3.0"
+            : "open to 0.2.0; closed to 0.1.0 by a lease or a compaction");
   }
   return text;
 }
