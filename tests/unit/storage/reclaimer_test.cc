@@ -138,7 +138,7 @@ class ReclaimerTest : public StoreFixture {
     assert_makes_room();
   }
 
-  // The disk always reports room for some tables, but never for a merge of level 0.
+  // Each round begins with room for some tables, but not for a merge of level 0.
   void purges_beside_writes_lose_no_entry_and_bring_none_back() {
     constexpr int kKeys = 5000;
     scaled_.emplace(64);
@@ -154,8 +154,10 @@ class ReclaimerTest : public StoreFixture {
       change(false);
       if (i % 200 == 0) write_all(*store_);
     }
-    disk_->set_free_bytes(DiskSpace::kFloor + kMib);
     for (int round = 0; round < 3; ++round) {
+      store_.reset();
+      disk_->resize(DiskSpace::kFloor + 2 * kMib);
+      store_ = open(env_.get());
       const std::uint64_t before = store_->database().file_bytes();
       for (int i = 0; i < kKeys; ++i) change(true);
       wait_for([&] {
