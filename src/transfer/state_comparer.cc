@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "kv/size_limit.h"
 
 namespace rkv::transfer {
 namespace {
@@ -165,9 +166,12 @@ void StateComparer::hashed(const std::optional<kv::StateHash>& hash) {
 }
 
 // Another replica may have less memory or a slower disk. The delay of its answer shows its further
-// cost.
+// cost. But it may only have lagged, so no more counts than a slow disk needs for this state.
 Duration StateComparer::least_pause() const {
-  const Duration further = longest_delay_ / (SlowHasher::kPauseAfterPage + 1);
+  constexpr std::uint64_t kSlowNsOfByte = 20;
+  const Duration slowest{
+      static_cast<std::int64_t>(kv::size_of_data(environment_.store) * kSlowNsOfByte)};
+  const Duration further = std::min(longest_delay_ / (SlowHasher::kPauseAfterPage + 1), slowest);
   return std::max(hasher_.busy() + further, hasher_.disk_time()) * kPauseAfterHash;
 }
 
