@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "base/failpoint.h"
 #include "base/member_list.h"
 #include "base/xdr.h"
 #include "datadir/join.h"
@@ -70,7 +71,8 @@ Status create_replica(const DataOptions& options, ReplicaFiles& files) {
   status = store.put_metadata(kRecordKey, first_record(files.identity()).encode());
   if (status.ok() && !options.join.empty()) {
     status = store.put_metadata(kJoinedKey, xdr::encode(MembersAt()));
-  } else if (status.ok() && files.has_common_log()) {
+  } else if (status.ok() && files.has_common_log() &&
+             !RKV_FAILPOINT_FAILS(members_before_founding)) {
     status = store.put_metadata(kFounderKey, "yes");
   }
   if (status.ok()) status = store.put_metadata(kIdentityKey, files.identity().encode());

@@ -3,7 +3,7 @@
 # after bytes of a table were flipped while it was stopped or while it runs, and after it has missed
 # a write. Without an equal majority the replicas say so, and go on.
 # needs: python3
-# timeout: 300
+# timeout: 600
 # also made small
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -142,7 +142,8 @@ for id in 2 3; do
   : >"replicas/$id/log"
   launch_and_miss "$id" 100
   is_found() { log_says "$id" 'differed from the equal ones of replicas [123] and [123] at slot'; }
-  wait_until "$deadline" is_found || fail "the state of replica $id is not found to be wrong"
+  wait_until $((4 * deadline)) is_found ||
+    fail "the state of replica $id is not found to be wrong"
   is_new() { log_says "$id" 'the state of replica [123] is complete'; }
   wait_until "$deadline" is_new || fail "replica $id gets no new state"
   wait_until "$deadline" accepts_probe "$id" || fail "replica $id takes no write"

@@ -152,6 +152,8 @@ save() { expect_status 0 "$RKV" -s "$servers" --timeout "$deadline" status --sta
 save
 leave_free 1 85
 names=(values/*)
+# shellcheck disable=SC2034 # of made_small.sh
+read_budget_mib=8000   # each save below hashes the state
 for name in "${names[@]:0:60}"; do
   expect_status 0 "$RKV" -s "$servers" --timeout "$deadline" del "${name#values/}"
   save

@@ -38,7 +38,7 @@ restart_all() {
   eventually all_connected
 }
 
-begin_replicas --history-mb 1
+without_level begin_replicas --history-mb 1
 first=$(field_of position put n 1)
 
 step 'a watch and a read go back behind the memory, and behind a restart of all'
@@ -73,7 +73,8 @@ for failpoint in history_before_write history_after_write store_before_flush; do
   expect_equal 'the first revisions' "$(counters_named history_oldest | sort -u)" 1
 done
 
-if needs_release 0.2.0 'a replica has no history of its time with 0.2.0; the others serve it'; then
+if ! made_small &&
+  needs_release 0.2.0 'a replica has no history of its time with 0.2.0; the others serve it'; then
   kill_replicas 1
   RKVD=$released_build/rkvd start_replicas 1
   write_numbers 3

@@ -25,7 +25,7 @@ version_1() {   # arguments of kv_client.py...
   python3 -B "$repository/tests/system/kv_client.py" 127.0.0.1 "${port_of_replica[1]}" "$@"
 }
 
-begin_replicas --replication paxos --log-keep-mb 1
+without_level begin_replicas --replication paxos --log-keep-mb 1
 eventually all_connected
 
 step 'calls within the limits of 0.2.0 leave the way back open, and so do reads'

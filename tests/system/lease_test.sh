@@ -37,7 +37,7 @@ restart_all_after() {   # milliseconds
   launch_all
 }
 
-begin_replicas --replication paxos
+without_level begin_replicas --replication paxos
 
 step 'a cluster that has never had a lease'
 expect_status 0 rkv lease list

@@ -67,8 +67,8 @@ commit_of() {   # name
   commits_since "$1" | sed -n 1p
 }
 
-# Sets $released_commit, and $released_build to the folder where make check puts rkv and rkvd of that
-# release. If git lacks the commit, it fails, and tests/run.py counts the step as skipped.
+# Sets $released_commit, and $released_build to the folder where make check puts rkv and rkvd of
+# that release. If git lacks the commit, it fails, and tests/run.py counts the step as skipped.
 needs_release() {   # name, or "last"; the step
   if [[ $1 == last ]]; then
     released_commit=${RELEASED:-$(commits_since 0.1.0 | tail -n 1)}
@@ -285,6 +285,12 @@ start_cluster() {   # count, rkvd options...
   wait_until "$deadline" all_connected || fail 'the replicas do not find one another'
   stops_at_end=1
   ! made_small || make_cluster_large
+}
+
+# Runs a command that creates a cluster. That cluster has no level, as if a release before 0.4.0 had
+# created it.
+without_level() {   # command...
+  RKVD=$BUILD/failpoints/rkvd RKVD_FAILPOINTS=members_before_founding=fail "$@"
 }
 
 # Ends the replicas that run with SIGTERM. Their data stays.

@@ -6,6 +6,8 @@
 . "$(dirname "$0")/lib.sh"
 
 keys=${LISTING_KEYS:-300000}
+# shellcheck disable=SC2034 # of made_small.sh
+! made_small || keys=30000 read_budget_mib=2000   # merges read what the writer puts
 
 # Memory of a process in KiB, without pages that are in files.
 anonymous_kb() {   # pid
@@ -72,7 +74,8 @@ for id in 1 2; do
   echo "  $((after - applied)) writes meanwhile; memory grew from $before to $most KiB; the state" \
     "takes $state_kb"
   ((after > applied)) || fail 'no writes went on'
-  ((most - before < state_kb / 2)) || fail "memory grew by $((most - before)) KiB"
+  # Made small, the state is not in memory, and the budgets hold instead.
+  made_small || ((most - before < state_kb / 2)) || fail "memory grew by $((most - before)) KiB"
 done
 
 children=$(pgrep -P "$writer")

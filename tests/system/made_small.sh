@@ -11,7 +11,7 @@ read_budget_mib=200
 
 load_ballast() {
   awk -v keys=$ballast_keys 'BEGIN {
-    for (i = 0; i < keys; ++i) printf "!ballast/%04d/%0686d\t%0100d\n", i, 0, i }' >.ballast.tsv
+    for (i = 0; i < keys; ++i) printf "~ballast/%04d/%0686d\t%0100d\n", i, 0, i }' >.ballast.tsv
   expect_status 0 "$RKV" -s "$servers" --timeout "$deadline" load .ballast.tsv
   rm .ballast.tsv
 }
@@ -26,8 +26,9 @@ make_cluster_large() {
   for id in $(all_ids); do launch "$id"; done
   wait_for_cluster
   wait_until "$deadline" all_connected || fail 'the replicas do not find one another'
-  expect_status 1 rkv_at 1 get '!ballast/none'
-  [[ $(statuses --all | head -n 1) =~ \"cache_misses\":[1-9] ]] || fail 'the keys fit into the cache'
+  expect_status 1 rkv_at 1 get '~ballast/none'
+  [[ $(statuses --all | head -n 1) =~ \"cache_misses\":[1-9] ]] ||
+    fail 'the keys fit into the cache'
 }
 
 number_of_process() {   # pid, file in /proc, name
@@ -66,8 +67,8 @@ has_read_beyond() {   # pid, bytes
 expect_rest() {
   local id
   for id in "${!pid_of_replica[@]}"; do
-    process_ended "${pid_of_replica[id]}" ||
-      wait_until "$deadline" is_resting "${pid_of_replica[id]}" || fail "replica $id goes on reading"
+    ! process_ended "${pid_of_replica[id]}" || continue
+    wait_until "$deadline" is_resting "${pid_of_replica[id]}" || fail "replica $id goes on reading"
   done
   expect_budgets "${!pid_of_replica[@]}"
 }

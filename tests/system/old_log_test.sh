@@ -1,7 +1,6 @@
 #!/bin/bash
 # A replica that has missed more than the others keep in memory catches up from their logs on disk,
 # without a state transfer.
-# also made small
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,4 +1,4 @@
-"""The promises of the store on a large cluster made small. Verdicts count bytes, files and calls."""
+"""The promises of the store on a large cluster made small. Verdicts count bytes and files."""
 
 import os
 import random

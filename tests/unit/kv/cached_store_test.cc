@@ -146,6 +146,7 @@ class CachedStoreTest : public CppUnit::TestFixture {
     constexpr std::size_t kBytesMax = 4000;
     restart({.bytes_max = kBytesMax, .evicts = true});
     store_->keep_history(0);
+    store_->warm_up();
     run_until([this] { return store_->steps() == 0; });
     for (char key = 'a'; key < 'k'; ++key) apply({{{key}, std::string(1000, key)}});
     store_->write();

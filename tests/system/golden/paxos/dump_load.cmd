@@ -28,7 +28,7 @@ head -c 150 dl.dump >torn.dump
 rkv load torn.dump
 sed 's/"1"/"2"/' dl.dump >changed.dump
 rkv load changed.dump
-sed 's/"rkv_dump":1/"rkv_dump":4/' dl.dump | rkv load -
+sed 's/"rkv_dump":3/"rkv_dump":4/' dl.dump | rkv load -
 (cat dl.dump; echo more) >more.dump; rkv load - <more.dump
 echo '{"rkv_dump":' | rkv load -
 # going on
