@@ -259,10 +259,16 @@ std::string flaw_of(const kv::ScanPage& page, const kv::Scan& scan, const KeySta
   if (page.count > range.size()) return "has keys that were not there";
   if (page.count > scan.entries_max) return "has more keys than were asked for";
   if (!page.more && page.count < range.size()) return "says that nothing follows";
-  if (page.more && page.count == 0) return "is empty, and others follow";
   const bool counts = scan.what == kv::RangeWhat::kCount;
   if (page.entries.size() != (counts ? 0 : page.count)) return "has other keys than it counts";
-  if (page.count > 0 && page.last != range[page.count - 1].first) return "ends at another key";
+  // A page that ends early may end at a key that was not there. The next one begins behind it.
+  const auto is_covered = [&](const auto& each) {
+    return scan.reverse ? each.first >= page.last : each.first <= page.last;
+  };
+  if (page.more && (page.last.empty() || !kv::Range{scan.first, scan.end}.contains(page.last) ||
+                    std::cmp_not_equal(std::ranges::count_if(range, is_covered), page.count))) {
+    return "ends at another key";
+  }
   for (std::size_t i = 0; i < page.entries.size(); ++i) {
     const kv::ScannedEntry& entry = page.entries[i];
     const KeyState& state = range[i].second;
