@@ -1,8 +1,9 @@
 #include "storage/reclaim_pass.h"
 
+#include <rocksdb/table_properties.h>
+
 #include <algorithm>
 #include <memory>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -17,19 +18,26 @@ bool ReclaimPass::must_wait() {
          oldest < snapshot().GetSequenceNumber();
 }
 
+// No merge comes between the purges: it would move records out of a table that waits for its purge.
 std::optional<Compaction> ReclaimPass::next(const FileLayout& files, std::uint64_t room) {
   const std::uint64_t sequence = snapshot().GetSequenceNumber();
-  if (std::optional<Compaction> merge = pick_merge(files, sequence, room)) return merge;
-  if (!pick_merge(files, sequence, UINT64_MAX)) return std::nullopt;
-  if (!unpurged_) unpurged_ = tables_to_purge(files);
+  std::optional<Compaction> merge = pick_merge(files, sequence, room);
+  if (!unpurged_ && !merge && pick_merge(files, sequence, UINT64_MAX)) {
+    unpurged_ = tables_to_purge(files);
+  }
+  std::optional<Compaction> purge = unpurged_ ? next_purge(files, room) : std::nullopt;
+  return purge ? purge : merge;
+}
+
+std::optional<Compaction> ReclaimPass::next_purge(const FileLayout& files, std::uint64_t room) {
   // A table stays the first one until it is gone, because its purge may fail.
   for (; !unpurged_->empty(); unpurged_->pop_front()) {
     const TableFile& table = unpurged_->front();
-    if (!may_purge(files, table)) continue;
-    if (table.bytes <= room || rest_fits(table, room)) {
+    if (may_purge(files, table) && (table.bytes <= room || rest_fits(table, room))) {
+      last_purged_ = table.number;
       return Compaction{.tables = {table.name}, .level = table.level, .purges = true};
     }
-    has_skipped_ = true;
+    has_skipped_ = has_skipped_ || table.number != last_purged_;
   }
   return std::nullopt;
 }
@@ -62,17 +70,19 @@ bool ReclaimPass::may_purge(const FileLayout& files, const TableFile& table) {
          (table.level == 0 || std::ranges::none_of(files.tables, shares_key));
 }
 
-// The rest of a table is at most its deletes, and the live records of all tables in its range.
+// Reads this table alone, and adds up its deletes and the records that a purge would keep.
 bool ReclaimPass::rest_fits(const TableFile& table, std::uint64_t room) {
-  const std::string end = table.last + '\0';
-  const rocksdb::Slice bound(end);
   rocksdb::ReadOptions options;
   options.snapshot = &snapshot();
   options.fill_cache = false;
-  options.iterate_upper_bound = &bound;
+  options.table_filter = [&table](const rocksdb::TableProperties& each) {
+    return each.orig_file_number == table.number;
+  };
+  const ShadowFilter filter(database_, snapshot());
   std::uint64_t bytes = table.bytes * table.deletes / std::max<std::uint64_t>(table.records, 1);
   const std::unique_ptr<rocksdb::Iterator> records(database_.NewIterator(options));
-  for (records->Seek(table.first); records->Valid() && bytes <= room; records->Next()) {
+  for (records->SeekToFirst(); records->Valid() && bytes <= room; records->Next()) {
+    if (filter.is_shadowed(records->key(), nullptr)) continue;
     bytes += records->key().size() + records->value().size() + kEntryOverhead - kEntryHeadSize;
   }
   return bytes <= room && records->status().ok();

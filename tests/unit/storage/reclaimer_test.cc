@@ -146,7 +146,7 @@ class ReclaimerTest : public StoreFixture {
     std::map<std::string, std::string> model;
     const auto change = [&](bool removes) {
       const std::string key = key_of(static_cast<int>(random_.below(kKeys)));
-      if (!removes) return put(*store_, key, model[key] = noise(random_.below(5000)));
+      if (!removes) return put(*store_, key, model[key] = noise(8 * (1 + random_.below(600))));
       model.erase(key);
       store_->apply(store_->applied() + 1, {{key, std::nullopt}}, {});
     };
