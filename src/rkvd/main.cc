@@ -1,6 +1,7 @@
 // rkvd: a replica of rkv. See readme.txt, or rkvd --help.
 
 #include <pthread.h>
+#include <sys/resource.h>
 
 #include <cstddef>
 #include <cstdio>
@@ -20,11 +21,27 @@ extern char** environ;
 // seconds. So a burst of calls does not make the process large for good, and a save of the state
 // uses the memory that the save before it has freed. By default, jemalloc gives back at once what
 // it had allocated in pieces of over 8 MiB.
+#define RKV_MALLOC_CONF \
+  "background_thread:true,narenas:2,dirty_decay_ms:10000,muzzy_decay_ms:0,oversize_threshold:0"
 extern "C" const char* malloc_conf;
-const char* malloc_conf =
-    "background_thread:true,narenas:2,dirty_decay_ms:10000,muzzy_decay_ms:0,oversize_threshold:0";
+const char* malloc_conf = RKV_MALLOC_CONF;
 
 namespace {
+
+// Under a low `ulimit -d` or `-v`, jemalloc unmaps what it gives back. Usually it keeps those
+// addresses, and these limits count them: they grow to twice the memory in use. A larger heap could
+// need more mappings than Linux allows.
+[[gnu::no_sanitize("address", "thread")]] void unmap_under_ulimit() {
+  constexpr rlim_t kLowLimitBytes = rlim_t{4} << 30;
+  rlimit data{};
+  rlimit addresses{};
+  if (getrlimit(RLIMIT_DATA, &data) != 0 || getrlimit(RLIMIT_AS, &addresses) != 0) return;
+  if (data.rlim_cur <= kLowLimitBytes || addresses.rlim_cur <= kLowLimitBytes) {
+    malloc_conf = RKV_MALLOC_CONF ",retain:false";
+  }
+}
+// jemalloc reads its options before main(), so this runs before any library begins.
+[[gnu::section(".preinit_array"), gnu::used]] void (*before_libraries)() = unmap_under_ulimit;
 
 // `ulimit -v` counts the stack of each thread, which would have 8 MiB.
 void shorten_stacks() {

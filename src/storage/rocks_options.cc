@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::uint32_t kTableFormat = 5;              // RocksDB reads it from 6.6 on
 constexpr std::uint64_t kSyncWhileWriting = 1U << 19;  // bytes of a new file between two syncs
-constexpr std::size_t kReadAhead = 1U << 20;           // bytes
+constexpr std::size_t kReadAhead = 1U << 18;           // bytes, for each table of a merge
 constexpr int kTablesBeforeCompaction = 8;             // successively flushed tables
 constexpr int kTablesUnlimited = 1 << 30;              // of them
 constexpr std::uint64_t kBlobSizeMin = 4096;           // bytes of a record that is not in a table

@@ -41,6 +41,9 @@ if ! sanitized; then
   }
   expect_memory_line 'info +--memory-mb is 400; .* allow 800 MiB' "$RKVD" --data-dir limited
   expect_memory_line 'warning +--memory-mb is 801;' "$RKVD" --data-dir limited --memory-mb 801
+  # Otherwise memory that it has freed would still count against the limit.
+  expect_match "jemalloc's options" "$(MALLOC_CONF=stats_print:true \
+    prlimit --data=$((800 << 20)) "$RKVD" --version 2>&1 | grep opt.retain)" false
   nobody=127.0.0.1:$(free_ports 1)
   expect_memory_line 'info +--memory-mb is 200;' "$BUILD/rkv-etcd" -s "$nobody"
   expect_memory_line 'warning +--memory-mb is 401;' "$BUILD/rkv-etcd" -s "$nobody" --memory-mb 401
