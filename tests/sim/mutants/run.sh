@@ -20,7 +20,7 @@ sim=$1
 shift
 here=$(cd "$(dirname "$0")" && pwd)
 seeds=${SEEDS:-2000}
-chunk=50
+chunk=5   # seeds in one run; most bugs show within the first few
 
 bugs=("$@")
 ((${#bugs[@]})) || mapfile -t bugs < <(grep -oE 'planted\("[a-z_]+"\)' "$here/planted.patch" |
@@ -73,7 +73,7 @@ found_within() {   # bug: prints the failure, or fails
 for log in fast disk; do
   for protocol in paxos 2pc; do
     for replicas in 3 5; do
-      RKV_PLANTED= "$sim" --replicas $replicas --from 1 --count $chunk --log $log \
+      RKV_PLANTED= "$sim" --replicas $replicas --from 1 --count 50 --workers 2 --log $log \
         --replication $protocol >/dev/null || {
         echo "with no bug planted a seed of $protocol fails, $replicas replicas, log $log"
         exit 1
@@ -82,9 +82,12 @@ for log in fast disk; do
   done
 done
 
-missed=0
-for bug in "${bugs[@]}"; do
-  found_within "$bug" || ((++missed))
-done
+results=$(mktemp) || exit 1
+trap 'rm -f "$results"' EXIT
+export -f log_of faults_of protocol_of first_failure found_within
+export sim here seeds chunk
+# shellcheck disable=SC2016 # the child expands it
+printf '%s\n' "${bugs[@]}" | xargs -n 1 -P "$(nproc)" bash -c 'found_within "$0"' | tee "$results"
+missed=$((${#bugs[@]} - $(grep -c ' seeds of [35]: ' "$results")))
 echo "$((${#bugs[@]} - missed)) passed, $missed failed"
 ((missed == 0))
