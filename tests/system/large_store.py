@@ -99,8 +99,15 @@ class Trial:
         def is_full():
             replica.check_alive()
             return 'only deletes' in replica.status().trouble
-        replica.leave_free(max(replica.state_bytes() // 20, 64 * MIB) - 10 * MIB)
-        wait_until(is_full, 'the disk is not full')
+
+        def stays_full():
+            """A merge that ends, and the file system, may free room a little later."""
+            reserve = max(replica.status().counters['disk_state_bytes'] // 20, 64 * MIB)
+            replica.leave_free(reserve - 10 * MIB)
+            seen_full.append(is_full())
+            return seen_full[-50:] == [True] * 50
+        seen_full = []
+        wait_until(stays_full, 'the disk is not full', LONG_S)
         say(f'a disk is full, with {replica.free_bytes() // MIB} MiB free')
         before = replica.state_bytes()
         result = replica.rkv('--timeout', LONG_S, 'del', '--from', 'data/0/', '--to', 'data/2/')
