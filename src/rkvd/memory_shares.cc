@@ -11,6 +11,9 @@ namespace {
 constexpr std::size_t kMib = std::size_t{1} << 20;
 constexpr std::size_t kMemoryMin = 128 * kMib;
 constexpr std::size_t kCacheMin = 16 * kMib;
+// The code of the program takes about 20 MiB at any bound. The two caches give this much for it.
+constexpr std::size_t kCodeFromCache = 12 * kMib;
+constexpr std::size_t kCodeFromBlockCache = 4 * kMib;
 // Above this, most parts have their usual size, and further memory goes to the cache.
 constexpr std::size_t kSharedMemoryMax = 1024 * kMib;
 
@@ -53,9 +56,10 @@ Status share_memory(Options& options, std::uint64_t allowed,
     return Status::invalid(
         "--history-mb and --log-keep-mb leave too little of --memory-mb for keys");
   }
-  store.cache_bytes =
-      thresholds().scaled(std::max(cache - std::min(cache, beyond_shares), kCacheMin));
-  store.block_cache_bytes = thresholds().scaled(shared / 32 * 3 + (memory - shared) / 32, kMib);
+  store.cache_bytes = thresholds().scaled(
+      std::max(cache - std::min(cache, beyond_shares + kCodeFromCache), kCacheMin));
+  store.block_cache_bytes =
+      thresholds().scaled(shared / 32 * 3 + (memory - shared) / 32 - kCodeFromBlockCache, kMib);
   store.all_keys_bytes = memory - shared / 2;
   return {};
 }

@@ -6,7 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/coordination.sh"
 
-keys=600   # of 100,000 bytes; --memory-mb 128 has a cache of 36 MiB
+keys=600   # of 100,000 bytes; --memory-mb 128 has a cache of 24 MiB
 filler=$(head -c 75000 /dev/urandom | base64 -w 0)
 
 lines() {   # first, last

@@ -54,11 +54,11 @@ class OptionsTest : public CppUnit::TestFixture {
   void the_memory_is_shared_among_the_parts() {
     constexpr std::size_t kMib = std::size_t{1} << 20;
     const Options small = taken({"--memory-mb", "256"});
-    CPPUNIT_ASSERT_EQUAL(72 * kMib, small.store_limits.cache_bytes);
+    CPPUNIT_ASSERT_EQUAL(60 * kMib, small.store_limits.cache_bytes);
     CPPUNIT_ASSERT_EQUAL(16 * kMib, small.history_bytes);
     const Options given = taken({"--memory-mb", "256", "--history-mb", "26"});
-    CPPUNIT_ASSERT_EQUAL(62 * kMib, given.store_limits.cache_bytes);
-    CPPUNIT_ASSERT_EQUAL(1056 * kMib, taken({"--memory-mb", "2048"}).store_limits.cache_bytes);
+    CPPUNIT_ASSERT_EQUAL(50 * kMib, given.store_limits.cache_bytes);
+    CPPUNIT_ASSERT_EQUAL(1044 * kMib, taken({"--memory-mb", "2048"}).store_limits.cache_bytes);
     assert_refused("at least 128", {"--memory-mb", "127"});
     assert_refused("leave too little", {"--memory-mb", "256", "--history-mb", "200"});
   }
