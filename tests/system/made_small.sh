@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154 # what tests/system/lib.sh sets
+# shellcheck shell=bash disable=SC2153,SC2154 # what tests/system/lib.sh sets
 # A large cluster made small: lib.sh sources this with MADE_SMALL=1. Every rkvd of the test has its
 # thresholds of size divided by 64 (src/base/thresholds.h). A new paxos cluster gets more keys than
 # its caches hold, and is restarted before the test uses it. Each replica must keep to budgets.
