@@ -63,7 +63,7 @@ DiskSpace::DiskSpace(std::string directory, rocksdb::Env* env)
 std::uint64_t DiskSpace::free_bytes() const {
   std::uint64_t free = 0;
   if (!env_->GetFreeSpace(directory_, &free).ok()) free = UINT64_MAX / 2;
-  // For root, RocksDB also counts reserved blocks. Of those, ext4 gives 16 MiB to no file.
+  // For root, RocksDB also counts reserved blocks. ext4 gives some of them to no file.
   free = std::min(free, room_on_disk_of(directory_));
   last_free_ = free;
   last_free_expires_ = Clock::now() + kRecentAge;
