@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sim/draw.h"
+#include "twopc/twopc_messages.h"
 
 namespace rkv::sim {
 namespace {
@@ -96,6 +97,8 @@ void MemberOperator::begin(MemberChange change, ReplicaId replica) {
     case MemberChange::kIsLostAndOtherMoves:
     case MemberChange::kIsLost:
       if (!is_calm || !may_leave(replica)) return;
+      awaits_retry_ = change == MemberChange::kIsLost && draw_chance(random_, 0.5);
+      if (awaits_retry_) return;
       if (change != MemberChange::kIsLost) trap_ = change;
       leaving_.insert(lost_ = replica);
       return lose(replica, world_.scheduler.now() + seconds(1));
@@ -106,6 +109,21 @@ void MemberOperator::begin(MemberChange change, ReplicaId replica) {
       if (is_calm && is_member(replica)) make_mistake(replica);
       return;
   }
+}
+
+// The others vote for the retry, and never hear that its coordinator would have aborted it.
+void MemberOperator::sending(ReplicaId from, const protocol::Message& message) {
+  if (!awaits_retry_ || message.tag() != twopc::kTxnPrepare) return;
+  if (is_closed_ || lost_ != ReplicaId{} || move_ || !at(from).running() || !may_leave(from))
+    return;
+  const auto is_retry = [&](const auto& transaction) {
+    const OperationId& operation = transaction->operation;
+    return operation.client != 0 && at(from).manager().sessions().known(operation, 0).has_value();
+  };
+  if (std::ranges::none_of(protocol::as<twopc::TxnPrepare>(message).transactions, is_retry)) return;
+  awaits_retry_ = false;
+  leaving_.insert(lost_ = from);
+  tasks_.after({}, [this, from] { lose(from, kLongAgo); });
 }
 
 // If it can, at the worst moment: the others are in doubt about one of its transactions.

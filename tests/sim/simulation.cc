@@ -73,6 +73,7 @@ class Simulation::Watcher final : public MessageWatcher {
 
   void sending(ReplicaId from, ReplicaId to, const protocol::Message& message) override {
     if (sees(from, message)) simulation_.invariants_->sending(from, to, message);
+    if (simulation_.operator_ != nullptr) simulation_.operator_->sending(from, message);
   }
   void answering(ReplicaId from, ReplicaId to, const protocol::Message& request,
                  const protocol::Message& answer) override {
