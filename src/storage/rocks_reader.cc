@@ -51,10 +51,13 @@ void RocksReader::read_entry(const std::string& key,
                              std::function<void(const std::optional<kv::Entry>&)> done) {
   keys_.push_back(key);
   dones_.push_back(std::move(done));
-  if (!is_disk_quick_ || batches_under_way_ == 0 || keys_.size() >= kBatchKeysMax) begin_batch();
+  begin_batch();
 }
 
+// With a quick disk, keys gather while other batches are under way.
 void RocksReader::begin_batch() {
+  const bool gathers = is_disk_quick_ && batches_under_way_ > 0 && keys_.size() < kBatchKeysMax;
+  if (gathers || keys_.empty()) return;
   ++batches_under_way_;
   auto done = keep(
       [this, dones = std::exchange(dones_, {})](const Entries& read) { end_batch(read, dones); });
@@ -85,7 +88,7 @@ void RocksReader::end_batch(const Entries& read, const std::vector<EntryDone>& d
   is_disk_quick_ = sum < kQuickRead * static_cast<int>(dones.size());
   for (std::size_t i = 0; i < dones.size(); ++i) dones[i](read.entries[i]);
   --batches_under_way_;
-  if (!keys_.empty()) begin_batch();
+  begin_batch();
 }
 
 void RocksReader::read_page(kv::PageRequest request,
