@@ -15,7 +15,26 @@
 #include "rkvd/event_log.h"
 #include "rkvd/ports.h"
 
+// Of jemalloc; null with another allocator.
+extern "C" [[gnu::weak]] int mallctl(const char* name, void* old_value, std::size_t* old_size,
+                                     void* value, std::size_t size) noexcept;
+
 namespace rkv::daemon {
+namespace {
+
+// Shortens the time for which jemalloc keeps freed memory (main.cc). Under many writes that memory
+// is about 40 MiB, and a small --memory-mb has no room for it.
+void free_memory_sooner(std::size_t memory_bytes) {
+  constexpr std::size_t kSmallMemoryBytes = std::size_t{512} << 20;
+  if (mallctl == nullptr || memory_bytes > kSmallMemoryBytes) return;
+  ssize_t decay_ms = 200;
+  for (const char* name :
+       {"arenas.dirty_decay_ms", "arena.0.dirty_decay_ms", "arena.1.dirty_decay_ms"}) {
+    mallctl(name, nullptr, nullptr, &decay_ms, sizeof decay_ms);  // fails for an unused arena
+  }
+}
+
+}  // namespace
 
 int refuse_to_start(const Status& status) {
   constexpr int kExitUsage = 2;
@@ -31,6 +50,7 @@ int run_program(int argument_count, char** arguments, char** environment) {
     return EXIT_SUCCESS;
   }
   Options options = *outcome.value().options;
+  free_memory_sooner(options.memory_bytes);
   const std::unique_ptr<Logger> logger = posix::make_stderr_logger(options.log_level);
   if (options.recover_alone) {
     const Status recovered = datadir::recover_alone(options, *logger);
