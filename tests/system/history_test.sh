@@ -89,8 +89,8 @@ fi
 
 step 'damage shortens the history of one replica, which goes on'
 kill_replicas 2
-file=$(find replicas/2 -name '*.hist1' | sort | head -n 1)
-printf damage | dd of="$file" bs=1 seek=60 conv=notrunc status=none
+file=$(find replicas/2 -name '*.hist1' | sort | awk -F / "\$NF + 0 <= $first" | tail -n 1)
+printf damage | dd of="$file" bs=1 seek=8 conv=notrunc status=none
 start_replicas 2
 eventually all_connected
 RKV_SERVERS=${address_of_replica[2]},${address_of_replica[3]} expect_whole_history

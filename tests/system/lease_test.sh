@@ -55,7 +55,7 @@ done
 step 'the first lease needs all replicas, and later ones do not'
 kill_replicas 3
 expect_status 3 rkv --timeout 2 lease grant 600
-expect_match 'the error' "$error" 'first use of leases needs all members'
+expect_match 'the error' "$error" 'leases or compactions needs all members'
 launch 3
 wait_for_cluster
 lease=$(wait_until "$deadline" rkv lease grant 600 2>/dev/null) || fail 'no lease is granted'
