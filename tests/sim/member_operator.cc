@@ -111,16 +111,21 @@ void MemberOperator::begin(MemberChange change, ReplicaId replica) {
   }
 }
 
-// The others vote for the retry, and never hear that its coordinator would have aborted it.
+// The others vote for the retry, and never hear that its coordinator would have aborted it. A retry
+// whose result is forgotten may then be applied twice (docs/operating.txt), so it is left alone.
 void MemberOperator::sending(ReplicaId from, const protocol::Message& message) {
   if (!awaits_retry_ || message.tag() != twopc::kTxnPrepare) return;
   if (is_closed_ || lost_ != ReplicaId{} || move_ || !at(from).running() || !may_leave(from))
     return;
-  const auto is_retry = [&](const auto& transaction) {
-    const OperationId& operation = transaction->operation;
-    return operation.client != 0 && at(from).manager().sessions().known(operation, 0).has_value();
-  };
-  if (std::ranges::none_of(protocol::as<twopc::TxnPrepare>(message).transactions, is_retry)) return;
+  bool has_retry = false;
+  for (const twopc::TxnPtr& each : protocol::as<twopc::TxnPrepare>(message).transactions) {
+    if (each->operation.client == 0) continue;
+    const std::optional<kv::Applied> known =
+        at(from).manager().sessions().known(each->operation, 0);
+    if (known && known->outcome == kv::Applied::Outcome::kExpired) return;
+    has_retry = has_retry || known.has_value();
+  }
+  if (!has_retry) return;
   awaits_retry_ = false;
   leaving_.insert(lost_ = from);
   tasks_.after({}, [this, from] { lose(from, kLongAgo); });
