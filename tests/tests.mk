@@ -234,7 +234,7 @@ $(FUZZ_SOURCES:%.cc=$(BUILD)/obj/%.o): | $(TEST_HEADERS)
 $(FUZZ_TARGETS:%=$(BUILD)/%): $(BUILD)/%: $(BUILD)/obj/tests/fuzz/%.o $(BUILD)/fuzz_helpers.a \
                                           $(FUZZ_ARCHIVES)
 	$(call SAY,link)
-	$(LINK) -fsanitize=fuzzer -o $@ $^ $(FUZZ_LIBS)
+	$(LINK) -fsanitize=fuzzer -o $@ -Wl,--start-group $^ -Wl,--end-group $(FUZZ_LIBS)
 # make check links all targets without libFuzzer, to notice when make fuzz could not.
 $(BUILD)/fuzz_targets.so: $(call objects,$(FUZZ_SOURCES)) $(FUZZ_ARCHIVES)
 	$(call SAY,link)
