@@ -6,7 +6,8 @@
 //
 // Both take --replicas N (3), --replication paxos|2pc|2pc-coordinator|forward (paxos), --log
 // fast|disk (fast: a log without files; disk: the segmented log on a simulated disk), --lost-disks
-// (replicas lose their disks in every seed; default: in a fifth of them), and --light (few
+// (replicas lose their disks in every seed; default: in a fifth of them), --lost-retries (see
+// ScheduleOptions::loses_retries), and --light (few
 // operations and no faults, for an hour). A failure is printed with the seed, the step, the
 // violated invariant and the command that repeats the run. Exit status: 0 no failure, 1 a failure,
 // 2 wrong options.
@@ -47,7 +48,7 @@ struct Arguments {
              "usage: sim --seed N [--steps N] [--trace] [--shrink]\n"
              "       sim --from N --count N [--workers N]\n"
              "both: [--replicas 3|5|7] [--replication NAME] [--log disk]\n"
-             "      [--lost-disks] [--light]\n",
+             "      [--lost-disks] [--lost-retries] [--light]\n",
              reason);
   std::exit(2);
 }
@@ -81,6 +82,7 @@ Arguments parse(int argc, char** argv) {
                                    option{"trace", no_argument, nullptr, 't'},
                                    option{"shrink", no_argument, nullptr, 'k'},
                                    option{"lost-disks", no_argument, nullptr, 'o'},
+                                   option{"lost-retries", no_argument, nullptr, 'Y'},
                                    option{"light", no_argument, nullptr, 'l'},
                                    option{nullptr, 0, nullptr, 0}};
   Arguments arguments;
@@ -125,6 +127,9 @@ Arguments parse(int argc, char** argv) {
       case 'o':
         arguments.options.schedule.lost_disks_every = 1;
         break;
+      case 'Y':
+        arguments.options.schedule.loses_retries = true;
+        break;
       case 'l':
         arguments.light = true;
         break;
@@ -153,6 +158,7 @@ std::string repeat(const Arguments& arguments, std::uint64_t seed) {
                   arguments.options.schedule.replicas, arguments.options.protocol.name);
   if (arguments.options.log == LogKind::kDisk) command += " LOG=disk";
   if (arguments.options.schedule.lost_disks_every == 1) command += " LOST_DISKS=1";
+  if (arguments.options.schedule.loses_retries) command += " LOST_RETRIES=1";
   if (arguments.light) command += " LIGHT=1";
   return command;
 }

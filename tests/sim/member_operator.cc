@@ -97,7 +97,8 @@ void MemberOperator::begin(MemberChange change, ReplicaId replica) {
     case MemberChange::kIsLostAndOtherMoves:
     case MemberChange::kIsLost:
       if (!is_calm || !may_leave(replica)) return;
-      awaits_retry_ = change == MemberChange::kIsLost && draw_chance(random_, 0.5);
+      awaits_retry_ =
+          loses_retries_ && change == MemberChange::kIsLost && draw_chance(random_, 0.5);
       if (awaits_retry_) return;
       if (change != MemberChange::kIsLost) trap_ = change;
       leaving_.insert(lost_ = replica);

@@ -161,6 +161,7 @@ void Simulation::add_operator() {
   operator_ = std::make_unique<MemberOperator>(
       MemberOperator::World{scheduler_, counters_, *invariants_, std::move(replicas)},
       founders() < replicas_.size(), options_.seed ^ kSeed);
+  if (options_.schedule.loses_retries) operator_->lose_retries();
 }
 
 // The replicas of the replicas file.

@@ -33,8 +33,9 @@ log_of() {
   fi
 }
 
-# Bugs of the admission need replicas that lose their disks.
+# Bugs of the admission need replicas that lose their disks. One bug needs a lost retry.
 faults_of() {
+  [[ $1 != members_retry_committed_twice ]] || echo --lost-retries
   if grep -A200 '^+++ b/admission/' "$here/planted.patch" | grep -m1 -B200 '^+++ b/kv/' |
     grep -q "planted(\"$1\")"; then
     echo --lost-disks
