@@ -14,13 +14,17 @@ namespace rkv {
 
 constexpr const char* kIsNearlyFull = "is nearly full";
 constexpr const char* kNoMajorityHasRoom = "no majority of the replicas has room for writes";
-// The problem of a replica that has less than kDiskReserve.
 constexpr const char* kDiskIsNearlyFull =
     "the disk has less than 64 MiB free: only deletes are taken, and below 32 MiB nothing";
 constexpr const char* kRedisTakesNoPuts = "Redis takes no puts";
 
 // The first use of a feature in an upgraded cluster waits for a member.
 constexpr const char* kNeedsAllMembers = "needs all members, with version";
+
+// The problem of a replica that has less than its reserve. `df` may show far more than 64 MiB.
+inline std::string full_disk_problem() {
+  return std::string(kDiskIsNearlyFull) + " (room for unsaved writes and merges counts as used)";
+}
 
 // Why a write is refused.
 inline std::string full_disk_of(ReplicaId replica) {

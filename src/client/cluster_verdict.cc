@@ -181,7 +181,7 @@ std::string why_no_room(const std::vector<StatusRow>& rows) {
     if (status->problem_cause != Cause::kDiskFull) continue;
     ++full;
     if (write_needs_all(*status) || 2 * full >= status->peers.size() + 1) {
-      return fmt::format("replica {}: {}", status->replica.value, kDiskIsNearlyFull);
+      return fmt::format("replica {}: {}", status->replica.value, full_disk_problem());
     }
   }
   return {};

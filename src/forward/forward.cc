@@ -51,7 +51,7 @@ std::string Forward::why_no_room(std::string_view command) const {
 }
 
 protocol::Role Forward::role() const {
-  return {"replica", ReplicaId(), room_.has_room ? "" : kDiskIsNearlyFull, room_.has_room};
+  return {"replica", ReplicaId(), room_.has_room ? "" : full_disk_problem(), room_.has_room};
 }
 
 void Forward::recover(protocol::Recovery recovery, TimePoint now, Effects& /*effects*/) {

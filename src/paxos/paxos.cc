@@ -546,7 +546,7 @@ protocol::Role Paxos::role() const {
     role.problem =
         "the log is damaged; this replica does not vote until it has fetched what it lost";
   } else if (!context_.log_has_room) {
-    role.problem = kDiskIsNearlyFull;
+    role.problem = full_disk_problem();
   }
   return role;
 }

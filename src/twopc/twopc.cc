@@ -394,7 +394,7 @@ protocol::Role TwoPc::role() const {
                        : std::to_string(in_doubt) + " transactions are in doubt: their keys are";
     role.problem += " locked until the coordinator or another replica reports the outcome";
   } else if (!parts_->context.log_has_room) {
-    role.problem = kDiskIsNearlyFull;
+    role.problem = full_disk_problem();
   }
   return role;
 }

@@ -29,6 +29,7 @@ class ReasonsTest : public CppUnit::TestFixture {
     const std::string full =
         "the disk has less than 64 MiB free: only deletes are taken, and below 32 MiB nothing";
     CPPUNIT_ASSERT(cause_of_problem(full) == Cause::kDiskFull);
+    CPPUNIT_ASSERT(full_disk_problem().starts_with(full));
     CPPUNIT_ASSERT(cause_of_problem("Redis takes no puts: its memory is full (maxmemory)") ==
                    Cause::kRedisTakesNoPuts);
     CPPUNIT_ASSERT(cause_of_problem("a write failed 9 s ago: " + full_disk_of(ReplicaId{3})) ==

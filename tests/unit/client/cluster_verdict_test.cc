@@ -50,8 +50,7 @@ class WriteVerdictTest : public CppUnit::TestFixture {
   }
 
   void full_disks_count_as_the_protocol_needs_them() {
-    const std::string refused =
-        std::string("reads work, writes do not: replica 3: ") + kDiskIsNearlyFull;
+    const std::string refused = "reads work, writes do not: replica 3: " + full_disk_problem();
     for (const std::string replication : {"2pc", "forward", "paxos"}) {
       make(replication);
       saw(1, seconds(1));

@@ -77,7 +77,7 @@ class ForwardTest : public CppUnit::TestFixture {
     step(protocol::LogRoom{false, true});
     CPPUNIT_ASSERT_EQUAL(std::string("the disk of replica 1 is nearly full"), refusal_of("put"));
     CPPUNIT_ASSERT(refusal_of("del").empty());
-    CPPUNIT_ASSERT(!forward_->role().has_room && forward_->role().problem == kDiskIsNearlyFull);
+    CPPUNIT_ASSERT(!forward_->role().has_room && forward_->role().problem == full_disk_problem());
     step(protocol::LogRoom{false, false});
     CPPUNIT_ASSERT(!refusal_of("del").empty());
     step(protocol::LogRoom{});
