@@ -43,12 +43,13 @@ class Trial:
     def __init__(self, options):
         def spawn_capped(command, log, env):
             return launcher.spawn(['prlimit', f'--data={options.cap_mb * MIB}', *command], log, env)
+        self.memory_mb = options.cap_mb // 2  # rkvd's default
         self.bytes = int(options.gb * 10**9)
         self.keys = self.bytes // 5000
         self.replicas = store.make_cluster(3, os.environ['RKVD'], '--election-ms', 1000,
                                            '--history-disk-mb', 512, starter=spawn_capped)
         self.ends = threading.Event()
-        self.acknowledged, self.unanswered = [], 0
+        self.acknowledged, self.unanswered, self.peak_mib = [], 0, 0
 
     def make_disk(self, replica):
         image = f'{replica.data}.disk'
@@ -85,6 +86,7 @@ class Trial:
 
     def damage(self, replica):
         """A client's read finds it, or a merge, or the comparison of the states."""
+        self.record_peak()  # the repair starts the program again
         tables = replica.files('*.sst')
         largest = max(tables, key=tables.get)
         for percent in range(5, 95):
@@ -120,12 +122,16 @@ class Trial:
         say(f'{replica.free_bytes() // MIB} MiB are free: {self.report()}')
 
     def kill_all(self):
+        self.record_peak()
         for each in self.replicas:
             each.check_alive()
             each.kill()
         store.start_all(self.replicas, LONG_S)
         say('all serve again after kill -9, and have read '
             f'{[each.read_bytes() // MIB for each in self.replicas]} MiB')
+
+    def record_peak(self):
+        self.peak_mib = max(self.peak_mib, *(each.peak_mib() for each in self.replicas))
 
     def report(self):
         return '; '.join(f'{each.state_bytes() // MIB} MiB in {len(each.files())} files, peak '
@@ -150,6 +156,10 @@ class Trial:
         if {each.status().counters['leases'] for each in self.replicas} != {LEASES}:
             raise Violation('leases are lost')
         say(f'the hashes are equal: {store.equal_hash(self.replicas, LONG_S).hex()}')
+        self.record_peak()
+        say(f'the highest peak is {self.peak_mib} MiB, with --memory-mb {self.memory_mb}')
+        if self.peak_mib > self.memory_mb:
+            raise Violation('a replica has taken more memory than it may')
 
 
 def main():
