@@ -194,13 +194,13 @@ void Cache::evict(std::size_t bytes_max) {
   if (!read_) return;
   not_found_max_ = std::min(thresholds().not_found_keys, bytes_max / kBytesPerNotFoundKey);
   const std::size_t before = table_.memory();
-  if (before <= bytes_max || (stuck_at_ != 0 && before <= stuck_at_ + bytes_max / kFarOverPart))
-    return;
-  if (table_.memory_of_heads() > eighths_of(bytes_max, kHeadEighthsMax))
+  const std::size_t far_bytes = bytes_max / kFarOverPart;
+  if (before <= bytes_max || (stuck_at_ != 0 && before <= stuck_at_ + far_bytes)) return;
+  if (table_.memory_of_heads() > eighths_of(bytes_max, kHeadEighthsMax)) {
     is_complete_ = is_filling_ = false;
-  const std::size_t rows_max = before - bytes_max > bytes_max / kFarOverPart
-                                   ? thresholds().swept_rows_max
-                                   : thresholds().swept_rows;
+  }
+  const std::size_t rows_max =
+      before - bytes_max > far_bytes ? thresholds().swept_rows_max : thresholds().swept_rows;
   const std::size_t rows = std::min(rows_max, 2 * table_.size());
   table_.sweep(rows, bytes_max, [this](const EntryInRange& entry) { return judge(entry); });
   fruitless_ = table_.memory() < before ? 0 : fruitless_ + rows;

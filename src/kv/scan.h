@@ -63,8 +63,8 @@ struct ScanPage {
   // With Scan::as_of: the last position that was applied, and Coordination::oldest().
   Position present = 0;
   Position oldest = 0;
-  Duration reader_time =
-      {};  // the processor time of the thread that read it from disk; 0: none did
+  // The processor time of the thread that read it from disk; 0: none did.
+  Duration reader_time = {};
 };
 
 // The rest of a range after a page that has `more`.

@@ -4,13 +4,17 @@
 //                                                        --shrink a short schedule that fails
 //   tests sim --from N --count N [--workers N]           many
 //
-// Both take --replicas N (3), --replication paxos|2pc|2pc-coordinator|forward (paxos), --log
-// fast|disk (fast: a log without files; disk: the segmented log on a simulated disk), --lost-disks
-// (replicas lose their disks in every seed; default: in a fifth of them), --lost-retries (see
-// ScheduleOptions::loses_retries), and --light (few
-// operations and no faults, for an hour). A failure is printed with the seed, the step, the
-// violated invariant and the command that repeats the run. Exit status: 0 no failure, 1 a failure,
-// 2 wrong options.
+// Both take these options:
+//
+//   --replicas N       default 3
+//   --replication R    paxos (the default), 2pc, 2pc-coordinator or forward
+//   --log fast|disk    a log without files (the default), or the segmented log on a simulated disk
+//   --lost-disks       replicas lose their disks in every seed, and not only in a fifth of them
+//   --lost-retries     see ScheduleOptions::loses_retries
+//   --light            few operations and no faults, for an hour
+//
+// A failure is printed with the seed, the step, the violated invariant and the command that repeats
+// the run. Exit status: 0 no failure, 1 a failure, 2 wrong options.
 
 #include <fmt/core.h>
 #include <getopt.h>
