@@ -71,6 +71,8 @@ class LogDevice {
   virtual bool has_room() = 0;
   // The same for deletes, which make room elsewhere.
   virtual bool has_room_to_free() { return has_room(); }
+  // The same for values that the others have chosen already. Deletes may be among them.
+  virtual bool has_room_to_catch_up() { return has_room_to_free(); }
   // Bytes on disk, with the old records.
   virtual std::uint64_t size() const = 0;
 };

@@ -13,14 +13,15 @@ constexpr Duration kRefusalPatience = seconds(1);  // enough to ask every replic
 
 void CatchUp::flush() {
   const Learner& learner = context_.learner;
-  // Nobody is asked during a backlog, and a replica that is being asked may be reading its disk.
+  // Nobody is asked during a pause, and a replica that is being asked may be reading its disk.
   // Neither shows that nobody has the values.
-  if (context_.has_backlog()) refused_since_ = context_.now;
+  const bool pauses = context_.has_backlog() || !context_.log_has_room_to_catch_up;
+  if (pauses) refused_since_ = context_.now;
   if (!in_flight_ && context_.now >= refused_since_ + kRefusalPatience)
     hopeless_slot_ = refused_slot_;
   if (in_flight_ || context_.now < ask_again_at_) return;
   if (learner.learned() >= learner.known_chosen() || has_no_source()) return;
-  if (context_.is_unwritten_full() || context_.is_unsaved_full() || context_.has_backlog()) return;
+  if (context_.is_unwritten_full() || context_.is_unsaved_full() || pauses) return;
   if (source_ == ReplicaId{} || source_ == context_.options.self) try_next();
   in_flight_ = true;
   const Slot first = learner.learned() + 1;

@@ -19,6 +19,8 @@ constexpr Duration kMakeWayInterval = seconds(60);  // Context::may_make_way_at
 constexpr const char* kBehindEveryLog =
     "this replica has missed writes that no other one keeps in its log any more";
 constexpr const char* kStateIsLost = "the state of this replica was damaged and is gone";
+constexpr const char* kTooFullToCatchUp =
+    "this replica has no room to catch up, so deletes do not reach it: see docs/operating.txt";
 
 }  // namespace
 
@@ -289,6 +291,7 @@ void Paxos::on(const protocol::PeerRoom& room) {
 void Paxos::on(const protocol::LogRoom& room) {
   context_.log_has_room = room.has_room;
   context_.log_has_room_to_free = room.has_room_to_free;
+  context_.log_has_room_to_catch_up = room.has_room_to_catch_up;
   context_.backlog_since =
       room.has_backlog ? std::min(context_.backlog_since, context_.now) : kNever;
   if (room.has_backlog || leadership_ != nullptr) return;
@@ -499,12 +502,14 @@ bool Paxos::has_no_hope() const {
 
 // Whether a client's request would wait here in vain.
 bool Paxos::is_useless() const {
-  return is_state_lost_ || catch_up_.is_behind_every_log() || has_no_hope();
+  return is_state_lost_ || catch_up_.is_behind_every_log() || context_.is_too_full_to_catch_up() ||
+         has_no_hope();
 }
 
 std::string Paxos::why_waiting() const {
   if (is_state_lost_) return kStateIsLost;
   if (catch_up_.is_behind_every_log()) return kBehindEveryLog;
+  if (context_.is_too_full_to_catch_up()) return kTooFullToCatchUp;
   if (leadership_ != nullptr) {
     return leadership_->is_serving()
                ? "no majority of the replicas has answered in time"
@@ -547,6 +552,7 @@ protocol::Role Paxos::role() const {
         "the log is damaged; this replica does not vote until it has fetched what it lost";
   } else if (!context_.log_has_room) {
     role.problem = full_disk_problem();
+    if (context_.is_too_full_to_catch_up()) role.problem.append("; ").append(kTooFullToCatchUp);
   }
   return role;
 }

@@ -58,6 +58,7 @@ class Context {
   protocol::Effects* effects = nullptr;
   bool log_has_room = true;
   bool log_has_room_to_free = true;
+  bool log_has_room_to_catch_up = true;
   TimePoint backlog_since = kNever;         // see protocol::LogRoom::has_backlog
   std::map<ReplicaId, bool> peer_has_room;  // for writes, as those that are in it have reported
   // A leader that has no room for writes does not step down before this time, because all the
@@ -122,6 +123,11 @@ class Context {
   bool is_unsaved_full() const {
     if (has_backlog() && now - backlog_since >= options.backlog_patience) return true;
     return learner.kept_bytes() > options.kept_bytes + options.unsaved_bytes_max;
+  }
+  // Whether chosen values are missing here, and a full disk keeps the replica from fetching them.
+  bool is_too_full_to_catch_up() const {
+    const bool cannot_save = !log_has_room_to_free && is_unsaved_full();
+    return learner.learned() < learner.known_chosen() && (!log_has_room_to_catch_up || cannot_save);
   }
   // Whether too many values wait in chosen_records.
   bool is_unwritten_full() const {

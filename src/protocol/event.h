@@ -114,6 +114,7 @@ struct LogRoom {
   bool has_room_to_free = true;  // for writes that free space elsewhere: deletes
   // So many commands wait to be applied that the protocol should take no further ones for now.
   bool has_backlog = false;
+  bool has_room_to_catch_up = true;  // in the log, for values that are chosen already
   bool operator==(const LogRoom&) const = default;
 };
 

@@ -206,6 +206,7 @@ void Manager::look_at_log_room() {
   protocol::LogRoom room{of_store == kv::Store::Room::kForAll, of_store != kv::Store::Room::kNone};
   if (log_ != nullptr && !log_->has_room()) {
     room = {false, room.has_room_to_free && log_->has_room_to_free()};
+    room.has_room_to_catch_up = log_->has_room_to_catch_up();
   }
   room.has_backlog = state_machine_.last_position() - store_.applied() >= limits_.backlog_max ||
                      state_machine_.waiting_bytes() >= limits_.backlog_bytes_max;

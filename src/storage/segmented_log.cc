@@ -132,21 +132,31 @@ void SegmentedLog::set_durable_listener(DurableListener listener) {
 
 void SegmentedLog::set_live_records(LiveRecords live) { live_ = std::move(live); }
 
-bool SegmentedLog::has_room() {
-  const std::uint64_t planned = options_.planned_by_others ? options_.planned_by_others() : 0;
-  return has_free(options_.reserve + planned);
-}
+bool SegmentedLog::has_room() { return has_free(options_.reserve + planned_by_others()); }
 
 bool SegmentedLog::has_room_to_free() { return has_free(options_.reserve / 2); }
 
-// Segments that must still be created for appended batches count as used. So does the next one,
-// once half of the last one is filled.
+// A segment that exists may be filled. A new one must fit even if the state is saved meanwhile.
+bool SegmentedLog::has_room_to_catch_up() {
+  constexpr std::uint64_t kPartLeftForStart = 8;  // of the reserve
+  return has_room_to_free() || planned_segment_bytes() == 0 ||
+         has_free(options_.reserve / kPartLeftForStart + planned_by_others());
+}
+
 bool SegmentedLog::has_free(std::uint64_t bytes) {
-  if (failed_) return false;
+  return !failed_ && disk_.free_bytes() >= bytes + planned_segment_bytes();
+}
+
+std::uint64_t SegmentedLog::planned_by_others() const {
+  return options_.planned_by_others ? options_.planned_by_others() : 0;
+}
+
+// Counts the segments that must still be created for appended batches. The next one counts too,
+// once half of the last one is filled.
+std::uint64_t SegmentedLog::planned_segment_bytes() const {
   const bool needs_next = 2 * end_sector_ >= end_segment_sectors_;
   const SegmentNumber wanted = std::max(end_segment_ + (needs_next ? 1 : 0), ready_segment_);
-  const std::uint64_t to_be_made = (wanted - ready_segment_) * options_.segment_size;
-  return disk_.free_bytes() >= bytes + to_be_made;
+  return (wanted - ready_segment_) * options_.segment_size;
 }
 
 std::uint64_t SegmentedLog::size() const {

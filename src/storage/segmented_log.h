@@ -77,6 +77,7 @@ class SegmentedLog final : public env::LogDevice {
   void read_settled(const SettledWanted& wanted, SettledDone done) override;
   bool has_room() override;
   bool has_room_to_free() override;
+  bool has_room_to_catch_up() override;
   std::uint64_t size() const override;
 
   // True if the log has at least one durable batch.
@@ -123,6 +124,8 @@ class SegmentedLog final : public env::LogDevice {
 
   SegmentedLog(env::Disk& disk, const Options& options, LogRecovery recovery);
   bool has_free(std::uint64_t bytes);
+  std::uint64_t planned_by_others() const;
+  std::uint64_t planned_segment_bytes() const;
   void begin_tasks(const LogRecovery& recovery);
 
   bool join_last_group(Batch& batch, std::size_t records_size);

@@ -39,6 +39,7 @@ class WatchedLog final : public env::LogDevice {
   }
   bool has_room() override { return device_->has_room(); }
   bool has_room_to_free() override { return device_->has_room_to_free(); }
+  bool has_room_to_catch_up() override { return device_->has_room_to_catch_up(); }
   std::uint64_t size() const override { return device_->size(); }
 
  private:

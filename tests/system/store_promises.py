@@ -2,6 +2,7 @@
 
 import os
 import random
+import shutil
 import subprocess
 import unittest
 
@@ -106,8 +107,7 @@ class Space(Case):
     def test_deletes_end_a_full_disk(self):
         for size in (2000, 16_000):
             replicas = self.make(1)
-            subprocess.run(['mount', '-t', 'tmpfs', '-o', 'size=500M', 'disk', replicas[0].data],
-                           check=True)
+            self.mount_disk(replicas[0], 500)
             replica, = self.start(replicas)
             count = 10 * MIB // size
             replica.run(puts(names('gone/', count) + names('stays/', 4 * count), size))
@@ -119,6 +119,36 @@ class Space(Case):
             self.rkv(replica, 'del', '--prefix', 'gone/')
             self.wait_for_put(replica, 'OK')
             replica.stop()
+
+    def overflow_a_follower(self):
+        """Its disk is too small for the puts that the others take. Then those are deleted."""
+        first, _, full = replicas = self.make(3, '--election-ms', 2000)
+        self.mount_disk(full, 130)
+        self.start(replicas)
+        first.run(puts(names('gone/', 1600), 100_000))
+        wait_until(lambda: full.check_alive() or 'no room to catch up' in full.status().trouble,
+                   lambda: full.status().trouble, 3 * DEADLINE_S)
+        self.rkv(first, 'del', '--prefix', 'gone/')
+        return replicas, full
+
+    def test_an_overflowed_follower_catches_up_when_it_has_room(self):
+        replicas, full = self.overflow_a_follower()
+        subprocess.run(['mount', '-o', 'remount,size=600M', full.data], check=True)
+        full.wait_to_serve(9 * DEADLINE_S)
+        store.equal_hash(replicas)
+
+    def test_an_overflowed_follower_may_fetch_the_smaller_state(self):
+        replicas, full = self.overflow_a_follower()
+        full.stop()
+        shutil.rmtree(full.store)
+        full.store.mkdir()
+        full.launch().wait_to_serve(9 * DEADLINE_S)
+        store.equal_hash(replicas)
+
+    @staticmethod
+    def mount_disk(replica, size_mib):
+        subprocess.run(['mount', '-t', 'tmpfs', '-o', f'size={size_mib}M', 'disk', replica.data],
+                       check=True)
 
     @staticmethod
     def wait_for_put(replica, status):

@@ -8,6 +8,7 @@ namespace {
 class FullDiskTest : public PaxosFixture {
   CPPUNIT_TEST_SUITE(FullDiskTest);
   CPPUNIT_TEST(an_acceptor_votes_for_every_value_until_it_has_room_for_none);
+  CPPUNIT_TEST(a_follower_fetches_only_what_its_log_has_room_for);
   CPPUNIT_TEST(a_leader_needs_a_majority_with_room);
   CPPUNIT_TEST(deletes_do_not_wait_behind_puts);
   CPPUNIT_TEST(refusals_of_two_leaders_are_not_added_up);
@@ -27,6 +28,19 @@ class FullDiskTest : public PaxosFixture {
     CPPUNIT_ASSERT_EQUAL(2U, accept(kTheirs, 1, {"put", "del"}).taken);
     step(protocol::LogRoom{false, false});
     CPPUNIT_ASSERT_EQUAL(0U, accept(kTheirs, 3, {"put"}).taken);
+  }
+
+  void a_follower_fetches_only_what_its_log_has_room_for() {
+    protocol::LogRoom room{false, false};
+    room.has_room_to_catch_up = false;
+    step(room);
+    accept(kTheirs, 5, {}, 4);
+    CPPUNIT_ASSERT_EQUAL(std::size_t{0}, count(kFetch));
+    propose("put");
+    CPPUNIT_ASSERT(finished_.at(0).reason().starts_with("this replica has no room to catch up"));
+    room.has_room_to_catch_up = true;
+    step(room);
+    CPPUNIT_ASSERT_EQUAL(std::size_t{1}, count(kFetch));
   }
 
   void a_leader_needs_a_majority_with_room() {

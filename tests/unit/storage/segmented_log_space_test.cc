@@ -18,6 +18,7 @@ class SegmentedLogSpaceTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(the_next_segment_is_there_before_it_is_needed);
   CPPUNIT_TEST(room_is_told_before_it_is_gone);
   CPPUNIT_TEST(deletes_that_are_taken_leave_their_reserve);
+  CPPUNIT_TEST(catching_up_goes_below_that_reserve_but_never_fills_the_disk);
   CPPUNIT_TEST(every_failing_change_is_told_once_and_costs_nothing_durable);
   CPPUNIT_TEST_SUITE_END();
 
@@ -182,6 +183,21 @@ class SegmentedLogSpaceTest : public CppUnit::TestFixture {
     }
     CPPUNIT_ASSERT(log->durable() == slot && slot > 10);
     CPPUNIT_ASSERT(world.disk().free_bytes() == LogWorld::kSegmentSize);
+  }
+
+  void catching_up_goes_below_that_reserve_but_never_fills_the_disk() {
+    LogWorld world;
+    const auto log = world.open();
+    append(*log, 1);
+    world.run();
+    world.disk().faults().capacity = log->size() + LogWorld::kSegmentSize * 3 / 2;
+    Position slot = 1;
+    while (log->has_room_to_catch_up()) {
+      append(*log, ++slot);
+      world.run();
+      CPPUNIT_ASSERT(log->durable() == slot);
+    }
+    CPPUNIT_ASSERT(world.disk().free_bytes() == LogWorld::kSegmentSize / 2);
   }
 
   // What a run of the script has said to be durable.
