@@ -35,21 +35,35 @@ number_of_process() {   # pid, file in /proc, name
   awk -v name="$3:" '$1 == name { print $2 }' "/proc/$1/$2" 2>/dev/null
 }
 
-# For each of these replicas that runs: its peak of memory, the bytes that it has read, its files.
+# For a replica that runs: its peak of memory, the bytes that it has read, and its files.
+expect_budgets_of() {   # id, pid, data directory
+  local id=$1 process=$2 peak_kib read_bytes files kib
+  peak_kib=$(number_of_process "$process" status VmHWM)
+  sanitized || ((peak_kib <= RKVD_MEMORY_MB << 10)) || fail "replica $id has taken $peak_kib KiB"
+  read_bytes=$(number_of_process "$process" io rchar)
+  ((read_bytes >> 20 <= read_budget_mib)) || fail "replica $id has read $((read_bytes >> 20)) MiB"
+  read -r files kib < <(find "$3/store" -maxdepth 1 -printf '%k\n' 2>/dev/null |
+    awk '{ sum += $1 } END { print NR, sum + 0 }')
+  ((files <= 200 + kib / 32)) || fail "replica $id has $kib KiB in $files files"
+  echo "  replica $id: peak $((peak_kib >> 10)) MiB, read $((read_bytes >> 20)) MiB, $files files"
+}
+
 expect_budgets() {   # id...
-  local id process peak_kib read_bytes files kib
+  local id
   for id; do
-    process=${pid_of_replica[id]}
-    ! process_ended "$process" || continue
-    peak_kib=$(number_of_process "$process" status VmHWM)
-    sanitized || ((peak_kib <= RKVD_MEMORY_MB << 10)) || fail "replica $id has taken $peak_kib KiB"
-    read_bytes=$(number_of_process "$process" io rchar)
-    ((read_bytes >> 20 <= read_budget_mib)) || fail "replica $id has read $((read_bytes >> 20)) MiB"
-    read -r files kib < <(find "$test_directory/replicas/$id/data/store" -maxdepth 1 \
-      -printf '%k\n' 2>/dev/null | awk '{ sum += $1 } END { print NR, sum + 0 }')
-    ((files <= 200 + kib / 32)) || fail "replica $id has $kib KiB in $files files"
-    echo "  replica $id: peak $((peak_kib >> 10)) MiB, read $((read_bytes >> 20)) MiB, $files files"
+    ! process_ended "${pid_of_replica[id]}" || continue
+    expect_budgets_of "$id" "${pid_of_replica[id]}" "$test_directory/replicas/$id/data"
   done
+}
+
+# The same for the replicas that kv_r.sh has started. They must also have come to rest.
+expect_budgets_of_kv_r() {
+  local id process state
+  while read -r id process _ state; do
+    [[ $state == running* ]] || continue
+    wait_until "$deadline" is_resting "$process" || fail "replica $id goes on reading"
+    expect_budgets_of "$id" "$process" "$test_directory/cluster/$id/data"
+  done < <(kv_r status)
 }
 
 # Whether a process reads next to nothing for half a second.

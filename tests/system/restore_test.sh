@@ -8,6 +8,7 @@
 . "$(dirname "$0")/running_clients.sh"
 
 remove_cluster() {
+  ! made_small || expect_budgets_of_kv_r
   expect_status 0 kv_r stop
   expect_status 0 kv_r clean --yes
 }
