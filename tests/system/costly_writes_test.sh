@@ -10,18 +10,28 @@ sanitized || rkvd_prefix=(bash -c 'ulimit -d 1048576 && exec "$@"' limited)
 head -c 1000000 /dev/zero >value
 for key in $(seq 16); do echo "append journal/$key x"; done >appends
 
-# A writer may be refused as busy for as long as the others need, so it has no limit of time.
+# Runs rkv without a limit of time, while both replicas live. A writer may be refused as busy for as
+# long as the others need. On a busy machine no replica may answer in time; then rkv did nothing.
+patient_rkv() {   # arguments...
+  local status=3
+  while ((status == 3)) && kill -0 "${pid_of_replica[1]}" && kill -0 "${pid_of_replica[2]}"; do
+    "$RKV" --timeout 86400 "$@"
+    status=$?
+  done
+  return "$status"
+}
+
 append_often() {   # count
   local round
   for ((round = 0; round < $1; ++round)); do
-    "$RKV" -s "$servers" --timeout 86400 txn appends >/dev/null || return
+    patient_rkv -s "$servers" txn appends >/dev/null || return
   done
 }
 
 for replication in paxos 2pc; do
   step "$replication: 96 transactions change 1.5 GB"
   start_cluster 2 --replication "$replication" --election-ms 2000 --history-disk-mb 256
-  for key in $(seq 16); do expect_status 0 rkv_at 1 put "journal/$key" @value; done
+  for key in $(seq 16); do expect_status 0 patient_rkv -s "$servers" put "journal/$key" @value; done
   writers=()
   for _ in $(seq 12); do
     start_process writers.log append_often 8
@@ -34,6 +44,7 @@ for replication in paxos 2pc; do
   step "$replication: the replicas start again"
   kill_replicas 1 2
   start_replicas 1 2
-  expect_equal 'the length' "$(rkv_at 2 get journal/16 | wc -c)" 1000096
+  expect_equal 'the length' \
+    "$(patient_rkv -s "${address_of_replica[2]}" get journal/16 | wc -c)" 1000096
   expect_equal_hashes
 done
