@@ -6,6 +6,7 @@ import os
 import re
 import signal
 import textwrap
+import time
 
 import kv_client
 import tls_harness as tls
@@ -14,6 +15,7 @@ from tls_harness import LOCAL, wait_until
 
 MANUAL = f'{REPOSITORY}/docs/monitoring.txt'
 SECRET = 'Geheimnis'  # in every key and value
+SURVEY_INTERVAL_S = 3  # the status page tries a read this often, also when nobody asks
 
 
 def growth(before, after, prefix):
@@ -46,16 +48,19 @@ class Counts(Case):
         return calls
 
     def expect_counts(self, replica):
+        begun = time.monotonic()
         before = replica.http.metrics()
         calls = self.load(replica.client())
         after = replica.http.metrics()
+        surveys_max = 1 + int((time.monotonic() - begun) / SURVEY_INTERVAL_S)
         self.assertEqual(growth(before, after, 'rkv_calls_ended_total'), {
             f'rkv_calls_ended_total{{procedure="{procedure}",status="{status}"}}': count
             for (procedure, status), count in calls.items()})
         grown = growth(before, after, 'rkv_')
         self.assertEqual(grown['rkv_calls_total'], sum(calls.values()))
+        self.assertIn(grown['rkv_reads_total'] - 120, range(surveys_max + 1))
+        self.assertEqual(grown['rkv_writes_total'], 55)
         for kind, count in ('read', 120), ('write', 55):
-            self.assertEqual(grown[f'rkv_{kind}s_total'], count)
             self.assertEqual(grown[f'rkv_{kind}_duration_seconds_count'], count)
             self.expect_histogram(after, f'rkv_{kind}_duration_seconds')
 
