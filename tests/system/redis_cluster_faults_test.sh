@@ -55,6 +55,9 @@ for call in 'incr {a}stays' 'put {a}stays 1 --if-absent' 'get {a}stays {a}moves'
   expect_match 'stderr' "$error" "slot of the key is moving.*redis-cli --cluster fix"
 done
 at "$gateway" --timeout 3 dump --consistency eventual >/dev/null 2>&1 && fail 'a dump succeeds'
+# The short timeout is for the refusals. A get must first connect to the second server.
+stop_gateway "$gateway"
+start_cluster_gateway "127.0.0.1:$first" --redis-copies 0
 for expected in stays=100 moves=200; do
   expect_status 0 at "$gateway" get "{a}${expected%=*}"
   expect_equal 'the value' "$output" "${expected#*=}"

@@ -24,9 +24,16 @@ expect_status 0 at "$gateway" get key
 expect_equal 'the value' "$output" value
 
 step 'it reads its data'
-redis "$server" eval "for i = 1, 20000 do redis.call('set', i, i) end" 0 >/dev/null
+# Redis sleeps and answers after each key of a snapshot. The sleeps are few and long, because a
+# busy machine lengthens each.
+redis "$server" config set rdbcompression no >/dev/null
+redis "$server" eval "for i = 1, 200 do redis.call('setrange', i, 1024, i) end" 0 >/dev/null
+redis "$server" bgrewriteaof >/dev/null
+has_snapshot() { [[ $(redis "$server" info persistence) == *aof_rewrite_in_progress:0* ]]; }
+wait_until "$deadline" has_snapshot || fail 'Redis writes no snapshot'
 kill_redis "$server"
-start_redis "$server" --key-load-delay 100   # microseconds
+delay_us=15000
+start_redis "$server" --key-load-delay "$delay_us" --loading-process-events-interval-bytes 1024
 serves "$gateway"
 expect_match 'the log' "$(<"gateway.$gateway.log")" 'LOADING Redis is loading'
 
