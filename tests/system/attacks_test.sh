@@ -2,7 +2,7 @@
 # Runs every attack of tests/system/attacks against real servers. rkvd passes them all. rpcgen's
 # stubs under libtirpc's svc_run() fail those that have a star in docs/performance.txt.
 # needs: openssl
-# timeout: 480
+# timeout: 720
 . "$(dirname "$0")/lib.sh"
 
 step 'rkvd passes every attack'

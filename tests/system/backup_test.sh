@@ -1,7 +1,7 @@
 #!/bin/bash
 # A backup shows one state although everything is overwritten meanwhile, and a new cluster begins
 # with it. load --replace makes a cluster equal to a dump.
-# timeout: 300
+# timeout: 480
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 

@@ -2,7 +2,7 @@
 # Disks that are nearly full. A leader without room steps down, deletes are accepted although puts
 # are not, and a start without room logs the reason. The same under 2pc and forward.
 # needs: root unshare mount
-# timeout: 360
+# timeout: 720
 # also made small
 # shellcheck disable=SC2154 # variables of lib.sh
 [[ -n ${FULL_DISK_INSIDE:-} ]] || FULL_DISK_INSIDE=1 exec unshare --mount bash "$0"

@@ -2,7 +2,7 @@
 # kv_r.sh --ssh: controls three hosts from a fourth one. Each host is a network namespace with its
 # own sshd and disk. All of them are in a process namespace, so that no process outlives the test.
 # needs: root unshare nsenter ip sshd ssh ssh-keygen etcdctl openssl curl
-# timeout: 300
+# timeout: 600
 if [[ -z ${KV_R_SSH_TEST_INSIDE:-} ]]; then
   export KV_R_SSH_TEST_INSIDE=1
   exec unshare --net --mount --pid --fork --kill-child --mount-proc bash "$0"

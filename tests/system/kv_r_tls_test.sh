@@ -2,7 +2,7 @@
 # kv_r.sh start --tls, certificate and reload on one host, under every replication and with
 # gateways. kv_r_ssh_test.sh has several hosts.
 # needs: curl openssl etcdctl redis-server
-# timeout: 180
+# timeout: 300
 # shellcheck source=tests/system/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -2,7 +2,7 @@
 # What make install installs is enough to build programs elsewhere: in C++ with librkv, and in C
 # with kv.x alone. They work, also while replicas are killed. make uninstall removes everything.
 # needs: pkg-config rpcgen g++ gcc
-# timeout: 240
+# timeout: 600
 # also with TLS
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"

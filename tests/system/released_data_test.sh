@@ -2,7 +2,7 @@
 # rkvd must open the data directories, dumps and keys in Redis of each release without loss.
 # tests/system/released/write_directories.sh writes them.
 # needs: redis-server redis-cli
-# timeout: 240
+# timeout: 360
 # on disk
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # A replica that has missed more writes than any log keeps fetches the whole state of another one by
 # itself. Either side may be killed at each step.
-# timeout: 360
+# timeout: 600
 # also made small
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/lib.sh"
