@@ -17,7 +17,7 @@
 #   make check-packages   make deb, and the packages on bare hosts with systemd, as root
 #   make check-containers make deb, and scripts/docker with a real engine, as root
 #   make failover         how long nobody can write after the leader is gone: KILLS=100
-#   make attacks          attacks rkvd and libtirpc's svc_run(): a table of docs/performance.txt
+#   make attacks          attacks rkvd and libtirpc's svc_run(): tests/system/attacks/results.txt
 #   make heavy-caller     legal calls with the largest effects, beside a plain client: MINUTES=10
 #                         SEED=n TLS=1
 #   make large-store      three replicas with GB=4 each in 512 MiB, through damage, a full disk and
@@ -45,8 +45,8 @@ TEST_SOURCES := $(filter-out %/attacks/stock_server.cc %/mutants/main.cc,$(TEST_
 TEST_STUBS := $(GEN)/ledger_xdr.c $(GEN)/ledger_svc.c $(GEN)/ledger_clnt.c
 # A source that is named alone defines the same names as another source of the other unit.
 $(call share_unit,tests/core,tests/contract tests/system/exactly_once/main.cc \
-  $(addprefix tests/unit/,admission forward history kv paxos posix replica sim storage twopc \
-    wire/twopc_messages_test.cc))
+  $(addprefix tests/unit/,admission forward history kv paxos posix replica sim storage trace \
+    twopc wire/twopc_messages_test.cc))
 $(call share_unit,tests/programs,tests tests/sim/scenario $(wildcard tests/system/*) \
   tests/bench \
   tests/unit $(addprefix tests/unit/,api base client config datadir http members monitor net peers \
@@ -189,7 +189,7 @@ redis-nemesis: all $(BUILD)/tests
 
 # Stock libtirpc fails most of them: that is what the table says, and no error here.
 attacks: all $(CHECK_PROGRAMS)
-	-$(BUILD)/tests attacks --target rkvd --target stock --table docs/performance.txt
+	-$(BUILD)/tests attacks --target rkvd --target stock --table tests/system/attacks/results.txt
 
 # The logs and the data of the replicas stay in $(BUILD)/heavy-caller until the next run.
 heavy-caller: all

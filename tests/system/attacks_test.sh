@@ -1,6 +1,6 @@
 #!/bin/bash
 # Runs every attack of tests/system/attacks against real servers. rkvd passes them all. rpcgen's
-# stubs under libtirpc's svc_run() fail those that have a star in docs/performance.txt.
+# stubs under libtirpc's svc_run() fail those that have a star in attacks/results.txt.
 # needs: openssl
 # timeout: 720
 . "$(dirname "$0")/lib.sh"
@@ -32,8 +32,8 @@ step 'stock libtirpc fails where we say so'
 listed=()
 for name in header-byte announce-64mib unread-flood rpc-version credential-lengths trailing-bytes \
   decode-leak udp-disclosure udp-amplification; do
-  grep -q "^$name\* " "$repository/docs/performance.txt" ||
-    fail "docs/performance.txt has no star at $name"
+  grep -q "^$name\* " "$repository/tests/system/attacks/results.txt" ||
+    fail "tests/system/attacks/results.txt has no star at $name"
   listed+=(--attack "$name")
 done
 "$BUILD/tests" attacks --target stock "${listed[@]}" >stock.out 2>&1

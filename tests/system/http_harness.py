@@ -145,7 +145,8 @@ class Case(tls.Case):
             servers.append((kind, True, self.serve(again, *tls.tls_options('offer'),
                                                    '--access', rules)))
         servers.append(('rkv-etcd', True, self.etcd_gateway(
-            pair[0], *tls.identity(tls.server_certificate(), '--tls-'), context=https())))
+            pair[0], *tls.identity(tls.server_certificate(), '--tls-'), '--access', rules,
+            context=https())))
         return servers
 
     def metrics_of_all_kinds(self):

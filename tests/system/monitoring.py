@@ -263,7 +263,7 @@ def table_of(servers):
         heading = ', '.join(order[place] for place in places)
         heading = heading.replace(', '.join(order[:5]), 'Every rkvd')
         if needs_options:
-            heading += '; with TLS' if heading == 'rkv-etcd' else '; with TLS or --access'
+            heading += '; with TLS or --access'
         lines += ['', f'  {heading}']
         for family in families:
             lines += row_of(family, labels[family], counters)

@@ -28,6 +28,7 @@ run_recipe 'rkv -w json status'
 expect_match 'the status' "$output" "\"$version\""
 run_recipe 'rkvd --help'
 expect_match 'the help' "$output" '--join'
+run_recipe 'rkv limit none'
 
 step 'restore'
 remove_replicas

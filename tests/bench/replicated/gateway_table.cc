@@ -31,8 +31,8 @@ void measure_gateway(Table& table, const std::string& folder) {
     table.measure_once({kUpdates, kInFlight, kConnections, options.seconds}, &updates);
   }
   const auto rate = &LoadResult::operations_per_second;
-  table.add_row("puts a second", Better::kMore, figures_of(puts, rate), Peer::kStandsAbove);
-  table.add_row("reads a second", Better::kMore, figures_of(reads, rate), Peer::kStandsAbove);
+  table.add_row("puts a second", Better::kMore, figures_of(puts, rate));
+  table.add_row("reads a second", Better::kMore, figures_of(reads, rate));
   table.add_row("transactions a second", Better::kMore, figures_of(updates, rate));
   table.add_row("servers: a put, us", Better::kLess, figures_of(puts, all_servers_us));
   table.add_row("servers: a read, us", Better::kLess, figures_of(reads, all_servers_us));

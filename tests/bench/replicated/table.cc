@@ -102,15 +102,13 @@ void Table::measure_once(const LoadPlan& plan, LoadRuns* runs) {
   }
 }
 
-void Table::add_row(const std::string& name, Better better, const Runs& runs, Peer peer) {
+void Table::add_row(const std::string& name, Better better, const Runs& runs) {
   const auto figure = [&runs](const std::string& column) {
     return runs.contains(column) ? median(runs.at(column)) : 0;
   };
   std::string row = fmt::format("    {:34}", name);
   for (const std::string& column : columns_) {
-    const bool is_shown = column == "rkv" || peer == Peer::kIsShown;
-    const std::string shown = is_shown ? number(figure(column)) : "above";
-    row += fmt::format(" {:>9}", runs.contains(column) ? shown : "-");
+    row += fmt::format(" {:>9}", runs.contains(column) ? number(figure(column)) : "-");
   }
   for (const std::string& column : columns_) {
     if (column == "rkv") continue;

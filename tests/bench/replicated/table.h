@@ -33,8 +33,6 @@ double median(std::vector<double> values);
 std::string grouped(std::size_t number);
 
 enum class Better { kMore, kLess };
-// Each rate of another system stands once in the page. A row that measures it again has the ratio.
-enum class Peer { kIsShown, kStandsAbove };
 
 // A table of docs/performance.txt, with a cluster for each column. The clusters run at the same
 // time and take turns, run by run. A row has the median of each column, and then how many times as
@@ -60,8 +58,7 @@ class Table {
   void measure_once(const LoadPlan& plan, LoadRuns* runs);
 
   // Prints the row at once. A column without runs has a hyphen.
-  void add_row(const std::string& name, Better better, const Runs& runs,
-               Peer peer = Peer::kIsShown);
+  void add_row(const std::string& name, Better better, const Runs& runs);
   // Ends the clusters, and writes the rows into the page. Throws std::runtime_error if it cannot.
   void finish();
 

@@ -116,7 +116,7 @@ void add_rates(Table& table) {
     with[system].push_back(write_rate(table, store, true));
     share[system].push_back(with[system].back() / without[system].back());
   });
-  table.add_row("writes a second, no watchers", Better::kMore, without, Peer::kStandsAbove);
+  table.add_row("writes a second, no watchers", Better::kMore, without);
   table.add_row("writes a second, with watchers", Better::kMore, with);
   table.add_row("the part that is left with them", Better::kMore, share);
 }
