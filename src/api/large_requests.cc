@@ -50,22 +50,23 @@ bool Requests::must_raise_level(const Caller& caller, kv::Command& command) cons
 }
 
 // A command that only may outgrow kPlainBounds goes on without the level, as it did in 0.2.0.
-void Requests::submit_at_level(const Caller& caller, kv::Command command, TracePtr trace,
+void Requests::submit_at_level(const Caller& caller, kv::Command command, DebugLinePtr debug_line,
                                Submitted done) {
-  gate_->pass(kFeatureLarge, true,
-              [this, kept = KeptCaller(caller), command = std::move(command),
-               trace = std::move(trace), done = std::move(done)](const Status& passed) mutable {
-                command.is_large = passed.ok();
-                const Status plain = kv::validate_bounds(command, kPlainBounds);
-                if (passed.ok() || plain.ok()) {
-                  return propose(kept.get(), command, 0, std::move(trace), std::move(done));
-                }
-                const Status refusal(
-                    passed.cause() == Cause::kOlderRelease ? StatusCode::kOverLimit : passed.code(),
-                    plain.reason() + " for now: " + passed.reason());
-                end_trace(trace, refusal);
-                done(refusal, {});
-              });
+  gate_->pass(
+      kFeatureLarge, true,
+      [this, kept = KeptCaller(caller), command = std::move(command),
+       debug_line = std::move(debug_line), done = std::move(done)](const Status& passed) mutable {
+        command.is_large = passed.ok();
+        const Status plain = kv::validate_bounds(command, kPlainBounds);
+        if (passed.ok() || plain.ok()) {
+          return propose(kept.get(), command, 0, std::move(debug_line), std::move(done));
+        }
+        const Status refusal(
+            passed.cause() == Cause::kOlderRelease ? StatusCode::kOverLimit : passed.code(),
+            plain.reason() + " for now: " + passed.reason());
+        end_debug_line(debug_line, refusal);
+        done(refusal, {});
+      });
 }
 
 void Requests::limit(const Caller& caller, const Limit& request, LimitDone done) {

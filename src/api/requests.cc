@@ -228,18 +228,19 @@ void Requests::serve_coordination(replica::Manager& manager, LevelGate& gate) {
   held_.emplace(manager.store(), gate);
 }
 
-void Requests::hold(const Caller& caller, kv::Command command, TracePtr trace, Submitted done) {
+void Requests::hold(const Caller& caller, kv::Command command, DebugLinePtr debug_line,
+                    Submitted done) {
   const kv::Transaction* const transaction = command.transaction.get();
   held_->hold(transaction, [this, kept = KeptCaller(caller), command = std::move(command),
-                            trace = std::move(trace),
+                            debug_line = std::move(debug_line),
                             done = std::move(done)](const Status& status) mutable {
     if (!status.ok()) {
-      end_trace(trace, status);
+      end_debug_line(debug_line, status);
       done(status, {});
     } else if (must_raise_level(kept.get(), command)) {
-      submit_at_level(kept.get(), std::move(command), std::move(trace), std::move(done));
+      submit_at_level(kept.get(), std::move(command), std::move(debug_line), std::move(done));
     } else {
-      propose(kept.get(), command, 0, std::move(trace), std::move(done));
+      propose(kept.get(), command, 0, std::move(debug_line), std::move(done));
     }
   });
 }
@@ -275,21 +276,23 @@ void Requests::coordinate(const Caller& caller, kv::Command command, Coordinated
     command.lease =
         std::make_shared<const kv::LeaseOrder>(kv::LeaseOrder{{drawn}, command.lease->ttl_ms});
   }
-  TracePtr trace = begin_trace(caller, name_of_coordination(command.kind), kv::lease_name(named));
+  DebugLinePtr debug_line =
+      begin_debug_line(caller, name_of_coordination(command.kind), kv::lease_name(named));
   if (access_ != nullptr && command.kind != kGrant && is_admin(caller)) {
     log_foreign_lease(caller, command.kind, named);
   }
   if (command.kind != kRevoke || is_admin(caller)) {
-    return pass_gate(caller, std::move(command), named, std::move(trace), std::move(done));
+    return pass_gate(caller, std::move(command), named, std::move(debug_line), std::move(done));
   }
   manager_->when_readable({}, [this, kept = KeptCaller(caller), named, command = std::move(command),
-                               trace = std::move(trace),
+                               debug_line = std::move(debug_line),
                                done = std::move(done)](const Status& current) mutable {
     const Status status =
         current.ok() ? check_lease(kept.get(), "LEASE_REVOKE", Right::kWrite, named) : current;
     if (status.ok())
-      return pass_gate(kept.get(), std::move(command), named, std::move(trace), std::move(done));
-    end_trace(trace, status);
+      return pass_gate(kept.get(), std::move(command), named, std::move(debug_line),
+                       std::move(done));
+    end_debug_line(debug_line, status);
     done(status, {});
   });
 }
@@ -306,34 +309,35 @@ Status Requests::check_lease(const Caller& caller, const char* procedure,
 
 // Before the level is raised there is no lease, so a call that needs one need not raise it.
 void Requests::pass_gate(const Caller& caller, kv::Command command, kv::LeaseId named,
-                         TracePtr trace, Coordinated done) {
+                         DebugLinePtr debug_line, Coordinated done) {
   const bool may_raise = !fails_without_lease(command);
-  gate_->pass(kFeatureLeases, may_raise,
-              [this, kept = KeptCaller(caller), named, command = std::move(command),
-               trace = std::move(trace), done = std::move(done)](const Status& passed) mutable {
-                if (!passed.ok()) {
-                  end_trace(trace, passed);
-                  return done(
-                      passed.code() == StatusCode::kNotFound ? kv::no_such_lease(named) : passed,
+  gate_->pass(
+      kFeatureLeases, may_raise,
+      [this, kept = KeptCaller(caller), named, command = std::move(command),
+       debug_line = std::move(debug_line), done = std::move(done)](const Status& passed) mutable {
+        if (!passed.ok()) {
+          end_debug_line(debug_line, passed);
+          return done(passed.code() == StatusCode::kNotFound ? kv::no_such_lease(named) : passed,
                       {});
-                }
-                submit(kept.get(), command, 0, std::move(trace),
-                       [done = std::move(done)](const Status& status,
-                                                const replica::WriteResult& write) mutable {
-                         done(status, write.applied);
-                       });
-              });
+        }
+        submit(kept.get(), command, 0, std::move(debug_line),
+               [done = std::move(done)](const Status& status,
+                                        const replica::WriteResult& write) mutable {
+                 done(status, write.applied);
+               });
+      });
 }
 
 void Requests::read_leases(const Caller& caller, ReadLeases request, LeasesRead done) {
   Status valid = check_coordination("a lease");
   if (valid.ok()) valid = rules_.check(request);
   if (!valid.ok()) return done(valid, {}, 0);
-  TracePtr trace = begin_trace(caller, "lease read", kv::lease_name(request.query.id));
+  DebugLinePtr debug_line =
+      begin_debug_line(caller, "lease read", kv::lease_name(request.query.id));
   manager_->when_readable(
       used_options(request.options),
-      [this, query = std::move(request.query), kept = KeptCaller(caller), trace = std::move(trace),
-       done = std::move(done)](const Status& current) mutable {
+      [this, query = std::move(request.query), kept = KeptCaller(caller),
+       debug_line = std::move(debug_line), done = std::move(done)](const Status& current) mutable {
         const kv::LeasePage page = current.ok() ? manager_->leases(query) : kv::LeasePage();
         const bool is_missing = current.ok() && !query.all && page.leases.empty();
         Status status = is_missing ? kv::no_such_lease(query.id) : current;
@@ -342,7 +346,7 @@ void Requests::read_leases(const Caller& caller, ReadLeases request, LeasesRead 
               query.wants_keys ? std::optional(Right::kRead) : std::nullopt;
           status = check_lease(kept.get(), "LEASE_READ", right, query.id);
         }
-        end_trace(trace, status);
+        end_debug_line(debug_line, status);
         done(status, page, manager_->store().applied());
       });
 }
@@ -355,31 +359,36 @@ replica::Watches::Id Requests::watch(const Caller& caller, Watch request,
     done(valid, {});
     return 0;
   }
-  TracePtr trace = begin_trace(caller, "watch", request.query.range.first);
+  DebugLinePtr debug_line = begin_debug_line(caller, "watch", request.query.range.first);
   return manager_->watch(std::move(request.query), std::min(request.wait, kv::kWatchWaitMax),
-                         [this, trace = std::move(trace), done = std::move(done)](
+                         [this, debug_line = std::move(debug_line), done = std::move(done)](
                              const Status& status, kv::EventPage&& page) mutable {
-                           end_trace(trace, status);
+                           end_debug_line(debug_line, status);
                            done(status, std::move(page));
                          });
 }
 
-Requests::TracePtr Requests::begin_trace(const Caller& caller, const char* name,
-                                         std::string_view key) const {
+Requests::DebugLinePtr Requests::begin_debug_line(const Caller& caller, const char* name,
+                                                  std::string_view key) const {
   if (!logger_.enabled(LogLevel::kDebug)) return nullptr;
   const bool is_lost = caller.address.raw_size() == 0;
-  return std::make_unique<Trace>(
-      Trace{fmt::format("{} {}", name, printable(key)),
-            fmt::format("{} over {}", is_lost ? "a lost connection" : caller.address.to_string(),
-                        caller.transport == net::Transport::kUdp ? "udp" : "tcp"),
-            loop_.now()});
+  return std::make_unique<DebugLine>(DebugLine{
+      fmt::format("{} {}", name, printable(key)),
+      fmt::format("{} over {}", is_lost ? "a lost connection" : caller.address.to_string(),
+                  caller.transport == net::Transport::kUdp ? "udp" : "tcp"),
+      loop_.now()});
 }
 
-void Requests::end_trace(const TracePtr& trace, const Status& status) const {
-  if (trace == nullptr) return;
-  const Duration took = net::EventLoop::read_clock() - trace->begun;
-  logger_.debug("{}: {} in {} us, from {}", trace->request, status.to_string(), took.ns / 1000,
-                trace->caller);
+void Requests::end_debug_line(const DebugLinePtr& debug_line, const Status& status) const {
+  if (debug_line == nullptr) return;
+  const Duration took = net::EventLoop::read_clock() - debug_line->begun;
+  // The reason why an incr has failed quotes the value.
+  const bool may_have_value =
+      status.code() == StatusCode::kInvalid || status.code() == StatusCode::kOverLimit;
+  const std::string result =
+      may_have_value ? std::string(to_string(status.code())) : status.to_string();
+  logger_.debug("{}: {} in {} us, from {}", debug_line->request, result, took.ns / 1000,
+                debug_line->caller);
 }
 
 std::string_view Requests::first_key_of(const kv::Transaction& transaction) {

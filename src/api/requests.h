@@ -129,14 +129,14 @@ class Requests {
 
  private:
   // The line that is logged when a request ends. Null unless the log has the level debug.
-  struct Trace {
+  struct DebugLine {
     std::string request;
     std::string caller;
     TimePoint begun;
   };
-  using TracePtr = std::unique_ptr<Trace>;
-  TracePtr begin_trace(const Caller& caller, const char* name, std::string_view key) const;
-  void end_trace(const TracePtr& trace, const Status& status) const;
+  using DebugLinePtr = std::unique_ptr<DebugLine>;
+  DebugLinePtr begin_debug_line(const Caller& caller, const char* name, std::string_view key) const;
+  void end_debug_line(const DebugLinePtr& debug_line, const Status& status) const;
   static std::string_view first_key_of(const kv::Transaction& transaction);
   // `what`: "a watch", "a lease".
   Status check_coordination(std::string_view what) const;
@@ -155,8 +155,8 @@ class Requests {
   // Fails as check_memory(), or with kBusy: see ResultShares.
   Result<ResultShares::Ticket> take_share(const Caller& caller, const kv::Command& command);
   void log_foreign_lease(const Caller& caller, kv::Command::Kind kind, kv::LeaseId id);
-  void pass_gate(const Caller& caller, kv::Command command, kv::LeaseId named, TracePtr trace,
-                 Coordinated done);
+  void pass_gate(const Caller& caller, kv::Command command, kv::LeaseId named,
+                 DebugLinePtr debug_line, Coordinated done);
   void note_write(WriteWatch::Kind kind, const Status& status);
   WriteWatch::Kind kind_of(const kv::Command& command) const;
 
@@ -168,12 +168,14 @@ class Requests {
   // Proposes a command that has passed the rules. First it may wait among the held writes, and then
   // for the level.
   template <typename Done>
-  void submit(const Caller& caller, kv::Command& command, Position seen, TracePtr trace, Done done);
-  void hold(const Caller& caller, kv::Command command, TracePtr trace, Submitted done);
-  void submit_at_level(const Caller& caller, kv::Command command, TracePtr trace, Submitted done);
+  void submit(const Caller& caller, kv::Command& command, Position seen, DebugLinePtr debug_line,
+              Done done);
+  void hold(const Caller& caller, kv::Command command, DebugLinePtr debug_line, Submitted done);
+  void submit_at_level(const Caller& caller, kv::Command command, DebugLinePtr debug_line,
+                       Submitted done);
   template <typename Done>
-  void propose(const Caller& caller, const kv::Command& command, Position seen, TracePtr trace,
-               Done done);
+  void propose(const Caller& caller, const kv::Command& command, Position seen,
+               DebugLinePtr debug_line, Done done);
 
   const Cluster& cluster_;
   Backend& backend_;
@@ -201,37 +203,37 @@ class Requests {
 };
 
 template <typename Done>
-void Requests::submit(const Caller& caller, kv::Command& command, Position seen, TracePtr trace,
-                      Done done) {
+void Requests::submit(const Caller& caller, kv::Command& command, Position seen,
+                      DebugLinePtr debug_line, Done done) {
   if (held_ && held_->must_hold(command)) {
-    hold(caller, std::move(command), std::move(trace), std::move(done));
+    hold(caller, std::move(command), std::move(debug_line), std::move(done));
   } else if (must_raise_level(caller, command)) {
-    submit_at_level(caller, std::move(command), std::move(trace), std::move(done));
+    submit_at_level(caller, std::move(command), std::move(debug_line), std::move(done));
   } else {
-    propose(caller, command, seen, std::move(trace), std::move(done));
+    propose(caller, command, seen, std::move(debug_line), std::move(done));
   }
 }
 
 template <typename Done>
 void Requests::propose(const Caller& caller, const kv::Command& command, Position seen,
-                       TracePtr trace, Done done) {
+                       DebugLinePtr debug_line, Done done) {
   const Result<ResultShares::Ticket> share = take_share(caller, command);
   if (!share.ok()) {
-    end_trace(trace, share.status());
+    end_debug_line(debug_line, share.status());
     return done(share.status(), replica::WriteResult());
   }
   RKV_FAILPOINT(client_before_write);
   writes_.begin(loop_.now());
   backend_.write(command, seen,
                  [this, kind = kind_of(command), ticket = share.value(), begun = loop_.now(),
-                  trace = std::move(trace),
+                  debug_line = std::move(debug_line),
                   done = std::move(done)](const replica::WriteResult& write) mutable {
                    shares_.end(ticket, write);
                    const Status status =
                        write.status.ok() ? rules_.status_of(write.applied) : write.status;
                    note_write(kind, status);
                    latency_.ended(LatencyMeter::kWrite, begun, status);
-                   end_trace(trace, status);
+                   end_debug_line(debug_line, status);
                    if (RKV_FAILPOINT_FAILS(client_before_answer))
                      return;  // its outcome is unknown then
                    done(status, write);
@@ -244,7 +246,7 @@ void Requests::write(const Caller& caller, Write request, Done done) {
   const Status valid = rules_.check(caller, request);
   if (!valid.ok()) return done(valid, replica::WriteResult());
   const char* const name = request.command.kind == kv::Command::Kind::kPut ? "put" : "del";
-  submit(caller, request.command, request.seen, begin_trace(caller, name, request.command.key),
+  submit(caller, request.command, request.seen, begin_debug_line(caller, name, request.command.key),
          std::move(done));
 }
 
@@ -252,18 +254,19 @@ template <typename Done>
 void Requests::read(const Caller& caller, Read request, Done done) {
   const Status valid = rules_.check(caller, request);
   if (!valid.ok()) return done(valid, nullptr, 0);
-  TracePtr trace = begin_trace(caller, "get", request.key);
-  backend_.read(std::move(request.key), used_options(request.options),
-                [this, begun = loop_.now(), trace = std::move(trace), done = std::move(done)](
-                    const Status& status, const kv::Entry* entry, Position position) mutable {
-                  latency_.ended(LatencyMeter::kRead, begun, status);
-                  if (trace != nullptr) {
-                    const bool is_missing = status.ok() && entry == nullptr;
-                    end_trace(trace,
-                              is_missing ? Status(StatusCode::kNotFound, "no such key") : status);
-                  }
-                  done(status, entry, position);
-                });
+  DebugLinePtr debug_line = begin_debug_line(caller, "get", request.key);
+  backend_.read(
+      std::move(request.key), used_options(request.options),
+      [this, begun = loop_.now(), debug_line = std::move(debug_line), done = std::move(done)](
+          const Status& status, const kv::Entry* entry, Position position) mutable {
+        latency_.ended(LatencyMeter::kRead, begun, status);
+        if (debug_line != nullptr) {
+          const bool is_missing = status.ok() && entry == nullptr;
+          end_debug_line(debug_line,
+                         is_missing ? Status(StatusCode::kNotFound, "no such key") : status);
+        }
+        done(status, entry, position);
+      });
 }
 
 template <typename Done>
@@ -274,15 +277,15 @@ void Requests::transact(const Caller& caller, Transact request, Done done) {
   if (!valid.ok()) return done(valid, kv::Applied());
   const std::string_view first_key = first_key_of(*request.transaction);
   if (kv::only_reads(*request.transaction)) {
-    TracePtr trace = begin_trace(caller, "txn", first_key);
+    DebugLinePtr debug_line = begin_debug_line(caller, "txn", first_key);
     request.options.is_large = rules_.are_large(caller);
     return backend_.read(
         std::move(request.transaction), used_options(request.options),
-        [this, begun = loop_.now(), trace = std::move(trace), done = std::move(done)](
+        [this, begun = loop_.now(), debug_line = std::move(debug_line), done = std::move(done)](
             const Status& read, const kv::Applied& applied) mutable {
           const Status status = read.ok() ? rules_.status_of(applied) : read;
           latency_.ended(LatencyMeter::kRead, begun, status);
-          end_trace(trace, status);
+          end_debug_line(debug_line, status);
           done(status, applied);
         });
   }
@@ -291,7 +294,7 @@ void Requests::transact(const Caller& caller, Transact request, Done done) {
   command.operation = request.operation;
   command.transaction = std::move(request.transaction);
   if (uses_leases) return coordinate(caller, std::move(command), std::move(done));
-  submit(caller, command, request.options.seen, begin_trace(caller, "txn", first_key),
+  submit(caller, command, request.options.seen, begin_debug_line(caller, "txn", first_key),
          [done = std::move(done)](const Status& status, const replica::WriteResult& write) mutable {
            done(status, write.applied);
          });
@@ -306,12 +309,12 @@ void Requests::scan(const Caller& caller, const Page& request, Done done,
   backend_.scan(
       request.scan, !request.is_only, used_options(request.options),
       [this, options = request.options, is_only = request.is_only, begun = loop_.now(),
-       trace = begin_trace(caller, "range", request.scan.first),
+       debug_line = begin_debug_line(caller, "range", request.scan.first),
        done = std::move(done)](const Status& read, kv::ScanPage&& page) mutable {
         const Status status =
             read.ok() ? rules_.check_page_read(options, page.more && !is_only) : read;
         latency_.ended(LatencyMeter::kRead, begun, status);
-        end_trace(trace, status);
+        end_debug_line(debug_line, status);
         done(status, page);
       },
       std::move(is_wanted));
