@@ -80,7 +80,7 @@ united = $(if $(UNITY),$(filter-out $(SEPARATE),$(1)))
 # $(call share_unit,NAME,PATHS): these folders and sources make one object together. The linker
 # takes an object whole, so a unit must not bring needless libraries into rkv or librkv.
 share_unit = $(foreach path,$(2),$(eval UNIT_$(path)/ := $(1)))
-$(call share_unit,src/protocols,$(addprefix src/,admission forward paxos replica twopc))
+$(call share_unit,src/protocols,$(addprefix src/,admission forward paxos replica trace twopc))
 $(call share_unit,src/daemon,$(addprefix src/,api datadir members monitor peers redis rkvd \
   service storage transfer wire))
 $(call share_unit,src/rkv,$(patsubst %/,%,$(wildcard src/rkv/*/)))

@@ -574,6 +574,7 @@ const KV_FEATURE_ACCESS = 16;       /* since 0.2.0: WHOAMI and HEALTH */
 const KV_FEATURE_REPORT = 32;       /* since 0.2.0: REPORT */
 const KV_FEATURE_LARGE = 64;        /* since 0.3.0: version 2 of KV_PROG, LIMIT and CANCEL */
 const KV_FEATURE_RECENT = 128;      /* since 0.3.0: RECENT and PEER_RECENT */
+const KV_FEATURE_TRACE = 256;       /* since 0.4.0: TRACE */
 
 struct kv_counter {
     kv_name name;
@@ -1288,6 +1289,75 @@ struct kv_recent_ok {
 union kv_recent_result switch (kv_status status) {
 case KV_OK:
     kv_recent_ok ok;
+default:
+    kv_failure failure;
+};
+
+/* ---- TRACE (KV_FEATURE_TRACE) ----------------------------------------------------------------
+ *
+ * Records the steps of the replication protocol at one replica. It needs TCP, the right admin, and
+ * replication paxos, 2pc or forward. Steps name keys and sizes, and never a value.
+ *
+ * A trace belongs to its connection. The first call on a connection begins it. Each further call
+ * returns the steps since the call before, and its arguments are not used. The trace ends when its
+ * time is over, or when the connection closes. One trace over KV_TRACES_MAX is KV_BUSY. A replica
+ * keeps up to KV_TRACE_STEPS_MAX unread steps of each category, and drops further ones.
+ */
+
+const KV_TRACES_MAX = 8;            /* at one replica at a time */
+const KV_TRACE_MS_MAX = 600000;
+const KV_TRACE_STEPS_MAX = 4096;
+
+struct kv_trace_args {
+    unsigned int duration_ms;       /* 1 to KV_TRACE_MS_MAX */
+    unsigned hyper client;          /* not 0: of the calls, only this client's (kv_operation_id) */
+    bool with_heartbeats;
+    /* Reads have no operation id. With this, the call only tells the running traces of `client`
+       that the reads of this connection are its reads. The answer is empty. */
+    bool names_reader;
+    kv_extension extension;
+};
+
+/* A client takes a kind that it does not know for KV_TRACE_LOCAL. */
+const KV_TRACE_LOCAL = 0;
+const KV_TRACE_CALL = 1;            /* of a client. It has the same link as its reply */
+const KV_TRACE_REPLY = 2;
+const KV_TRACE_REQUEST_SENT = 3;    /* an RPUT. Its xid is the link of this and the next four */
+const KV_TRACE_REQUEST_RECEIVED = 4;
+const KV_TRACE_ANSWER_SENT = 5;
+const KV_TRACE_ANSWER_RECEIVED = 6;
+const KV_TRACE_NO_ANSWER = 7;
+const KV_TRACE_WRITE = 8;           /* to the disk. It has the same link as its sync */
+const KV_TRACE_SYNC = 9;
+const KV_TRACE_APPLY = 10;          /* of a write that every replica applies */
+
+/* A message or a sync for several writes makes a step for each. */
+struct kv_trace_step {
+    unsigned hyper time_us;         /* since the trace began, by the clock of this replica */
+    unsigned int kind;
+    unsigned int category;          /* 0 ordinary, 1 failure, 2 election, 3 idle, 4 another event */
+    unsigned int peer;              /* the other end of an RPUT; else 0 */
+    unsigned hyper link;
+    kv_name name;                   /* one word; docs/trace.txt lists them */
+    kv_reason text;                 /* for people; later releases may change the words */
+    kv_name ballot;                 /* round.replica, or empty */
+    unsigned hyper slot;            /* or 0 */
+    kv_name transaction;            /* coordinator.incarnation.number, or empty */
+};
+
+struct kv_trace_ok {
+    bool is_first;                  /* this call has begun the trace */
+    bool is_last;                   /* the trace has ended. A further call would begin another */
+    bool is_busy;                   /* a traced write waits for a peer, the disk or the state */
+    unsigned hyper now_us;          /* as time_us */
+    unsigned hyper dropped;         /* steps, since the trace began */
+    kv_trace_step steps<KV_TRACE_STEPS_MAX>;    /* the oldest first. If it is full, more may wait */
+    kv_extension extension;
+};
+
+union kv_trace_result switch (kv_status status) {
+case KV_OK:
+    kv_trace_ok ok;
 default:
     kv_failure failure;
 };
@@ -2232,6 +2302,7 @@ program KV_PROG {
         kv_limit_result LIMIT(kv_limit_args) = 20;
         kv_recent_result RECENT(kv_recent_args) = 21;
         kv_number_result CANCEL(kv_cancel_args) = 22;
+        kv_trace_result TRACE(kv_trace_args) = 23;
     } = 1;
     version KV_V2 {
         kv_put_result PUT(kv_put_args) = 1;
@@ -2256,6 +2327,7 @@ program KV_PROG {
         kv_limit_result LIMIT(kv_limit_args) = 20;
         kv_recent_result RECENT(kv_recent_args) = 21;
         kv_number_result CANCEL(kv_cancel_args) = 22;
+        kv_trace_result TRACE(kv_trace_args) = 23;
     } = 2;
 } = 0x20006b76;
 

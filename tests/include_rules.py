@@ -24,6 +24,7 @@ HOUSE = {
     'storage': 'kv posix',
     'snapshot': 'kv posix',
     'replica': 'env kv protocol',
+    'trace': 'replica paxos twopc forward',
     'net': 'env',
     'rpc': 'net',
     'api': 'replica net',
@@ -33,7 +34,7 @@ HOUSE = {
     'datadir': 'peers storage snapshot',
     'transfer': 'datadir',
     'members': 'transfer api',
-    'service': 'members',
+    'service': 'members trace',
     'client': 'rpc kv',
     'librkv': 'client',
     'posix': 'env',
@@ -46,7 +47,7 @@ HOUSE = {
 }
 
 # These know no operating system, no time, no chance and no threads.
-PURE = {'base', 'kv', 'protocol', 'admission', 'paxos', 'twopc', 'forward'}
+PURE = {'base', 'kv', 'protocol', 'admission', 'paxos', 'twopc', 'forward', 'trace'}
 # Neither does this one, but it names what the others bring.
 OS_FREE = PURE | {'env'}
 

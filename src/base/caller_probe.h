@@ -18,6 +18,9 @@ class CallerProbe {
   // Once this is true, it stays so.
   bool has_left() const { return check_ != nullptr && check_(server_, caller_); }
 
+  // Probes of one kind are equal if they are for the same connection.
+  bool operator==(const CallerProbe&) const = default;
+
  private:
   Check check_ = nullptr;
   const void* server_ = nullptr;

@@ -8,8 +8,8 @@ namespace rkv {
 namespace {
 
 // By the number of the bit.
-constexpr std::array<std::string_view, 8> kFeatureNames = {
-    "features", "state-changes", "watch", "leases", "access", "report", "large", "recent"};
+constexpr std::array<std::string_view, 9> kFeatureNames = {
+    "features", "state-changes", "watch", "leases", "access", "report", "large", "recent", "trace"};
 static_assert(kOwnFeatures >> kFeatureNames.size() == 0, "each feature has a name");
 
 }  // namespace

@@ -17,11 +17,12 @@ constexpr Features kFeatureAccess = 16;       // WHOAMI and HEALTH
 constexpr Features kFeatureReport = 32;       // it tells its peers what the status page shows
 constexpr Features kFeatureLarge = 64;        // kLargeBounds, the limit of size, and CANCEL
 constexpr Features kFeatureRecent = 128;      // RECENT and PEER_RECENT
+constexpr Features kFeatureTrace = 256;       // TRACE
 
 // Those of this program.
 constexpr Features kOwnFeatures = kFeatureFeatures | kFeatureStateChanges | kFeatureWatch |
                                   kFeatureLeases | kFeatureAccess | kFeatureReport | kFeatureLarge |
-                                  kFeatureRecent;
+                                  kFeatureRecent | kFeatureTrace;
 
 // The counters of STATUS with the features of a server, and with those that it shares with all its
 // peers.

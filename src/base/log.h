@@ -11,7 +11,7 @@
 namespace rkv {
 
 // kWarning: something fails now but may recover by itself.
-enum class LogLevel { kError, kWarning, kInfo, kDebug };
+enum class LogLevel { kError, kWarning, kInfo, kDebug, kTrace };
 
 // The destination of a program's log lines. Thread-safe. Passed to each part that logs; there is no
 // global logger.

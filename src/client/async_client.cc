@@ -33,6 +33,7 @@ class AsyncClient::State final : private Delivery::Listener {
     if (Operation* const operation = operations_.with_tag(tag)) delivery_.cancel(*operation);
   }
 
+  std::uint64_t id() const { return ids_.client(); }
   std::size_t count() const { return operations_.count(); }
   std::size_t bytes() const { return operations_.bytes(); }
   Position seen() const { return delivery_.seen(); }
@@ -128,6 +129,7 @@ void AsyncClient::start(std::unique_ptr<Operation> operation, const Status& refu
 void AsyncClient::cancel(std::uint64_t tag) { state_->cancel(tag); }
 std::size_t AsyncClient::operations_under_way() const { return state_->count(); }
 std::size_t AsyncClient::bytes_under_way() const { return state_->bytes(); }
+std::uint64_t AsyncClient::id() const { return state_->id(); }
 Position AsyncClient::seen() const { return state_->seen(); }
 void AsyncClient::saw(Position position) { state_->saw(position); }
 void AsyncClient::forget_seen() { state_->forget_seen(); }

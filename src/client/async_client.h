@@ -58,6 +58,8 @@ class AsyncClient {
   // kUnavailable.
   void cancel(std::uint64_t tag);
 
+  // The client in the operation ids of its writes.
+  std::uint64_t id() const;
   std::size_t operations_under_way() const;
   std::size_t bytes_under_way() const;  // of their keys and values
 

@@ -100,6 +100,7 @@ class Client {
   LeasesOutcome read_leases(LeaseQuery query, const CallOptions& options = {});
 
   // See AsyncClient.
+  std::uint64_t id() const { return client_.id(); }
   Position seen() const { return client_.seen(); }
   void saw(Position position) { client_.saw(position); }
   Target target() const { return client_.target(); }

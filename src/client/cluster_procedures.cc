@@ -81,6 +81,25 @@ struct MembersOk {
   static bool_t xdr(XDR* stream, MembersOk* ok) { return rpc::xdr_fields(stream, ok); }
 };
 
+// The bound keeps sums of such times from overflowing.
+Duration time_in_trace(std::uint64_t us) {
+  return microseconds(static_cast<std::int64_t>(std::min<std::uint64_t>(us, UINT32_MAX)));
+}
+
+TraceStep trace_step_of(const kv_trace_step& it) {
+  constexpr auto kLastCategory = static_cast<u_int>(TraceStep::Category::kEvent);
+  return {time_in_trace(it.time_us),
+          static_cast<TraceStep::Kind>(it.kind <= KV_TRACE_APPLY ? it.kind : KV_TRACE_LOCAL),
+          static_cast<TraceStep::Category>(std::min(it.category, kLastCategory)),
+          ReplicaId{it.peer},
+          it.link,
+          one_line(it.name),
+          one_line(it.text),
+          one_line(it.ballot),
+          it.slot,
+          one_line(it.transaction)};
+}
+
 }  // namespace
 
 template <>
@@ -204,6 +223,31 @@ struct Description<AskRecent> {
   static Recent of_older_server(const std::string& /*server*/) { return {}; }
 };
 template struct Call<AskRecent>;
+
+template <>
+struct Description<Trace> {
+  static constexpr auto kProcedure = procedure(TRACE, xdr_kv_trace_args, xdr_kv_trace_result);
+  static Traits traits(const Trace& request, const CallOptions& /*options*/) {
+    return {.is_of_first_server = true, .first_server = request.reader_at};
+  }
+  static kv_trace_args args(const Trace& request, const Copy& /*copy*/) {
+    return {static_cast<u_int>(request.duration.ms()),
+            request.client,
+            request.with_heartbeats ? TRUE : FALSE,
+            request.reader_at.empty() ? FALSE : TRUE,
+            {}};
+  }
+  static TracePage read(const kv_trace_ok& ok, const std::string& /*server*/) {
+    TracePage page{ok.is_first != FALSE,     ok.is_last != FALSE, ok.is_busy != FALSE,
+                   time_in_trace(ok.now_us), ok.dropped,          {}};
+    for (const kv_trace_step& it : items_of(ok.steps)) page.steps.push_back(trace_step_of(it));
+    return page;
+  }
+  static Status of_older_server(const std::string& server) {
+    return Status::invalid(server + " runs a version before 0.4.0, which has no trace");
+  }
+};
+template struct Call<Trace>;
 
 template <>
 struct Description<AskMembers> {

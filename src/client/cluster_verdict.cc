@@ -12,10 +12,13 @@
 #include "base/features.h"
 #include "base/limits.h"
 #include "base/reasons.h"
+#include "base/roles.h"
 #include "base/write_counters.h"
 
 namespace rkv::client {
 namespace {
+
+constexpr const char* kUnknownRole = "unknown";
 
 using Answers = std::vector<const ReplicaStatus*>;
 
@@ -74,6 +77,19 @@ std::string why_no_majority(const ReplicaStatus* leader) {
   if (2 * down < all) return {};
   return fmt::format("replica {} leads, but {} of {} replicas are down", leader->replica.value,
                      down, all);
+}
+
+// A write needs every participant, and a majority of the acceptors.
+std::string why_too_few_roles(const Answers& answers) {
+  std::size_t acceptors_stopped = 0;
+  for (const ReplicaStatus* status : answers) {
+    const std::vector<std::string> stopped = stopped_roles_of(*status);
+    if (std::ranges::count(stopped, "participant") > 0) return describe_stopped_roles(*status);
+    if (std::ranges::count(stopped, "acceptor") == 0) continue;
+    if (2 * ++acceptors_stopped > status->peers.size())
+      return "--fail has stopped too many acceptors";
+  }
+  return {};
 }
 
 // The rows as they would be without these members.
@@ -174,6 +190,26 @@ std::optional<std::uint64_t> counter_of(const ReplicaStatus& status, std::string
   return std::nullopt;
 }
 
+std::vector<std::string> stopped_roles_of(const ReplicaStatus& status) {
+  const std::uint64_t bits = counter_of(status, kStoppedRolesCounter).value_or(0);
+  std::vector<std::string> roles;
+  for (std::size_t bit = 0; bit < kRoleNames.size(); ++bit) {
+    if ((bits >> bit & 1U) != 0) roles.emplace_back(kRoleNames.at(bit));
+  }
+  if (roles.empty() && counter_of(status, "roles_stopped").value_or(0) > 0) roles = {kUnknownRole};
+  return roles;
+}
+
+std::string describe_stopped_roles(const ReplicaStatus& status) {
+  std::string roles;
+  for (const std::string& role : stopped_roles_of(status)) {
+    if (!roles.empty()) roles += " and ";
+    roles += role == kUnknownRole ? "a role" : "the " + role;
+  }
+  if (roles.empty()) return {};
+  return fmt::format("--fail has stopped {} of replica {}", roles, status.replica.value);
+}
+
 // Under paxos a majority with room is enough.
 std::string why_no_room(const std::vector<StatusRow>& rows) {
   std::size_t full = 0;
@@ -215,6 +251,7 @@ Verdict judge_cluster(const std::vector<StatusRow>& rows, const Status& read,
   std::string why = why_not_all(voters, answers);
   if (why.empty()) why = why_no_room(voters);
   if (why.empty()) why = why_no_majority(leader);
+  if (why.empty()) why = why_too_few_roles(answers);
   if (why.empty()) why = why_not_redis(answers);
   if (!why.empty()) return writes_fail(why);
   const bool has_problem =

@@ -22,6 +22,12 @@ struct StatusRow {
 // A counter by its name; nothing if the answer lacks it.
 std::optional<std::uint64_t> counter_of(const ReplicaStatus& status, std::string_view name);
 
+// The roles that --fail has stopped. Over UDP, and before 0.4.0, a server does not name them.
+// One entry "unknown" then stands for all.
+std::vector<std::string> stopped_roles_of(const ReplicaStatus& status);
+// "--fail has stopped the acceptor and the learner of replica 3"; empty if all roles run.
+std::string describe_stopped_roles(const ReplicaStatus& status);
+
 // Whether a cluster serves, as `rkv status` and the status page say it.
 struct Verdict {
   enum class Writes {

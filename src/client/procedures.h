@@ -11,6 +11,7 @@
 #include "base/ids.h"
 #include "base/recent.h"
 #include "base/time.h"
+#include "base/trace_step.h"
 #include "base/unique_function.h"
 #include "client/client_options.h"
 #include "client/members.h"
@@ -133,6 +134,17 @@ struct AskRecent {
   using Answer = Result<Recent>;
   std::string gateway_host = {};  // empty: the address that the call comes from
   std::uint16_t gateway_port = 0;
+};
+
+// Begins the trace of the connection, or reads its next steps. kInvalid from a release before
+// 0.4.0.
+struct Trace {
+  using Answer = Result<TracePage>;
+  Duration duration;
+  std::uint64_t client = 0;  // Client::id() of the client to follow; 0: all
+  bool with_heartbeats = false;
+  // Not empty: only tells this server that the reads of this connection are those of `client`.
+  std::string reader_at = {};
 };
 
 // Who this client is to the server, and what it may do there.

@@ -19,6 +19,8 @@ class WriteIds {
 
   explicit WriteIds(std::uint64_t client) : client_(client) {}
 
+  std::uint64_t client() const { return client_; }
+
   // Continues to count from the first sequence of the session, if it is higher than the next one.
   void open(const Session& session) {
     if (session.first_sequence > next_) next_ = session.first_sequence;

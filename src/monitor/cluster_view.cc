@@ -96,6 +96,7 @@ Json replica_json(const Cluster& cluster, const Surveyed& each, const StatusRow&
   json["state"] = lags(row, survey) ? "lagging" : state;
   json["problem"] = status.problem;
   json["role"] = status.role;
+  json["stopped_roles"] = stopped_roles_of(status);
   json["lag"] = status.paxos ? Json(*lag_of(status, chosen)) : Json();
   json["keys"] = status.keys;
   json["version"] = status.software;
@@ -111,11 +112,16 @@ Json replica_json(const Cluster& cluster, const Surveyed& each, const StatusRow&
 struct Voters {
   std::vector<ReplicaAddress> down = {};
   std::size_t count = 0;
-  bool are_all = false;  // no member of an older release is left out
+  std::size_t impaired = 0;  // up, but with a stopped role
+  bool are_all = false;      // no member of an older release is left out
 
   std::size_t up() const { return count - down.size(); }
   std::size_t needed(const Cluster& cluster) const {
     return cluster.replication == Replication::kPaxos ? count / 2 + 1 : count;
+  }
+  // How many more may fail. A replica with a stopped role counts as failed.
+  std::size_t spare(const Cluster& cluster) const {
+    return up() - std::min(up(), needed(cluster) + impaired);
   }
 };
 
@@ -125,6 +131,7 @@ Voters voters_in(const Cluster& cluster, const std::vector<StatusRow>& rows, boo
     if (!votes(cluster, row.replica.id)) continue;
     ++voters.count;
     if (!row.status.ok()) voters.down.push_back(row.replica);
+    if (row.status.ok() && !stopped_roles_of(row.status.value()).empty()) ++voters.impaired;
   }
   return voters;
 }
@@ -180,6 +187,10 @@ void add_advice_for(const Surveyed& each, const StatusRow& row, const Survey& su
   const std::string name = name_with_host(row.replica);
   if (has_enough_up && !row.status.value().problem.empty()) {
     advice.push_back(fmt::format("Read the log of replica {}: it reports a problem.", name));
+  }
+  if (const std::string stopped = describe_stopped_roles(row.status.value()); !stopped.empty()) {
+    advice.push_back(
+        fmt::format("The option {}. To end this test, restart it without that option.", stopped));
   }
   if (lags(row, survey)) {
     advice.push_back(
@@ -278,7 +289,7 @@ ClusterView view_of(const Cluster& cluster, const Survey& survey, Past& past, Ti
       {"summary",
        survey.read.ok() ? verdict.words : "this replica answers no reads: " + survey.read.reason()},
       {"leader", rows.leader == ReplicaId() ? Json() : Json(rows.leader.value)},
-      {"may_fail", counts_failures ? Json(voters.up() - voters.needed(cluster)) : Json()},
+      {"may_fail", counts_failures ? Json(voters.spare(cluster)) : Json()},
       {"size", size ? Json{{"bytes", size->bytes},
                            {"limit_bytes", size->limit_bytes},
                            {"is_near_limit", !warning.empty()}}

@@ -8,6 +8,7 @@
 #include "base/byte_size.h"
 #include "base/features.h"
 #include "base/limits.h"
+#include "base/roles.h"
 
 namespace rkv::monitor {
 namespace {
@@ -129,6 +130,28 @@ void add_twopc_metrics(const twopc::TwoPc& twopc, Metrics& metrics) {
   metrics.add_gauge(
       "transactions_in_doubt", "transactions whose outcome this replica waits for",
       [&twopc] { return twopc.view().in_doubt_count; }, kNotInStatus);
+}
+
+void add_role_metrics(const replica::Manager& manager, Metrics& metrics) {
+  if (manager.roles().empty()) return;
+  metrics.add_gauge(
+      kStoppedRolesCounter, "the roles that --fail has stopped, as bits",
+      [&manager] {
+        std::uint64_t bits = 0;
+        for (std::size_t bit = 0; bit < kRoleNames.size(); ++bit) {
+          if (manager.is_stopped(kRoleNames.at(bit))) bits |= std::uint64_t{1} << bit;
+        }
+        return bits;
+      },
+      Metric::Shown::kOverTcp);
+  metrics.add_family({"rkv_role_stopped",
+                      Metric::Kind::kGauge,
+                      "1 if --fail has stopped this role",
+                      {"role"},
+                      [&manager](MetricFamily::Add add) {
+                        for (const std::string_view role : manager.roles())
+                          add({role}, manager.is_stopped(role) ? 1 : 0);
+                      }});
 }
 
 }  // namespace rkv::monitor

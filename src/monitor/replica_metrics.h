@@ -15,6 +15,7 @@ namespace rkv::monitor {
 
 void add_disk_metrics(const datadir::ReplicaFiles& files, const replica::Manager& manager,
                       Metrics& metrics);
+void add_role_metrics(const replica::Manager& manager, Metrics& metrics);
 void add_cache_metrics(const datadir::ReplicaFiles& files, Metrics& metrics);
 void add_peer_metrics(const peers::Peers& peers, const rpc::Server& peer_port, Metrics& metrics);
 void add_paxos_metrics(const paxos::Paxos& paxos, const peers::Peers& peers, Metrics& metrics);

@@ -117,11 +117,13 @@ void PeerService::rput(const wire::RputArgs& args, rpc::Reply<wire::RputResult> 
   if (RKV_FAILPOINT_FAILS(peers_before_request)) {
     return refuse(KV_BUSY, "a failpoint has dropped it");
   }
+  const env::MessageId id = reply.xid();
   manager_.peer_request(
       sender, args.content.message,
       [this, sender, phase, reply = std::move(reply)](const protocol::MessagePtr& answer) mutable {
         answer_peer(sender, phase, answer, reply);
-      });
+      },
+      id);
   RKV_FAILPOINT(peers_after_request);
 }
 

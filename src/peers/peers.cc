@@ -245,6 +245,7 @@ void Peers::set_down(Peer& peer, const std::string& reason, bool is_passing) {
 // ---- messages -----------------------------------------------------------------------------------
 
 void Peers::send(ReplicaId to, std::shared_ptr<const protocol::Message> message, Done done) {
+  last_id_ = 0;
   const auto found = peers_.find(to);
   if (found == peers_.end()) {
     loop_.post([done = std::move(done)] {
@@ -272,6 +273,7 @@ void Peers::send(ReplicaId to, std::shared_ptr<const protocol::Message> message,
                                                 wire::RputResult& result) {
         answered(to, phase, outcome, result, done);
       });
+  last_id_ = channel.last_xid();
   if (is_decision) RKV_FAILPOINT(peers_after_decision);
   RKV_FAILPOINT(peers_after_send);
 }

@@ -77,6 +77,7 @@ class Peers final : public env::Transport<protocol::Message> {
   void connect_new();
 
   void send(ReplicaId to, std::shared_ptr<const protocol::Message> message, Done done) override;
+  env::MessageId last_id() const override { return last_id_; }
 
   // Calls a procedure of a peer, on the connection for large messages. It fails at once if the peer
   // is down. A reason names the peer. `done(env::Called<Answer>)` runs in a later turn, and not
@@ -168,6 +169,7 @@ class Peers final : public env::Transport<protocol::Message> {
   const Options options_;
   Listener* listener_ = nullptr;
   std::map<ReplicaId, Peer> peers_;
+  env::MessageId last_id_ = 0;
   std::vector<std::unique_ptr<AddressProbe>> probes_;
   std::string why_refused_;
   // Callbacks of call() hold this weakly.

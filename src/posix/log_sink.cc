@@ -34,6 +34,8 @@ class StderrLogger final : public Logger {
         return spdlog::level::info;
       case LogLevel::kDebug:
         return spdlog::level::debug;
+      case LogLevel::kTrace:
+        return spdlog::level::trace;
     }
     return spdlog::level::err;
   }

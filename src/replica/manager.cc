@@ -32,6 +32,18 @@ kv::StateMachine::Sessions sessions_of(const protocol::Guarantees& guarantees) {
                                 : kv::StateMachine::Sessions::kNone;
 }
 
+// How a call has ended, from the arguments of its callback.
+using Ending = std::pair<Status, kv::Applied::Outcome>;
+Ending ending_of(const WriteResult& result) { return {result.status, result.applied.outcome}; }
+Ending ending_of(const Status& status, const kv::Applied& read) { return {status, read.outcome}; }
+Ending ending_of(const Status& status, const kv::ScanPage& /*page*/) {
+  return {status, kv::Applied::Outcome::kApplied};
+}
+Ending ending_of(const Status& status, const kv::Entry* entry, Position /*position*/) {
+  using enum kv::Applied::Outcome;
+  return {status, entry == nullptr ? kNotFound : kApplied};
+}
+
 }  // namespace
 
 Manager::Manager(std::unique_ptr<protocol::Protocol> protocol, const Environment& environment,
@@ -63,6 +75,7 @@ Manager::Manager(std::unique_ptr<protocol::Protocol> protocol, const Environment
     });
   }
   state_machine_.set_progress_listener([this] {
+    for (Observer* each : observers_) each->on_applied(store_.applied());
     look_at_position();
     if (queue_.is_in_turn()) return;
     has_applied_late_ = true;
@@ -77,13 +90,13 @@ Manager::Manager(std::unique_ptr<protocol::Protocol> protocol, const Environment
     recovery.log = log_->take_recovered();
     log_->set_live_records([this] { return protocol_->live_records(); });
     log_->set_durable_listener([this](env::LogDevice::BatchNumber batch) {
-      gate_.release(batch);
+      on_durable(batch);
       queue_.add(protocol::Persisted{batch});
     });
   }
   store_.set_durable_listener([this](Position durable) {
     if (log_ == nullptr) {
-      gate_.release(durable);
+      on_durable(durable);
     } else {
       queue_.add(protocol::StateSaved{durable});
     }
@@ -101,9 +114,26 @@ Manager::~Manager() {
   log_->set_live_records(nullptr);
 }
 
+void Manager::on_durable(protocol::SyncPoint sync) {
+  for (Observer* each : observers_) each->on_durable(sync);
+  gate_.release(sync);
+}
+
 // ---- Calls ----
 
+template <typename Done>
+void Manager::observe(const Observer::Call& call, const CallerProbe& caller, Done& done) {
+  const std::uint64_t number = ++observed_calls_;
+  for (Observer* each : observers_) each->on_call(number, call, caller);
+  done = [this, number, reply = std::move(done)](auto&&... result) mutable {
+    const auto [status, outcome] = ending_of(result...);
+    for (Observer* each : observers_) each->on_reply(number, status, outcome);
+    reply(std::forward<decltype(result)>(result)...);
+  };
+}
+
 void Manager::write(const kv::Command& command, WriteDone done) {
+  if (!observers_.empty()) observe(&command, {}, done);
   writes_.begin(command, std::move(done));
 }
 
@@ -121,6 +151,7 @@ Status Manager::check_room_for_read() const {
 }
 
 void Manager::read(std::string key, const kv::ReadOptions& options, ReadDone done) {
+  if (!observers_.empty()) observe(key, options.caller, done);
   const Status room = check_room_for_read();
   if (!room.ok()) return done(room, nullptr, 0);
   reads_.read(std::move(key), options, std::move(done));
@@ -131,6 +162,7 @@ void Manager::read(std::string key, const kv::ReadOptions& options, ReadDone don
 void Manager::read(std::shared_ptr<const kv::Transaction> transaction,
                    const kv::ReadOptions& options, TransactionDone done) {
   RKV_CHECK(kv::only_reads(*transaction), "a transaction that is read writes nothing");
+  if (!observers_.empty()) observe(transaction.get(), options.caller, done);
   const bool must_see_all =
       options.consistency == kv::Consistency::kLinearizable ||
       (options.consistency == kv::Consistency::kEventual && options.max_staleness.ns > 0);
@@ -138,7 +170,7 @@ void Manager::read(std::shared_ptr<const kv::Transaction> transaction,
     kv::Command command;
     command.kind = kv::Command::Kind::kTransaction;
     command.transaction = std::move(transaction);
-    write(command, [done = std::move(done)](const WriteResult& result) mutable {
+    writes_.begin(command, [done = std::move(done)](const WriteResult& result) mutable {
       done(result.status, result.applied);
     });
     return;
@@ -158,6 +190,7 @@ void Manager::read(std::shared_ptr<const kv::Transaction> transaction,
 
 void Manager::scan(kv::Scan scan, bool may_follow, const kv::ReadOptions& options, ScanDone done,
                    ScanWanted is_wanted) {
+  if (!observers_.empty()) observe(&scan, options.caller, done);
   Status status = check_room_for_read();
   if (options.max_staleness.ns > 0 && guarantees_.checks_operations()) {
     status =
@@ -191,10 +224,12 @@ Duration Manager::history_age(TimePoint now) const {
   return now - TimePoint{applied_at_.time_of(store_.coordination().oldest(), now.ns)};
 }
 
-void Manager::peer_request(ReplicaId from, protocol::MessagePtr message, Answer answer) {
+void Manager::peer_request(ReplicaId from, protocol::MessagePtr message, Answer answer,
+                           env::MessageId message_id) {
   const protocol::CallId id = queue_.next_number();
   requests_.emplace(id, std::move(answer));
   ++peer_requests_;
+  for (Observer* each : observers_) each->on_request({from, id, message}, message_id);
   queue_.add(protocol::Request{from, id, std::move(message)});
 }
 
@@ -229,10 +264,14 @@ void Manager::turn(TimePoint now) {
   writes_.keep_epoch(leader, now);
   lease_timer_.begin_turn(now, leader);
   protocol::Effects effects;
-  role_switch_.turn(state_machine_.last_position(), now, effects);
-  for (protocol::Event& event : queue_.take()) protocol_->step(std::move(event), now, effects);
+  role_switch_.turn(state_machine_.last_position(), now, effects, observers_);
+  for (protocol::Event& event : queue_.take()) {
+    for (Observer* each : observers_) each->on_event(event);
+    protocol_->step(std::move(event), now, effects);
+  }
   if (tick_is_due) protocol_->tick(now, effects);
   protocol_->flush(now, effects);
+  for (Observer* each : observers_) each->on_role(protocol_->role());
   execute(effects);
   reads_.end_turn(now);
   pages_.end_turn(now);
@@ -307,6 +346,8 @@ void Manager::execute(protocol::Effects& effects) {
 void Manager::execute(protocol::Persist&& persist) {
   RKV_CHECK(log_ != nullptr, "only a protocol that keeps a log persists");
   RKV_FAILPOINT(replica_before_persist);
+  ++persists_;
+  for (Observer* each : observers_) each->on_persist(persist.batch, persists_);
   log_->append(std::move(persist.batch));
   RKV_FAILPOINT(replica_after_persist);
 }
@@ -322,6 +363,7 @@ void Manager::execute(const protocol::ReadLog& read) {
 }
 
 void Manager::execute(protocol::Apply&& apply) {
+  for (Observer* each : observers_) each->on_apply(apply);
   // For tests: this replica misses a write, and so gets another state than the others.
   const bool is_missed = apply.proposal == 0 && RKV_FAILPOINT_FAILS(damage_before_apply);
   if (apply.command == nullptr || is_missed) {
@@ -370,6 +412,7 @@ void Manager::execute(protocol::Send&& send) {
                        queue_.add(protocol::SendFailed{
                            to, call, failure == env::SendFailure::kUnknown, reason});
                      }});
+    for (Observer* each : observers_) each->on_send(send, transport_.last_id());
   });
 }
 
@@ -380,6 +423,7 @@ void Manager::execute(protocol::Respond&& respond) {
     RKV_CHECK(request != requests_.end(), "a request is answered once");
     Answer answer = std::move(request->second);
     requests_.erase(request);
+    for (Observer* each : observers_) each->on_respond(respond);
     answer(respond.message);
   });
 }
@@ -387,6 +431,7 @@ void Manager::execute(protocol::Respond&& respond) {
 void Manager::execute(protocol::Finish&& finish) {
   const protocol::SyncPoint after = finish.after;
   gate_.run_after(after, [this, finish = std::move(finish)] {
+    for (Observer* each : observers_) each->on_finish(finish);
     writes_.finished(finish.proposal, finish.status, finish.missing);
   });
 }

@@ -23,6 +23,7 @@
 #include "protocol/protocol.h"
 #include "replica/lease_timer.h"
 #include "replica/manager_limits.h"
+#include "replica/observer.h"
 #include "replica/old_log_budget.h"
 #include "replica/page_queue.h"
 #include "replica/read_queue.h"
@@ -153,7 +154,8 @@ class Manager {
 
   // A message of another replica. Its commands must have been validated.
   using Answer = UniqueFunction<void(protocol::MessagePtr answer)>;
-  void peer_request(ReplicaId from, protocol::MessagePtr message, Answer answer);
+  void peer_request(ReplicaId from, protocol::MessagePtr message, Answer answer,
+                    env::MessageId message_id = 0);
 
   // Whether another replica can be reached, and has room for writes.
   void peer_up(ReplicaId peer) { queue_.add(protocol::PeerUp{peer}); }
@@ -205,6 +207,12 @@ class Manager {
   bool stop_role(std::string_view role) { return role_switch_.stop(role); }
   bool start_role(std::string_view role) { return role_switch_.start(role); }
 
+  bool is_stopped(std::string_view role) const { return role_switch_.is_stopped(role); }
+
+  // For traces. An observer must be removed before it is destroyed.
+  void add_observer(Observer& observer) { observers_.push_back(&observer); }
+  void remove_observer(Observer& observer) { std::erase(observers_, &observer); }
+
   protocol::Role role() const { return protocol_->role(); }
   ManagerCounters counters() const;
   // Whether all writes and reads have ended.
@@ -227,6 +235,11 @@ class Manager {
   Status check_room_for_read() const;
   void look_at_log_room();
 
+  // Shows a call to the observers, and changes `done` so that it shows them the reply.
+  template <typename Done>
+  void observe(const Observer::Call& call, const CallerProbe& caller, Done& done);
+  void on_durable(protocol::SyncPoint sync);
+
   void look_at_position();
   void warm_up_after_replay(ReplicaId leader);
   void execute(protocol::Effects& effects);
@@ -247,6 +260,9 @@ class Manager {
   Transport& transport_;
   env::LogDevice* const log_;
   const Limits limits_;
+  std::vector<Observer*> observers_;
+  std::uint64_t observed_calls_ = 0;
+  protocol::SyncPoint persists_ = 0;  // the number of the last Persist
   kv::StateMachine state_machine_;
   TurnQueue queue_;
   SyncGate gate_;

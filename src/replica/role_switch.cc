@@ -36,13 +36,20 @@ bool RoleSwitch::start(std::string_view role) {
   return true;
 }
 
+bool RoleSwitch::is_stopped(std::string_view role) const {
+  const auto found = states_.find(role);
+  return found != states_.end() && found->second != State::kRunning;
+}
+
 void RoleSwitch::add(Change change) {
   queue_.want_turn();
   changes_.push_back(std::move(change));
 }
 
-void RoleSwitch::turn(Position applied, TimePoint now, protocol::Effects& effects) {
+void RoleSwitch::turn(Position applied, TimePoint now, protocol::Effects& effects,
+                      const std::vector<Observer*>& observers) {
   for (Change& change : std::exchange(changes_, {})) {
+    for (Observer* each : observers) each->on_role_switch(change.role, change.log.has_value());
     if (!change.log) {
       protocol_.stop_role(change.role, now, effects);
       continue;

@@ -10,6 +10,7 @@
 
 #include "env/log_device.h"
 #include "protocol/protocol.h"
+#include "replica/observer.h"
 #include "replica/turn_queue.h"
 
 namespace rkv::replica {
@@ -31,8 +32,11 @@ class RoleSwitch {
 
   bool has_work() const { return !changes_.empty(); }
   // Call this in a turn, before its events. `applied`: the last position that the state includes.
-  void turn(Position applied, TimePoint now, protocol::Effects& effects);
+  void turn(Position applied, TimePoint now, protocol::Effects& effects,
+            const std::vector<Observer*>& observers);
 
+  // A role that is starting counts as stopped.
+  bool is_stopped(std::string_view role) const;
   std::uint64_t failures() const { return failures_; }  // roles that were stopped
   std::uint64_t stopped() const { return stopped_; }    // of those, not running again, now
 

@@ -202,14 +202,16 @@ po::options_description general_options(Options& options) {
   add("config", config::text(nullptr, "FILE"),
       "read options from a file: key = value, # or ; before a comment");
   add("log-level",
-      config::word(&options.log_level, "LEVEL", "error, warning, info or debug",
+      config::word(&options.log_level, "LEVEL", "error, warning, info, debug or trace",
                    {{"error", kError},
                     {"warning", kWarning},
                     {"warn", kWarning},
                     {"info", kInfo},
-                    {"debug", kDebug}})
+                    {"debug", kDebug},
+                    {"trace", kTrace}})
           ->default_value("info"),
-      "error, warning, info, or debug (a line for each operation)");
+      "error, warning, info, debug (a line for each operation), or trace (also for each step of "
+      "the protocol)");
   add("help", "this text");
   add("version", "the version of the program");
   return group;

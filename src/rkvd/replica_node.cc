@@ -91,6 +91,7 @@ ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir
   client_service_.serve_members(editor_, environment.resolver, environment.security.join_proof());
   if (protocol_.paxos != nullptr) serve_coordination();
   serve_status();
+  client_service_.traces().observe(manager_, protocol_.paxos);
   if (state_transfer_ == nullptr) {
     daily_hash_.emplace(timers_, [this] { manager_.hash([](const kv::StateHash& /*hash*/) {}); });
   }
@@ -200,6 +201,7 @@ void ReplicaNode::serve_status() {
   monitor::add_peer_metrics(peers_, environment_.peer_server, metrics);
   monitor::add_disk_metrics(data_->files, manager_, metrics);
   monitor::add_cache_metrics(data_->files, metrics);
+  monitor::add_role_metrics(manager_, metrics);
   if (protocol_.twopc != nullptr) {
     status.show_twopc(*protocol_.twopc, *data_->files.log());
     monitor::add_twopc_metrics(*protocol_.twopc, metrics);

@@ -67,6 +67,7 @@ Result<std::unique_ptr<RoleFailures>> RoleFailures::begin(
 
 RoleFailures::RoleFailures(std::uint64_t seed, ReplicaId replica, Environment environment)
     : environment_(std::move(environment)),
+      replica_(replica),
       // The replica is in the high bits, so that neighbouring seeds do not give two replicas the
       // same times.
       random_(seed ^ (std::uint64_t{replica.value} << 48)) {}
@@ -80,6 +81,9 @@ void RoleFailures::stop(const RoleFailure& failure) {
   if (!environment_.stop(failure.role)) return run(failure);
   const Duration repair = draw(failure.repair);
   ++stops_;
+  environment_.logger.note(
+      Logger::Tone::kTrouble,
+      fmt::format("--fail has stopped the {} of replica {}", failure.role, replica_.value));
   environment_.logger.info("role failure {}: the {} is stopped, for {:.3f} s", stops_, failure.role,
                            in_seconds(repair));
   after(repair, [this, failure] { start(failure); });
@@ -87,6 +91,8 @@ void RoleFailures::stop(const RoleFailure& failure) {
 
 void RoleFailures::start(const RoleFailure& failure) {
   if (environment_.start(failure.role)) {
+    environment_.logger.note(Logger::Tone::kPlain, fmt::format("the {} of replica {} starts again",
+                                                               failure.role, replica_.value));
     environment_.logger.info("role failure: the {} starts again", failure.role);
   }
   run(failure);

@@ -63,6 +63,7 @@ class RoleFailures {
   Duration draw(Duration mean);
 
   const Environment environment_;
+  const ReplicaId replica_;
   Random random_;
   std::uint64_t stops_ = 0;
   // Timers hold a weak pointer to it, so that none does anything after the object is gone.

@@ -39,6 +39,7 @@ class ReplyToken {
   // The transport of the reply. Over UDP the reply must fit a datagram.
   net::Transport transport() const { return handle_.transport; }
 
+  std::uint32_t xid() const { return xid_; }
   // The version of the program that was called.
   std::uint32_t version() const { return procedure_.version; }
 
@@ -96,6 +97,7 @@ class Reply {
   net::Address sender() const { return token_.sender(); }
   const net::TlsPeer* tls_peer() const { return token_.tls_peer(); }
   bool is_wanted() const { return token_.is_wanted(); }
+  std::uint32_t xid() const { return token_.xid(); }
   CallerProbe probe() const { return token_.probe(); }
   CallerProbe eager_probe() const { return token_.eager_probe(); }
   bool has_room(std::size_t size) const { return token_.has_room(size); }

@@ -91,7 +91,8 @@ void range(api::Requests& requests, const kv_range_args& args, rpc::Reply<kv_ran
   const api::Backend& backend = requests.backend();
   Result<wire::Listing> listing = wire::listing_from_wire(
       args, requests.cluster(), backend.keeps_states(), backend.lists_in_order());
-  const kv::ReadOptions options = wire::from_wire(args.options);
+  kv::ReadOptions options = wire::from_wire(args.options);
+  options.caller = reply.probe();
   const bool is_first = args.token.kv_token_len == 0;
   if (listing.ok()) {
     requests.claim(caller_of(reply), listing.value().scan);

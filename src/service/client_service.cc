@@ -110,6 +110,8 @@ bool_t serve(const Args& args, WireResult* result, svc_req* request) {
     (service.status().*Row::kHandler)(args, std::move(reply));
   } else if constexpr (std::is_invocable_v<Handler, RecentService&, Args, decltype(reply)>) {
     (service.recent().*Row::kHandler)(args, std::move(reply));
+  } else if constexpr (std::is_invocable_v<Handler, TraceService&, Args, decltype(reply)>) {
+    (service.traces().*Row::kHandler)(args, std::move(reply));
   } else if (service.members()) {
     (*service.members().*Row::kHandler)(args, std::move(reply));
   } else {
@@ -127,7 +129,8 @@ ClientService::ClientService(api::Requests& requests, rpc::Server& server, Metri
     : requests_(requests),
       counts_(server, metrics),
       status_(requests, metrics, loop),
-      recent_(requests, metrics, loop) {
+      recent_(requests, metrics, loop),
+      traces_(requests, loop) {
   add_client_metrics(server, requests, metrics);
   server.add_program(KV_PROG, KV_V1, kv_prog_1, this);
   server.add_program(KV_PROG, KV_V2, kv_prog_2, this);

@@ -14,6 +14,7 @@
 #include "service/member_service.h"
 #include "service/recent_service.h"
 #include "service/status_service.h"
+#include "service/trace_service.h"
 
 namespace rkv::service {
 
@@ -22,7 +23,8 @@ namespace rkv::service {
 class ClientService {
  public:
   static constexpr std::uint32_t kProgram = KV_PROG;
-  static constexpr std::uint32_t kVersion = KV_V1;  // rpcbind gives its address for version 2 too
+  static constexpr std::uint32_t kVersion = KV_V1;
+  static constexpr std::uint32_t kLastVersion = KV_V2;
 
   // Adds KV_PROG to `server`, with its replies for an overloaded server and for long datagrams.
   // Makes the server remember the writes that come over UDP. Adds the first metrics. Everything
@@ -41,6 +43,7 @@ class ClientService {
   api::Requests& requests() { return requests_; }
   StatusService& status() { return status_; }
   RecentService& recent() { return recent_; }
+  TraceService& traces() { return traces_; }
   std::optional<MemberService>& members() { return members_; }
 
  private:
@@ -48,6 +51,7 @@ class ClientService {
   CallCounts counts_;
   StatusService status_;
   RecentService recent_;
+  TraceService traces_;
   std::optional<MemberService> members_;
 };
 

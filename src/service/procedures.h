@@ -35,8 +35,8 @@ enum ProcedureTraits : unsigned {
 //      calls JOIN (MemberService).
 //
 // The handler of a FUNCTION is in one of the files client_*.cc. That of a METHOD belongs to
-// StatusService, RecentService or MemberService. BY_HAND is a FUNCTION whose NAME_1_svc is written
-// out in client_service.cc.
+// StatusService, RecentService, TraceService or MemberService. BY_HAND is a FUNCTION whose
+// NAME_1_svc is written out in client_service.cc.
 // clang-format off
 #define RKV_PROCEDURES(BY_HAND, FUNCTION, METHOD)                                                 \
   BY_HAND(PUT, put, kv_put_args, kv_put_result, put,                                              \
@@ -88,7 +88,9 @@ enum ProcedureTraits : unsigned {
   METHOD(RECENT, recent, kv_recent_args, kv_recent_result, RecentService::recent,                 \
          kAlwaysServed, needs_standing(Standing::kAnyLine))                                       \
   FUNCTION(CANCEL, cancel, kv_cancel_args, kv_number_result, cancel,                              \
-           kShortResult | kAlwaysServed, needs_standing(Standing::kAnyLine))
+           kShortResult | kAlwaysServed, needs_standing(Standing::kAnyLine))                      \
+  METHOD(TRACE, trace, kv_trace_args, kv_trace_result, TraceService::trace,                       \
+         kAlwaysServed, needs_standing(Standing::kAdmin))
 // clang-format on
 
 #define RKV_SKIP_ROW(...)

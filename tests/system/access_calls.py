@@ -87,6 +87,10 @@ def health(writes):
     return 'HEALTH', words(writes) + END
 
 
+def trace(duration_ms=1, client=0, names_reader=False):
+    return 'TRACE', words(duration_ms) + hypers(client) + words(False, names_reader) + END
+
+
 def cancel(xid):
     return 'CANCEL', words(xid) + END
 

@@ -131,6 +131,7 @@ OTHER_CALLS = [
     (calls.compact(1), {'write all'}),
     (calls.recent(), {'look'}),
     (calls.cancel(1), {'look'}),
+    (calls.trace(names_reader=True), {'admin'}),
     (calls.limit(False), {'look'}),
     (calls.limit(True), {'admin'}),
 ]
