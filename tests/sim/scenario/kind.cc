@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "describe.h"
-#include "describe_twopc.h"
 #include "paxos/paxos.h"
 #include "twopc/twopc.h"
 
@@ -24,14 +22,12 @@ class PaxosKind final : public Kind {
     options.election_min = options.election_max = milliseconds(80 + 20 * self.value);
     return std::make_unique<paxos::Paxos>(options);
   }
-  std::string describe(const protocol::Message& message) const override {
-    return scenario::describe(message);
-  }
-  std::string describe(const LogBatch& batch) const override { return scenario::describe(batch); }
+  const trace::Vocabulary& vocabulary() const override { return trace::kPaxosVocabulary; }
   std::string state(const protocol::Protocol& replica, Position applied) const override {
     const paxos::Paxos::View view = static_cast<const paxos::Paxos&>(replica).view();
     return fmt::format("{}, promised {}, applied {}, known chosen {}", replica.role().name,
-                       scenario::describe(view.promised), applied, view.chosen);
+                       view.promised.round == 0 ? "none" : trace::name_of(view.promised), applied,
+                       view.chosen);
   }
   bool has_keys() const override { return false; }
 };
@@ -53,14 +49,16 @@ class TwoPcKind final : public Kind {
     options.retry_min = options.retry_max = milliseconds(10);
     return std::make_unique<twopc::TwoPc>(options);
   }
-  std::string describe(const protocol::Message& message) const override {
-    return describe_twopc(message);
-  }
-  std::string describe(const LogBatch& batch) const override { return describe_twopc(batch); }
+  const trace::Vocabulary& vocabulary() const override { return trace::kTwoPcVocabulary; }
   std::string state(const protocol::Protocol& replica, Position applied) const override {
     const twopc::View view = static_cast<const twopc::TwoPc&>(replica).view();
-    return fmt::format("{}, applied {}, {}", replica.role().name, applied,
-                       scenario::describe(view));
+    std::string text = fmt::format(
+        "{}, applied {}, waiting {}, voting {}, unfinished {}, prepared {}", replica.role().name,
+        applied, view.waiting, view.voting, view.unacknowledged, view.prepared);
+    for (const twopc::View::InDoubt& each : view.in_doubt) {
+      text += fmt::format(", in doubt {} on {}", trace::name_of(each.id), each.key);
+    }
+    return text;
   }
   bool has_keys() const override { return true; }
 

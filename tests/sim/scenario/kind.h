@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "base/log_record.h"
 #include "protocol/protocol.h"
+#include "trace/phrase.h"
 
 namespace rkv::scenario {
 
@@ -18,8 +18,7 @@ class Kind {
 
   virtual std::unique_ptr<protocol::Protocol> make(ReplicaId self,
                                                    const std::vector<ReplicaId>& all) const = 0;
-  virtual std::string describe(const protocol::Message& message) const = 0;
-  virtual std::string describe(const LogBatch& batch) const = 0;
+  virtual const trace::Vocabulary& vocabulary() const = 0;
   // The text that the step "state" prints for a replica.
   virtual std::string state(const protocol::Protocol& replica, Position applied) const = 0;
   // Whether replicas must be told which peers they reach, and whether reads are of keys.

@@ -31,6 +31,18 @@ std::string value_of(const std::map<std::string, std::string>& values, const std
   return found == values.end() ? "not there" : found->second;
 }
 
+// The words of `rkv trace`, with all statements of a message or a batch on one line. The commands
+// of a scenario are plain text.
+std::string line_of(const trace::Phrases& phrases) {
+  std::string line;
+  for (const trace::Phrase& each : phrases) {
+    const std::string text = text_of(each, each.command == nullptr ? "" : *each.command);
+    line +=
+        fmt::format("{}{}{}{}", line.empty() ? "" : "; ", each.name, text.empty() ? "" : " ", text);
+  }
+  return line;
+}
+
 }  // namespace
 
 void World::run(std::string_view line) {
@@ -240,7 +252,7 @@ void World::check(std::uint32_t id, const protocol::Check& check) {
 
 void World::carry_out(std::uint32_t id, protocol::Effect& effect) {
   if (auto* persist = std::get_if<protocol::Persist>(&effect)) {
-    say(fmt::format("  {} writes: {}", id, kind_->describe(persist->batch)));
+    say(fmt::format("  {} writes: {}", id, line_of(kind_->vocabulary().of_batch(persist->batch))));
     replica(id).written.push_back(std::move(persist->batch));
   } else if (const auto* apply = std::get_if<protocol::Apply>(&effect)) {
     this->apply(id, *apply);
@@ -266,17 +278,20 @@ void World::carry_out(std::uint32_t id, protocol::Effect& effect) {
 }
 
 void World::send(std::uint32_t id, const protocol::Send& send) {
-  post({id, send.to.value}, {false, send.call, send.message, replica(id).incarnation});
+  post({id, send.to.value}, {false, send.call, send.message, replica(id).incarnation,
+                             line_of(kind_->vocabulary().of_request(*send.message))});
 }
 
 void World::respond(std::uint32_t id, const protocol::Respond& respond) {
   const Asker asker = replica(id).requests.at(respond.call);
   replica(id).requests.erase(respond.call);
-  post({id, asker.replica}, {true, asker.call, respond.message, asker.life});
+  post({id, asker.replica},
+       {true, asker.call, respond.message, asker.life,
+        line_of(kind_->vocabulary().of_answer(*asker.request, *respond.message))});
 }
 
 void World::post(Link link, InFlight message) {
-  say(fmt::format("  {} -> {} {}", link.first, link.second, kind_->describe(*message.message)));
+  say(fmt::format("  {} -> {} {}", link.first, link.second, message.text));
   if (truncated_.contains(link) || (!message.is_answer && blocked_.contains(link))) {
     lose(link, message);
   } else {
@@ -289,8 +304,7 @@ void World::post(Link link, InFlight message) {
 void World::lose(Link link, const InFlight& message) {
   const std::uint32_t asker = message.is_answer ? link.second : link.first;
   const std::uint32_t asked = message.is_answer ? link.first : link.second;
-  say(fmt::format("  lost: {} -> {} {}", link.first, link.second,
-                  kind_->describe(*message.message)));
+  say(fmt::format("  lost: {} -> {} {}", link.first, link.second, message.text));
   Replica& waiting = replica(asker);
   if (waiting.protocol == nullptr || waiting.incarnation != message.asker_life) return;
   // Reported in its next step, like every event.
@@ -315,7 +329,7 @@ void World::deliver(Link link) {
     step(link.second, protocol::Answer{from, message.call, message.message});
   } else {
     const protocol::CallId call = to.next_request++;
-    to.requests[call] = {link.first, message.call, message.asker_life};
+    to.requests[call] = {link.first, message.call, message.asker_life, message.message};
     step(link.second, protocol::Request{from, call, message.message});
   }
 }

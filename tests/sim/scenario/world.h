@@ -66,11 +66,13 @@ class World {
     protocol::CallId call = 0;  // the sender's number of the request
     protocol::MessagePtr message;
     std::uint64_t asker_life = 0;  // incarnation of the replica that asks
+    std::string text;              // for the transcript
   };
   struct Asker {
     std::uint32_t replica = 0;
     protocol::CallId call = 0;
     std::uint64_t life = 0;
+    protocol::MessagePtr request;
   };
   struct Replica {
     std::unique_ptr<protocol::Protocol> protocol;  // null: it is down
