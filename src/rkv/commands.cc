@@ -6,10 +6,12 @@
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/json.h"
+#include "base/parse_number.h"
 #include "base/version.h"
 #include "rkv/handlers.h"
 #include "rkv/io/output.h"
@@ -37,6 +39,18 @@ std::string no_such_command(const std::string& typed, const Session& session) {
   const CommandSpec* const nearest = nearest_command(typed, session.in_shell());
   if (nearest != nullptr) text += fmt::format(" (did you mean {}?)", nearest->name);
   return text;
+}
+
+// Other RPC clients take the host first: "HOST put k v", or "HOST PORT put k v". Empty if the words
+// do not look like that.
+std::string hint_at_server(const Options& given) {
+  const std::vector<std::string>& words = given.arguments;
+  const bool has_port = words.size() > 1 && parse_number<std::uint16_t>(words[0]).has_value();
+  const CommandSpec* const command =
+      words.empty() ? nullptr : find_command(words[has_port ? 1 : 0], false);
+  if (command == nullptr) return {};
+  return fmt::format("; if it is a server, name it with -s: rkv -s {}{} {} ...",
+                     printable(given.command), has_port ? ":" + words[0] : "", command->name);
 }
 
 ExitStatus run_handler(const CommandSpec& command, const Options& options, Session& session) {
@@ -121,7 +135,8 @@ ExitStatus run_command(const Options& given, Session& session) {
   if (in_shell && options.command == "shell") {
     return usage_error("shell: this is one already", session);
   }
-  return usage_error(no_such_command(given.command, session), session);
+  return usage_error(
+      no_such_command(given.command, session) + (in_shell ? "" : hint_at_server(given)), session);
 }
 
 }  // namespace rkv::cli

@@ -59,6 +59,12 @@ ExitStatus run_status(const Options& options, Session& session);
 // some replica takes a write, which changes no key. kExitUnavailable if not.
 ExitStatus run_health(const Options& options, Session& session);
 
+// trace COMMAND...: runs a command on keys, and prints its steps at all replicas. Returns its exit
+// status. Does not run it if no replica records, or if one denies the trace.
+//
+// trace --for SECONDS: prints all steps of that time.
+ExitStatus run_trace(const Options& options, Session& session);
+
 // limit [SIZE|none]: prints the size of the data and its limit, after it has set that.
 ExitStatus run_limit(const Options& options, Session& session);
 
@@ -105,6 +111,7 @@ inline constexpr auto kCommandHandlers = std::to_array<CommandHandler>({
     {"replicas", run_replicas}, {"member", run_member}, {"shell", run_shell},
     {"bench", run_bench},       {"demo", run_demo},     {"completion", run_completion},
     {"version", run_version},   {"help", run_help},     {"limit", run_limit},
+    {"trace", run_trace},
 });
 
 }  // namespace rkv::cli

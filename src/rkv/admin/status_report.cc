@@ -266,7 +266,10 @@ std::string describe_down_peers(const std::vector<StatusRow>& rows) {
 std::string describe_problems(const std::vector<StatusRow>& rows) {
   std::string text;
   for (const StatusRow& row : rows) {
-    if (!row.status.ok() || row.status.value().problem.empty()) continue;
+    if (!row.status.ok()) continue;
+    const std::string stopped = describe_stopped_roles(row.status.value());
+    if (!stopped.empty()) text += stopped + "\n";
+    if (row.status.value().problem.empty()) continue;
     text += fmt::format("replica {} has a problem: {}\n", row.replica.id.value,
                         row.status.value().problem);
   }
@@ -375,6 +378,7 @@ void add_status(Json& object, const client::ReplicaStatus& status, Position chos
   object["incarnation"] = status.incarnation;
   object["replication"] = status.replication;
   object["trouble"] = status.problem;
+  object["stopped_roles"] = stopped_roles_of(status);
   if (status.paxos) add_paxos(object, status, chosen);
   if (status.twopc) add_twopc(object, *status.twopc);
   object["peers"] = Json::array();

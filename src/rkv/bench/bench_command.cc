@@ -2,7 +2,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -82,19 +81,6 @@ Result<BenchRun> plan_run(const Options& options) {
         fmt::format("--key-prefix is longer than {} bytes", kKeySizeMax - kKeyDigits));
   }
   return run;
-}
-
-// Whether the plot can probably be written, so that nobody waits for a run in vain.
-Status check_plot_file(const std::string& name) {
-  const std::filesystem::path path(name);
-  std::error_code error;
-  if (name.empty() || std::filesystem::is_directory(path, error)) {
-    return Status::invalid("--plot needs the name of a file");
-  }
-  const std::filesystem::path folder = path.has_parent_path() ? path.parent_path() : ".";
-  if (access(folder.c_str(), W_OK) == 0) return Status();
-  return Status::invalid(
-      fmt::format("--plot: cannot write into {}", printable(folder.string(), 300)));
 }
 
 // A benchmark in progress. Keys that may exist are known at any time, so that it can remove them.
@@ -321,8 +307,8 @@ ExitStatus write_results(const BenchRun& run, const Options& options) {
   write_output(options.format == OutputFormat::kJson ? bench_json(run)
                                                      : bench_text(run, options.format));
   const ExitStatus status = report_errors(run.figures);
-  if (!run.options.plot_file) return status;
-  const Status written = replace_file(*run.options.plot_file, bench_plot(run));
+  if (!options.plot_file) return status;
+  const Status written = replace_file(*options.plot_file, bench_plot(run));
   return written.ok() ? status : worse_of(status, report("bench: --plot", written));
 }
 
@@ -353,7 +339,7 @@ Status check_descriptors(std::uint64_t connections) {
 ExitStatus run_bench(const Options& options, Session& session) {
   const Result<BenchRun> run = plan_run(options);
   Status status = run.status();
-  if (status.ok() && options.bench.plot_file) status = check_plot_file(*options.bench.plot_file);
+  if (status.ok() && options.plot_file) status = check_plot_file(*options.plot_file);
   if (status.ok()) status = check_descriptors(options.bench.connections);
   if (!status.ok()) return report_not_tried("bench", status);
   const Result<client::Client*> client = session.client();

@@ -8,6 +8,8 @@
 #include <cstdint>
 #include <cstdio>
 #include <cstring>
+#include <optional>
+#include <utility>
 
 #include "base/bytes.h"
 
@@ -18,6 +20,7 @@ int first_output_error = 0;     // an errno
 bool holds_done_write = false;  // the unwritten output has the result of a write that is done
 
 Diversion* present_diversion = nullptr;
+std::optional<std::string> captured_output;
 
 using Cells = std::vector<std::string>;
 
@@ -91,8 +94,10 @@ std::string_view first_character(std::string_view bytes) {
 }
 
 void write_undiverted(std::string_view bytes) {
-  if (std::fwrite(bytes.data(), 1, bytes.size(), stdout) != bytes.size() &&
-      first_output_error == 0) {
+  if (captured_output) {
+    *captured_output += bytes;
+  } else if (std::fwrite(bytes.data(), 1, bytes.size(), stdout) != bytes.size() &&
+             first_output_error == 0) {
     first_output_error = errno;
   }
 }
@@ -100,6 +105,12 @@ void write_undiverted(std::string_view bytes) {
 }  // namespace
 
 void divert_output(Diversion* diversion) { present_diversion = diversion; }
+
+std::string capture_output(FunctionRef<void()> task) {
+  captured_output.emplace();
+  task();
+  return std::exchange(captured_output, std::nullopt).value_or("");
+}
 
 void write_output(std::string_view bytes) {
   present_diversion != nullptr ? present_diversion->write(bytes) : write_undiverted(bytes);

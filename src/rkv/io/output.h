@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/function_ref.h"
 #include "base/status.h"
 #include "rkv/io/exit_status.h"
 #include "rkv/syntax/command_options.h"
@@ -35,6 +36,9 @@ class Diversion {
 };
 // Null ends the diversion. Until then, neither of the two counts as a terminal.
 void divert_output(Diversion* diversion);
+
+// Runs `task`, and returns its text for standard output in place of writing it.
+std::string capture_output(FunctionRef<void()> task);
 
 // Writes "rkv: " and the line to standard error. Bytes that are not text become \xNN.
 void write_error(std::string_view line);

@@ -24,7 +24,6 @@ struct BenchOptions {
   std::optional<Duration> duration;         // at most
   std::optional<std::uint64_t> operations;  // at most
   std::optional<std::string> key_prefix;    // none: a random one
-  std::optional<std::string> plot_file;
 };
 
 }  // namespace rkv::cli

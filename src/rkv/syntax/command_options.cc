@@ -74,6 +74,7 @@ Result<Options> parse_options(int argc, const char* const* argv) {
 }
 
 Status check_options(const Options& options) {
+  if (options.command == "trace" && !options.arguments.empty()) return Status();
   for (const GivenOption& given : options.given) {
     const OptionSpec& spec = *given.spec;
     if (has_option(spec, options.command)) continue;

@@ -98,6 +98,9 @@ struct Options : CommonOptions {
   std::optional<std::uint64_t> not_locked_status;  // lock: the exit status if it is not obtained
 
   std::optional<std::string> init_file;  // shell: its commands run first
+  std::optional<std::string> plot_file;  // bench and trace
+  std::optional<Duration> trace_time;    // trace: --for
+  bool heartbeats = false;               // trace
   BenchOptions bench;
   std::vector<GivenOption> given;  // the options that were given explicitly, for check_options()
 
@@ -115,6 +118,7 @@ Result<Options> parse_options(int argc, const char* const* argv);
 Status apply_options(std::vector<GivenOption> given, Options* options);
 
 // kInvalid with a reason for the user if the command does not have one of the given options.
+// `trace COMMAND` passes the options that it lacks on to that command.
 Status check_options(const Options& options);
 
 // The replicas that a command works with.

@@ -161,9 +161,10 @@ rkv dump --prefix user/ | gzip >users.dump.gz
     CommandSpec{Place::kEverywhere, "status", "", "", 0, 0, false,
                 "show the state of every replica",
                 R"(The first line says whether a read works now, and how the writes of the last
-10 s have ended. The list of replicas comes from -f, or from the first server
-that answers. The exit status is 3 if a replica does not answer, or if no
-replica answers reads. docs/monitoring.txt explains the columns.
+10 s have ended. If that is unclear, it tries a write that changes no key. The
+list of replicas comes from -f, or from the first server that answers. The exit
+status is 3 if a replica does not answer, or if no replica answers reads.
+docs/monitoring.txt explains the columns.
 )",
                 R"(rkv status
 rkv -f replicas.conf -w json status --state-hash
@@ -177,6 +178,18 @@ refuse the call. Each call has 3 s, or --timeout if that is less.
 )",
                 R"(rkv -f replicas.conf health || logger 'rkv does not serve'
 rkv -f replicas.conf health --write
+)"},
+    CommandSpec{Place::kCommandLine, "trace", "", "[put|get|del|incr|append|txn] ...", 0,
+                kKeysMax + 1, false, "show the steps of Paxos or two-phase commit",
+                R"(Runs the command, and prints its result and its way through all replicas. The
+last line says where the time went. The exit status is that of the command.
+With --for it prints all that happens in that time, or until Ctrl-C. The plot is
+a sequence diagram. Steps name keys and sizes, and never a value. Needs TCP and
+the right admin. Not under replication redis. See docs/trace.txt.
+)",
+                R"(rkv trace put color blue
+rkv trace --plot put.svg put color red
+rkv trace --for 10s
 )"},
     CommandSpec{Place::kEverywhere, "limit", "", "[SIZE|none]", 0, 1, false,
                 "show the size of the data, or set its limit",

@@ -74,7 +74,7 @@ Typed look_at(const std::vector<std::string>& words, bool in_shell) {
     if (option != nullptr) {
       const bool has_value = word.starts_with("--") ? word.find('=') != word.npos : word.size() > 2;
       if (!option->value.empty() && !has_value) typed.option = option;
-    } else if (typed.command.empty()) {
+    } else if (typed.command.empty() || typed.command == "trace") {
       typed.command = to_command_name(word, in_shell);
     } else if (begins_program(typed.command, typed.arguments)) {
       typed.is_in_program = true;

@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
 #include <utility>
 
 #include "base/bytes.h"
@@ -158,6 +159,18 @@ Status replace_file(const std::string& path, std::string_view content, unsigned 
   if (error == 0) return Status();
   unlink(fresh.c_str());
   return system_failure(path, error);
+}
+
+Status check_plot_file(const std::string& name) {
+  const std::filesystem::path path(name);
+  std::error_code error;
+  if (name.empty() || std::filesystem::is_directory(path, error)) {
+    return Status::invalid("--plot needs the name of a file");
+  }
+  const std::filesystem::path folder = path.has_parent_path() ? path.parent_path() : ".";
+  if (access(folder.c_str(), W_OK) == 0) return Status();
+  return Status::invalid(
+      fmt::format("--plot: cannot write into {}", printable(folder.string(), 300)));
 }
 
 }  // namespace rkv::cli

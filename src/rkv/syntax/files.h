@@ -98,4 +98,7 @@ constexpr unsigned kOwnerOnlyMode = 0600;
 // Several programs may replace it at once. `mode` is that of the new file, less the umask.
 Status replace_file(const std::string& path, std::string_view content, unsigned mode = 0666);
 
+// Whether the plot can probably be written, so that nobody waits for a run in vain.
+Status check_plot_file(const std::string& name);
+
 }  // namespace rkv::cli

@@ -14,6 +14,8 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/parse_number.h"
+#include "base/plain_text.h"
+#include "base/trace_step.h"
 #include "client/target.h"
 #include "rkv/syntax/command_options.h"
 #include "rkv/syntax/command_table.h"
@@ -100,7 +102,7 @@ Status take_choice(const GivenOption& given, Options* options) {
   std::string_view words = given.spec->value;
   for (const auto value : {Values...}) {
     const std::string_view word = words.substr(0, words.find('|'));
-    if (word == given.value) {
+    if (word == in_lower_case(given.value)) {
       field_of(options, Field) = value;
       return Status();
     }
@@ -126,7 +128,7 @@ Status take_tls_file(const GivenOption& given, Options* options) {
 
 Status take_load_format(const GivenOption& given, Options* options) {
   for (const auto& [name, format] : kLoadFormats) {
-    if (given.value != name) continue;
+    if (in_lower_case(given.value) != name) continue;
     options->load_format = format;
     return Status();
   }
@@ -276,8 +278,13 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
      "end after N operations"},
     {"key-prefix", '\0', "P", "", "bench", false, take_text<&BenchOptions::key_prefix>,
      "of its keys; the default is a random one"},
-    {"plot", '\0', "FILE", "", "bench", false, take_text<&BenchOptions::plot_file>,
-     "draw throughput and latency over time, as SVG"},
+    {"for", '\0', "SECONDS", "", "trace", false,
+     take_seconds<&Options::trace_time, kTraceTimeMax.ms() / 1000>,
+     "without a command: how long to record, up to 10m"},
+    {"heartbeats", '\0', "", "", "trace", false, take_flag<&Options::heartbeats>,
+     "also show the messages of an idle cluster"},
+    {"plot", '\0', "FILE", "", "bench trace", false, take_text<&Options::plot_file>,
+     "also draw the result, as SVG"},
 });
 
 // A word that looks like an option.

@@ -3,6 +3,7 @@
 #include <cppunit/extensions/HelperMacros.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cstdlib>
 #include <string>
 #include <string_view>
@@ -164,15 +165,18 @@ class RkvOptionsTest : public CppUnit::TestFixture {
       Options options;
       for_each_word(words, [&](std::string_view word) {
         CPPUNIT_ASSERT_MESSAGE(words, spec.take({&spec, "", std::string(word)}, &options).ok());
+        std::string capital(word);
+        capital.front() = static_cast<char>(std::toupper(capital.front()));
+        CPPUNIT_ASSERT_MESSAGE(capital, spec.take({&spec, "", capital}, &options).ok());
       });
       CPPUNIT_ASSERT_MESSAGE(words, !spec.take({&spec, "", ""}, &options).ok());
     }
   }
 
   void takes_the_options_of_bench() {
-    const BenchOptions bench =
-        parse_words({"bench", "--keys=7", "--duration=2", "--plot=p"}).value().bench;
-    CPPUNIT_ASSERT(bench.keys == 7 && bench.duration == seconds(2) && bench.plot_file == "p");
+    const BenchOptions bench = parse_words({"bench", "--keys=7", "--duration=2"}).value().bench;
+    CPPUNIT_ASSERT(parse_words({"bench", "--plot=p"}).value().plot_file == "p");
+    CPPUNIT_ASSERT(bench.keys == 7 && bench.duration == seconds(2));
     CPPUNIT_ASSERT_EQUAL(std::string("--reads is 101, but must be a number from 0 to 100"),
                          why_refused({"--reads=101"}));
     CPPUNIT_ASSERT_EQUAL(std::string("--duration is 0, but must be seconds from 0.001 to 604800"),
