@@ -194,6 +194,7 @@ Status Daemon::register_with_rpcbind() {
   rpc::RpcbindRegistration::Options options;
   options.registrar.program = service::ClientService::kProgram;
   options.registrar.version = service::ClientService::kVersion;
+  options.registrar.last_version = service::ClientService::kLastVersion;
   options.check_interval = options_.rpcbind_check_interval;
   registration_ = std::make_unique<rpc::RpcbindRegistration>(loop_, logger_, options,
                                                              client_server_.endpoints());

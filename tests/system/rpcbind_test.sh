@@ -33,9 +33,11 @@ stop_rpcbind() {
   wait_for_end "$rpcbind_process"
 }
 
-# The entries of the program, one line "netid address owner" for each.
+# The entries of the program, one line "netid address owner" for each. An entry that only one of the
+# two versions has is marked.
 entries() {
-  rpcinfo 2>/dev/null | awk -v program=$program '$1 == program { print $3, $4, $6 }' | sort
+  rpcinfo 2>/dev/null | awk -v program=$program '$1 == program { sum[$3 " " $4 " " $6] += $2 }
+    END { for (each in sum) print each (sum[each] == 1 + 2 ? "" : " only " sum[each]) }' | sort
 }
 
 entries_are() { [[ $(entries) == "$1" ]]; }
@@ -116,7 +118,7 @@ expect_match 'stderr' "$error" 'auto, off or require'
 step 'rpcbind comes later: it is registered by itself'
 start_rpcbind
 expect_entries 'after rpcbind came' "$(four "${ports[0]}" superuser)"
-expect_logged one "program $program version 1 is registered: tcp udp tcp6 udp6"
+expect_logged one "program $program is registered: tcp udp tcp6 udp6"
 expect_equal 'lines about the missing rpcbind' "$(grep -c 'no rpcbind' one.log)" 1
 wait_until "$deadline" counter_is "${ports[0]}" rpcbind_registered 4 || fail 'rpcbind_registered'
 
@@ -198,7 +200,7 @@ expect_equal 'the entries' "$(entries)" ''
 step "somebody else's server under our number keeps its entry, and loses it when it has gone"
 start_process stock.log "$BUILD/stock_server"
 stock=$pid
-stock_is_there() { [[ $(entries) == tcp\ 0.0.0.0.*superuser ]]; }
+stock_is_there() { [[ $(entries) == tcp\ 0.0.0.0.*'superuser only 1' ]]; }
 wait_until "$deadline" stock_is_there || fail "the stock server is not registered: $(<stock.log)"
 of_stock=$(entries)
 start_rkvd two "${ports[0]}"
@@ -234,10 +236,11 @@ rkvd=(setpriv --reuid=65534 --regid=65534 --clear-groups /run/rkvd)
 start_rkvd three "${ports[1]}"
 three=$pid
 expect_logged three \
-  "still leads to 127.0.0.1:${ports[0]}.*superuser.*root.*rpcinfo -d -T tcp $program 1"
+  "still leads to 127.0.0.1:${ports[0]}.*superuser.*root.*rpcinfo -d -T tcp $program 1; .* 2"
 expect_equal 'the entries' "$(entries)" "$(four "${ports[0]}" superuser)"
 for netid in tcp tcp6 udp udp6; do
   expect_status 0 rpcinfo -d -T $netid $program 1
+  expect_status 0 rpcinfo -d -T $netid $program 2
 done
 expect_entries 'after root removed them' "$(four "${ports[1]}" 65534)"
 stop_rkvd "$three"
@@ -247,7 +250,7 @@ data=''
 # ---- a cluster on one host ----------------------------------------------------------------------
 
 step 'five replicas on one host: one holds the entry, the others say so, and another takes it over'
-start_cluster 5 --rpcbind-check-ms $check_ms
+start_cluster 5 --rpcbind-check-ms 3600000   # those that stand by check more often
 holder() {
   local address id
   address=$(entries | awk '$1 == "tcp" { print $2 }')

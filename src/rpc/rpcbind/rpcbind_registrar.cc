@@ -35,6 +35,8 @@ std::size_t RpcbindCheck::registered() const {
       states.begin(), states.end(), [](const RpcbindState& state) { return state.is_registered; }));
 }
 
+bool RpcbindCheck::has_held() const { return std::ranges::any_of(states, &RpcbindState::is_held); }
+
 RpcbindRegistrar::RpcbindRegistrar(Options options, const std::vector<net::Endpoint>& endpoints,
                                    const std::atomic<bool>& stopping)
     : options_(std::move(options)),
@@ -49,45 +51,54 @@ RpcbindRegistrar::RpcbindRegistrar(Options options, const std::vector<net::Endpo
 }
 
 RpcbindCheck RpcbindRegistrar::check() const {
-  const Result<Entries> entries = client_.entries(options_.program, options_.version);
-  if (!entries.ok()) return {entries.status(), {}};
   RpcbindCheck done;
-  for (const net::Endpoint& endpoint : endpoints_) {
-    if (stopping_) break;
-    Result<RpcbindState> state = check_endpoint(endpoint, entries.value());
-    if (!state.ok()) return {state.status(), {}};
-    done.states.push_back(std::move(state).value());
+  for (std::uint32_t version = options_.version; version <= last_version(); ++version) {
+    const bool is_first = version == options_.version;
+    if (!is_first && (stopping_ || done.registered() == 0)) break;
+    const Result<Entries> entries = client_.entries(options_.program, version);
+    if (!entries.ok()) return {entries.status(), {}};
+    for (std::size_t i = 0; i < endpoints_.size() && !stopping_; ++i) {
+      if (is_first) done.states.emplace_back();
+      if (!is_first && !done.states[i].is_registered) continue;
+      Result<RpcbindState> state = check_endpoint(endpoints_[i], version, entries.value());
+      if (!state.ok()) return {state.status(), {}};
+      state.value().was_set |= done.states[i].was_set;
+      done.states[i] = std::move(state).value();
+    }
   }
   return done;
 }
 
+// The first version goes last: a server that takes it over then finds the others free.
 void RpcbindRegistrar::withdraw() const {
-  const Result<Entries> entries = client_.entries(options_.program, options_.version);
-  if (!entries.ok()) return;
-  for (const net::Endpoint& endpoint : endpoints_) {
-    const RpcbindEntry own = entry_of(endpoint);
-    const RpcbindEntry* const entry = find_in(entries.value(), own.netid);
-    if (entry == nullptr || entry->address != own.address) continue;
-    if (!client_.unset(own).ok()) return;
+  for (std::uint32_t above = last_version() + 1; above > options_.version; --above) {
+    const Result<Entries> entries = client_.entries(options_.program, above - 1);
+    if (!entries.ok()) return;
+    for (const net::Endpoint& endpoint : endpoints_) {
+      const RpcbindEntry own = entry_of(endpoint, above - 1);
+      const RpcbindEntry* const entry = find_in(entries.value(), own.netid);
+      if (entry == nullptr || entry->address != own.address) continue;
+      if (!client_.unset(own).ok()) return;
+    }
   }
 }
 
 Result<RpcbindState> RpcbindRegistrar::check_endpoint(const net::Endpoint& endpoint,
+                                                      std::uint32_t version,
                                                       const Entries& entries) const {
-  const RpcbindEntry own = entry_of(endpoint);
+  const RpcbindEntry own = entry_of(endpoint, version);
   const RpcbindEntry* const entry = find_in(entries, own.netid);
-  if (entry == nullptr) return set(endpoint);
+  if (entry == nullptr) return set(own);
   if (entry->address == own.address) return RpcbindState{own.netid, true, false, {}};
   if (may_live(endpoint, *entry)) return held(*entry);
-  return replace(endpoint, *entry);
+  return replace(own, *entry);
 }
 
-Result<RpcbindState> RpcbindRegistrar::set(const net::Endpoint& endpoint) const {
-  const RpcbindEntry own = entry_of(endpoint);
+Result<RpcbindState> RpcbindRegistrar::set(const RpcbindEntry& own) const {
   const Result<bool> is_set = client_.set(own);
   if (!is_set.ok()) return is_set.status();
   if (is_set.value()) return RpcbindState{own.netid, true, true, {}};
-  const Result<std::optional<RpcbindEntry>> other = find(own.netid);
+  const Result<std::optional<RpcbindEntry>> other = find(own);
   if (!other.ok()) return other.status();
   if (other.value()) return held(*other.value());  // another server was quicker
   return RpcbindState{
@@ -95,36 +106,42 @@ Result<RpcbindState> RpcbindRegistrar::set(const net::Endpoint& endpoint) const 
       fmt::format("netid {} is refused by rpcbind; does its /etc/netconfig have it?", own.netid)};
 }
 
-Result<RpcbindState> RpcbindRegistrar::replace(const net::Endpoint& endpoint,
+Result<RpcbindState> RpcbindRegistrar::replace(const RpcbindEntry& own,
                                                const RpcbindEntry& stale) const {
-  const Result<std::optional<RpcbindEntry>> now = find(stale.netid);
+  const Result<std::optional<RpcbindEntry>> now = find(own);
   if (!now.ok()) return now.status();
   if (now.value() && *now.value() != stale) return held(*now.value());
   if (now.value()) {
     const Result<bool> is_unset = client_.unset(stale);
     if (!is_unset.ok()) return is_unset.status();
     if (!is_unset.value()) {
+      std::string commands;
+      for (std::uint32_t version = own.version; version <= last_version(); ++version) {
+        commands += fmt::format("{}rpcinfo -d -T {} {} {}", commands.empty() ? "" : "; ", own.netid,
+                                own.program, version);
+      }
       return RpcbindState{
           stale.netid, false, false,
           fmt::format("netid {} of program {} still leads to {}, where that program does not run; "
-                      "only the entry's owner ({}) or root can remove it: rpcinfo -d -T {} {} {}",
+                      "only the entry's owner ({}) or root can remove it: {}",
                       stale.netid, options_.program, readable(stale.address), stale.owner,
-                      stale.netid, options_.program, options_.version)};
+                      commands)};
     }
   }
-  return set(endpoint);
+  return set(own);
 }
 
-Result<std::optional<RpcbindEntry>> RpcbindRegistrar::find(std::string_view netid) const {
-  const Result<Entries> entries = client_.entries(options_.program, options_.version);
+Result<std::optional<RpcbindEntry>> RpcbindRegistrar::find(const RpcbindEntry& own) const {
+  const Result<Entries> entries = client_.entries(options_.program, own.version);
   if (!entries.ok()) return entries.status();
-  const RpcbindEntry* const entry = find_in(entries.value(), netid);
+  const RpcbindEntry* const entry = find_in(entries.value(), own.netid);
   return entry == nullptr ? std::nullopt : std::optional<RpcbindEntry>(*entry);
 }
 
-RpcbindEntry RpcbindRegistrar::entry_of(const net::Endpoint& endpoint) const {
+RpcbindEntry RpcbindRegistrar::entry_of(const net::Endpoint& endpoint,
+                                        std::uint32_t version) const {
   return {options_.program,
-          options_.version,
+          version,
           std::string(netid_of(endpoint)),
           universal_address(endpoint.address),
           {}};
@@ -137,7 +154,7 @@ bool RpcbindRegistrar::may_live(const net::Endpoint& endpoint, const RpcbindEntr
   if (has_taken_over(endpoint.address, address.value())) return false;
   const RpcbindAnswer answer =
       call_at_endpoint({endpoint.transport, address.value()},
-                       {options_.program, options_.version, NULLPROC, {}, options_.probe_timeout});
+                       {options_.program, entry.version, NULLPROC, {}, options_.probe_timeout});
   const bool serves_another =
       answer.kind == RpcbindAnswer::Kind::kRefused &&
       (answer.error == RPC_PROGUNAVAIL || answer.error == RPC_PROGVERSMISMATCH);
@@ -147,7 +164,8 @@ bool RpcbindRegistrar::may_live(const net::Endpoint& endpoint, const RpcbindEntr
 RpcbindState RpcbindRegistrar::held(const RpcbindEntry& entry) const {
   return {entry.netid, false, false,
           fmt::format("netid {} of program {} is held by {}; clients must name this replica's port",
-                      entry.netid, options_.program, readable(entry.address))};
+                      entry.netid, options_.program, readable(entry.address)),
+          true};
 }
 
 }  // namespace rkv::rpc

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <optional>
@@ -19,6 +20,7 @@ struct RpcbindState {
   bool is_registered = false;  // with this server's address
   bool was_set = false;        // this check registered it
   std::string reason;          // why it is not registered: a line for a person
+  bool is_held = false;        // by another server that runs
 };
 
 // The result of a check.
@@ -26,9 +28,10 @@ struct RpcbindCheck {
   Status reached;                    // if not ok, rpcbind could not be asked, and `states` is empty
   std::vector<RpcbindState> states;  // one for each netid
   std::size_t registered() const;
+  bool has_held() const;
 };
 
-// Adds the endpoints of one version of a program to rpcbind's table, and removes them. Never
+// Adds the endpoints of a program to rpcbind's table, and removes them. Never
 // replaces the entry of a running server. An entry with another address is replaced only if no
 // server listens there, or if that server does not know the program. A server that does not answer
 // in time counts as running.
@@ -46,6 +49,9 @@ class RpcbindRegistrar {
   struct Options {
     std::uint32_t program = 0;
     std::uint32_t version = 0;
+    // The versions above `version`, up to this one, are registered too. A server takes them only
+    // for the netids whose first version it holds, so that all versions lead to one server.
+    std::uint32_t last_version = 0;
     std::string socket_path = RpcbindClient::kSocketPath;
     Duration call_timeout = seconds(1);   // for each call of rpcbind
     Duration probe_timeout = seconds(1);  // for the call that tests if a server runs
@@ -57,7 +63,7 @@ class RpcbindRegistrar {
                    const std::atomic<bool>& stopping);
 
   // Registers the endpoints that are missing, where possible. Ends at the first call that rpcbind
-  // does not answer. Takes as long as rpcbind needs, plus at most probe_timeout for each netid that
+  // does not answer. Takes as long as rpcbind needs, plus at most probe_timeout for each entry that
   // is registered with another address.
   RpcbindCheck check() const;
   // Removes the entries with this server's addresses, even if `stopping` is true. Ends at the first
@@ -66,11 +72,14 @@ class RpcbindRegistrar {
 
  private:
   using Entries = std::vector<RpcbindEntry>;
-  Result<RpcbindState> check_endpoint(const net::Endpoint& endpoint, const Entries& entries) const;
-  Result<RpcbindState> set(const net::Endpoint& endpoint) const;
-  Result<RpcbindState> replace(const net::Endpoint& endpoint, const RpcbindEntry& stale) const;
-  Result<std::optional<RpcbindEntry>> find(std::string_view netid) const;
-  RpcbindEntry entry_of(const net::Endpoint& endpoint) const;
+  std::uint32_t last_version() const { return std::max(options_.version, options_.last_version); }
+  Result<RpcbindState> check_endpoint(const net::Endpoint& endpoint, std::uint32_t version,
+                                      const Entries& entries) const;
+  Result<RpcbindState> set(const RpcbindEntry& own) const;
+  Result<RpcbindState> replace(const RpcbindEntry& own, const RpcbindEntry& stale) const;
+  // The present entry with the version and netid of `own`.
+  Result<std::optional<RpcbindEntry>> find(const RpcbindEntry& own) const;
+  RpcbindEntry entry_of(const net::Endpoint& endpoint, std::uint32_t version) const;
   bool may_live(const net::Endpoint& endpoint, const RpcbindEntry& entry) const;
   RpcbindState held(const RpcbindEntry& entry) const;
 

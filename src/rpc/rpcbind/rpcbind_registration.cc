@@ -1,5 +1,6 @@
 #include "rpc/rpcbind/rpcbind_registration.h"
 
+#include <algorithm>
 #include <chrono>
 #include <system_error>
 #include <utility>
@@ -56,17 +57,20 @@ void RpcbindRegistration::withdraw() {
 
 // Runs on thread_.
 void RpcbindRegistration::work(bool check_first, const std::weak_ptr<bool>& alive) {
-  const std::chrono::nanoseconds interval(options_.check_interval.ns);
   bool check_now = check_first;
   while (!stopping_) {
+    Duration interval = options_.check_interval;
     if (check_now) {
-      loop_.post([this, alive, check = registrar_.check()] {
+      const RpcbindCheck check = registrar_.check();
+      if (check.has_held()) interval = std::min(interval, options_.standby_interval);
+      loop_.post([this, alive, check] {
         if (!alive.expired()) report(check);
       });
     }
     check_now = true;
     std::unique_lock<std::mutex> lock(mutex_);
-    stop_wanted_.wait_for(lock, interval, [this] { return stopping_.load(); });
+    stop_wanted_.wait_for(lock, std::chrono::nanoseconds(interval.ns),
+                          [this] { return stopping_.load(); });
   }
   registrar_.withdraw();
 }
@@ -99,8 +103,7 @@ void RpcbindRegistration::report_states(const std::vector<RpcbindState>& states)
   }
   // Also log the same netids again if rpcbind had lost them.
   if (!netids.empty() && (netids != registered_netids_ || was_set)) {
-    logger_.info("rpcbind: program {} version {} is registered: {}", options_.registrar.program,
-                 options_.registrar.version, netids);
+    logger_.info("rpcbind: program {} is registered: {}", options_.registrar.program, netids);
   }
   registered_netids_ = netids;
 }

@@ -30,6 +30,8 @@ class RpcbindRegistration {
   struct Options {
     RpcbindRegistrar::Options registrar;
     Duration check_interval = seconds(30);
+    // At most this, while another server holds an entry. So its death leaves only a short gap.
+    Duration standby_interval = seconds(2);
   };
 
   // Does nothing yet. Arguments passed by reference must outlive the object.
