@@ -1,7 +1,7 @@
 #!/bin/sh
 # Installs the Debian packages that are missing for what is asked:
 #   build   to compile rkvd and rkv          check   to run the tests
-#   etcd    also to compile rkv-etcd
+#   etcd    also to compile rkv-etcd         demo    also rpcinfo, for kv_r.sh demo
 #   lint    to run make lint                 fuzz    to run make fuzz
 #   bench   what make bench compares with    deb     to run make deb
 #   check-packages, check-containers         to run the targets of make with these names
@@ -45,6 +45,7 @@ wanted=
 for set_name; do
   case $set_name in
     build) wanted="$wanted $build_packages" ;;
+    demo) wanted="$wanted rpcbind" ;;
     etcd) wanted="$wanted $etcd_packages" ;;
     check) wanted="$wanted $etcd_packages $check_packages" ;;
     lint) wanted="$wanted $etcd_packages $lint_packages" ;;

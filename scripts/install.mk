@@ -89,7 +89,8 @@ INSTALLED = \
     644:$(STATIC_LIBRARY):$(LIBDIR)/librkv.a \
     644:$(SHARED_LIBRARY):$(LIBDIR)/librkv.so.$(VERSION) \
     $(foreach file,readme.txt LICENSE replicas.conf docs/rpc.sample $(RULES) \
-        $(wildcard docs/*.txt docs/*.png docs/examples/*.*),644:$(file):$(DOC)/$(file))
+        $(wildcard docs/*.txt docs/*.png docs/*.svg docs/examples/*.*),\
+      644:$(file):$(DOC)/$(file))
 INSTALLED_ETCD = \
     755:$(BUILD)/rkv-etcd:$(PREFIX)/sbin/rkv-etcd \
     644:$(STAGE)/rkv-etcd.service:$(UNITS)/rkv-etcd.service \

@@ -43,8 +43,9 @@ usage: kv_r.sh [-f REPLICAS.CONF] [-d DIR] [--ssh] COMMAND
   clean [--yes]      remove all data and logs, of healthy replicas too, and the files of --tls;
                      refused while a replica runs. On a terminal it asks first, unless --yes is
                      given
-  demo               install what is missing, build, and show a cluster of five at work in a
-                     temporary directory, with ports of its own
+  demo [NAME]        install what is missing, build, and show a cluster at work in a temporary
+                     directory, with ports of its own. NAME is paxos (the default), 2pc, or
+                     acceptors: writes while acceptors fail at random
 
   -f FILE   the replicas; without it $RKV_REPLICAS, the file of the last start in DIR, or the
             replicas.conf that came with rkv
@@ -469,10 +470,10 @@ command_clean() {
 }
 
 command_demo() {
-  (($# == 0)) || usage_error 'demo takes no arguments'
+  [[ ${*,,} =~ ^(paxos|2pc|acceptors)?$ ]] || usage_error 'the demos are paxos, 2pc and acceptors'
   [[ -f $here/demo.sh && -f $here/../kv.x ]] ||
     fail 'the demo builds rkv first: run scripts/kv_r.sh in the source tree'
-  exec bash "$here/demo.sh"
+  exec bash "$here/demo.sh" "${@,,}"
 }
 
 # ---- main --------------------------------------------------------------------------------------
