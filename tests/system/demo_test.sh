@@ -21,7 +21,8 @@ expect_status 0 demo 2PC
 expect_match 'the commit' "$output" ' prepare .* vote .* reply +ok.* commit .* ack '
 expect_match 'the abort' "$output" $' abort [^\n]*replica 3 has voted no, [^\n]*stopped'
 expect_status 0 demo acceptors
-expect_match 'a write beside a stopped acceptor' "$output" ' stop +the acceptor .* chosen .*The counter is [0-9]+ after'
+expect_match 'a write beside a stopped acceptor' "$output" \
+  ' stop +the acceptor .* chosen .*The counter is [0-9]+ after'
 
 expect_status 0 demo
 expect_match 'rpcinfo' "$output" 'version 1 ready and waiting.*version 2 ready and waiting'
