@@ -22,6 +22,8 @@ namespace {
 
 constexpr const char* kSingleHost = "localhost";
 constexpr Duration kClosingTime = milliseconds(200);
+// A stop waits this long for the log, because the last save of the state needs a durable one.
+constexpr Duration kLastSyncTimeMax = seconds(2);
 constexpr Duration kSilence = milliseconds(100);
 
 Result<std::vector<ReplicaAddress>> replicas_of(const Options& options) {
@@ -305,11 +307,13 @@ void Daemon::stop_further() {
     peer_server_.close_connections();
     logger_.info("stopped: every call was answered");
     // By now even a client that does not close its side has its answers.
-    loop_.add_timer(loop_.now() + kClosingTime, [this] { loop_.stop(); });
+    loop_.add_timer(loop_.now() + kClosingTime, [this] { is_closing_time_over_ = true; });
+    loop_.add_timer(loop_.now() + kLastSyncTimeMax, [this] { loop_.stop(); });
   }
   const bool all_gone =
       client_server_.counters().connections == 0 && peer_server_.counters().connections == 0;
-  if (stage_ == Stage::kClosing && all_gone) loop_.stop();
+  const bool is_closed = stage_ == Stage::kClosing && (all_gone || is_closing_time_over_);
+  if (is_closed && !node_->is_syncing()) loop_.stop();
 }
 
 }  // namespace rkv::daemon

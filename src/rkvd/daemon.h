@@ -73,6 +73,7 @@ class Daemon {
   Cluster cluster_;
   const std::unique_ptr<Security> security_;
   Stage stage_ = Stage::kServing;
+  bool is_closing_time_over_ = false;
   bool restarts_ = false;  // it stops only to be started again
 
   // Each member uses earlier ones only, because later ones are destroyed first.

@@ -58,6 +58,8 @@ class Node {
   virtual void turn() = 0;
   // Whether all work that it has begun has ended.
   virtual bool quiet() const = 0;
+  // Whether a write of its log is not durable yet.
+  virtual bool is_syncing() const { return false; }
   // The last turn is over, and the process ends.
   virtual void end() {}
 };

@@ -49,6 +49,7 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   void turn() override;
   void end() override { manager_.save_at_stop(); }
   bool quiet() const override { return manager_.quiet(); }
+  bool is_syncing() const override { return manager_.is_syncing(); }
 
  private:
   void peer_up(ReplicaId peer) override { manager_.peer_up(peer); }

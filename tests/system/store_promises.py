@@ -4,6 +4,7 @@ import os
 import random
 import shutil
 import subprocess
+import time
 import unittest
 
 import access_calls as calls
@@ -241,6 +242,20 @@ class Work(Case):
         applied = replica.status().applied
         replica.restart()
         self.assertLess(replica.read_bytes(), replica.state_bytes() / 2)
+        self.assertGreaterEqual(replica.status().durable, applied)
+
+    def test_a_clean_stop_during_a_sync_of_the_log_saves(self):
+        replica = self.single()
+        replica.restart(failpoints='disk_before_sync=delay:200')
+        replica.run(puts(['key'], 10))
+        applied = replica.status().applied
+
+        def written_at():
+            return max(each.stat().st_mtime_ns for each in replica.store.glob('../log/*.log'))
+        # A second after the last vote, the replica logs what is chosen.
+        before, due = written_at(), time.monotonic() + 2
+        wait_until(lambda: written_at() != before or time.monotonic() > due, replica.log)
+        replica.restart()
         self.assertGreaterEqual(replica.status().durable, applied)
 
     def test_the_status_names_a_cache_that_is_full_of_leases(self):
