@@ -153,12 +153,15 @@ def reads_of_a_lease(scene):
 def small_questions(scene):
     names = 'REPLICAS', 'SESSION', 'MEMBERS', 'WHOAMI'
     return [*map(calls.bare, names), calls.status(), calls.health(True), calls.recent(),
-            calls.recent(scene.random.randrange(1, 65536)), calls.cancel(1),
-            calls.trace()] * scene.times(512)
+            calls.recent(scene.random.randrange(1, 65536)), calls.cancel(1)] * scene.times(512)
 
 
 def hashes(scene):
     return [calls.status(True), calls.health(True)] * scene.times(256)
+
+
+def traces(scene):
+    return [calls.trace(1000), calls.health(True)] * scene.times(256)
 
 
 def lists_of_leases(scene):
@@ -180,7 +183,7 @@ def same_members(scene):
     return [('CHANGE_MEMBERS', move), ('JOIN', words(number) + bytes(16) + END)] * scene.times(64)
 
 
-OF_ADMINS = (hashes, lists_of_leases, compactions, limits_of_size, same_members)
+OF_ADMINS = (hashes, traces, lists_of_leases, compactions, limits_of_size, same_members)
 BURSTS = (long_values, appends, appends_to_a_new_value, compares_that_write, compares_that_read,
           long_results, long_reads, listings, reads_at_revisions, watches_of_the_past,
           watches_of_one_write, range_delete_of_many_keys, range_deletes_not_taken,

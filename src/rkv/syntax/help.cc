@@ -92,7 +92,9 @@ std::string general_help(bool in_shell) {
       in_shell ? "" : "Usage: rkv [-s HOST[:PORT],... | -f FILE] [options] COMMAND [arguments]\n";
   for (const CommandSpec& command : command_table()) {
     if (find_command(command.name, in_shell) == nullptr) continue;
-    if (!in_shell && (command.name == "help" || command.name == "version")) continue;  // see below
+    const bool is_in_last_line =
+        command.name == "help" || command.name == "version" || command.name == "completion";
+    if (!in_shell && is_in_last_line) continue;
     std::string usage = usage_of(command);
     // One line for each command: its own help has all arguments.
     if (usage.size() + 2 > kCommandWidth) usage = fmt::format("{} ...", command.name);
@@ -103,7 +105,7 @@ std::string general_help(bool in_shell) {
            "\n'help COMMAND' explains a command, 'help options' the common options, and\n"
            "'help shell' the syntax of a line.\n";
   }
-  return text + "See also 'rkv help COMMAND', 'rkv help options', 'rkv version', and rkv(1).\n";
+  return text + "See also 'rkv help COMMAND|options', 'rkv completion', 'rkv version', rkv(1).\n";
 }
 
 std::string topic_help(std::string_view topic, bool in_shell) {
