@@ -2,6 +2,7 @@
 
 import os
 import random
+import re
 import shutil
 import subprocess
 import time
@@ -127,7 +128,9 @@ class Space(Case):
         self.mount_disk(full, 130)
         self.start(replicas)
         first.run(puts(names('gone/', 1600), 100_000))
-        wait_until(lambda: full.check_alive() or 'no room to catch up' in full.status().trouble,
+        # By now the others may have dropped the writes that it lacks.
+        no_room = re.compile('no room to catch up|cannot fetch the state.*its disk has room for')
+        wait_until(lambda: full.check_alive() or no_room.search(full.status().trouble),
                    lambda: full.status().trouble, 3 * DEADLINE_S)
         self.rkv(first, 'del', '--prefix', 'gone/')
         return replicas, full
