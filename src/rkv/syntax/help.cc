@@ -105,7 +105,7 @@ std::string general_help(bool in_shell) {
            "\n'help COMMAND' explains a command, 'help options' the common options, and\n"
            "'help shell' the syntax of a line.\n";
   }
-  return text + "See also 'rkv help COMMAND|options', 'rkv completion', 'rkv version', rkv(1).\n";
+  return text + "Also: completion, version. See 'rkv help COMMAND', 'rkv help options', rkv(1).\n";
 }
 
 std::string topic_help(std::string_view topic, bool in_shell) {
