@@ -191,8 +191,7 @@ void add_advice_for(const Surveyed& each, const StatusRow& row, const Survey& su
   if (const std::string stopped = describe_stopped_roles(row.status.value()); !stopped.empty()) {
     advice.push_back(
         fmt::format("The option {}. To end this test, restart it without that option.", stopped));
-  }
-  if (lags(row, survey)) {
+  } else if (lags(row, survey)) {
     advice.push_back(
         fmt::format("Replica {} lags. If it does not catch up, check its disk and network.", name));
   }

@@ -321,6 +321,10 @@ class StoppedRoles(Case):
             self.assertEqual(sum((each['stopped_roles'] for each in rows), []), [role])
             self.assertEqual(stopped.http.metrics()[f'rkv_role_stopped{{role="{role}"}}'], 1)
             self.assertEqual(leader.http.metrics()[f'rkv_role_stopped{{role="{role}"}}'], 0)
+        self.rkv(0, leader, 'put', 'k', 'v')
+        view = leader.http.wait_for_view(
+            lambda view: http_harness.states_in(view)[stopped.id] == 'lagging')
+        self.assertNotIn('check its disk', str(view['advice']))
 
     def test_a_stopped_participant_stops_writes(self):
         replicas = self.cluster(2, *TWO_PC)
