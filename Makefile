@@ -88,7 +88,7 @@ $(call share_unit,src/common,\
   $(addprefix src/,base client net rpc rpc/rpcbind kv/command.cc kv/lease.cc \
     kv/range.cc kv/transaction.cc))
 $(call share_unit,src/kv,src/base/dump_format.cc)
-$(call share_unit,src/access,src/api/access_file.cc src/api/access_rules.cc)
+$(call share_unit,src/etcd,$(patsubst %/,%,$(wildcard src/etcd/*/)))
 unit = $(or $(UNIT_$(1)/),$(UNIT_$(dir $(1))),$(patsubst %/,%,$(dir $(1))))
 object = $(BUILD)/$(if $(call united,$(1)),unity/$(call unit,$(1)),obj/$(1:.cc=)).o
 objects = $(sort $(foreach source,$(1),$(call object,$(source))\
@@ -162,11 +162,11 @@ $(BUILD)/rkv-etcd: $(ETCD_MAIN) $(ETCD_OBJECTS) $(BUILD)/src.a
 $(ETCD_OWN_OBJECTS) $(ETCD_MAIN): | $(BUILD)/src.h.gch $(GEN)/etcd.pb.h
 	$(COMPILE)
 $(ETCD_OWN_OBJECTS) $(ETCD_MAIN): $(BUILD)/src.h
-$(GEN)/etcd.pb.h $(GEN)/etcd.pb.cc &: src/etcd/etcd.proto | $(BUILD)/packages
+$(GEN)/etcd.pb.h $(GEN)/etcd.pb.cc &: src/etcd/proto/etcd.proto | $(BUILD)/packages
 	@mkdir -p $(GEN)
 	@command -v protoc >/dev/null || { echo 'make: protoc is missing;' \
 	  'on Debian, this installs what rkv-etcd needs: sh scripts/deps.sh etcd' >&2; exit 1; }
-	protoc -Isrc/etcd --cpp_out=$(GEN) $<
+	protoc -I$(<D) --cpp_out=$(GEN) $<
 # What protoc makes is compiled as it comes.
 $(GEN)/etcd.pb.o: $(GEN)/etcd.pb.cc $(BUILD)/src.h
 	$(call SAY,C++)

@@ -27,7 +27,8 @@ HOUSE = {
     'trace': 'replica paxos twopc forward',
     'net': 'env',
     'rpc': 'net',
-    'api': 'replica net',
+    'access': 'kv net',
+    'api': 'replica access',
     'redis': 'api',
     'wire': 'rpc kv env admission paxos twopc forward',
     'peers': 'wire replica',
@@ -43,7 +44,14 @@ HOUSE = {
     'rkvd': 'monitor redis config',
     'rkv': 'client snapshot',
     'http': 'net',
-    'etcd': 'client snapshot http config api',
+    'etcd/proto': 'access',
+    'etcd/transport': 'etcd/proto http',
+    'etcd/upstream': 'etcd/proto client',
+    'etcd/auth': 'etcd/upstream posix',
+    'etcd/keys': 'etcd/upstream',
+    'etcd/watch': 'etcd/auth',
+    'etcd/services': 'etcd/keys etcd/auth snapshot',
+    'etcd': 'etcd/services etcd/watch etcd/transport config',
 }
 
 # These know no operating system, no time, no chance and no threads.
@@ -91,6 +99,12 @@ def closure(house):
     return sees
 
 
+def folder_of(path):
+    """The folder of HOUSE for a path below src/. The gateway's layers are folders of their own."""
+    parts = path.split('/')
+    return '/'.join(parts[:-1]) if parts[0] == 'etcd' else parts[0]
+
+
 def wrong_include(folder, quote, header, sees):
     """Why a file of this folder must not include this header, or None."""
     if header == 'kv.h':
@@ -105,7 +119,7 @@ def wrong_include(folder, quote, header, sees):
         return None   # the headers are installed without their folder
     if '/' not in header:
         return f'"{header}" does not say its folder: "folder/file.h"'
-    target = header.split('/')[0]
+    target = folder_of(header)
     if target not in sees:
         return f'"{header}": src/{target} is not in the house'
     if target not in sees[folder]:
@@ -118,7 +132,7 @@ def wrong_include(folder, quote, header, sees):
 def check_source(path, lines, sees):
     """Yields (line number, what is wrong) for a file below src/."""
     parts = path.split('/')
-    folder = parts[1] if len(parts) > 2 else None
+    folder = folder_of(path.removeprefix('src/')) if len(parts) > 2 else None
     for number, line in enumerate(lines, 1):
         if INCLUDE.match(line):
             target = INCLUDE_TARGET.match(line)

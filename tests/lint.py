@@ -36,7 +36,7 @@ ANALYZER = [f'--extra-arg={word}' for word in
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*[<"]([^>"]+)[>"]', re.MULTILINE)
 # Headers that are made, and of what.
 GENERATED = {'kv.h': 'kv.x', 'kv_types.inc': 'kv.x', 'ledger.h': 'tests/unit/rpc/ledger.x',
-             'etcd.pb.h': 'src/etcd/etcd.proto'}
+             'etcd.pb.h': 'src/etcd/proto/etcd.proto'}
 # The sources of these folders are compiled with a header that they do not name.
 SUITES = ('tests/unit/', 'tests/contract/')
 SUITE_HEADER = 'tests/unit/compact_cppunit.h'

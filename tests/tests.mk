@@ -49,8 +49,8 @@ $(call share_unit,tests/core,tests/contract tests/system/exactly_once/main.cc \
     twopc wire/twopc_messages_test.cc))
 $(call share_unit,tests/programs,tests tests/sim/scenario $(wildcard tests/system/*) \
   tests/bench \
-  tests/unit $(addprefix tests/unit/,api base client config datadir http members monitor net peers \
-    redis rkv rkvd rpc service transfer wire sim/invariants_txn_test.cc))
+  tests/unit $(addprefix tests/unit/,access api base client config datadir http members monitor \
+    net peers redis rkv rkvd rpc service transfer wire sim/invariants_txn_test.cc))
 $(call share_unit,tests/fuzz,tests/unit/rpc/ledger_service.cc)
 $(call share_unit,tests/fuzz_etcd,tests/fuzz/etcd_session.cc)
 $(call share_unit,tests/simulator,tests/sim tests/sim/history)

@@ -3,10 +3,10 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 
+#include "access/caller.h"
 #include "base/ids.h"
 #include "base/time.h"
 #include "kv/command.h"
@@ -21,25 +21,7 @@
 
 namespace rkv::api {
 
-// Who makes a request.
-struct Caller {
-  net::Address address;  // without a family if its connection is lost
-  net::Transport transport = net::Transport::kTcp;
-  const net::TlsPeer* tls = nullptr;  // null without TLS; valid during the call only
-  bool is_outsider = false;    // its peer certificate names no member; Requests finds that out
-  bool takes_large = false;    // it has called version 2 of KV_PROG
-  std::string_view user = {};  // only at rkv-etcd: it has logged in, and nothing else of it counts
-
-  // Whether it has shown the peer certificate of a replica.
-  bool is_replica() const { return tls != nullptr && tls->has_other_root; }
-  // Those of its client certificate.
-  std::span<const std::string> names() const {
-    return tls == nullptr || is_replica() ? std::span<const std::string>() : tls->names;
-  }
-  std::string_view common_name() const {
-    return tls == nullptr || is_replica() ? std::string_view() : tls->common_name;
-  }
-};
+using access::Caller;
 
 // A caller for a check that comes after its call has returned.
 class KeptCaller {

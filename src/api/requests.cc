@@ -59,7 +59,7 @@ Requests::Requests(const Cluster& cluster, Backend& backend, WhyClosed why_close
       result_sizes_(draw_seed()),
       account_hash_{draw_seed()} {}
 
-Status Requests::authorize(const Caller& caller, const Needs& needs) {
+Status Requests::authorize(const Caller& caller, const access::Needs& needs) {
   Status status = access_->check(caller.is_replica() ? with_membership(caller) : caller, needs);
   return status.ok() ? status : denied(caller.address, std::move(status));
 }
@@ -83,7 +83,7 @@ bool Requests::is_known(const Caller& caller) const {
 
 std::string Requests::describe(const Caller& caller) const {
   if (access_ == nullptr && caller.names().empty()) return account_of(caller);
-  return describe_caller(with_membership(caller), access_);
+  return access::describe_caller(with_membership(caller), access_);
 }
 
 std::string Requests::account_of(const Caller& caller) const {
@@ -103,7 +103,7 @@ void Requests::log_members(const std::string& line) {
 
 void Requests::log_foreign_lease(const Caller& caller, kv::Command::Kind kind, kv::LeaseId id) {
   const auto* const row = manager_->store().coordination().leases().find(id);
-  if (row == nullptr || row->lease.is_open_to(owner_name_of(caller, access_))) return;
+  if (row == nullptr || row->lease.is_open_to(access::owner_name_of(caller, access_))) return;
   log_admin(caller, fmt::format("{} on the lease {} of another owner", name_of_coordination(kind),
                                 kv::lease_name(id)));
 }
@@ -170,7 +170,7 @@ Status Requests::denied(const net::Address& from, Status status) {
 }
 
 std::string Requests::lease_user_of(const Caller& caller) const {
-  return is_admin(caller) ? std::string() : owner_name_of(caller, access_);
+  return is_admin(caller) ? std::string() : access::owner_name_of(caller, access_);
 }
 
 // Everybody who may ask for the status sees this reason. Those of Redis name keys.
@@ -258,7 +258,7 @@ void Requests::coordinate(const Caller& caller, kv::Command command, Coordinated
   if (valid.ok()) valid = rules_.check(command);
   if (access_ != nullptr && command.kind != kCompact) {
     command.caller =
-        command.kind == kGrant ? owner_name_of(caller, access_) : lease_user_of(caller);
+        command.kind == kGrant ? access::owner_name_of(caller, access_) : lease_user_of(caller);
   }
   if (valid.ok() && !command.caller.empty() && command.transaction != nullptr) {
     valid =
@@ -288,7 +288,8 @@ void Requests::coordinate(const Caller& caller, kv::Command command, Coordinated
                                debug_line = std::move(debug_line),
                                done = std::move(done)](const Status& current) mutable {
     const Status status =
-        current.ok() ? check_lease(kept.get(), "LEASE_REVOKE", Right::kWrite, named) : current;
+        current.ok() ? check_lease(kept.get(), "LEASE_REVOKE", access::Right::kWrite, named)
+                     : current;
     if (status.ok())
       return pass_gate(kept.get(), std::move(command), named, std::move(debug_line),
                        std::move(done));
@@ -298,10 +299,10 @@ void Requests::coordinate(const Caller& caller, kv::Command command, Coordinated
 }
 
 Status Requests::check_lease(const Caller& caller, const char* procedure,
-                             std::optional<Right> right, kv::LeaseId id) {
+                             std::optional<access::Right> right, kv::LeaseId id) {
   const auto* const row = manager_->store().coordination().leases().find(id);
   if (row == nullptr || is_admin(caller)) return {};
-  const std::string user = owner_name_of(caller, access_);
+  const std::string user = access::owner_name_of(caller, access_);
   Status status = row->lease.is_open_to(user) ? Status() : kv::lease_of_another(id, user);
   if (status.ok() && right) status = access_->check(caller, procedure, *right, id, row->keys);
   return status.ok() ? status : denied(caller.address, std::move(status));
@@ -342,8 +343,8 @@ void Requests::read_leases(const Caller& caller, ReadLeases request, LeasesRead 
         const bool is_missing = current.ok() && !query.all && page.leases.empty();
         Status status = is_missing ? kv::no_such_lease(query.id) : current;
         if (status.ok() && !query.all) {
-          const std::optional<Right> right =
-              query.wants_keys ? std::optional(Right::kRead) : std::nullopt;
+          const std::optional<access::Right> right =
+              query.wants_keys ? std::optional(access::Right::kRead) : std::nullopt;
           status = check_lease(kept.get(), "LEASE_READ", right, query.id);
         }
         end_debug_line(debug_line, status);

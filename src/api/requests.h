@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-#include "api/access_rules.h"
+#include "access/access_rules.h"
 #include "api/backend.h"
 #include "api/held_writes.h"
 #include "api/latency_meter.h"
@@ -31,12 +31,12 @@
 
 namespace rkv::api {
 
-// The one door for the requests of clients. It checks a request, hands it to the backend, gives the
-// result its status, and logs it. A front end only decodes, calls and encodes. For the loop's
-// thread.
+// The one entry point for the requests of clients. It checks a request, hands it to the backend,
+// gives the result its status, and logs it. A front end only decodes, calls and encodes. For the
+// loop's thread.
 //
 // Each `done` runs once: at once for a refusal, else when the backend has finished. It is dropped
-// with the backend. The functions are templates so that the door adds no allocation to a call.
+// with the backend. The functions are templates so that the class adds no allocation to a call.
 class Requests {
  public:
   // Why this server takes no requests now, as a line for an operator; empty: it takes them.
@@ -51,7 +51,7 @@ class Requests {
   // For a front end that has a refusal of its own, which comes after these.
   const Rules& rules() const { return rules_; }
   std::string_view why_closed() const { return why_closed_(); }
-  // How the writes that passed this door have ended.
+  // How the writes of clients have ended.
   const WriteWatch& writes() const { return writes_; }
   // Writes that failed without this leader, or under the one before, are no trouble now.
   void note_new_leader() { writes_.forget_failures(); }
@@ -61,19 +61,19 @@ class Requests {
 
   // From now on only what these rules grant is allowed. They must outlive the object; their owner
   // may assign new ones.
-  void enforce(const AccessRules& access) { access_ = &access; }
+  void enforce(const access::AccessRules& access) { access_ = &access; }
   Logger& logger() const { return logger_; }
   std::uint64_t writes_store_full() const { return writes_store_full_; }
   // Null: everybody is an admin.
-  const AccessRules* access() const { return access_; }
+  const access::AccessRules* access() const { return access_; }
   bool is_admin(const Caller& caller) const {
     return access_ == nullptr || access_->is_admin(caller);
   }
   // Every request passes this first, if there are access rules. kDenied.
-  Status authorize(const Caller& caller, const Needs& needs);
+  Status authorize(const Caller& caller, const access::Needs& needs);
   // Whether the caller may ask for the status and the members.
   bool is_known(const Caller& caller) const;
-  // For messages: see describe_caller().
+  // For messages: see access::describe_caller().
   std::string describe(const Caller& caller) const;
   // Log what an admin does, and who changes the members. Repeated lines are counted. Each kind has
   // its own limit, so no flood of other calls hides a change of members.
@@ -144,8 +144,8 @@ class Requests {
   std::string lease_user_of(const Caller& caller) const;
   // kDenied unless the lease is open to the caller, and the caller has `right`, if one is given, on
   // all its keys. Success if there is no such lease. Call it after a linearizable read.
-  Status check_lease(const Caller& caller, const char* procedure, std::optional<Right> right,
-                     kv::LeaseId id);
+  Status check_lease(const Caller& caller, const char* procedure,
+                     std::optional<access::Right> right, kv::LeaseId id);
   // The caller, with Caller::is_outsider.
   Caller with_membership(Caller caller) const;
   // Whose share a call uses: the name that a rule matches, or else the address.
@@ -189,7 +189,7 @@ class Requests {
   replica::Manager* manager_ = nullptr;  // both are null unless coordination is served
   LevelGate* gate_ = nullptr;
   std::optional<HeldWrites> held_;  // the same
-  const AccessRules* access_ = nullptr;
+  const access::AccessRules* access_ = nullptr;
   Random lease_ids_;
   ResultShares shares_;
   ResultSizes result_sizes_;

@@ -8,8 +8,8 @@
 #include "base/latency_counts.h"
 #include "base/metrics.h"
 #include "base/time.h"
-#include "etcd/errors.h"
-#include "etcd/methods.h"
+#include "etcd/proto/errors.h"
+#include "etcd/proto/methods.h"
 
 namespace rkv::etcd {
 

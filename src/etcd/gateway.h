@@ -6,16 +6,16 @@
 #include <utility>
 
 #include "base/metrics.h"
-#include "etcd/backend.h"
-#include "etcd/call.h"
+#include "etcd/auth/auth_config.h"
+#include "etcd/auth/logins.h"
+#include "etcd/auth/principal.h"
 #include "etcd/call_counts.h"
-#include "etcd/cluster_calls.h"
-#include "etcd/door.h"
-#include "etcd/logins.h"
-#include "etcd/pass.h"
-#include "etcd/snapshot_stream.h"
-#include "etcd/watch_polls.h"
-#include "etcd/work.h"
+#include "etcd/proto/call.h"
+#include "etcd/services/cluster_calls.h"
+#include "etcd/services/snapshot_stream.h"
+#include "etcd/upstream/unary_call.h"
+#include "etcd/upstream/upstream.h"
+#include "etcd/watch/watch_polls.h"
 
 namespace rkv::etcd {
 
@@ -25,23 +25,23 @@ constexpr std::string_view kMetricsPrefix = "rkv_etcd_";
 // the loop's thread.
 class Gateway final : public Service {
  public:
-  // `backend` and the gateway must outlive the streams, and the other references `backend`.
+  // `upstream` and the gateway must outlive the streams, and the other references `upstream`.
   struct Parts {
-    Backend& backend;
+    Upstream& upstream;
     ReplyMemory& memory;
     CallCounts& counts;
-    const Door& door;
+    const AuthConfig& auth;
     const Metrics& metrics;
     Advertised advertised;
     std::string spool_dir;
   };
   explicit Gateway(Parts parts)
       : parts_(std::move(parts)),
-        logins_(parts_.backend.loop()),
+        logins_(parts_.upstream.loop()),
         snapshots_{parts_.spool_dir},
-        polls_(parts_.backend) {}
+        polls_(parts_.upstream) {}
 
-  void run(const Method& method, Message& request, CallPointer call) override;
+  void run(const Method& method, Message& request, CallPointer transport) override;
   std::shared_ptr<Stream> open(const Method& method, Call& call) override;
   void note_too_large() override;
   void note_left_out(const LeftOut& left_out) override;
@@ -50,12 +50,13 @@ class Gateway final : public Service {
   void count_end(const Method& method, Call& call);
   Error refusal_of(const Call& call) const;
   bool answer_alone(const Method& method, Call& call) const;
-  void serve(const Method& method, Message& request, const WorkPointer& work, const Pass& pass);
-  void serve_login(const WorkPointer& work, const pb::LoginCall& call);
+  void serve(const Method& method, Message& request, const UnaryCallPointer& call,
+             const Principal& principal);
+  void serve_login(const UnaryCallPointer& call, const pb::AuthenticateRequest& request);
 
   const Parts parts_;
   Logins logins_;
-  SnapshotDesk snapshots_;
+  SnapshotSlot snapshots_;
   WatchPolls polls_;
 };
 

@@ -211,16 +211,16 @@ Status read_count(Given& given, const std::string& name, std::size_t unit, std::
   return wrong_option(name, printable(given[name]) + " is no number from 1 to 1000000");
 }
 
-Status read_door(Given& given, GatewayOptions& options) {
-  Result<Door> door = Door::load(given["access"], given["users"]);
-  if (door.ok()) options.door = door.value();
-  return door.status();
+Status read_auth(Given& given, GatewayOptions& options) {
+  Result<AuthConfig> auth = AuthConfig::load(given["access"], given["users"]);
+  if (auth.ok()) options.auth = auth.value();
+  return auth.status();
 }
 
 Status read_spool_dir(const std::string& path, GatewayOptions& options) {
   if (path.empty()) return {};
   options.spool_dir = path;
-  if (access((path + "/.").c_str(), W_OK) == 0) return {};
+  if (::access((path + "/.").c_str(), W_OK) == 0) return {};
   return wrong_option("spool-dir", printable(path) + ": " + std::strerror(errno));
 }
 
@@ -251,7 +251,7 @@ Result<GatewayOptions> read_gateway_options(int argument_count, const char* cons
   for (const Status& status :
        {read_servers(given, options), read_addresses(given, options), read_http(given, options),
         check_tls_options(given), read_tls_side(given, "tls-", options.client_tls),
-        read_tls_side(given, "", options.rkvd_tls), read_door(given, options),
+        read_tls_side(given, "", options.rkvd_tls), read_auth(given, options),
         read_spool_dir(given["spool-dir"], options),
         read_count(given, "memory-mb", std::size_t{1} << 20, options.limits.bytes_max),
         read_count(given, "connections-max", 1, options.limits.connections_max),

@@ -7,9 +7,9 @@
 #include "base/log.h"
 #include "base/status.h"
 #include "client/server.h"
-#include "etcd/cluster_calls.h"
-#include "etcd/door.h"
-#include "etcd/server.h"
+#include "etcd/auth/auth_config.h"
+#include "etcd/services/cluster_calls.h"
+#include "etcd/transport/server.h"
 #include "http/server.h"
 #include "net/listen_address.h"
 #include "net/tls_contexts.h"
@@ -27,7 +27,7 @@ struct GatewayOptions {
   http::Server::Limits http_limits;
   net::TlsContexts client_tls;  // towards the clients; one context, or none
   net::TlsContexts rkvd_tls;    // towards rkvd; the same
-  Door door;
+  AuthConfig auth;
   std::string spool_dir = "/var/tmp";
   LogLevel log_level = LogLevel::kInfo;
 };

@@ -14,11 +14,11 @@
 
 #include "base/metrics.h"
 #include "base/security_counters.h"
-#include "etcd/backend.h"
 #include "etcd/gateway.h"
 #include "etcd/gateway_options.h"
-#include "etcd/presence.h"
-#include "etcd/server.h"
+#include "etcd/heartbeat.h"
+#include "etcd/transport/server.h"
+#include "etcd/upstream/upstream.h"
 #include "http/probes.h"
 #include "posix/log_sink.h"
 #include "posix/memory_allowed.h"
@@ -51,9 +51,9 @@ class Program final : public net::EventLoop::Handler {
         loop_(loop),
         logger_(posix::make_stderr_logger(options.log_level)),
         memory_{options.limits.bytes_max},
-        backend_(loop, *logger_, target_of(options),
-                 [this](const Status& it) { take_attempt(it); }),
-        gateway_({backend_, memory_, counts_, options.door, metrics_, options.advertised,
+        upstream_(loop, *logger_, target_of(options),
+                  [this](const Status& it) { take_attempt(it); }),
+        gateway_({upstream_, memory_, counts_, options.auth, metrics_, options.advertised,
                   options.spool_dir}),
         server_(loop, *logger_, gateway_, options.limits, options.client_tls.context()) {
     loop_.watch(signals_, EPOLLIN, this);
@@ -80,7 +80,7 @@ class Program final : public net::EventLoop::Handler {
                                (options_.client_tls.context() == nullptr ? "" : " with TLS");
       logger_->info("{}", line);
       posix::log_memory(*logger_, options_.limits.bytes_max, 2);
-      const Presence presence(backend_, target_of(options_), options_.listen.front().address);
+      const Heartbeat heartbeat(upstream_, target_of(options_), options_.listen.front().address);
       log_failure(manager.ready(line));
       loop_.run_until([this] { return has_ended(); }, kNever);
     }
@@ -99,8 +99,8 @@ class Program final : public net::EventLoop::Handler {
     for (net::TlsContexts* const side : {&options_.client_tls, &options_.rkvd_tls}) {
       if (side->reload(*logger_)) warn_of_expiry(*side);
     }
-    options_.door.reload(*logger_);
-    backend_.announce_new_rules();
+    options_.auth.reload(*logger_);
+    upstream_.announce_new_rules();
   }
 
  private:
@@ -122,22 +122,22 @@ class Program final : public net::EventLoop::Handler {
     counts_.add_to(metrics_);
     server_.add_to(metrics_);
     metrics_.add_gauge("watches", "watches of all streams",
-                       [this] { return backend_.watch_count; });
+                       [this] { return upstream_.watch_count; });
     metrics_.add_gauge("reply_bytes", "bytes of the replies that are being read from rkv",
                        [this] { return memory_.bytes; });
     metrics_.add_gauge("cluster_answers", "1 if the last question to the cluster was answered",
                        [this] { return attempt_ == StatusCode::kOk ? 1 : 0; });
     const bool has_tls = options_.client_tls.context() || options_.rkvd_tls.context();
-    if (options_.door.rules() != nullptr) {
+    if (options_.auth.rules() != nullptr) {
       metrics_.add_counter("denied",
                            "calls and logins that the gateway has refused for their rights",
-                           [this] { return backend_.denials(); });
+                           [this] { return upstream_.denials(); });
     } else if (!has_tls) {
       return;
     }
     metrics_.add_gauge(kSecurityProblemsCounter, kSecurityProblemsHelp, [this] {
       return options_.client_tls.problems() | options_.rkvd_tls.problems() |
-             (options_.door.has_reload_failed() ? kRulesNotReloaded : 0);
+             (options_.auth.has_reload_failed() ? kRulesNotReloaded : 0);
     });
     if (!has_tls) return;
     metrics_.add_gauge(
@@ -148,12 +148,12 @@ class Program final : public net::EventLoop::Handler {
 
   void try_to_serve(http::Probes::TrialDone done) {
     if (is_told_to_stop_) return done(Status::unavailable("it is stopping"));
-    if (!backend_.is_ready())
+    if (!upstream_.is_ready())
       return done(Status::unavailable("it has not reached the cluster yet"));
     // A short timeout would make good replicas count as failed.
-    backend_.calls().call(client::TryHealth(),
-                          [done = std::move(done)](const auto& read) { done(read.status()); },
-                          {.timeout = kHealthTime});
+    upstream_.calls().call(client::TryHealth(),
+                           [done = std::move(done)](const auto& read) { done(read.status()); },
+                           {.timeout = kHealthTime});
   }
 
   void log_failure(const Status& status) {
@@ -163,8 +163,8 @@ class Program final : public net::EventLoop::Handler {
   void warn_of_open_port() {
     const auto clients = options_.client_tls.context();
     const bool has_roots = clients != nullptr && clients->has_roots();
-    const api::AccessRules* const rules = options_.door.rules();
-    if (clients == nullptr && !options_.door.users().empty()) {
+    const access::AccessRules* const rules = options_.auth.rules();
+    if (clients == nullptr && !options_.auth.users().empty()) {
       logger_->warning("without --tls-cert, passwords and tokens cross the network as plain text");
     }
     if (rules != nullptr && rules->has_names() && !has_roots) {
@@ -214,7 +214,7 @@ class Program final : public net::EventLoop::Handler {
   ReplyMemory memory_;
   CallCounts counts_;
   Metrics metrics_;
-  Backend backend_;
+  Upstream upstream_;
   Gateway gateway_;
   Server server_;
   std::optional<http::Server> http_server_;  // with --http, as the next one

@@ -12,7 +12,7 @@ Result<std::unique_ptr<Security>> Security::load(const SecurityOptions& options,
   std::unique_ptr<Security> security(new Security(options, logger));
   if (const Status status = security->read_certificates(); !status.ok()) return status;
   if (options.access_file.empty()) return security;
-  Result<api::AccessRules> rules = api::AccessRules::read(options.access_file);
+  Result<access::AccessRules> rules = access::AccessRules::read(options.access_file);
   if (!rules.ok()) return rules.status();
   const bool takes_names = options.tls != net::TlsMode::kOff && !options.files.ca.path.empty();
   if (rules.value().has_names() && !takes_names) {
@@ -58,7 +58,7 @@ bool Security::reload() {
   }
   if (certificates_.reload(logger_)) check_expiry();
   if (!access_) return false;
-  Result<api::AccessRules> rules = api::AccessRules::read(options_.access_file);
+  Result<access::AccessRules> rules = access::AccessRules::read(options_.access_file);
   has_rules_reload_failed_ = !rules.ok();
   if (!rules.ok()) {
     logger_.note(Logger::Tone::kTrouble, "a reload of the access rules has failed");
@@ -95,7 +95,7 @@ void Security::tell_rights(rpc::Server& clients) const {
   clients.set_right_check([this](const net::Address& address, const net::TlsPeer* tls) {
     if (options_.requires_client_certificate && tls == nullptr) return false;
     const api::Caller caller = {address, net::Transport::kTcp, tls};
-    return !access_ || access_->check(caller, {.standing = api::Needs::Standing::kAnyLine}).ok();
+    return !access_ || access_->check(caller, {.standing = access::Needs::Standing::kAnyLine}).ok();
   });
 }
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "api/access_rules.h"
+#include "access/access_rules.h"
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/status.h"
@@ -39,7 +39,7 @@ class Security {
   void tell_rights(rpc::Server& clients) const;
 
   // Null without --access. Valid as long as this object.
-  const api::AccessRules* access() const { return access_ ? &*access_ : nullptr; }
+  const access::AccessRules* access() const { return access_ ? &*access_ : nullptr; }
   // For calls to the peer ports of other replicas, and to their client ports.
   rpc::ChannelTls to_peer_ports() const;
   rpc::ChannelTls to_client_ports() const;
@@ -61,7 +61,7 @@ class Security {
   std::shared_ptr<const net::TlsContext> client_port_;  // it also takes peer certificates, for JOIN
   std::shared_ptr<const net::TlsContext> peers_;
   std::shared_ptr<const net::TlsContext> caller_;  // shows the peer certificate at a client port
-  std::optional<api::AccessRules> access_;
+  std::optional<access::AccessRules> access_;
   bool has_rules_reload_failed_ = false;  // the last one
 };
 

@@ -13,8 +13,8 @@ namespace rkv::service {
 void whoami(api::Requests& requests, const kv_whoami_args& /*args*/,
             rpc::Reply<kv_whoami_result> reply) {
   const api::Caller caller = caller_of(reply);
-  const api::Rights rights =
-      requests.access() == nullptr ? api::Rights{true, {}} : requests.access()->rights_of(caller);
+  const access::Rights rights = requests.access() == nullptr ? access::Rights{true, {}}
+                                                             : requests.access()->rights_of(caller);
   std::vector<kv_grant> grants;
   for (const auto& [prefix, grant] : rights.grants) {
     if (grants.size() == KV_WHOAMI_MAX) break;

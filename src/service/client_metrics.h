@@ -7,7 +7,7 @@
 namespace rkv::service {
 
 // Adds what every server reports: of its client port, of its backend, how its writes end, and why
-// it does not serve. The server and the door must live as long as the registry is read.
+// it does not serve. The server and `requests` must live as long as the registry is read.
 void add_client_metrics(const rpc::Server& server, const api::Requests& requests, Metrics& metrics);
 
 // Adds the metrics of watches, leases and the history. Both must outlive the registry's use.

@@ -23,17 +23,17 @@ template <std::uint32_t kNumber>
 struct Procedure;
 
 // NOLINTBEGIN(bugprone-macro-parentheses): the arguments are types and names
-#define RKV_DESCRIBE(number, name, Args, WireResult, handler, traits, rights)        \
-  template <>                                                                        \
-  struct Procedure<number> {                                                         \
-    using Result = WireResult;                                                       \
-    static constexpr const char* kName = #number;                                    \
-    static constexpr const char* kNameInMetrics = #name;                             \
-    static constexpr auto kRoutine = xdr_##WireResult;                               \
-    static constexpr auto kArms = &WireResult::WireResult##_u;                       \
-    static constexpr auto kHandler = &handler;                                       \
-    static constexpr unsigned kTraits = traits;                                      \
-    static api::Needs needs_of([[maybe_unused]] const Args& args) { return rights; } \
+#define RKV_DESCRIBE(number, name, Args, WireResult, handler, traits, rights)           \
+  template <>                                                                           \
+  struct Procedure<number> {                                                            \
+    using Result = WireResult;                                                          \
+    static constexpr const char* kName = #number;                                       \
+    static constexpr const char* kNameInMetrics = #name;                                \
+    static constexpr auto kRoutine = xdr_##WireResult;                                  \
+    static constexpr auto kArms = &WireResult::WireResult##_u;                          \
+    static constexpr auto kHandler = &handler;                                          \
+    static constexpr unsigned kTraits = traits;                                         \
+    static access::Needs needs_of([[maybe_unused]] const Args& args) { return rights; } \
   };
 // NOLINTEND(bugprone-macro-parentheses)
 RKV_PROCEDURES(RKV_DESCRIBE, RKV_DESCRIBE, RKV_DESCRIBE)
@@ -77,7 +77,7 @@ void add_procedure(rpc::Server& server, CallCounts& counts, ReplicaId replica, b
   }
 }
 
-// Runs the handler of a call that the door admits. It clears the result, because the dispatcher
+// Runs the handler of a call that is admitted. It clears the result, because the dispatcher
 // frees it in any case. It takes over the duty to answer, and returns FALSE: the answer is sent
 // later.
 template <std::uint32_t kNumber, typename Args, typename WireResult>
@@ -91,7 +91,7 @@ bool_t serve(const Args& args, WireResult* result, svc_req* request) {
   rpc::Reply<WireResult> reply(request, Row::kRoutine);
   Status admitted;
   if (requests.access() != nullptr) {
-    api::Needs needed = Row::needs_of(args);
+    access::Needs needed = Row::needs_of(args);
     if (*needed.procedure == '\0') needed.procedure = Row::kName;
     admitted = requests.authorize(caller_of(reply), needed);
   }
@@ -101,7 +101,7 @@ bool_t serve(const Args& args, WireResult* result, svc_req* request) {
     return FALSE;
   }
   if constexpr ((Row::kTraits & kHasAdminForm) != 0) {
-    const api::Needs used = Row::needs_of(args);
+    const access::Needs used = Row::needs_of(args);
     if (used.standing == Standing::kAdmin) requests.log_admin(caller_of(reply), used.procedure);
   }
   if constexpr (!std::is_member_function_pointer_v<Handler>) {
@@ -125,7 +125,7 @@ bool_t serve(const Args& args, WireResult* result, svc_req* request) {
 }  // namespace
 
 ClientService::ClientService(api::Requests& requests, rpc::Server& server, Metrics& metrics,
-                             net::EventLoop& loop, const api::AccessRules* access)
+                             net::EventLoop& loop, const access::AccessRules* access)
     : requests_(requests),
       counts_(server, metrics),
       status_(requests, metrics, loop),

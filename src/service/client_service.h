@@ -31,7 +31,7 @@ class ClientService {
   // passed by reference must outlive the service, here and below; so must `access`, if there are
   // rules.
   ClientService(api::Requests& requests, rpc::Server& server, Metrics& metrics,
-                net::EventLoop& loop, const api::AccessRules* access = nullptr);
+                net::EventLoop& loop, const access::AccessRules* access = nullptr);
   ClientService(const ClientService&) = delete;
   ClientService& operator=(const ClientService&) = delete;
 

@@ -9,7 +9,7 @@
 namespace rkv::service {
 namespace {
 
-using api::Needs;
+using access::Needs;
 
 Needs::Keys one_key(Right right, std::string_view key) { return {right, key, {}, true}; }
 

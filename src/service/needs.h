@@ -2,24 +2,24 @@
 
 #include <kv.h>
 
-#include "api/access_rules.h"
+#include "access/access_rules.h"
 
 namespace rkv::service {
 
 // The terms in which procedures.h states the rights that a call needs. The results refer to the
 // arguments. Only needs_admin() sets Needs::procedure.
 
-using api::Right;
-using Standing = api::Needs::Standing;
+using access::Right;
+using Standing = access::Needs::Standing;
 
-api::Needs needs_standing(Standing standing);
+access::Needs needs_standing(Standing standing);
 // For a form of a call that only an admin may use. `form` names it in a refusal.
-api::Needs needs_admin(const char* form);
-api::Needs needs_key(Right right, const kv_key& key);
+access::Needs needs_admin(const char* form);
+access::Needs needs_key(Right right, const kv_key& key);
 // The whole range, also for a later page: a token is no permission. `is_one`: only the key `first`.
-api::Needs needs_range(Right right, const kv_bound& first, const kv_bound& end,
-                       bool is_one = false);
+access::Needs needs_range(Right right, const kv_bound& first, const kv_bound& end,
+                          bool is_one = false);
 // The keys of both branches: which one runs would tell something of the state.
-api::Needs needs_keys_of(const kv_transaction& transaction);
+access::Needs needs_keys_of(const kv_transaction& transaction);
 
 }  // namespace rkv::service

@@ -10,11 +10,11 @@
 #include <utility>
 #include <vector>
 
-#include "etcd/ranges.h"
-#include "etcd/request_parser.h"
-#include "etcd/session.h"
-#include "etcd/txn_path.h"
-#include "etcd/txn_plan.h"
+#include "etcd/keys/txn_path.h"
+#include "etcd/keys/txn_plan.h"
+#include "etcd/proto/ranges.h"
+#include "etcd/transport/request_parser.h"
+#include "etcd/transport/session.h"
 #include "fuzz.h"
 
 namespace rkv::fuzz {
@@ -24,24 +24,25 @@ void plan_late_reads(const etcd::Steps& steps) {
   for (int i = 0; i < steps.size(); ++i) {
     const std::optional<etcd::LateRead> read = etcd::late_read_of(steps, i, 9);
     if (!read) continue;
-    RKV_CHECK(etcd::check_range(read->call).ok() && read->call.revision() > 0, "a read is valid");
-    etcd::pb::RangeReply reply;
-    etcd::redo_steps(steps, i, 9, read->call, reply);
-    const kv::Range span = etcd::span_of(read->call.key(), read->call.range_end());
-    for (const etcd::pb::Pair& pair : reply.kvs()) {
+    RKV_CHECK(etcd::check_range(read->request).ok() && read->request.revision() > 0,
+              "a read is valid");
+    etcd::pb::RangeResponse reply;
+    etcd::redo_steps(steps, i, 9, read->request, reply);
+    const kv::Range span = etcd::span_of(read->request.key(), read->request.range_end());
+    for (const etcd::pb::KeyValue& pair : reply.kvs()) {
       RKV_CHECK(span.contains(pair.key()), "a range has only its keys");
     }
     etcd::finish_range(steps[i].request_range(), reply);
   }
 }
 
-void plan_txn(const etcd::pb::TxnCall& call) {
+void plan_txn(const etcd::pb::TxnRequest& call) {
   if (!etcd::check_txn(call).ok()) return;
   etcd::TxnPath path(call);
-  std::optional<etcd::pb::TxnCall> probe = path.next_probe();
-  const etcd::pb::TxnCall plain = !etcd::needs_probes(call) ? call
-                                  : probe                   ? std::move(*probe)
-                                                            : path.take_plain();
+  std::optional<etcd::pb::TxnRequest> probe = path.next_probe();
+  const etcd::pb::TxnRequest plain = !etcd::needs_probes(call) ? call
+                                     : probe                   ? std::move(*probe)
+                                                               : path.take_plain();
   const StatusCode code = kv::validate_transaction(etcd::native_of(plain), kLargeBounds).code();
   RKV_CHECK(code == StatusCode::kOk || code == StatusCode::kOverLimit, "rkv takes the plan");
   plan_late_reads(plain.success());
@@ -51,7 +52,7 @@ void plan_txn(const etcd::pb::TxnCall& call) {
 class EchoStream final : public etcd::Stream {
  public:
   explicit EchoStream(etcd::Call& call) : call_(call) {}
-  void take(etcd::Message& request) override { call_.send(request); }
+  void on_request(etcd::Message& request) override { call_.send(request); }
   void on_input_end() override { call_.end(etcd::kStopping); }
   void on_room() override {}
   std::size_t bytes() const override { return 0; }
@@ -63,7 +64,7 @@ class EchoStream final : public etcd::Stream {
 class EchoService final : public etcd::Service {
  public:
   void run(const etcd::Method& method, etcd::Message& request, etcd::CallPointer call) override {
-    if (method.id == etcd::Method::Id::kTxn) plan_txn(static_cast<etcd::pb::TxnCall&>(request));
+    if (method.id == etcd::Method::Id::kTxn) plan_txn(static_cast<etcd::pb::TxnRequest&>(request));
     if (method.id == etcd::Method::Id::kPut) return late.push_back(std::move(call));
     call->answer(request);
   }
@@ -80,7 +81,7 @@ void run_etcd_session(std::string_view input) {
   Taker taker(input);
   const std::size_t piece = 1 + std::size_t{taker.take_byte()};
   if (piece % 2 == 0) {
-    etcd::pb::TxnCall call;
+    etcd::pb::TxnRequest call;
     if (etcd::parse_binary(taker.rest(), call).ok()) plan_txn(call);
     return;
   }
@@ -100,7 +101,7 @@ void run_etcd_session(std::string_view input) {
   session.reset();
   for (const etcd::CallPointer& call : service.late) {
     RKV_CHECK(!call->is_open(), "a call ends with its session");
-    call->answer(etcd::pb::Nothing());
+    call->answer(etcd::pb::Empty());
   }
 }
 

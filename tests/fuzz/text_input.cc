@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/access_file.h"
+#include "access/access_file.h"
 #include "base/bytes.h"
 #include "base/dump_format.h"
 #include "base/limits.h"
@@ -65,9 +65,9 @@ void check_replicas_file(std::string_view text) {
 // ---- access files -------------------------------------------------------------------------------
 
 void check_access_file(std::string_view text) {
-  const auto lines = api::parse_access_file(std::string(text), "file");
+  const auto lines = access::parse_access_file(std::string(text), "file");
   if (!lines.ok()) return check_reason(lines.status());
-  for (const api::AccessLine& line : lines.value()) {
+  for (const access::AccessLine& line : lines.value()) {
     RKV_CHECK(line.is_admin != (line.may_read || line.may_write), "a line has one kind of rights");
     RKV_CHECK(line.prefix.size() <= kKeySizeMax, "a prefix fits a key");
   }

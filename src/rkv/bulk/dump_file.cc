@@ -97,7 +97,7 @@ Status sync_folder_of(const std::string& path) {
   return error == 0 ? Status() : system_failure(path, error);
 }
 
-bool exists(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
+bool exists(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
 
 std::optional<DumpCheckpoint> parse_checkpoint(const std::string& text) {
   const Json json = parse_json(text);

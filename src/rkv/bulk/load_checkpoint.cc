@@ -32,7 +32,7 @@ LoadCheckpoint::LoadCheckpoint(const std::string& path, const FileStamp& stamp, 
       form_(std::move(form)) {}
 
 Status LoadCheckpoint::read() {
-  if (access(checkpoint_path_.c_str(), F_OK) != 0) return Status();
+  if (::access(checkpoint_path_.c_str(), F_OK) != 0) return Status();
   const Result<std::string> text = read_file(checkpoint_path_, kLoadCheckpointSizeMax);
   if (!text.ok()) return text.status();
   const auto refused = [this](std::string_view why) {

@@ -168,7 +168,7 @@ Status check_plot_file(const std::string& name) {
     return Status::invalid("--plot needs the name of a file");
   }
   const std::filesystem::path folder = path.has_parent_path() ? path.parent_path() : ".";
-  if (access(folder.c_str(), W_OK) == 0) return Status();
+  if (::access(folder.c_str(), W_OK) == 0) return Status();
   return Status::invalid(
       fmt::format("--plot: cannot write into {}", printable(folder.string(), 300)));
 }

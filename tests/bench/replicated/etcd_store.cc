@@ -189,7 +189,7 @@ bool EtcdStore::installed() {
   std::istringstream folders(path == nullptr ? "" : path);
   std::string folder;
   while (std::getline(folders, folder, ':')) {
-    if (access((folder + "/etcd").c_str(), X_OK) == 0) return true;
+    if (::access((folder + "/etcd").c_str(), X_OK) == 0) return true;
   }
   return false;
 }

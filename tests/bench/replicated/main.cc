@@ -115,7 +115,7 @@ void make_tables(const Options& options, const std::string& folder) {
   if (options.rates || options.watches || has_gateways) {
     check_installed(options.rates ? options.systems : two);
   }
-  if (has_gateways && access(options.gateway_program.c_str(), X_OK) != 0) {
+  if (has_gateways && ::access(options.gateway_program.c_str(), X_OK) != 0) {
     fail(("make bench builds the missing program " + options.gateway_program).c_str());
   }
   struct Section {

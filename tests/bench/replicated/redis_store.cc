@@ -134,7 +134,7 @@ std::size_t count_online(std::uint16_t port) {
 
 }  // namespace
 
-bool RedisStore::installed() { return access(kProgram, X_OK) == 0; }
+bool RedisStore::installed() { return ::access(kProgram, X_OK) == 0; }
 
 RedisStore::RedisStore(const std::string& folder, std::size_t replicas)
     : ports_(launch::free_ports(replicas)) {

@@ -157,7 +157,9 @@ std::string ask_state(std::uint16_t port) {
 
 }  // namespace
 
-bool ZookeeperStore::installed() { return access(kJava, X_OK) == 0 && access(kLibrary, R_OK) == 0; }
+bool ZookeeperStore::installed() {
+  return ::access(kJava, X_OK) == 0 && ::access(kLibrary, R_OK) == 0;
+}
 
 ZookeeperStore::ZookeeperStore(const std::string& folder, std::size_t replicas) {
   const std::vector<std::uint16_t> ports = launch::free_ports(3 * replicas);

@@ -1,4 +1,4 @@
-#include "etcd/ranges.h"
+#include "etcd/proto/ranges.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 
@@ -37,15 +37,15 @@ class EtcdRangesTest : public CppUnit::TestFixture {
   }
 
   void choosing_may_be_repeated() {
-    pb::RangeCall call;
-    call.set_sort_target(pb::RangeCall::MOD);
-    call.set_sort_order(pb::RangeCall::DESCEND);
+    pb::RangeRequest call;
+    call.set_sort_target(pb::RangeRequest::MOD);
+    call.set_sort_order(pb::RangeRequest::DESCEND);
     call.set_max_mod_revision(8);
     call.set_limit(2);
-    pb::RangeReply reply;
+    pb::RangeResponse reply;
     char key = 'a';
     for (const Position modified : {3, 7, 9, 5, 7, 7}) {
-      fill_pair(*reply.add_kvs(), std::string(1, key++), {"", 1, 1, modified});
+      fill_key_value(*reply.add_kvs(), std::string(1, key++), {"", 1, 1, modified});
       choose_pairs(call, reply);
     }
     CPPUNIT_ASSERT(reply.more() && reply.kvs_size() == 2);

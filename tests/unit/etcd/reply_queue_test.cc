@@ -1,4 +1,4 @@
-#include "etcd/reply_queue.h"
+#include "etcd/transport/reply_queue.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 #include <etcd.pb.h>
@@ -17,7 +17,7 @@ class ReplyQueueTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE_END();
 
   void a_head_and_its_parts_are_one_message() {
-    pb::RangeReply head;
+    pb::RangeResponse head;
     head.set_count(3);
     for (const std::size_t step : {1U, 7U, 100'000U}) {
       ReplyQueue queue(shared_);
@@ -30,7 +30,7 @@ class ReplyQueueTest : public CppUnit::TestFixture {
       CPPUNIT_ASSERT_EQUAL(
           std::string({0, 0, 0, static_cast<char>(size >> 8U), static_cast<char>(size)}),
           bytes.substr(0, ReplyQueue::kFrameHeadSize));
-      pb::RangeReply whole;
+      pb::RangeResponse whole;
       CPPUNIT_ASSERT(whole.ParseFromString(bytes.substr(ReplyQueue::kFrameHeadSize, size)));
       CPPUNIT_ASSERT(whole.count() == 3 && whole.kvs_size() == 3);
       CPPUNIT_ASSERT(whole.kvs(0).value().size() == 10 && whole.kvs(2).value().size() == 20);
@@ -45,7 +45,8 @@ class ReplyQueueTest : public CppUnit::TestFixture {
     ReplyQueue idler(shared_);
     {
       ReplyQueue lost(shared_);
-      for (ReplyQueue* const queue : {&reader, &idler, &lost}) queue->add(pb::RangeReply(), {part});
+      for (ReplyQueue* const queue : {&reader, &idler, &lost})
+        queue->add(pb::RangeResponse(), {part});
       CPPUNIT_ASSERT_EQUAL(2 * size, shared_);
     }
     take(reader, size);
@@ -56,7 +57,7 @@ class ReplyQueueTest : public CppUnit::TestFixture {
   }
 
   static std::shared_ptr<EncodedFields> part_of(std::size_t value_size) {
-    pb::RangeReply fields;
+    pb::RangeResponse fields;
     fields.add_kvs()->set_value(std::string(value_size, 'v'));
     return std::make_shared<EncodedFields>(fields);
   }

@@ -1,4 +1,4 @@
-#include "etcd/request_parser.h"
+#include "etcd/transport/request_parser.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 #include <etcd.pb.h>
@@ -28,25 +28,25 @@ class EtcdRequestParserTest : public CppUnit::TestFixture {
           R"({"k\u0065y":"YQ\u003d=","x":[{'"':"}"},-1.5,],"limit":1000.0,
                  "sort_order":"2","keys_only":true})"}) {
       const std::string step = std::string(R"({"request_range":)") + range + "}";
-      CPPUNIT_ASSERT_EQUAL(plain, read<pb::TxnCall>(R"({"success":[)" + step + "]}"));
-      CPPUNIT_ASSERT_EQUAL(plain, read<pb::TxnCall>(R"({"success":)" + step + "}"));
+      CPPUNIT_ASSERT_EQUAL(plain, read<pb::TxnRequest>(R"({"success":[)" + step + "]}"));
+      CPPUNIT_ASSERT_EQUAL(plain, read<pb::TxnRequest>(R"({"success":)" + step + "}"));
     }
     CPPUNIT_ASSERT_EQUAL(std::string("ID: 9223372036854775807"),
-                         read<pb::LeaseName>(R"({"ID":9223372036854775807})"));
+                         read<pb::LeaseRevokeRequest>(R"({"ID":9223372036854775807})"));
   }
 
   void base64_may_have_line_breaks() {
     CPPUNIT_ASSERT_EQUAL(std::string(R"(key: "abcd" value: "~~~~~~")"),
-                         read<pb::PutCall>(R"({"key":"YWJj\r\nZA=\n=\n","value":"fn5+fn5-"})"));
+                         read<pb::PutRequest>(R"({"key":"YWJj\r\nZA=\n=\n","value":"fn5+fn5-"})"));
     for (const std::string text : {"Y", "YQ=", "YQ===", "YQ==YQ==", "Y Q==", "=", "\\u0159Q=="}) {
       CPPUNIT_ASSERT_EQUAL(std::string("the field key must be a string in base64"),
-                           read<pb::PutCall>(R"({"key":")" + text + "\"}"));
+                           read<pb::PutRequest>(R"({"key":")" + text + "\"}"));
     }
   }
 
   void errors_name_the_field() {
     const auto expect = [](std::string_view json, const std::string& problem) {
-      CPPUNIT_ASSERT_EQUAL("the field " + problem, read<pb::TxnCall>(json));
+      CPPUNIT_ASSERT_EQUAL("the field " + problem, read<pb::TxnRequest>(json));
     };
     expect(R"({"x":1,"compare":[{"target":"VERSON","y":1}]})",
            "compare.target must be one of VERSION, CREATE, MOD, VALUE, LEASE");
@@ -62,23 +62,23 @@ class EtcdRequestParserTest : public CppUnit::TestFixture {
   void malformed_json_is_refused() {
     for (const char* const json : {"{", "{,}", "{'a", "{'a\\", "{'\\u12", "{a}", "{a:}", "{a:b}",
                                    "{a:1 b:2}", "{a:[1}", "{a:[,]}", "{'a\":1}"}) {
-      CPPUNIT_ASSERT_MESSAGE(json, read<pb::Nothing>(json).starts_with("the JSON is malformed"));
+      CPPUNIT_ASSERT_MESSAGE(json, read<pb::Empty>(json).starts_with("the JSON is malformed"));
     }
-    CPPUNIT_ASSERT(read<pb::Nothing>("{a:" + std::string(1000, '[')).ends_with("levels deep"));
+    CPPUNIT_ASSERT(read<pb::Empty>("{a:" + std::string(1000, '[')).ends_with("levels deep"));
   }
 
   void items_are_counted_behind_any_quotes() {
     for (const std::string head : {R"({'x':'"',y:[)", R"({"x":"'",y:[)", R"({'x':'\'}',y:[)"}) {
-      CPPUNIT_ASSERT_EQUAL(std::string(), read<pb::Nothing>(head + times(1000, "[],") + "]}"));
+      CPPUNIT_ASSERT_EQUAL(std::string(), read<pb::Empty>(head + times(1000, "[],") + "]}"));
       CPPUNIT_ASSERT_EQUAL(std::string(kTooLarge.text),
-                           read<pb::Nothing>(head + times(kRequestItemsMax, "1,") + "]}"));
+                           read<pb::Empty>(head + times(kRequestItemsMax, "1,") + "]}"));
     }
   }
 
   void binary_fields_are_counted_and_unknown_ones_dropped() {
-    pb::TxnCall txn;
+    pb::TxnRequest txn;
     for (std::size_t i = 0; i < kRequestItemsMax / 2; ++i) txn.add_success()->mutable_request_put();
-    pb::TxnCall parsed;
+    pb::TxnRequest parsed;
     CPPUNIT_ASSERT(parse_binary(txn.SerializeAsString(), parsed).ok());
     txn.add_compare();
     parsed.Clear();
@@ -86,7 +86,7 @@ class EtcdRequestParserTest : public CppUnit::TestFixture {
 
     // Field 15 is unknown, and field 1 has the wrong type.
     for (const char* const unknown : {"\x7a\x01z", "\x0a\x01z"}) {
-      pb::LeaseName name;
+      pb::LeaseRevokeRequest name;
       CPPUNIT_ASSERT(parse_binary(std::string("\x08\x07") + unknown, name).ok());
       CPPUNIT_ASSERT_EQUAL(std::string("\x08\x07"), name.SerializeAsString());
     }

@@ -1,0 +1,56 @@
+#include "etcd/auth/auth_config.h"
+
+#include <sys/stat.h>
+
+#include <utility>
+#include <vector>
+
+#include "net/files.h"
+
+namespace rkv::etcd {
+namespace {
+
+Result<Users> read_users(const std::string& path) {
+  Result<std::string> bytes = net::read_file(path, Users::kFileSizeMax);
+  if (!bytes.ok()) return Status::invalid("--users " + bytes.status().reason());
+  struct stat facts = {};
+  if (stat(path.c_str(), &facts) == 0 && (facts.st_mode & S_IROTH) != 0) {
+    return Status::invalid("--users " + path +
+                           ": everybody can read it, and so log in as any user: chmod o-r");
+  }
+  return Users::parse(std::move(bytes).value(), path);
+}
+
+}  // namespace
+
+Result<AuthConfig> AuthConfig::load(const std::string& access_file, const std::string& users_file) {
+  AuthConfig auth;
+  if (access_file.empty()) {
+    if (users_file.empty()) return auth;
+    return Status::invalid("--users needs --access, with a line 'user NAME ...' for each user");
+  }
+  auth.access_file_ = access_file;
+  auth.users_file_ = users_file;
+  Result<access::AccessRules> rules = access::AccessRules::read(access_file);
+  if (!rules.ok()) return rules.status();
+  auth.rules_ = std::move(rules).value();
+  if (users_file.empty()) return auth;
+  Result<Users> users = read_users(users_file);
+  if (!users.ok()) return users.status();
+  auth.users_ = std::move(users).value();
+  return auth;
+}
+
+void AuthConfig::reload(Logger& logger) {
+  if (!rules_) return;
+  Result<AuthConfig> next = load(access_file_, users_file_);
+  has_reload_failed_ = !next.ok();
+  if (!next.ok()) {
+    return logger.error("reload failed: {}; the old rules and users stay in force",
+                        next.status().reason());
+  }
+  *this = std::move(next).value();
+  logger.info("reloaded the access rules{}", users_.empty() ? "" : " and the users");
+}
+
+}  // namespace rkv::etcd

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "access/access_rules.h"
+#include "base/log.h"
+#include "base/status.h"
+#include "etcd/auth/users.h"
+
+namespace rkv::etcd {
+
+// The files of --access and --users: who may call the gateway. For one thread.
+class AuthConfig {
+ public:
+  // Without files, everybody has all rights of the gateway.
+  AuthConfig() = default;
+  // An empty path: there is no such file. kInvalid, with a reason that names the option.
+  static Result<AuthConfig> load(const std::string& access_file, const std::string& users_file);
+  // Reads both files again, and logs the outcome. After a failure both stay as they were.
+  void reload(Logger& logger);
+
+  // Null without --access.
+  const access::AccessRules* rules() const { return rules_ ? &*rules_ : nullptr; }
+  const Users& users() const { return users_; }
+  bool has_reload_failed() const { return has_reload_failed_; }
+
+ private:
+  std::string access_file_;
+  std::string users_file_;
+  std::optional<access::AccessRules> rules_;
+  Users users_;
+  bool has_reload_failed_ = false;
+};
+
+}  // namespace rkv::etcd

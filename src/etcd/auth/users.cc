@@ -1,0 +1,93 @@
+#include "etcd/auth/users.h"
+
+#include <fmt/format.h>
+#include <openssl/crypto.h>
+#include <openssl/hmac.h>
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <sstream>
+#include <utility>
+
+#include "access/access_file.h"
+#include "base/bytes.h"
+#include "base/plain_text.h"
+
+namespace rkv::etcd {
+namespace {
+
+// How a hash begins, and the length of its part behind the last $.
+constexpr std::array<std::pair<std::string_view, std::size_t>, 6> kHashKinds = {
+    {{"$2a$", 53}, {"$2b$", 53}, {"$2y$", 53}, {"$5$", 43}, {"$6$", 86}, {"$y$", 43}}};
+
+std::string_view without_blanks(std::string_view text) {
+  text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
+  return text.substr(0, text.find_last_not_of(" \t\r") + 1);
+}
+
+Result<User> user_of_line(std::string_view line) {
+  const std::size_t colon = line.find(':');
+  if (colon == 0 || colon > access::kAccessNameSizeMax)
+    return Status::invalid("a line is NAME:HASH");
+  User user{std::string(without_blanks(line.substr(0, colon))),
+            std::string(without_blanks(line.substr(colon + 1))),
+            {}};
+  const auto is_its_kind = [&hash = user.hash](const auto& kind) {
+    return hash.starts_with(kind.first) && hash.size() - hash.rfind('$') - 1 == kind.second;
+  };
+  if (std::ranges::none_of(kHashKinds, is_its_kind)) {
+    return Status::invalid(
+        "this is no whole hash of bcrypt, yescrypt or SHA-2: make it with 'htpasswd -B -C 10'");
+  }
+  user.token =
+      to_hex(user.name) + "." + to_hex(keyed_digest(user.hash, "rkv-etcd token 1" + user.name));
+  return user;
+}
+
+}  // namespace
+
+Result<Users> Users::parse(std::string bytes, const std::string& file_name) {
+  const Result<std::string> text = to_plain_text(std::move(bytes));
+  if (!text.ok()) return Status::invalid(file_name + ": " + text.status().reason());
+  Users users;
+  std::istringstream lines(text.value());
+  std::string whole;
+  for (std::size_t number = 1; std::getline(lines, whole); ++number) {
+    const std::string_view line = without_blanks(whole);
+    if (line.empty() || line.starts_with('#')) continue;
+    const Result<User> user = user_of_line(line);
+    if (user.ok() && users.by_name_.emplace(user.value().name, user.value()).second) continue;
+    return Status::invalid(
+        fmt::format("{}:{}: {}", file_name, number,
+                    user.ok() ? "this user comes twice" : user.status().reason()));
+  }
+  // An editor empties a file before it writes it.
+  if (users.empty()) return Status::invalid(file_name + ": it has no user");
+  return users;
+}
+
+const User* Users::named(std::string_view name) const {
+  const auto found = by_name_.find(name);
+  return found == by_name_.end() ? nullptr : &found->second;
+}
+
+const User* Users::with_token(std::string_view token) const {
+  const User* const user = named(from_hex(token.substr(0, token.find('.'))).value_or(""));
+  return user != nullptr && is_same_secret(user->token, token) ? user : nullptr;
+}
+
+std::string keyed_digest(std::string_view key, std::string_view text) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  unsigned size = 0;
+  HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
+       reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data(), &size);
+  RKV_CHECK(size != 0, "OpenSSL has HMAC");
+  return {digest.begin(), digest.begin() + size};
+}
+
+bool is_same_secret(std::string_view one, std::string_view other) {
+  return one.size() == other.size() && CRYPTO_memcmp(one.data(), other.data(), one.size()) == 0;
+}
+
+}  // namespace rkv::etcd

@@ -1,0 +1,48 @@
+#include "etcd/heartbeat.h"
+
+#include <utility>
+
+#include "base/recent.h"
+
+namespace rkv::etcd {
+namespace {
+
+// For the other kinds, a replica names the gateway by the address that its calls come from.
+std::string specific_host_of(const net::Address& own) {
+  const std::string host = own.host();
+  return host == "0.0.0.0" || host == "::" ? "" : host;
+}
+
+}  // namespace
+
+Heartbeat::Heartbeat(Upstream& upstream, client::Target target, const net::Address& own)
+    : upstream_(upstream), target_(std::move(target)), call_{specific_host_of(own), own.port()} {
+  ask_for_replicas();
+}
+
+void Heartbeat::ask_for_replicas() {
+  timer_ = upstream_.loop().add_timer(upstream_.loop().now() + kGatewayCallInterval,
+                                      [this] { ask_for_replicas(); });
+  const auto take = [this, alive = std::weak_ptr(alive_)](const Result<client::ReplicaList>& list) {
+    if (!alive.expired() && list.ok()) tell(client::servers_of(list.value().replicas));
+  };
+  upstream_.renewals().call(client::AskReplicas(), take, {kGatewayCallInterval});
+  // This host may not reach the replicas at the addresses of their list.
+  upstream_.renewals().call(call_, [](const auto& /*answer*/) {}, {kGatewayCallInterval});
+}
+
+void Heartbeat::tell(const std::vector<client::Server>& servers) {
+  auto former = std::exchange(clients_, {});
+  for (const client::Server& server : servers) {
+    std::unique_ptr<client::AsyncClient>& client = clients_[server.name()];
+    if (client == nullptr) client = std::move(former[server.name()]);
+    if (client == nullptr) {
+      client = std::make_unique<client::AsyncClient>(
+          upstream_.loop(), target_.with_servers({server}),
+          client::ClientOptions{.retry_until_deadline = false, .discover = false});
+    }
+    client->call(call_, [](const auto& /*answer*/) {}, {kGatewayCallInterval});
+  }
+}
+
+}  // namespace rkv::etcd

@@ -1,0 +1,236 @@
+#include "etcd/keys/range_read.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "base/limits.h"
+#include "etcd/proto/ranges.h"
+
+namespace rkv::etcd {
+namespace {
+
+constexpr std::size_t kPairCost = 160;  // bytes of a pair beside its key and value, roughly
+constexpr int kRangeAttemptsMax = 3;    // a read of the present begins again if its history is gone
+
+client::CallOptions read_options_of(UnaryCall& call, const pb::RangeRequest& request) {
+  client::CallOptions options = call.options();
+  if (!request.serializable()) return options;
+  call.upstream.ranges().saw(call.upstream.seen());
+  options.consistency = client::Consistency::kSequential;
+  return options;
+}
+
+void read_key(UnaryCallPointer call, pb::RangeRequest request, RangeDone done) {
+  client::AsyncClient& client = call->upstream.ranges();
+  const client::CallOptions options = read_options_of(*call, request);
+  std::string key = request.key();
+  const Upstream::Mark mark = call->upstream.mark();
+  auto take = [call = std::move(call), mark, request = std::move(request),
+               done = std::move(done)](client::ReadOutcome read) mutable {
+    const bool is_answer = read.status.ok() || read.status.code() == StatusCode::kNotFound;
+    call->upstream.check(mark, read, is_answer && !request.serializable());
+    pb::RangeResponse reply;
+    if (read.status.ok()) {
+      fill_key_value(*reply.add_kvs(), std::move(*request.mutable_key()), std::move(read.entry));
+      reply.set_count(1);
+      finish_range(request, reply);
+    } else if (!is_answer) {
+      return done(call->upstream.error_for(read.status), reply);
+    }
+    call->upstream.fill(*reply.mutable_header(), read.position);
+    done({}, reply);
+  };
+  client.call(client::Get{std::move(key)}, std::move(take), options);
+}
+
+// It collects entries until it has all that the reply needs, and then counts the rest. With
+// `parts`, the pairs go there instead of into the reply.
+class RangeRead : public std::enable_shared_from_this<RangeRead> {
+ public:
+  RangeRead(UnaryCallPointer call, pb::RangeRequest request, RangeDone done,
+            std::shared_ptr<ReplyParts> parts)
+      : call_(std::move(call)),
+        request_(std::move(request)),
+        done_(std::move(done)),
+        parts_(std::move(parts)) {}
+
+  void begin() {
+    ++attempts_;
+    reply_.Clear();
+    if (parts_ != nullptr) parts_->clear();
+    pairs_ = 0;
+    query_ = {};
+    query_.range = span_of(request_.key(), request_.range_end());
+    query_.revision = static_cast<Position>(std::max<std::int64_t>(request_.revision(), 0));
+    query_.one_page = query_.revision == 0;
+    query_.reverse = request_.sort_order() == pb::RangeRequest::DESCEND &&
+                     is_in_key_order(request_) && !request_.count_only();
+    query_.what = request_.count_only()    ? client::RangeWhat::kCount
+                  : needs_values(request_) ? client::RangeWhat::kEntries
+                                           : client::RangeWhat::kKeys;
+    if (query_.revision != 0 && missing() != INT64_MAX && !is_counting()) {
+      known_count_ = call_->upstream.rest_counts().take(query_.revision, query_.range);
+    }
+    ask();
+  }
+
+ private:
+  bool is_counting() const { return query_.what == client::RangeWhat::kCount; }
+  // The entries that are still needed, if the first ones are the answer.
+  std::int64_t missing() const {
+    if (request_.limit() <= 0 || !is_in_key_order(request_)) return INT64_MAX;
+    return request_.limit() - pairs_;
+  }
+
+  void ask() {
+    const bool is_limited = !is_counting() && missing() < std::int64_t{kEntriesMax};
+    query_.limit = is_limited ? static_cast<std::uint32_t>(missing()) : 0;
+    call_->upstream.ranges().call(
+        client::ReadPage{query_},
+        [self = shared_from_this(), mark = call_->upstream.mark()](client::PageOutcome page) {
+          self->take(mark, std::move(page));
+        },
+        read_options_of(*call_, request_));
+  }
+
+  void take(const Upstream::Mark& mark, client::PageOutcome page) {
+    const bool is_present = page.status.ok() && query_.revision == 0 && !request_.serializable();
+    call_->upstream.check(mark, page, is_present);
+    // A revision and the pages of one reply must be of one cluster.
+    if (mark.generation != call_->upstream.generation())
+      return fail({StatusCode::kRevisionGone, "a new cluster"});
+    if (!page.status.ok()) return fail(page.status);
+    if (is_compacted_) return done_(kCompacted, reply_);
+    if (!reply_.has_header()) {
+      call_->upstream.ranges().saw(page.present);
+      const Position present = query_.revision == 0 ? page.position : call_->upstream.seen();
+      call_->upstream.fill(*reply_.mutable_header(), present);
+    }
+    const std::string last = page.entries.empty() ? "" : page.entries.back().key;
+    if (const Error error = add(page); !error.ok()) return done_(error, reply_);
+    if (page.next.empty()) return finish();
+    if (!call_->is_wanted()) return done_(kTooLate, reply_);
+    if (!last.empty()) {
+      query_.range = span_behind(query_.range, last, query_.reverse);
+      query_.token.clear();
+    } else if (query_.one_page) {
+      reply_.set_count(0);  // a count has no key to go on from
+    } else {
+      query_.token = std::move(page.next);
+    }
+    query_.revision = page.position;
+    query_.one_page = false;
+    missing() <= 0 && !is_counting() ? count_rest() : ask();
+  }
+
+  void count_rest() {
+    query_.what = client::RangeWhat::kCount;
+    query_.reverse = false;  // a replica counts faster forward
+    if (!known_count_) return ask();
+    reply_.set_count(*known_count_);
+    finish();
+  }
+
+  Error add(client::PageOutcome& page) {
+    reply_.set_count(reply_.count() + static_cast<std::int64_t>(page.count));
+    pairs_ += std::ssize(page.entries);
+    if (parts_ != nullptr) return add_part(page);
+    for (client::RangeEntry& each : page.entries) {
+      size_ += kPairCost + each.key.size() + each.entry.value.size();
+      fill_key_value(*reply_.add_kvs(), std::move(each.key), std::move(each.entry));
+    }
+    // What cannot be in the reply is dropped as soon as that pays.
+    if (!is_in_key_order(request_) && request_.limit() > 0 &&
+        reply_.kvs_size() / 2 > request_.limit()) {
+      choose_pairs(request_, reply_);
+      size_ = 0;
+      for (const pb::KeyValue& each : reply_.kvs()) {
+        size_ += kPairCost + each.key().size() + each.value().size();
+      }
+    }
+    return hold();
+  }
+
+  Error add_part(client::PageOutcome& page) {
+    if (page.entries.empty()) return {};
+    pb::RangeResponse part;
+    for (client::RangeEntry& each : page.entries) {
+      fill_key_value(*part.add_kvs(), std::move(each.key), std::move(each.entry));
+    }
+    size_ += parts_->emplace_back(std::make_shared<EncodedFields>(part))->bytes.size();
+    return hold();
+  }
+
+  Error hold() {
+    if (size_ <= held_) return {};
+    const std::size_t growth = size_ - held_;
+    held_ = size_;
+    return call_->hold(growth, parts_ != nullptr);
+  }
+
+  void finish() {
+    finish_range(request_, reply_);
+    if (is_in_key_order(request_) && !request_.count_only()) {
+      reply_.set_more(reply_.count() > pairs_);
+      if (reply_.more()) {
+        call_->upstream.rest_counts().remember(query_.revision, query_.range,
+                                               reply_.count() - pairs_);
+      }
+    }
+    done_({}, reply_);
+  }
+
+  void fail(const Status& status) {
+    if (status.code() == StatusCode::kRevisionGone && request_.revision() <= 0) {
+      size_ = 0;
+      return attempts_ < kRangeAttemptsMax ? begin() : done_(kTooManyRequests, reply_);
+    }
+    const bool is_future = status.code() == StatusCode::kInvalid && request_.revision() > 0;
+    done_(is_future ? kFutureRevision : call_->upstream.error_for(status), reply_);
+  }
+
+  const UnaryCallPointer call_;
+  const pb::RangeRequest request_;
+  const bool is_compacted_ =  // when the call came
+      request_.revision() > 0 && std::cmp_less(request_.revision(), call_->upstream.compacted());
+  RangeDone done_;
+  const std::shared_ptr<ReplyParts> parts_;
+  client::RangeQuery query_;  // its range begins behind the last pair
+  pb::RangeResponse reply_;
+  std::int64_t pairs_ = 0;                   // that were read
+  std::optional<std::int64_t> known_count_;  // of the whole range
+  std::size_t size_ = 0;                     // of the reply
+  std::size_t held_ = 0;                     // the highest size so far
+  int attempts_ = 0;
+};
+
+bool is_of_present_key(const pb::RangeRequest& request) {
+  return request.range_end().empty() && request.revision() <= 0 &&
+         request.key().size() <= kLargeBounds.key_size;
+}
+
+}  // namespace
+
+void read_range(UnaryCallPointer call, pb::RangeRequest request, RangeDone done) {
+  if (is_of_present_key(request))
+    return read_key(std::move(call), std::move(request), std::move(done));
+  std::make_shared<RangeRead>(std::move(call), std::move(request), std::move(done), nullptr)
+      ->begin();
+}
+
+void answer_range(const UnaryCallPointer& call, pb::RangeRequest request) {
+  const bool has_parts =
+      !is_of_present_key(request) && is_in_key_order(request) && !call->transport().is_json;
+  const auto parts = has_parts ? std::make_shared<ReplyParts>() : nullptr;
+  auto answer = [call, parts](const Error& error, const pb::RangeResponse& reply) {
+    if (!error.ok()) return call->fail(error);
+    parts == nullptr ? call->answer(reply) : call->transport().answer(reply, *parts);
+  };
+  if (!has_parts) return read_range(call, std::move(request), std::move(answer));
+  std::make_shared<RangeRead>(call, std::move(request), std::move(answer), parts)->begin();
+}
+
+}  // namespace rkv::etcd

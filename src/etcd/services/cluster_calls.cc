@@ -1,0 +1,156 @@
+#include "etcd/services/cluster_calls.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "base/bytes.h"
+#include "client/cluster_verdict.h"
+#include "net/address.h"
+
+namespace rkv::etcd {
+namespace {
+
+// Clients choose their calls by the version. Kubernetes asks for progress only from 3.5.13 on.
+constexpr const char* kEtcdVersion = "3.5.16";
+constexpr const char* kEtcdClusterVersion = "3.5.0";
+constexpr Duration kHealthTimeout = seconds(3);
+
+pb::MemberListResponse members_of(std::vector<ReplicaAddress> replicas,
+                                  const Advertised& advertised) {
+  std::ranges::sort(replicas, {}, &ReplicaAddress::id);
+  pb::MemberListResponse reply;
+  for (const ReplicaAddress& each : replicas) {
+    pb::Member& node = *reply.add_members();
+    const std::string host = printable(each.host, kHostSizeMax);
+    node.set_id(each.id.value);
+    node.set_name("rkv" + std::to_string(each.id.value));
+    node.add_peerurls("http://" + net::join_host_port(host, each.peer_port));
+    if (!advertised.urls.empty()) continue;
+    node.add_clienturls(advertised.scheme + net::join_host_port(host, advertised.port));
+  }
+  // Each member gets a URL, and each URL a member.
+  const std::size_t count = std::max(replicas.size(), advertised.urls.size());
+  for (std::size_t i = 0; i < count && !replicas.empty() && !advertised.urls.empty(); ++i) {
+    reply.mutable_members(static_cast<int>(i % replicas.size()))
+        ->add_clienturls(advertised.urls[i % advertised.urls.size()]);
+  }
+  return reply;
+}
+
+void answer_with_header(const UnaryCallPointer& call) {
+  pb::HeaderResponse reply;
+  call->answer(reply, call->upstream.seen());
+}
+
+class ServingWatch final : public ServerStream {
+ public:
+  using ServerStream::ServerStream;
+  ~ServingWatch() override { upstream().loop().cancel_timer(timer_); }
+  ServingWatch(const ServingWatch&) = delete;
+  ServingWatch& operator=(const ServingWatch&) = delete;
+
+ private:
+  void begin(const Message& /*request*/) override { look(); }
+  void look() {
+    const pb::HealthCheckResponse reply = serving_of(upstream());
+    if (call().has_room() && std::exchange(sent_, reply.status()) != reply.status()) {
+      call().send(reply);
+    }
+    timer_ = upstream().loop().add_timer(upstream().loop().now() + seconds(1), [this] { look(); });
+  }
+
+  pb::HealthCheckResponse::ServingStatus sent_ = pb::HealthCheckResponse::UNKNOWN;
+  net::EventLoop::TimerId timer_ = 0;
+};
+
+}  // namespace
+
+void serve_members(const UnaryCallPointer& call, const Advertised& advertised) {
+  const auto answer = [call, advertised](const Result<client::ReplicaList>& list) {
+    if (!list.ok()) return call->fail(list.status());
+    pb::MemberListResponse reply = members_of(list.value().replicas, advertised);
+    call->answer(reply, call->upstream.seen());
+  };
+  call->upstream.calls().call(client::AskReplicas(), answer, call->options());
+}
+
+void serve_status(const UnaryCallPointer& call) {
+  const auto answer = [call,
+                       mark = call->upstream.mark()](const Result<client::ReplicaStatus>& result) {
+    if (!result.ok()) return call->fail(result.status());
+    const client::ReplicaStatus& status = result.value();
+    const client::PaxosStatus paxos = status.paxos.value_or(client::PaxosStatus());
+    pb::StatusResponse reply;
+    reply.set_version(kEtcdVersion);
+    const auto bytes = [&status](const char* name) {
+      return static_cast<std::int64_t>(counter_of(status, name).value_or(0));
+    };
+    reply.set_dbsizeinuse(std::max<std::int64_t>(bytes("size_bytes"), 1));
+    reply.set_dbsize(std::max(bytes("disk_state_bytes"), reply.dbsizeinuse()));
+    reply.set_leader(status.leader.value);
+    reply.set_raftindex(std::max(paxos.chosen, status.applied));
+    reply.set_raftappliedindex(status.applied);
+    if (status.leader == ReplicaId()) reply.add_errors(std::string(kNoLeader.text));
+    if (!status.problem.empty()) reply.add_errors(printable(status.problem, kReasonSizeMax));
+    call->upstream.check(mark, status);
+    call->upstream.fill(*reply.mutable_header(), call->upstream.seen());
+    reply.set_raftterm(reply.header().raft_term());
+    reply.mutable_header()->set_member_id(status.replica.value);
+    call->answer(reply);
+  };
+  call->upstream.calls().call(client::AskStatus(), answer, call->options());
+}
+
+// rkv has no alarm that somebody must clear, so the list is always empty.
+void serve_alarm(const UnaryCallPointer& call, const pb::AlarmRequest& request) {
+  request.action() == pb::AlarmRequest::ACTIVATE ? call->fail(kNoAlarms) : answer_with_header(call);
+}
+
+// rkv frees its space by itself.
+void serve_defragment(const UnaryCallPointer& call) { answer_with_header(call); }
+
+void serve_auth_status(const UnaryCallPointer& call, bool has_users) {
+  pb::AuthStatusResponse reply;
+  reply.set_enabled(has_users);
+  call->answer(reply, call->upstream.seen());
+}
+
+void serve_version(Call& call) {
+  pb::VersionResponse reply;
+  reply.set_etcdserver(kEtcdVersion);
+  reply.set_etcdcluster(kEtcdClusterVersion);
+  call.answer(reply);
+}
+
+// A serializable check needs only one replica that answers.
+void serve_health(const UnaryCallPointer& call, bool is_text) {
+  const auto answer = [call, is_text](bool is_healthy) {
+    if (!is_healthy) return call->fail(kNoLeader);
+    pb::HealthResponse reply;
+    reply.set_health("true");
+    is_text ? call->transport().answer_text(kPlainTextType, "ok\n") : call->answer(reply);
+  };
+  client::AsyncClient& client = call->upstream.calls();
+  if (call->transport().is_serializable) {
+    return client.call(client::AskStatus(), [answer](const auto& status) { answer(status.ok()); },
+                       {kHealthTimeout});
+  }
+  client.call(client::TryHealth(),
+              [answer](const auto& read) { answer(read.ok() && read.value().was_made); },
+              {kHealthTimeout});
+}
+
+pb::HealthCheckResponse serving_of(const Upstream& upstream) {
+  pb::HealthCheckResponse reply;
+  reply.set_status(upstream.is_ready() && upstream.has_leader()
+                       ? pb::HealthCheckResponse::SERVING
+                       : pb::HealthCheckResponse::NOT_SERVING);
+  return reply;
+}
+
+std::shared_ptr<Stream> open_serving_watch(StreamParts parts) {
+  return std::make_shared<ServingWatch>(std::move(parts));
+}
+
+}  // namespace rkv::etcd

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <etcd.pb.h>
+
+#include <memory>
+
+#include "etcd/auth/server_stream.h"
+#include "etcd/upstream/unary_call.h"
+
+namespace rkv::etcd {
+
+// etcd's services Lock and Election. Each contender puts the key NAME/LEASE on its lease, and the
+// key that was created first wins. etcdctl and `rkv lock` do the same by themselves, so all of them
+// exclude each other.
+
+// Lock and Campaign. A contender that leaves before it has won takes its key back.
+std::shared_ptr<Stream> open_lock(StreamParts parts);
+std::shared_ptr<Stream> open_observer(StreamParts parts);
+
+// Each ends its call.
+void serve_unlock(const UnaryCallPointer& call, const pb::UnlockRequest& request);
+void serve_proclaim(const UnaryCallPointer& call, const pb::ProclaimRequest& request);
+void serve_resign(const UnaryCallPointer& call, const pb::ProclaimRequest& request);
+void serve_leader(const UnaryCallPointer& call, const pb::CampaignRequest& request);
+
+}  // namespace rkv::etcd

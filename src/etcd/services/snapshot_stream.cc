@@ -1,0 +1,195 @@
+#include "etcd/services/snapshot_stream.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <functional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "etcd/proto/ranges.h"
+#include "posix/first_revision.h"
+#include "snapshot/writer.h"
+
+namespace rkv::etcd {
+namespace {
+
+constexpr std::size_t kBlobSize = std::size_t{32} << 10;
+constexpr client::CallOptions kSnapshotCalls{.timeout = seconds(10), .wants_leases = true};
+
+// Above all that rkv has given out, also after this snapshot. So every watcher lists again.
+Position revision_for_etcd(Position listed) {
+  const Result<Position> first = posix::first_revision(listed, posix::revision_by_clock());
+  return first.ok() ? std::min(first.value(), listed + posix::kRevisionJump) : listed + 1;
+}
+
+class SnapshotStream final : public ServerStream {
+ public:
+  SnapshotStream(StreamParts parts, SnapshotSlot& slot)
+      : ServerStream(std::move(parts)), slot_(slot) {}
+  ~SnapshotStream() override { free_slot(); }
+  SnapshotStream(const SnapshotStream&) = delete;
+  SnapshotStream& operator=(const SnapshotStream&) = delete;
+
+  void on_room() override {
+    if (std::exchange(waits_for_room_, false)) fetch_part();
+  }
+
+ private:
+  void begin(const Message& /*request*/) override {
+    if (slot_.is_taken) return call().end(kSnapshotUnderWay);
+    std::string path = slot_.spool_dir + "/rkv-etcd-snapshot.XXXXXX";
+    const int spool = mkostemp(path.data(), O_CLOEXEC);
+    if (spool < 0) return fail_at_spool(Status::unavailable(std::strerror(errno)));
+    unlink(path.c_str());
+    writer_ = std::make_shared<snapshot::Writer>(spool);
+    slot_.is_taken = true;
+    list_keys();
+  }
+
+  // The end of a large spool takes time too.
+  void free_slot() {
+    if (writer_ == nullptr) return;
+    slot_.thread.run([ended = std::exchange(writer_, nullptr)] {});
+    slot_.is_taken = false;
+    parts().memory.bytes -= held_bytes_;
+  }
+  void end(const Error& error) {
+    free_slot();
+    call().end(error);
+  }
+  void fail_at_spool(const Status& status) {
+    upstream().warn(
+        fmt::format("a snapshot has failed: --spool-dir {}: {}", slot_.spool_dir, status.reason()));
+    end(kBadSpool);
+  }
+
+  // Runs `task` on the slot's thread, and then `then` with its bytes on this one.
+  void in_background(std::function<Result<std::string>(snapshot::Writer&)> task,
+                     const std::function<void(const std::string&)>& then) {
+    const auto take = while_open([this, then](const Result<std::string>& result) {
+      result.ok() ? then(result.value()) : fail_at_spool(result.status());
+    });
+    slot_.thread.run([&loop = upstream().loop(), writer = writer_, task = std::move(task), take] {
+      loop.post([take, result = task(*writer)] { take(result); });
+    });
+  }
+  static Result<std::string> without_bytes(const Status& status) {
+    return status.ok() ? Result<std::string>(std::string()) : status;
+  }
+
+  // ---- Reading ----
+
+  void list_keys() {
+    upstream().ranges().call(client::ReadPage{query_},
+                             while_open([this](client::PageOutcome page) { take_keys(page); }),
+                             kSnapshotCalls);
+  }
+
+  void take_keys(client::PageOutcome& page) {
+    // The replica of the listing is gone. Any other one has that revision in its history.
+    if (page.status.code() == StatusCode::kRevisionGone && query_.revision != revision_) {
+      query_ = {};
+      if (!last_key_.empty()) query_.range = span_behind({}, last_key_, false);
+      query_.revision = revision_;
+      return list_keys();
+    }
+    if (!page.status.ok()) return end(upstream().error_for(page.status));
+    revision_ = page.position;
+    if (!page.entries.empty()) last_key_ = page.entries.back().key;
+    for (const client::RangeEntry& each : page.entries) {
+      if (each.entry.lease != 0) used_leases_.insert(each.entry.lease);
+    }
+    held_bytes_ += page.entries.size() * snapshot::Writer::kBytesPerKey;
+    parts().memory.bytes += page.entries.size() * snapshot::Writer::kBytesPerKey;
+    if (held_bytes_ > parts().memory.bytes_max / 2) return end(kSnapshotTooLarge);
+    const auto entries = std::make_shared<std::vector<client::RangeEntry>>(page.entries);
+    const bool has_more = !page.next.empty();
+    query_.go_on(std::move(page));
+    in_background(
+        [entries](snapshot::Writer& writer) {
+          Status status;
+          for (const client::RangeEntry& each : *entries) {
+            if (status.ok()) status = writer.add(kv::view_of(each.key, each.entry));
+          }
+          return without_bytes(status);
+        },
+        [this, has_more](const std::string&) {
+          has_more ? list_keys() : list_leases({.all = true});
+        });
+  }
+
+  // Only an admin may list the leases. Another gateway reads those of the keys, one by one.
+  void list_leases(const client::LeaseQuery& query) {
+    const auto take = [this, all = query.all](const client::LeasesOutcome& read) {
+      const StatusCode code = read.status.code();
+      if (!read.status.ok() && code != (all ? StatusCode::kDenied : StatusCode::kNotFound)) {
+        return end(upstream().error_for(read.status));
+      }
+      for (const kv::LeaseState& each : read.page.leases) {
+        leases_.push_back({each.id, static_cast<std::uint64_t>(each.ttl.ms() + 999) / 1000});
+      }
+      if (all && read.page.more) return list_leases({leases_.back().id, true});
+      if ((all && read.status.ok()) || used_leases_.empty()) return plan_file();
+      list_leases({used_leases_.extract(used_leases_.begin()).value()});
+    };
+    upstream().ranges().call(client::ReadLeases{query}, while_open(take), kSnapshotCalls);
+  }
+
+  // ---- Sending ----
+
+  void plan_file() {
+    in_background(
+        [leases = std::move(leases_), next = revision_for_etcd(revision_)](
+            snapshot::Writer& writer) { return without_bytes(writer.finish(leases, next)); },
+        [this](const std::string&) {
+          unsent_bytes_ = writer_->size();
+          fetch_part();
+        });
+  }
+
+  void fetch_part() {
+    in_background([](snapshot::Writer& writer) { return writer.next(Call::kUnreadMax); },
+                  [this](const std::string& part) { send_part(part); });
+  }
+
+  // As in etcd, the remaining bytes leave out the digest.
+  void send_part(std::string_view part) {
+    const bool is_digest = unsent_bytes_ == 0;
+    pb::SnapshotResponse reply;
+    for (std::size_t at = 0; at < part.size(); at += kBlobSize) {
+      reply.set_blob(std::string(part.substr(at, kBlobSize)));
+      if (!is_digest) unsent_bytes_ -= reply.blob().size();
+      reply.set_remaining_bytes(unsent_bytes_);
+      call().send(reply);
+    }
+    if (is_digest) return end({});
+    waits_for_room_ = true;
+    if (call().has_room()) on_room();
+  }
+
+  SnapshotSlot& slot_;
+  std::shared_ptr<snapshot::Writer> writer_;  // null unless it has the slot
+  client::RangeQuery query_;
+  Position revision_ = 0;
+  std::string last_key_;
+  std::set<kv::LeaseId> used_leases_;
+  std::vector<snapshot::LeaseRecord> leases_;
+  std::size_t held_bytes_ = 0;  // in ReplyMemory, for the writer
+  std::uint64_t unsent_bytes_ = 0;
+  bool waits_for_room_ = false;
+};
+
+}  // namespace
+
+std::shared_ptr<Stream> open_snapshot(StreamParts parts, SnapshotSlot& slot) {
+  return std::make_shared<SnapshotStream>(std::move(parts), slot);
+}
+
+}  // namespace rkv::etcd

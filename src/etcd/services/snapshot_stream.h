@@ -1,0 +1,22 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "etcd/auth/server_stream.h"
+#include "posix/task_thread.h"
+
+namespace rkv::etcd {
+
+// What the snapshots of a gateway share. One is made at a time.
+struct SnapshotSlot {
+  std::string spool_dir;
+  bool is_taken = false;
+  posix::TaskThread thread = posix::TaskThread();  // for all work on the spool
+};
+
+// Maintenance.Snapshot: reads all keys at one revision, and then sends the file as the client reads
+// it. `slot` must outlive the stream.
+std::shared_ptr<Stream> open_snapshot(StreamParts parts, SnapshotSlot& slot);
+
+}  // namespace rkv::etcd

@@ -1,0 +1,97 @@
+#include "etcd/watch/watch_polls.h"
+
+#include <optional>
+#include <utility>
+
+#include "etcd/proto/ranges.h"
+
+namespace rkv::etcd {
+namespace {
+
+constexpr Duration kPollTimeout = seconds(5);
+
+void fill_event(pb::Event& change, client::Event& event) {
+  if (event.previous)
+    fill_key_value(*change.mutable_prev_kv(), event.key, std::move(*event.previous));
+  if (!event.entry) change.set_type(pb::Event::DELETE);
+  fill_key_value(*change.mutable_kv(), std::move(event.key),
+                 event.entry ? std::move(*event.entry) : kv::Entry{{}, 0, 0, event.position});
+}
+
+WatchPolls::Answer encode_events(client::EventsOutcome outcome) {
+  if (outcome.events.empty()) return {std::move(outcome), nullptr};
+  pb::WatchResponse all;
+  for (client::Event& event : outcome.events) fill_event(*all.add_events(), event);
+  outcome.events.clear();
+  return {std::move(outcome), std::make_shared<EncodedFields>(all)};
+}
+
+}  // namespace
+
+// One call of WATCH. Its tickets own it, and the last one to go cancels it.
+class WatchPolls::SharedCall : public std::enable_shared_from_this<SharedCall> {
+ public:
+  SharedCall(WatchPolls& polls, Calls::iterator place)
+      : polls_(polls), place_(place), tag_(++polls.last_number_) {}
+  ~SharedCall() {
+    if (!place_) return;
+    polls_.calls_.erase(*place_);
+    polls_.upstream_.watches().cancel(tag_);
+  }
+  SharedCall(const SharedCall&) = delete;
+  SharedCall& operator=(const SharedCall&) = delete;
+
+  void begin(const Request& request) {
+    client::CallOptions options{kPollTimeout};
+    options.wants_cluster = true;
+    polls_.upstream_.watches().call(
+        client::Watch{request.query, request.is_long ? kLongWait : Duration(), tag_},
+        [weak = weak_from_this(), mark = polls_.upstream_.mark(),
+         from = request.query.from](client::EventsOutcome outcome) {
+          if (const auto self = weak.lock()) self->end(mark, from, std::move(outcome));
+        },
+        options);
+  }
+
+  std::map<std::uint64_t, Done> waiting;  // by the numbers of the tickets
+
+ private:
+  // A new generation ends all watches, so the answer of another cluster finds none.
+  void end(const Upstream::Mark& mark, Position from, client::EventsOutcome outcome) {
+    if (place_) polls_.calls_.erase(*place_);
+    place_.reset();
+    // A failure has no position, but the replica has applied all before its history.
+    if (outcome.oldest != 0) outcome.position = outcome.oldest - 1;
+    // A replica may lag when it sends changes. It catches up before it says that there are none.
+    polls_.upstream_.check(mark, outcome, outcome.status.ok() && outcome.position < from);
+    const Answer answer = encode_events(std::move(outcome));
+    while (!waiting.empty()) waiting.extract(waiting.begin()).mapped()(answer);
+  }
+
+  WatchPolls& polls_;
+  std::optional<Calls::iterator> place_;  // until it has an answer
+  const std::uint64_t tag_;
+};
+
+WatchPolls::TicketPointer WatchPolls::poll(const Request& request, Done done) {
+  const std::uint64_t number = ++last_number_;
+  const client::EventQuery& query = request.query;
+  const auto [place, is_new] =
+      calls_.try_emplace({upstream_.generation(), request.is_alone ? number : 0, query.from,
+                          query.skip, request.is_long, query.wants_previous, query.wants_puts,
+                          query.wants_dels, query.range.first, query.range.end});
+  const auto call = is_new ? std::make_shared<SharedCall>(*this, place) : place->second.lock();
+  if (is_new) {
+    place->second = call;
+    call->begin(request);
+  }
+  call->waiting.emplace_hint(call->waiting.end(), number, std::move(done));
+  return std::make_unique<Ticket>(call, number);
+}
+
+WatchPolls::Ticket::Ticket(std::shared_ptr<SharedCall> call, std::uint64_t number)
+    : call_(std::move(call)), number_(number) {}
+
+WatchPolls::Ticket::~Ticket() { call_->waiting.erase(number_); }
+
+}  // namespace rkv::etcd

@@ -1,0 +1,73 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <tuple>
+
+#include "base/time.h"
+#include "etcd/proto/encoded_fields.h"
+#include "etcd/upstream/upstream.h"
+
+namespace rkv::etcd {
+
+// The calls of WATCH that are under way for the watches of all streams. Equal polls share one call,
+// and its events are encoded once. A call is canceled when no watch waits for it any more. The
+// streams check the rights of their clients before they poll. For the loop's thread.
+class WatchPolls {
+ public:
+  // Also the interval of progress_notify. A poll that joins a call may end sooner.
+  static constexpr Duration kLongWait = seconds(5);
+
+  struct Request {
+    const client::EventQuery& query;
+    bool is_long = false;  // it waits for an event
+    // It shares no call. Each client of JSON needs its own copy of the events, and a shared answer
+    // would make all those copies in one turn.
+    bool is_alone = false;
+  };
+  struct Answer {
+    client::EventsOutcome outcome;          // without its events
+    std::shared_ptr<EncodedFields> events;  // fields of a WatchResponse; null: there are none
+  };
+  using Done = std::function<void(const Answer& answer)>;
+
+  // A ticket subscribes one watch to a call. Its destructor unsubscribes the watch.
+  class Ticket;
+  using TicketPointer = std::unique_ptr<Ticket>;
+
+  // `upstream` must outlive the object, and the object its tickets.
+  explicit WatchPolls(Upstream& upstream) : upstream_(upstream) {}
+
+  // `done` runs once, in a later turn, unless the ticket is destroyed before. It may destroy any
+  // ticket. Upstream::check() has seen the answer by then.
+  [[nodiscard]] TicketPointer poll(const Request& request, Done done);
+
+ private:
+  class SharedCall;
+  // The generation and a number for a poll that is alone, and then all that a call asks for.
+  using Key = std::tuple<std::uint64_t, std::uint64_t, Position, std::uint32_t, bool, bool, bool,
+                         bool, std::string, std::string>;
+  using Calls = std::map<Key, std::weak_ptr<SharedCall>>;
+
+  Upstream& upstream_;
+  Calls calls_;                    // that have no answer yet; at most two for each watch
+  std::uint64_t last_number_ = 0;  // of calls and tickets
+};
+
+class WatchPolls::Ticket {
+ public:
+  Ticket(std::shared_ptr<SharedCall> call, std::uint64_t number);
+  ~Ticket();
+  Ticket(const Ticket&) = delete;
+  Ticket& operator=(const Ticket&) = delete;
+
+ private:
+  const std::shared_ptr<SharedCall> call_;
+  const std::uint64_t number_;
+};
+
+}  // namespace rkv::etcd
