@@ -47,7 +47,7 @@ HOUSE = {
     'etcd/proto': 'access',
     'etcd/transport': 'etcd/proto http',
     'etcd/upstream': 'etcd/proto client',
-    'etcd/auth': 'etcd/upstream posix',
+    'etcd/auth': 'etcd/upstream',
     'etcd/keys': 'etcd/upstream',
     'etcd/watch': 'etcd/auth',
     'etcd/services': 'etcd/keys etcd/auth snapshot',
@@ -69,12 +69,17 @@ OS_HEADERS = re.compile(
 # The generated header defines macros named PUT and GET.
 KV_HEADER_USERS = {'service', 'client', 'wire', 'peers', 'monitor'}
 
+# The simulator runs these layers of the gateway.
+SIMULATED = {'etcd/upstream', 'etcd/auth', 'etcd/keys', 'etcd/watch', 'etcd/services'}
+
 # Patterns that no line of these folders may have, what is wrong with them, and a file that may.
 FORBIDDEN = [
     (PURE, re.compile(r'unordered_(map|set|multimap|multiset)'),
      'no unordered container here, as its order would make replicas differ: take a LookupTable',
      'lookup_table.h'),
     ({'rpc', 'net'}, re.compile(r'\bkv\.h|\bKV_[A-Z]'), 'src/rpc knows nothing of kv.x', None),
+    (SIMULATED, re.compile(r'event_loop\.h|async_client\.h|task_thread\.h|<(chrono|thread)>'),
+     'the simulator runs this layer: use etcd/upstream/environment.h', None),
 ]
 
 LINE_WIDTH = 100

@@ -68,6 +68,16 @@ class IncludeRulesTest(unittest.TestCase):
         self.allows('src/rkvd/a.cc', '#include "paxos/thing.h"')  # through service and wire
         self.allows('src/kv/a.cc', '#include "kv/thing.h"')
 
+    def test_layers_of_the_gateway(self):
+        for layer in 'proto', 'keys', 'transport':
+            os.makedirs(f'src/etcd/{layer}', exist_ok=True)
+            self.write(f'src/etcd/{layer}/thing.h', '#pragma once\n')
+        self.refuses('src/etcd/proto/a.cc', '#include "etcd/keys/thing.h"', 'must not see')
+        self.refuses('src/etcd/keys/a.cc', '#include "etcd/transport/thing.h"', 'must not see')
+        self.refuses('src/etcd/a.cc', '#include "replica/thing.h"', 'must not see src/replica')
+        self.refuses('src/etcd/keys/a.cc', '#include <thread>', 'the simulator runs this layer')
+        self.allows('src/etcd/keys/a.cc', '#include "etcd/proto/thing.h"')
+
     def test_code_that_no_program_uses(self):
         own = '#include "kv/thing.h"\n'
         reports = self.reports('src/kv/thing.cc', own)

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <utility>
+
 #include "base/bytes.h"
 #include "etcd/keys/key_calls.h"
 #include "etcd/services/lease_calls.h"
@@ -12,35 +14,53 @@
 
 namespace rkv::etcd {
 
+Gateway::Gateway(Parts parts)
+    : parts_(std::move(parts)),
+      denials_(parts_.environment),
+      upstream_(parts_.environment, [this] { on_new_cluster(); }),
+      probe_(upstream_, [this](const Status& status) { on_probed(status); }),
+      logins_(parts_.environment),
+      snapshots_{parts_.environment, parts_.spool_dir},
+      polls_(upstream_) {}
+
+void Gateway::on_probed(const Status& status) {
+  if (probe_.is_leader_lost()) streams_.announce_no_leader();
+  parts_.on_probed(status);
+}
+
+void Gateway::on_new_cluster() {
+  streams_.announce_new_cluster();
+  probe_.on_new_cluster();
+}
+
 void Gateway::count_end(const Method& method, Call& call) {
-  call.on_end = [&counts = parts_.counts, &method,
-                 begun = parts_.upstream.loop().now()](Code code) {
-    counts.ended(method, code, net::EventLoop::read_clock() - begun);
+  call.on_end = [this, &method, begun = upstream_.timers().now()](Code code) {
+    counts_.ended(method, code, upstream_.timers().now() - begun);
   };
 }
 
 void Gateway::note_too_large() {
-  parts_.upstream.warn(fmt::format("a request is refused: it has over {} bytes, or over {} fields",
-                                   kMessageSizeMax, kRequestItemsMax));
+  upstream_.warn(fmt::format("a request is refused: it has over {} bytes, or over {} fields",
+                             kMessageSizeMax, kRequestItemsMax));
 }
 
 void Gateway::note_left_out(const LeftOut& left_out) {
-  parts_.counts.left_out(left_out);
-  parts_.upstream.warn(
+  counts_.left_out(left_out);
+  upstream_.warn(
       fmt::format("a call of the kind '{}' is refused: {}", left_out.name, left_out.error.text));
 }
 
-Error Gateway::refusal_of(const Call& call) const {
-  if (is_late(call)) return kTooLate;
-  const Upstream& upstream = parts_.upstream;
-  return upstream.is_ready() && (upstream.has_leader() || !call.needs_leader) ? Error() : kNoLeader;
+Error Gateway::refusal_of(const Call& call) {
+  if (is_late(call, upstream_.timers())) return kTooLate;
+  const ClusterView& view = upstream_.view();
+  return view.health.is_ready && (view.has_leader() || !call.needs_leader) ? Error() : kNoLeader;
 }
 
 // These need neither the cluster nor a right.
-bool Gateway::answer_alone(const Method& method, Call& call) const {
+bool Gateway::answer_alone(const Method& method, Call& call) {
   using enum Method::Id;
   if (method.id == kVersion) serve_version(call);
-  if (method.id == kCheckServing) call.answer(serving_of(parts_.upstream));
+  if (method.id == kCheckServing) call.answer(serving_of(upstream_.view()));
   if (method.id == kLive) call.answer_text(kPlainTextType, "ok\n");
   if (method.id == kMetrics) {
     call.answer_text(http::kPrometheusType, http::prometheus_text(kMetricsPrefix, parts_.metrics));
@@ -52,16 +72,14 @@ void Gateway::run(const Method& method, Message& request, CallPointer transport)
   count_end(method, *transport);
   if (answer_alone(method, *transport)) return;
   if (const Error error = refusal_of(*transport); !error.ok()) return transport->end(error);
-  const Principal principal(parts_.auth, parts_.upstream, *transport);
-  const auto call =
-      std::make_shared<UnaryCall>(parts_.upstream, parts_.memory, std::move(transport));
-  if (const Error error = call->hold_request(request.SpaceUsedLong()); !error.ok()) {
+  const Principal principal(parts_.auth, denials_, upstream_, *transport);
+  const auto call = std::make_shared<UnaryCall>(upstream_, parts_.memory, std::move(transport));
+  if (const Error error = call->reserve_request(request.SpaceUsedLong()); !error.ok()) {
     return call->fail(error);
   }
   if (principal.checks_nothing()) return serve(method, request, call, principal);
   const std::shared_ptr<Message> kept(request.New());
   kept->GetReflection()->Swap(kept.get(), &request);
-  // A failure may come while the upstream closes, when the gateway is gone.
   principal.admit(rights_for(method, *kept),
                   [this, &method, kept, call, principal](const Error& error) {
                     error.ok() ? serve(method, *kept, call, principal) : call->fail(error);
@@ -73,13 +91,13 @@ void Gateway::serve(const Method& method, Message& request, const UnaryCallPoint
   using enum Method::Id;
   switch (method.id) {
     case kRange:
-      return serve_range(call, static_cast<pb::RangeRequest&>(request));
+      return serve_range(ranges_, call, static_cast<pb::RangeRequest&>(request));
     case kPut:
-      return serve_put(call, static_cast<pb::PutRequest&>(request));
+      return serve_put(ranges_, call, static_cast<pb::PutRequest&>(request));
     case kDelete:
-      return serve_delete(call, static_cast<pb::DeleteRangeRequest&>(request));
+      return serve_delete(ranges_, call, static_cast<pb::DeleteRangeRequest&>(request));
     case kTxn:
-      return serve_txn(call, static_cast<pb::TxnRequest&>(request));
+      return serve_txn(ranges_, call, static_cast<pb::TxnRequest&>(request));
     case kCompact:
       return serve_compact(call, static_cast<pb::CompactionRequest&>(request));
     case kGrant:
@@ -91,13 +109,13 @@ void Gateway::serve(const Method& method, Message& request, const UnaryCallPoint
     case kLeases:
       return serve_leases(call);
     case kUnlock:
-      return serve_unlock(call, static_cast<pb::UnlockRequest&>(request));
+      return serve_unlock(ranges_, call, static_cast<pb::UnlockRequest&>(request));
     case kProclaim:
-      return serve_proclaim(call, static_cast<pb::ProclaimRequest&>(request));
+      return serve_proclaim(ranges_, call, static_cast<pb::ProclaimRequest&>(request));
     case kLeader:
-      return serve_leader(call, static_cast<pb::CampaignRequest&>(request));
+      return serve_leader(ranges_, call, static_cast<pb::CampaignRequest&>(request));
     case kResign:
-      return serve_resign(call, static_cast<pb::ProclaimRequest&>(request));
+      return serve_resign(ranges_, call, static_cast<pb::ProclaimRequest&>(request));
     case kMembers:
       return serve_members(call, parts_.advertised);
     case kStatus:
@@ -119,16 +137,16 @@ void Gateway::serve(const Method& method, Message& request, const UnaryCallPoint
 void Gateway::serve_login(const UnaryCallPointer& call, const pb::AuthenticateRequest& request) {
   if (parts_.auth.users().empty()) return call->fail(kNoAuthentication);
   const std::string host = call->transport().origin->address.host();
-  const auto answer = [call, host, name = printable(request.name())](const Error& error,
-                                                                     const std::string& token) {
+  const auto answer = [this, call, host, name = printable(request.name())](
+                          const Error& error, const std::string& token) {
     if (!error.ok()) {
       const char* const why = error == kBadLogin ? "a wrong user or password" : "too many logins";
-      call->upstream.note_denial(host, fmt::format("{} cannot log in as {}: {}", host, name, why));
+      denials_.add(host, fmt::format("{} cannot log in as {}: {}", host, name, why));
       return call->fail(error);
     }
     pb::AuthenticateResponse reply;
     reply.set_token(token);
-    call->answer(reply, call->upstream.seen());
+    call->answer(reply, call->upstream.view().seen());
   };
   logins_.log_in(parts_.auth.users(), host, request.name(), request.password(), answer);
 }
@@ -136,8 +154,8 @@ void Gateway::serve_login(const UnaryCallPointer& call, const pb::AuthenticateRe
 std::shared_ptr<Stream> Gateway::open(const Method& method, Call& call) {
   using enum Method::Id;
   count_end(method, call);
-  StreamParts parts{parts_.upstream, parts_.memory, method, call,
-                    Principal(parts_.auth, parts_.upstream, call)};
+  StreamParts parts{upstream_, parts_.memory, streams_,
+                    method,    call,          Principal(parts_.auth, denials_, upstream_, call)};
   if (method.id == kWatchServing) return open_serving_watch(std::move(parts));
   Error error = refusal_of(call);
   if (error.ok()) error = parts.principal.check({method.name(), method.standing});
@@ -148,7 +166,8 @@ std::shared_ptr<Stream> Gateway::open(const Method& method, Call& call) {
   if (method.id == kWatch) return open_watch_stream(std::move(parts), polls_);
   if (method.id == kKeepAlive) return open_keep_alive(std::move(parts));
   if (method.id == kSnapshot) return open_snapshot(std::move(parts), snapshots_);
-  return method.id == kObserve ? open_observer(std::move(parts)) : open_lock(std::move(parts));
+  return method.id == kObserve ? open_observer(std::move(parts), ranges_)
+                               : open_lock(std::move(parts), ranges_);
 }
 
 }  // namespace rkv::etcd

@@ -1,18 +1,21 @@
 #pragma once
 
+#include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "base/metrics.h"
 #include "etcd/auth/auth_config.h"
 #include "etcd/auth/logins.h"
 #include "etcd/auth/principal.h"
 #include "etcd/call_counts.h"
+#include "etcd/keys/range_reader.h"
 #include "etcd/proto/call.h"
 #include "etcd/services/cluster_calls.h"
 #include "etcd/services/snapshot_stream.h"
+#include "etcd/upstream/cluster_probe.h"
 #include "etcd/upstream/unary_call.h"
 #include "etcd/upstream/upstream.h"
 #include "etcd/watch/watch_polls.h"
@@ -21,25 +24,28 @@ namespace rkv::etcd {
 
 constexpr std::string_view kMetricsPrefix = "rkv_etcd_";
 
-// Hands each call of etcd's API to the function that serves it, if its client has the right. For
-// the loop's thread.
+// The services of etcd's API, and all state that they share. It hands each call to the function
+// that serves it, if its client has the right. It knows no socket, clock or thread, so the
+// simulator runs it too. For the loop's thread.
 class Gateway final : public Service {
  public:
-  // `upstream` and the gateway must outlive the streams, and the other references `upstream`.
+  // The references must outlive the gateway, and the gateway its streams.
   struct Parts {
-    Upstream& upstream;
-    ReplyMemory& memory;
-    CallCounts& counts;
+    Environment& environment;
+    MemoryBudget& memory;
     const AuthConfig& auth;
     const Metrics& metrics;
     Advertised advertised;
     std::string spool_dir;
+    std::function<void(const Status&)> on_probed;  // see ClusterProbe
   };
-  explicit Gateway(Parts parts)
-      : parts_(std::move(parts)),
-        logins_(parts_.upstream.loop()),
-        snapshots_{parts_.spool_dir},
-        polls_(parts_.upstream) {}
+  explicit Gateway(Parts parts);
+
+  // Call this when Parts::auth has changed.
+  void on_new_rules() { streams_.announce_new_rules(); }
+  Upstream& upstream() { return upstream_; }
+  const CallCounts& counts() const { return counts_; }
+  std::uint64_t denials() const { return denials_.count(); }
 
   void run(const Method& method, Message& request, CallPointer transport) override;
   std::shared_ptr<Stream> open(const Method& method, Call& call) override;
@@ -47,14 +53,22 @@ class Gateway final : public Service {
   void note_left_out(const LeftOut& left_out) override;
 
  private:
+  void on_probed(const Status& status);
+  void on_new_cluster();
   void count_end(const Method& method, Call& call);
-  Error refusal_of(const Call& call) const;
-  bool answer_alone(const Method& method, Call& call) const;
+  Error refusal_of(const Call& call);
+  bool answer_alone(const Method& method, Call& call);
   void serve(const Method& method, Message& request, const UnaryCallPointer& call,
              const Principal& principal);
   void serve_login(const UnaryCallPointer& call, const pb::AuthenticateRequest& request);
 
   const Parts parts_;
+  CallCounts counts_;
+  DenialLog denials_;
+  StreamRegistry streams_;
+  Upstream upstream_;
+  ClusterProbe probe_;
+  RangeReader ranges_;
   Logins logins_;
   SnapshotSlot snapshots_;
   WatchPolls polls_;

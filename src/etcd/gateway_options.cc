@@ -246,14 +246,13 @@ Result<GatewayOptions> read_gateway_options(int argument_count, const char* cons
   if (!read.ok()) return read.status();
   Given& given = read.value();
   // The gateway may take twice this, and so half of what is allowed, as rkvd does.
-  options.limits.bytes_max =
-      std::min<std::uint64_t>(options.limits.bytes_max, posix::memory_allowed() / 4);
+  options.memory_bytes = std::min<std::uint64_t>(options.memory_bytes, posix::memory_allowed() / 4);
   for (const Status& status :
        {read_servers(given, options), read_addresses(given, options), read_http(given, options),
         check_tls_options(given), read_tls_side(given, "tls-", options.client_tls),
         read_tls_side(given, "", options.rkvd_tls), read_auth(given, options),
         read_spool_dir(given["spool-dir"], options),
-        read_count(given, "memory-mb", std::size_t{1} << 20, options.limits.bytes_max),
+        read_count(given, "memory-mb", std::size_t{1} << 20, options.memory_bytes),
         read_count(given, "connections-max", 1, options.limits.connections_max),
         read_log_level(given["log-level"], options.log_level)}) {
     if (!status.ok()) return status;

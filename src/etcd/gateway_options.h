@@ -23,7 +23,8 @@ struct GatewayOptions {
   std::vector<net::ListenAddress> listen;
   Advertised advertised;
   Server::Limits limits;
-  std::vector<net::ListenAddress> http;  // empty: there is no such port
+  std::size_t memory_bytes = std::size_t{512} << 20;  // see MemoryBudget
+  std::vector<net::ListenAddress> http;               // empty: there is no such port
   http::Server::Limits http_limits;
   net::TlsContexts client_tls;  // towards the clients; one context, or none
   net::TlsContexts rkvd_tls;    // towards rkvd; the same

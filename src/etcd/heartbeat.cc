@@ -15,20 +15,24 @@ std::string specific_host_of(const net::Address& own) {
 
 }  // namespace
 
-Heartbeat::Heartbeat(Upstream& upstream, client::Target target, const net::Address& own)
-    : upstream_(upstream), target_(std::move(target)), call_{specific_host_of(own), own.port()} {
+Heartbeat::Heartbeat(net::EventLoop& loop, Upstream& upstream, client::Target target,
+                     const net::Address& own)
+    : loop_(loop),
+      upstream_(upstream),
+      target_(std::move(target)),
+      call_{specific_host_of(own), own.port()} {
   ask_for_replicas();
 }
 
 void Heartbeat::ask_for_replicas() {
-  timer_ = upstream_.loop().add_timer(upstream_.loop().now() + kGatewayCallInterval,
-                                      [this] { ask_for_replicas(); });
-  const auto take = [this, alive = std::weak_ptr(alive_)](const Result<client::ReplicaList>& list) {
+  timer_.start(kGatewayCallInterval, [this] { ask_for_replicas(); });
+  const auto on_answer = [this,
+                          alive = std::weak_ptr(alive_)](const Result<client::ReplicaList>& list) {
     if (!alive.expired() && list.ok()) tell(client::servers_of(list.value().replicas));
   };
-  upstream_.renewals().call(client::AskReplicas(), take, {kGatewayCallInterval});
-  // This host may not reach the replicas at the addresses of their list.
-  upstream_.renewals().call(call_, [](const auto& /*answer*/) {}, {kGatewayCallInterval});
+  upstream_.call(Channel::kRenewals, client::AskReplicas(), on_answer, {kGatewayCallInterval});
+  // The gateway's own server is told too, in case the addresses of the list do not work here.
+  upstream_.call(Channel::kRenewals, call_, [](const auto& /*answer*/) {}, {kGatewayCallInterval});
 }
 
 void Heartbeat::tell(const std::vector<client::Server>& servers) {
@@ -38,7 +42,7 @@ void Heartbeat::tell(const std::vector<client::Server>& servers) {
     if (client == nullptr) client = std::move(former[server.name()]);
     if (client == nullptr) {
       client = std::make_unique<client::AsyncClient>(
-          upstream_.loop(), target_.with_servers({server}),
+          loop_, target_.with_servers({server}),
           client::ClientOptions{.retry_until_deadline = false, .discover = false});
     }
     client->call(call_, [](const auto& /*answer*/) {}, {kGatewayCallInterval});

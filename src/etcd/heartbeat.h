@@ -15,21 +15,20 @@ namespace rkv::etcd {
 // when the replica of its own host ends with it. For the loop's thread.
 class Heartbeat {
  public:
-  // `upstream` must outlive the object. `own`: where etcd's clients connect.
-  Heartbeat(Upstream& upstream, client::Target target, const net::Address& own);
-  ~Heartbeat() { upstream_.loop().cancel_timer(timer_); }
-  Heartbeat(const Heartbeat&) = delete;
-  Heartbeat& operator=(const Heartbeat&) = delete;
+  // `loop` and `upstream` must outlive the object. `own`: where etcd's clients connect.
+  Heartbeat(net::EventLoop& loop, Upstream& upstream, client::Target target,
+            const net::Address& own);
 
  private:
   void ask_for_replicas();
   void tell(const std::vector<client::Server>& servers);
 
+  net::EventLoop& loop_;
   Upstream& upstream_;
   const client::Target target_;
   const client::AskRecent call_;
   std::map<std::string, std::unique_ptr<client::AsyncClient>> clients_;  // by the server's name
-  net::EventLoop::TimerId timer_ = 0;
+  env::Timer timer_{upstream_.timers()};
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // callbacks hold it weakly
 };
 

@@ -17,8 +17,8 @@
 #include "etcd/gateway.h"
 #include "etcd/gateway_options.h"
 #include "etcd/heartbeat.h"
+#include "etcd/posix_environment.h"
 #include "etcd/transport/server.h"
-#include "etcd/upstream/upstream.h"
 #include "http/probes.h"
 #include "posix/log_sink.h"
 #include "posix/memory_allowed.h"
@@ -50,12 +50,12 @@ class Program final : public net::EventLoop::Handler {
       : options_(options),
         loop_(loop),
         logger_(posix::make_stderr_logger(options.log_level)),
-        memory_{options.limits.bytes_max},
-        upstream_(loop, *logger_, target_of(options),
-                  [this](const Status& it) { take_attempt(it); }),
-        gateway_({upstream_, memory_, counts_, options.auth, metrics_, options.advertised,
-                  options.spool_dir}),
-        server_(loop, *logger_, gateway_, options.limits, options.client_tls.context()) {
+        memory_(options.memory_bytes),
+        environment_(loop, *logger_, target_of(options)),
+        gateway_({environment_, memory_, options.auth, metrics_, options.advertised,
+                  options.spool_dir, [this](const Status& status) { on_probed(status); }}),
+        server_(loop, *logger_, gateway_, memory_.connections, options.limits,
+                options.client_tls.context()) {
     loop_.watch(signals_, EPOLLIN, this);
     add_metrics();
     warn_of_open_port();
@@ -79,8 +79,9 @@ class Program final : public net::EventLoop::Handler {
                                options_.listen.front().address.to_string() +
                                (options_.client_tls.context() == nullptr ? "" : " with TLS");
       logger_->info("{}", line);
-      posix::log_memory(*logger_, options_.limits.bytes_max, 2);
-      const Heartbeat heartbeat(upstream_, target_of(options_), options_.listen.front().address);
+      posix::log_memory(*logger_, options_.memory_bytes, 2);
+      const Heartbeat heartbeat(loop_, gateway_.upstream(), target_of(options_),
+                                options_.listen.front().address);
       log_failure(manager.ready(line));
       loop_.run_until([this] { return has_ended(); }, kNever);
     }
@@ -100,7 +101,7 @@ class Program final : public net::EventLoop::Handler {
       if (side->reload(*logger_)) warn_of_expiry(*side);
     }
     options_.auth.reload(*logger_);
-    upstream_.announce_new_rules();
+    gateway_.on_new_rules();
   }
 
  private:
@@ -119,19 +120,19 @@ class Program final : public net::EventLoop::Handler {
 
   void add_metrics() {
     if (options_.http.empty()) http::add_process_metrics(metrics_);  // else http::Probes does
-    counts_.add_to(metrics_);
+    gateway_.counts().add_to(metrics_);
     server_.add_to(metrics_);
     metrics_.add_gauge("watches", "watches of all streams",
-                       [this] { return upstream_.watch_count; });
+                       [this] { return memory_.watches.used(); });
     metrics_.add_gauge("reply_bytes", "bytes of the replies that are being read from rkv",
-                       [this] { return memory_.bytes; });
+                       [this] { return memory_.replies.used(); });
     metrics_.add_gauge("cluster_answers", "1 if the last question to the cluster was answered",
                        [this] { return attempt_ == StatusCode::kOk ? 1 : 0; });
     const bool has_tls = options_.client_tls.context() || options_.rkvd_tls.context();
     if (options_.auth.rules() != nullptr) {
       metrics_.add_counter("denied",
                            "calls and logins that the gateway has refused for their rights",
-                           [this] { return upstream_.denials(); });
+                           [this] { return gateway_.denials(); });
     } else if (!has_tls) {
       return;
     }
@@ -148,12 +149,12 @@ class Program final : public net::EventLoop::Handler {
 
   void try_to_serve(http::Probes::TrialDone done) {
     if (is_told_to_stop_) return done(Status::unavailable("it is stopping"));
-    if (!upstream_.is_ready())
+    if (!gateway_.upstream().view().health.is_ready)
       return done(Status::unavailable("it has not reached the cluster yet"));
     // A short timeout would make good replicas count as failed.
-    upstream_.calls().call(client::TryHealth(),
-                           [done = std::move(done)](const auto& read) { done(read.status()); },
-                           {.timeout = kHealthTime});
+    gateway_.upstream().call(Channel::kCalls, client::TryHealth(),
+                             [done = std::move(done)](const auto& read) { done(read.status()); },
+                             {.timeout = kHealthTime});
   }
 
   void log_failure(const Status& status) {
@@ -193,7 +194,7 @@ class Program final : public net::EventLoop::Handler {
         loop_.add_timer(loop_.now() + kExpiryWarningInterval, [this] { check_certificates(); });
   }
 
-  void take_attempt(const Status& status) {
+  void on_probed(const Status& status) {
     if (status.code() == StatusCode::kInvalid) refusal_ = status;
     const StatusCode last = std::exchange(attempt_, status.code()).value_or(StatusCode::kOk);
     if (!refusal_.ok() || last == status.code()) return;
@@ -211,10 +212,9 @@ class Program final : public net::EventLoop::Handler {
   std::optional<StatusCode> attempt_;  // of the last one to reach the cluster
   Status refusal_;                     // the cluster is of the wrong kind
   bool is_told_to_stop_ = false;
-  ReplyMemory memory_;
-  CallCounts counts_;
+  MemoryBudget memory_;
   Metrics metrics_;
-  Upstream upstream_;
+  PosixEnvironment environment_;
   Gateway gateway_;
   Server server_;
   std::optional<http::Server> http_server_;  // with --http, as the next one

@@ -24,20 +24,17 @@ Result<Users> read_users(const std::string& path) {
 }  // namespace
 
 Result<AuthConfig> AuthConfig::load(const std::string& access_file, const std::string& users_file) {
-  AuthConfig auth;
   if (access_file.empty()) {
-    if (users_file.empty()) return auth;
+    if (users_file.empty()) return AuthConfig();
     return Status::invalid("--users needs --access, with a line 'user NAME ...' for each user");
   }
-  auth.access_file_ = access_file;
-  auth.users_file_ = users_file;
   Result<access::AccessRules> rules = access::AccessRules::read(access_file);
   if (!rules.ok()) return rules.status();
-  auth.rules_ = std::move(rules).value();
-  if (users_file.empty()) return auth;
-  Result<Users> users = read_users(users_file);
+  Result<Users> users = users_file.empty() ? Users() : read_users(users_file);
   if (!users.ok()) return users.status();
-  auth.users_ = std::move(users).value();
+  AuthConfig auth(std::move(rules).value(), std::move(users).value());
+  auth.access_file_ = access_file;
+  auth.users_file_ = users_file;
   return auth;
 }
 

@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "access/access_rules.h"
 #include "base/log.h"
@@ -15,6 +16,8 @@ class AuthConfig {
  public:
   // Without files, everybody has all rights of the gateway.
   AuthConfig() = default;
+  AuthConfig(access::AccessRules rules, Users users)
+      : rules_(std::move(rules)), users_(std::move(users)) {}
   // An empty path: there is no such file. kInvalid, with a reason that names the option.
   static Result<AuthConfig> load(const std::string& access_file, const std::string& users_file);
   // Reads both files again, and logs the outcome. After a failure both stay as they were.

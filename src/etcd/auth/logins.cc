@@ -1,34 +1,19 @@
 #include "etcd/auth/logins.h"
 
-#include <crypt.h>
-
 #include <algorithm>
 #include <utility>
 
-#include "posix/system.h"
-
 namespace rkv::etcd {
-namespace {
 
-bool is_password_of(const std::string& hash, const std::string& password) {
-  const auto memory = std::make_unique<crypt_data>();
-  const char* const made = crypt_r(password.c_str(), hash.c_str(), memory.get());
-  return made != nullptr && is_same_secret(made, hash);
-}
-
-std::string random_key() {
-  std::string key(32, '\0');
-  posix::fill_random(key.data(), key.size());
-  return key;
-}
-
-}  // namespace
-
-Logins::Logins(net::EventLoop& loop) : loop_(loop), digest_key_(random_key()) {}
+Logins::Logins(Environment& environment)
+    : environment_(environment),
+      digest_key_(environment.random_secret()),
+      hasher_(environment.make_worker()) {}
 
 std::string Logins::debtor_for(const std::string& host) {
   if (debts_.contains(host) || debts_.size() < kAddressesMax) return host;
-  std::erase_if(debts_, [this](const auto& each) { return each.second <= loop_.now(); });
+  std::erase_if(debts_,
+                [this](const auto& each) { return each.second <= environment_.timers().now(); });
   return debts_.size() < kAddressesMax ? host : "";
 }
 
@@ -38,8 +23,9 @@ void Logins::log_in(const Users& users, const std::string& host, const std::stri
                     const std::string& password, Done done) {
   const std::string debtor = debtor_for(host);
   TimePoint& paid_at = debts_[debtor];
-  paid_at = std::max(paid_at, loop_.now());
-  if (paid_at - loop_.now() > kMissCost * (kMissesMax - 1)) return done(kTooManyLogins, {});
+  paid_at = std::max(paid_at, environment_.timers().now());
+  if (paid_at - environment_.timers().now() > kMissCost * (kMissesMax - 1))
+    return done(kTooManyLogins, {});
   if (password.size() > kPasswordSizeMax || password.find('\0') != std::string::npos) {
     return done(kBadLogin, {});
   }
@@ -53,11 +39,10 @@ void Logins::log_in(const Users& users, const std::string& host, const std::stri
   paid_at = paid_at + kMissCost;
   if (attempts_.size() == kHashesMax) return done(kTooManyLogins, {});
   attempts_[digest] = {debtor, user, {std::move(done)}};
-  hasher_.run([this, alive = std::weak_ptr(alive_), digest, hash = user.hash, password] {
-    loop_.post([this, alive, digest, is_right = is_password_of(hash, password)] {
-      if (!alive.expired()) finish(digest, is_right);
-    });
-  });
+  const auto is_right = std::make_shared<bool>();
+  hasher_->run([this, is_right, hash = user.hash,
+                password] { *is_right = environment_.is_password_of(hash, password); },
+               [this, digest, is_right] { finish(digest, *is_right); });
 }
 
 void Logins::finish(const std::string& digest, bool is_right) {

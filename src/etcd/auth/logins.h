@@ -10,8 +10,7 @@
 #include "base/time.h"
 #include "etcd/auth/users.h"
 #include "etcd/proto/errors.h"
-#include "net/event_loop.h"
-#include "posix/task_thread.h"
+#include "etcd/upstream/environment.h"
 
 namespace rkv::etcd {
 
@@ -26,8 +25,8 @@ class Logins {
   static constexpr Duration kMissCost = seconds(1);
   static constexpr std::size_t kAddressesMax = 4096;  // further ones share one allowance
 
-  // `loop` must outlive the object.
-  explicit Logins(net::EventLoop& loop);
+  // `environment` must outlive the object.
+  explicit Logins(Environment& environment);
 
   // `done` runs once, perhaps before this returns. Its errors are kBadLogin and kTooManyLogins.
   using Done = std::function<void(const Error& error, const std::string& token)>;
@@ -44,13 +43,12 @@ class Logins {
   std::string debtor_for(const std::string& host);
   void finish(const std::string& digest, bool is_right);
 
-  net::EventLoop& loop_;
+  Environment& environment_;
   const std::string digest_key_;
   std::map<std::string, std::string> right_digests_;  // by user: of the last right password
   std::map<std::string, Attempt> attempts_;           // by digest
   std::map<std::string, TimePoint> debts_;            // by address: when its misses are paid off
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // posted tasks hold it weakly
-  posix::TaskThread hasher_;
+  const std::unique_ptr<Worker> hasher_;
 };
 
 }  // namespace rkv::etcd

@@ -26,7 +26,7 @@ Error Principal::check(const RequiredRights& rights) const {
   const bool should_log_in = token_.empty() && !auth_->users().empty() &&
                              !auth_->rules()->check(client, {.standing = kOwnLine}).ok();
   if (should_log_in) return kNoUserName;
-  upstream_->note_denial(origin_->address.host(), status.reason());
+  denials_->add(origin_->address.host(), status.reason());
   return kNoPermission;
 }
 
@@ -64,7 +64,7 @@ void Principal::check_leases(RequiredRights rights, std::string keys_after,
     if (!has_more) rights.leases.pop_back();
     self.check_leases(std::move(rights), has_more ? lease.page.keys.back() : "", std::move(done));
   };
-  upstream_->renewals().call(read, std::move(take));
+  upstream_->call(Channel::kRenewals, read, std::move(take));
 }
 
 }  // namespace rkv::etcd

@@ -8,6 +8,7 @@
 
 #include "access/access_rules.h"
 #include "etcd/auth/auth_config.h"
+#include "etcd/auth/denial_log.h"
 #include "etcd/auth/required_rights.h"
 #include "etcd/proto/call.h"
 #include "etcd/upstream/upstream.h"
@@ -18,17 +19,18 @@ namespace rkv::etcd {
 // alone; else its certificate and its address count. A value, for the loop's thread.
 class Principal {
  public:
-  // `auth` and `upstream` must outlive all copies.
-  Principal(const AuthConfig& auth, Upstream& upstream, const Call& call)
+  // The first three arguments must outlive all copies.
+  Principal(const AuthConfig& auth, DenialLog& denials, Upstream& upstream, const Call& call)
       : auth_(&auth),
+        denials_(&denials),
         upstream_(&upstream),
         origin_(auth.rules() == nullptr ? nullptr : call.origin),
         token_(auth.users().empty() ? "" : call.token) {}
 
   bool checks_nothing() const { return origin_ == nullptr; }
   bool has_void_token() const;
-  // kBadToken, kNoUserName or kNoPermission. The log gets the missing right. The leases of the
-  // demand are not looked at.
+  // kBadToken, kNoUserName or kNoPermission. The log gets the missing right. The leases of
+  // `rights` are not looked at.
   Error check(const RequiredRights& rights) const;
   Error check_keys(std::string_view method, access::Right right,
                    const std::vector<std::string>& keys) const;
@@ -42,6 +44,7 @@ class Principal {
                     std::function<void(const Error& error)> done) const;
 
   const AuthConfig* auth_;
+  DenialLog* denials_;
   Upstream* upstream_;
   std::shared_ptr<const Origin> origin_;
   std::string token_;

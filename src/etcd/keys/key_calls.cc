@@ -3,51 +3,51 @@
 #include <algorithm>
 #include <utility>
 
-#include "etcd/keys/range_read.h"
 #include "etcd/keys/txn_run.h"
 #include "etcd/proto/ranges.h"
 
 namespace rkv::etcd {
 
-void serve_range(const UnaryCallPointer& call, pb::RangeRequest& request) {
+void serve_range(RangeReader& ranges, const UnaryCallPointer& call, pb::RangeRequest& request) {
   if (const Error error = check_range(request); !error.ok()) return call->fail(error);
-  answer_range(call, std::move(request));
+  ranges.answer(call, std::move(request));
 }
 
 // A plain put costs a replica less than a transaction.
-void serve_put(const UnaryCallPointer& call, pb::PutRequest& request) {
+void serve_put(RangeReader& ranges, const UnaryCallPointer& call, pb::PutRequest& request) {
   const bool is_plain = !request.key().empty() && request.lease() == 0 && !request.prev_kv() &&
                         !request.ignore_value() && !request.ignore_lease();
   if (is_plain) {
-    const auto answer = [call, mark = call->upstream.mark()](const client::WriteOutcome& put) {
-      call->upstream.check(mark, put, put.status.ok());
+    const auto answer = [call](const client::WriteOutcome& put) {
       pb::PutResponse reply;
       put.status.ok() ? call->answer(reply, put.position) : call->fail(put.status);
     };
-    return call->upstream.calls().call(
-        client::Put{std::move(*request.mutable_key()), std::move(*request.mutable_value())}, answer,
-        call->options());
+    return call->ask(
+        Channel::kCalls,
+        client::Put{std::move(*request.mutable_key()), std::move(*request.mutable_value())},
+        answer);
   }
   pb::TxnRequest txn;
   txn.add_success()->mutable_request_put()->Swap(&request);
-  run_txn(call, std::move(txn), LongDelete::kRefuse,
+  run_txn(ranges, call, std::move(txn), LongDelete::kRefuse,
           [call](const Error& error, const pb::TxnResponse& reply) {
             error.ok() ? call->answer(reply.responses(0).response_put()) : call->fail(error);
           });
 }
 
-void serve_delete(const UnaryCallPointer& call, pb::DeleteRangeRequest& request) {
+void serve_delete(RangeReader& ranges, const UnaryCallPointer& call,
+                  pb::DeleteRangeRequest& request) {
   pb::TxnRequest txn;
   txn.add_success()->mutable_request_delete_range()->Swap(&request);
-  run_txn(call, std::move(txn), LongDelete::kRepeat,
+  run_txn(ranges, call, std::move(txn), LongDelete::kRepeat,
           [call](const Error& error, const pb::TxnResponse& reply) {
             error.ok() ? call->answer(reply.responses(0).response_delete_range())
                        : call->fail(error);
           });
 }
 
-void serve_txn(const UnaryCallPointer& call, pb::TxnRequest& request) {
-  run_txn(call, std::move(request), LongDelete::kRefuse,
+void serve_txn(RangeReader& ranges, const UnaryCallPointer& call, pb::TxnRequest& request) {
+  run_txn(ranges, call, std::move(request), LongDelete::kRefuse,
           [call](const Error& error, const pb::TxnResponse& reply) {
             error.ok() ? call->answer(reply) : call->fail(error);
           });
@@ -56,17 +56,18 @@ void serve_txn(const UnaryCallPointer& call, pb::TxnRequest& request) {
 void serve_compact(const UnaryCallPointer& call, const pb::CompactionRequest& request) {
   if (request.revision() < 0) return call->fail(kCompacted);
   const auto revision = static_cast<Position>(request.revision());
-  const auto answer = [call, revision,
-                       mark = call->upstream.mark()](const client::NumberOutcome& earlier) {
-    const bool is_current = call->upstream.check(mark, earlier, false);
+  const auto answer = [call, revision, generation = call->upstream.view().generation()](
+                          const client::NumberOutcome& earlier) {
+    const bool is_current = generation == call->upstream.view().generation();
     if (earlier.status.code() == StatusCode::kInvalid) return call->fail(kFutureRevision);
     if (!earlier.status.ok()) return call->fail(earlier.status);
-    if (is_current) call->upstream.saw_compaction(std::max<Position>(revision, earlier.number));
+    if (is_current)
+      call->upstream.view().on_compaction(std::max<Position>(revision, earlier.number));
     if (earlier.number != 0 && revision <= earlier.number) return call->fail(kCompacted);
     pb::HeaderResponse reply;
     call->answer(reply, earlier.position);
   };
-  call->upstream.calls().call(client::Compact{revision}, answer, call->options());
+  call->ask(Channel::kCalls, client::Compact{revision}, answer);
 }
 
 }  // namespace rkv::etcd

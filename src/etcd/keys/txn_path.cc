@@ -87,7 +87,7 @@ void TxnPath::enter(bool succeeds) {
 }
 
 // If two probes find a key at different revisions, both become conditions, and one of them fails.
-Error TxnPath::take(const pb::TxnResponse& probed) {
+Error TxnPath::on_probed(const pb::TxnResponse& probed) {
   auto reply = probed.responses().begin();
   for (std::string& key : probed_keys_) {
     const pb::RangeResponse& read = (reply++)->response_range();

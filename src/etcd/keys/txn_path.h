@@ -26,9 +26,9 @@ class TxnPath {
   // `request` must outlive the object.
   explicit TxnPath(const pb::TxnRequest& request) : request_(request), undecided_(&request) {}
 
-  // The next read; nothing if the plain call is complete. Give its reply to take().
+  // The next read; nothing if the plain call is complete. Give its reply to on_probed().
   std::optional<pb::TxnRequest> next_probe();
-  Error take(const pb::TxnResponse& probed);
+  Error on_probed(const pb::TxnResponse& probed);
 
   // After the last probe, and once. The call fails its compares if a probed key has changed.
   pb::TxnRequest take_plain();

@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "etcd/keys/range_read.h"
 #include "etcd/keys/txn_path.h"
 #include "etcd/keys/txn_plan.h"
 #include "etcd/proto/ranges.h"
@@ -30,8 +29,10 @@ Error refuse(const UnaryCallPointer& call, const Error& error, const std::string
 // the right to read its ranges, runs the transaction, and reads the ranges.
 class TxnRun : public std::enable_shared_from_this<TxnRun> {
  public:
-  TxnRun(UnaryCallPointer call, pb::TxnRequest request, LongDelete long_delete, TxnDone done)
-      : call_(std::move(call)),
+  TxnRun(RangeReader& ranges, UnaryCallPointer call, pb::TxnRequest request, LongDelete long_delete,
+         TxnDone done)
+      : ranges_(ranges),
+        call_(std::move(call)),
         request_(std::move(request)),
         long_delete_(long_delete),
         done_(std::move(done)) {}
@@ -46,11 +47,11 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
       range.set_key(step.request_delete_range().key());
       range.set_range_end(step.request_delete_range().range_end());
       range.set_count_only(true);
-      return read_range(call_, std::move(range),
-                        [self = shared_from_this(), index](const Error& error, auto& counted) {
-                          if (!error.ok()) return self->fail(error);
-                          self->take_count(index, counted.count());
-                        });
+      return ranges_.read(call_, std::move(range),
+                          [self = shared_from_this(), index](const Error& error, auto& counted) {
+                            if (!error.ok()) return self->fail(error);
+                            self->on_count(index, counted.count());
+                          });
     }
     has_writes(request_.success()) || has_writes(request_.failure()) ? check_from(0) : transact();
   }
@@ -62,7 +63,7 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
     return index < successes ? request_.success(index) : request_.failure(index - successes);
   }
 
-  void take_count(int index, std::int64_t keys) {
+  void on_count(int index, std::int64_t keys) {
     std::int64_t& of_branch = index < request_.success_size() ? success_keys_ : failure_keys_;
     of_branch += keys;
     if (of_branch <= std::int64_t{kDelRangeMax}) return count_from(index + 1);
@@ -88,13 +89,12 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
       query.what = client::RangeWhat::kKeys;
       query.limit = 1;
       query.one_page = true;
-      client::CallOptions options = call_->options();
-      options.consistency = client::Consistency::kEventual;
       const auto go_on = [self = shared_from_this(), index](const client::PageOutcome& page) {
         if (!page.status.ok()) return self->fail(self->call_->upstream.error_for(page.status));
         self->check_from(index + 1);
       };
-      return call_->upstream.ranges().call(client::ReadPage{std::move(query)}, go_on, options);
+      return call_->ask(Channel::kRanges, client::ReadPage{std::move(query)}, go_on,
+                        client::Consistency::kEventual);
     }
     transact();
   }
@@ -113,18 +113,15 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
                                      "compares over {} keys",
                                      kLargeBounds.steps, kLargeBounds.compares)));
     }
-    call_->upstream.calls().call(
-        client::Transact{std::move(native)},
-        [self = shared_from_this(), mark = call_->upstream.mark()](client::TransactOutcome done) {
-          self->call_->upstream.check(mark, done, done.status.ok());
-          self->take(std::move(done));
-        },
-        call_->options());
+    call_->ask(Channel::kCalls, client::Transact{std::move(native)},
+               [self = shared_from_this()](client::TransactOutcome done) {
+                 self->on_outcome(std::move(done));
+               });
   }
 
-  void take(client::TransactOutcome outcome) {
+  void on_outcome(client::TransactOutcome outcome) {
     if (!outcome.status.ok()) return fail(call_->upstream.error_for(outcome.status));
-    call_->upstream.fill(*reply_.mutable_header(), outcome.position);
+    call_->upstream.view().fill(*reply_.mutable_header(), outcome.position);
     reply_.set_succeeded(outcome.succeeded);
     has_written_ = has_writes(branch());
     auto result = outcome.results.begin();
@@ -151,21 +148,21 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
       if (const Error error = hold_reply(); !error.ok()) return fail(error);
       if (has_more_) read->request.set_limit(kDelRangeMax);
       pb::RangeRequest range = read->request;
-      return read_range(call_, std::move(range),
-                        [self = shared_from_this(), index, asked = std::move(*read)](
-                            const Error& error, pb::RangeResponse& reply) {
-                          if (!error.ok()) return self->fail(error);
-                          self->take_range(index, asked, reply);
-                          self->read_from(index + 1);
-                        });
+      return ranges_.read(call_, std::move(range),
+                          [self = shared_from_this(), index, asked = std::move(*read)](
+                              const Error& error, pb::RangeResponse& reply) {
+                            if (!error.ok()) return self->fail(error);
+                            self->on_range(index, asked, reply);
+                            self->read_from(index + 1);
+                          });
     }
     finish();
   }
 
   // The reply so far waits during a late read.
-  Error hold_reply() { return call_->hold(std::exchange(uncounted_bytes_, 0)); }
+  Error hold_reply() { return call_->reserve_reply(std::exchange(uncounted_bytes_, 0)); }
 
-  void take_range(int index, const LateRead& read, pb::RangeResponse& range) {
+  void on_range(int index, const LateRead& read, pb::RangeResponse& range) {
     const pb::RequestOp& step = branch()[index];
     pb::ResponseOp& reply = *reply_.mutable_responses(index);
     if (read.lacks_earlier_steps) {
@@ -201,29 +198,34 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
     done_({}, reply_);
   }
 
+  RangeReader& ranges_;
   const UnaryCallPointer call_;
   const pb::TxnRequest request_;
   const LongDelete long_delete_;
   TxnDone done_;
   pb::TxnResponse reply_;
   pb::DeleteRangeResponse removed_;  // by the earlier parts of a long delete
-  std::size_t uncounted_bytes_ = 0;  // of the reply; read_range() counts what it reads
+  std::size_t uncounted_bytes_ = 0;  // of the reply; RangeReader counts what it reads
   std::int64_t success_keys_ = 0;    // in the range deletes of each branch
   std::int64_t failure_keys_ = 0;
   bool has_more_ = false;  // the range delete has left keys
   bool has_written_ = false;
 };
 
-void run_plain(const UnaryCallPointer& call, pb::TxnRequest request, LongDelete long_delete,
-               TxnDone done) {
-  std::make_shared<TxnRun>(call, std::move(request), long_delete, std::move(done))->count_from(0);
+void run_plain(RangeReader& ranges, const UnaryCallPointer& call, pb::TxnRequest request,
+               LongDelete long_delete, TxnDone done) {
+  std::make_shared<TxnRun>(ranges, call, std::move(request), long_delete, std::move(done))
+      ->count_from(0);
 }
 
 // One call that needs probes.
 class ProbedRun : public std::enable_shared_from_this<ProbedRun> {
  public:
-  ProbedRun(UnaryCallPointer call, pb::TxnRequest request, TxnDone done)
-      : call_(std::move(call)), request_(std::move(request)), done_(std::move(done)) {}
+  ProbedRun(RangeReader& ranges, UnaryCallPointer call, pb::TxnRequest request, TxnDone done)
+      : ranges_(ranges),
+        call_(std::move(call)),
+        request_(std::move(request)),
+        done_(std::move(done)) {}
 
   void begin() {
     path_.emplace(request_);
@@ -236,24 +238,25 @@ class ProbedRun : public std::enable_shared_from_this<ProbedRun> {
     if (!probe) {
       return run(path_->take_plain(),
                  [self = shared_from_this()](const Error& error, pb::TxnResponse& reply) {
-                   self->take(error, reply);
+                   self->on_outcome(error, reply);
                  });
     }
     run(std::move(*probe), [self = shared_from_this()](Error error, pb::TxnResponse& probed) {
-      if (error.ok()) error = self->path_->take(probed);
+      if (error.ok()) error = self->path_->on_probed(probed);
       error.ok() ? self->go_on() : self->done_(error, probed);
     });
   }
 
   // A plain call has the values that were kept, so it may be far longer than the request.
   void run(pb::TxnRequest plain, TxnDone done) {
-    const Error error = call_->hold_request(request_.SpaceUsedLong() + plain.SpaceUsedLong());
-    if (error.ok()) return run_plain(call_, std::move(plain), LongDelete::kRefuse, std::move(done));
+    const Error error = call_->reserve_request(request_.SpaceUsedLong() + plain.SpaceUsedLong());
+    if (error.ok())
+      return run_plain(ranges_, call_, std::move(plain), LongDelete::kRefuse, std::move(done));
     pb::TxnResponse none;
     done_(error, none);
   }
 
-  void take(const Error& error, pb::TxnResponse& reply) {
+  void on_outcome(const Error& error, pb::TxnResponse& reply) {
     if (error.ok() && !reply.succeeded()) {
       return ++attempts_ < kAttemptsMax ? begin() : done_(kTooManyRequests, reply);
     }
@@ -261,6 +264,7 @@ class ProbedRun : public std::enable_shared_from_this<ProbedRun> {
     done_(error, reply);
   }
 
+  RangeReader& ranges_;
   const UnaryCallPointer call_;
   const pb::TxnRequest request_;
   TxnDone done_;
@@ -270,8 +274,8 @@ class ProbedRun : public std::enable_shared_from_this<ProbedRun> {
 
 }  // namespace
 
-void run_txn(const UnaryCallPointer& call, pb::TxnRequest request, LongDelete long_delete,
-             TxnDone done) {
+void run_txn(RangeReader& ranges, const UnaryCallPointer& call, pb::TxnRequest request,
+             LongDelete long_delete, TxnDone done) {
   if (const Error error = check_txn(request); !error.ok()) {
     pb::TxnResponse none;
     if (error != kTooManySteps) return done(error, none);
@@ -282,9 +286,9 @@ void run_txn(const UnaryCallPointer& call, pb::TxnRequest request, LongDelete lo
         none);
   }
   if (!needs_probes(request)) {
-    return run_plain(call, std::move(request), long_delete, std::move(done));
+    return run_plain(ranges, call, std::move(request), long_delete, std::move(done));
   }
-  std::make_shared<ProbedRun>(call, std::move(request), std::move(done))->begin();
+  std::make_shared<ProbedRun>(ranges, call, std::move(request), std::move(done))->begin();
 }
 
 }  // namespace rkv::etcd

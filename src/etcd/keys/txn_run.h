@@ -3,6 +3,7 @@
 #include <etcd.pb.h>
 
 #include "base/unique_function.h"
+#include "etcd/keys/range_reader.h"
 #include "etcd/upstream/unary_call.h"
 
 namespace rkv::etcd {
@@ -15,7 +16,7 @@ enum class LongDelete { kRefuse, kRepeat };
 
 // Runs a Txn, as txn_plan.h says. `done` runs once, perhaps before this returns. If anything may
 // have been written, its only error is kTimedOut. kRepeat is for a call with that step alone.
-void run_txn(const UnaryCallPointer& call, pb::TxnRequest request, LongDelete long_delete,
-             TxnDone done);
+void run_txn(RangeReader& ranges, const UnaryCallPointer& call, pb::TxnRequest request,
+             LongDelete long_delete, TxnDone done);
 
 }  // namespace rkv::etcd

@@ -30,7 +30,7 @@ const std::vector<Method>& all_methods() {
       {kWatch, "Watch/Watch", "watch", empty<pb::WatchRequest>()},
       {kGrant, "Lease/LeaseGrant", "lease/grant", empty<pb::LeaseGrantRequest>(), kAnyWrite},
       {kRevoke, "Lease/LeaseRevoke", "lease/revoke", empty<pb::LeaseRevokeRequest>(), kAnyWrite},
-      {kKeepAlive, "Lease/LeaseKeepAlive", "lease/keepalive", empty<pb::LeaseRevokeRequest>(),
+      {kKeepAlive, "Lease/LeaseKeepAlive", "lease/keepalive", empty<pb::LeaseKeepAliveRequest>(),
        kAnyWrite},
       {kTimeToLive, "Lease/LeaseTimeToLive", "lease/timetolive",
        empty<pb::LeaseTimeToLiveRequest>()},

@@ -40,28 +40,25 @@ pb::MemberListResponse members_of(std::vector<ReplicaAddress> replicas,
 
 void answer_with_header(const UnaryCallPointer& call) {
   pb::HeaderResponse reply;
-  call->answer(reply, call->upstream.seen());
+  call->answer(reply, call->upstream.view().seen());
 }
 
 class ServingWatch final : public ServerStream {
  public:
   using ServerStream::ServerStream;
-  ~ServingWatch() override { upstream().loop().cancel_timer(timer_); }
-  ServingWatch(const ServingWatch&) = delete;
-  ServingWatch& operator=(const ServingWatch&) = delete;
 
  private:
   void begin(const Message& /*request*/) override { look(); }
   void look() {
-    const pb::HealthCheckResponse reply = serving_of(upstream());
+    const pb::HealthCheckResponse reply = serving_of(view());
     if (call().has_room() && std::exchange(sent_, reply.status()) != reply.status()) {
       call().send(reply);
     }
-    timer_ = upstream().loop().add_timer(upstream().loop().now() + seconds(1), [this] { look(); });
+    timer_.start(seconds(1), [this] { look(); });
   }
 
   pb::HealthCheckResponse::ServingStatus sent_ = pb::HealthCheckResponse::UNKNOWN;
-  net::EventLoop::TimerId timer_ = 0;
+  env::Timer timer_{upstream().timers()};
 };
 
 }  // namespace
@@ -70,36 +67,36 @@ void serve_members(const UnaryCallPointer& call, const Advertised& advertised) {
   const auto answer = [call, advertised](const Result<client::ReplicaList>& list) {
     if (!list.ok()) return call->fail(list.status());
     pb::MemberListResponse reply = members_of(list.value().replicas, advertised);
-    call->answer(reply, call->upstream.seen());
+    call->answer(reply, call->upstream.view().seen());
   };
-  call->upstream.calls().call(client::AskReplicas(), answer, call->options());
+  call->ask(Channel::kCalls, client::AskReplicas(), answer);
 }
 
 void serve_status(const UnaryCallPointer& call) {
-  const auto answer = [call,
-                       mark = call->upstream.mark()](const Result<client::ReplicaStatus>& result) {
-    if (!result.ok()) return call->fail(result.status());
-    const client::ReplicaStatus& status = result.value();
-    const client::PaxosStatus paxos = status.paxos.value_or(client::PaxosStatus());
-    pb::StatusResponse reply;
-    reply.set_version(kEtcdVersion);
-    const auto bytes = [&status](const char* name) {
-      return static_cast<std::int64_t>(counter_of(status, name).value_or(0));
-    };
-    reply.set_dbsizeinuse(std::max<std::int64_t>(bytes("size_bytes"), 1));
-    reply.set_dbsize(std::max(bytes("disk_state_bytes"), reply.dbsizeinuse()));
-    reply.set_leader(status.leader.value);
-    reply.set_raftindex(std::max(paxos.chosen, status.applied));
-    reply.set_raftappliedindex(status.applied);
-    if (status.leader == ReplicaId()) reply.add_errors(std::string(kNoLeader.text));
-    if (!status.problem.empty()) reply.add_errors(printable(status.problem, kReasonSizeMax));
-    call->upstream.check(mark, status);
-    call->upstream.fill(*reply.mutable_header(), call->upstream.seen());
-    reply.set_raftterm(reply.header().raft_term());
-    reply.mutable_header()->set_member_id(status.replica.value);
-    call->answer(reply);
-  };
-  call->upstream.calls().call(client::AskStatus(), answer, call->options());
+  const auto answer =
+      [call, mark = call->upstream.view().mark()](const Result<client::ReplicaStatus>& result) {
+        if (!result.ok()) return call->fail(result.status());
+        const client::ReplicaStatus& status = result.value();
+        const client::PaxosStatus paxos = status.paxos.value_or(client::PaxosStatus());
+        pb::StatusResponse reply;
+        reply.set_version(kEtcdVersion);
+        const auto bytes = [&status](const char* name) {
+          return static_cast<std::int64_t>(counter_of(status, name).value_or(0));
+        };
+        reply.set_dbsizeinuse(std::max<std::int64_t>(bytes("size_bytes"), 1));
+        reply.set_dbsize(std::max(bytes("disk_state_bytes"), reply.dbsizeinuse()));
+        reply.set_leader(status.leader.value);
+        reply.set_raftindex(std::max(paxos.chosen, status.applied));
+        reply.set_raftappliedindex(status.applied);
+        if (status.leader == ReplicaId()) reply.add_errors(std::string(kNoLeader.text));
+        if (!status.problem.empty()) reply.add_errors(printable(status.problem, kReasonSizeMax));
+        call->upstream.accept(call->upstream.view().on_status(mark, status));
+        call->upstream.view().fill(*reply.mutable_header(), call->upstream.view().seen());
+        reply.set_raftterm(reply.header().raft_term());
+        reply.mutable_header()->set_member_id(status.replica.value);
+        call->answer(reply);
+      };
+  call->ask(Channel::kCalls, client::AskStatus(), answer);
 }
 
 // rkv has no alarm that somebody must clear, so the list is always empty.
@@ -113,7 +110,7 @@ void serve_defragment(const UnaryCallPointer& call) { answer_with_header(call); 
 void serve_auth_status(const UnaryCallPointer& call, bool has_users) {
   pb::AuthStatusResponse reply;
   reply.set_enabled(has_users);
-  call->answer(reply, call->upstream.seen());
+  call->answer(reply, call->upstream.view().seen());
 }
 
 void serve_version(Call& call) {
@@ -131,19 +128,19 @@ void serve_health(const UnaryCallPointer& call, bool is_text) {
     reply.set_health("true");
     is_text ? call->transport().answer_text(kPlainTextType, "ok\n") : call->answer(reply);
   };
-  client::AsyncClient& client = call->upstream.calls();
   if (call->transport().is_serializable) {
-    return client.call(client::AskStatus(), [answer](const auto& status) { answer(status.ok()); },
-                       {kHealthTimeout});
+    return call->upstream.call(Channel::kCalls, client::AskStatus(),
+                               [answer](const auto& status) { answer(status.ok()); },
+                               {kHealthTimeout});
   }
-  client.call(client::TryHealth(),
-              [answer](const auto& read) { answer(read.ok() && read.value().was_made); },
-              {kHealthTimeout});
+  call->upstream.call(Channel::kCalls, client::TryHealth(),
+                      [answer](const auto& read) { answer(read.ok() && read.value().was_made); },
+                      {kHealthTimeout});
 }
 
-pb::HealthCheckResponse serving_of(const Upstream& upstream) {
+pb::HealthCheckResponse serving_of(const ClusterView& view) {
   pb::HealthCheckResponse reply;
-  reply.set_status(upstream.is_ready() && upstream.has_leader()
+  reply.set_status(view.health.is_ready && view.has_leader()
                        ? pb::HealthCheckResponse::SERVING
                        : pb::HealthCheckResponse::NOT_SERVING);
   return reply;

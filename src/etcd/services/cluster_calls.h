@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "etcd/auth/server_stream.h"
+#include "etcd/services/server_stream.h"
 #include "etcd/upstream/unary_call.h"
 
 namespace rkv::etcd {
@@ -30,7 +30,7 @@ void serve_version(Call& call);
 void serve_health(const UnaryCallPointer& call, bool is_text);
 
 // gRPC's health service. The gateway serves while the cluster has a leader.
-pb::HealthCheckResponse serving_of(const Upstream& upstream);
+pb::HealthCheckResponse serving_of(const ClusterView& view);
 std::shared_ptr<Stream> open_serving_watch(StreamParts parts);
 
 }  // namespace rkv::etcd

@@ -21,13 +21,13 @@ std::int64_t whole_seconds(Duration duration) { return duration.ms() / 1000; }
 
 void read_time_to_live(const UnaryCallPointer& call, const Principal& principal,
                        const client::LeaseQuery& query, pb::LeaseTimeToLiveResponse reply) {
-  auto take = [call, principal, query,
-               reply = std::move(reply)](client::LeasesOutcome read) mutable {
+  auto on_answer = [call, principal, query,
+                    reply = std::move(reply)](client::LeasesOutcome read) mutable {
     if (read.status.code() == StatusCode::kNotFound) {
       pb::LeaseTimeToLiveResponse none;
       none.set_id(reply.id());
       none.set_ttl(-1);
-      return call->answer(none, call->upstream.seen());
+      return call->answer(none, call->upstream.view().seen());
     }
     if (!read.status.ok()) return call->fail(read.status);
     const Error denial =
@@ -38,44 +38,39 @@ void read_time_to_live(const UnaryCallPointer& call, const Principal& principal,
     for (std::string& key : read.page.keys) reply.add_keys(std::move(key));
     if (!read.page.more) return call->answer(reply, read.position);
     if (!call->is_wanted()) return call->fail(kTooLate);
-    if (const Error error = call->hold(kPageSizeMax); !error.ok()) return call->fail(error);
+    if (const Error error = call->reserve_reply(kPageSizeMax); !error.ok())
+      return call->fail(error);
     const client::LeaseQuery rest{query.id, false, true, *reply.keys().rbegin()};
     read_time_to_live(call, principal, rest, std::move(reply));
   };
-  call->upstream.calls().call(client::ReadLeases{query}, std::move(take), call->options());
+  call->ask(Channel::kCalls, client::ReadLeases{query}, std::move(on_answer));
 }
 
 void read_leases_above(const UnaryCallPointer& call, client::LeaseId id,
                        pb::LeaseLeasesResponse reply) {
-  auto take = [call, reply = std::move(reply)](const client::LeasesOutcome& read) mutable {
+  auto on_answer = [call, reply = std::move(reply)](const client::LeasesOutcome& read) mutable {
     if (!read.status.ok()) return call->fail(read.status);
     for (const kv::LeaseState& each : read.page.leases) {
       reply.add_leases()->set_id(static_cast<std::int64_t>(each.id));
     }
     if (!read.page.more) return call->answer(reply, read.position);
     if (!call->is_wanted()) return call->fail(kTooLate);
-    if (const Error error = call->hold(kPageSizeMax); !error.ok()) return call->fail(error);
+    if (const Error error = call->reserve_reply(kPageSizeMax); !error.ok())
+      return call->fail(error);
     read_leases_above(call, read.page.leases.back().id, std::move(reply));
   };
-  call->upstream.calls().call(client::ReadLeases{{id, true}}, std::move(take), call->options());
+  call->ask(Channel::kCalls, client::ReadLeases{{id, true}}, std::move(on_answer));
 }
 
 // The requests that arrive during one renewal share the next one.
-class KeepAliveStream final : public Stream,
-                              private Upstream::Observer,
-                              public std::enable_shared_from_this<KeepAliveStream> {
+class KeepAliveStream final : public ServiceStream {
  public:
-  explicit KeepAliveStream(StreamParts parts)
-      : Observer(parts.upstream),
-        upstream_(parts.upstream),
-        method_(parts.method),
-        call_(parts.call),
-        principal_(std::move(parts.principal)) {}
+  using ServiceStream::ServiceStream;
 
   void on_request(Message& request) override {
-    if (waiting_.size() == kWaitingMax) return call_.end(kTooManyRequests);
+    if (waiting_.size() == kWaitingMax) return call().end(kTooManyRequests);
     waiting_.push_back(
-        static_cast<client::LeaseId>(static_cast<pb::LeaseRevokeRequest&>(request).id()));
+        static_cast<client::LeaseId>(static_cast<pb::LeaseKeepAliveRequest&>(request).id()));
     go_on();
   }
   void on_input_end() override {
@@ -93,56 +88,42 @@ class KeepAliveStream final : public Stream,
   static constexpr std::size_t kLongRenewalsMax = 1024;
   static constexpr std::size_t kShortRenewalSize = 32;
 
-  void on_no_leader() override {
-    if (call_.needs_leader) call_.end(kNoLeader);
-  }
-  void on_new_rules() override {
-    if (principal_.has_void_token()) call_.end(kVoidToken);
-  }
-
   void go_on() {
-    if (is_renewing_ || !call_.is_open() || !call_.has_room()) return;
-    if (waiting_.empty()) return has_input_ended_ ? call_.end({}) : void();
+    if (is_renewing_ || !call().is_open() || !call().has_room()) return;
+    if (waiting_.empty()) return has_input_ended_ ? call().end({}) : void();
     is_renewing_ = true;
-    const bool is_busy = upstream_.renewals().operations_under_way() >= kLongRenewalsMax;
+    const bool is_busy = upstream().calls_under_way(Channel::kRenewals) >= kLongRenewalsMax;
     const auto count = static_cast<std::ptrdiff_t>(
         std::min(waiting_.size(), is_busy ? kShortRenewalSize : kv::kRenewMax));
     std::vector<client::LeaseId> ids(waiting_.begin(), waiting_.begin() + count);
-    if (principal_.checks_nothing()) return renew(std::move(ids));
-    principal_.admit({method_.name(), method_.standing, {}, ids},
-                     [weak = weak_from_this(), ids](const Error& error) {
-                       const auto self = weak.lock();
-                       if (self != nullptr) error.ok() ? self->renew(ids) : self->call_.end(error);
-                     });
+    if (principal().checks_nothing()) return renew(std::move(ids));
+    principal().admit({method().name(), method().standing, {}, ids},
+                      while_open([this, ids](const Error& error) {
+                        error.ok() ? renew(ids) : call().end(error);
+                      }));
   }
 
   void renew(std::vector<client::LeaseId> ids) {
-    const auto take = [weak = weak_from_this(),
-                       count = ids.size()](const client::RenewOutcome& it) {
-      if (const auto self = weak.lock()) self->answer(it, count);
-    };
-    upstream_.renewals().call(client::Renew{std::move(ids)}, take);
+    const auto on_answer = while_open(
+        [this, count = ids.size()](const client::RenewOutcome& it) { answer(it, count); });
+    upstream().call(Channel::kRenewals, client::Renew{std::move(ids)}, on_answer);
   }
 
   // A TTL of 0 tells the client that its lease is gone, so a failure must end the stream.
   void answer(const client::RenewOutcome& outcome, std::size_t count) {
     is_renewing_ = false;
     const bool has_none = outcome.status.code() == StatusCode::kNotFound;
-    if (!outcome.status.ok() && !has_none) return call_.end(upstream_.error_for(outcome.status));
-    pb::LeaseGrantResponse reply;
-    upstream_.fill(*reply.mutable_header(), upstream_.seen());
+    if (!outcome.status.ok() && !has_none) return call().end(upstream().error_for(outcome.status));
+    pb::LeaseKeepAliveResponse reply;
+    view().fill(*reply.mutable_header(), view().seen());
     for (std::size_t i = 0; i < count; ++i, waiting_.pop_front()) {
       reply.set_id(static_cast<std::int64_t>(waiting_.front()));
       reply.set_ttl(has_none ? 0 : whole_seconds(outcome.ttls[i]));
-      call_.send(reply);
+      call().send(reply);
     }
     go_on();
   }
 
-  Upstream& upstream_;
-  const Method& method_;
-  Call& call_;
-  const Principal principal_;
   std::deque<client::LeaseId> waiting_;
   bool is_renewing_ = false;  // the first ones of them
   bool has_input_ended_ = false;
@@ -162,9 +143,8 @@ void serve_grant(const UnaryCallPointer& call, const pb::LeaseGrantRequest& requ
     reply.set_ttl(ttl_s);
     call->answer(reply, granted.position);
   };
-  call->upstream.calls().call(
-      client::Grant{seconds(ttl_s), static_cast<client::LeaseId>(request.id())}, answer,
-      call->options());
+  call->ask(Channel::kCalls,
+            client::Grant{seconds(ttl_s), static_cast<client::LeaseId>(request.id())}, answer);
 }
 
 void serve_revoke(const UnaryCallPointer& call, const pb::LeaseRevokeRequest& request) {
@@ -173,8 +153,7 @@ void serve_revoke(const UnaryCallPointer& call, const pb::LeaseRevokeRequest& re
     pb::HeaderResponse reply;
     revoked.status.ok() ? call->answer(reply, revoked.position) : call->fail(revoked.status);
   };
-  call->upstream.calls().call(client::Revoke{static_cast<client::LeaseId>(request.id())}, answer,
-                              call->options());
+  call->ask(Channel::kCalls, client::Revoke{static_cast<client::LeaseId>(request.id())}, answer);
 }
 
 void serve_time_to_live(const UnaryCallPointer& call, const pb::LeaseTimeToLiveRequest& request,

@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "etcd/auth/principal.h"
-#include "etcd/auth/server_stream.h"
+#include "etcd/auth/service_stream.h"
 #include "etcd/upstream/unary_call.h"
 
 namespace rkv::etcd {

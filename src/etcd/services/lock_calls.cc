@@ -7,7 +7,6 @@
 #include <string>
 #include <utility>
 
-#include "etcd/keys/range_read.h"
 #include "etcd/keys/txn_run.h"
 #include "etcd/proto/ranges.h"
 
@@ -17,7 +16,7 @@ namespace {
 constexpr Duration kOwnLeaseTtl = seconds(60);  // for a contender that names no lease
 constexpr Duration kLockPollWait = seconds(5);
 
-// The first keys of a contest, by the revisions of their creation.
+// The first keys of a lock, by the revisions of their creation.
 pb::RangeRequest queue_of(const std::string& name, pb::RangeRequest::SortOrder order, int limit) {
   const kv::Range all = kv::Range::of_prefix(lock_prefix_of(name));
   pb::RangeRequest request;
@@ -53,8 +52,9 @@ void add_delete_step(pb::TxnRequest& txn, const std::string& key) {
 }
 
 // `if_failed`: for a compare that does not hold.
-void answer_after_txn(const UnaryCallPointer& call, pb::TxnRequest txn, Error if_failed = {}) {
-  run_txn(call, std::move(txn), LongDelete::kRefuse,
+void answer_after_txn(RangeReader& ranges, const UnaryCallPointer& call, pb::TxnRequest txn,
+                      Error if_failed = {}) {
+  run_txn(ranges, call, std::move(txn), LongDelete::kRefuse,
           [call, if_failed](const Error& error, const pb::TxnResponse& done) {
             if (!error.ok()) return call->fail(error);
             if (!done.succeeded() && !if_failed.ok()) return call->fail(if_failed);
@@ -71,27 +71,28 @@ pb::LeaderResponse leader_in(const pb::RangeResponse& contenders) {
   return reply;
 }
 
-// A call that reads the keys of a contest, and waits for their changes.
+// A call that reads the keys of a lock, and waits for their changes.
 class LockStream : public ServerStream {
  public:
-  using ServerStream::ServerStream;
+  LockStream(StreamParts parts, RangeReader& ranges)
+      : ServerStream(std::move(parts)), ranges_(ranges) {}
 
  protected:
-  UnaryCallPointer inner_call() const { return make_inner_call(upstream(), parts().memory); }
+  UnaryCallPointer inner_call() const { return std::make_shared<UnaryCall>(upstream(), memory()); }
 
   void read(pb::RangeRequest range, const std::function<void(const pb::RangeResponse&)>& then) {
-    read_range(inner_call(), std::move(range),
-               while_open([this, then](const Error& error, const pb::RangeResponse& reply) {
-                 error.ok() ? then(reply) : call().end(error);
-               }));
+    ranges_.read(inner_call(), std::move(range),
+                 while_open([this, then](const Error& error, const pb::RangeResponse& reply) {
+                   error.ok() ? then(reply) : call().end(error);
+                 }));
   }
 
   // `then` gets some events, or none if the history lacks them.
   void wait_for(const client::EventQuery& query,
                 const std::function<void(client::EventsOutcome&)>& then) {
     const client::Watch poll{query, kLockPollWait};
-    upstream().watches().call(
-        poll, while_open([this, query, then](client::EventsOutcome outcome) {
+    upstream().call(
+        Channel::kWatches, poll, while_open([this, query, then](client::EventsOutcome outcome) {
           if (outcome.status.code() == StatusCode::kRevisionGone || !outcome.events.empty()) {
             return then(outcome);
           }
@@ -104,23 +105,27 @@ class LockStream : public ServerStream {
   static Position after(const pb::RangeResponse& reply) {
     return static_cast<Position>(reply.header().revision()) + 1;
   }
+
+  RangeReader& ranges_;
 };
 
 // The put of a contender. It is taken back with the object, unless a later call has put the key
 // again: that one may have won since.
 struct Claim {
-  explicit Claim(const StreamParts& parts) : upstream(parts.upstream), memory(parts.memory) {}
+  Claim(Upstream& of, MemoryBudget& budget, RangeReader& reader)
+      : upstream(of), memory(budget), ranges(reader) {}
   ~Claim() {
-    if (revision == 0 || upstream.is_closing()) return;
+    if (revision == 0) return;
     pb::TxnRequest txn = txn_if(key, pb::Compare::MOD, revision);
     add_delete_step(txn, key);
-    answer_after_txn(make_inner_call(upstream, memory), std::move(txn));
+    answer_after_txn(ranges, std::make_shared<UnaryCall>(upstream, memory), std::move(txn));
   }
   Claim(const Claim&) = delete;
   Claim& operator=(const Claim&) = delete;
 
   Upstream& upstream;
-  ReplyMemory& memory;
+  MemoryBudget& memory;
+  RangeReader& ranges;
   std::string key;
   std::int64_t revision = 0;  // 0: there is nothing to take back
 };
@@ -130,18 +135,17 @@ class LockWaiter final : public LockStream {
   using LockStream::LockStream;
 
  private:
-  bool is_lock() const { return parts().method.id == Method::Id::kLock; }
+  bool is_lock() const { return method().id == Method::Id::kLock; }
 
   void begin(const Message& request) override {
     const auto& asked = static_cast<const pb::CampaignRequest&>(request);
     own_.set_name(asked.name());
     if (asked.lease() != 0) return enter(asked.lease(), asked);
-    upstream().calls().call(client::Grant{kOwnLeaseTtl},
-                            while_open([this, &asked](const client::NumberOutcome& granted) {
-                              granted.status.ok()
-                                  ? enter(static_cast<std::int64_t>(granted.number), asked)
-                                  : call().end(upstream().error_for(granted.status));
-                            }));
+    upstream().call(Channel::kCalls, client::Grant{kOwnLeaseTtl},
+                    while_open([this, &asked](const client::NumberOutcome& granted) {
+                      granted.status.ok() ? enter(static_cast<std::int64_t>(granted.number), asked)
+                                          : call().end(upstream().error_for(granted.status));
+                    }));
   }
 
   void enter(std::int64_t lease, const pb::CampaignRequest& asked) {
@@ -158,7 +162,7 @@ class LockWaiter final : public LockStream {
       own_.set_rev(reply.responses(1).response_range().kvs(0).create_revision());
       look();
     });
-    run_txn(inner_call(), std::move(txn), LongDelete::kRefuse,
+    run_txn(ranges_, inner_call(), std::move(txn), LongDelete::kRefuse,
             [claim = claim_, go_on](const Error& error, const pb::TxnResponse& reply) {
               if (error.ok()) claim->revision = reply.header().revision();
               go_on(error, reply);
@@ -191,7 +195,7 @@ class LockWaiter final : public LockStream {
   }
 
   pb::LeaderKey own_;
-  const std::shared_ptr<Claim> claim_ = std::make_shared<Claim>(parts());
+  const std::shared_ptr<Claim> claim_ = std::make_shared<Claim>(upstream(), memory(), ranges_);
 };
 
 // Sends each leader, and each value that it proclaims.
@@ -231,7 +235,7 @@ class ElectionObserver final : public LockStream {
         for (client::Event& event : outcome.events) {
           if (!event.entry) return find_leader();
           pb::LeaderResponse reply;
-          upstream().fill(*reply.mutable_header(), event.position);
+          view().fill(*reply.mutable_header(), event.position);
           fill_key_value(*reply.mutable_kv(), key, std::move(*event.entry));
           call().send(reply);
         }
@@ -246,42 +250,46 @@ class ElectionObserver final : public LockStream {
 
 }  // namespace
 
-std::shared_ptr<Stream> open_lock(StreamParts parts) {
-  return std::make_shared<LockWaiter>(std::move(parts));
+std::shared_ptr<Stream> open_lock(StreamParts parts, RangeReader& ranges) {
+  return std::make_shared<LockWaiter>(std::move(parts), ranges);
 }
 
-std::shared_ptr<Stream> open_observer(StreamParts parts) {
-  return std::make_shared<ElectionObserver>(std::move(parts));
+std::shared_ptr<Stream> open_observer(StreamParts parts, RangeReader& ranges) {
+  return std::make_shared<ElectionObserver>(std::move(parts), ranges);
 }
 
-void serve_unlock(const UnaryCallPointer& call, const pb::UnlockRequest& request) {
+void serve_unlock(RangeReader& ranges, const UnaryCallPointer& call,
+                  const pb::UnlockRequest& request) {
   pb::TxnRequest txn;
   add_delete_step(txn, request.key());
-  answer_after_txn(call, std::move(txn));
+  answer_after_txn(ranges, call, std::move(txn));
 }
 
-void serve_proclaim(const UnaryCallPointer& call, const pb::ProclaimRequest& request) {
+void serve_proclaim(RangeReader& ranges, const UnaryCallPointer& call,
+                    const pb::ProclaimRequest& request) {
   if (!request.has_leader()) return call->fail(kNoLeaderKey);
   // A key that does not exist counts as created at 0.
   if (request.leader().rev() == 0) return call->fail(kNotElected);
   pb::TxnRequest txn = txn_if(request.leader().key(), pb::Compare::CREATE, request.leader().rev());
   add_put_step(txn, request.leader(), request.value());
-  answer_after_txn(call, std::move(txn), kNotElected);
+  answer_after_txn(ranges, call, std::move(txn), kNotElected);
 }
 
-void serve_resign(const UnaryCallPointer& call, const pb::ProclaimRequest& request) {
+void serve_resign(RangeReader& ranges, const UnaryCallPointer& call,
+                  const pb::ProclaimRequest& request) {
   if (!request.has_leader()) return call->fail(kNoLeaderKey);
   pb::TxnRequest txn = txn_if(request.leader().key(), pb::Compare::CREATE, request.leader().rev());
   add_delete_step(txn, request.leader().key());
-  answer_after_txn(call, std::move(txn));
+  answer_after_txn(ranges, call, std::move(txn));
 }
 
-void serve_leader(const UnaryCallPointer& call, const pb::CampaignRequest& request) {
-  read_range(call, queue_of(request.name(), pb::RangeRequest::ASCEND, 1),
-             [call](const Error& error, const pb::RangeResponse& first) {
-               if (!error.ok()) return call->fail(error);
-               first.kvs().empty() ? call->fail(kNobodyElected) : call->answer(leader_in(first));
-             });
+void serve_leader(RangeReader& ranges, const UnaryCallPointer& call,
+                  const pb::CampaignRequest& request) {
+  ranges.read(call, queue_of(request.name(), pb::RangeRequest::ASCEND, 1),
+              [call](const Error& error, const pb::RangeResponse& first) {
+                if (!error.ok()) return call->fail(error);
+                first.kvs().empty() ? call->fail(kNobodyElected) : call->answer(leader_in(first));
+              });
 }
 
 }  // namespace rkv::etcd

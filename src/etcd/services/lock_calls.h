@@ -4,7 +4,8 @@
 
 #include <memory>
 
-#include "etcd/auth/server_stream.h"
+#include "etcd/keys/range_reader.h"
+#include "etcd/services/server_stream.h"
 #include "etcd/upstream/unary_call.h"
 
 namespace rkv::etcd {
@@ -14,13 +15,17 @@ namespace rkv::etcd {
 // exclude each other.
 
 // Lock and Campaign. A contender that leaves before it has won takes its key back.
-std::shared_ptr<Stream> open_lock(StreamParts parts);
-std::shared_ptr<Stream> open_observer(StreamParts parts);
+std::shared_ptr<Stream> open_lock(StreamParts parts, RangeReader& ranges);
+std::shared_ptr<Stream> open_observer(StreamParts parts, RangeReader& ranges);
 
 // Each ends its call.
-void serve_unlock(const UnaryCallPointer& call, const pb::UnlockRequest& request);
-void serve_proclaim(const UnaryCallPointer& call, const pb::ProclaimRequest& request);
-void serve_resign(const UnaryCallPointer& call, const pb::ProclaimRequest& request);
-void serve_leader(const UnaryCallPointer& call, const pb::CampaignRequest& request);
+void serve_unlock(RangeReader& ranges, const UnaryCallPointer& call,
+                  const pb::UnlockRequest& request);
+void serve_proclaim(RangeReader& ranges, const UnaryCallPointer& call,
+                    const pb::ProclaimRequest& request);
+void serve_resign(RangeReader& ranges, const UnaryCallPointer& call,
+                  const pb::ProclaimRequest& request);
+void serve_leader(RangeReader& ranges, const UnaryCallPointer& call,
+                  const pb::CampaignRequest& request);
 
 }  // namespace rkv::etcd

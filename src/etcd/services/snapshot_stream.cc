@@ -1,13 +1,8 @@
 #include "etcd/services/snapshot_stream.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdlib>
-#include <cstring>
 #include <functional>
 #include <set>
 #include <utility>
@@ -24,8 +19,8 @@ constexpr std::size_t kBlobSize = std::size_t{32} << 10;
 constexpr client::CallOptions kSnapshotCalls{.timeout = seconds(10), .wants_leases = true};
 
 // Above all that rkv has given out, also after this snapshot. So every watcher lists again.
-Position revision_for_etcd(Position listed) {
-  const Result<Position> first = posix::first_revision(listed, posix::revision_by_clock());
+Position revision_for_etcd(Position listed, Position by_clock) {
+  const Result<Position> first = posix::first_revision(listed, by_clock);
   return first.ok() ? std::min(first.value(), listed + posix::kRevisionJump) : listed + 1;
 }
 
@@ -44,21 +39,19 @@ class SnapshotStream final : public ServerStream {
  private:
   void begin(const Message& /*request*/) override {
     if (slot_.is_taken) return call().end(kSnapshotUnderWay);
-    std::string path = slot_.spool_dir + "/rkv-etcd-snapshot.XXXXXX";
-    const int spool = mkostemp(path.data(), O_CLOEXEC);
-    if (spool < 0) return fail_at_spool(Status::unavailable(std::strerror(errno)));
-    unlink(path.c_str());
-    writer_ = std::make_shared<snapshot::Writer>(spool);
+    const Result<int> spool = slot_.environment.open_spool(slot_.spool_dir);
+    if (!spool.ok()) return fail_at_spool(spool.status());
+    writer_ = std::make_shared<snapshot::Writer>(spool.value());
     slot_.is_taken = true;
     list_keys();
   }
 
-  // The end of a large spool takes time too.
+  // The worker destroys the writer, because it takes long to close a large spool.
   void free_slot() {
     if (writer_ == nullptr) return;
-    slot_.thread.run([ended = std::exchange(writer_, nullptr)] {});
+    slot_.worker->run([ended = std::exchange(writer_, nullptr)] {}, [] {});
     slot_.is_taken = false;
-    parts().memory.bytes -= held_bytes_;
+    index_.resize(0);
   }
   void end(const Error& error) {
     free_slot();
@@ -70,15 +63,15 @@ class SnapshotStream final : public ServerStream {
     end(kBadSpool);
   }
 
-  // Runs `task` on the slot's thread, and then `then` with its bytes on this one.
+  // Runs `task` at the worker, and then `then` with its bytes.
   void in_background(std::function<Result<std::string>(snapshot::Writer&)> task,
                      const std::function<void(const std::string&)>& then) {
-    const auto take = while_open([this, then](const Result<std::string>& result) {
-      result.ok() ? then(result.value()) : fail_at_spool(result.status());
-    });
-    slot_.thread.run([&loop = upstream().loop(), writer = writer_, task = std::move(task), take] {
-      loop.post([take, result = task(*writer)] { take(result); });
-    });
+    const auto result = std::make_shared<Result<std::string>>(std::string());
+    slot_.worker->run(
+        [result, writer = writer_, task = std::move(task)] { *result = task(*writer); },
+        while_open([this, result, then] {
+          result->ok() ? then(result->value()) : fail_at_spool(result->status());
+        }));
   }
   static Result<std::string> without_bytes(const Status& status) {
     return status.ok() ? Result<std::string>(std::string()) : status;
@@ -87,12 +80,12 @@ class SnapshotStream final : public ServerStream {
   // ---- Reading ----
 
   void list_keys() {
-    upstream().ranges().call(client::ReadPage{query_},
-                             while_open([this](client::PageOutcome page) { take_keys(page); }),
-                             kSnapshotCalls);
+    upstream().call(Channel::kRanges, client::ReadPage{query_},
+                    while_open([this](client::PageOutcome page) { on_keys(page); }),
+                    kSnapshotCalls);
   }
 
-  void take_keys(client::PageOutcome& page) {
+  void on_keys(client::PageOutcome& page) {
     // The replica of the listing is gone. Any other one has that revision in its history.
     if (page.status.code() == StatusCode::kRevisionGone && query_.revision != revision_) {
       query_ = {};
@@ -106,9 +99,8 @@ class SnapshotStream final : public ServerStream {
     for (const client::RangeEntry& each : page.entries) {
       if (each.entry.lease != 0) used_leases_.insert(each.entry.lease);
     }
-    held_bytes_ += page.entries.size() * snapshot::Writer::kBytesPerKey;
-    parts().memory.bytes += page.entries.size() * snapshot::Writer::kBytesPerKey;
-    if (held_bytes_ > parts().memory.bytes_max / 2) return end(kSnapshotTooLarge);
+    index_.grow(page.entries.size() * snapshot::Writer::kBytesPerKey);
+    if (index_.size() > memory().replies.limit() / 2) return end(kSnapshotTooLarge);
     const auto entries = std::make_shared<std::vector<client::RangeEntry>>(page.entries);
     const bool has_more = !page.next.empty();
     query_.go_on(std::move(page));
@@ -127,7 +119,7 @@ class SnapshotStream final : public ServerStream {
 
   // Only an admin may list the leases. Another gateway reads those of the keys, one by one.
   void list_leases(const client::LeaseQuery& query) {
-    const auto take = [this, all = query.all](const client::LeasesOutcome& read) {
+    const auto on_answer = [this, all = query.all](const client::LeasesOutcome& read) {
       const StatusCode code = read.status.code();
       if (!read.status.ok() && code != (all ? StatusCode::kDenied : StatusCode::kNotFound)) {
         return end(upstream().error_for(read.status));
@@ -139,14 +131,16 @@ class SnapshotStream final : public ServerStream {
       if ((all && read.status.ok()) || used_leases_.empty()) return plan_file();
       list_leases({used_leases_.extract(used_leases_.begin()).value()});
     };
-    upstream().ranges().call(client::ReadLeases{query}, while_open(take), kSnapshotCalls);
+    upstream().call(Channel::kRanges, client::ReadLeases{query}, while_open(on_answer),
+                    kSnapshotCalls);
   }
 
   // ---- Sending ----
 
   void plan_file() {
     in_background(
-        [leases = std::move(leases_), next = revision_for_etcd(revision_)](
+        [leases = std::move(leases_),
+         next = revision_for_etcd(revision_, slot_.environment.revision_by_clock())](
             snapshot::Writer& writer) { return without_bytes(writer.finish(leases, next)); },
         [this](const std::string&) {
           unsent_bytes_ = writer_->size();
@@ -181,7 +175,7 @@ class SnapshotStream final : public ServerStream {
   std::string last_key_;
   std::set<kv::LeaseId> used_leases_;
   std::vector<snapshot::LeaseRecord> leases_;
-  std::size_t held_bytes_ = 0;  // in ReplyMemory, for the writer
+  Reservation index_{memory().replies};  // the writer's memory
   std::uint64_t unsent_bytes_ = 0;
   bool waits_for_room_ = false;
 };

@@ -3,16 +3,17 @@
 #include <memory>
 #include <string>
 
-#include "etcd/auth/server_stream.h"
-#include "posix/task_thread.h"
+#include "etcd/services/server_stream.h"
+#include "etcd/upstream/environment.h"
 
 namespace rkv::etcd {
 
 // What the snapshots of a gateway share. One is made at a time.
 struct SnapshotSlot {
+  Environment& environment;
   std::string spool_dir;
   bool is_taken = false;
-  posix::TaskThread thread = posix::TaskThread();  // for all work on the spool
+  std::unique_ptr<Worker> worker = environment.make_worker();  // for all work on the spool
 };
 
 // Maintenance.Snapshot: reads all keys at one revision, and then sends the file as the client reads

@@ -177,11 +177,12 @@ class Server::Connection final : public net::EventLoop::Handler {
   bool is_lost_ = false;
 };
 
-Server::Server(net::EventLoop& loop, Logger& logger, Service& service, const Limits& limits,
-               const std::shared_ptr<const net::TlsContext>& tls)
+Server::Server(net::EventLoop& loop, Logger& logger, Service& service, Budget& memory,
+               const Limits& limits, const std::shared_ptr<const net::TlsContext>& tls)
     : loop_(loop),
       service_(service),
-      limits_(limits),
+      memory_(memory),
+      reserved_(memory),
       port_(loop, logger, "clients of etcd", {limits.connections_max},
             std::bind_front(&Server::add, this)),
       buffer_(kReadSize, '\0'),
@@ -209,7 +210,7 @@ void Server::add_to(Metrics& metrics) const {
   metrics.add_gauge("connections", "open connections of etcd's clients",
                     [this] { return connections_.size(); });
   metrics.add_gauge("connection_bytes", "bytes of unread replies and unfinished requests",
-                    [this] { return used_bytes(); });
+                    [this] { return reserved_.size(); });
   if (!port_.has_tls()) return;
   metrics.add_counter("handshakes_failed",
                       "TLS handshakes of clients that failed, or were over a limit",
@@ -235,12 +236,15 @@ void Server::add(std::unique_ptr<net::ByteStream> stream, const net::Address& fr
                        std::make_unique<Connection>(*this, number, std::move(stream), from));
 }
 
+// Events that several calls send count once.
+void Server::account() { reserved_.resize(bytes_ - std::min(bytes_, *shared_bytes_)); }
+
 void Server::flush() {
   for (const Number number : std::exchange(woken_, {})) {
     const auto found = connections_.find(number);
     if (found != connections_.end() && !found->second->flush()) close(number, {});
   }
-  while (used_bytes() > limits_.bytes_max) {
+  for (account(); memory_.is_exceeded(); account()) {
     const auto largest = std::ranges::max_element(
         connections_, {}, [](const auto& each) { return each.second->bytes(); });
     close(largest->first, "--memory-mb is used up, and it holds the most");

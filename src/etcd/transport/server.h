@@ -1,6 +1,5 @@
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -13,6 +12,7 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "etcd/proto/call.h"
+#include "etcd/proto/memory_budget.h"
 #include "net/byte_stream.h"
 #include "net/event_loop.h"
 #include "net/listen_address.h"
@@ -27,8 +27,6 @@ class Server {
  public:
   struct Limits {
     std::size_t connections_max = 16'384;  // a further one is closed
-    // Of unread replies and unfinished requests. Beyond it, the connection with the most is closed.
-    std::size_t bytes_max = std::size_t{512} << 20;
     net::HandshakeLimits handshakes = {};
   };
   // A connection is closed if it has sent nothing at all for so long, or has read none of its
@@ -36,9 +34,10 @@ class Server {
   static constexpr Duration kSilenceMax = seconds(30);
 
   // All references must outlive the object. With `tls`, every connection must have TLS. If it has
-  // roots, every client must show a certificate from them.
-  Server(net::EventLoop& loop, Logger& logger, Service& service, const Limits& limits,
-         const std::shared_ptr<const net::TlsContext>& tls);
+  // roots, every client must show a certificate from them. While `memory` is exceeded, the
+  // connection with the most of it is closed.
+  Server(net::EventLoop& loop, Logger& logger, Service& service, Budget& memory,
+         const Limits& limits, const std::shared_ptr<const net::TlsContext>& tls);
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
@@ -55,8 +54,7 @@ class Server {
   using Number = std::uint64_t;
 
   void add(std::unique_ptr<net::ByteStream> stream, const net::Address& from);
-  // Events that several calls send count once.
-  std::size_t used_bytes() const { return bytes_ - std::min(bytes_, *shared_bytes_); }
+  void account();
   void flush();
   void tick();
   // `why`: for the log; empty if it is no trouble.
@@ -65,7 +63,8 @@ class Server {
 
   net::EventLoop& loop_;
   Service& service_;
-  const Limits limits_;
+  const Budget& memory_;
+  Reservation reserved_;  // for all connections
   net::Port port_;
   std::map<Number, std::unique_ptr<Connection>> connections_;
   Number last_number_ = 0;

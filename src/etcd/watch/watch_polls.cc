@@ -32,44 +32,37 @@ WatchPolls::Answer encode_events(client::EventsOutcome outcome) {
 class WatchPolls::SharedCall : public std::enable_shared_from_this<SharedCall> {
  public:
   SharedCall(WatchPolls& polls, Calls::iterator place)
-      : polls_(polls), place_(place), tag_(++polls.last_number_) {}
+      : polls_(polls), place_(place), tag_(polls.upstream_.new_poll_tag()) {}
   ~SharedCall() {
     if (!place_) return;
     polls_.calls_.erase(*place_);
-    polls_.upstream_.watches().cancel(tag_);
+    polls_.upstream_.cancel_poll(tag_);
   }
   SharedCall(const SharedCall&) = delete;
   SharedCall& operator=(const SharedCall&) = delete;
 
   void begin(const Request& request) {
-    client::CallOptions options{kPollTimeout};
-    options.wants_cluster = true;
-    polls_.upstream_.watches().call(
+    polls_.upstream_.call(
+        Channel::kWatches,
         client::Watch{request.query, request.is_long ? kLongWait : Duration(), tag_},
-        [weak = weak_from_this(), mark = polls_.upstream_.mark(),
-         from = request.query.from](client::EventsOutcome outcome) {
-          if (const auto self = weak.lock()) self->end(mark, from, std::move(outcome));
+        [weak = weak_from_this()](client::EventsOutcome outcome) {
+          if (const auto self = weak.lock()) self->end(std::move(outcome));
         },
-        options);
+        {kPollTimeout});
   }
 
   std::map<std::uint64_t, Done> waiting;  // by the numbers of the tickets
 
  private:
-  // A new generation ends all watches, so the answer of another cluster finds none.
-  void end(const Upstream::Mark& mark, Position from, client::EventsOutcome outcome) {
+  void end(client::EventsOutcome outcome) {
     if (place_) polls_.calls_.erase(*place_);
     place_.reset();
-    // A failure has no position, but the replica has applied all before its history.
-    if (outcome.oldest != 0) outcome.position = outcome.oldest - 1;
-    // A replica may lag when it sends changes. It catches up before it says that there are none.
-    polls_.upstream_.check(mark, outcome, outcome.status.ok() && outcome.position < from);
     const Answer answer = encode_events(std::move(outcome));
     while (!waiting.empty()) waiting.extract(waiting.begin()).mapped()(answer);
   }
 
   WatchPolls& polls_;
-  std::optional<Calls::iterator> place_;  // until it has an answer
+  std::optional<Calls::iterator> place_;  // its entry, while others may join it
   const std::uint64_t tag_;
 };
 
@@ -77,7 +70,7 @@ WatchPolls::TicketPointer WatchPolls::poll(const Request& request, Done done) {
   const std::uint64_t number = ++last_number_;
   const client::EventQuery& query = request.query;
   const auto [place, is_new] =
-      calls_.try_emplace({upstream_.generation(), request.is_alone ? number : 0, query.from,
+      calls_.try_emplace({upstream_.view().generation(), request.is_alone ? number : 0, query.from,
                           query.skip, request.is_long, query.wants_previous, query.wants_puts,
                           query.wants_dels, query.range.first, query.range.end});
   const auto call = is_new ? std::make_shared<SharedCall>(*this, place) : place->second.lock();

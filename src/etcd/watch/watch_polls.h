@@ -43,7 +43,7 @@ class WatchPolls {
   explicit WatchPolls(Upstream& upstream) : upstream_(upstream) {}
 
   // `done` runs once, in a later turn, unless the ticket is destroyed before. It may destroy any
-  // ticket. Upstream::check() has seen the answer by then.
+  // ticket.
   [[nodiscard]] TicketPointer poll(const Request& request, Done done);
 
  private:
@@ -55,7 +55,7 @@ class WatchPolls {
 
   Upstream& upstream_;
   Calls calls_;                    // that have no answer yet; at most two for each watch
-  std::uint64_t last_number_ = 0;  // of calls and tickets
+  std::uint64_t last_number_ = 0;  // of tickets
 };
 
 class WatchPolls::Ticket {

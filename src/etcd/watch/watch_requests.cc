@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "etcd/proto/memory_budget.h"
 #include "etcd/proto/ranges.h"
 
 namespace rkv::etcd {
@@ -9,7 +10,7 @@ namespace {
 
 // All streams of a gateway may ask at once, and each question is a call to rkv.
 constexpr std::size_t kQuestionsOfRoundMax = 256;
-constexpr std::size_t kCallsForFullRoundMax = Upstream::kWatchesMax;
+constexpr std::size_t kCallsForFullRoundMax = MemoryBudget::kWatchesMax;
 
 }  // namespace
 
@@ -28,9 +29,8 @@ client::EventQuery query_of(const pb::WatchCreateRequest& begin) {
   return query;
 }
 
-bool is_foreign(const Upstream& upstream, const pb::WatchCreateRequest& begin, Position present) {
-  return present < upstream.seen_formerly() &&
-         std::cmp_greater(begin.start_revision(), present + 1);
+bool is_foreign(const ClusterView& view, const pb::WatchCreateRequest& begin, Position present) {
+  return present < view.seen_formerly() && std::cmp_greater(begin.start_revision(), present + 1);
 }
 
 void WatchRequests::add(pb::WatchRequest request) {
@@ -40,8 +40,9 @@ void WatchRequests::add(pb::WatchRequest request) {
 std::optional<WatchRequests::Bounds> WatchRequests::question_of(
     const pb::WatchRequest& request) const {
   const pb::WatchCreateRequest& begin = request.create_request();
-  const bool asks = request.has_create_request() &&
-                    (begin.start_revision() <= 0 || is_foreign(upstream_, begin, upstream_.seen()));
+  const bool asks =
+      request.has_create_request() &&
+      (begin.start_revision() <= 0 || is_foreign(upstream_.view(), begin, upstream_.view().seen()));
   if (!asks) return std::nullopt;
   kv::Range range = query_of(begin).range;
   return Bounds{std::move(range.first), std::move(range.end)};
@@ -49,10 +50,10 @@ std::optional<WatchRequests::Bounds> WatchRequests::question_of(
 
 std::optional<WatchRequests::Ready> WatchRequests::next() {
   if (requests_.empty() || round_->unanswered > 0) return std::nullopt;
-  Present present{upstream_.seen()};
+  Present present{upstream_.view().seen()};
   if (const std::optional<Bounds> question = question_of(requests_.front())) {
     const auto answer = round_->presents.find(*question);
-    if (answer == round_->presents.end() || round_->generation != upstream_.generation()) {
+    if (answer == round_->presents.end() || round_->generation != upstream_.view().generation()) {
       ask();
       return std::nullopt;
     }
@@ -66,34 +67,26 @@ std::optional<WatchRequests::Ready> WatchRequests::next() {
 }
 
 void WatchRequests::ask() {
-  const bool is_busy = upstream_.watches().operations_under_way() > kCallsForFullRoundMax;
-  *round_ = {.generation = upstream_.generation(), .presents = {}};
-  client::CallOptions options;
-  options.wants_cluster = true;
+  const bool is_busy = upstream_.calls_under_way(Channel::kWatches) > kCallsForFullRoundMax;
+  *round_ = {.generation = upstream_.view().generation(), .presents = {}};
   for (const pb::WatchRequest& request : requests_) {
     if (round_->unanswered == (is_busy ? 1 : kQuestionsOfRoundMax)) return;
     ++round_->requests;
     const std::optional<Bounds> bounds = question_of(request);
     if (!bounds || !round_->presents.try_emplace(*bounds).second) continue;
     ++round_->unanswered;
-    const auto done = [this, round = std::weak_ptr(round_), mark = upstream_.mark(),
+    const auto done = [this, round = std::weak_ptr(round_),
                        asked = *bounds](const client::EventsOutcome& answer) {
-      if (!round.expired()) take_answer(mark, asked, answer);
+      if (!round.expired()) on_answer(asked, answer);
     };
-    upstream_.watches().call(client::Watch{{{bounds->first, bounds->second}}}, done, options);
+    upstream_.call(Channel::kWatches, client::Watch{{{bounds->first, bounds->second}}}, done);
   }
 }
 
-void WatchRequests::take_answer(const Upstream::Mark& mark, const Bounds& bounds,
-                                const client::EventsOutcome& answer) {
-  const bool is_current = upstream_.check(mark, answer, answer.status.ok());
+void WatchRequests::on_answer(const Bounds& bounds, const client::EventsOutcome& answer) {
   const Error error = upstream_.error_for(answer.status);
   if (!error.ok() && error != kNoPermission) return on_answers_(error);
-  if (is_current) {
-    round_->presents[bounds] = {error.ok() ? answer.next - 1 : upstream_.seen(), !error.ok()};
-  } else {
-    round_->presents.erase(bounds);
-  }
+  round_->presents[bounds] = {error.ok() ? answer.next - 1 : upstream_.view().seen(), !error.ok()};
   if (--round_->unanswered == 0) on_answers_({});
 }
 

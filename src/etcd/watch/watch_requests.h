@@ -20,7 +20,7 @@ namespace rkv::etcd {
 // Returns the query of a request, without its start revision.
 client::EventQuery query_of(const pb::WatchCreateRequest& begin);
 // While the cluster has not reached the revisions of a former one, a future start is of that one.
-bool is_foreign(const Upstream& upstream, const pb::WatchCreateRequest& begin, Position present);
+bool is_foreign(const ClusterView& view, const pb::WatchCreateRequest& begin, Position present);
 
 // The requests of a stream of watches that are not served yet. Clients rely on the order of the
 // answers, so a request waits for the one before it. A watch from the present first needs the
@@ -53,15 +53,14 @@ class WatchRequests {
   // A round asks for the present revisions. It serves only requests that came before it began.
   struct Round {
     std::uint64_t generation = 0;
-    std::size_t requests = 0;  // the first ones of the queue
+    std::size_t requests = 0;  // it serves this many from the front of the queue
     std::size_t unanswered = 0;
     std::map<Bounds, Present> presents;
   };
 
   std::optional<Bounds> question_of(const pb::WatchRequest& request) const;
   void ask();
-  void take_answer(const Upstream::Mark& mark, const Bounds& bounds,
-                   const client::EventsOutcome& answer);
+  void on_answer(const Bounds& bounds, const client::EventsOutcome& answer);
 
   Upstream& upstream_;
   const std::function<void(const Error& error)> on_answers_;

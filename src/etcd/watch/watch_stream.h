@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "etcd/auth/server_stream.h"
+#include "etcd/auth/service_stream.h"
 #include "etcd/watch/watch_polls.h"
 
 namespace rkv::etcd {

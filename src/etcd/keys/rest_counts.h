@@ -14,7 +14,7 @@ namespace rkv::etcd {
 
 // Each page of a list says how many keys its range has. The range of the next page is the rest, at
 // the same revision. This remembers the number of those keys, so that a list in pages counts only
-// once. It holds for one cluster. For one thread.
+// once. For one thread.
 class RestCounts {
  public:
   static constexpr std::size_t kListsMax = 256;  // beyond it, the oldest count is forgotten
@@ -34,7 +34,11 @@ class RestCounts {
     counts_.erase(found);
     return keys;
   }
-  void clear() { counts_.clear(); }
+  // Forgets the counts of other generations of the cluster. Call it before the functions above.
+  RestCounts& of(std::uint64_t generation) {
+    if (std::exchange(generation_, generation) != generation) counts_.clear();
+    return *this;
+  }
 
  private:
   struct Count {
@@ -44,6 +48,7 @@ class RestCounts {
   };
 
   std::deque<Count> counts_;
+  std::uint64_t generation_ = 0;
 };
 
 }  // namespace rkv::etcd

@@ -1,4 +1,4 @@
-#include "etcd/keys/range_read.h"
+#include "etcd/keys/range_reader.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -15,23 +15,18 @@ namespace {
 constexpr std::size_t kPairCost = 160;  // bytes of a pair beside its key and value, roughly
 constexpr int kRangeAttemptsMax = 3;    // a read of the present begins again if its history is gone
 
-client::CallOptions read_options_of(UnaryCall& call, const pb::RangeRequest& request) {
-  client::CallOptions options = call.options();
-  if (!request.serializable()) return options;
-  call.upstream.ranges().saw(call.upstream.seen());
-  options.consistency = client::Consistency::kSequential;
-  return options;
+client::Consistency consistency_of(const pb::RangeRequest& request) {
+  using enum client::Consistency;
+  return request.serializable() ? kSequential : kLinearizable;
 }
 
 void read_key(UnaryCallPointer call, pb::RangeRequest request, RangeDone done) {
-  client::AsyncClient& client = call->upstream.ranges();
-  const client::CallOptions options = read_options_of(*call, request);
+  const UnaryCall& asking = *call;
+  const client::Consistency consistency = consistency_of(request);
   std::string key = request.key();
-  const Upstream::Mark mark = call->upstream.mark();
-  auto take = [call = std::move(call), mark, request = std::move(request),
-               done = std::move(done)](client::ReadOutcome read) mutable {
+  auto on_answer = [call = std::move(call), request = std::move(request),
+                    done = std::move(done)](client::ReadOutcome read) mutable {
     const bool is_answer = read.status.ok() || read.status.code() == StatusCode::kNotFound;
-    call->upstream.check(mark, read, is_answer && !request.serializable());
     pb::RangeResponse reply;
     if (read.status.ok()) {
       fill_key_value(*reply.add_kvs(), std::move(*request.mutable_key()), std::move(read.entry));
@@ -40,25 +35,27 @@ void read_key(UnaryCallPointer call, pb::RangeRequest request, RangeDone done) {
     } else if (!is_answer) {
       return done(call->upstream.error_for(read.status), reply);
     }
-    call->upstream.fill(*reply.mutable_header(), read.position);
+    call->upstream.view().fill(*reply.mutable_header(), read.position);
     done({}, reply);
   };
-  client.call(client::Get{std::move(key)}, std::move(take), options);
+  asking.ask(Channel::kRanges, client::Get{std::move(key)}, std::move(on_answer), consistency);
 }
 
 // It collects entries until it has all that the reply needs, and then counts the rest. With
 // `parts`, the pairs go there instead of into the reply.
 class RangeRead : public std::enable_shared_from_this<RangeRead> {
  public:
-  RangeRead(UnaryCallPointer call, pb::RangeRequest request, RangeDone done,
+  RangeRead(RestCounts& counts, UnaryCallPointer call, pb::RangeRequest request, RangeDone done,
             std::shared_ptr<ReplyParts> parts)
-      : call_(std::move(call)),
+      : counts_(counts),
+        call_(std::move(call)),
         request_(std::move(request)),
         done_(std::move(done)),
         parts_(std::move(parts)) {}
 
   void begin() {
     ++attempts_;
+    generation_ = call_->upstream.view().generation();
     reply_.Clear();
     if (parts_ != nullptr) parts_->clear();
     pairs_ = 0;
@@ -72,7 +69,7 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
                   : needs_values(request_) ? client::RangeWhat::kEntries
                                            : client::RangeWhat::kKeys;
     if (query_.revision != 0 && missing() != INT64_MAX && !is_counting()) {
-      known_count_ = call_->upstream.rest_counts().take(query_.revision, query_.range);
+      known_count_ = counts_.of(generation_).take(query_.revision, query_.range);
     }
     ask();
   }
@@ -88,26 +85,21 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
   void ask() {
     const bool is_limited = !is_counting() && missing() < std::int64_t{kEntriesMax};
     query_.limit = is_limited ? static_cast<std::uint32_t>(missing()) : 0;
-    call_->upstream.ranges().call(
-        client::ReadPage{query_},
-        [self = shared_from_this(), mark = call_->upstream.mark()](client::PageOutcome page) {
-          self->take(mark, std::move(page));
-        },
-        read_options_of(*call_, request_));
+    call_->ask(
+        Channel::kRanges, client::ReadPage{query_},
+        [self = shared_from_this()](client::PageOutcome page) { self->on_page(std::move(page)); },
+        consistency_of(request_));
   }
 
-  void take(const Upstream::Mark& mark, client::PageOutcome page) {
-    const bool is_present = page.status.ok() && query_.revision == 0 && !request_.serializable();
-    call_->upstream.check(mark, page, is_present);
+  void on_page(client::PageOutcome page) {
     // A revision and the pages of one reply must be of one cluster.
-    if (mark.generation != call_->upstream.generation())
+    if (generation_ != call_->upstream.view().generation())
       return fail({StatusCode::kRevisionGone, "a new cluster"});
     if (!page.status.ok()) return fail(page.status);
     if (is_compacted_) return done_(kCompacted, reply_);
     if (!reply_.has_header()) {
-      call_->upstream.ranges().saw(page.present);
-      const Position present = query_.revision == 0 ? page.position : call_->upstream.seen();
-      call_->upstream.fill(*reply_.mutable_header(), present);
+      const Position present = query_.revision == 0 ? page.position : call_->upstream.view().seen();
+      call_->upstream.view().fill(*reply_.mutable_header(), present);
     }
     const std::string last = page.entries.empty() ? "" : page.entries.back().key;
     if (const Error error = add(page); !error.ok()) return done_(error, reply_);
@@ -168,7 +160,7 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
     if (size_ <= held_) return {};
     const std::size_t growth = size_ - held_;
     held_ = size_;
-    return call_->hold(growth, parts_ != nullptr);
+    return call_->reserve_reply(growth, parts_ != nullptr);
   }
 
   void finish() {
@@ -176,8 +168,7 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
     if (is_in_key_order(request_) && !request_.count_only()) {
       reply_.set_more(reply_.count() > pairs_);
       if (reply_.more()) {
-        call_->upstream.rest_counts().remember(query_.revision, query_.range,
-                                               reply_.count() - pairs_);
+        counts_.of(generation_).remember(query_.revision, query_.range, reply_.count() - pairs_);
       }
     }
     done_({}, reply_);
@@ -192,10 +183,12 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
     done_(is_future ? kFutureRevision : call_->upstream.error_for(status), reply_);
   }
 
+  RestCounts& counts_;
   const UnaryCallPointer call_;
   const pb::RangeRequest request_;
   const bool is_compacted_ =  // when the call came
-      request_.revision() > 0 && std::cmp_less(request_.revision(), call_->upstream.compacted());
+      request_.revision() > 0 &&
+      std::cmp_less(request_.revision(), call_->upstream.view().compacted());
   RangeDone done_;
   const std::shared_ptr<ReplyParts> parts_;
   client::RangeQuery query_;  // its range begins behind the last pair
@@ -204,6 +197,7 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
   std::optional<std::int64_t> known_count_;  // of the whole range
   std::size_t size_ = 0;                     // of the reply
   std::size_t held_ = 0;                     // the highest size so far
+  std::uint64_t generation_ = 0;             // of the cluster when this attempt began
   int attempts_ = 0;
 };
 
@@ -214,14 +208,15 @@ bool is_of_present_key(const pb::RangeRequest& request) {
 
 }  // namespace
 
-void read_range(UnaryCallPointer call, pb::RangeRequest request, RangeDone done) {
+void RangeReader::read(UnaryCallPointer call, pb::RangeRequest request, RangeDone done) {
   if (is_of_present_key(request))
     return read_key(std::move(call), std::move(request), std::move(done));
-  std::make_shared<RangeRead>(std::move(call), std::move(request), std::move(done), nullptr)
+  std::make_shared<RangeRead>(rest_counts_, std::move(call), std::move(request), std::move(done),
+                              nullptr)
       ->begin();
 }
 
-void answer_range(const UnaryCallPointer& call, pb::RangeRequest request) {
+void RangeReader::answer(const UnaryCallPointer& call, pb::RangeRequest request) {
   const bool has_parts =
       !is_of_present_key(request) && is_in_key_order(request) && !call->transport().is_json;
   const auto parts = has_parts ? std::make_shared<ReplyParts>() : nullptr;
@@ -229,8 +224,9 @@ void answer_range(const UnaryCallPointer& call, pb::RangeRequest request) {
     if (!error.ok()) return call->fail(error);
     parts == nullptr ? call->answer(reply) : call->transport().answer(reply, *parts);
   };
-  if (!has_parts) return read_range(call, std::move(request), std::move(answer));
-  std::make_shared<RangeRead>(call, std::move(request), std::move(answer), parts)->begin();
+  if (!has_parts) return read(call, std::move(request), std::move(answer));
+  std::make_shared<RangeRead>(rest_counts_, call, std::move(request), std::move(answer), parts)
+      ->begin();
 }
 
 }  // namespace rkv::etcd

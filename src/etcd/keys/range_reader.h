@@ -1,0 +1,29 @@
+#pragma once
+
+#include <etcd.pb.h>
+
+#include "base/unique_function.h"
+#include "etcd/keys/rest_counts.h"
+#include "etcd/upstream/unary_call.h"
+
+namespace rkv::etcd {
+
+// The reply has its header. It is valid only without an error.
+using RangeDone = UniqueFunction<void(const Error& error, pb::RangeResponse& reply)>;
+
+// Reads ranges for all calls of a gateway. It must be destroyed in the same turn as the Upstream.
+// For the loop's thread.
+class RangeReader {
+ public:
+  // Reads a range of any size at one revision: the first page as it is now, and the others from the
+  // history. The request must have passed check_range(). `done` runs once, after this has returned.
+  void read(UnaryCallPointer call, pb::RangeRequest request, RangeDone done);
+  // The same, and answers the call. Pairs in the order of their keys are encoded page by page for
+  // gRPC. So a long list holds up no other client, and is in memory only once.
+  void answer(const UnaryCallPointer& call, pb::RangeRequest request);
+
+ private:
+  RestCounts rest_counts_;
+};
+
+}  // namespace rkv::etcd

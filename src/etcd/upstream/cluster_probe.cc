@@ -1,0 +1,148 @@
+#include "etcd/upstream/cluster_probe.h"
+
+#include <fmt/format.h>
+
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "base/bytes.h"
+#include "client/cluster_verdict.h"
+
+namespace rkv::etcd {
+namespace {
+
+constexpr Duration kStatusTimeout = milliseconds(1500);
+constexpr Duration kStatusInterval = seconds(1);
+constexpr Duration kShortStatusInterval = milliseconds(100);
+// Streams end after this many probes without a leader: 3 to 4 s after its loss, as in etcd.
+constexpr std::uint64_t kLeaderlessProbesMax = 2;
+
+bool is_of_same_process(const client::ReplicaStatus& first, const client::ReplicaStatus& later) {
+  return first.cluster == later.cluster && first.replica == later.replica &&
+         first.incarnation == later.incarnation && first.uptime <= later.uptime;
+}
+
+// kInvalid has another meaning for a probe.
+Status failed_probe(const Status& status) {
+  return status.code() == StatusCode::kDenied ? status : Status::unavailable(status.reason());
+}
+
+}  // namespace
+
+ClusterProbe::ClusterProbe(Upstream& upstream, std::function<void(const Status&)> on_probed)
+    : upstream_(upstream),
+      view_(upstream.view()),
+      health_(view_.health),
+      on_probed_(std::move(on_probed)),
+      timer_(upstream.timers()) {
+  ask();
+}
+
+void ClusterProbe::on_new_cluster() {
+  last_status_.reset();
+  if (timer_.is_running()) ask();
+}
+
+bool ClusterProbe::is_leader_lost() const {
+  return health_.leaderless_probes >= kLeaderlessProbesMax;
+}
+
+void ClusterProbe::ask() {
+  timer_.stop();
+  upstream_.call(Channel::kRenewals, client::AskStatus(),
+                 [this, begun = view_.mark()](const auto& answer) { on_status(begun, answer); },
+                 {kStatusTimeout});
+}
+
+void ClusterProbe::on_status(const Mark& mark, const Result<client::ReplicaStatus>& answer) {
+  if (!answer.ok()) {
+    if (answer.status().code() != StatusCode::kBusy) ++health_.leaderless_probes;
+    return end_probe(failed_probe(answer.status()));
+  }
+  const client::ReplicaStatus& status = answer.value();
+  if (!status.paxos) {
+    return end_probe(Status::invalid("the cluster has replication " +
+                                     printable(status.replication) + ", but paxos is needed"));
+  }
+  if (mark.generation != view_.generation()) return ask();
+  if (!upstream_.accept(view_.on_status(mark, status))) return try_read(mark, status);
+  view_.set_member(status.replica);
+  check_history(status);
+  const bool knows_leader = status.leader != ReplicaId();
+  if (knows_leader) health_.leaderless_probes = 0;
+  const bool is_behind = mark.generation == view_.generation() && status.applied < mark.seen;
+  const bool has_revision = status.applied > 0;
+  const bool needs_read =
+      health_.is_ready ? !knows_leader || is_behind : !knows_leader && !has_revision;
+  if (needs_read) return try_read(mark, status);
+  if (health_.is_ready || has_written_) {
+    has_written_ = false;
+    health_.is_ready = health_.is_ready || has_revision;
+    return end_probe(health_.is_ready ? Status()
+                                      : Status::unavailable("it has applied no write yet"));
+  }
+  upstream_.call(Channel::kCalls, client::TryHealth{true},
+                 [this, has_revision](const auto& trial) { on_first_write(trial, has_revision); },
+                 {kStatusTimeout});
+}
+
+// One replica may be cut off, or lag. A linearizable read goes on to the others, and the replica
+// that serves it has caught up.
+void ClusterProbe::try_read(const Mark& mark, const client::ReplicaStatus& status) {
+  const auto on_answer = [this, mark, status](const Result<client::HealthTrial>& read) {
+    if (!read.ok()) {
+      const bool is_unavailable = read.status().code() == StatusCode::kUnavailable;
+      if (is_unavailable && status.leader == ReplicaId()) ++health_.leaderless_probes;
+      return end_probe(health_.is_ready ? Status() : failed_probe(read.status()));
+    }
+    health_.leaderless_probes = 0;
+    if (!health_.is_ready) {
+      return read.value().was_made ? ask() : end_probe(Status::unavailable("it has no leader"));
+    }
+    const bool is_there = read.value().was_made && read.value().server == status.server;
+    if (is_there && status.applied < mark.seen) return ask_after_read(mark, status);
+    end_probe({});
+  };
+  upstream_.call(Channel::kRenewals, client::TryHealth(), on_answer, {kStatusTimeout});
+}
+
+void ClusterProbe::ask_after_read(const Mark& mark, const client::ReplicaStatus& before) {
+  const auto on_answer = [this, mark, before](const Result<client::ReplicaStatus>& after) {
+    if (after.ok() && is_of_same_process(before, after.value())) {
+      upstream_.accept(view_.on_answer(mark, before.cluster, after.value().applied, true));
+    }
+    end_probe({});
+  };
+  upstream_.call(Channel::kRenewals, client::AskStatus(), on_answer, {kStatusTimeout});
+}
+
+// The answer has no revision, so the status is asked again.
+void ClusterProbe::on_first_write(const Result<client::HealthTrial>& trial, bool has_revision) {
+  has_written_ = trial.ok();
+  if (has_written_) return ask();
+  // A cluster with a full disk must serve reads and deletes.
+  health_.is_ready = has_revision && view_.seen() > 0;
+  end_probe(health_.is_ready ? Status() : failed_probe(trial.status()));
+}
+
+// A history is empty after a start too, but only until the next write.
+void ClusterProbe::check_history(const client::ReplicaStatus& status) {
+  const std::optional<client::ReplicaStatus> last = std::exchange(last_status_, status);
+  const bool has_gone_on =
+      last && is_of_same_process(*last, status) && last->applied < status.applied;
+  if (!has_gone_on || counter_of(status, "history_oldest").value_or(0) <= status.applied) return;
+  const std::string line = fmt::format(
+      "replica {} keeps no history, so watches and long ranges fail: raise its --history-mb",
+      status.replica.value);
+  upstream_.warn(line, LogLevel::kError);
+}
+
+void ClusterProbe::end_probe(const Status& status) {
+  health_.is_shut_out = status.code() == StatusCode::kDenied;
+  const bool is_settled = (health_.is_ready && view_.has_leader()) || health_.is_shut_out;
+  timer_.start(is_settled ? kStatusInterval : kShortStatusInterval, [this] { ask(); });
+  on_probed_(status);
+}
+
+}  // namespace rkv::etcd
