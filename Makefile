@@ -298,7 +298,7 @@ include tests/tests.mk
 TIMEOUT_FACTOR ?= $(if $(SAN),4,1)
 # After `make headers`, make starts the long jobs in this order. So no core is idle at the end.
 UNITS_BY_SIZE := src/daemon tests/programs tests/core tests/simulator src/common src/protocols \
-                 src/etcd src/rkv src/kv src/posix
+                 tests/sim/gateways src/etcd src/rkv src/kv src/posix
 headers: $(BUILD)/src.h.gch $(BUILD)/tests.h.gch $(TEST_HEADERS)
 check: $(RELEASED_PROGRAMS) $(if $(UNITY),$(UNITS_BY_SIZE:%=$(BUILD)/unity/%.o)) \
        all etcd $(CHECK_PROGRAMS)

@@ -5,15 +5,16 @@
 // returns an exit status. The head of its file tells the rest.
 namespace rkv::tests {
 
-int run_unit_tests(int argc, char** argv);    // unit/main.cc
-int run_simulator(int argc, char** argv);     // sim/main.cc
-int run_scenarios(int argc, char** argv);     // sim/scenario/main.cc
-int check_history(int argc, char** argv);     // sim/history/check_history.cc
-int run_load(int argc, char** argv);          // system/chaos/load_main.cc
-int run_exactly_once(int argc, char** argv);  // system/exactly_once/main.cc
-int run_attacks(int argc, char** argv);       // system/attacks/main.cc
-int write_log(int argc, char** argv);         // system/failpoints/log_writer.cc
-int run_fuzz(int argc, char** argv);          // fuzz/main.cc
-int measure_speed(int argc, char** argv);     // system/redis_speed/speed.cc
+int run_unit_tests(int argc, char** argv);         // unit/main.cc
+int run_simulator(int argc, char** argv);          // sim/main.cc
+int run_gateway_simulator(int argc, char** argv);  // sim/gateways/main.cc
+int run_scenarios(int argc, char** argv);          // sim/scenario/main.cc
+int check_history(int argc, char** argv);          // sim/history/check_history.cc
+int run_load(int argc, char** argv);               // system/chaos/load_main.cc
+int run_exactly_once(int argc, char** argv);       // system/exactly_once/main.cc
+int run_attacks(int argc, char** argv);            // system/attacks/main.cc
+int write_log(int argc, char** argv);              // system/failpoints/log_writer.cc
+int run_fuzz(int argc, char** argv);               // fuzz/main.cc
+int measure_speed(int argc, char** argv);          // system/redis_speed/speed.cc
 
 }  // namespace rkv::tests

@@ -4,6 +4,7 @@
 #   make sim SEED=n       simulates the cluster of a seed; also STEPS=n REPLICAS=3|5|7 REPLICATION=
 #                         LOG=disk LOST_DISKS=1 LOST_RETRIES=1 LIGHT=1 TRACE=1 SHRINK=1
 #   make sim-many FROM=n COUNT=n   many seeds, in WORKERS=2 processes; also REPLICAS= ... LIGHT=1
+#   make sim-gateways SEED=n       simulates rkv-etcd and its clients; also COUNT=n TRACE=1
 #   make mutants          plants bugs in what is simulated, and says how each is found;
 #                         BUGS="..." for some of them
 #   make chaos            kills, pauses, cut links, power cuts, bad disks, failing roles: ROUNDS=n,
@@ -127,6 +128,7 @@ include-rules:
 	python3 tests/include_rules.py
 
 .PHONY: unit scenarios sim sim-many mutants chaos failover redis-nemesis attacks heavy-caller
+.PHONY: sim-gateways
 .PHONY: large-store fuzz fuzz-run fuzz-merge bench bench-disks bench-rpc bench-replicated
 
 unit: $(BUILD)/tests
@@ -161,11 +163,14 @@ sim: $(BUILD)/tests
 sim-many: $(BUILD)/tests
 	$< sim --from $(or $(FROM),1) --count $(or $(COUNT),100) --workers $(or $(WORKERS),2) \
 	  $(SIM_FLAGS)
+sim-gateways: $(BUILD)/tests
+	$< gateway-sim $(or $(SEED),1) $(or $(COUNT),1) $(if $(TRACE),--trace)
 
 # The simulator as a program of its own. make check links it, to notice when make mutants could not.
-$(BUILD)/simulator: $(BUILD)/obj/tests/sim/mutants/main.o $(SIM_OBJECTS) $(BUILD)/src.a
+$(BUILD)/simulator: $(BUILD)/obj/tests/sim/mutants/main.o $(SIM_OBJECTS) $(ETCD_OBJECTS) \
+                    $(BUILD)/src.a
 	$(call SAY,link)
-	$(LINK) -o $@ $^ $(LIBS) $(ALLOCATOR)
+	$(LINK) -o $@ $^ $(LIBS) $(ETCD_LIBS) $(ALLOCATOR)
 
 # That program with bugs in it: this Makefile builds it in a copy of the tree with planted.patch.
 # RKV_PLANTED names the bug of a run.

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "env/log_device.h"
 #include "protocol/protocol.h"
 #include "replica/manager.h"
+#include "sim/unread_log.h"
 
 namespace rkv::replica {
 
@@ -47,20 +47,6 @@ class ScriptedProtocol final : public protocol::Protocol {
 
  private:
   const bool has_total_order_;
-};
-
-// A log that nobody reads.
-class UnreadLog : public env::LogDevice {
- public:
-  Recovered take_recovered() override { return {}; }
-  void read_again(ReadDone done) override { done({}); }
-  BatchNumber append(Batch) override { return 0; }
-  BatchNumber durable() const override { return 0; }
-  void set_durable_listener(DurableListener) override {}
-  void truncate(Position) override {}
-  void set_live_records(LiveRecords) override {}
-  bool has_room() override { return true; }
-  std::uint64_t size() const override { return 0; }
 };
 
 class SilentTransport final : public Manager::Transport {
