@@ -11,7 +11,11 @@ std::uint64_t etcd_id_of(const ClusterId& cluster) {
 
 ClusterView::Source ClusterView::on_answer(const Mark& mark, const ClusterId& cluster,
                                            Position revision, bool is_present) {
-  if (mark.generation != generation_) return Source::kFormer;
+  if (mark.generation != generation_) {
+    if (!has_new_id_ || cluster != cluster_) return Source::kFormer;
+    seen_ = std::max(seen_, revision);
+    return Source::kPresent;
+  }
   if (is_present) health.leaderless_probes = 0;
   if (cluster_ == ClusterId()) cluster_ = cluster;
   if (cluster != ClusterId() && cluster != cluster_) {
@@ -46,7 +50,8 @@ void ClusterView::fill(pb::ResponseHeader& header, Position revision) const {
 // Patroni refuses a lower term under the same id, so only another id begins the terms anew.
 void ClusterView::begin_generation(const ClusterId& cluster, Position revision) {
   ++generation_;
-  if (cluster != cluster_) term_ = 1;
+  has_new_id_ = cluster != cluster_;
+  if (has_new_id_) term_ = 1;
   cluster_ = cluster;
   seen_formerly_ = std::max(seen_formerly_, seen_);
   seen_ = revision;

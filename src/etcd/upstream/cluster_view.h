@@ -65,6 +65,7 @@ class ClusterView {
   ReplicaId member_;
   std::uint64_t term_ = 1;
   std::uint64_t generation_ = 0;
+  bool has_new_id_ = false;  // the id tells this generation from the one before
   Position seen_ = 0;
   Position seen_formerly_ = 0;
   Position compacted_ = 0;

@@ -41,7 +41,8 @@ void Upstream::on_answer(const ClusterView::Mark& mark, Position bound,
 
 void Upstream::check(const ClusterView::Mark& mark, Position revision, bool is_present,
                      client::Outcome& outcome) {
-  accept(view_.on_answer(mark, outcome.cluster, revision, is_present));
+  if (accept(view_.on_answer(mark, outcome.cluster, revision, is_present))) return;
+  outcome.status = Status::unknown("another cluster has begun to answer during the call");
 }
 
 bool Upstream::accept(ClusterView::Source source) {

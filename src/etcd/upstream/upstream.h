@@ -33,7 +33,8 @@ class Upstream {
   // `environment` must outlive the object.
   Upstream(Environment& environment, std::function<void()> on_new_cluster);
 
-  // `done` gets the answer once, in a later turn. It is dropped with this object.
+  // `done` gets the answer once, in a later turn. It is dropped with this object. An Outcome that
+  // may be of a former cluster comes as kUnknown.
   template <typename Request, typename Done>
   void call(Channel channel, Request request, Done done, client::CallOptions options = {});
   // For client::Watch::tag.
