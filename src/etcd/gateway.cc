@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "etcd/keys/key_calls.h"
+#include "etcd/services/keep_alive_stream.h"
 #include "etcd/services/lease_calls.h"
 #include "etcd/services/lock_calls.h"
 #include "etcd/transport/request_parser.h"
@@ -158,6 +159,8 @@ std::shared_ptr<Stream> Gateway::open(const Method& method, Call& call) {
                     method,    call,          Principal(parts_.auth, denials_, upstream_, call)};
   if (method.id == kWatchServing) return open_serving_watch(std::move(parts));
   Error error = refusal_of(call);
+  // After "no leader", Go's client would close all watches of the stream for good.
+  if (error == kNoLeader && !call.needs_leader && method.id == kWatch) error = kNotReady;
   if (error.ok()) error = parts.principal.check({method.name(), method.standing});
   if (!error.ok()) {
     call.end(error);

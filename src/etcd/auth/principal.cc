@@ -1,8 +1,22 @@
 #include "etcd/auth/principal.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace rkv::etcd {
+
+// The leases of one request. Several lanes read their keys, each one lease at a time.
+struct Principal::LeaseCheck {
+  static constexpr std::size_t kLanesMax = 32;
+  // With more calls under way, a check has one lane. So checks leave room for renewals.
+  static constexpr std::size_t kCallsForAllLanesMax = 4096;
+
+  std::string_view method;
+  std::vector<kv::LeaseId> unread;
+  std::function<void(const Error& error)> done;
+  std::size_t lanes = 0;
+  Error error = {};
+};
 
 bool Principal::has_void_token() const {
   return !token_.empty() && auth_->users().with_token(token_) == nullptr;
@@ -44,27 +58,36 @@ void Principal::admit(RequiredRights rights, std::function<void(const Error& err
       auth_->rules()->check(caller(), {.keys = {{access::Right::kWrite, {}, {}}}}).ok()) {
     return done(error);
   }
-  rights.keys.clear();
-  check_leases(std::move(rights), {}, std::move(done));
+  const bool is_busy =
+      upstream_->calls_under_way(Channel::kRenewals) > LeaseCheck::kCallsForAllLanesMax;
+  const std::size_t lanes = is_busy ? 1 : std::min(rights.leases.size(), LeaseCheck::kLanesMax);
+  const auto leases = std::make_shared<LeaseCheck>(
+      LeaseCheck{rights.method, std::move(rights.leases), std::move(done), lanes});
+  for (std::size_t i = 0; i < lanes; ++i) check_next_lease(leases);
+}
+
+void Principal::check_next_lease(const std::shared_ptr<LeaseCheck>& check) const {
+  if (check->unread.empty() || !check->error.ok()) {
+    if (--check->lanes == 0) check->done(check->error);
+    return;
+  }
+  check_lease(check, {.id = check->unread.back(), .wants_keys = true});
+  check->unread.pop_back();
 }
 
 // A lease that does not exist passes: the call itself then says so.
-void Principal::check_leases(RequiredRights rights, std::string keys_after,
-                             std::function<void(const Error& error)> done) const {
-  if (rights.leases.empty()) return done({});
-  const client::ReadLeases read{{rights.leases.back(), false, true, std::move(keys_after)}};
-  auto take = [self = *this, rights = std::move(rights),
-               done = std::move(done)](const client::LeasesOutcome& lease) mutable {
+void Principal::check_lease(const std::shared_ptr<LeaseCheck>& check,
+                            client::LeaseQuery query) const {
+  auto on_answer = [*this, check, id = query.id](const client::LeasesOutcome& lease) {
     const bool is_answer = lease.status.ok() || lease.status.code() == StatusCode::kNotFound;
-    const Error error = is_answer
-                            ? self.check_keys(rights.method, access::Right::kWrite, lease.page.keys)
-                            : self.upstream_->error_for(lease.status);
-    if (!error.ok()) return done(error);
-    const bool has_more = lease.page.more && !lease.page.keys.empty();
-    if (!has_more) rights.leases.pop_back();
-    self.check_leases(std::move(rights), has_more ? lease.page.keys.back() : "", std::move(done));
+    if (check->error.ok()) {
+      check->error = is_answer ? check_keys(check->method, access::Right::kWrite, lease.page.keys)
+                               : upstream_->error_for(lease.status);
+    }
+    if (!check->error.ok() || !lease.page.more) return check_next_lease(check);
+    check_lease(check, {id, false, true, lease.page.keys.back()});
   };
-  upstream_->call(Channel::kRenewals, read, std::move(take));
+  upstream_->call(Channel::kRenewals, client::ReadLeases{std::move(query)}, std::move(on_answer));
 }
 
 }  // namespace rkv::etcd

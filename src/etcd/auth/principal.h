@@ -39,9 +39,11 @@ class Principal {
   void admit(RequiredRights rights, std::function<void(const Error& error)> done) const;
 
  private:
+  struct LeaseCheck;
+
   access::Caller caller() const;
-  void check_leases(RequiredRights rights, std::string keys_after,
-                    std::function<void(const Error& error)> done) const;
+  void check_next_lease(const std::shared_ptr<LeaseCheck>& check) const;
+  void check_lease(const std::shared_ptr<LeaseCheck>& check, client::LeaseQuery query) const;
 
   const AuthConfig* auth_;
   DenialLog* denials_;

@@ -26,6 +26,12 @@ ServiceStream::ServiceStream(StreamParts parts)
       place_(parts_.registry.streams_.insert(parts_.registry.streams_.end(), this)),
       generation_(view().generation()) {}
 
+// The clients of a gateway that is shut out should go on to another one.
+bool ServiceStream::is_passing(const Error& error) const {
+  if (error == kNoLeader) return !call().needs_leader && !view().health.is_shut_out;
+  return error == kTimedOut || error == kTooManyRequests;
+}
+
 void ServiceStream::check_cluster() {
   if (std::exchange(generation_, view().generation()) != view().generation()) on_new_cluster();
 }

@@ -62,6 +62,8 @@ class ServiceStream : public Stream, public std::enable_shared_from_this<Service
   // False when the call has ended. Also false between the first answer of another cluster and
   // on_new_cluster(): the revisions that the stream knows mean nothing then.
   bool is_active() const { return call().is_open() && generation_ == view().generation(); }
+  // Whether the stream should go on after this failure, and repeat its call to rkv.
+  bool is_passing(const Error& error) const;
   // Makes a callback that does nothing once the call has ended.
   auto while_open(auto function) {
     return [weak = weak_from_this(), function](auto&&... arguments) {

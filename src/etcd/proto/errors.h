@@ -72,6 +72,7 @@ constexpr Error kNobodyElected{Code::kUnknown, "election: no leader"};
 // These are our own.
 constexpr Error kNoLeaderKey{Code::kUnknown, "the field leader must be provided"};
 // With this code, clients open a new stream.
+constexpr Error kNotReady{Code::kUnavailable, "rkv-etcd has not reached its cluster yet"};
 constexpr Error kVoidToken{Code::kUnavailable, "the token of this stream is not valid any more"};
 constexpr Error kNewCluster{Code::kUnavailable, "another cluster of rkv answers now"};
 constexpr Error kNoAlarms{Code::kUnimplemented, "rkv has no alarms: use rkv limit to stop puts"};

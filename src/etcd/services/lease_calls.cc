@@ -2,10 +2,8 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <deque>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "kv/lease.h"
 
@@ -62,73 +60,6 @@ void read_leases_above(const UnaryCallPointer& call, client::LeaseId id,
   call->ask(Channel::kCalls, client::ReadLeases{{id, true}}, std::move(on_answer));
 }
 
-// The requests that arrive during one renewal share the next one.
-class KeepAliveStream final : public ServiceStream {
- public:
-  using ServiceStream::ServiceStream;
-
-  void on_request(Message& request) override {
-    if (waiting_.size() == kWaitingMax) return call().end(kTooManyRequests);
-    waiting_.push_back(
-        static_cast<client::LeaseId>(static_cast<pb::LeaseKeepAliveRequest&>(request).id()));
-    go_on();
-  }
-  void on_input_end() override {
-    has_input_ended_ = true;
-    go_on();
-  }
-  void on_room() override { go_on(); }
-  std::size_t bytes() const override {
-    return sizeof *this + kEmptyQueueSize + waiting_.size() * sizeof(client::LeaseId);
-  }
-
- private:
-  static constexpr std::size_t kWaitingMax = 100'000;
-  // A renewal outlives a stream that is reset. So beyond this many, each has only a few leases.
-  static constexpr std::size_t kLongRenewalsMax = 1024;
-  static constexpr std::size_t kShortRenewalSize = 32;
-
-  void go_on() {
-    if (is_renewing_ || !call().is_open() || !call().has_room()) return;
-    if (waiting_.empty()) return has_input_ended_ ? call().end({}) : void();
-    is_renewing_ = true;
-    const bool is_busy = upstream().calls_under_way(Channel::kRenewals) >= kLongRenewalsMax;
-    const auto count = static_cast<std::ptrdiff_t>(
-        std::min(waiting_.size(), is_busy ? kShortRenewalSize : kv::kRenewMax));
-    std::vector<client::LeaseId> ids(waiting_.begin(), waiting_.begin() + count);
-    if (principal().checks_nothing()) return renew(std::move(ids));
-    principal().admit({method().name(), method().standing, {}, ids},
-                      while_open([this, ids](const Error& error) {
-                        error.ok() ? renew(ids) : call().end(error);
-                      }));
-  }
-
-  void renew(std::vector<client::LeaseId> ids) {
-    const auto on_answer = while_open(
-        [this, count = ids.size()](const client::RenewOutcome& it) { answer(it, count); });
-    upstream().call(Channel::kRenewals, client::Renew{std::move(ids)}, on_answer);
-  }
-
-  // A TTL of 0 tells the client that its lease is gone, so a failure must end the stream.
-  void answer(const client::RenewOutcome& outcome, std::size_t count) {
-    is_renewing_ = false;
-    const bool has_none = outcome.status.code() == StatusCode::kNotFound;
-    if (!outcome.status.ok() && !has_none) return call().end(upstream().error_for(outcome.status));
-    pb::LeaseKeepAliveResponse reply;
-    view().fill(*reply.mutable_header(), view().seen());
-    for (std::size_t i = 0; i < count; ++i, waiting_.pop_front()) {
-      reply.set_id(static_cast<std::int64_t>(waiting_.front()));
-      reply.set_ttl(has_none ? 0 : whole_seconds(outcome.ttls[i]));
-      call().send(reply);
-    }
-    go_on();
-  }
-
-  std::deque<client::LeaseId> waiting_;
-  bool is_renewing_ = false;  // the first ones of them
-  bool has_input_ended_ = false;
-};
-
 }  // namespace
 
 void serve_grant(const UnaryCallPointer& call, const pb::LeaseGrantRequest& request) {
@@ -166,9 +97,5 @@ void serve_time_to_live(const UnaryCallPointer& call, const pb::LeaseTimeToLiveR
 }
 
 void serve_leases(const UnaryCallPointer& call) { read_leases_above(call, 0, {}); }
-
-std::shared_ptr<Stream> open_keep_alive(StreamParts parts) {
-  return std::make_shared<KeepAliveStream>(std::move(parts));
-}
 
 }  // namespace rkv::etcd

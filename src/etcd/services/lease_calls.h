@@ -2,10 +2,7 @@
 
 #include <etcd.pb.h>
 
-#include <memory>
-
 #include "etcd/auth/principal.h"
-#include "etcd/auth/service_stream.h"
 #include "etcd/upstream/unary_call.h"
 
 namespace rkv::etcd {
@@ -16,6 +13,5 @@ void serve_revoke(const UnaryCallPointer& call, const pb::LeaseRevokeRequest& re
 void serve_time_to_live(const UnaryCallPointer& call, const pb::LeaseTimeToLiveRequest& request,
                         const Principal& principal);
 void serve_leases(const UnaryCallPointer& call);
-std::shared_ptr<Stream> open_keep_alive(StreamParts parts);
 
 }  // namespace rkv::etcd

@@ -57,6 +57,8 @@ class ClusterView {
   void fill(pb::ResponseHeader& header, Position revision) const;
 
   Health health;  // ClusterProbe keeps it up to date
+  // rkvd has denied a range that covers several watches: see WatchRequests.
+  bool has_narrow_rights = false;
 
  private:
   void begin_generation(const ClusterId& cluster, Position revision);

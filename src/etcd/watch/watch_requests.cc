@@ -1,7 +1,9 @@
 #include "etcd/watch/watch_requests.h"
 
 #include <algorithm>
+#include <map>
 
+#include "base/limits.h"
 #include "etcd/proto/memory_budget.h"
 #include "etcd/proto/ranges.h"
 
@@ -34,60 +36,91 @@ bool is_foreign(const ClusterView& view, const pb::WatchCreateRequest& begin, Po
 }
 
 void WatchRequests::add(pb::WatchRequest request) {
-  bytes_ += requests_.emplace_back(std::move(request)).SpaceUsedLong();
+  const pb::WatchCreateRequest& create = request.create_request();
+  const std::size_t bytes = sizeof(Waiting) + sizeof create + create.key().capacity() +
+                            create.range_end().capacity() +
+                            create.filters().SpaceUsedExcludingSelfLong();
+  requests_.push_back({{std::move(request)}, bytes});
+  bytes_ += bytes;
 }
 
-std::optional<WatchRequests::Bounds> WatchRequests::question_of(
-    const pb::WatchRequest& request) const {
-  const pb::WatchCreateRequest& begin = request.create_request();
-  const bool asks =
-      request.has_create_request() &&
-      (begin.start_revision() <= 0 || is_foreign(upstream_.view(), begin, upstream_.view().seen()));
-  if (!asks) return std::nullopt;
-  kv::Range range = query_of(begin).range;
-  return Bounds{std::move(range.first), std::move(range.end)};
+bool WatchRequests::must_ask(const Waiting& waiting) const {
+  const ClusterView& view = upstream_.view();
+  const pb::WatchCreateRequest& create = waiting.request.create_request();
+  return waiting.request.has_create_request() && waiting.answered_in != view.generation() &&
+         (create.start_revision() <= 0 || is_foreign(view, create, view.seen()));
 }
 
 std::optional<WatchRequests::Ready> WatchRequests::next() {
-  if (requests_.empty() || round_->unanswered > 0) return std::nullopt;
-  Present present{upstream_.view().seen()};
-  if (const std::optional<Bounds> question = question_of(requests_.front())) {
-    const auto answer = round_->presents.find(*question);
-    if (answer == round_->presents.end() || round_->generation != upstream_.view().generation()) {
-      ask();
-      return std::nullopt;
-    }
-    present = answer->second;
+  if (requests_.empty() || questions_ > 0) return std::nullopt;
+  Waiting& first = requests_.front();
+  if (must_ask(first)) {
+    if (upstream_.view().has_narrow_rights || !ask_for_all()) ask_for_each();
+    return std::nullopt;
   }
-  if (round_->requests > 0 && --round_->requests == 0) round_->presents.clear();
-  bytes_ -= requests_.front().SpaceUsedLong();
-  Ready ready{std::move(requests_.front()), present.revision, present.is_denied};
+  if (first.answered_in != upstream_.view().generation()) first.present = upstream_.view().seen();
+  Ready ready{std::move(first.request), first.present, first.is_denied};
+  bytes_ -= first.bytes;
   requests_.pop_front();
   return ready;
 }
 
-void WatchRequests::ask() {
-  const bool is_busy = upstream_.calls_under_way(Channel::kWatches) > kCallsForFullRoundMax;
-  *round_ = {.generation = upstream_.view().generation(), .presents = {}};
-  for (const pb::WatchRequest& request : requests_) {
-    if (round_->unanswered == (is_busy ? 1 : kQuestionsOfRoundMax)) return;
-    ++round_->requests;
-    const std::optional<Bounds> bounds = question_of(request);
-    if (!bounds || !round_->presents.try_emplace(*bounds).second) continue;
-    ++round_->unanswered;
-    const auto done = [this, round = std::weak_ptr(round_),
-                       asked = *bounds](const client::EventsOutcome& answer) {
-      if (!round.expired()) on_answer(asked, answer);
-    };
-    upstream_.call(Channel::kWatches, client::Watch{{{bounds->first, bounds->second}}}, done);
+// False if the bounds of the joint range are too long for a replica before 0.3.0.
+bool WatchRequests::ask_for_all() {
+  kv::Range all = query_of(requests_.front().request.create_request()).range;
+  Askers askers;
+  bool is_joint = false;
+  for (Waiting& each : requests_) {
+    if (!must_ask(each)) continue;
+    askers.push_back(&each);
+    const kv::Range range = query_of(each.request.create_request()).range;
+    is_joint = is_joint || range != all;
+    if (range.first < all.first) all.first = range.first;
+    if (!all.end.empty() && (range.end.empty() || range.end > all.end)) all.end = range.end;
   }
+  if (std::max(all.first.size(), all.end.size()) > kKeySizeMax) return false;
+  ask(std::move(all), std::move(askers), is_joint);
+  return true;
 }
 
-void WatchRequests::on_answer(const Bounds& bounds, const client::EventsOutcome& answer) {
-  const Error error = upstream_.error_for(answer.status);
-  if (!error.ok() && error != kNoPermission) return on_answers_(error);
-  round_->presents[bounds] = {error.ok() ? answer.next - 1 : upstream_.view().seen(), !error.ok()};
-  if (--round_->unanswered == 0) on_answers_({});
+void WatchRequests::ask_for_each() {
+  const bool is_busy = upstream_.calls_under_way(Channel::kWatches) > kCallsForFullRoundMax;
+  std::map<Bounds, Askers> by_range;
+  for (Waiting& each : requests_) {
+    if (by_range.size() == (is_busy ? 1 : kQuestionsOfRoundMax)) break;
+    if (!must_ask(each)) continue;
+    kv::Range range = query_of(each.request.create_request()).range;
+    by_range[{std::move(range.first), std::move(range.end)}].push_back(&each);
+  }
+  for (auto& [bounds, askers] : by_range)
+    ask({bounds.first, bounds.second}, std::move(askers), false);
+}
+
+void WatchRequests::ask(kv::Range range, Askers askers, bool is_joint) {
+  ++questions_;
+  auto done = [this, alive = std::weak_ptr(alive_), askers = std::move(askers),
+               is_joint](const client::EventsOutcome& answer) {
+    if (!alive.expired()) on_answer(askers, is_joint, answer);
+  };
+  upstream_.call(Channel::kWatches, client::Watch{{std::move(range)}}, std::move(done));
+}
+
+void WatchRequests::on_answer(const Askers& askers, bool is_joint,
+                              const client::EventsOutcome& answer) {
+  ClusterView& view = upstream_.view();
+  if (is_joint && answer.status.code() == StatusCode::kDenied) {
+    view.has_narrow_rights = true;
+  } else if (const Error error = upstream_.error_for(answer.status);
+             error.ok() || error == kNoPermission) {
+    for (Waiting* const each : askers) {
+      each->present = error.ok() ? answer.next - 1 : view.seen();
+      each->is_denied = !error.ok();
+      each->answered_in = view.generation();
+    }
+  } else {
+    failure_ = error;
+  }
+  if (--questions_ == 0) on_answers_(std::exchange(failure_, {}));
 }
 
 }  // namespace rkv::etcd

@@ -6,11 +6,11 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "etcd/proto/errors.h"
 #include "etcd/upstream/upstream.h"
@@ -24,8 +24,11 @@ bool is_foreign(const ClusterView& view, const pb::WatchCreateRequest& begin, Po
 
 // The requests of a stream of watches that are not served yet. Clients rely on the order of the
 // answers, so a request waits for the one before it. A watch from the present first needs the
-// present revision from rkv. The requests that wait ask for it together, once for each range,
-// because rkvd checks the gateway's right to that range. For the loop's thread.
+// present revision from rkv. The requests that wait ask for it together.
+//
+// That question also has rkvd check the gateway's right to their ranges. So it names one range that
+// covers them all. Once rkvd has denied that, the gateway asks for each range. For the loop's
+// thread.
 class WatchRequests {
  public:
   struct Ready {
@@ -34,8 +37,8 @@ class WatchRequests {
     bool is_denied = false;  // by rkvd
   };
 
-  // `on_answers` runs when next() can go on, or with the error that ends the stream. It does not
-  // run after the object is destroyed. `upstream` must outlive the object.
+  // `on_answers` runs when next() can go on, with the error of a question that has failed. The next
+  // call of next() repeats that question. `upstream` must outlive the object.
   WatchRequests(Upstream& upstream, std::function<void(const Error& error)> on_answers)
       : upstream_(upstream), on_answers_(std::move(on_answers)) {}
 
@@ -45,28 +48,26 @@ class WatchRequests {
   std::size_t bytes() const { return bytes_; }
 
  private:
-  struct Present {
-    Position revision = 0;
-    bool is_denied = false;
+  struct Waiting : Ready {
+    std::size_t bytes = 0;
+    std::optional<std::uint64_t> answered_in = {};  // the generation of `present`
   };
   using Bounds = std::pair<std::string, std::string>;
-  // A round asks for the present revisions. It serves only requests that came before it began.
-  struct Round {
-    std::uint64_t generation = 0;
-    std::size_t requests = 0;  // it serves this many from the front of the queue
-    std::size_t unanswered = 0;
-    std::map<Bounds, Present> presents;
-  };
+  using Askers = std::vector<Waiting*>;  // no request leaves the queue during a question
 
-  std::optional<Bounds> question_of(const pb::WatchRequest& request) const;
-  void ask();
-  void on_answer(const Bounds& bounds, const client::EventsOutcome& answer);
+  bool must_ask(const Waiting& waiting) const;
+  bool ask_for_all();
+  void ask_for_each();
+  void ask(kv::Range range, Askers askers, bool is_joint);
+  void on_answer(const Askers& askers, bool is_joint, const client::EventsOutcome& answer);
 
   Upstream& upstream_;
   const std::function<void(const Error& error)> on_answers_;
-  std::deque<pb::WatchRequest> requests_;
+  std::deque<Waiting> requests_;
   std::size_t bytes_ = 0;
-  const std::shared_ptr<Round> round_ = std::make_shared<Round>();  // callbacks see if it is gone
+  std::size_t questions_ = 0;                                         // under way
+  Error failure_;                                                     // of one of them
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // callbacks hold it weakly
 };
 
 }  // namespace rkv::etcd

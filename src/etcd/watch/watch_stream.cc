@@ -67,9 +67,7 @@ class WatchStream final : public ServiceStream {
   WatchStream(StreamParts parts, WatchPolls& polls)
       : ServiceStream(std::move(parts)),
         polls_(polls),
-        requests_(upstream(), [this](const Error& error) {
-          error.ok() ? serve_requests() : call().end(error);
-        }) {}
+        requests_(upstream(), [this](const Error& error) { on_present(error); }) {}
 
   void on_request(Message& request) override {
     requests_.add(std::move(static_cast<pb::WatchRequest&>(request)));
@@ -129,6 +127,11 @@ class WatchStream final : public ServiceStream {
   }
 
   // ---- Requests ----
+
+  void on_present(const Error& error) {
+    if (error.ok()) return serve_requests();
+    is_passing(error) ? go_on_later() : call().end(error);
+  }
 
   void serve_requests() {
     while (is_active() && call().has_room()) {

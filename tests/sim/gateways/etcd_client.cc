@@ -54,11 +54,10 @@ bool EtcdClient::is_unknown(const Error& error) {
          error == kGivenUp || error == kConnectionLost;
 }
 
-// After "no leader", Go's client closes all watches of a stream for good.
 void EtcdClient::expect_final_end(const Exchange& stream, const Error& error) {
   const bool may_end = error == kGivenUp || error == kConnectionLost ||
-                       (error == etcd::kNoLeader ? stream.needs_leader : stream.came_too_early());
-  world_.expect(may_end, "a passing failure ends no stream", "{}", error.text);
+                       (error == etcd::kNoLeader && stream.needs_leader) || stream.came_too_early();
+  world_.expect(may_end, kStreamGoesOn, "{}", error.text);
 }
 
 std::int64_t EtcdClient::some_revision() {

@@ -50,6 +50,7 @@ class EtcdClient {
  protected:
   static constexpr Duration kForEver = seconds(3600);
   static constexpr const char* kServed = "a client that behaves well is served";
+  static constexpr const char* kStreamGoesOn = "a passing failure ends no stream";
   static constexpr const char* kFitsModel = "an answer fits the model";
   static constexpr const char* kErrorFitsModel = "an error fits the model";
 

@@ -207,7 +207,7 @@ class ObserverClient final : public EtcdClient {
     seen_ = clusters_.now();
     const auto on_closed = [this](const Error& error) {
       const ExchangePointer ended = std::exchange(stream_, nullptr);
-      if (error != etcd::kNewCluster && !ended->came_too_early()) expect_final_end(*ended, error);
+      if (error != etcd::kNewCluster) expect_final_end(*ended, error);
     };
     stream_ = open<pb::LeaderResponse>(
         "election/observe", {}, [this](const auto& response) { on_leader(response); }, on_closed);

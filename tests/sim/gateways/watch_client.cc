@@ -87,6 +87,8 @@ class WatchClient final : public EtcdClient {
     const ExchangePointer ended = std::exchange(stream_, nullptr);
     const bool is_void = error == etcd::kVoidToken || error == etcd::kBadToken;
     if (is_void && ended->token != ended->process.token_of(user_)) return;
+    // After "no leader", Go's client closes all watches of a stream for good.
+    world_.expect(error != etcd::kNoLeader || ended->needs_leader, kStreamGoesOn, "{}", error.text);
     if (!error.ok() || !ended->is_json) expect_final_end(*ended, error);
   }
 
