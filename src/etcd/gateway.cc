@@ -170,7 +170,7 @@ std::shared_ptr<Stream> Gateway::open(const Method& method, Call& call) {
   if (method.id == kKeepAlive) return open_keep_alive(std::move(parts));
   if (method.id == kSnapshot) return open_snapshot(std::move(parts), snapshots_);
   return method.id == kObserve ? open_observer(std::move(parts), ranges_)
-                               : open_lock(std::move(parts), ranges_);
+                               : open_lock(std::move(parts), ranges_, abandoned_);
 }
 
 }  // namespace rkv::etcd

@@ -13,6 +13,7 @@
 #include "etcd/call_counts.h"
 #include "etcd/keys/range_reader.h"
 #include "etcd/proto/call.h"
+#include "etcd/services/abandoned_keys.h"
 #include "etcd/services/cluster_calls.h"
 #include "etcd/services/snapshot_stream.h"
 #include "etcd/upstream/cluster_probe.h"
@@ -43,6 +44,8 @@ class Gateway final : public Service {
 
   // Call this when Parts::auth has changed.
   void on_new_rules() { streams_.announce_new_rules(); }
+  // True while it removes the keys of lock calls that have ended.
+  bool is_cleaning_up() const { return !abandoned_.empty(); }
   Upstream& upstream() { return upstream_; }
   const CallCounts& counts() const { return counts_; }
   std::uint64_t denials() const { return denials_.count(); }
@@ -69,6 +72,7 @@ class Gateway final : public Service {
   Upstream upstream_;
   ClusterProbe probe_;
   RangeReader ranges_;
+  AbandonedKeys abandoned_{upstream_, parts_.memory, ranges_};
   Logins logins_;
   SnapshotSlot snapshots_;
   WatchPolls polls_;

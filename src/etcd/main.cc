@@ -89,7 +89,8 @@ class Program final : public net::EventLoop::Handler {
     logger_->info("told to stop");
     log_failure(manager.stopping("told to stop"));
     server_.stop();
-    loop_.run_until([this] { return !server_.has_connections(); }, loop_.now() + kStopTimeout);
+    loop_.run_until([this] { return !server_.has_connections() && !gateway_.is_cleaning_up(); },
+                    loop_.now() + kStopTimeout);
     return 0;
   }
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -9,47 +10,13 @@
 
 #include "etcd/keys/txn_run.h"
 #include "etcd/proto/ranges.h"
+#include "etcd/services/lock_queue.h"
 
 namespace rkv::etcd {
 namespace {
 
-constexpr Duration kOwnLeaseTtl = seconds(60);  // for a contender that names no lease
+constexpr Duration kOwnLeaseTtl = seconds(60);  // for a waiter that names no lease
 constexpr Duration kLockPollWait = seconds(5);
-
-// The first keys of a lock, by the revisions of their creation.
-pb::RangeRequest queue_of(const std::string& name, pb::RangeRequest::SortOrder order, int limit) {
-  const kv::Range all = kv::Range::of_prefix(lock_prefix_of(name));
-  pb::RangeRequest request;
-  request.set_key(all.first);
-  request.set_range_end(all.end);
-  request.set_sort_target(pb::RangeRequest::CREATE);
-  request.set_sort_order(order);
-  request.set_limit(limit);
-  return request;
-}
-
-// A Txn without steps, which holds if the key was created at this revision, or last put at it.
-pb::TxnRequest txn_if(const std::string& key, pb::Compare::CompareTarget target,
-                      std::int64_t revision) {
-  pb::TxnRequest txn;
-  pb::Compare& condition = *txn.add_compare();
-  condition.set_key(key);
-  condition.set_target(target);
-  target == pb::Compare::CREATE ? condition.set_create_revision(revision)
-                                : condition.set_mod_revision(revision);
-  return txn;
-}
-
-void add_put_step(pb::TxnRequest& txn, const pb::LeaderKey& leader, const std::string& value) {
-  pb::PutRequest& put = *txn.add_success()->mutable_request_put();
-  put.set_key(leader.key());
-  put.set_value(value);
-  put.set_lease(leader.lease());
-}
-
-void add_delete_step(pb::TxnRequest& txn, const std::string& key) {
-  txn.add_success()->mutable_request_delete_range()->set_key(key);
-}
 
 // `if_failed`: for a compare that does not hold.
 void answer_after_txn(RangeReader& ranges, const UnaryCallPointer& call, pb::TxnRequest txn,
@@ -71,68 +38,98 @@ pb::LeaderResponse leader_in(const pb::RangeResponse& contenders) {
   return reply;
 }
 
-// A call that reads the keys of a lock, and waits for their changes.
+// A call that reads the keys of a lock, and waits for their changes. It repeats each step after a
+// passing failure.
 class LockStream : public ServerStream {
  public:
   LockStream(StreamParts parts, RangeReader& ranges)
       : ServerStream(std::move(parts)), ranges_(ranges) {}
+  ~LockStream() override { upstream().cancel_poll(poll_tag_); }
+  LockStream(const LockStream&) = delete;
+  LockStream& operator=(const LockStream&) = delete;
 
  protected:
-  UnaryCallPointer inner_call() const { return std::make_shared<UnaryCall>(upstream(), memory()); }
+  void transact(pb::TxnRequest txn, TxnDone done) {
+    run_txn(ranges_, inner_call(), std::move(txn), LongDelete::kRefuse, std::move(done));
+  }
 
-  void read(pb::RangeRequest range, const std::function<void(const pb::RangeResponse&)>& then) {
-    ranges_.read(inner_call(), std::move(range),
-                 while_open([this, then](const Error& error, const pb::RangeResponse& reply) {
-                   error.ok() ? then(reply) : call().end(error);
-                 }));
+  void read(const pb::RangeRequest& range,
+            const std::function<void(const pb::RangeResponse&)>& then) {
+    const auto on_read = [this, range, then](const Error& error, const pb::RangeResponse& reply) {
+      error.ok() ? then(reply) : retry(error, [this, range, then] { read(range, then); });
+    };
+    ranges_.read(inner_call(), range, while_open(on_read));
   }
 
   // `then` gets some events, or none if the history lacks them.
   void wait_for(const client::EventQuery& query,
                 const std::function<void(client::EventsOutcome&)>& then) {
-    const client::Watch poll{query, kLockPollWait};
-    upstream().call(
-        Channel::kWatches, poll, while_open([this, query, then](client::EventsOutcome outcome) {
-          if (outcome.status.code() == StatusCode::kRevisionGone || !outcome.events.empty()) {
-            return then(outcome);
-          }
-          if (!outcome.status.ok()) return call().end(upstream().error_for(outcome.status));
-          client::EventQuery later = query;
-          later.from = std::max(query.from, outcome.next);
-          wait_for(later, then);
-        }));
+    const auto on_answer = [this, query, then](client::EventsOutcome outcome) {
+      if (outcome.status.code() == StatusCode::kRevisionGone) return then(outcome);
+      if (!outcome.status.ok()) {
+        return retry(upstream().error_for(outcome.status),
+                     [this, query, then] { wait_for(query, then); });
+      }
+      if (!outcome.events.empty()) return then(outcome);
+      client::EventQuery later = query;
+      later.from = std::max(query.from, outcome.next);
+      wait_for(later, then);
+    };
+    upstream().call(Channel::kWatches, client::Watch{query, kLockPollWait, poll_tag_},
+                    while_open(on_answer));
   }
+
+  void retry(const Error& error, const std::function<void()>& step) {
+    is_passing(error) ? run_after(kRetryPause, step) : call().end(error);
+  }
+  void run_after(Duration pause, const std::function<void()>& step) {
+    pause_.start(pause, while_open(step));
+  }
+
   static Position after(const pb::RangeResponse& reply) {
     return static_cast<Position>(reply.header().revision()) + 1;
   }
 
+ private:
+  UnaryCallPointer inner_call() const { return std::make_shared<UnaryCall>(upstream(), memory()); }
+
   RangeReader& ranges_;
+  const std::uint64_t poll_tag_ = upstream().new_poll_tag();
+  env::Timer pause_{upstream().timers()};
 };
 
-// The put of a contender. It is taken back with the object, unless a later call has put the key
-// again: that one may have won since.
+// What a waiter has put. It outlives the waiter until a put that is under way has ended.
 struct Claim {
-  Claim(Upstream& of, MemoryBudget& budget, RangeReader& reader)
-      : upstream(of), memory(budget), ranges(reader) {}
-  ~Claim() {
-    if (revision == 0) return;
-    pb::TxnRequest txn = txn_if(key, pb::Compare::MOD, revision);
-    add_delete_step(txn, key);
-    answer_after_txn(ranges, std::make_shared<UnaryCall>(upstream, memory), std::move(txn));
+  void on_put(const Error& error, const pb::TxnResponse& reply, bool creates) {
+    is_putting = false;
+    is_in_doubt = is_in_doubt || error == kTimedOut;
+    if (error.ok() && reply.succeeded()) {
+      key.put_at = reply.header().revision();
+      key.is_created = creates;
+    }
+    if (has_left) leave();
   }
-  Claim(const Claim&) = delete;
-  Claim& operator=(const Claim&) = delete;
+  void leave() {
+    has_left = true;
+    if (!is_putting && (is_in_doubt || key.put_at != 0)) abandoned.add(key);
+  }
 
-  Upstream& upstream;
-  MemoryBudget& memory;
-  RangeReader& ranges;
-  std::string key;
-  std::int64_t revision = 0;  // 0: there is nothing to take back
+  AbandonedKeys& abandoned;
+  AbandonedKeys::Key key = {};
+  bool is_putting = false;
+  bool is_in_doubt = false;  // the outcome of a put is unknown
+  bool has_left = false;
 };
 
 class LockWaiter final : public LockStream {
  public:
-  using LockStream::LockStream;
+  LockWaiter(StreamParts parts, RangeReader& ranges, AbandonedKeys& abandoned)
+      : LockStream(std::move(parts), ranges), claim_(std::make_shared<Claim>(Claim{abandoned})) {}
+  ~LockWaiter() override {
+    if (!has_won_) claim_->leave();
+  }
+  LockWaiter(const LockWaiter&) = delete;
+  LockWaiter& operator=(const LockWaiter&) = delete;
 
  private:
   bool is_lock() const { return method().id == Method::Id::kLock; }
@@ -140,33 +137,48 @@ class LockWaiter final : public LockStream {
   void begin(const Message& request) override {
     const auto& asked = static_cast<const pb::CampaignRequest&>(request);
     own_.set_name(asked.name());
-    if (asked.lease() != 0) return enter(asked.lease(), asked);
-    upstream().call(Channel::kCalls, client::Grant{kOwnLeaseTtl},
-                    while_open([this, &asked](const client::NumberOutcome& granted) {
-                      granted.status.ok() ? enter(static_cast<std::int64_t>(granted.number), asked)
-                                          : call().end(upstream().error_for(granted.status));
-                    }));
+    if (!is_lock()) value_ = asked.value();
+    if (asked.lease() != 0) return enter(asked.lease());
+    const auto on_granted = [this](const client::NumberOutcome& granted) {
+      if (!granted.status.ok()) return call().end(upstream().error_for(granted.status));
+      enter(static_cast<std::int64_t>(granted.number));
+    };
+    upstream().call(Channel::kCalls, client::Grant{kOwnLeaseTtl}, while_open(on_granted));
   }
 
-  void enter(std::int64_t lease, const pb::CampaignRequest& asked) {
+  void enter(std::int64_t lease) {
     own_.set_lease(lease);
     own_.set_key(fmt::format("{}{:x}", lock_prefix_of(own_.name()), lease));
+    claim_->key = {own_.name(), own_.key()};
+    put(0);
+  }
+
+  // Puts the key if it was `created` at that revision. The first try expects no key. So a call that
+  // its client has given up and repeated long ago does not touch the key of the later call.
+  void put(std::int64_t created) {
     pb::TxnRequest txn;
-    add_put_step(txn, own_, is_lock() ? "" : asked.value());
-    pb::RangeRequest& range = *txn.add_success()->mutable_request_range();
-    range.set_key(own_.key());
-    range.set_keys_only(true);
-    claim_->key = own_.key();
-    const auto go_on = while_open([this](const Error& error, const pb::TxnResponse& reply) {
-      if (!error.ok()) return call().end(error);
-      own_.set_rev(reply.responses(1).response_range().kvs(0).create_revision());
+    require_created(txn, own_.key(), created);
+    then_put(txn, own_, value_);
+    else_read(txn, own_.key());
+    const auto go_on = while_open([this, created](const Error& error, const pb::TxnResponse& done) {
+      if (!error.ok()) return retry(error, [this, created] { put(created); });
+      if (!done.succeeded()) {
+        const std::int64_t found = found_in(done).create_revision();
+        // A key of release 0.1.0 has no revision of its creation, and so no place in the queue.
+        if (found == created) return call().end(kSessionOver);
+        // The transport reports a client that has left at the end of this turn.
+        return run_after({}, [this, found] { put(found); });
+      }
+      own_.set_rev(created != 0 ? created : done.header().revision());
       look();
     });
-    run_txn(ranges_, inner_call(), std::move(txn), LongDelete::kRefuse,
-            [claim = claim_, go_on](const Error& error, const pb::TxnResponse& reply) {
-              if (error.ok()) claim->revision = reply.header().revision();
-              go_on(error, reply);
-            });
+    claim_->is_putting = true;
+    transact(std::move(txn), [claim = claim_, &cluster = view(), created, go_on](
+                                 const Error& error, const pb::TxnResponse& done) {
+      claim->key.generation = cluster.generation();
+      claim->on_put(error, done, created == 0);
+      go_on(error, done);
+    });
   }
 
   // Reads its own key and the one before it, and waits until that one goes.
@@ -174,7 +186,7 @@ class LockWaiter final : public LockStream {
     pb::RangeRequest range = queue_of(own_.name(), pb::RangeRequest::DESCEND, 2);
     range.set_max_create_revision(own_.rev());
     range.set_keys_only(true);
-    read(std::move(range), [this](const pb::RangeResponse& last) {
+    read(range, [this](const pb::RangeResponse& last) {
       if (last.kvs().empty() || last.kvs(0).key() != own_.key()) return call().end(kSessionOver);
       if (last.kvs_size() == 1) return win(last.header());
       wait_for(
@@ -184,7 +196,7 @@ class LockWaiter final : public LockStream {
   }
 
   void win(const pb::ResponseHeader& head) {
-    claim_->revision = 0;
+    has_won_ = true;
     pb::LockResponse lock;
     *lock.mutable_header() = head;
     lock.set_key(own_.key());
@@ -195,7 +207,9 @@ class LockWaiter final : public LockStream {
   }
 
   pb::LeaderKey own_;
-  const std::shared_ptr<Claim> claim_ = std::make_shared<Claim>(upstream(), memory(), ranges_);
+  std::string value_;
+  const std::shared_ptr<Claim> claim_;
+  bool has_won_ = false;
 };
 
 // Sends each leader, and each value that it proclaims.
@@ -250,8 +264,9 @@ class ElectionObserver final : public LockStream {
 
 }  // namespace
 
-std::shared_ptr<Stream> open_lock(StreamParts parts, RangeReader& ranges) {
-  return std::make_shared<LockWaiter>(std::move(parts), ranges);
+std::shared_ptr<Stream> open_lock(StreamParts parts, RangeReader& ranges,
+                                  AbandonedKeys& abandoned) {
+  return std::make_shared<LockWaiter>(std::move(parts), ranges, abandoned);
 }
 
 std::shared_ptr<Stream> open_observer(StreamParts parts, RangeReader& ranges) {
@@ -261,7 +276,7 @@ std::shared_ptr<Stream> open_observer(StreamParts parts, RangeReader& ranges) {
 void serve_unlock(RangeReader& ranges, const UnaryCallPointer& call,
                   const pb::UnlockRequest& request) {
   pb::TxnRequest txn;
-  add_delete_step(txn, request.key());
+  then_delete(txn, request.key());
   answer_after_txn(ranges, call, std::move(txn));
 }
 
@@ -270,16 +285,18 @@ void serve_proclaim(RangeReader& ranges, const UnaryCallPointer& call,
   if (!request.has_leader()) return call->fail(kNoLeaderKey);
   // A key that does not exist counts as created at 0.
   if (request.leader().rev() == 0) return call->fail(kNotElected);
-  pb::TxnRequest txn = txn_if(request.leader().key(), pb::Compare::CREATE, request.leader().rev());
-  add_put_step(txn, request.leader(), request.value());
+  pb::TxnRequest txn;
+  require_created(txn, request.leader().key(), request.leader().rev());
+  then_put(txn, request.leader(), request.value());
   answer_after_txn(ranges, call, std::move(txn), kNotElected);
 }
 
 void serve_resign(RangeReader& ranges, const UnaryCallPointer& call,
                   const pb::ProclaimRequest& request) {
   if (!request.has_leader()) return call->fail(kNoLeaderKey);
-  pb::TxnRequest txn = txn_if(request.leader().key(), pb::Compare::CREATE, request.leader().rev());
-  add_delete_step(txn, request.leader().key());
+  pb::TxnRequest txn;
+  require_created(txn, request.leader().key(), request.leader().rev());
+  then_delete(txn, request.leader().key());
   answer_after_txn(ranges, call, std::move(txn));
 }
 

@@ -5,17 +5,19 @@
 #include <memory>
 
 #include "etcd/keys/range_reader.h"
+#include "etcd/services/abandoned_keys.h"
 #include "etcd/services/server_stream.h"
 #include "etcd/upstream/unary_call.h"
 
 namespace rkv::etcd {
 
-// etcd's services Lock and Election. Each contender puts the key NAME/LEASE on its lease, and the
+// etcd's services Lock and Election. Each waiter puts the key NAME/LEASE on its lease, and the
 // key that was created first wins. etcdctl and `rkv lock` do the same by themselves, so all of them
 // exclude each other.
 
-// Lock and Campaign. A contender that leaves before it has won takes its key back.
-std::shared_ptr<Stream> open_lock(StreamParts parts, RangeReader& ranges);
+// Lock and Campaign. A waiter outlasts an outage. If it ends before it has won, its key goes to
+// `abandoned`.
+std::shared_ptr<Stream> open_lock(StreamParts parts, RangeReader& ranges, AbandonedKeys& abandoned);
 std::shared_ptr<Stream> open_observer(StreamParts parts, RangeReader& ranges);
 
 // Each ends its call.
