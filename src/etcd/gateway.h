@@ -71,7 +71,7 @@ class Gateway final : public Service {
   StreamRegistry streams_;
   Upstream upstream_;
   ClusterProbe probe_;
-  RangeReader ranges_;
+  RangeReader ranges_{parts_.memory, upstream_.timers()};
   AbandonedKeys abandoned_{upstream_, parts_.memory, ranges_};
   Logins logins_;
   SnapshotSlot snapshots_;

@@ -13,7 +13,7 @@ namespace rkv::etcd {
 namespace {
 
 constexpr std::size_t kPairCost = 160;  // bytes of a pair beside its key and value, roughly
-constexpr int kRangeAttemptsMax = 3;    // a read of the present begins again if its history is gone
+constexpr int kRestartsMax = 10;        // of a read of the present whose revision is gone
 
 client::Consistency consistency_of(const pb::RangeRequest& request) {
   using enum client::Consistency;
@@ -43,26 +43,39 @@ void read_key(UnaryCallPointer call, pb::RangeRequest request, RangeDone done) {
 
 // It collects entries until it has all that the reply needs, and then counts the rest. With
 // `parts`, the pairs go there instead of into the reply.
-class RangeRead : public std::enable_shared_from_this<RangeRead> {
+//
+// A list of the present reads its first page as it is now, and the others from the history. If a
+// compaction takes that away, it begins again, and has the replica pin the state.
+class RangeRead final : public ListQueue::List, public std::enable_shared_from_this<RangeRead> {
  public:
-  RangeRead(RestCounts& counts, UnaryCallPointer call, pb::RangeRequest request, RangeDone done,
-            std::shared_ptr<ReplyParts> parts)
+  RangeRead(RestCounts& counts, ListQueue& queue, UnaryCallPointer call, pb::RangeRequest request,
+            RangeDone done, std::shared_ptr<ReplyParts> parts)
       : counts_(counts),
+        queue_(queue),
         call_(std::move(call)),
         request_(std::move(request)),
         done_(std::move(done)),
         parts_(std::move(parts)) {}
 
   void begin() {
-    ++attempts_;
-    generation_ = call_->upstream.view().generation();
-    reply_.Clear();
+    drop_pages();
+    is_of_past() && !request_.serializable() ? ask_for_present() : read_page();
+  }
+
+ private:
+  std::size_t bytes() const override { return held_; }
+  bool is_wanted() const override { return call_->is_wanted(); }
+
+  void drop_pages() override {
+    reply_ = {};
     if (parts_ != nullptr) parts_->clear();
+    call_->release_reply(std::exchange(held_, 0));
+    size_ = 0;
     pairs_ = 0;
     query_ = {};
     query_.range = span_of(request_.key(), request_.range_end());
     query_.revision = static_cast<Position>(std::max<std::int64_t>(request_.revision(), 0));
-    query_.one_page = query_.revision == 0;
+    query_.one_page = !is_of_past() && !is_pinned();
     query_.reverse = request_.sort_order() == pb::RangeRequest::DESCEND &&
                      is_in_key_order(request_) && !request_.count_only();
     query_.what = request_.count_only()    ? client::RangeWhat::kCount
@@ -71,10 +84,16 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
     if (query_.revision != 0 && missing() != INT64_MAX && !is_counting()) {
       known_count_ = counts_.of(generation_).take(query_.revision, query_.range);
     }
-    ask();
   }
 
- private:
+  void end(const Error& error) override {
+    queue_.leave(*this);
+    done_(error, reply_);
+  }
+
+  const ClusterView& view() const { return call_->upstream.view(); }
+  bool is_of_past() const { return request_.revision() > 0; }
+  bool is_pinned() const { return restarts_ > 0; }
   bool is_counting() const { return query_.what == client::RangeWhat::kCount; }
   // The entries that are still needed, if the first ones are the answer.
   std::int64_t missing() const {
@@ -82,31 +101,61 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
     return request_.limit() - pairs_;
   }
 
-  void ask() {
-    const bool is_limited = !is_counting() && missing() < std::int64_t{kEntriesMax};
+  // Any replica serves an old revision by itself, also one that lags. A linearizable read of no
+  // keys makes it catch up first. So the header is current, and no compaction is overlooked.
+  void ask_for_present() {
+    client::RangeQuery nothing;
+    nothing.range = {query_.range.first, query_.range.first};
+    nothing.one_page = true;
+    const auto on_answer = [this, self = shared_from_this()](const client::PageOutcome& page) {
+      if (!page.status.ok()) return end(call_->upstream.error_for(page.status));
+      if (present_ == 0) present_ = page.position;
+      is_wanted() ? read_page() : end(kTooLate);
+    };
+    call_->ask(Channel::kRanges, client::ReadPage{std::move(nothing)}, on_answer);
+  }
+
+  void read_page() override {
+    const bool is_limited =
+        !is_counting() && missing() > 0 && missing() < std::int64_t{kEntriesMax};
     query_.limit = is_limited ? static_cast<std::uint32_t>(missing()) : 0;
     call_->ask(
         Channel::kRanges, client::ReadPage{query_},
-        [self = shared_from_this()](client::PageOutcome page) { self->on_page(std::move(page)); },
+        [self = shared_from_this()](client::PageOutcome page) { self->on_page(page); },
         consistency_of(request_));
   }
 
-  void on_page(client::PageOutcome page) {
+  void on_page(client::PageOutcome& page) {
+    const bool is_first = !reply_.has_header();
     // A revision and the pages of one reply must be of one cluster.
-    if (generation_ != call_->upstream.view().generation())
+    if (is_first && !is_of_past()) generation_ = view().generation();
+    if (generation_ != view().generation())
       return fail({StatusCode::kRevisionGone, "a new cluster"});
     if (!page.status.ok()) return fail(page.status);
-    if (is_compacted_) return done_(kCompacted, reply_);
-    if (!reply_.has_header()) {
-      const Position present = query_.revision == 0 ? page.position : call_->upstream.view().seen();
-      call_->upstream.view().fill(*reply_.mutable_header(), present);
+    if (is_compacted_) return end(kCompacted);
+    if (is_first && page.present < present_) return ask_for_present();  // another replica answers
+    if (is_first) {
+      const bool may_lag = is_of_past() && request_.serializable();
+      view().fill(*reply_.mutable_header(),
+                  may_lag ? view().seen() : std::max(page.position, present_));
     }
     const std::string last = page.entries.empty() ? "" : page.entries.back().key;
-    if (const Error error = add(page); !error.ok()) return done_(error, reply_);
+    // The queue decides whether the memory of all lists allows another page.
+    if (add(page) == kReplyTooLarge) return end(kReplyTooLarge);
     if (page.next.empty()) return finish();
-    if (!call_->is_wanted()) return done_(kTooLate, reply_);
-    if (!last.empty()) {
-      query_.range = span_behind(query_.range, last, query_.reverse);
+    if (!is_wanted()) return end(kTooLate);
+    if (is_pinned()) {
+      query_.go_on(std::move(page));
+    } else {
+      go_on_in_history(page, last);
+      if (missing() <= 0 && !is_counting()) return count_rest();
+    }
+    queue_.go_on(shared_from_this());
+  }
+
+  void go_on_in_history(client::PageOutcome& page, const std::string& last_key) {
+    if (!last_key.empty()) {
+      query_.range = span_behind(query_.range, last_key, query_.reverse);
       query_.token.clear();
     } else if (query_.one_page) {
       reply_.set_count(0);  // a count has no key to go on from
@@ -115,19 +164,20 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
     }
     query_.revision = page.position;
     query_.one_page = false;
-    missing() <= 0 && !is_counting() ? count_rest() : ask();
   }
 
   void count_rest() {
     query_.what = client::RangeWhat::kCount;
     query_.reverse = false;  // a replica counts faster forward
-    if (!known_count_) return ask();
+    if (!known_count_) return queue_.go_on(shared_from_this());
     reply_.set_count(*known_count_);
     finish();
   }
 
   Error add(client::PageOutcome& page) {
     reply_.set_count(reply_.count() + static_cast<std::int64_t>(page.count));
+    // A pinned listing cannot change to a count, so its further pages have entries too.
+    if (missing() <= 0) return {};
     pairs_ += std::ssize(page.entries);
     if (parts_ != nullptr) return add_part(page);
     for (client::RangeEntry& each : page.entries) {
@@ -167,38 +217,39 @@ class RangeRead : public std::enable_shared_from_this<RangeRead> {
     finish_range(request_, reply_);
     if (is_in_key_order(request_) && !request_.count_only()) {
       reply_.set_more(reply_.count() > pairs_);
-      if (reply_.more()) {
+      if (reply_.more() && !is_pinned()) {
         counts_.of(generation_).remember(query_.revision, query_.range, reply_.count() - pairs_);
       }
     }
-    done_({}, reply_);
+    end({});
   }
 
   void fail(const Status& status) {
-    if (status.code() == StatusCode::kRevisionGone && request_.revision() <= 0) {
-      size_ = 0;
-      return attempts_ < kRangeAttemptsMax ? begin() : done_(kTooManyRequests, reply_);
+    if (status.code() == StatusCode::kRevisionGone && !is_of_past()) {
+      // A replica pins only a few states for a caller, so these lists take turns.
+      return ++restarts_ <= kRestartsMax ? queue_.restart(shared_from_this()) : end(kTimedOut);
     }
-    const bool is_future = status.code() == StatusCode::kInvalid && request_.revision() > 0;
-    done_(is_future ? kFutureRevision : call_->upstream.error_for(status), reply_);
+    const bool is_future = status.code() == StatusCode::kInvalid && is_of_past();
+    end(is_future ? kFutureRevision : call_->upstream.error_for(status));
   }
 
   RestCounts& counts_;
+  ListQueue& queue_;
   const UnaryCallPointer call_;
   const pb::RangeRequest request_;
   const bool is_compacted_ =  // when the call came
-      request_.revision() > 0 &&
-      std::cmp_less(request_.revision(), call_->upstream.view().compacted());
+      is_of_past() && std::cmp_less(request_.revision(), view().compacted());
   RangeDone done_;
   const std::shared_ptr<ReplyParts> parts_;
   client::RangeQuery query_;  // its range begins behind the last pair
   pb::RangeResponse reply_;
-  std::int64_t pairs_ = 0;                   // that were read
-  std::optional<std::int64_t> known_count_;  // of the whole range
-  std::size_t size_ = 0;                     // of the reply
-  std::size_t held_ = 0;                     // the highest size so far
-  std::uint64_t generation_ = 0;             // of the cluster when this attempt began
-  int attempts_ = 0;
+  std::int64_t pairs_ = 0;                          // that were read
+  std::optional<std::int64_t> known_count_;         // of the whole range
+  std::size_t size_ = 0;                            // of the reply
+  std::size_t held_ = 0;                            // the highest size so far
+  std::uint64_t generation_ = view().generation();  // of the cluster that has its revision
+  Position present_ = 0;                            // from ask_for_present()
+  int restarts_ = 0;
 };
 
 bool is_of_present_key(const pb::RangeRequest& request) {
@@ -211,8 +262,8 @@ bool is_of_present_key(const pb::RangeRequest& request) {
 void RangeReader::read(UnaryCallPointer call, pb::RangeRequest request, RangeDone done) {
   if (is_of_present_key(request))
     return read_key(std::move(call), std::move(request), std::move(done));
-  std::make_shared<RangeRead>(rest_counts_, std::move(call), std::move(request), std::move(done),
-                              nullptr)
+  std::make_shared<RangeRead>(rest_counts_, lists_, std::move(call), std::move(request),
+                              std::move(done), nullptr)
       ->begin();
 }
 
@@ -225,7 +276,8 @@ void RangeReader::answer(const UnaryCallPointer& call, pb::RangeRequest request)
     parts == nullptr ? call->answer(reply) : call->transport().answer(reply, *parts);
   };
   if (!has_parts) return read(call, std::move(request), std::move(answer));
-  std::make_shared<RangeRead>(rest_counts_, call, std::move(request), std::move(answer), parts)
+  std::make_shared<RangeRead>(rest_counts_, lists_, call, std::move(request), std::move(answer),
+                              parts)
       ->begin();
 }
 

@@ -3,6 +3,7 @@
 #include <etcd.pb.h>
 
 #include "base/unique_function.h"
+#include "etcd/keys/list_queue.h"
 #include "etcd/keys/rest_counts.h"
 #include "etcd/upstream/unary_call.h"
 
@@ -15,8 +16,10 @@ using RangeDone = UniqueFunction<void(const Error& error, pb::RangeResponse& rep
 // For the loop's thread.
 class RangeReader {
  public:
-  // Reads a range of any size at one revision: the first page as it is now, and the others from the
-  // history. The request must have passed check_range(). `done` runs once, after this has returned.
+  RangeReader(const MemoryBudget& memory, env::Timers& timers) : lists_(memory, timers) {}
+
+  // Reads a range of any size at one revision. The request must have passed check_range(). `done`
+  // runs once, after this has returned.
   void read(UnaryCallPointer call, pb::RangeRequest request, RangeDone done);
   // The same, and answers the call. Pairs in the order of their keys are encoded page by page for
   // gRPC. So a long list holds up no other client, and is in memory only once.
@@ -24,6 +27,7 @@ class RangeReader {
 
  private:
   RestCounts rest_counts_;
+  ListQueue lists_;
 };
 
 }  // namespace rkv::etcd

@@ -148,6 +148,7 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
       if (const Error error = hold_reply(); !error.ok()) return fail(error);
       if (has_more_) read->request.set_limit(kDelRangeMax);
       pb::RangeRequest range = read->request;
+      range.set_serializable(true);  // the transaction has its header already
       return ranges_.read(call_, std::move(range),
                           [self = shared_from_this(), index, asked = std::move(*read)](
                               const Error& error, pb::RangeResponse& reply) {

@@ -16,6 +16,7 @@ namespace rkv::etcd {
 namespace {
 
 constexpr std::size_t kBlobSize = std::size_t{32} << 10;
+constexpr int kSnapshotAttemptsMax = 3;
 constexpr client::CallOptions kSnapshotCalls{.timeout = seconds(10), .wants_leases = true};
 
 // Above all that rkv has given out, also after this snapshot. So every watcher lists again.
@@ -39,6 +40,20 @@ class SnapshotStream final : public ServerStream {
  private:
   void begin(const Message& /*request*/) override {
     if (slot_.is_taken) return call().end(kSnapshotUnderWay);
+    open_spool();
+  }
+
+  // The replica of the listing is gone, and its revision is compacted.
+  void begin_again() {
+    if (++attempts_ == kSnapshotAttemptsMax) return end(kTimedOut);
+    free_slot();
+    query_ = {};
+    last_key_.clear();
+    used_leases_.clear();
+    open_spool();
+  }
+
+  void open_spool() {
     const Result<int> spool = slot_.environment.open_spool(slot_.spool_dir);
     if (!spool.ok()) return fail_at_spool(spool.status());
     writer_ = std::make_shared<snapshot::Writer>(spool.value());
@@ -93,6 +108,7 @@ class SnapshotStream final : public ServerStream {
       query_.revision = revision_;
       return list_keys();
     }
+    if (page.status.code() == StatusCode::kRevisionGone) return begin_again();
     if (!page.status.ok()) return end(upstream().error_for(page.status));
     revision_ = page.position;
     if (!page.entries.empty()) last_key_ = page.entries.back().key;
@@ -177,6 +193,7 @@ class SnapshotStream final : public ServerStream {
   std::vector<snapshot::LeaseRecord> leases_;
   Reservation index_{memory().replies};  // the writer's memory
   std::uint64_t unsent_bytes_ = 0;
+  int attempts_ = 0;  // that have failed
   bool waits_for_room_ = false;
 };
 

@@ -40,8 +40,9 @@ Error UnaryCall::reserve_request(std::size_t bytes) {
 
 Error UnaryCall::reserve_reply(std::size_t bytes, bool is_encoded) {
   reply_.grow(bytes);
-  if (reply_.size() > memory_.replies.limit() / 4 * (is_encoded ? 3 : 2)) return kReplyTooLarge;
-  return memory_.replies.is_exceeded() ? kTooManyRequests : Error();
+  const std::size_t share = memory_.replies.limit() / 4 * (is_encoded ? 3 : 2);
+  if (reply_.size() > std::min(share, kReplySizeMax)) return kReplyTooLarge;
+  return reply_.size() > 0 && memory_.replies.is_exceeded() ? kTooManyRequests : Error();
 }
 
 }  // namespace rkv::etcd

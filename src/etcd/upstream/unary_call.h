@@ -21,6 +21,8 @@ class UnaryCall {
  public:
   // Long requests may use only this much of MemoryBudget::requests, so that they shut out no read.
   static constexpr std::size_t kLongRequestBytesMax = std::size_t{64} << 20;
+  // Protobuf reads no message of 2 GiB.
+  static constexpr std::size_t kReplySizeMax = std::size_t{2000} << 20;
   static constexpr std::size_t kShortRequestSize = 16 * 1024;
   static constexpr std::size_t kRequestCost = 1536;  // bytes beside the message, roughly
 
@@ -42,8 +44,11 @@ class UnaryCall {
   // Counts the request and its copies as `bytes` in all.
   Error reserve_request(std::size_t bytes);
   // Counts further bytes of the reply. One reply may have half of the memory, because its encoding
-  // needs as much again. If it `is_encoded`, it may have three quarters.
+  // needs as much again. If it `is_encoded`, it may have three quarters. kReplyTooLarge, or
+  // kTooManyRequests if all replies together exceed the memory.
   Error reserve_reply(std::size_t bytes, bool is_encoded = false);
+  void release_reply(std::size_t bytes) { reply_.resize(reply_.size() - bytes); }
+  std::size_t reply_bytes() const { return reply_.size(); }
 
   Call& transport() const { return *transport_; }
   void fail(const Error& error) { transport_->end(error); }

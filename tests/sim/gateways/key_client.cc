@@ -177,6 +177,11 @@ class KeyClient final : public EtcdClient {
   // ---- Checks ----
 
   void on_end(const KeyCallPointer& call, const Error& error, const pb::TxnResponse& response) {
+    const bool has_lost_pages = world_.loss_share + world_.late_share > 0 ||
+                                clusters_.now().cluster > 0 ||
+                                world_.now() - call->begun_at > seconds(10);
+    world_.expect(!call->is_range || error != etcd::kTimedOut || has_lost_pages,
+                  "a list outlasts a compaction", "{}", error.text);
     if (is_unknown(error)) return;
     std::erase(writers_, call);
     if (!error.ok()) return check_error(*call, error);
@@ -214,7 +219,7 @@ class KeyClient final : public EtcdClient {
     if (error == etcd::kTooManyRequests || error == etcd::kReplyTooLarge) {
       const bool has_waited = world_.now() - call.begun_at >= seconds(10);
       world_.expect(!call.is_range || world_.memory_bytes < kRoomForLists || has_waited,
-                    "a list waits for memory, and outlasts a compaction", "{}", error.text);
+                    "a list waits for memory", "{}", error.text);
       return;
     }
     // The revision may be of a former cluster.
