@@ -78,6 +78,7 @@ std::optional<pb::TxnRequest> TxnPath::next_probe() {
     add_read(probed_keys_.back(), step.request_put().ignore_value(), *probe.mutable_success());
   }
   if (probed_keys_.empty()) return std::nullopt;
+  add_guards(probe);
   return probe;
 }
 
@@ -87,7 +88,8 @@ void TxnPath::enter(bool succeeds) {
 }
 
 // If two probes find a key at different revisions, both become conditions, and one of them fails.
-Error TxnPath::on_probed(const pb::TxnResponse& probed) {
+TxnPath::Verdict TxnPath::on_probed(const pb::TxnResponse& probed) {
+  if (undecided_ == nullptr && !probed.succeeded()) return Verdict::kChanged;
   auto reply = probed.responses().begin();
   for (std::string& key : probed_keys_) {
     const pb::RangeResponse& read = (reply++)->response_range();
@@ -95,31 +97,35 @@ Error TxnPath::on_probed(const pb::TxnResponse& probed) {
   }
   if (undecided_ == nullptr) return fill_kept(probed);
   enter(probed.succeeded());
-  return {};
+  return Verdict::kGoOn;
 }
 
-Error TxnPath::fill_kept(const pb::TxnResponse& probed) {
+TxnPath::Verdict TxnPath::fill_kept(const pb::TxnResponse& probed) {
   auto reply = probed.responses().begin();
   for (pb::RequestOp& step : *plain_.mutable_success()) {
     if (!keeps_anything(step)) continue;
     const pb::RangeResponse& read = (reply++)->response_range();
-    if (read.kvs().empty()) return kNoSuchKey;
+    if (read.kvs().empty()) return Verdict::kKeyMissing;
     pb::PutRequest& put = *step.mutable_request_put();
     if (put.ignore_value()) put.set_value(read.kvs(0).value());
     if (put.ignore_lease()) put.set_lease(read.kvs(0).lease());
     put.clear_ignore_value();
     put.clear_ignore_lease();
   }
-  return {};
+  return Verdict::kGoOn;
 }
 
-pb::TxnRequest TxnPath::take_plain() {
+void TxnPath::add_guards(pb::TxnRequest& txn) const {
   for (const auto& [key, revision] : revisions_) {
-    pb::Compare& unchanged = *plain_.add_compare();
+    pb::Compare& unchanged = *txn.add_compare();
     unchanged.set_key(key);
     unchanged.set_target(pb::Compare::MOD);
     unchanged.set_mod_revision(revision);
   }
+}
+
+pb::TxnRequest TxnPath::take_plain() {
+  add_guards(plain_);
   return std::move(plain_);
 }
 

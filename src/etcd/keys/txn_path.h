@@ -9,8 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "etcd/proto/errors.h"
-
 namespace rkv::etcd {
 
 // A transaction of rkv has no nested one, and no put that keeps the value or the lease of its key.
@@ -28,7 +26,12 @@ class TxnPath {
 
   // The next read; nothing if the plain call is complete. Give its reply to on_probed().
   std::optional<pb::TxnRequest> next_probe();
-  Error on_probed(const pb::TxnResponse& probed);
+  enum class Verdict {
+    kGoOn,
+    kChanged,     // a key of an earlier probe has changed, so the path is void
+    kKeyMissing,  // in one state, the path holds, and a put keeps something of a missing key
+  };
+  [[nodiscard]] Verdict on_probed(const pb::TxnResponse& probed);
 
   // After the last probe, and once. The call fails its compares if a probed key has changed.
   pb::TxnRequest take_plain();
@@ -42,7 +45,8 @@ class TxnPath {
     int step = 0;  // the next one of its branch
   };
   void enter(bool succeeds);
-  Error fill_kept(const pb::TxnResponse& probed);
+  void add_guards(pb::TxnRequest& txn) const;
+  Verdict fill_kept(const pb::TxnResponse& probed);
 
   const pb::TxnRequest& request_;
   const pb::TxnRequest* undecided_;  // its compares come next; null: the steps of places_ do

@@ -4,10 +4,12 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/limits.h"
 #include "etcd/keys/txn_path.h"
@@ -25,8 +27,8 @@ Error refuse(const UnaryCallPointer& call, const Error& error, const std::string
   return error;
 }
 
-// One call that needs no probes. It counts the keys of its range deletes, checks
-// the right to read its ranges, runs the transaction, and reads the ranges.
+// One call that needs no probes. It counts the keys of its range deletes, checks the right to read
+// its ranges and their revisions, runs the transaction, and reads the ranges.
 class TxnRun : public std::enable_shared_from_this<TxnRun> {
  public:
   TxnRun(RangeReader& ranges, UnaryCallPointer call, pb::TxnRequest request, LongDelete long_delete,
@@ -53,7 +55,8 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
                             self->on_count(index, counted.count());
                           });
     }
-    has_writes(request_.success()) || has_writes(request_.failure()) ? check_from(0) : transact();
+    has_writes(request_.success()) || has_writes(request_.failure()) ? check_from(0)
+                                                                     : check_revisions_from(0);
   }
 
  private:
@@ -96,7 +99,54 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
       return call_->ask(Channel::kRanges, client::ReadPage{std::move(query)}, go_on,
                         client::Consistency::kEventual);
     }
+    check_revisions_from(0);
+  }
+
+  // etcd refuses a call if its branch reads at a revision that is compacted or in the future.
+  void check_revisions_from(int index) {
+    for (; index < step_count(); ++index) {
+      const pb::RangeRequest& asked = step_at(index).request_range();
+      if (asked.revision() <= 0 || revision_errors_.contains(asked.revision())) continue;
+      if (!call_->is_wanted()) return fail(kTooLate);
+      pb::RangeRequest range;
+      range.set_key(asked.key());
+      range.set_revision(asked.revision());
+      range.set_count_only(true);
+      const auto go_on = [self = shared_from_this(), index, &asked](
+                             const Error& error, const pb::RangeResponse& /*reply*/) {
+        if (!error.ok() && error != kCompacted && error != kFutureRevision)
+          return self->fail(error);
+        self->revision_errors_[asked.revision()] = error;
+        self->check_revisions_from(index + 1);
+      };
+      return ranges_.read(call_, std::move(range), go_on);
+    }
     transact();
+  }
+
+  // Null if all revisions of the branch can be read.
+  const pb::RangeRequest* refused_read_of(const Steps& steps) const {
+    for (const pb::RequestOp& step : steps) {
+      const pb::RangeRequest& range = step.request_range();
+      if (range.revision() > 0 && !revision_errors_.at(range.revision()).ok()) return &range;
+    }
+    return nullptr;
+  }
+
+  // A branch that is refused only reads a key. The transaction still decides whether it runs.
+  void disarm(const Steps& steps, std::vector<kv::Step>& native) const {
+    if (const pb::RangeRequest* const refused = refused_read_of(steps)) {
+      native = {{kv::Step::Kind::kGet, refused->key().substr(0, kKeySizeMax), {}}};
+    }
+  }
+
+  // For a call that has written nothing, and whose checks are out of date.
+  void begin_again() {
+    if (++attempts_ == kAttemptsMax) return fail(kTooManyRequests);
+    reply_ = {};
+    call_->release_reply(call_->reply_bytes());
+    revision_errors_.clear();
+    check_revisions_from(0);
   }
 
   const Steps& branch() const {
@@ -107,6 +157,8 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
   void transact() {
     if (!call_->is_wanted()) return fail(kTooLate);
     kv::Transaction native = native_of(request_);
+    disarm(request_.success(), native.then);
+    disarm(request_.failure(), native.otherwise);
     if (native.compares.size() > kLargeBounds.compares || native.then.size() > kLargeBounds.steps) {
       return fail(refuse(call_, kTooManySteps,
                          fmt::format("the path through its nested calls has over {} steps, or "
@@ -123,6 +175,11 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
     if (!outcome.status.ok()) return fail(call_->upstream.error_for(outcome.status));
     call_->upstream.view().fill(*reply_.mutable_header(), outcome.position);
     reply_.set_succeeded(outcome.succeeded);
+    if (const pb::RangeRequest* const refused = refused_read_of(branch())) {
+      const Error error = revision_errors_.at(refused->revision());
+      const bool is_reached = refused->revision() <= reply_.header().revision();
+      return error == kFutureRevision && is_reached ? begin_again() : fail(error);
+    }
     has_written_ = has_writes(branch());
     auto result = outcome.results.begin();
     has_more_ = false;
@@ -152,6 +209,8 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
       return ranges_.read(call_, std::move(range),
                           [self = shared_from_this(), index, asked = std::move(*read)](
                               const Error& error, pb::RangeResponse& reply) {
+                            if (error == kCompacted && !self->has_written_)
+                              return self->begin_again();
                             if (!error.ok()) return self->fail(error);
                             self->on_range(index, asked, reply);
                             self->read_from(index + 1);
@@ -209,6 +268,8 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
   std::size_t uncounted_bytes_ = 0;  // of the reply; RangeReader counts what it reads
   std::int64_t success_keys_ = 0;    // in the range deletes of each branch
   std::int64_t failure_keys_ = 0;
+  std::map<std::int64_t, Error> revision_errors_;  // for each revision that a step reads at
+  int attempts_ = 0;
   bool has_more_ = false;  // the range delete has left keys
   bool has_written_ = false;
 };
@@ -242,10 +303,17 @@ class ProbedRun : public std::enable_shared_from_this<ProbedRun> {
                    self->on_outcome(error, reply);
                  });
     }
-    run(std::move(*probe), [self = shared_from_this()](Error error, pb::TxnResponse& probed) {
-      if (error.ok()) error = self->path_->on_probed(probed);
-      error.ok() ? self->go_on() : self->done_(error, probed);
-    });
+    run(std::move(*probe),
+        [self = shared_from_this()](const Error& error, pb::TxnResponse& probed) {
+          if (!error.ok()) return self->done_(error, probed);
+          const TxnPath::Verdict verdict = self->path_->on_probed(probed);
+          if (verdict == TxnPath::Verdict::kKeyMissing) return self->done_(kNoSuchKey, probed);
+          verdict == TxnPath::Verdict::kChanged ? self->begin_again(probed) : self->go_on();
+        });
+  }
+
+  void begin_again(pb::TxnResponse& reply) {
+    ++attempts_ < kAttemptsMax ? begin() : done_(kTooManyRequests, reply);
   }
 
   // A plain call has the values that were kept, so it may be far longer than the request.
@@ -258,9 +326,7 @@ class ProbedRun : public std::enable_shared_from_this<ProbedRun> {
   }
 
   void on_outcome(const Error& error, pb::TxnResponse& reply) {
-    if (error.ok() && !reply.succeeded()) {
-      return ++attempts_ < kAttemptsMax ? begin() : done_(kTooManyRequests, reply);
-    }
+    if (error.ok() && !reply.succeeded()) return begin_again(reply);
     if (error.ok()) path_->nest(reply);
     done_(error, reply);
   }
