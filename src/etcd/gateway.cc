@@ -51,6 +51,11 @@ void Gateway::note_left_out(const LeftOut& left_out) {
       fmt::format("a call of the kind '{}' is refused: {}", left_out.name, left_out.error.text));
 }
 
+void Gateway::note_stalled(const Call& call) {
+  upstream_.warn("a call of " + call.origin->address.host() +
+                 " is reset: it does not read its replies");
+}
+
 Error Gateway::refusal_of(const Call& call) {
   if (is_late(call, upstream_.timers())) return kTooLate;
   const ClusterView& view = upstream_.view();

@@ -54,6 +54,7 @@ class Gateway final : public Service {
   std::shared_ptr<Stream> open(const Method& method, Call& call) override;
   void note_too_large() override;
   void note_left_out(const LeftOut& left_out) override;
+  void note_stalled(const Call& call) override;
 
  private:
   void on_probed(const Status& status);

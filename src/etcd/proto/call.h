@@ -94,6 +94,8 @@ class Service {
   // Hears of a request that was refused before it could run, because it is kTooLarge.
   virtual void note_too_large() {}
   virtual void note_left_out(const LeftOut& /*left_out*/) {}
+  // Hears of a call that is dropped because its client does not read.
+  virtual void note_stalled(const Call& /*call*/) {}
   // For a stream; null if the call has ended.
   virtual std::shared_ptr<Stream> open(const Method& method, Call& call) = 0;
 };

@@ -19,6 +19,7 @@
 #include "etcd/transport/reply_queue.h"
 #include "etcd/transport/request_parser.h"
 #include "etcd/transport/session.h"
+#include "etcd/transport/stall_timer.h"
 
 namespace rkv::etcd {
 namespace {
@@ -155,6 +156,18 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
     stream_ == nullptr || !input_.empty() ? end(kBadMessage) : stream_->on_input_end();
   }
 
+  // The socket of a client may be idle while its window is closed. The status of the call would
+  // wait behind that window too, so the stream is reset. After this code, clients resume their
+  // watches.
+  void reset_if_stalled(TimePoint now) {
+    if (is_reset_ || !stall_timer_.has_stalled(has_ended_ || output_.unsent() > 0, now)) return;
+    is_reset_ = true;
+    end(kTooLate);
+    link_->environment.service.note_stalled(*this);
+    nghttp2_submit_rst_stream(link_->http2, NGHTTP2_FLAG_NONE, id_, NGHTTP2_INTERNAL_ERROR);
+    link_->environment.wake();
+  }
+
   void tell_room() {
     if (is_open() && stream_ != nullptr) stream_->on_room();
   }
@@ -232,6 +245,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
     const bool had_room = has_room();
     const std::size_t count = output_.take(buffer, size);
     link_->unread -= count;
+    stall_timer_.on_read();
     account();
     if (!had_room && has_room()) link_->roomy.push_back(id_);
     return count;
@@ -251,6 +265,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
   std::shared_ptr<Stream> stream_;
   std::string input_;  // received bytes that are not parsed yet
   ReplyQueue output_;
+  StallTimer stall_timer_;
   std::size_t accounted_ = 0;  // the bytes that this call has added to GrpcLink::bytes
   Error error_;
   bool is_post_ = false;
@@ -261,6 +276,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
   bool has_responded_ = false;
   bool is_deferred_ = false;  // nghttp2 waits for more of the body
   bool has_ended_ = false;
+  bool is_reset_ = false;
 };
 
 class GrpcSession final : public Session {
@@ -326,6 +342,7 @@ class GrpcSession final : public Session {
   void end_late_calls(TimePoint now) override {
     for (const auto& [id, call] : calls_) {
       if (call->deadline <= now) call->end(kTooLate);
+      call->reset_if_stalled(now);
     }
   }
 

@@ -13,6 +13,7 @@
 #include "base/time.h"
 #include "etcd/proto/call.h"
 #include "etcd/proto/memory_budget.h"
+#include "etcd/transport/stall_timer.h"
 #include "net/byte_stream.h"
 #include "net/event_loop.h"
 #include "net/listen_address.h"
@@ -31,7 +32,7 @@ class Server {
   };
   // A connection is closed if it has sent nothing at all for so long, or has read none of its
   // output.
-  static constexpr Duration kSilenceMax = seconds(30);
+  static constexpr Duration kSilenceMax = StallTimer::kStallMax;
 
   // All references must outlive the object. With `tls`, every connection must have TLS. If it has
   // roots, every client must show a certificate from them. While `memory` is exceeded, the

@@ -34,7 +34,7 @@ class Session {
   // The memory of requests that have not begun, and of replies that are not produced.
   virtual std::size_t bytes() const = 0;
 
-  // Ends the calls whose deadline has passed.
+  // Ends the calls whose deadline has passed, and those that are stalled: see StallTimer.
   virtual void end_late_calls(TimePoint now) = 0;
   // Ends the streams, and takes no new call. The session is over when the others are answered.
   virtual void stop() = 0;

@@ -40,6 +40,10 @@ void Exchange::give_up() {
 
 void Exchange::tick() {
   if (deadline <= world_.now()) end(etcd::kTooLate);
+  if (stall_timer_.has_stalled(end_ || output_.unsent() > 0, world_.now())) {
+    world_.count("stalled calls");
+    detach(kConnectionLost);
+  }
 }
 
 void Exchange::detach(const Error& error) {
@@ -85,6 +89,7 @@ void Exchange::read() {
   is_read_due_ = false;
   if (is_closed_for_client_) return;
   if (!is_reading()) return read_later();
+  stall_timer_.on_read();
   const bool had_room = has_room();
   std::string bytes(output_.unsent(), '\0');
   output_.take(bytes.data(), bytes.size());

@@ -7,6 +7,7 @@
 
 #include "etcd/proto/call.h"
 #include "etcd/transport/reply_queue.h"
+#include "etcd/transport/stall_timer.h"
 #include "sim/gateways/gateway_process.h"
 
 namespace rkv::sim::gateways {
@@ -63,6 +64,7 @@ class Exchange final : public etcd::Call, public std::enable_shared_from_this<Ex
   std::size_t shared_bytes_ = 0;
   etcd::ReplyQueue output_{shared_bytes_};
   std::optional<etcd::Reservation> unread_;  // while it is attached
+  etcd::StallTimer stall_timer_;
   std::optional<Error> end_;
   TimePoint reads_from_;
   bool is_attached_ = true;
