@@ -1,7 +1,10 @@
 #include "etcd/auth/logins.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
+
+#include "access/access_file.h"
 
 namespace rkv::etcd {
 
@@ -10,50 +13,72 @@ Logins::Logins(Environment& environment)
       digest_key_(environment.random_secret()),
       hasher_(environment.make_worker()) {}
 
-std::string Logins::debtor_for(const std::string& host) {
-  if (debts_.contains(host) || debts_.size() < kAddressesMax) return host;
-  std::erase_if(debts_,
-                [this](const auto& each) { return each.second <= environment_.timers().now(); });
-  return debts_.size() < kAddressesMax ? host : "";
+Logins::Pair Logins::debtor_for(const Pair& from, bool is_user) {
+  if (debts_.size() < kPairsMax || debts_.contains(from)) return from;
+  const TimePoint now = environment_.timers().now();
+  std::erase_if(debts_, [now](const auto& each) { return each.second <= now; });
+  return debts_.size() < kPairsMax ? from : Pair{{}, is_user ? from.second : ""};
 }
 
-// The allowance comes before the digest, or guesses would be free. An unknown user costs a hash
-// too.
+// The rate limit comes before the cache of right passwords. Otherwise a client could guess against
+// that cache without limit. An attempt counts as a miss until its hash shows that it is right.
 void Logins::log_in(const Users& users, const std::string& host, const std::string& name,
                     const std::string& password, Done done) {
-  const std::string debtor = debtor_for(host);
-  TimePoint& paid_at = debts_[debtor];
-  paid_at = std::max(paid_at, environment_.timers().now());
-  if (paid_at - environment_.timers().now() > kMissCost * (kMissesMax - 1))
-    return done(kTooManyLogins, {});
+  const User* const known = users.named(name);
+  const Pair from{host, name.substr(0, access::kAccessNameSizeMax + 1)};
+  const Pair debtor = debtor_for(from, known != nullptr);
+  const TimePoint now = environment_.timers().now();
+  const TimePoint paid_at = debts_.contains(debtor) ? std::max(debts_.at(debtor), now) : now;
+  if (paid_at - now > kMissCost * (kMissesMax - 1)) return done(kTooManyLogins, {});
   if (password.size() > kPasswordSizeMax || password.find('\0') != std::string::npos) {
     return done(kBadLogin, {});
   }
-  const User* const known = users.named(name);
   const User user = known != nullptr ? *known : User{{}, users.first().hash, {}};
   const std::string digest = keyed_digest(digest_key_, password + '\0' + user.hash + '\0' + name);
   if (known != nullptr && right_digests_[name] == digest) return done({}, user.token);
   if (const auto equal = attempts_.find(digest); equal != attempts_.end()) {
     return equal->second.waiting.push_back(std::move(done));
   }
-  paid_at = paid_at + kMissCost;
-  if (attempts_.size() == kHashesMax) return done(kTooManyLogins, {});
-  attempts_[digest] = {debtor, user, {std::move(done)}};
-  const auto is_right = std::make_shared<bool>();
-  hasher_->run([this, is_right, hash = user.hash,
-                password] { *is_right = environment_.is_password_of(hash, password); },
-               [this, digest, is_right] { finish(digest, *is_right); });
+  debts_[debtor] = paid_at + kMissCost;
+  enqueue(digest, {from, debtor, user, password, {std::move(done)}});
 }
 
-void Logins::finish(const std::string& digest, bool is_right) {
-  const Attempt attempt = std::move(attempts_.extract(digest).mapped());
-  is_right = is_right && !attempt.user.name.empty();
-  if (is_right) right_digests_[attempt.user.name] = digest;
-  const auto debt = debts_.find(attempt.debtor);
-  if (is_right && debt != debts_.end()) debt->second.ns -= kMissCost.ns;
-  for (const Done& done : attempt.waiting) {
-    is_right ? done({}, attempt.user.token) : done(kBadLogin, {});
+// The rank of an attempt is the number of those under way with its address, plus those with its
+// name. So a flood from one address, or for one user, waits behind other logins.
+void Logins::enqueue(const std::string& digest, Attempt attempt) {
+  std::size_t rank = 0;
+  for (const auto& [key, other] : attempts_) {
+    if (other.from.first == attempt.from.first) ++rank;
+    if (other.from.second == attempt.from.second) ++rank;
   }
+  attempts_[digest] = std::move(attempt);
+  queue_.emplace(rank, digest);
+  if (queue_.size() > kHashesMax)
+    finish(queue_.extract(std::prev(queue_.end())).mapped(), kTooManyLogins);
+  hash_next();
+}
+
+void Logins::hash_next() {
+  if (queue_.empty() || std::exchange(is_hashing_, true)) return;
+  const std::string digest = queue_.extract(queue_.begin()).mapped();
+  const Attempt& attempt = attempts_.at(digest);
+  const auto is_right = std::make_shared<bool>();
+  const auto hash = [this, is_right, user = attempt.user, password = attempt.password] {
+    *is_right = environment_.is_password_of(user.hash, password) && !user.name.empty();
+  };
+  hasher_->run(hash, [this, digest, is_right] {
+    is_hashing_ = false;
+    finish(digest, *is_right ? Error() : kBadLogin);
+    hash_next();
+  });
+}
+
+void Logins::finish(const std::string& digest, const Error& error) {
+  const Attempt attempt = std::move(attempts_.extract(digest).mapped());
+  if (error.ok()) right_digests_[attempt.user.name] = digest;
+  const auto debt = debts_.find(attempt.debtor);
+  if (error.ok() && debt != debts_.end()) debt->second.ns -= kMissCost.ns;
+  for (const Done& done : attempt.waiting) done(error, error.ok() ? attempt.user.token : "");
 }
 
 }  // namespace rkv::etcd

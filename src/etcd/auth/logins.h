@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/time.h"
@@ -16,14 +17,19 @@ namespace rkv::etcd {
 
 // Checks passwords. A hash takes tens of milliseconds, so a thread of its own makes them, and a
 // right password is hashed only once. For the loop's thread.
+//
+// Many clients may share an address, as behind a proxy. So guesses are limited for each pair of an
+// address and a name. Names that do not exist are treated alike, so that no answer betrays them.
 class Logins {
  public:
   static constexpr std::size_t kPasswordSizeMax = 511;
-  static constexpr std::size_t kHashesMax = 64;  // that wait
-  // An address may miss so often at once, and then once in kMissCost.
+  // That wait. Beyond it, the last one in the queue is refused.
+  static constexpr std::size_t kHashesMax = 1024;
+  // A pair may miss so often at once, and then once in kMissCost.
   static constexpr int kMissesMax = 10;
   static constexpr Duration kMissCost = seconds(1);
-  static constexpr std::size_t kAddressesMax = 4096;  // further ones share one allowance
+  // Further pairs share one allowance for each user, and one for all other names.
+  static constexpr std::size_t kPairsMax = 4096;
 
   // `environment` must outlive the object.
   explicit Logins(Environment& environment);
@@ -34,20 +40,28 @@ class Logins {
               const std::string& password, Done done);
 
  private:
+  using Pair = std::pair<std::string, std::string>;  // an address and a name
   struct Attempt {
-    std::string debtor;
+    Pair from;
+    Pair debtor;
     User user;
+    std::string password;
     std::vector<Done> waiting;  // equal attempts share one hash
   };
 
-  std::string debtor_for(const std::string& host);
-  void finish(const std::string& digest, bool is_right);
+  Pair debtor_for(const Pair& from, bool is_user);
+  void enqueue(const std::string& digest, Attempt attempt);
+  void hash_next();
+  void finish(const std::string& digest, const Error& error);
 
   Environment& environment_;
   const std::string digest_key_;
   std::map<std::string, std::string> right_digests_;  // by user: of the last right password
   std::map<std::string, Attempt> attempts_;           // by digest
-  std::map<std::string, TimePoint> debts_;            // by address: when its misses are paid off
+  // The digests that wait, by their rank.
+  std::multimap<std::size_t, std::string> queue_;
+  bool is_hashing_ = false;
+  std::map<Pair, TimePoint> debts_;  // when its misses are paid off
   const std::unique_ptr<Worker> hasher_;
 };
 
