@@ -201,6 +201,8 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
     for (; index < branch().size(); ++index) {
       std::optional<LateRead> read = late_read_of(branch(), index, reply_.header().revision());
       if (!read) continue;
+      // Another cluster has run the transaction than the one that has passed the checks.
+      if (read->request.revision() > reply_.header().revision()) return fail(kFutureRevision);
       if (!call_->is_wanted()) return fail(kTooLate);
       if (const Error error = hold_reply(); !error.ok()) return fail(error);
       if (has_more_) read->request.set_limit(kDelRangeMax);
