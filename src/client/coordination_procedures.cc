@@ -164,6 +164,9 @@ template struct Call<ReadLeases>;
 template <>
 struct Description<Compact> : NumberDescription<Effect::kReads> {
   static constexpr auto kProcedure = procedure(COMPACT, xdr_kv_compact_args, xdr_kv_number_result);
+  static Traits traits(const Compact& /*request*/, const CallOptions& /*options*/) {
+    return {.needs_features = true, .is_repeatable_change = true};
+  }
   static kv_compact_args args(const Compact& compact, const Copy& /*copy*/) {
     return {compact.revision, {}};
   }

@@ -134,6 +134,8 @@ struct EventsOutcome : Outcome {
 // The outcome of a grant, a revoke or a compaction; kv_number_ok in kv.x.
 struct NumberOutcome : Outcome {
   std::uint64_t number = 0;
+  // A copy of the call got no clear answer. A compaction may then have met its own effect.
+  bool may_have_run_before = false;
 };
 
 struct SizeOutcome : Outcome {

@@ -53,17 +53,24 @@ void serve_txn(RangeReader& ranges, const UnaryCallPointer& call, pb::TxnRequest
           });
 }
 
+// COMPACT has no operation id. If it was sent again and finds its revision compacted, the first
+// copy counts as the cause, unless this gateway knew of that compaction before.
 void serve_compact(const UnaryCallPointer& call, const pb::CompactionRequest& request) {
   if (request.revision() < 0) return call->fail(kCompacted);
   const auto revision = static_cast<Position>(request.revision());
-  const auto answer = [call, revision, generation = call->upstream.view().generation()](
-                          const client::NumberOutcome& earlier) {
-    const bool is_current = generation == call->upstream.view().generation();
+  const ClusterView& view = call->upstream.view();
+  const auto answer = [call, revision, known = view.compacted(),
+                       generation = view.generation()](const client::NumberOutcome& earlier) {
     if (earlier.status.code() == StatusCode::kInvalid) return call->fail(kFutureRevision);
-    if (!earlier.status.ok()) return call->fail(earlier.status);
-    if (is_current)
-      call->upstream.view().on_compaction(std::max<Position>(revision, earlier.number));
-    if (earlier.number != 0 && revision <= earlier.number) return call->fail(kCompacted);
+    if (!earlier.status.ok()) {
+      const Error error = call->upstream.error_for(earlier.status);
+      return call->fail(earlier.may_have_run_before ? kTimedOut : error);
+    }
+    call->upstream.view().on_compaction(std::max<Position>(revision, earlier.number));
+    const bool is_new = revision > known || generation != call->upstream.view().generation();
+    const bool is_own_effect = is_new && earlier.may_have_run_before;
+    if (earlier.number != 0 && revision <= earlier.number && !is_own_effect)
+      return call->fail(kCompacted);
     pb::HeaderResponse reply;
     call->answer(reply, earlier.position);
   };

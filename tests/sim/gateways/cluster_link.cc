@@ -160,6 +160,7 @@ class ClusterLink::Operation final : public AnyOperation,
   }
 
   void end(Answer answer) {
+    if constexpr (kIsOneOf<Request, client::Compact>) answer.may_have_run_before = may_have_run_;
     timer_.stop();
     const auto kept_alive = link_.operations_.extract(number_);
     call_.done(std::move(answer));
