@@ -575,6 +575,7 @@ const KV_FEATURE_REPORT = 32;       /* since 0.2.0: REPORT */
 const KV_FEATURE_LARGE = 64;        /* since 0.3.0: version 2 of KV_PROG, LIMIT and CANCEL */
 const KV_FEATURE_RECENT = 128;      /* since 0.3.0: RECENT and PEER_RECENT */
 const KV_FEATURE_TRACE = 256;       /* since 0.4.0: TRACE */
+const KV_FEATURE_LEASE_TTL = 512;   /* since 0.4.0: LEASE_READ of a TTL alone */
 
 struct kv_counter {
     kv_name name;
@@ -1184,6 +1185,16 @@ struct kv_lease {
     unsigned int keys;              /* their number */
 };
 
+/* Case 1 (KV_FEATURE_LEASE_TTL) is for backups. It reads the TTL of one lease, whatever its owner,
+ * and needs the right to read all keys. left_ms and keys of the answer are 0. With `all` or
+ * `wants_keys` it is KV_INVALID. */
+union kv_lease_read_extension switch (unsigned int revision) {
+case 0:
+    void;
+case 1:
+    void;
+};
+
 /* A read of one lease, or of a page of all. */
 struct kv_lease_read_args {
     kv_lease_id id;                 /* of one: KV_NOT_FOUND if there is none. Of all: the page
@@ -1192,7 +1203,7 @@ struct kv_lease_read_args {
     bool wants_keys;                /* of one */
     kv_bound keys_after;            /* the keys begin above this one */
     kv_read_options options;
-    kv_extension extension;
+    kv_lease_read_extension extension;
 };
 
 struct kv_lease_read_ok {

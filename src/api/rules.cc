@@ -88,6 +88,13 @@ Status Rules::check(const Caller& caller, const Transact& transact) const {
   return Status::invalid("a transaction that writes has no read options: all are 0");
 }
 
+Status Rules::check(const ReadLeases& read) const {
+  if (read.query.is_ttl_only && (read.query.all || read.query.wants_keys)) {
+    return Status::invalid("a read of a TTL alone is for one lease, without its keys");
+  }
+  return check_options(read.options);
+}
+
 Status Rules::check(const Caller& caller, const Watch& watch) const {
   const kv::Range& range = watch.query.range;
   if (range.is_one_key()) return check_key(caller, range.first);

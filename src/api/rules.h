@@ -27,7 +27,7 @@ class Rules {
   Status check(const Caller& caller, const Write& write) const;
   Status check(const Caller& caller, const Read& read) const;
   Status check(const Caller& caller, const Transact& transact) const;
-  Status check(const ReadLeases& read) const { return check_options(read.options); }
+  Status check(const ReadLeases& read) const;
   Status check(const Caller& caller, const Watch& watch) const;
   // For Requests::coordinate(). A transaction is not looked at.
   Status check(const kv::Command& command) const;

@@ -18,11 +18,12 @@ constexpr Features kFeatureReport = 32;       // it tells its peers what the sta
 constexpr Features kFeatureLarge = 64;        // kLargeBounds, the limit of size, and CANCEL
 constexpr Features kFeatureRecent = 128;      // RECENT and PEER_RECENT
 constexpr Features kFeatureTrace = 256;       // TRACE
+constexpr Features kFeatureLeaseTtl = 512;    // LEASE_READ of a TTL alone
 
 // Those of this program.
 constexpr Features kOwnFeatures = kFeatureFeatures | kFeatureStateChanges | kFeatureWatch |
                                   kFeatureLeases | kFeatureAccess | kFeatureReport | kFeatureLarge |
-                                  kFeatureRecent | kFeatureTrace;
+                                  kFeatureRecent | kFeatureTrace | kFeatureLeaseTtl;
 
 // The counters of STATUS with the features of a server, and with those that it shares with all its
 // peers.

@@ -131,8 +131,8 @@ template <>
 struct Description<ReadLeases> {
   static constexpr auto kProcedure =
       procedure(LEASE_READ, xdr_kv_lease_read_args, xdr_kv_lease_read_result);
-  static Traits traits(const ReadLeases& /*request*/, const CallOptions& /*options*/) {
-    return {.needs_features = true};
+  static Traits traits(const ReadLeases& request, const CallOptions& /*options*/) {
+    return {.needs_features = true, .can_forgo_extension = request.query.is_ttl_only};
   }
   static kv_lease_read_args args(const ReadLeases& request, const Copy& copy) {
     const LeaseQuery& query = request.query;
@@ -141,7 +141,7 @@ struct Description<ReadLeases> {
             query.wants_keys ? TRUE : FALSE,
             refer<kv_bound>(query.keys_after),
             wire_read_options(copy.read),
-            {}};
+            {query.is_ttl_only && !copy.is_for_older_server ? 1U : 0U, {}}};
   }
   static void read(const kv_lease_read_ok& ok, LeasesOutcome& outcome) {
     outcome.position = ok.position;

@@ -179,7 +179,7 @@ void Delivery::copy_ended(Operation& operation, ServerPool::Index server,
   }
   const bool is_older = outcome.error.re_status == RPC_CANTDECODEARGS;
   if (!std::exchange(operation.is_for_older_server, false) && is_older &&
-      operation.can_forgo_leases) {
+      operation.can_forgo_extension) {
     operation.is_for_older_server = true;
     operation.tried.pop_back();
     operation.first_server = pool_->name(server);

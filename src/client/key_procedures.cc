@@ -145,7 +145,8 @@ struct Description<Get> {
     return kv::validate_key(get.key, bounds);
   }
   static Traits traits(const Get& get, const CallOptions& options) {
-    return {.size = get.key.size(), .reads_keys = true, .can_forgo_leases = options.wants_leases};
+    return {
+        .size = get.key.size(), .reads_keys = true, .can_forgo_extension = options.wants_leases};
   }
   static kv_get_args args(const Get& get, const Copy& copy) {
     kv_get_args args{refer<kv_key>(get.key), {kGetWithMissingPosition, {}}};
@@ -191,7 +192,7 @@ struct Description<Transact> {
             .size = size_of_data(request.transaction),
             .reads_keys = true,
             .needs_features = uses_leases,
-            .can_forgo_leases = options.wants_leases && !uses_leases};
+            .can_forgo_extension = options.wants_leases && !uses_leases};
   }
   static TransactArgs args(const Transact& request, const Copy& copy) {
     const Transaction& transaction = request.transaction;
@@ -255,7 +256,7 @@ struct Description<ReadPage> {
     return {.size = query.range.first.size() + query.range.end.size() + query.token.size(),
             .reads_history = is_past,
             .needs_features = is_past,
-            .can_forgo_leases = options.wants_leases && !is_past,
+            .can_forgo_extension = options.wants_leases && !is_past,
             .is_of_first_server = goes_on,
             .first_server = goes_on ? query.server : ""};
   }

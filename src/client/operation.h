@@ -30,9 +30,9 @@ struct Traits {
   bool reads_keys = false;      // a get or a transaction, which the leader answers fastest
   bool reads_history = false;   // of which each server has another amount
   bool needs_features = false;  // release 0.1.0 cannot execute it
-  // It can be sent without the extension that asks for leases. Release 0.1.0 does not know that
-  // extension, and has no leases.
-  bool can_forgo_leases = false;
+  // It can be sent without its extension to a server that does not know it. Release 0.1.0 lacks the
+  // one that asks for leases, and 0.3.0 the one that asks for a lease's TTL alone.
+  bool can_forgo_extension = false;
   // It changes something, but a second copy succeeds and changes nothing. So it is sent as a read
   // is, without an operation id. Without a clear answer its outcome is unknown.
   bool is_repeatable_change = false;
@@ -119,7 +119,7 @@ class Operation : public Traits {
   std::vector<ServerPool::Index> tried;  // in this round
   std::optional<SentCopy> sent;          // its copy under way, if it has a tag
   bool is_canceled = false;
-  bool is_for_older_server = false;  // the next copy forgoes leases
+  bool is_for_older_server = false;  // the next copy forgoes that extension
   bool is_large = false;             // the next or the latest copy is a call of version 2
   Status over_plain_bounds;          // why version 1 cannot carry it
   Status gone;                       // a server has not kept the history that it reads
@@ -136,7 +136,8 @@ class Operation : public Traits {
             options.wants_revisions || options.wants_leases,
             options.wants_leases && !is_for_older_server,
             std::max(wait_left, Duration()),
-            is_large};
+            is_large,
+            is_for_older_server};
   }
 };
 

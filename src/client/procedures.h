@@ -94,7 +94,7 @@ struct Revoke {
   LeaseId id = 0;
 };
 
-// One page.
+// One page. A server before 0.4.0 ignores LeaseQuery::is_ttl_only.
 struct ReadLeases {
   using Answer = LeasesOutcome;
   LeaseQuery query;
@@ -183,8 +183,9 @@ struct Copy {
   kv::ReadOptions read = {};  // a write uses `seen` alone, and only if Session::may_lose_writes
   bool wants_revisions = false;
   bool wants_leases = false;
-  Duration wait = {};     // the rest of the time for which the server may hold it back
-  bool is_large = false;  // it is a call of version 2
+  Duration wait = {};                // the rest of the time for which the server may hold it back
+  bool is_large = false;             // it is a call of version 2
+  bool is_for_older_server = false;  // which has refused the extension of the copy before
 };
 
 // An answer names the server that sent it. Its reason is always one line of text, even if the

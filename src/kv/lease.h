@@ -82,6 +82,7 @@ struct LeaseQuery {
   bool all = false;
   bool wants_keys = false;
   std::string keys_after = {};
+  bool is_ttl_only = false;  // of one lease, which may have another owner
 };
 
 struct LeaseState {

@@ -139,7 +139,7 @@ void read_leases(api::Requests& requests, const kv_lease_read_args& args,
                  rpc::Reply<kv_lease_read_result> reply) {
   read_lease_page(requests,
                   {{args.id, args.all != FALSE, args.wants_keys != FALSE,
-                    std::string(wire::view_of(args.keys_after))},
+                    std::string(wire::view_of(args.keys_after)), args.extension.revision != 0},
                    wire::from_wire(args.options)},
                   std::move(reply));
 }

@@ -67,4 +67,10 @@ Needs needs_keys_of(const kv_transaction& transaction) {
   return needs;
 }
 
+access::Needs needs_of_lease_read(const kv_lease_read_args& args) {
+  if (args.extension.revision != 0) return needs_range(Right::kRead, {}, {});
+  return args.all != FALSE ? needs_admin("LEASE_READ of all leases")
+                           : needs_standing(Standing::kOwnLine);
+}
+
 }  // namespace rkv::service

@@ -21,5 +21,6 @@ access::Needs needs_range(Right right, const kv_bound& first, const kv_bound& en
                           bool is_one = false);
 // The keys of both branches: which one runs would tell something of the state.
 access::Needs needs_keys_of(const kv_transaction& transaction);
+access::Needs needs_of_lease_read(const kv_lease_read_args& args);
 
 }  // namespace rkv::service

@@ -72,8 +72,7 @@ enum ProcedureTraits : unsigned {
   FUNCTION(LEASE_REVOKE, lease_revoke, kv_lease_revoke_args, kv_number_result, revoke_lease,      \
            kShortResult | kRemembered, needs_standing(Standing::kAnyWrite))                       \
   FUNCTION(LEASE_READ, lease_read, kv_lease_read_args, kv_lease_read_result, read_leases,         \
-           kHasAdminForm, args.all != FALSE ? needs_admin("LEASE_READ of all leases")             \
-                                            : needs_standing(Standing::kOwnLine))                 \
+           kHasAdminForm, needs_of_lease_read(args))                 \
   FUNCTION(COMPACT, compact, kv_compact_args, kv_number_result, compact,                          \
            kShortResult, needs_range(Right::kWrite, {}, {}))                                      \
   FUNCTION(WHOAMI, whoami, kv_whoami_args, kv_whoami_result, whoami,                              \

@@ -145,7 +145,7 @@ class SnapshotStream final : public ServerStream {
       }
       if (all && read.page.more) return list_leases({leases_.back().id, true});
       if ((all && read.status.ok()) || used_leases_.empty()) return plan_file();
-      list_leases({used_leases_.extract(used_leases_.begin()).value()});
+      list_leases({.id = used_leases_.extract(used_leases_.begin()).value(), .is_ttl_only = true});
     };
     upstream().call(Channel::kRanges, client::ReadLeases{query}, while_open(on_answer),
                     kSnapshotCalls);

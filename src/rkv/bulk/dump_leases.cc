@@ -17,6 +17,7 @@ Result<bool> DumpedLeases::are_in(const client::Range& range) {
   // Only an admin may list the leases. Others find them at their keys.
   const bool is_denied = all.status.code() == StatusCode::kDenied;
   if (!all.status.ok() && !is_denied) return all.status;
+  asks_for_ttls_ = is_denied && range == client::Range();
   bool has_keys = false;
   for (const kv::LeaseState& each : all.page.leases) {
     ttls_ms_[each.id] = static_cast<std::uint64_t>(each.ttl.ms());
@@ -34,10 +35,20 @@ Result<bool> DumpedLeases::are_in(const client::Range& range) {
   return listing.status().ok() ? Result<bool>(false) : listing.status();
 }
 
+// A client may read its own leases. With the right to read all keys, it gets the TTL of any lease.
+client::LeasesOutcome DumpedLeases::read(client::LeaseId id) {
+  client::LeasesOutcome first =
+      client_.read_leases({.id = id, .is_ttl_only = asks_for_ttls_}, options_);
+  if (first.status.code() != StatusCode::kDenied || std::exchange(asks_for_ttls_, true))
+    return first;
+  client::LeasesOutcome second = read(id);
+  return second.status.code() == StatusCode::kDenied ? first : second;
+}
+
 Result<DumpLease> DumpedLeases::find(client::LeaseId id) {
   if (id == 0) return DumpLease();
   if (!ttls_ms_.contains(id)) {
-    const client::LeasesOutcome one = client_.read_leases({id}, options_);
+    const client::LeasesOutcome one = read(id);
     if (!one.status.ok() && one.status.code() != StatusCode::kNotFound) return one.status;
     ttls_ms_[id] = one.status.ok() ? static_cast<std::uint64_t>(one.page.leases.front().ttl.ms())
                                    : kv::kTtlMsMin;

@@ -26,9 +26,12 @@ class DumpedLeases {
   Result<DumpLease> find(client::LeaseId id);
 
  private:
+  client::LeasesOutcome read(client::LeaseId id);
+
   client::Client& client_;
   const client::CallOptions options_;
   std::map<client::LeaseId, std::uint64_t> ttls_ms_;
+  bool asks_for_ttls_ = false;  // see kv::LeaseQuery::is_ttl_only
 };
 
 // Whether a key on this lease is the key of a lock or an election: NAME/<the lease in hexadecimal>.
