@@ -173,6 +173,7 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
 
   void on_outcome(client::TransactOutcome outcome) {
     if (!outcome.status.ok()) return fail(call_->upstream.error_for(outcome.status));
+    if (!revision_errors_.empty() && call_->has_met_new_cluster()) return fail(kTimedOut);
     call_->upstream.view().fill(*reply_.mutable_header(), outcome.position);
     reply_.set_succeeded(outcome.succeeded);
     if (const pb::RangeRequest* const refused = refused_read_of(branch())) {
@@ -201,8 +202,6 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
     for (; index < branch().size(); ++index) {
       std::optional<LateRead> read = late_read_of(branch(), index, reply_.header().revision());
       if (!read) continue;
-      // Another cluster has run the transaction than the one that has passed the checks.
-      if (read->request.revision() > reply_.header().revision()) return fail(kFutureRevision);
       if (!call_->is_wanted()) return fail(kTooLate);
       if (const Error error = hold_reply(); !error.ok()) return fail(error);
       if (has_more_) read->request.set_limit(kDelRangeMax);
@@ -308,6 +307,7 @@ class ProbedRun : public std::enable_shared_from_this<ProbedRun> {
     run(std::move(*probe),
         [self = shared_from_this()](const Error& error, pb::TxnResponse& probed) {
           if (!error.ok()) return self->done_(error, probed);
+          if (self->call_->has_met_new_cluster()) return self->done_(kTimedOut, probed);
           const TxnPath::Verdict verdict = self->path_->on_probed(probed);
           if (verdict == TxnPath::Verdict::kKeyMissing) return self->done_(kNoSuchKey, probed);
           verdict == TxnPath::Verdict::kChanged ? self->begin_again(probed) : self->go_on();
@@ -328,6 +328,7 @@ class ProbedRun : public std::enable_shared_from_this<ProbedRun> {
   }
 
   void on_outcome(const Error& error, pb::TxnResponse& reply) {
+    if (call_->has_met_new_cluster()) return done_(kTimedOut, reply);
     if (error.ok() && !reply.succeeded()) return begin_again(reply);
     if (error.ok()) path_->nest(reply);
     done_(error, reply);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <utility>
 
@@ -41,6 +42,9 @@ class UnaryCall {
     return transport_->is_open() && !is_late(*transport_, upstream.timers());
   }
 
+  // If so, what the call has read before says nothing about what it reads or writes now.
+  bool has_met_new_cluster() const { return generation_ != upstream.view().generation(); }
+
   // Counts the request and its copies as `bytes` in all.
   Error reserve_request(std::size_t bytes);
   // Counts further bytes of the reply. One reply may have half of the memory, because its encoding
@@ -68,6 +72,7 @@ class UnaryCall {
 
   MemoryBudget& memory_;
   const CallPointer transport_;
+  const std::uint64_t generation_ = upstream.view().generation();
   Reservation request_;
   Reservation reply_;
 };
