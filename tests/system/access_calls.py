@@ -157,6 +157,11 @@ def read_lease(lease, wants_all=False):
                           LINEARIZABLE + END)
 
 
+def read_ttl(lease, wants_all=False, wants_keys=False):
+    return 'LEASE_READ', (hypers(lease) + words(wants_all, wants_keys) + opaque('') +
+                          LINEARIZABLE + words(1))
+
+
 def compact(revision):
     return 'COMPACT', hypers(revision) + END
 

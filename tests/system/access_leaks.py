@@ -16,6 +16,7 @@ name writer.test  write       a/
 name split.test   read,write  a/
 name split.test   read,write  a0
 name high.test    read        "a\\xff"
+name backup.test  read        ""
 net  127.0.1.0/24 read,write  a/
 name admin.test   admin
 '''
@@ -212,6 +213,19 @@ class Leases(RulesCase):
         lease, team = self.grant(self.ann), self.named('team')
         self.assertNotEqual(ask(team, calls.grant(lease)).status, 'OK')
         self.expect_owner(lease, self.ann, [team])
+
+    def test_a_reader_of_all_keys_learns_only_the_ttl_of_a_foreign_lease(self):
+        lease, backup = self.grant(self.ann), self.named('backup')
+        self.expect('OK', self.ann, calls.txn(then=[calls.put_leased_step('a/held', lease)]))
+        self.expect('DENIED', backup, calls.read_lease(lease))
+        only_ttl = calls.array([calls.hypers(lease, 3600_000, 0) + calls.words(0)])
+        result = self.expect('OK', backup, calls.read_ttl(lease)).result
+        self.assertEqual(result.take(len(only_ttl)), only_ttl)
+        self.assertEqual(result.take(8), calls.array([]) + calls.words(False))
+        self.expect('NOT_FOUND', backup, calls.read_ttl(12345))
+        self.expect('DENIED', self.named('team'), calls.read_ttl(lease))
+        self.expect('INVALID', backup, calls.read_ttl(lease, wants_keys=True))
+        self.expect('INVALID', self.admin, calls.read_ttl(0, wants_all=True))
 
     def test_owners_outlast_restarts(self):
         leases = [self.grant(self.ann) for _ in range(2)]

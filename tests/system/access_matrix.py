@@ -128,6 +128,7 @@ OTHER_CALLS = [
     (calls.revoke(NO_LEASE), {'write some'}),
     (calls.read_lease(NO_LEASE), {'line'}),
     (calls.read_lease(0, True), {'admin'}),
+    (calls.read_ttl(NO_LEASE), {'read all'}),
     (calls.compact(1), {'write all'}),
     (calls.recent(), {'look'}),
     (calls.cancel(1), {'look'}),

@@ -13,6 +13,11 @@ check services "$gateway"
 step 'the lock of the service excludes rkv lock'
 expect_status 1 rkv lock --no-wait job -- true
 
+start_gateway 2
+check locks "${address_of_gateway[1]}" "$gateway" "${pid_of_gateway[2]}"
+stop_gateway 2
+gateway=${address_of_gateway[1]}
+
 step 'a nightly job'
 expect_status 0 ctl defrag
 expect_status 0 ctl alarm disarm

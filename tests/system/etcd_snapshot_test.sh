@@ -1,6 +1,6 @@
 #!/bin/bash
 # etcd's snapshot goes into rkv and out again, with all keys, versions, revisions and leases.
-# needs: etcd etcdctl python3
+# needs: etcd etcdctl openssl python3
 # timeout: 300
 # shellcheck disable=SC2154 # variables of the libraries
 . "$(dirname "$0")/lib.sh"
@@ -117,3 +117,23 @@ without_revisions() {
 }
 check snapshot state "$gateway" | without_revisions | diff - <(without_revisions <state.etcd) ||
   fail 'the loaded keys differ'
+end_replicas
+
+step 'read on all keys is enough for a backup, also with the lease of another name'
+require_tls
+printf '%s\n' 'name operator admin' 'name app read ""' >"$tls_directory/access"
+begin_replicas
+lease=$(rkv lease grant 4321)
+expect_status 0 rkv put --lease "$lease" held value
+start_gateway 4 --ca "$tls_directory/ca.pem" --cert "$tls_directory/app.pem" \
+  --key "$tls_directory/app.key"
+expect_status 0 ctl snapshot save foreign.db
+for prefix in '' held; do
+  RKV_TLS_CERT=$tls_directory/app.pem RKV_TLS_KEY=$tls_directory/app.key \
+    rkv dump ${prefix:+--prefix "$prefix"} | grep 4321000 || fail "no TTL in a dump of '$prefix'"
+done
+end_replicas
+begin_replicas --restore "$PWD/foreign.db"
+start_gateway 5 --ca "$RKV_TLS_CA" --cert "$RKV_TLS_CERT" --key "$RKV_TLS_KEY"
+expect_match 'the restored lease' "$(check snapshot state "$gateway")" 'lease -?[0-9]+ 4321$'
+key_count_is held 1 || fail 'the key of the lease is lost'

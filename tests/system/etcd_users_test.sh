@@ -29,6 +29,8 @@ cat users users >twice
 expect_refusal 'twice:6: this user comes twice' --access rules --users twice
 expect_refusal '--spool-dir: absent: No such file' --spool-dir absent
 
+guest_hash=$(openssl passwd -6 'of a guest')
+for name in guest{0..129}; do echo "$name:$guest_hash"; done >>users
 begin_replicas --replication paxos
 start_gateway 1 --access rules --users users
 grep -q 'passwords and tokens cross the network as plain text' gateway-1.log || fail 'no warning'
@@ -44,6 +46,9 @@ grep -q 'denied: KV/Range needs the right read on the key "bob/x".* user ann' ga
 
 check users matrix "$gateway"
 check users flood "$gateway"
+check users misses_of_one_user "$gateway"
+check users crowd "$gateway" "${pid_of_gateway[1]}"
+check users renewals "$gateway"
 check users reload "$gateway" "${pid_of_gateway[1]}"
 
 step 'a wrong file leaves the old ones in force'

@@ -17,7 +17,7 @@ namespace rkv::sim::gateways {
 class Exchange;
 
 // One rkv-etcd over all its starts: the product's Gateway in a simulated environment.
-class GatewayProcess final : public env::Timers, private etcd::Environment {
+class GatewayProcess final : public env::Timers, public etcd::Environment {
  public:
   GatewayProcess(World& world, Clusters& clusters, int ordinal);
   ~GatewayProcess() override;

@@ -3,12 +3,15 @@
 No time is tested. The calls that reach rkvd show what the gateway shares, cancels and remembers.
 """
 
-import re
+import collections
+import concurrent.futures
 import sys
 
 import grpc_client as h2
+from locks import CAMPAIGN, LOCK, OBSERVE, Waiter
 from grpc_client import Connection, fields_of, framed
-from json_client import Client, eventually, expect, expect_equal, prefix, put_step, step
+from json_client import (Client, eventually, expect, expect_equal, meanwhile, metric, prefix,
+                         put_step, step)
 
 MIB = 1 << 20
 # Fields of etcd's messages.
@@ -20,18 +23,12 @@ class Scene:
     def __init__(self, gateway, metrics):
         self.gateway, self.client, self.metrics = gateway, Client(gateway), metrics
 
-    def metric(self, pattern):
-        """The sum of rkvd's lines that begin like this."""
-        client = Client(self.metrics)
-        text = client.send('/metrics', None, 'GET').read().decode()
-        client.close()
-        return sum(map(float, re.findall(rf'^{pattern}\S* (\S+)$', text, re.MULTILINE)))
-
     def calls(self, name):
-        return self.metric(rf'rkv_\w+_total{{procedure="{name}"')
+        return metric(self.metrics, rf'rkv_\w+_total{{procedure="{name}"')
 
     def wait_for_polls(self, count):
-        eventually(lambda: self.metric(r'rkv_watches\b') == count, f'{count} polls wait at rkvd')
+        eventually(lambda: metric(self.metrics, r'rkv_watches\b') == count,
+                   f'{count} polls wait at rkvd')
 
     def watch(self, requests):
         """A connection, and its stream with these watches."""
@@ -109,6 +106,19 @@ def leaving_watches(scene):
     eventually(lambda: scene.calls('cancel') == before + 1000, 'each poll is canceled')
 
 
+def leaving_waiters(scene):
+    """the polls of Lock, Campaign and Observe are canceled when those end"""
+    waiter = Waiter(scene.gateway, CAMPAIGN, is_held=True)
+    for path in LOCK, CAMPAIGN, OBSERVE:
+        connection, before = Connection(scene.gateway), scene.calls('cancel')
+        stream = connection.begin_call(path, waiter.request)
+        scene.wait_for_polls(1)
+        connection.cancel(stream)
+        eventually(lambda: scene.calls('cancel') > before, f'the poll of {path} is canceled')
+        scene.wait_for_polls(0)
+        eventually(lambda: not waiter.has_key(), 'the key of the waiter is removed')
+
+
 def list_in_pages(scene):
     """a list in pages counts once, and its counts are of its revision"""
     keys = [b'page/%05d' % number for number in range(25_000)]
@@ -126,7 +136,8 @@ def list_in_pages(scene):
         scene.client.put(b'page/new%d' % len(listed), b'')
         scene.client.call('kv/deleterange', key=keys[-len(listed) // 100])
     expect_equal(listed, keys, 'the keys')
-    expect_equal(scene.calls('range') - before, 25 + 3, 'the calls of RANGE')
+    # Each page after the first one also asks for the present revision.
+    expect_equal(scene.calls('range') - before, 25 + 24 + 3, 'the calls of RANGE')
     for options, count in (({}, 25_000), ({'revision': revision + 1}, 25_001),
                            ({'revision': revision, 'sort_order': 'DESCEND'}, 25_000)):
         reply = scene.client.call('kv/range', **prefix(b'page/'), count_only=True, **options)
@@ -145,9 +156,39 @@ def long_list(scene):
     expect_equal(connection.status_of(h2.RANGE, request), 8, 'the status of a longer one')
 
 
+def expect_list(connection, stream, count):
+    connection.data = collections.defaultdict(bytearray)  # it grows without a copy
+    expect_equal(connection.end_of(stream), 0, 'the status of a list')
+    expect_equal(len(connection.message(stream)[PAIRS]), count, 'the number of its keys')
+
+
+def lists_at_once(scene):
+    """8 lists of 6 MiB at once wait for memory"""
+    for number in range(24):
+        scene.client.put(b'wide/%d' % number, bytes(MIB // 4))
+    connections = [Connection(scene.gateway) for _ in range(8)]
+    streams = [each.begin_call(h2.RANGE, framed(keys_of(b'wide/'))) for each in connections]
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        list(pool.map(expect_list, connections, streams, [24] * 8))
+
+
+def lists_beside_compactions(scene):
+    """a list of the present outlasts compactions"""
+    def compact(client):
+        client.call('kv/compaction', revision=client.put(b'busy/0', b''))
+
+    for number in range(40):
+        scene.client.put(b'busy/%d' % number, bytes(MIB // 4))
+    connection = Connection(scene.gateway)
+    with meanwhile(scene.gateway, compact):
+        for _ in range(10):
+            expect_list(connection, connection.begin_call(h2.RANGE, framed(keys_of(b'busy/'))), 40)
+
+
 def main(gateway, metrics):
     scene = Scene(gateway, metrics)
-    for part in (equal_watches, unequal_watches, leaving_watches, list_in_pages, long_list):
+    for part in (equal_watches, unequal_watches, leaving_watches, leaving_waiters, list_in_pages,
+                 long_list, lists_at_once, lists_beside_compactions):
         step(part.__doc__)
         part(scene)
 

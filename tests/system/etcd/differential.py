@@ -41,21 +41,19 @@ class Sequence:
             return dict(EVERYTHING)
         return {'key': self.choice(BOUNDS), 'range_end': self.choice(BOUNDS)}
 
-    def revision(self, may_be_bad=True):
+    def revision(self):
         first, last = self.both.revisions.first + 1, self.both.revisions.last()
         if self.chance(10):
-            return self.choice([0, -1, last + 1] if may_be_bad else [0, -1])
-        if not may_be_bad:
-            first = max(first, self.both.compacted)
-        elif self.both.compacted and self.chance(20):
+            return self.choice([0, -1, last + 1])
+        if self.both.compacted and self.chance(20):
             return self.both.compacted - self.choice([0, 1])
         return max(first, last - self.random.randrange(self.choice([3, 10, 40])))
 
-    def range(self, may_be_bad=True):
+    def range(self):
         return {
             **self.keys(),
             **self.some(35, limit=self.choice([-1, 1, 2, 3, 20]),
-                        revision=self.revision(may_be_bad),
+                        revision=self.revision(),
                         sort_order=self.choice(['NONE', 'ASCEND', 'DESCEND', 'DESCEND']),
                         sort_target=self.choice(['KEY', 'VERSION', 'CREATE', 'MOD', 'VALUE'])),
             **self.some(12, serializable=True, keys_only=True, count_only=True,
@@ -90,10 +88,7 @@ class Sequence:
         kinds = self.random.choices(['range', 'put', 'delete_range', 'txn'],
                                     [3, 3, 2, 2 if depth < 3 else 0],
                                     k=self.choice([0, 1, 1, 2, 3, 4]))
-        may_be_bad = depth == 0 and KnownDifferences.may_read_a_bad_revision(
-            [{f'request_{kind}': {}} for kind in kinds])
-        make = {'range': lambda: KnownDifferences.negative_revision_of_a_step(
-                    self.range(may_be_bad)),
+        make = {'range': lambda: KnownDifferences.negative_revision_of_a_step(self.range()),
                 'put': self.put, 'delete_range': self.delete,
                 'txn': lambda: self.transaction(depth + 1)}
         steps = [{f'request_{kind}': make[kind]()} for kind in kinds]

@@ -179,6 +179,13 @@ class Connection:
         self.send(stream, data, end=True)
         return stream
 
+    def cancel(self, stream):
+        self.write(frame(RESET, 0, stream, struct.pack('>I', 8)))
+
+    def widen(self, stream, size):
+        """Lets the server send this many more bytes."""
+        self.write(frame(WINDOW, 0, stream, struct.pack('>I', size)))
+
     def end_of(self, stream):
         self.wait(lambda: stream in self.ends)
         return self.ends.get(stream, 'closed')

@@ -1,9 +1,14 @@
 """A client of etcd's JSON API, and what all programs of this folder share."""
 
 import base64
+import concurrent.futures
+import contextlib
 import http.client
 import json
 import os
+import re
+import signal
+import threading
 import time
 
 DEADLINE_S = int(os.environ.get('DEADLINE', '20'))  # reached only after an error
@@ -28,6 +33,41 @@ def eventually(condition, what):
 
 def step(text):
     print(f'- {text}', flush=True)
+
+
+@contextlib.contextmanager
+def paused(pid):
+    os.kill(int(pid), signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        os.kill(int(pid), signal.SIGCONT)
+
+
+@contextlib.contextmanager
+def meanwhile(address, action):
+    """Another thread repeats action(client) until the block ends."""
+    is_over = threading.Event()
+
+    def repeat(client):
+        while not is_over.is_set():
+            action(client)
+
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        thread = pool.submit(repeat, Client(address))
+        try:
+            yield
+        finally:
+            is_over.set()
+        thread.result()
+
+
+def metric(address, pattern):
+    """The sum of the lines of /metrics that begin like this."""
+    client = Client(address)
+    text = client.send('/metrics', None, 'GET').read().decode()
+    client.close()
+    return sum(map(float, re.findall(rf'^{pattern}\S* (\S+)$', text, re.MULTILINE)))
 
 
 def encode(request):

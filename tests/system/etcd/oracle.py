@@ -123,19 +123,16 @@ class KnownDifferences:
 
     @staticmethod
     def first_of_two_errors(request, of_etcd, of_rkv):
-        """rkv looks for the key of ignore_value and ignore_lease before it looks for any lease."""
-        return 'ignore_' in str(request) and 'requested lease not found' in str(of_etcd) and \
-            'key not found' in str(of_rkv)
+        """rkv looks at the key of ignore_value and ignore_lease, and at the revisions of ranges,
+        before it looks for any lease."""
+        return 'requested lease not found' in str(of_etcd) and (
+            'ignore_' in str(request) and 'key not found' in str(of_rkv) or
+            "'revision'" in str(request) and 'required revision' in str(of_rkv))
 
     @staticmethod
     def http_status(of_etcd):
         """etcd 3.4 has 412 where etcd 3.5 and rkv have 400."""
         return 400 if of_etcd == 412 else of_etcd
-
-    @staticmethod
-    def may_read_a_bad_revision(branch):
-        """In a branch that writes, that gives "request timed out"."""
-        return all('request_range' in step for step in branch)
 
     # What the gets of single keys in a transaction may return together: KV_LARGE_STEPS_RESULT_MAX.
     BYTES_OF_GETS = 3211264

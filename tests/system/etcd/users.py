@@ -1,4 +1,4 @@
-"""users.py matrix|reload|flood ADDRESS [PID]: for etcd_users_test.sh, whose files it knows."""
+"""users.py PART ADDRESS [PID]: for etcd_users_test.sh, whose files it knows."""
 
 import concurrent.futures
 import http.client
@@ -6,11 +6,14 @@ import os
 import pathlib
 import signal
 import sys
+import time
 
-from json_client import (DEADLINE_S, Client, decode, encode, expect, expect_equal, prefix,
-                         put_step, step)
+import grpc_client as h2
+from json_client import (DEADLINE_S, Client, decode, encode, eventually, expect, expect_equal,
+                         paused, prefix, put_step, step)
 
 DENIED = 403
+PERMISSION_DENIED = 7  # the code of gRPC
 
 
 class User(Client):
@@ -128,6 +131,58 @@ def flood(address):
             User(address, 'root').put(b'during', b'the flood')
         statuses = list(guesses)
     expect(set(statuses) == {400, 503} and statuses.count(503) > 100, statuses)
+
+
+def misses_of_one_user(address):
+    step('wrong passwords use up the allowance of their own user only')
+    client = User(address, source='127.0.0.10')
+    for name in 'ann', 'unknown':
+        began = time.monotonic()
+        errors = [client.ask('auth/authenticate', {'name': name, 'password': str(number)})[1]
+                  ['error'] for number in range(40)]
+        misses = ['authentication failed' in error for error in errors]
+        expect(all(misses[:10]) and sum(misses) <= 11 + time.monotonic() - began, errors)
+        expect_equal(errors.count('etcdserver: request timed out'), 40 - sum(misses), 'the rest')
+        User(address, 'bob', '127.0.0.10')
+    right = {'name': 'ann', 'password': 'of ann'}
+    eventually(lambda: client.ask('auth/authenticate', right)[0] == 200, 'ann may log in again')
+
+
+def crowd(address, pid):
+    for numbers in range(30), range(30, 130):
+        step(f'{len(numbers)} users log in at once, each for the first time')
+        connections = [h2.Connection(address) for _ in numbers]
+        with paused(pid):
+            for connection, number in zip(connections, numbers):
+                connection.begin_call('/etcdserverpb.Auth/Authenticate',
+                                      h2.framed({1: b'guest%d' % number, 2: b'of a guest'}))
+        expect_equal([each.end_of(each.last_stream) for each in connections], [0] * len(numbers),
+                     'the statuses')
+
+
+def renewals(address):
+    step('a denied lease ends its stream, and the leases that came with it are renewed')
+    root, connection = User(address, 'root'), h2.Connection(address)
+    leases = [int(root.call('lease/grant', TTL=600)['ID']) for _ in range(4)]
+    for key, lease in zip((b'ann/0', b'ann/1', b'bob/2', b'ann/3'), leases):
+        root.call('kv/put', key=key, lease=lease)
+
+    def seconds_left():
+        return [int(root.call('lease/timetolive', ID=lease)['TTL']) for lease in leases]
+
+    def are_others_renewed():
+        left = seconds_left()
+        denied = left.pop(2)
+        return min(left) >= denied + 2
+
+    eventually(lambda: max(seconds_left()) <= 597, 'the leases grow older')
+    stream = connection.open(h2.KEEP_ALIVE, {'token': User(address, 'ann').token})
+    connection.send(stream, b''.join(h2.framed({1: lease}) for lease in leases))
+    for lease in leases[:2]:
+        answer = connection.message(stream)
+        expect_equal((answer[2], answer[3]), ([lease], [600]), 'the lease and its TTL')
+    expect_equal(connection.end_of(stream), PERMISSION_DENIED, 'the status of the stream')
+    eventually(are_others_renewed, 'all leases but the denied one are renewed')
 
 
 if __name__ == '__main__':
