@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/limits.h"
 #include "env/timer.h"
@@ -187,7 +188,15 @@ class WatchStream final : public ServiceStream {
     if (has_start && watch.cursor.query().from < view().compacted()) {
       return end_as_compacted(id, view().compacted());
     }
-    poll(watch);
+    new_ids_.push_back(id);
+    first_polls_.start({}, [this] { poll_new(); });
+  }
+
+  // The first polls begin in the next turn, so that they do not delay the answers to the client.
+  void poll_new() {
+    for (const std::int64_t id : std::exchange(new_ids_, {})) {
+      if (const auto found = watches_.find(id); found != watches_.end()) poll(found->second);
+    }
   }
 
   // ---- Progress ----
@@ -388,7 +397,9 @@ class WatchStream final : public ServiceStream {
   std::int64_t next_id_ = 0;
   std::size_t owing_ = 0;  // watches that a progress request waits for
   Position wanted_progress_ = 0;
-  std::deque<Deferred> deferred_;  // the watches in kDeferred, oldest first
+  std::deque<Deferred> deferred_;      // the watches in kDeferred, oldest first
+  std::vector<std::int64_t> new_ids_;  // of the watches that were created in this turn
+  env::Timer first_polls_{upstream().timers()};
   env::Timer pause_{upstream().timers()};
 };
 
