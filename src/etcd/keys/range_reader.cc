@@ -150,7 +150,14 @@ class RangeRead final : public ListQueue::List, public std::enable_shared_from_t
       go_on_in_history(page, last);
       if (missing() <= 0 && !is_counting()) return count_rest();
     }
-    queue_.go_on(shared_from_this());
+    go_on();
+  }
+
+  // A Txn that holds earlier ranges cannot wait: the list with the turn might need their memory.
+  void go_on() {
+    if (call_->reply_bytes() == held_) return queue_.go_on(shared_from_this());
+    const Error error = call_->reserve_reply(0);
+    error.ok() ? read_page() : end(error);
   }
 
   void go_on_in_history(client::PageOutcome& page, const std::string& last_key) {
@@ -169,7 +176,7 @@ class RangeRead final : public ListQueue::List, public std::enable_shared_from_t
   void count_rest() {
     query_.what = client::RangeWhat::kCount;
     query_.reverse = false;  // a replica counts faster forward
-    if (!known_count_) return queue_.go_on(shared_from_this());
+    if (!known_count_) return go_on();
     reply_.set_count(*known_count_);
     finish();
   }

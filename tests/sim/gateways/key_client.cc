@@ -47,7 +47,7 @@ class KeyClient final : public EtcdClient {
     if (world_.chance(compaction_share_)) return compact();
     if (world_.chance(0.02)) {
       GatewayProcess& at = site_.any_gateway();
-      for (int i = world_.between(1, 12); i > 0; --i) list_all(at);
+      for (int i = world_.between(1, 24); i > 0; --i) list_all(at);
     }
     for (int i = world_.one_of({1, 1, 1, 4}); i > 0; --i) {
       pb::TxnRequest txn;
@@ -95,7 +95,7 @@ class KeyClient final : public EtcdClient {
     put.set_prev_kv(world_.chance(0.2));
     put.set_ignore_value(world_.chance(0.1));
     put.set_ignore_lease(world_.chance(0.1));
-    const std::string padding(world_.one_of({0, 50, 600}), '.');
+    const std::string padding(has_long_values_ ? 600 : world_.one_of({0, 50, 600}), '.');
     if (!put.ignore_value()) put.set_value(std::to_string(++values_) + padding);
     if (!put.ignore_lease() && world_.chance(0.2)) put.set_lease(world_.between(1, kSharedLeases));
   }
@@ -291,6 +291,7 @@ class KeyClient final : public EtcdClient {
     }
   }
 
+  const bool has_long_values_ = world_.chance(0.3);
   const double compaction_share_ = world_.one_of({0.0, 0.03, 0.15, 0.5});
   std::vector<KeyCallPointer> writers_;      // that may still change keys
   std::map<std::int64_t, int> compactions_;  // the number of calls for each revision

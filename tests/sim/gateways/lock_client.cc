@@ -68,6 +68,7 @@ class LockClient final : public EtcdClient {
       if (turn.state < TurnState::kAbandoned) ++programs;
       if (turn.state == TurnState::kIdle) lock(turn, {});
       if (turn.state == TurnState::kHolding) hold(turn);
+      if (turn.state == TurnState::kWaiting && world_.chance(hedge_share_)) hedge(turn);
       if (turn.state == TurnState::kAbandoned && has_key(turn) && may_keep_key(turn)) revoke(turn);
     }
     if (programs < kPrograms) lock(begin_turn(), {});
@@ -92,18 +93,29 @@ class LockClient final : public EtcdClient {
     clusters_.present().append(kv::Command::of_lease(kind, order));
   }
 
-  void lock(Turn& turn, const Manner& manner) {
-    turn.state = TurnState::kWaiting;
+  ExchangePointer send(Turn& turn, const Manner& manner,
+                       std::function<void(const Error&, const pb::HeaderResponse&)> done) {
     pb::CampaignRequest request;
     request.set_name(name());
     request.set_lease(turn.lease);
+    const char* const path = is_election_ ? "election/campaign" : "lock/lock";
+    const ExchangePointer call = ask<pb::HeaderResponse>(path, request, manner, std::move(done));
+    turn.tries.emplace_back(&call->process, call->process.starts);
+    return call;
+  }
+
+  // Repeats the call while it waits, and soon gives that copy up.
+  void hedge(Turn& turn) {
+    give_up_after(world_.up_to(milliseconds(300)), send(turn, {}, [](const auto&, const auto&) {}));
+  }
+
+  void lock(Turn& turn, const Manner& manner) {
+    turn.state = TurnState::kWaiting;
     const auto done = [this, &turn, begun = clusters_.now()](const Error& error,
                                                              const pb::HeaderResponse& response) {
       error.ok() ? on_won(turn, response.header(), begun) : on_failed(turn, error);
     };
-    turn.call = ask<pb::HeaderResponse>(is_election_ ? "election/campaign" : "lock/lock", request,
-                                        manner, done);
-    turn.tries.emplace_back(&turn.call->process, turn.call->process.starts);
+    turn.call = send(turn, manner, done);
     if (world_.fault(0.4)) give_up_after(world_.up_to(seconds(2)), turn.call);
   }
 
@@ -181,6 +193,7 @@ class LockClient final : public EtcdClient {
   }
 
   const bool is_election_;
+  const double hedge_share_ = world_.one_of({0.0, 0.0, 0.3});
   std::deque<Turn> turns_;
 };
 
