@@ -151,6 +151,7 @@ class DescribedOperation final : public Operation {
       answer_.server = from.server;
       answer_.replica = from.replica;
       answer_.cluster = from.cluster;
+      if constexpr (std::is_same_v<Kept, PageOutcome>) answer_.is_gone_elsewhere = !gone.ok();
       if constexpr (std::is_same_v<Kept, NumberOutcome>) answer_.may_have_run_before = may_have_run;
       if constexpr (requires { answer_.reads_only; }) answer_.reads_only = effect == Effect::kReads;
     } else if (!status.ok()) {

@@ -116,9 +116,10 @@ struct RangeEntry {
 // One page of a range. `position` is the revision that it shows.
 struct PageOutcome : Outcome {
   std::vector<RangeEntry> entries;
-  std::uint64_t count = 0;  // of the keys that this page covers
-  std::string next;         // for RangeQuery::token; empty: this is the last page
-  Position present = 0;     // with RangeQuery::revision: the present one at that server
+  std::uint64_t count = 0;         // of the keys that this page covers
+  std::string next;                // for RangeQuery::token; empty: this is the last page
+  Position present = 0;            // with RangeQuery::revision: the present one at that server
+  bool is_gone_elsewhere = false;  // a server that was asked before lacks the revision
 
   Certainty certainty() const { return certainty_of_read(status); }
 };

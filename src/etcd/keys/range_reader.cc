@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::size_t kPairCost = 160;  // bytes of a pair beside its key and value, roughly
 constexpr int kRestartsMax = 10;        // of a read of the present whose revision is gone
+constexpr int kLaggingPagesMax = 5;
 
 client::Consistency consistency_of(const pb::RangeRequest& request) {
   using enum client::Consistency;
@@ -133,7 +134,7 @@ class RangeRead final : public ListQueue::List, public std::enable_shared_from_t
       return fail({StatusCode::kRevisionGone, "a new cluster"});
     if (!page.status.ok()) return fail(page.status);
     if (is_compacted_) return end(kCompacted);
-    if (is_first && page.present < present_) return ask_for_present();  // another replica answers
+    if (is_first && page.present < present_) return on_lagging_page(page);
     if (is_first) {
       const bool may_lag = is_of_past() && request_.serializable();
       view().fill(*reply_.mutable_header(),
@@ -151,6 +152,13 @@ class RangeRead final : public ListQueue::List, public std::enable_shared_from_t
       if (missing() <= 0 && !is_counting()) return count_rest();
     }
     go_on();
+  }
+
+  // Another replica has answered than the one that has caught up. It may be cut off for long, and
+  // so keep a revision that the others have compacted.
+  void on_lagging_page(const client::PageOutcome& page) {
+    if (++lagging_pages_ < kLaggingPagesMax) return ask_for_present();
+    end(page.is_gone_elsewhere ? kCompacted : kTimedOut);
   }
 
   // A Txn that holds earlier ranges cannot wait: the list with the turn might need their memory.
@@ -257,6 +265,7 @@ class RangeRead final : public ListQueue::List, public std::enable_shared_from_t
   std::uint64_t generation_ = view().generation();  // of the cluster that has its revision
   Position present_ = 0;                            // from ask_for_present()
   int restarts_ = 0;
+  int lagging_pages_ = 0;
 };
 
 bool is_of_present_key(const pb::RangeRequest& request) {

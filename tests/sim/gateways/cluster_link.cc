@@ -95,13 +95,13 @@ class ClusterLink::Operation final : public AnyOperation,
 
   void send_again(Duration pause) {
     ++copies_;
-    link_.choose_replica();
+    if (!is_gone_) link_.choose_replica();
     timer_.stop();
     timer_.start(pause, [this] { send(); });
   }
 
   void transmit(bool loses_answer) {
-    int replica = link_.replica_;
+    int replica = (link_.replica_ + (is_gone_ ? copies_ : 0)) % RkvCluster::kReplicas;
     if constexpr (kIsOneOf<Request, client::ReadPage>) {
       const std::string& server = call_.request.query.server;
       if (copies_ == 0 && !server.empty()) replica = std::stoi(server);
@@ -135,7 +135,8 @@ class ClusterLink::Operation final : public AnyOperation,
     }
     if (code == StatusCode::kUnavailable) return send_again(kCopyPause);
     // Another replica may still have the history.
-    if (code == StatusCode::kRevisionGone && copies_ == 0) return send_again({});
+    if (code == StatusCode::kRevisionGone && !std::exchange(is_gone_, true)) return send_again({});
+    if constexpr (kIsOneOf<Request, client::ReadPage>) answer.is_gone_elsewhere = is_gone_;
     end(std::move(answer));
   }
 
@@ -178,6 +179,7 @@ class ClusterLink::Operation final : public AnyOperation,
       std::make_shared<std::function<void()>>([] {});
   int copies_ = 0;  // that have ended
   bool may_have_run_ = false;
+  bool is_gone_ = false;  // a replica lacks its revision
 };
 
 void ClusterLink::start(AnyCall&& any, const client::CallOptions& options) {
