@@ -172,7 +172,7 @@ $(BUILD)/simulator: $(BUILD)/obj/tests/sim/mutants/main.o $(SIM_OBJECTS) $(ETCD_
 	$(call SAY,link)
 	$(LINK) -o $@ $^ $(LIBS) $(ETCD_LIBS) $(ALLOCATOR)
 
-# That program with bugs in it: this Makefile builds it in a copy of the tree with planted.patch.
+# That program with bugs in it: this Makefile builds it in a copy of the tree with the patches.
 # RKV_PLANTED names the bug of a run.
 MUTANTS := build/mutants
 mutants:

@@ -10,7 +10,7 @@ set -uo pipefail
 repository=$(cd "$(dirname "$0")/../.." && pwd)
 
 if ! bash "$repository/tests/sim/mutants/plant.sh" planted; then
-  echo 'tests/sim/mutants/planted.patch does not fit the sources any more'
+  echo 'a patch of tests/sim/mutants does not fit the sources any more'
   exit 1
 fi
 

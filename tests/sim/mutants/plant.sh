@@ -1,5 +1,5 @@
 #!/bin/bash
-# Copies the sources to a folder, with the bugs of planted.patch in them. A file that is unchanged
+# Copies the sources to a folder, with the bugs of both patches in them. A file that is unchanged
 # since the last call keeps its time, so make does not compile it again.
 #
 #   plant.sh FOLDER
@@ -12,7 +12,7 @@ rm -rf "$folder/next"
 mkdir "$folder/next"
 cp -r "${parts[@]}" "$folder/next"
 cd "$folder/next"
-patch --silent --batch --no-backup-if-mismatch -p1 -d src <tests/sim/mutants/planted.patch
+cat tests/sim/mutants/*.patch | patch --silent --batch --no-backup-if-mismatch -p1 -d src
 find . -type f | while read -r file; do
   ! cmp -s "$file" "../$file" || touch -r "../$file" "$file"
 done

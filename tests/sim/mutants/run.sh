@@ -2,6 +2,7 @@
 # Runs the simulator with each bug of planted.patch in turn, until it finds a failure. Prints the
 # failure and the number of seeds that it took. Fails if a bug is not found within $SEEDS seeds
 # (2000) of 3 and as many of 5 replicas, or if the first seeds fail with no bug planted.
+# The bugs of gateway.patch get as many seeds of the simulator of gateways.
 #
 # Some bugs harm only replicas that have another bug too, or have effects that the simulator cannot
 # see: live records that are not carried forward, old votes taken for chosen after a second start
@@ -23,7 +24,7 @@ seeds=${SEEDS:-2000}
 chunk=5   # seeds in one run; most bugs show within the first few
 
 bugs=("$@")
-((${#bugs[@]})) || mapfile -t bugs < <(grep -oE 'planted\("[a-z_]+"\)' "$here/planted.patch" |
+((${#bugs[@]})) || mapfile -t bugs < <(grep -oE 'planted\("[a-z_]+"\)' "$here"/*.patch |
   cut -d'"' -f2 | awk '!seen[$0]++')
 
 # Bugs of the log need the log on a simulated disk.
@@ -49,6 +50,10 @@ protocol_of() {
 
 # Prints the first failure within the seeds of a chunk.
 first_failure() {   # bug, replicas, from
+  if [[ $1 == gateway_* ]]; then
+    (($2 == 3)) && RKV_PLANTED=$1 "$sim" gateway-sim "$3" $chunk 2>/dev/null | grep -m 1 FAILED
+    return
+  fi
   # shellcheck disable=SC2046 # words
   RKV_PLANTED=$1 "$sim" --replicas "$2" --from "$3" --count $chunk \
     $(log_of "$1") $(protocol_of "$1") $(faults_of "$1") 2>/dev/null |
@@ -71,6 +76,7 @@ found_within() {   # bug: prints the failure, or fails
 }
 
 # A failure without a bug would be taken for each of the bugs.
+RKV_PLANTED='' "$sim" gateway-sim 1 500 | grep FAILED && exit 1
 for log in fast disk; do
   for protocol in paxos 2pc; do
     for replicas in 3 5; do

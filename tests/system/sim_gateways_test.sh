@@ -1,0 +1,16 @@
+#!/bin/bash
+# Simulates gateways and their clients for about a minute. Also checks that each check has had work,
+# and that a seed repeats exactly.
+# timeout: 1200
+# only computes
+set -uo pipefail
+
+"$BUILD/tests" gateway-sim 1 1500 | tee summary || exit 1
+for counter in 'answers checked' 'errors checked' 'compactions repeated' 'events checked' \
+  'progress checked' 'watches compacted' 'watches of a former cluster' 'revisions too large' \
+  renewals 'locks won by a repeated call' 'leaders observed' snapshots logins 'stalled calls'; do
+  grep -q "[0-9] $counter\$" summary && continue
+  echo "the counter \"$counter\" is missing, so its check has had no work"
+  exit 1
+done
+cmp <("$BUILD/tests" gateway-sim 7 5 --trace) <("$BUILD/tests" gateway-sim 7 5 --trace)
