@@ -59,13 +59,13 @@ class EtcdClient {
   template <typename Response>
   ExchangePointer open(const char* path, const Manner& manner,
                        std::function<void(const Response&)> on_reply,
-                       std::function<void(const Error&)> on_closed) {
+                       const std::function<void(const Error&)>& on_closed) {
     const auto decode = [on_reply = std::move(on_reply)](const std::string& bytes) {
       Response response;
       RKV_CHECK(response.ParseFromString(bytes), "a response decodes");
       on_reply(response);
     };
-    return open_exchange(path, manner, decode, std::move(on_closed));
+    return open_exchange(path, manner, decode, on_closed);
   }
   // A call with one response.
   template <typename Response>
