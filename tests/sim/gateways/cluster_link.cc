@@ -66,6 +66,8 @@ class ClusterLink::Operation final : public AnyOperation,
       tag = call_.request.tag;
       waits_until_ = world_.now() + call_.request.wait;
       deadline_ = deadline_ + call_.request.wait;
+      // Some polls fail early, as at a client with too many operations.
+      if (world_.fault(world_.loss_share / 2)) deadline_ = world_.now() + world_.latency;
     }
   }
 

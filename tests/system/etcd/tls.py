@@ -84,3 +84,10 @@ stream = new_client().send(
     '/v3/watch', encode({'create_request': {'key': b'other', 'start_revision': revision}}))
 expect_equal(decode(stream.read().splitlines()[-1])['result'].get('cancel_reason'), DENIED,
              'the end of a watch from a revision')
+
+step('watches that begin together are denied one by one')
+keys = [b'app/a', b'app/b', b'other', b'app/c']
+requests = b''.join(encode({'create_request': {'key': key}}) for key in keys)
+stream = new_client().send('/v3/watch', requests)
+expect_equal([decode(stream.readline())['result'].get('cancel_reason') for _ in keys],
+             [None, None, DENIED, None], 'the reasons')
