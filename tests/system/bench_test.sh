@@ -74,11 +74,11 @@ END
 step 'operations that rkv is too slow to begin lower the rate'
 start_process stopped.json "$RKV" "${replicas[@]}" -w json bench put --rate 100 --duration 2 \
   --key-prefix stopped/ --connections 1 --keys 1
-is_overwritten() {   # the first put comes before the run
-  [[ $("$RKV" "${replicas[@]}" -w json get stopped/00000000 2>&1) =~ \"version\":\ ([0-9]+) ]] &&
+is_overwritten() {   # prefix; the first put comes before the run
+  [[ $("$RKV" "${replicas[@]}" -w json get "${1}00000000" 2>&1) =~ \"version\":\ ([0-9]+) ]] &&
     ((BASH_REMATCH[1] > 1)) || process_ended "$pid"
 }
-wait_until "$deadline" is_overwritten || fail 'the run does not begin'
+wait_until "$deadline" is_overwritten stopped/ || fail 'the run does not begin'
 kill -STOP "$pid" 2>/dev/null   # on a very slow machine it has ended
 sleep 2   # the duration of the run
 kill -CONT "$pid" 2>/dev/null
@@ -154,9 +154,9 @@ done
 step 'latency counts from when an operation was due'
 # With one operation in flight, all those that are due during a pause have to wait. If latency began
 # when an operation is sent, only one of them would be slow.
-start_process paused.json "$RKV" -s "${address_of_replica[1]}" -w json bench get --keys 8 \
-  --in-flight 1 --rate 100 --operations 500 --key-prefix slow/
-wait_until "$deadline" has_keys slow/ || fail 'no key was put'
+start_process paused.json "$RKV" -s "${address_of_replica[1]}" -w json bench put --keys 1 \
+  --connections 1 --in-flight 1 --rate 100 --operations 500 --key-prefix slow/
+wait_until "$deadline" is_overwritten slow/ || fail 'the run does not begin'
 for id in 1 2 3; do pause_replica "$id"; done
 sleep 2   # the length of the pause
 for id in 1 2 3; do resume_replica "$id"; done
