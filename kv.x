@@ -576,6 +576,7 @@ const KV_FEATURE_LARGE = 64;        /* since 0.3.0: version 2 of KV_PROG, LIMIT 
 const KV_FEATURE_RECENT = 128;      /* since 0.3.0: RECENT and PEER_RECENT */
 const KV_FEATURE_TRACE = 256;       /* since 0.4.0: TRACE */
 const KV_FEATURE_LEASE_TTL = 512;   /* since 0.4.0: LEASE_READ of a TTL alone */
+const KV_FEATURE_NOTES = 1024;      /* since 0.4.0: NOTES and PEER_NOTES */
 
 struct kv_counter {
     kv_name name;
@@ -1300,6 +1301,46 @@ struct kv_recent_ok {
 union kv_recent_result switch (kv_status status) {
 case KV_OK:
     kv_recent_ok ok;
+default:
+    kv_failure failure;
+};
+
+/* ---- NOTES (KV_FEATURE_NOTES) ----------------------------------------------------------------
+ *
+ * What a server knows of backups, restores and failing gateways. Notes are not replicated: a caller
+ * tells its news to each replica. A server ignores news that come over UDP.
+ */
+
+enum kv_news {
+    KV_NEWS_NONE = 0,               /* the caller only reads */
+    KV_NEWS_BACKUP = 1,             /* it has just saved all keys; needs the right to read them */
+    KV_NEWS_GATEWAY_FAILS = 2       /* it is a gateway whose calls mostly fail; holds for 10 s */
+};
+
+struct kv_notes_args {
+    kv_news news;
+    kv_host gateway_host;           /* of KV_NEWS_GATEWAY_FAILS: both as in RECENT */
+    unsigned int gateway_port;
+    kv_extension extension;
+};
+
+struct kv_notes {
+    bool has_backup;
+    unsigned hyper backup_age_s;
+    unsigned hyper restored_at_s;   /* since 1970; 0: never */
+    kv_reason restored_from;
+    kv_reason restore_warning;      /* about the option --restore; mostly empty */
+    kv_gateway failing_gateways<KV_GATEWAYS_MAX>;
+};
+
+struct kv_notes_ok {
+    kv_notes notes;
+    kv_extension extension;
+};
+
+union kv_notes_result switch (kv_status status) {
+case KV_OK:
+    kv_notes_ok ok;
 default:
     kv_failure failure;
 };
@@ -2284,6 +2325,21 @@ default:
     kv_failure failure;
 };
 
+/* PEER_NOTES (KV_FEATURE_NOTES): the same as NOTES, for the status page of a peer. */
+
+struct kv_peer_notes_ok {
+    kv_envelope envelope;
+    kv_notes notes;
+    kv_extension extension;
+};
+
+union kv_peer_notes_result switch (kv_status status) {
+case KV_OK:
+    kv_peer_notes_ok ok;
+default:
+    kv_failure failure;
+};
+
 /* ---- the programs ---------------------------------------------------------------------------
  *
  * They come after all types: rpcgen for Java wants it so.
@@ -2314,6 +2370,7 @@ program KV_PROG {
         kv_recent_result RECENT(kv_recent_args) = 21;
         kv_number_result CANCEL(kv_cancel_args) = 22;
         kv_trace_result TRACE(kv_trace_args) = 23;
+        kv_notes_result NOTES(kv_notes_args) = 24;
     } = 1;
     version KV_V2 {
         kv_put_result PUT(kv_put_args) = 1;
@@ -2339,6 +2396,7 @@ program KV_PROG {
         kv_recent_result RECENT(kv_recent_args) = 21;
         kv_number_result CANCEL(kv_cancel_args) = 22;
         kv_trace_result TRACE(kv_trace_args) = 23;
+        kv_notes_result NOTES(kv_notes_args) = 24;
     } = 2;
 } = 0x20006b76;
 
@@ -2355,5 +2413,6 @@ program KV_PEER_PROG {
         kv_features_result RAISE_LEVEL(kv_features_args) = 9;
         kv_report_result REPORT(kv_report_args) = 10;
         kv_peer_recent_result PEER_RECENT(kv_report_args) = 11;
+        kv_peer_notes_result PEER_NOTES(kv_report_args) = 12;
     } = 1;
 } = 0x20006b77;

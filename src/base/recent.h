@@ -53,4 +53,24 @@ struct Recent {
   }
 };
 
+struct RestoreNote {
+  std::uint64_t at_s = 0;    // since 1970; 0: the cluster was never restored
+  std::string source = {};   // a user's text
+  std::string warning = {};  // about the option --restore; mostly empty
+};
+
+// What a server knows of backups, restores and failing gateways; kv_notes in kv.x.
+struct Notes {
+  bool has_backup = false;
+  std::uint64_t backup_age_s = 0;
+  RestoreNote restore = {};
+  std::vector<SeenGateway> failing_gateways = {};
+
+  static void fields(auto& io, auto& it) {
+    io(it.has_backup, it.backup_age_s, it.restore.at_s,
+       xdr::text(it.restore.source, kReasonSizeMax), xdr::text(it.restore.warning, kReasonSizeMax),
+       xdr::list(it.failing_gateways, kGatewaysMax));
+  }
+};
+
 }  // namespace rkv

@@ -225,6 +225,27 @@ struct Description<AskRecent> {
 template struct Call<AskRecent>;
 
 template <>
+struct Description<ShareNotes> {
+  static constexpr auto kProcedure = procedure(NOTES, xdr_kv_notes_args, xdr_kv_notes_result);
+  static kv_notes_args args(const ShareNotes& request, const Copy& /*copy*/) {
+    const auto& [host, port] = request.gateway;
+    return {static_cast<kv_news>(request.news), const_cast<char*>(host.c_str()), port, {}};
+  }
+  static Notes read(const kv_notes_ok& ok, const std::string& /*server*/) {
+    const kv_notes& it = ok.notes;
+    Notes notes{it.has_backup != FALSE,
+                it.backup_age_s,
+                {it.restored_at_s, one_line(it.restored_from), one_line(it.restore_warning)}};
+    for (const auto& [address, age_ms] : items_of(it.failing_gateways)) {
+      notes.failing_gateways.push_back({one_line(address), age_ms});
+    }
+    return notes;
+  }
+  static Notes of_older_server(const std::string& /*server*/) { return {}; }
+};
+template struct Call<ShareNotes>;
+
+template <>
 struct Description<Trace> {
   static constexpr auto kProcedure = procedure(TRACE, xdr_kv_trace_args, xdr_kv_trace_result);
   static Traits traits(const Trace& request, const CallOptions& /*options*/) {

@@ -136,6 +136,14 @@ struct AskRecent {
   std::uint16_t gateway_port = 0;
 };
 
+// Tells a server the news, if any, and reads its notes; nothing from a release before 0.4.0.
+struct ShareNotes {
+  using Answer = Result<Notes>;
+  enum class News { kNone, kBackup, kGatewayFails };  // as kv_news
+  News news = News::kNone;
+  AskRecent gateway = {};  // that fails
+};
+
 // Begins the trace of the connection, or reads its next steps. kInvalid from a release before
 // 0.4.0.
 struct Trace {

@@ -44,6 +44,7 @@ std::vector<typename Request::Answer> ask_each(const Target& target, const Reque
 
 template std::vector<AskStatus::Answer> ask_each(const Target&, const AskStatus&, Duration);
 template std::vector<AskRecent::Answer> ask_each(const Target&, const AskRecent&, Duration);
+template std::vector<ShareNotes::Answer> ask_each(const Target&, const ShareNotes&, Duration);
 template std::vector<TryHealth::Answer> ask_each(const Target&, const TryHealth&, Duration);
 
 Result<Members> ask_members(const Target& target, Duration timeout) {

@@ -11,7 +11,7 @@ namespace rkv::client {
 
 // Sends a request to all servers of the target at once, without retries. Returns when each has
 // answered or `timeout` is over. The answers are in the order of the servers. For AskStatus,
-// AskRecent and TryHealth.
+// AskRecent, ShareNotes and TryHealth.
 template <typename Request>
 std::vector<typename Request::Answer> ask_each(const Target& target, const Request& request,
                                                Duration timeout);

@@ -12,6 +12,7 @@
 
 #include "base/json.h"
 #include "base/latency_counts.h"
+#include "client/notes_view.h"
 #include "client/procedures.h"
 #include "client/recent_view.h"
 #include "client/security_notes.h"
@@ -222,6 +223,7 @@ struct Rows {
   Position chosen = 0;
   ReplicaId leader;  // that this replica follows
   std::map<ReplicaId, Recent> recents;
+  std::map<ReplicaId, Notes> notes;
   Tallies tallies;
 };
 
@@ -231,6 +233,7 @@ Rows rows_of(const Cluster& cluster, const Survey& survey) {
     const StatusRow& row = rows.all.emplace_back(row_of(each));
     if (!each.is_older_release) rows.judged.push_back(row);
     if (each.recent) rows.recents[each.address.id] = *each.recent;
+    rows.notes[each.address.id] = each.notes;
     if (!row.status.ok()) continue;
     const client::ReplicaStatus& status = row.status.value();
     if (status.paxos) rows.chosen = std::max(rows.chosen, status.paxos->chosen);
@@ -279,7 +282,7 @@ ClusterView view_of(const Cluster& cluster, const Survey& survey, Past& past, Ti
       client::judge_cluster(rows.judged, survey.read, cluster.members.learners());
   const bool counts_failures = voters.are_all && voters.up() >= voters.needed(cluster) &&
                                cluster.replication == Replication::kPaxos;
-  const Json json{
+  Json json{
       {"cluster", cluster.id.to_string()},
       {"replication", cluster.replication_name},
       {"self", cluster.self.value},
@@ -299,6 +302,9 @@ ClusterView view_of(const Cluster& cluster, const Survey& survey, Past& past, Ti
       {"gateways", recent.gateways_json()},
       {"events", recent.events_json()},
       {"past", past.json(now)}};
+  const client::NotesView notes = client::NotesView::of(rows.notes);
+  json.update(notes.json());
+  for (const std::string& each : notes.warnings) json["advice"].push_back("Warning: " + each + ".");
   return {to_line(json), rows.chosen};
 }
 

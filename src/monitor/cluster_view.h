@@ -22,6 +22,7 @@ struct Surveyed {
   bool is_older_release = false;  // it is up, but has no REPORT
   Duration down_for = {};         // 0: it is up, or was a moment ago
   std::optional<Recent> recent = {};
+  Notes notes = {};
 };
 
 // A round of questions to all replicas.

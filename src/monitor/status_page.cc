@@ -74,6 +74,7 @@ void StatusPage::ask(std::size_t index) {
   if (asked.address.id == environment_.cluster.self) {
     asked.report = environment_.own_report();
     asked.recent = environment_.own_recent();
+    asked.notes = environment_.own_notes();
     return;
   }
   const Member* const member = environment_.cluster.members.find(asked.address.id);
@@ -84,7 +85,14 @@ void StatusPage::ask(std::size_t index) {
     asked.down_for = environment_.loop.now() - peer.since;
     return;
   }
-  missing_ += 2;
+  missing_ += 3;
+  environment_.peers->call(wire::kPeerNotes, asked.address.id, {},
+                           [this, index, weak = std::weak_ptr(survey_)](env::Called<Notes> called) {
+                             if (weak.expired()) return;
+                             if (called.status.ok())
+                               survey_->replicas[index].notes = std::move(called.answer);
+                             arrived();
+                           });
   environment_.peers->call(
       wire::kPeerRecent, asked.address.id, {},
       [this, index, weak = std::weak_ptr(survey_)](env::Called<Recent> called) {

@@ -28,6 +28,7 @@ class StatusPage {
     peers::Peers* peers;  // null for a gateway to Redis, which shows itself only
     std::function<wire::Report()> own_report;
     std::function<Recent()> own_recent;
+    std::function<Notes()> own_notes;
     http::Probes& probes;
     net::EventLoop& loop;
   };

@@ -25,7 +25,8 @@ HttpPort::HttpPort(const Node::Environment& environment, Node& node,
               trial_of(node.service().requests(), std::move(is_stopping))),
       page_(server_,
             {environment.cluster, node.peers(), [&node] { return node.report(); },
-             [&node] { return node.service().recent().report(); }, probes_, environment.loop}) {}
+             [&node] { return node.service().recent().report(); },
+             [&node] { return node.service().recent().own_notes(); }, probes_, environment.loop}) {}
 
 Result<std::unique_ptr<HttpPort>> HttpPort::open(const Node::Environment& environment, Node& node,
                                                  std::function<bool()> is_stopping) {

@@ -7,6 +7,7 @@
 
 #include "base/counted.h"
 #include "base/election_times.h"
+#include "base/parse_number.h"
 #include "base/version.h"
 #include "monitor/replica_metrics.h"
 #include "posix/system.h"
@@ -16,6 +17,7 @@ namespace rkv::daemon {
 namespace {
 
 constexpr Duration kPatienceWithoutLease = seconds(1);  // Admission::Options::patience
+constexpr const char* kLastBackupKey = "last_backup";
 
 // Below 2^61, and not 0: protocol::Recovery requires it.
 std::uint64_t draw_first_number() {
@@ -91,6 +93,7 @@ ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir
   client_service_.serve_members(editor_, environment.resolver, environment.security.join_proof());
   if (protocol_.paxos != nullptr) serve_coordination();
   serve_status();
+  serve_notes();
   client_service_.traces().observe(manager_, protocol_.paxos);
   if (state_transfer_ == nullptr) {
     daily_hash_.emplace(timers_, [this] { manager_.hash([](const kv::StateHash& /*hash*/) {}); });
@@ -217,6 +220,20 @@ void ReplicaNode::serve_status() {
                     [this](ReplicaId, const wire::ReportWanted&, auto done) { done(report()); });
   peer_service_.add(wire::kPeerRecent, [this](ReplicaId, const wire::ReportWanted&, auto done) {
     done(client_service_.recent().report());
+  });
+}
+
+void ReplicaNode::serve_notes() {
+  const Result<std::optional<std::string>> saved = data_->files.store().metadata(kLastBackupKey);
+  const std::string digits = saved.ok() ? saved.value().value_or("") : "";
+  client_service_.recent().keep_backup_time(
+      parse_number<std::uint64_t>(digits).value_or(0), [this](std::uint64_t at_s) {
+        // A failed write would stop the replica.
+        if (!manager_.role().has_room) return;
+        data_->files.store().put_metadata(kLastBackupKey, std::to_string(at_s), [] {});
+      });
+  peer_service_.add(wire::kPeerNotes, [this](ReplicaId, const wire::ReportWanted&, auto done) {
+    done(client_service_.recent().own_notes());
   });
 }
 

@@ -66,6 +66,7 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   void members_changed(const members::Membership::View& view);
   void serve_coordination();
   void serve_status();
+  void serve_notes();
   std::uint64_t batches() const;
   Status check_own_address(const ReplicaAddress& own) const;
   Status begin_role_failures();

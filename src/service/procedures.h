@@ -89,7 +89,11 @@ enum ProcedureTraits : unsigned {
   FUNCTION(CANCEL, cancel, kv_cancel_args, kv_number_result, cancel,                              \
            kShortResult | kAlwaysServed, needs_standing(Standing::kAnyLine))                      \
   METHOD(TRACE, trace, kv_trace_args, kv_trace_result, TraceService::trace,                       \
-         kAlwaysServed, needs_standing(Standing::kAdmin))
+         kAlwaysServed, needs_standing(Standing::kAdmin))                                         \
+  METHOD(NOTES, notes, kv_notes_args, kv_notes_result, RecentService::notes,                      \
+         kAlwaysServed,                                                                           \
+         args.news == KV_NEWS_BACKUP ? needs_range(Right::kRead, {}, {})                          \
+                                     : needs_standing(Standing::kAnyLine))
 // clang-format on
 
 #define RKV_SKIP_ROW(...)

@@ -144,6 +144,7 @@ inline constexpr auto kFeatures = peer_procedure<FeatureList, FeatureList>(FEATU
 inline constexpr auto kRaiseLevel = peer_procedure<FeatureList, FeatureList>(RAISE_LEVEL);
 inline constexpr auto kReport = peer_procedure<ReportWanted, Report>(REPORT);
 inline constexpr auto kPeerRecent = peer_procedure<ReportWanted, Recent>(PEER_RECENT);
+inline constexpr auto kPeerNotes = peer_procedure<ReportWanted, Notes>(PEER_NOTES);
 inline constexpr auto kStateChanges =
     peer_procedure<protocol::ChangesWanted, protocol::ChangesPart>(STATE_CHANGES);
 

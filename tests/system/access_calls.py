@@ -99,6 +99,10 @@ def recent(gateway_port=0):
     return 'RECENT', opaque('') + words(gateway_port) + END
 
 
+def notes(news=0, gateway_port=0):
+    return 'NOTES', words(news) + opaque('') + words(gateway_port) + END
+
+
 def limit(sets):
     return 'LIMIT', words(sets) + NO_OPERATION + hypers(0) + END
 

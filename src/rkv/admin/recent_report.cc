@@ -7,14 +7,17 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
+#include "base/features.h"
 #include "client/procedures.h"
 #include "client/status_query.h"
 #include "rkv/io/output.h"
 
 namespace rkv::cli {
+namespace {
 
-client::RecentView ask_recent(const std::vector<client::StatusRow>& rows,
-                              const client::Target& target, Duration timeout) {
+template <typename Request, typename Content>
+std::map<ReplicaId, Content> ask_those_up(const std::vector<client::StatusRow>& rows,
+                                          const client::Target& target, Duration timeout) {
   std::vector<client::Server> servers;
   std::vector<ReplicaId> ids;
   for (const client::StatusRow& row : rows) {
@@ -24,12 +27,38 @@ client::RecentView ask_recent(const std::vector<client::StatusRow>& rows,
     ids.push_back(row.replica.id);
   }
   if (servers.empty()) return {};
-  const auto answers = client::ask_each(target.with_servers(servers), client::AskRecent(), timeout);
-  std::map<ReplicaId, Recent> by_replica;
+  const auto answers = client::ask_each(target.with_servers(servers), Request(), timeout);
+  std::map<ReplicaId, Content> by_replica;
   for (std::size_t i = 0; i < ids.size(); ++i) {
     if (answers[i].ok()) by_replica[ids[i]] = answers[i].value();
   }
-  return client::RecentView::of(by_replica);
+  return by_replica;
+}
+
+}  // namespace
+
+client::RecentView ask_recent(const std::vector<client::StatusRow>& rows,
+                              const client::Target& target, Duration timeout) {
+  return client::RecentView::of(ask_those_up<client::AskRecent, Recent>(rows, target, timeout));
+}
+
+client::NotesView ask_notes(const std::vector<client::StatusRow>& rows,
+                            const client::Target& target, Duration timeout) {
+  // An older replica would count the call as rejected.
+  std::vector<client::StatusRow> able = rows;
+  std::erase_if(able, [](const client::StatusRow& row) {
+    return !row.status.ok() ||
+           (counter_of(row.status.value(), kFeaturesCounter).value_or(0) & kFeatureNotes) == 0;
+  });
+  return client::NotesView::of(ask_those_up<client::ShareNotes, Notes>(able, target, timeout));
+}
+
+Json with_notes(Json status, const std::vector<client::StatusRow>& rows,
+                const client::NotesView& notes) {
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    if (rows[i].status.ok()) status[i].update(notes.json());
+  }
+  return status;
 }
 
 std::string describe_gateways(const client::RecentView& view) {

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "client/cluster_verdict.h"
+#include "client/notes_view.h"
 #include "client/recent_view.h"
 #include "client/target.h"
 #include "rkv/syntax/command_options.h"
@@ -13,6 +14,12 @@ namespace rkv::cli {
 // Asks the replicas that have answered STATUS. One of an older release adds nothing.
 client::RecentView ask_recent(const std::vector<client::StatusRow>& rows,
                               const client::Target& target, Duration timeout);
+client::NotesView ask_notes(const std::vector<client::StatusRow>& rows,
+                            const client::Target& target, Duration timeout);
+
+// Adds the fields of the notes to the result of status_json(), for each replica that has answered.
+Json with_notes(Json status, const std::vector<client::StatusRow>& rows,
+                const client::NotesView& notes);
 
 // The lines of `rkv status` about gateways; empty if there are none.
 std::string describe_gateways(const client::RecentView& view);
