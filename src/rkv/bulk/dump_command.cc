@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <functional>
 #include <future>
 #include <nlohmann/json.hpp>
@@ -16,11 +17,15 @@
 #include "base/json.h"
 #include "client/client.h"
 #include "client/cluster_verdict.h"
+#include "client/status_query.h"
+#include "rkv/bulk/backup.h"
+#include "rkv/bulk/backup_folder.h"
 #include "rkv/bulk/dump_file.h"
 #include "rkv/bulk/dump_leases.h"
 #include "rkv/handlers.h"
 #include "rkv/io/output.h"
 #include "rkv/io/progress.h"
+#include "rkv/io/stop_signals.h"
 #include "rkv/syntax/selection.h"
 
 namespace rkv::cli {
@@ -29,6 +34,11 @@ namespace {
 // How often a dump asks for a page while its output is blocked. A replica keeps the revision for a
 // minute after each page, so several of these calls may fail.
 constexpr std::chrono::seconds kKeepRevisionInterval{5};
+constexpr Duration kBackupNewsTime = seconds(2);  // for each step of tell_of_backup()
+
+bool is_whole_dump(const Options& options) {
+  return !options.prefix && !options.from && !options.to;
+}
 
 // A dump in progress: reads pages and writes lines.
 class Dump {
@@ -41,10 +51,16 @@ class Dump {
   Status to_output();
   // `file` must not have been opened yet.
   Status to_file(DumpFile& file);
+  // The same for a dump that is never resumed: a failure or a stop signal leaves no file. It reads
+  // at eventual consistency where the replication has no other listing.
+  Status to_file_or_nothing(DumpFile& file);
 
   std::uint64_t keys() const { return hash_.keys(); }
   std::optional<std::uint64_t> revision() const { return revision_; }
   std::string hash() const { return hash_.hex(); }
+  double elapsed_s() const {
+    return std::chrono::duration<double>(std::chrono::steady_clock::now() - started_).count();
+  }
   void erase_progress() { progress_.erase(); }
 
  private:
@@ -62,6 +78,7 @@ class Dump {
   client::CallOptions call_;  // for pages
   DumpedLeases leases_;
   Progress progress_;
+  const std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
   client::RangeQuery query_;                       // for the next page
   std::optional<client::PageOutcome> page_ahead_;  // the answer to it, if it was read early
   bool has_last_page_ = false;
@@ -79,8 +96,7 @@ Status Dump::begin() {
   call.timeout = options_.timeout;
   const Result<client::ReplicaStatus> status = client_.call(client::AskStatus(), call);
   if (!status.ok()) return status.status();
-  const bool is_whole = !options_.prefix && !options_.from && !options_.to;
-  if (is_whole) keys_total_ = status.value().keys;
+  if (is_whole_dump(options_)) keys_total_ = status.value().keys;
   is_one_revision_ = status.value().replication == "paxos";
   header_["cluster"] = status.value().cluster.to_string();
   header_["replication"] = status.value().replication;
@@ -203,16 +219,35 @@ Status Dump::to_file(DumpFile& file) {
         {query_.token, query_.server, 0, describe_range(options_), revision_.value_or(0)});
   };
   status = write_pages(write, note);
-  if (!has_begun_) file.discard();
+  if (status.ok()) status = file.commit();
+  // A failure of the file is kInternal. Its disk may be full, and others need the room.
+  if (!has_begun_ || status.code() == StatusCode::kInternal) file.discard();
   if (status.code() == StatusCode::kRevisionGone && checkpoint) {
     return {StatusCode::kRevisionGone,
             fmt::format("revision {} is not kept any more ({}); run it again without --resume",
                         checkpoint->revision, status.reason())};
   }
-  return status.ok() ? file.commit() : status;
+  return status;
 }
 
-void write_totals(const Dump& dump, double elapsed_s, OutputFormat format) {
+Status Dump::to_file_or_nothing(DumpFile& file) {
+  const auto check_signals = [before = StopSignals::count()] {
+    return StopSignals::count() == before ? Status()
+                                          : Status::unavailable("a signal has stopped it");
+  };
+  if (Status status = file.check_path(); !status.ok()) return status;
+  if (Status status = begin(); !status.ok()) return status;
+  if (!is_one_revision_) call_.consistency = client::Consistency::kEventual;
+  if (Status status = file.create(); !status.ok()) return status;
+  Status status =
+      write_pages([&file](std::string_view lines) { return file.write(lines); }, check_signals);
+  if (status.ok()) status = file.commit();
+  if (!status.ok()) file.discard();
+  return status;
+}
+
+void write_totals(const Dump& dump, OutputFormat format) {
+  const double elapsed_s = dump.elapsed_s();
   if (format != OutputFormat::kJson) {
     const std::string revision =
         dump.revision() ? fmt::format(" of revision {}", *dump.revision()) : "";
@@ -228,7 +263,73 @@ void write_totals(const Dump& dump, double elapsed_s, OutputFormat format) {
   write_output(to_text(object));
 }
 
+// The backup is good even if no replica hears of it. The client's own server is told first, because
+// the addresses of the list may not work at this host.
+void tell_of_backup(client::Client& client) {
+  const client::ShareNotes news{client::ShareNotes::News::kBackup};
+  if (!client.call(news, {kBackupNewsTime}).ok()) return;
+  const Result<client::ReplicaList> list = client.call(client::AskReplicas(), {kBackupNewsTime});
+  if (!list.ok() || list.value().replicas.size() < 2) return;
+  client::ask_each(client.target().with_servers(client::servers_of(list.value().replicas)), news,
+                   kBackupNewsTime);
+}
+
+ExitStatus dump_to_output(Dump& dump) {
+  const Status status = dump.to_output();
+  dump.erase_progress();
+  return status.ok() ? kExitOk : report("dump", status);
+}
+
+ExitStatus dump_to_file(Dump& dump, const Options& options) {
+  DumpFile file(options.arguments[0]);
+  const Status status = dump.to_file(file);
+  dump.erase_progress();
+  if (status.ok()) {
+    write_totals(dump, options.format);
+    return kExitOk;
+  }
+  const ExitStatus exit_status = report("dump", status);
+  const bool may_pass =
+      status.code() == StatusCode::kUnavailable || status.code() == StatusCode::kBusy;
+  if (may_pass && dump.keys() > 0) {
+    write_error(fmt::format("dump: {} in {} so far; --resume continues it, for about a minute",
+                            counted(dump.keys(), "key"), printable(file.part_path(), 300)));
+  }
+  return exit_status;
+}
+
+ExitStatus dump_to_folder(Dump& dump, const Options& options, std::uint64_t kept) {
+  const Result<std::string> path = prepare_backup_folder(options.arguments[0]);
+  if (!path.ok()) return report("dump", path.status());
+  DumpFile file(path.value());
+  Status status;
+  {
+    const StopSignals signals;
+    status = dump.to_file_or_nothing(file);
+  }
+  dump.erase_progress();
+  StopSignals::raise_last();
+  if (!status.ok()) return report("dump", status);
+  write_totals(dump, options.format);
+  status = remove_old_backups(path.value(), kept);
+  return status.ok() ? kExitOk : report("dump: an old backup stays", status);
+}
+
 }  // namespace
+
+Result<std::uint64_t> save_all_keys(client::Client& client, const Options& options,
+                                    const std::string& path) {
+  if (std::error_code error; std::filesystem::exists(path, error)) {
+    return Status::invalid(fmt::format("{} exists already: move it away", printable(path, 300)));
+  }
+  Options of_all_keys;
+  of_all_keys.command = "dump";
+  of_all_keys.timeout = options.timeout;
+  Dump dump(client, of_all_keys, {});
+  DumpFile file(path);
+  if (Status status = dump.to_file_or_nothing(file); !status.ok()) return status;
+  return dump.keys();
+}
 
 ExitStatus run_dump(const Options& options, Session& session) {
   const Result<std::optional<client::Range>> range = range_of(options);
@@ -238,34 +339,22 @@ ExitStatus run_dump(const Options& options, Session& session) {
   if (is_to_output && options.resume) {
     return report("dump", Status::invalid("--resume goes with a FILE"));
   }
+  if (options.kept_backups && (is_to_output || options.resume || !is_whole_dump(options))) {
+    return report("dump",
+                  Status::invalid("--keep goes with a folder, without a range and --resume"));
+  }
   if (options.transport == net::Transport::kUdp) {
     return report("dump", Status::invalid("goes over TCP only, without -t udp"));
   }
   const Result<client::Client*> client = session.client();
   if (!client.ok()) return report("dump", client.status());
-  const auto started = std::chrono::steady_clock::now();
   Dump dump(*client.value(), options, range.value().value_or(client::Range{}));
-  if (is_to_output) {
-    const Status status = dump.to_output();
-    dump.erase_progress();
-    return status.ok() ? kExitOk : report("dump", status);
-  }
-  DumpFile file(options.arguments[0]);
-  const Status status = dump.to_file(file);
-  dump.erase_progress();
-  if (!status.ok()) {
-    const ExitStatus exit_status = report("dump", status);
-    const bool may_pass =
-        status.code() == StatusCode::kUnavailable || status.code() == StatusCode::kBusy;
-    if (may_pass && dump.keys() > 0) {
-      write_error(fmt::format("dump: {} in {} so far; --resume continues it, for about a minute",
-                              counted(dump.keys(), "key"), printable(file.part_path(), 300)));
-    }
-    return exit_status;
-  }
-  const std::chrono::duration<double> elapsed = std::chrono::steady_clock::now() - started;
-  write_totals(dump, elapsed.count(), options.format);
-  return kExitOk;
+  const ExitStatus status = options.kept_backups
+                                ? dump_to_folder(dump, options, *options.kept_backups)
+                            : is_to_output ? dump_to_output(dump)
+                                           : dump_to_file(dump, options);
+  if (status == kExitOk && is_whole_dump(options)) tell_of_backup(*client.value());
+  return status;
 }
 
 }  // namespace rkv::cli

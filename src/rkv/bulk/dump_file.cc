@@ -18,6 +18,7 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
+#include "rkv/io/text_input.h"
 #include "rkv/syntax/files.h"
 
 namespace rkv::cli {
@@ -27,7 +28,9 @@ constexpr const char* kAccessListName = "system.posix_acl_access";
 // An attempt to take FILE.part is repeated if it removes an old one, or meets another dump.
 constexpr int kTakePartAttemptsMax = 8;
 constexpr std::size_t kCheckpointSizeMax = 64 * 1024;
-constexpr std::uint64_t kCheckpointVersion = 1;
+
+// Releases before 0.4.0 write plain text under any name. The two kinds must not mix in one file.
+std::uint64_t checkpoint_version(Packing packing) { return packing == Packing::kNone ? 1 : 2; }
 
 // The kind of a file that is not a regular one; empty if it is regular, or does not exist.
 Result<std::string_view> other_kind(const std::string& path) {
@@ -99,7 +102,7 @@ Status sync_folder_of(const std::string& path) {
 
 bool exists(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
 
-std::optional<DumpCheckpoint> parse_checkpoint(const std::string& text) {
+std::optional<DumpCheckpoint> parse_checkpoint(const std::string& text, Packing packing) {
   const Json json = parse_json(text);
   if (!json.is_object()) return std::nullopt;
   const std::optional<std::string> token = find_bytes(json, "token");
@@ -107,35 +110,40 @@ std::optional<DumpCheckpoint> parse_checkpoint(const std::string& text) {
   const std::optional<std::string> range = find_bytes(json, "range");
   const std::optional<std::uint64_t> size = find_number(json, "size");
   const std::optional<std::uint64_t> revision = find_number(json, "revision");
-  if (find_number(json, "rkv_dump_place") != kCheckpointVersion) return std::nullopt;
+  if (find_number(json, "rkv_dump_place") != checkpoint_version(packing)) return std::nullopt;
   if (!token || !server || !range || !size || !revision) return std::nullopt;
   return DumpCheckpoint{*token, *server, *size, *range, *revision};
 }
 
-// Reads the first `size` bytes of a dump into the hash.
+Status part_has_changed(const std::string& path) {
+  return Status::invalid(
+      fmt::format("{} has changed: run it again without --resume", printable(path, 300)));
+}
+
+// Reads the beginning of a dump into the hash. The file must have `size` bytes.
 Status read_part(const std::string& path, std::uint64_t size, DumpHash* hash) {
   const Result<std::unique_ptr<InputFile>> file = InputFile::open(path);
   if (!file.ok()) return file.status();
-  LineReader lines(*file.value(), kDumpLineMax);
+  const bool has_size = file.value()->size() == size;
+  TextInput text(*file.value());
+  LineReader lines(text, kDumpLineMax);
   DumpReader reader(false, "run it again without --resume");
-  std::uint64_t read = 0;
-  while (read < size) {
+  if (!has_size) return part_has_changed(path);
+  while (true) {
     const Result<std::optional<std::string>> line = lines.next();
     if (!line.ok()) return line.status();
     if (!line.value()) break;
-    read += line.value()->size() + 1;
     const Result<std::optional<DumpReader::Entry>> entry = reader.take(*line.value());
     if (!entry.ok()) {
       return Status::invalid(fmt::format("{}: {}", printable(path, 300), entry.status().reason()));
     }
     if (entry.value()) hash->add(entry.value()->key, entry.value()->value, entry.value()->lease);
   }
-  if (read == size && reader.has_header()) {
+  if (reader.has_header()) {
     hash->set_header(reader.header());
     return Status();
   }
-  return Status::invalid(
-      fmt::format("{} has changed: run it again without --resume", printable(path, 300)));
+  return part_has_changed(path);
 }
 
 }  // namespace
@@ -205,23 +213,27 @@ Result<std::optional<DumpCheckpoint>> DumpFile::reopen(DumpHash* hash) {
   if (Status status = take_part(false); !status.ok()) return status;
   const Result<std::string> text = read_file(checkpoint_path_, kCheckpointSizeMax);
   if (!text.ok()) return text.status();
-  std::optional<DumpCheckpoint> checkpoint = parse_checkpoint(text.value());
+  std::optional<DumpCheckpoint> checkpoint = parse_checkpoint(text.value(), packing_);
   if (!checkpoint) {
     return Status::invalid(
         fmt::format("{} does not say where to continue: run it again without "
                     "--resume",
                     printable(checkpoint_path_, 300)));
   }
-  if (Status status = read_part(part_path_, checkpoint->size, hash); !status.ok()) return status;
-  if (ftruncate(descriptor_, static_cast<off_t>(checkpoint->size)) != 0) {
+  const auto size = static_cast<off_t>(checkpoint->size);
+  if (lseek(descriptor_, 0, SEEK_END) > size && ftruncate(descriptor_, size) != 0) {
     return system_failure(part_path_, errno);
   }
+  if (Status status = read_part(part_path_, checkpoint->size, hash); !status.ok()) return status;
   fchmod(descriptor_, kOwnerOnlyMode);  // 0.1.0 made it readable for all
   size_ = checkpoint->size;
   return checkpoint;
 }
 
 Status DumpFile::write(std::string_view bytes) {
+  const Result<std::string> packed = pack(packing_, bytes);
+  if (!packed.ok()) return packed.status();
+  bytes = packed.value();
   while (!bytes.empty()) {
     const ssize_t count = ::write(descriptor_, bytes.data(), bytes.size());
     if (count < 0 && errno == EINTR) continue;
@@ -234,7 +246,7 @@ Status DumpFile::write(std::string_view bytes) {
 
 Status DumpFile::save_checkpoint(const DumpCheckpoint& checkpoint) {
   if (Status status = check_part(); !status.ok()) return status;
-  Json json = {{"rkv_dump_place", kCheckpointVersion}};
+  Json json = {{"rkv_dump_place", checkpoint_version(packing_)}};
   json["token_base64"] = to_base64(checkpoint.token);
   json["server"] = checkpoint.server;
   json["size"] = size_;

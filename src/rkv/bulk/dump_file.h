@@ -8,6 +8,7 @@
 
 #include "base/dump_format.h"
 #include "base/status.h"
+#include "rkv/bulk/packing.h"
 
 namespace rkv::cli {
 
@@ -40,7 +41,7 @@ class DumpFile {
   // the recorded checkpoint. Nothing if there are none, or if they cannot be used.
   Result<std::optional<DumpCheckpoint>> reopen(DumpHash* hash);
 
-  // Appends the bytes; does not buffer.
+  // Appends the bytes, packed by the ending of FILE; does not buffer.
   Status write(std::string_view bytes);
   Status save_checkpoint(const DumpCheckpoint& checkpoint);
   // Syncs the file, removes the checkpoint, and renames the file to FILE. It gets the owner and the
@@ -64,6 +65,7 @@ class DumpFile {
   const std::string path_;
   const std::string part_path_;
   const std::string checkpoint_path_;
+  const Packing packing_ = packing_of_name(path_);
   int descriptor_ = -1;
   std::uint64_t size_ = 0;
 };

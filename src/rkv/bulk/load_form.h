@@ -41,6 +41,7 @@ struct LoadRules {
   LoadFormat format = LoadFormat::kNotGiven;
   std::optional<bool> header;  // whether CSV begins with one; nothing: if it names key and value
   bool skip_hidden = false;    // of a directory, names that begin with a dot are left out
+  bool refuses_empty = false;  // an input without a byte is a failure, and not only worth a note
 };
 
 // The format of a file. take() gets its bytes as they arrive.

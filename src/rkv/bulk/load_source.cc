@@ -195,9 +195,11 @@ class InputLoad {
     if (refusal_.ok()) form->finish();
     // A failed export leaves an empty file. A dump without keys says so itself.
     if (refusal_.ok() && is_empty_ && has_ended_ && choice != LoadChoice::kDump) {
-      sink_.note(fmt::format(
+      const std::string text = fmt::format(
           "{} {}", name(),
-          beginning_.empty() ? "is empty; has the program that wrote it failed?" : "has no keys"));
+          beginning_.empty() ? "is empty; has the program that wrote it failed?" : "has no keys");
+      if (beginning_.empty() && rules_.refuses_empty) return Status::invalid(text);
+      sink_.note(text);
     }
     return refusal_;
   }

@@ -50,8 +50,9 @@ Result<Contents> contents_of_other(const std::string& path, const Options& optio
       },
       [&contents](const std::string& text) { contents.warnings.push_back(text); }, [] {},
       [] { return true; }};
-  load_file(*file.value(),
-            {options.comments, options.ignore_hash, options.load_format, options.header}, sink);
+  LoadRules rules{options.comments, options.ignore_hash, options.load_format, options.header};
+  rules.refuses_empty = true;
+  load_file(*file.value(), rules, sink);
   if (!refusal.ok()) return refusal;
   return contents;
 }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
@@ -11,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/counted.h"
@@ -68,6 +70,7 @@ Result<client::Range> check(InputFile& file, Progress& progress) {
 }
 
 // Reads the keys of the cluster and those of the dump in step, and changes only what differs.
+// The data first shrinks and then grows, so a store at its limit of size takes a dump that fits.
 class Replacement {
  public:
   Replacement(const Options& options, client::Client& client)
@@ -81,9 +84,12 @@ class Replacement {
 
   Status run(InputFile& file, const client::Range& range) {
     Status status = loader_.start();
-    if (status.ok()) status = change(file, range);
-    loader_.drain();
+    if (status.ok()) status = compare_and_remove(file, range);
     if (status.ok()) status = remove_gathered();
+    for (const Round round : {Round::kShorter, Round::kShorterOnLease, Round::kRest}) {
+      if (status.ok() && failure_.ok()) status = put_keys_of(round, file);
+      loader_.drain();
+    }
     client_.saw(loader_.seen());
     return status.ok() ? failure_ : status;
   }
@@ -95,7 +101,16 @@ class Replacement {
   Progress& progress() { return progress_; }
 
  private:
-  Status change(InputFile& file, const client::Range& range) {
+  // When a key of the dump is put. A lease needs room before its key frees any.
+  enum class Round : std::uint8_t { kNotAtAll, kShorter, kShorterOnLease, kRest };
+  struct Planned {
+    Round round = Round::kRest;
+    bool was_on_lease = false;
+  };
+  // Puts under way would time out while a long run of other keys is read.
+  static constexpr std::size_t kSkippedBytesMax = std::size_t{1} << 20;
+
+  Status compare_and_remove(InputFile& file, const client::Range& range) {
     client::ListingOptions listing_options;
     listing_options.call = options_.call();
     listing_options.call.wants_leases = true;
@@ -106,15 +121,17 @@ class Replacement {
     std::uint64_t keys = 0;
     bool is_there = listing.next();
     Result<std::optional<DumpReader::Entry>> wanted = dump.next();
-    while (listing.status().ok() && wanted.ok() && failure_.ok()) {
+    while (listing.status().ok() && wanted.ok()) {
       if (!is_there && !wanted.value()) return Status();
       const int order = !is_there         ? 1
                         : !wanted.value() ? -1
                                           : listing.entry().key.compare(wanted.value()->key);
       const client::Entry* const present = order == 0 ? &listing.entry().entry : nullptr;
-      Status status = order < 0 ? remove(listing.entry())
-                                : restore(dump.reader(), std::move(*wanted.value()), present);
-      if (!status.ok()) return status;
+      if (order >= 0) {
+        plan_.push_back(plan_for(*wanted.value(), present));
+      } else if (Status status = remove(listing.entry()); !status.ok()) {
+        return status;
+      }
       if (order <= 0) is_there = listing.next();
       if (order >= 0) wanted = dump.next();
       progress_.show(size - file.size(), size, ++keys);
@@ -123,13 +140,42 @@ class Replacement {
   }
 
   // `present`: null if the cluster lacks the key.
-  Status restore(const DumpReader& dump, DumpReader::Entry wanted, const client::Entry* present) {
-    const bool is_on_lease = present != nullptr && present->lease != 0;
-    if (wanted.lease.id != 0) return leased_.put(dump, std::move(wanted), is_on_lease);
-    if (present != nullptr && !is_on_lease && present->value == wanted.value) {
+  Planned plan_for(const DumpReader::Entry& wanted, const client::Entry* present) {
+    if (present == nullptr) return {};
+    const bool is_on_lease = present->lease != 0;
+    if (wanted.lease.id == 0 && !is_on_lease && present->value == wanted.value) {
       ++unchanged_;
-    } else {
-      loader_.put(wanted.key, std::move(wanted.value));
+      return {Round::kNotAtAll};
+    }
+    if (wanted.value.size() >= present->value.size()) return {Round::kRest, is_on_lease};
+    return {wanted.lease.id == 0 ? Round::kShorter : Round::kShorterOnLease, is_on_lease};
+  }
+
+  Status put_keys_of(Round round, InputFile& file) {
+    if (std::ranges::count(plan_, round, &Planned::round) == 0) return Status();
+    if (Status status = file.rewind(); !status.ok()) return status;
+    TextInput text(file);
+    DumpEntries dump = entries_of_dump(text);
+    std::size_t skipped_bytes = 0;
+    for (std::size_t i = 0; failure_.ok(); ++i) {
+      Result<std::optional<DumpReader::Entry>> read = dump.next();
+      if (!read.ok()) return read.status();
+      std::optional<DumpReader::Entry>& entry = read.value();
+      if (entry.has_value() != (i < plan_.size())) return Status::invalid("the file has changed");
+      if (!entry) break;
+      progress_.show(i, plan_.size(), i);
+      if (plan_[i].round != round) {
+        skipped_bytes += entry->key.size() + entry->value.size();
+        if (skipped_bytes < kSkippedBytesMax) continue;
+        loader_.drain();
+        skipped_bytes = 0;
+      } else if (entry->lease.id == 0) {
+        loader_.put(entry->key, std::move(entry->value));
+      } else if (Status status =
+                     leased_.put(dump.reader(), std::move(*entry), plan_[i].was_on_lease);
+                 !status.ok()) {
+        return status;
+      }
     }
     return Status();
   }
@@ -159,6 +205,7 @@ class Replacement {
   client::Loader loader_;
   LeasedKeys leased_;
   client::Transaction gathered_;  // removals that have not been sent
+  std::vector<Planned> plan_;     // for each key of the dump
   std::uint64_t removed_ = 0;
   std::uint64_t unchanged_ = 0;
   std::uint64_t kept_locks_ = 0;  // keys of locks that the dump lacks

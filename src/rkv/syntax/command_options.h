@@ -68,6 +68,7 @@ struct Options : CommonOptions {
   bool initial = false;
   std::optional<std::uint64_t> count;
   bool keep = false;
+  std::optional<std::uint64_t> kept_backups;  // dump: --keep; at least 1
   std::optional<std::string> prefix;
   std::optional<std::string> from;
   std::optional<std::string> to;

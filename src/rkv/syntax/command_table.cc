@@ -154,8 +154,12 @@ shows one revision, whatever is written meanwhile. The other replications need
 --consistency eventual. The data goes to FILE.part, which is synced and renamed
 when it is complete; without FILE it goes to standard output. --resume works for
 about a minute. Only its owner may read a new FILE; an old one keeps its mode.
+A FILE that ends in .gz or .zst is packed. With --keep N, FILE is a folder: the
+backup goes to rkv-YYYYMMDD-HHMMSS.dump.zst there, by UTC. After a success, all
+but the newest N files with such names are removed.
 )",
                 R"(rkv backup monday.dump
+rkv backup --keep 7 .
 rkv dump --prefix user/ | gzip >users.dump.gz
 )"},
     CommandSpec{Place::kEverywhere, "status", "", "", 0, 0, false,

@@ -70,7 +70,7 @@ Typed look_at(const std::vector<std::string>& words, bool in_shell) {
   Typed typed;
   for (const std::string& word : words) {
     if (std::exchange(typed.option, nullptr) != nullptr) continue;
-    const OptionSpec* const option = find_option(word);
+    const OptionSpec* const option = find_option(word, typed.command);
     if (option != nullptr) {
       const bool has_value = word.starts_with("--") ? word.find('=') != word.npos : word.size() > 2;
       if (!option->value.empty() && !has_value) typed.option = option;
@@ -107,7 +107,7 @@ Choices all_choices(const std::vector<std::string>& before, const std::string& p
   if (typed.option != nullptr) return choices_of(*typed.option, part, in_shell);
   const std::size_t equals = part.find('=');
   if (part.starts_with("--") && equals != part.npos) {
-    const OptionSpec* const option = find_option(part);
+    const OptionSpec* const option = find_option(part, typed.command);
     Choices choices;
     if (option != nullptr) choices = choices_of(*option, part.substr(equals + 1), in_shell);
     // Files and keys would need the option's name in front of each: only a shell can add that.

@@ -200,6 +200,8 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
      "end after N changes"},
     {"keep", '\0', "", "", "lease", false, take_flag<&Options::keep>,
      "renew: go on until the lease or rkv is ended"},
+    {"keep", '\0', "N", "", "dump", true, take_number<&Options::kept_backups, 1>,
+     "write a dated file into a folder, and keep the newest N"},
     {"prefix", '\0', "P", "", kRangeCommands, true, take_text<&Options::prefix>,
      "every key that begins with P"},
     {"from", '\0', "A", "", kRangeCommands, true, take_text<&Options::from>,
@@ -318,9 +320,9 @@ const OptionSpec* find_spec(Matches matches) {
   return found == kOptionTable.end() ? nullptr : &*found;
 }
 
-Written read_option(const std::string& text) {
+Written read_option(const std::string& text, std::string_view command) {
   Written written;
-  written.spec = find_option(text);
+  written.spec = find_option(text, command);
   if (text.starts_with("--")) {
     const std::size_t equals = text.find('=');
     written.name = text.substr(0, equals);
@@ -343,9 +345,12 @@ const OptionSpec& option_spec(std::string_view name) {
   return *spec;
 }
 
-const OptionSpec* find_option(std::string_view word) {
+const OptionSpec* find_option(std::string_view word, std::string_view command) {
   if (word.starts_with("--")) {
     const std::string_view name = word.substr(2, word.find('=') - 2);
+    const OptionSpec* const own = find_spec(
+        [&](const OptionSpec& spec) { return spec.name == name && has_option(spec, command); });
+    if (own != nullptr) return own;
     return find_spec([&](const OptionSpec& spec) { return spec.name == name; });
   }
   if (word.size() < 2 || word.front() != '-' || word[1] == '\0') return nullptr;
@@ -360,7 +365,8 @@ bool has_option(const OptionSpec& spec, std::string_view command) {
 
 bool is_given(const std::vector<GivenOption>& given, std::string_view name) {
   const OptionSpec* const spec = &option_spec(name);
-  return std::ranges::any_of(given, [spec](const GivenOption& each) { return each.spec == spec; });
+  return std::ranges::any_of(
+      given, [spec](const GivenOption& each) { return each.spec->name == spec->name; });
 }
 
 Result<Duration> parse_ttl(std::string_view name, const std::string& text) {
@@ -398,7 +404,7 @@ Result<SplitWords> split_options(std::vector<Word> words, std::string_view comma
       split.rest.push_back(std::move(words[i]));
       continue;
     }
-    Written written = read_option(words[i].text);
+    Written written = read_option(words[i].text, to_command_name(name, false));
     const std::string shown = printable(written.name);
     if (written.spec == nullptr) {
       return Status::invalid(fmt::format("unrecognised option '{}'", shown));

@@ -37,8 +37,8 @@ std::span<const OptionSpec> option_table();
 const OptionSpec& option_spec(std::string_view name);
 
 // The option that a word such as -w, -wjson, --output or --output=json names; none if there is no
-// such option.
-const OptionSpec* find_option(std::string_view word);
+// such option. Of two options with one name, it prefers that of `command`.
+const OptionSpec* find_option(std::string_view word, std::string_view command = {});
 
 // Whether the command has the option.
 bool has_option(const OptionSpec& spec, std::string_view command);

@@ -83,13 +83,14 @@ class CommandTableTest : public CppUnit::TestFixture {
   void options_have_names_of_their_own_and_real_commands() {
     for (const OptionSpec& option : option_table()) {
       const std::string name = "--" + std::string(option.name);
-      CPPUNIT_ASSERT_MESSAGE(name, find_option(name) == &option);
+      if (option.commands.empty()) CPPUNIT_ASSERT_MESSAGE(name, find_option(name) == &option);
       if (option.letter != '\0') {
         CPPUNIT_ASSERT_MESSAGE(name, find_option(std::string{'-', option.letter}) == &option);
       }
       for_each_word(option.commands, [&](std::string_view each) {
         const CommandSpec* const command = find_command(each, false);
         CPPUNIT_ASSERT_MESSAGE(name, command != nullptr && command->name == each);
+        CPPUNIT_ASSERT_MESSAGE(name, find_option(name, each) == &option);
       });
     }
   }

@@ -1,0 +1,19 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/status.h"
+#include "client/client.h"
+#include "rkv/syntax/command_options.h"
+
+namespace rkv::cli {
+
+// Writes all keys to a new private file, packed by its ending, and shows the progress. Reads at
+// eventual consistency unless under paxos. Of the options it uses only the timeout. Returns the
+// number of keys. It fails if the file exists, or if the caller's StopSignals counts a signal. A
+// failure leaves no file. The cluster does not count this as its last backup.
+Result<std::uint64_t> save_all_keys(client::Client& client, const Options& options,
+                                    const std::string& path);
+
+}  // namespace rkv::cli

@@ -1,0 +1,18 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/status.h"
+
+namespace rkv::cli {
+
+enum class Packing { kNone, kGzip, kZstd };
+
+// By the ending: .gz or .zst.
+Packing packing_of_name(std::string_view path);
+
+// One whole member of gzip, or frame of zstd. Several of them in a row are a valid file.
+Result<std::string> pack(Packing packing, std::string_view bytes);
+
+}  // namespace rkv::cli
