@@ -12,6 +12,20 @@ void CallCounts::ended(const Method& method, Code code, Duration took) {
   if (method.id == kPut || method.id == kDelete || method.id == kTxn) writes_.add(took);
 }
 
+CallTotals CallCounts::totals() const {
+  CallTotals totals;
+  for (const auto& [key, count] : counts_) {
+    const Code code = key.second;
+    totals.ended += count;
+    if (code == Code::kDeadlineExceeded || code == Code::kPermissionDenied ||
+        code == Code::kResourceExhausted || code == Code::kInternal || code == Code::kUnavailable ||
+        code == Code::kUnauthenticated) {
+      totals.failed += count;
+    }
+  }
+  return totals;
+}
+
 void CallCounts::add_to(Metrics& metrics) const {
   metrics.add_family({"rkv_etcd_calls_ended_total",
                       Metric::Kind::kCounter,

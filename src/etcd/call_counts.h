@@ -8,6 +8,7 @@
 #include "base/latency_counts.h"
 #include "base/metrics.h"
 #include "base/time.h"
+#include "etcd/failure_window.h"
 #include "etcd/proto/errors.h"
 #include "etcd/proto/methods.h"
 
@@ -18,6 +19,8 @@ class CallCounts {
  public:
   void ended(const Method& method, Code code, Duration took);
   void left_out(const LeftOut& kind) { ++left_out_[kind.name]; }
+  // An answer about the data, such as "compacted" or "no such lease", is no failure.
+  CallTotals totals() const;
   // The object must outlive the use of the registry.
   void add_to(Metrics& metrics) const;
 

@@ -48,6 +48,7 @@ class Gateway final : public Service {
   bool is_cleaning_up() const { return !abandoned_.empty(); }
   Upstream& upstream() { return upstream_; }
   const CallCounts& counts() const { return counts_; }
+  std::uint64_t snapshots_sent() const { return snapshots_.sent; }
   std::uint64_t denials() const { return denials_.count(); }
 
   void run(const Method& method, Message& request, CallPointer transport) override;

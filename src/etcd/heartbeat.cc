@@ -15,10 +15,11 @@ std::string specific_host_of(const net::Address& own) {
 
 }  // namespace
 
-Heartbeat::Heartbeat(net::EventLoop& loop, Upstream& upstream, client::Target target,
+Heartbeat::Heartbeat(net::EventLoop& loop, Gateway& gateway, client::Target target,
                      const net::Address& own)
     : loop_(loop),
-      upstream_(upstream),
+      gateway_(gateway),
+      upstream_(gateway.upstream()),
       target_(std::move(target)),
       call_{specific_host_of(own), own.port()} {
   ask_for_replicas();
@@ -33,6 +34,23 @@ void Heartbeat::ask_for_replicas() {
   upstream_.call(Channel::kRenewals, client::AskReplicas(), on_answer, {kGatewayCallInterval});
   // The gateway's own server is told too, in case the addresses of the list do not work here.
   upstream_.call(Channel::kRenewals, call_, [](const auto& /*answer*/) {}, {kGatewayCallInterval});
+  tell_news();
+}
+
+void Heartbeat::tell_news() {
+  using News = client::ShareNotes::News;
+  failures_.add_step(gateway_.counts().totals());
+  if (failures_.mostly_fails()) share(News::kGatewayFails);
+  const std::uint64_t sent = gateway_.snapshots_sent();
+  if (std::exchange(snapshots_told_, sent) != sent) share(News::kBackup);
+}
+
+void Heartbeat::share(client::ShareNotes::News news) {
+  const auto send = [&](client::AsyncClient& to) {
+    to.call(client::ShareNotes{news, call_}, [](const auto& /*answer*/) {}, {kGatewayCallInterval});
+  };
+  send(own_server_);
+  for (const auto& each : clients_) send(*each.second);
 }
 
 void Heartbeat::tell(const std::vector<client::Server>& servers) {

@@ -80,7 +80,7 @@ class Program final : public net::EventLoop::Handler {
                                (options_.client_tls.context() == nullptr ? "" : " with TLS");
       logger_->info("{}", line);
       posix::log_memory(*logger_, options_.memory_bytes, 2);
-      const Heartbeat heartbeat(loop_, gateway_.upstream(), target_of(options_),
+      const Heartbeat heartbeat(loop_, gateway_, target_of(options_),
                                 options_.listen.front().address);
       log_failure(manager.ready(line));
       loop_.run_until([this] { return has_ended(); }, kNever);

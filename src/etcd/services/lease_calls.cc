@@ -67,7 +67,10 @@ void serve_grant(const UnaryCallPointer& call, const pb::LeaseGrantRequest& requ
   const std::int64_t ttl_s = std::clamp(request.ttl(), kEtcdTtlMin, kRkvTtlMax);
   const auto answer = [call, ttl_s](const client::NumberOutcome& granted) {
     if (granted.status.code() == StatusCode::kInvalid) return call->fail(kLeaseExists);
-    if (granted.status.code() == StatusCode::kOverLimit) return call->fail(kTooManyRequests);
+    if (granted.status.code() == StatusCode::kOverLimit &&
+        granted.status.cause() != Cause::kStoreFull) {
+      return call->fail(kTooManyRequests);
+    }
     if (!granted.status.ok()) return call->fail(granted.status);
     pb::LeaseGrantResponse reply;
     reply.set_id(static_cast<std::int64_t>(granted.number));

@@ -1,6 +1,7 @@
 #include "etcd/services/snapshot_stream.h"
 
 #include <fmt/format.h>
+#include <sys/statvfs.h>
 
 #include <algorithm>
 #include <functional>
@@ -8,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/limits.h"
 #include "etcd/proto/ranges.h"
 #include "posix/first_revision.h"
 #include "snapshot/writer.h"
@@ -23,6 +25,20 @@ constexpr client::CallOptions kSnapshotCalls{.timeout = seconds(10), .wants_leas
 Position revision_for_etcd(Position listed, Position by_clock) {
   const Result<Position> first = posix::first_revision(listed, by_clock);
   return first.ok() ? std::min(first.value(), listed + posix::kRevisionJump) : listed + 1;
+}
+
+// A replica may share the disk of the spool, and refuses puts below kDiskReserve. The rest is for
+// the next page, and for the replica's own writes.
+constexpr std::uint64_t kSpoolReserve = kDiskReserve + (std::uint64_t{16} << 20);
+
+// A disk that is smaller than the reserve holds no replica, so the spool may fill it.
+Status check_spool_reserve(int spool) {
+  struct statvfs disk {};
+  if (fstatvfs(spool, &disk) != 0 || disk.f_blocks * disk.f_frsize <= kSpoolReserve) return {};
+  if (disk.f_bavail * disk.f_frsize >= kSpoolReserve) return {};
+  return Status::unavailable(
+      fmt::format("it would leave less than {} MiB free: make room, or name another folder",
+                  kSpoolReserve >> 20U));
 }
 
 class SnapshotStream final : public ServerStream {
@@ -56,7 +72,8 @@ class SnapshotStream final : public ServerStream {
   void open_spool() {
     const Result<int> spool = slot_.environment.open_spool(slot_.spool_dir);
     if (!spool.ok()) return fail_at_spool(spool.status());
-    writer_ = std::make_shared<snapshot::Writer>(spool.value());
+    spool_ = spool.value();
+    writer_ = std::make_shared<snapshot::Writer>(spool_);
     slot_.is_taken = true;
     list_keys();
   }
@@ -121,8 +138,8 @@ class SnapshotStream final : public ServerStream {
     const bool has_more = !page.next.empty();
     query_.go_on(std::move(page));
     in_background(
-        [entries](snapshot::Writer& writer) {
-          Status status;
+        [entries, spool = spool_](snapshot::Writer& writer) {
+          Status status = check_spool_reserve(spool);
           for (const client::RangeEntry& each : *entries) {
             if (status.ok()) status = writer.add(kv::view_of(each.key, each.entry));
           }
@@ -179,13 +196,17 @@ class SnapshotStream final : public ServerStream {
       reply.set_remaining_bytes(unsent_bytes_);
       call().send(reply);
     }
-    if (is_digest) return end({});
+    if (is_digest) {
+      ++slot_.sent;
+      return end({});
+    }
     waits_for_room_ = true;
     if (call().has_room()) on_room();
   }
 
   SnapshotSlot& slot_;
   std::shared_ptr<snapshot::Writer> writer_;  // null unless it has the slot
+  int spool_ = -1;                            // the writer owns it
   client::RangeQuery query_;
   Position revision_ = 0;
   std::string last_key_;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -13,6 +14,7 @@ struct SnapshotSlot {
   Environment& environment;
   std::string spool_dir;
   bool is_taken = false;
+  std::uint64_t sent = 0;                                      // whole snapshots, since the start
   std::unique_ptr<Worker> worker = environment.make_worker();  // for all work on the spool
 };
 

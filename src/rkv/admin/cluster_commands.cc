@@ -231,8 +231,9 @@ ExitStatus run_status(const Options& options, Session& session) {
     return exit_status_after(rows, judged, Status());
   }
   const Status read = try_to_read(options, session);
+  const auto notes = ask_notes(rows, cluster.target, std::min(options.timeout, kTrialTime));
   if (options.format == OutputFormat::kJson) {
-    write_output(to_text(status_json(rows, options.state_hash)));
+    write_output(to_text(with_notes(status_json(rows, options.state_hash), rows, notes)));
   } else if (output_is_terminal()) {
     write_output(verdict_on(judged, read, cluster.target, options).words + "\n");
     write_output((options.all ? status_table : short_status_table)(rows, options.format,
@@ -242,7 +243,8 @@ ExitStatus run_status(const Options& options, Session& session) {
     write_output(status_table(rows, options.format, options.state_hash));
   }
   if (options.format != OutputFormat::kJson)
-    write_output(describe_gateways(recent()) + describe_security(rows, cluster.target.tls()));
+    write_output(describe_gateways(recent()) + notes.text() +
+                 describe_security(rows, cluster.target.tls()));
   if (options.all && options.format != OutputFormat::kJson) {
     write_output(describe_features(rows) + describe_way_back(rows));
   }
