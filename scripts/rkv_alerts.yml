@@ -28,11 +28,11 @@ groups:
 
       # Nobody else reports a single replica, or a gateway to Redis. A target counts as rkv if it has
       # had metrics of rkv in the last week. While another replica of its cluster answers, that one
-      # raises RkvReplicaDown or RkvNoLeader.
+      # raises RkvReplicaDown or RkvNoLeader. After a restore, a target has had several clusters.
       - alert: RkvServerDown
         expr: >-
-          up == 0 and on (job, instance)
-          (last_over_time(rkv_info[1w]) unless on (cluster)
+          up == 0 and on (job, instance) last_over_time(rkv_info[1w])
+          unless on (job, instance) (last_over_time(rkv_info[1w]) and on (cluster)
             (rkv_info and on (job, instance) rkv_peer_up))
         for: 30s
         labels: {severity: critical}
@@ -68,6 +68,32 @@ groups:
         annotations:
           summary: "all gateways are silent, so etcd's clients have no store"
           description: Start rkv-etcd. The status page and rkv status name its hosts.
+
+      # Denials count here. The replicas report it too, for gateways that are not scraped.
+      - alert: RkvGatewayFails
+        expr: >-
+          (sum by (job, instance) (rate(rkv_etcd_calls_ended_total{code=~"4|7|8|13|14|16"}[2m]))
+            > 0.3) / sum by (job, instance) (rate(rkv_etcd_calls_ended_total[2m])) > 0.5
+          or on () max by (job) (rkv_gateways_failing) > 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: 'most calls fail or are denied at {{ or $labels.instance "a gateway" }}'
+          description: >-
+            Read the log of the gateway, and check its access rules. The status page and rkv status
+            name its host.
+
+      # A daily backup may be missed once. A cluster that never had one raises nothing.
+      - alert: RkvBackupOld
+        expr: >-
+          time() - max by (cluster) (
+            (rkv_last_backup_time_seconds != 0) * on (job, instance) group_left (cluster) rkv_info)
+          > 50 * 3600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "the last backup is {{ $value | humanizeDuration }} old"
+          description: Read the log of the job that makes the backups, and run rkv backup.
 
       - alert: RkvCallsFail
         expr: >-

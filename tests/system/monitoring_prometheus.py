@@ -22,6 +22,7 @@ def syncs(fast, slow):
 
 
 INFO = {'rkv_info{cluster="c",replica="1"}': '1x30'}
+BACKUP = 'rkv_last_backup_time_seconds'  # promtool's clock begins at 0
 # Series with a sample each minute, and the alerts that fire at any time in that half hour.
 SITUATIONS = {
     'a healthy busy leader': ([], {
@@ -56,6 +57,19 @@ SITUATIONS = {
     'a tenth of the calls fail': (['RkvCallsFail'], {
         'rkv_etcd_calls_ended_total{code="0"}': '0+900x30',
         'rkv_etcd_calls_ended_total{code="14"}': '0+100x30'}),
+    'a gateway denies most calls': (['RkvGatewayFails'], {
+        'rkv_etcd_calls_ended_total{code="0"}': '0+400x30',
+        'rkv_etcd_calls_ended_total{code="7"}': '0+600x30'}),
+    'it denies some': ([], {
+        'rkv_etcd_calls_ended_total{code="0"}': '0+600x30',
+        'rkv_etcd_calls_ended_total{code="7"}': '0+400x30', 'rkv_gateways_failing': '0x30'}),
+    'a failing gateway is not scraped': (['RkvGatewayFails'], {'rkv_gateways_failing': '1x30'}),
+    'a host is down after a restore': (['RkvReplicaDown'], {
+        **INFO, 'rkv_peer_up{peer="2"}': '1x9 0x20', 'up{instance="kv2"}': '1x9 0x20',
+        'rkv_info{instance="kv2",cluster="former"}': '1x3 stale',
+        'rkv_info{instance="kv2",cluster="c"}': '_x4 1x5 stale'}),
+    'an old backup': (['RkvBackupOld'], {**INFO, BACKUP: f'-{3 * DAY_S}x30'}),
+    'one missed backup': ([], {**INFO, BACKUP: f'-{2 * DAY_S}x30'}),
     'slow writes': (['RkvSlowCalls'], {
         name.replace('sync', 'write'): values for name, values in syncs(900, 100).items()}),
     'much memory': (['RkvMemory'], {
@@ -86,7 +100,8 @@ def rule_test(name, alerts, series):
     """One entry of promtool's tests. An alert that has fired must still fire at the end."""
     def of_target(text):
         metric, _, labels = text.rstrip('}').partition('{')
-        return f'{metric}{{job="any",instance="kv1:8411",{labels}}}'
+        instance = '' if 'instance=' in labels else 'instance="kv1:8411",'
+        return f'{metric}{{job="any",{instance}{labels}}}'
 
     firing = 'ALERTS{alertstate="firing"}'
     samples = [{'labels': f'{{alertname="{each}"}}', 'value': 1} for each in alerts]

@@ -5,7 +5,7 @@ import os
 import subprocess
 
 import tls_harness as tls
-from http_harness import Case
+from http_harness import Case, fetch
 from tls_harness import LOCAL, wait_until
 
 SECRET = b'Geheimnis'
@@ -36,6 +36,42 @@ class OnCall(Case):
         self.assertRegex(status.stdout, r'\(silent for \d+ s\)\nall gateways are silent')
         self.assertEqual((status.returncode, last.http.get('/readyz').status), (0, 200))
         self.assertEqual(last.http.metrics()['rkv_gateways_silent'], 2)
+
+    def test_a_gateway_denies_most_calls(self):
+        replica = self.single()
+        rules = tls.write('rules', f'net {LOCAL} read a\n')
+        gateway = self.etcd_gateway(replica, '--access', rules)
+
+        def failing_after_calls(key, status):
+            for _ in range(20):
+                answer = fetch(LOCAL, gateway.port, '/v3/kv/range', 'POST', f'{{"key": "{key}"}}')
+                self.assertEqual(answer.status, status)
+            return replica.http.view()['failing_gateways']
+
+        wait_until(lambda: failing_after_calls('Yg==', 403) == [gateway.address], gateway.log)
+        self.assertIn('most calls fail', ''.join(replica.http.view()['advice']))
+        self.assertIn('\nwarning: most calls fail', rkv(replica, 'status').stdout)
+        self.assertEqual(replica.http.metrics()['rkv_gateways_failing'], 1)
+
+    def test_the_last_backup(self):
+        def times():
+            return [each.http.metrics()['rkv_last_backup_time_seconds'] for each in replicas]
+
+        replicas = first, _, last = self.calm_cluster()
+        self.assertEqual(rkv(first, 'backup', '--prefix', 'a').returncode, 0)
+        self.assertIsNone(last.http.view()['last_backup_age_s'])
+        self.kill(last)
+        self.assertEqual(rkv(first, 'backup').returncode, 0)
+        last.start()
+        self.wait_for_cluster(replicas)
+        self.view_when(last, lambda view: view['last_backup_age_s'] is not None)
+        self.assertRegex(rkv(last, 'status').stdout, r'\nlast backup: \d+ s ago\n')
+        before = times()
+        self.assertEqual([each > 0 for each in before], [True, True, False])
+        self.kill(first)
+        first.start()
+        self.wait_for_cluster(replicas)
+        self.assertEqual(times(), before)
 
     def test_an_outage_leaves_its_traces(self):
         leader, second, last = self.calm_cluster()

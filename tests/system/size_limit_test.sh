@@ -63,6 +63,8 @@ start_gateway 1
 expect_status 1 ctl put one/more v
 expect_match 'the refusal' "$error" 'etcdserver: mvcc: database space exceeded'
 grep -q 'the store has .* of 100.0 KiB' gateway-1.log || fail 'the log does not name the limit'
+expect_status 1 ctl lease grant 10
+expect_match 'the refusal' "$error" 'database space exceeded'
 expect_status 0 ctl compact 1
 expect_full
 stop_gateway 1
@@ -87,6 +89,17 @@ start_process replicas/1/log "$RKVD" --data-dir replicas/1/data --listen "${addr
 pid_of_replica=([1]=$pid)
 eventually is_serving 1
 expect_full
+
+step 'load --replace frees room before it takes any'
+expect_status 0 rkv backup full.dump
+expect_status 0 rkv del --from key/0 --to key/5
+expect_status 0 rkv put key/5 short
+expect_status 0 rkv put last @value
+for _ in 1 2 3 4 5; do expect_status 0 rkv append key/9 @value; done
+expect_full
+expect_status 0 rkv load --replace full.dump
+expect_match 'the totals' "$output" '^put 7 keys, removed 1, left 3 as they were'
+expect_equal 'the keys' "$(rkv backup | sed '1d;$d' | cksum)" "$(sed '1d;$d' full.dump | cksum)"
 expect_status 0 rkv limit none
 expect_status 0 rkv put one/more @value
 

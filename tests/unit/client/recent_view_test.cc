@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "client/notes_view.h"
+#include "etcd/failure_window.h"
 #include "service/gateway_list.h"
 
 namespace rkv::client {
@@ -16,7 +18,32 @@ class RecentViewTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(equal_events_of_one_moment_are_one);
   CPPUNIT_TEST(a_gateway_is_silent_if_no_replica_hears_it);
   CPPUNIT_TEST(a_silent_gateway_is_forgotten_or_makes_room);
+  CPPUNIT_TEST(the_newest_notes_count);
+  CPPUNIT_TEST(a_gateway_fails_while_most_of_its_latest_calls_do);
   CPPUNIT_TEST_SUITE_END();
+
+  void the_newest_notes_count() {
+    CPPUNIT_ASSERT_EQUAL(std::string(), NotesView::of({{{1}, Notes()}}).text());
+    const Notes older{true, 900'000, {1, "old.dump", "another file"}};
+    const Notes newer{true, 7200, {86'400, "new.dump"}};
+    CPPUNIT_ASSERT_EQUAL(std::string("last backup: 2 h ago\n"
+                                     "restored at 1970-01-02 00:00:00 UTC from new.dump\n"
+                                     "warning: replica 2: another file\n"),
+                         NotesView::of({{{1}, newer}, {{2}, older}, {{3}, Notes()}}).text());
+  }
+
+  void a_gateway_fails_while_most_of_its_latest_calls_do() {
+    etcd::FailureWindow window;
+    const auto fails_after = [&window](std::uint64_t ended, std::uint64_t failed) {
+      window.add_step({ended, failed});
+      return window.mostly_fails();
+    };
+    CPPUNIT_ASSERT(!fails_after(9, 9) && fails_after(19, 10) && !fails_after(20, 10));
+    for (std::size_t i = 0; i < etcd::FailureWindow::kSteps; ++i) {
+      CPPUNIT_ASSERT(fails_after(120, 110));
+    }
+    CPPUNIT_ASSERT(!fails_after(120, 110));
+  }
 
   void equal_events_of_one_moment_are_one() {
     const RecentView view = RecentView::of(
