@@ -33,6 +33,11 @@ rpc::ChannelOptions channel_options(const Peers::Options& peers,
   return options;
 }
 
+bool is_from_wrong_party(const rpc::CallOutcome& outcome, const wire::PeerResult& result) {
+  if (!outcome.answered()) return outcome.error.re_status == RPC_PROGUNAVAIL;
+  return result.status == KV_WRONG_CLUSTER || result.status == KV_WRONG_REPLICA;
+}
+
 }  // namespace
 
 Peers::Peers(const Cluster& cluster, Meetings& meetings, net::EventLoop& loop,
@@ -114,9 +119,10 @@ void Peers::connection_changed(Peer& peer, bool connected, const std::string& re
   peer.meeting_timer = 0;
   peer.is_older_release = false;
   peer.features.reset();
+  peer.is_wrong_party = false;
   if (connected) {
     meet(peer);
-  } else {
+  } else if (!peer.is_hanging_up) {  // else the refusal stays the reason
     meetings_.lost(peer.state.id, reason);
     set_down(peer, reason);
   }
@@ -154,6 +160,16 @@ void Peers::meet(Peer& peer) {
       });
 }
 
+// It hangs up only now, so that a wrong party gets one connection for each meeting at most.
+void Peers::meet_again(Peer& peer) {
+  if (std::exchange(peer.is_large_wrong, false) || peer.is_wrong_party)
+    peer.large_channel->reconnect();
+  if (!peer.is_wrong_party || peer.is_meeting) return meet(peer);
+  peer.is_hanging_up = true;
+  peer.channel->reconnect();
+  peer.is_hanging_up = false;
+}
+
 void Peers::meet_older_release(Peer& peer) {
   peer.channel->ask(wire::kRput, {}, loop_.now() + options_.meeting_timeout,
                     [this, &peer](const auto& hello) { meeting_ended(peer, hello.status); });
@@ -169,6 +185,7 @@ void Peers::met(Peer& peer, const rpc::CallOutcome& outcome, const wire::MeetRes
   }
   const Status status = outcome.answered() ? check_result(cluster_, peer.state.id, result)
                                            : Status::unavailable(outcome.reason);
+  peer.is_wrong_party = is_from_wrong_party(outcome, result);
   if (result.status == KV_REMOVED && outcome.answered()) meetings_.removed(result.reason);
   if (status.ok()) {
     const admission::Meeting& meeting = result.content;
@@ -199,7 +216,7 @@ void Peers::meeting_ended(Peer& peer, const Status& status) {
   if (peer.channel == nullptr || !peer.channel->connected()) return;
   loop_.cancel_timer(peer.meeting_timer);
   const Duration pause = peer.has_news ? Duration{} : options_.meeting_interval;
-  peer.meeting_timer = loop_.add_timer(loop_.now() + pause, [this, &peer] { meet(peer); });
+  peer.meeting_timer = loop_.add_timer(loop_.now() + pause, [this, &peer] { meet_again(peer); });
 }
 
 // After a failure, the next meeting asks again.
@@ -283,6 +300,8 @@ void Peers::answered(ReplicaId from, std::uint32_t phase, const rpc::CallOutcome
   const auto fail = [&done](bool is_unknown, const std::string& reason) {
     done.failed(is_unknown ? env::SendFailure::kUnknown : env::SendFailure::kNotDelivered, reason);
   };
+  // Each connection has a look-up of its own, and meetings test only the first.
+  if (is_from_wrong_party(outcome, result) && is_up(from)) peers_.at(from).is_large_wrong = true;
   if (!outcome.answered()) {
     return fail(outcome.kind == rpc::CallOutcome::Kind::kUnknown, outcome.reason);
   }

@@ -38,7 +38,8 @@ constexpr std::size_t kPeerRecordSizeMax = std::size_t{16} << 20;
 //
 // Watches the peers. A peer is up when the two replicas have met and accept each other
 // (admission.h). It is down when the first connection is lost, when a meeting is not answered in
-// time, or when the two do not belong together. For the loop's thread.
+// time, or when the two do not belong together. If the wrong party answers, the next meeting has
+// new connections, for which the name is looked up again. For the loop's thread.
 class Peers final : public env::Transport<protocol::Message> {
  public:
   struct Options {
@@ -133,8 +134,11 @@ class Peers final : public env::Transport<protocol::Message> {
     std::unique_ptr<PeerChannel> channel;        // for meetings and urgent messages
     std::unique_ptr<PeerChannel> large_channel;  // for all others
     net::EventLoop::TimerId meeting_timer = 0;
-    bool is_meeting = false;           // a meeting has no answer yet
-    bool is_noted_down = false;        // the last event about it says so
+    bool is_meeting = false;      // a meeting has no answer yet
+    bool is_noted_down = false;   // the last event about it says so
+    bool is_wrong_party = false;  // another replica or cluster has answered on `channel`
+    bool is_large_wrong = false;  // the same may hold for `large_channel`
+    bool is_hanging_up = false;
     bool has_news = false;             // another meeting must follow at once
     bool is_older_release = false;     // that knows only KV_PHASE_HELLO
     std::optional<Features> features;  // as it has named them on this connection
@@ -150,6 +154,7 @@ class Peers final : public env::Transport<protocol::Message> {
   void connection_changed(Peer& peer, bool connected, const std::string& reason);
   void meet_all();
   void meet(Peer& peer);
+  void meet_again(Peer& peer);
   void meet_older_release(Peer& peer);
   void met(Peer& peer, const rpc::CallOutcome& outcome, const wire::MeetResult& result);
   void meeting_ended(Peer& peer, const Status& status);

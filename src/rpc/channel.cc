@@ -1,10 +1,20 @@
 #include "rpc/channel.h"
 
+#include <cerrno>
 #include <utility>
 
+#include "rpc/call_outcome.h"
 #include "rpc/channel_connection.h"
 
 namespace rkv::rpc {
+
+CallOutcome missed_connection(std::string_view server) {
+  return not_sent(server, "the connection has ended", make_rpc_err(RPC_CANTSEND, ESTALE));
+}
+
+bool has_missed_connection(const CallOutcome& outcome) {
+  return outcome.error.re_status == RPC_CANTSEND && outcome.error.re_errno == ESTALE;
+}
 
 Channel::Channel(net::EventLoop& loop, net::Resolver& resolver, Logger& logger, std::string host,
                  std::uint16_t port, const ChannelOptions& options)
@@ -33,6 +43,8 @@ void Channel::set_state_listener(StateListener listener) {
 }
 
 void Channel::connect_now() { connection_->connect_now(); }
+
+void Channel::reconnect() { connection_->reconnect(); }
 
 bool Channel::connected() const { return connection_->connected(); }
 

@@ -52,11 +52,17 @@ struct ChannelOptions {
   std::size_t record_size_max = 8 << 20;    // bytes of a call or reply
   std::size_t fragments_max = 1024;         // fragments of a reply
   bool stay_connected = false;              // connect and reconnect without waiting for a call
+  bool keeps_unsent_calls = true;           // for the next connection; else see missed_connection()
   SourceChoice source;                      // empty: the system's choice
   // If either side refuses TLS, that is a failed attempt with the error RPC_AUTHERROR.
   ChannelTls tls;
   std::shared_ptr<Traffic> traffic = nullptr;  // is added to, unless it is null
 };
+
+// The outcome of a call that was not sent because its connection had ended. It is no sign that the
+// server is down.
+CallOutcome missed_connection(std::string_view server);
+bool has_missed_connection(const CallOutcome& outcome);
 
 // A connection to one server that carries many calls at once. Connects when it is first needed, and
 // again after a failure. For the loop's thread.
@@ -89,6 +95,9 @@ class Channel : public CallChannel {
 
   // Ends the pause after a failed attempt. For a caller with a sign that the server is back.
   void connect_now();
+  // Ends the connection as if it were lost, looks the host up, and connects again. Not from within
+  // a callback of this channel.
+  void reconnect();
   bool connected() const;
   std::size_t calls_outstanding() const override;
   std::uint32_t last_xid() const override;

@@ -156,11 +156,7 @@ void Channel::Connection::watch_for_silence() {
 }
 
 void Channel::Connection::attempt_failed(const std::string& reason, const rpc_err& error) {
-  // No call is partly written here: no byte of the waiting calls was written.
-  for (PendingCall& call : calls_.take_before(UINT64_MAX)) {
-    output_.cancel(call.extent);
-    end_later(std::move(call.done), {CallOutcome::Kind::kNotSent, reason, error});
-  }
+  end_unsent({CallOutcome::Kind::kNotSent, reason, error});
   const std::int64_t doubled = options_.backoff_min.ns << std::min(failures_, kDoublingsMax);
   const std::int64_t longest = std::min(doubled, options_.backoff_max.ns);
   const auto shortened_by = static_cast<std::int64_t>(
@@ -185,6 +181,11 @@ void Channel::Connection::connect_now() {
   if (state_ == State::kIdle) connect();
 }
 
+void Channel::Connection::reconnect() {
+  if (state_ == State::kConnected) lose("this side has closed the connection", 0);
+  connect_now();
+}
+
 // A connection that ends soon, and before it has carried a reply, counts as a failed attempt.
 // Otherwise a server that accepts and closes connections would be called without pause.
 bool Channel::Connection::was_useful() const {
@@ -205,6 +206,7 @@ void Channel::Connection::lose(std::string_view what, int error) {
     return;
   }
   // No byte of the other calls was written, so they can wait for the next connection.
+  if (!options_.keeps_unsent_calls) end_unsent(missed_connection(name()));
   failures_ = 0;
   state_ = State::kIdle;
   if (options_.stay_connected || calls_.size() > 0) connect();
@@ -424,6 +426,14 @@ void Channel::Connection::end_due() {
   }
   arm_deadline();
   run_ended();
+}
+
+// Without a connection, no call is partly written.
+void Channel::Connection::end_unsent(const CallOutcome& outcome) {
+  for (PendingCall& call : calls_.take_before(UINT64_MAX)) {
+    output_.cancel(call.extent);
+    end_later(std::move(call.done), outcome);
+  }
 }
 
 void Channel::Connection::end_later(RawDone done, CallOutcome outcome) {

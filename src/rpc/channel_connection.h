@@ -39,6 +39,7 @@ class Channel::Connection final : public net::EventLoop::Handler {
   void close();
 
   void connect_now();
+  void reconnect();
   std::uint32_t last_xid() const { return calls_.last_xid(); }
   std::uint64_t connections_lost() const { return connections_lost_; }
   void set_state_listener(StateListener listener) { listener_ = std::move(listener); }
@@ -82,6 +83,7 @@ class Channel::Connection final : public net::EventLoop::Handler {
   // Ending calls.
   void arm_deadline();
   void end_due();
+  void end_unsent(const CallOutcome& outcome);
   void end_later(RawDone done, CallOutcome outcome);
   void run_ended();
   void run_ended_posted();
