@@ -26,6 +26,7 @@ namespace rkv::client {
 // at random. A server that failed is probed from time to time, and used again when it answers. With
 // ClientOptions::discover, the servers that REPLICAS names are added behind those given. With
 // ClientOptions::prefers_leader, writes and linearizable reads of keys go to the leader first.
+// Over TCP, a server of another cluster counts as failed (cluster_guard.h).
 //
 // Writes. Each write has an operation id, so that it is applied once even if it is sent several
 // times. It is therefore sent until there is an answer or its time is over. Then it ends as

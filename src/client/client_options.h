@@ -9,6 +9,7 @@
 namespace rkv::client {
 
 class HistoryRecorder;
+struct KnownCluster;
 
 // kSequential: the read sees every write that this client has seen so far, in any answer of any
 // server.
@@ -49,6 +50,8 @@ struct ClientOptions {
   // Gets a line for every operation; not owned. Null: nothing is recorded.
   HistoryRecorder* recorder = nullptr;
   std::uint64_t process = 0;  // number of this client in the history
+  // For clients that must mean the same cluster; not owned. Null: the client has its own.
+  KnownCluster* known = nullptr;
 };
 
 }  // namespace rkv::client

@@ -210,6 +210,29 @@ std::string describe_stopped_roles(const ReplicaStatus& status) {
   return fmt::format("--fail has stopped {} of replica {}", roles, status.replica.value);
 }
 
+ClusterId binding_cluster_of(const ReplicaStatus& status) {
+  return status.replication.starts_with("redis") ? ClusterId() : status.cluster;
+}
+
+std::string two_clusters_text(const std::string& one, const ClusterId& of_one,
+                              const std::string& other, const ClusterId& of_other) {
+  return fmt::format(
+      "two clusters answer: {} is of cluster {}, and {} of cluster {}; stop the wrong server, or "
+      "leave it out",
+      one, of_one.to_string(), other, of_other.to_string());
+}
+
+std::string why_two_clusters(const std::vector<StatusRow>& rows) {
+  const ReplicaStatus* first = nullptr;
+  for (const ReplicaStatus* status : answers_in(rows)) {
+    if (binding_cluster_of(*status) == ClusterId()) continue;
+    if (first == nullptr) first = status;
+    if (status->cluster == first->cluster) continue;
+    return two_clusters_text(first->server, first->cluster, status->server, status->cluster);
+  }
+  return {};
+}
+
 // Under paxos a majority with room is enough.
 std::string why_no_room(const std::vector<StatusRow>& rows) {
   std::size_t full = 0;
@@ -244,6 +267,9 @@ std::optional<SizeReport> size_report_of(const std::vector<StatusRow>& rows) {
 
 Verdict judge_cluster(const std::vector<StatusRow>& rows, const Status& read,
                       const std::vector<ReplicaId>& without_vote) {
+  if (std::string two = why_two_clusters(rows); !two.empty()) {
+    return {Verdict::Writes::kFail, std::move(two)};
+  }
   if (!read.ok()) return {Verdict::Writes::kFail, "no replica answers reads now: " + read.reason()};
   const std::vector<StatusRow> voters = without(rows, without_vote);
   const Answers answers = answers_in(voters);

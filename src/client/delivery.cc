@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "client/outcome.h"
+#include "rpc/channel.h"
 
 namespace rkv::client {
 namespace {
@@ -25,10 +26,13 @@ constexpr Duration kAnswerTimeout = seconds(2);
 constexpr int kAnswerTimeoutDoublingsMax = 8;
 // A busy server is asked this many times before the next one is.
 constexpr int kBusyInARowMax = 3;
+// After this many connections have ended before an operation was sent, that is a failure.
+constexpr int kMissedConnectionsMax = 3;
 
 ServerPoolOptions pool_options(const ClientOptions& options) {
   ServerPoolOptions result;
   result.discover = options.discover;
+  result.known = options.known;
   result.connect_timeout = std::min(kConnectTimeoutMax, options.timeout);
   return result;
 }
@@ -88,27 +92,80 @@ void Delivery::send(Operation& operation) {
   }
   operation.tried.push_back(*server);
   operation.is_at_leader = finder_ && operation.wants_leader() && finder_->sent(*server);
+  send_if_trusted(operation, *server);
+}
+
+// A read goes out right behind the question for the cluster, which so costs no round trip. A write
+// and a watch wait for its answer.
+void Delivery::send_if_trusted(Operation& operation, ServerPool::Index server) {
+  ClusterGuard& guard = pool_->guard();
+  const TimePoint until = answer_deadline(operation);
+  const bool is_tcp = target_.transport() == net::Transport::kTcp;
+  if (guard.is_on() || (operation.options.wants_cluster && is_tcp)) guard.identify(server, until);
+  const bool is_read = !operation.can_end_in_doubt() && operation.wait == Duration();
+  if (guard.trusts(server) || (is_read && guard.cluster(server) == ClusterId())) {
+    return send_to(operation, server, until);
+  }
+  guard.check(server, until, [this, &operation, server](const rpc::CallOutcome& checked) {
+    if (!checked.answered()) return distrusted(operation, server, checked);
+    operation.is_canceled ? send(operation)
+                          : send_to(operation, server, answer_deadline(operation));
+  });
+}
+
+void Delivery::send_to(Operation& operation, ServerPool::Index server, TimePoint until) {
   const OperationId id =
       operation.effect == Effect::kWrites ? ids_.id_of(operation.sequence) : OperationId{};
   const bool is_sequential = operation.effect == Effect::kReads &&
                              operation.options.consistency == Consistency::kSequential;
   const Position seen = is_sequential || ids_.tell_seen() ? seen_ : 0;
-  const TimePoint until = answer_deadline(operation);
-  if (operation.options.wants_cluster) pool_->identify(*server, until);
-  rpc::CallChannel& channel = pool_->channel(*server);
+  rpc::CallChannel& channel = pool_->channel(server);
   operation.is_large =
       options_.is_large && (!channel.has_refused(KV_V2) || !operation.over_plain_bounds.ok());
-  operation.send(channel, id, seen, until,
-                 [this, seen, &operation, index = *server](const rpc::CallOutcome& outcome,
-                                                           const Operation::Answer& answer) {
-                   // Redis has lost what this client has seen. It goes on from the store's
-                   // position, which may be lower: a former primary counts on its own.
-                   const bool is_loss = answer.status.code() == StatusCode::kRevisionGone &&
-                                        !operation.reads_history;
-                   if (is_loss && answer.position != 0 && seen == seen_) seen_ = answer.position;
-                   copy_ended(operation, index, outcome, answer);
-                 });
-  if (operation.tag != 0) operation.sent = {*server, channel.last_xid()};
+  operation.send(
+      channel, id, seen, until,
+      [this, seen, &operation, server](const rpc::CallOutcome& outcome,
+                                       const Operation::Answer& answer) {
+        if (outcome.answered() && !operation.can_end_in_doubt() && !pool_->guard().trusts(server)) {
+          return judge_answer(operation, server, answer);
+        }
+        // Redis has lost what this client has seen. It goes on from the store's
+        // position, which may be lower: a former primary counts on its own.
+        const bool is_loss =
+            answer.status.code() == StatusCode::kRevisionGone && !operation.reads_history;
+        if (is_loss && answer.position != 0 && seen == seen_) seen_ = answer.position;
+        copy_ended(operation, server, outcome, answer);
+      });
+  if (operation.tag != 0) operation.sent = {server, channel.last_xid()};
+}
+
+// The answer counts only if its server turns out to be of the right cluster.
+void Delivery::judge_answer(Operation& read, ServerPool::Index server,
+                            const Operation::Answer& answer) {
+  read.sent.reset();
+  pool_->guard().check(server, answer_deadline(read),
+                       [this, &read, server, answer](const rpc::CallOutcome& checked) {
+                         checked.answered() ? copy_ended(read, server, checked, answer)
+                                            : distrusted(read, server, checked);
+                       });
+}
+
+void Delivery::distrusted(Operation& operation, ServerPool::Index server,
+                          const rpc::CallOutcome& outcome) {
+  if (!is_closing_ && pool_->guard().is_torn() && pool_->guard().cluster(server) != ClusterId()) {
+    // Each other server would be refused for the same reason.
+    operation.reasons.clear();
+    operation.tried.clear();
+    for (ServerPool::Index i = 0; i < pool_->size(); ++i) operation.tried.push_back(i);
+  }
+  copy_ended(operation, server, outcome, {});
+}
+
+// The latest copy does not count as a try of this server.
+void Delivery::send_again(Operation& operation, ServerPool::Index server) {
+  operation.tried.pop_back();
+  operation.first_server = pool_->name(server);
+  send(operation);
 }
 
 // True if a write cannot have been applied, every server has been tried, and a copy that is sent
@@ -174,6 +231,10 @@ void Delivery::copy_ended(Operation& operation, ServerPool::Index server,
     finder_->ended(operation.is_at_leader);
     if (outcome.answered()) finder_->answered(server);
   }
+  if (rpc::has_missed_connection(outcome) &&
+      ++operation.missed_connections <= kMissedConnectionsMax) {
+    return send_again(operation, server);
+  }
   if (operation.is_large && outcome.error.re_status == RPC_PROGVERSMISMATCH) {
     return fall_back(operation, server);
   }
@@ -181,10 +242,7 @@ void Delivery::copy_ended(Operation& operation, ServerPool::Index server,
   if (!std::exchange(operation.is_for_older_server, false) && is_older &&
       operation.can_forgo_extension) {
     operation.is_for_older_server = true;
-    operation.tried.pop_back();
-    operation.first_server = pool_->name(server);
-    send(operation);
-    return;
+    return send_again(operation, server);
   }
   const bool lacks_features =
       operation.needs_features && (is_older || outcome.error.re_status == RPC_PROCUNAVAIL);
@@ -210,11 +268,7 @@ void Delivery::copy_ended(Operation& operation, ServerPool::Index server,
 // The server lacks version 2. A cluster with such a member has nothing over kPlainBounds.
 void Delivery::fall_back(Operation& operation, ServerPool::Index server) {
   const Status& refusal = operation.over_plain_bounds;
-  if (refusal.ok()) {
-    operation.tried.pop_back();
-    operation.first_server = pool_->name(server);
-    return send(operation);
-  }
+  if (refusal.ok()) return send_again(operation, server);
   const std::string reason =
       refusal.reason() + " (" + pool_->name(server) + " runs a version before 0.3.0)";
   operation.answerer = {};
@@ -257,7 +311,8 @@ void Delivery::go_on_in_doubt(Operation& operation) {
 void Delivery::answered(Operation& operation, ServerPool::Index server,
                         const Operation::Answer& answer) {
   const StatusCode code = answer.status.code();
-  operation.answerer = {pool_->name(server), pool_->replica(server), pool_->cluster(server)};
+  operation.answerer = {pool_->name(server), pool_->replica(server),
+                        pool_->guard().cluster(server)};
   // Events of an unknown cluster are of no use, so the call is repeated as after kBusy.
   const bool lacks_cluster = operation.options.wants_cluster && operation.reads_history &&
                              operation.answerer.cluster == ClusterId() &&

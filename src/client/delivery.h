@@ -63,6 +63,11 @@ class Delivery {
 
  private:
   std::optional<ServerPool::Index> choose_server(Operation& operation);
+  void send_if_trusted(Operation& operation, ServerPool::Index server);
+  void send_to(Operation& operation, ServerPool::Index server, TimePoint until);
+  void judge_answer(Operation& read, ServerPool::Index server, const Operation::Answer& answer);
+  void distrusted(Operation& operation, ServerPool::Index server, const rpc::CallOutcome& outcome);
+  void send_again(Operation& operation, ServerPool::Index server);
   bool would_end_in_doubt(const Operation& operation) const;
   TimePoint answer_deadline(const Operation& operation) const;
   void pause(Operation& operation);

@@ -113,6 +113,7 @@ class Operation : public Traits {
   bool is_at_leader = false;             // its copy under way, for the LeaderFinder
   bool was_busy = false;                 // the latest failure was kBusy
   int busy_in_a_row = 0;                 // at the same server
+  int missed_connections = 0;            // copies that were not sent because a connection had ended
   int pauses = 0;                        // number of pauses so far before it was sent again
   int rounds = 0;                        // number of times that all servers have been tried
   Answerer answerer;                     // server of the latest answer

@@ -5,6 +5,7 @@
 
 #include "client/client_id.h"
 #include "client/procedures.h"
+#include "rpc/channel.h"
 
 namespace rkv::client {
 namespace {
@@ -22,12 +23,16 @@ ServerPool::ServerPool(net::EventLoop& loop, Target target, const ServerPoolOpti
       target_(std::move(target)),
       given_(target_.servers().size()),
       resolver_(loop),
-      random_(draw_client_id()) {
+      random_(draw_client_id()),
+      known_(options.known != nullptr ? *options.known : own_known_),
+      guard_(loop, *this, known_,
+             target_.transport() == net::Transport::kTcp && (given_ > 1 || options.discover)) {
   for (const Server& server : target_.servers()) add(server);
 }
 
 ServerPool::~ServerPool() {
   is_closing_ = true;
+  guard_.close();
   for (const auto& entry : entries_) {
     loop_.cancel_timer(entry->probe_timer);
     loop_.cancel_timer(entry->learn_timer);
@@ -83,39 +88,34 @@ std::optional<ServerPool::Index> ServerPool::find(const ReplicaAddress& replica,
 
 // The callbacks of the calls may open a new channel.
 void ServerPool::hang_up(Index index) {
-  entries_[index]->cluster = {};
+  guard_.forget(index);
   std::exchange(entries_[index]->channel, nullptr).reset();
 }
 
 rpc::CallChannel& ServerPool::channel(Index index) {
   Entry& entry = *entries_[index];
   if (!entry.channel) {
-    entry.channel =
-        target_.open_channel(entry.server, options_.connect_timeout, loop_, resolver_, logger_);
+    // The next connection may lead to another cluster, so the guard must see it before any call.
+    entry.channel = target_.open_channel(entry.server, options_.connect_timeout, loop_, resolver_,
+                                         logger_, !guard_.is_on());
   }
   return *entry.channel;
 }
 
-void ServerPool::identify(Index index, TimePoint until) {
-  if (target_.transport() == net::Transport::kUdp || cluster(index) != ClusterId() ||
-      std::exchange(entries_[index]->is_identifying, true)) {
-    return;
+std::vector<std::unique_ptr<rpc::CallChannel>> ServerPool::open_further_channels() {
+  std::vector<std::unique_ptr<rpc::CallChannel>> channels;
+  channels.reserve(entries_.size());
+  for (const auto& entry : entries_) {
+    channels.push_back(
+        target_.open_channel(entry->server, options_.connect_timeout, loop_, resolver_, logger_));
   }
-  Call<AskStatus>::send(
-      channel(index), {}, {}, until,
-      [this, index](const rpc::CallOutcome& /*outcome*/, const Result<ReplicaStatus>& status) {
-        Entry& entry = *entries_[index];
-        entry.is_identifying = false;
-        if (!status.ok()) return;
-        entry.cluster = status.value().cluster;
-        entry.cluster_known_at = entry.channel->connections_lost();
-      });
+  return channels;
 }
 
-ClusterId ServerPool::cluster(Index index) const {
-  const Entry& entry = *entries_[index];
-  const bool is_same = entry.channel && entry.channel->connections_lost() == entry.cluster_known_at;
-  return is_same ? entry.cluster : ClusterId();
+void ServerPool::learn_known(Index in_use) {
+  for (const Server& server : known_.learnt) {
+    if (!find(server.name())) learn(server, {}, in_use);
+  }
 }
 
 void ServerPool::answered(Index index) {
@@ -166,10 +166,13 @@ Duration ServerPool::jittered(Duration duration) {
 // The answer also shows that the server works again.
 void ServerPool::ask(Index index, bool is_probe) {
   entries_[index]->is_asking = true;
+  const TimePoint until = net::EventLoop::read_clock() + kAskTimeout;
+  if (guard_.is_on()) guard_.identify(index, until);
   Call<AskReplicas>::send(
-      channel(index), {}, {}, net::EventLoop::read_clock() + kAskTimeout,
+      channel(index), {}, {}, until,
       [this, index, is_probe](const rpc::CallOutcome& outcome, const Result<ReplicaList>& list) {
         if (is_closing_) return;
+        if (rpc::has_missed_connection(outcome)) return ask(index, is_probe);
         Entry& entry = *entries_[index];
         entry.is_asking = false;
         if (!outcome.answered()) {
@@ -177,8 +180,9 @@ void ServerPool::ask(Index index, bool is_probe) {
           if (entry.has_failed && is_probe) failed(index);
           return;
         }
-        entry.ask_after = net::EventLoop::read_clock() + options_.ask_again;
         if (is_probe) entry.has_failed = false;
+        if (known_.id != ClusterId() ? !guard_.trusts(index) : guard_.is_torn()) return;
+        entry.ask_after = net::EventLoop::read_clock() + options_.ask_again;
         if (list.ok()) take_replicas(index, list.value());
       });
 }
@@ -192,6 +196,10 @@ void ServerPool::take_replicas(Index index, const ReplicaList& list) {
     const bool is_answering = replica.id == list.self && entries_[index]->is_listed;
     if (is_answering || is_known(replica)) continue;
     learn({replica.host, replica.client_port}, replica.id, index);
+  }
+  known_.learnt.clear();
+  for (Index i = given_; i < entries_.size(); ++i) {
+    if (entries_[i]->is_listed) known_.learnt.push_back(entries_[i]->server);
   }
 }
 
@@ -233,6 +241,7 @@ void ServerPool::learn(Server server, ReplicaId replica, Index answering) {
     if (entry.is_listed || i == answering || !is_idle) continue;
     loop_.cancel_timer(entry.probe_timer);
     loop_.cancel_timer(entry.learn_timer);
+    guard_.forget(i);
     entry = Entry();
     entry.name = server.name();
     entry.server = std::move(server);

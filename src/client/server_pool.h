@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/random.h"
 #include "base/time.h"
+#include "client/cluster_guard.h"
 #include "client/results.h"
 #include "client/server.h"
 #include "client/target.h"
@@ -28,6 +29,7 @@ struct ServerPoolOptions {
   Duration probe_max = seconds(15);  // the longest pause; each one is shortened at random by up to
                                      // half
   Duration ask_again = seconds(10);  // a server in use is asked for its replicas this often
+  KnownCluster* known = nullptr;     // see ClientOptions
 };
 
 // The servers of one client, with a channel to each, in the order in which they are to be used:
@@ -68,11 +70,11 @@ class ServerPool {
   // 0: not known.
   ReplicaId replica(Index index) const { return entries_[index]->replica; }
 
-  // Asks a server for its cluster, unless that is known for the present connection. A call that is
-  // sent right after this is answered after it. Does nothing over UDP.
-  void identify(Index index, TimePoint until);
-  // The cluster at the other end of the present connection; all 0: not known.
-  ClusterId cluster(Index index) const;
+  ClusterGuard& guard() { return guard_; }
+  // Adds the servers that other clients of the KnownCluster have learnt. `in_use` keeps its place.
+  void learn_known(Index in_use);
+  // A new channel to each server. They must not outlive the pool.
+  std::vector<std::unique_ptr<rpc::CallChannel>> open_further_channels();
 
   // These three report the result of a call. answered(): the server answered, with any status. A
   // little later it is asked for its replicas, unless it was asked lately and no server has failed
@@ -92,9 +94,6 @@ class ServerPool {
     std::string name;
     std::unique_ptr<rpc::CallChannel> channel;  // null until it is first needed
     ReplicaId replica;
-    ClusterId cluster;
-    std::uint64_t cluster_known_at = 0;  // CallChannel::connections_lost() when it was named
-    bool is_identifying = false;
     bool is_listed = true;   // it was given, or the newest answer names it
     bool is_asking = false;  // it is being asked for its replicas, or will be in a moment
     TimePoint ask_after;     // it need not be asked before
@@ -122,6 +121,9 @@ class ServerPool {
   Random random_;
   bool is_closing_ = false;
   std::vector<std::unique_ptr<Entry>> entries_;
+  KnownCluster own_known_;
+  KnownCluster& known_;
+  ClusterGuard guard_;
 };
 
 }  // namespace rkv::client

@@ -53,14 +53,15 @@ Target Target::over_tcp() const { return {servers_, net::Transport::kTcp, tls_};
 std::unique_ptr<rpc::CallChannel> Target::open_channel(const Server& server,
                                                        Duration connect_timeout,
                                                        net::EventLoop& loop,
-                                                       net::Resolver& resolver,
-                                                       Logger& logger) const {
+                                                       net::Resolver& resolver, Logger& logger,
+                                                       bool keeps_unsent_calls) const {
   if (transport_ == net::Transport::kUdp) {
     return std::make_unique<rpc::DatagramChannel>(loop, resolver, server.host, server.port,
                                                   rpc::DatagramChannelOptions());
   }
   rpc::ChannelOptions options;
   options.connect_timeout = connect_timeout;
+  options.keeps_unsent_calls = keeps_unsent_calls;
   if (tls_ != nullptr) options.tls = {net::TlsMode::kRequire, tls_, KV_PROG, KV_V1};
   return std::make_unique<rpc::Channel>(loop, resolver, logger, server.host, server.port, options);
 }

@@ -52,7 +52,8 @@ class Target {
   // A channel to the client port of a server. The last three arguments must outlive it.
   std::unique_ptr<rpc::CallChannel> open_channel(const Server& server, Duration connect_timeout,
                                                  net::EventLoop& loop, net::Resolver& resolver,
-                                                 Logger& logger) const;
+                                                 Logger& logger,
+                                                 bool keeps_unsent_calls = true) const;
 
  private:
   std::vector<Server> servers_;

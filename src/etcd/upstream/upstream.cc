@@ -12,9 +12,11 @@ Upstream::Upstream(Environment& environment, std::function<void()> on_new_cluste
       logger_(environment.logger()),
       on_new_cluster_(std::move(on_new_cluster)),
       news_timer_(timers_),
-      clients_{environment.make_client({.prefers_leader = true}), environment.make_client({}),
-               environment.make_client({.operations_max = 3 * MemoryBudget::kWatchesMax}),
-               environment.make_client({})} {}
+      clients_{environment.make_client({.prefers_leader = true, .known = &known_}),
+               environment.make_client({.known = &known_}),
+               environment.make_client(
+                   {.operations_max = 3 * MemoryBudget::kWatchesMax, .known = &known_}),
+               environment.make_client({.known = &known_})} {}
 
 void Upstream::on_answer(const ClusterView::Mark& mark, Position bound, client::Outcome& outcome) {
   check(mark, outcome.position, outcome.status.ok() && outcome.position < bound, outcome);

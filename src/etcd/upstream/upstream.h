@@ -11,6 +11,7 @@
 
 #include "base/log.h"
 #include "base/repeated_lines.h"
+#include "client/known_cluster.h"
 #include "env/timer.h"
 #include "etcd/proto/errors.h"
 #include "etcd/upstream/cluster_view.h"
@@ -71,6 +72,7 @@ class Upstream {
   const std::function<void()> on_new_cluster_;
   env::Timer news_timer_;
   ClusterView view_;
+  client::KnownCluster known_;  // of all channels, so that an idle one stays with the others
   RepeatedLines warnings_;
   std::uint64_t last_tag_ = 0;
   bool is_advancing_ = false;

@@ -185,12 +185,24 @@ Status try_to_write(Options options, Session& session) {
   });
 }
 
+// Asks only the servers that were named, so a probe of one replica does not wait for the others.
+Status check_one_cluster(const client::Target& target, Duration timeout) {
+  constexpr Duration kTimeMax = milliseconds(500);
+  if (target.servers().size() == 1) return {};
+  std::vector<StatusRow> rows;
+  for (auto& each : ask_each(target, client::AskStatus(), std::min(timeout, kTimeMax))) {
+    rows.push_back({{}, {}, std::move(each)});
+  }
+  const std::string why = why_two_clusters(rows);
+  return why.empty() ? Status() : Status::unavailable(why);
+}
+
 // Says how many replicas did not answer.
 ExitStatus exit_status_after(const std::vector<StatusRow>& rows,
                              const std::vector<StatusRow>& judged, const Status& read) {
   const auto failed = std::count_if(rows.begin(), rows.end(),
                                     [](const StatusRow& row) { return !row.status.ok(); });
-  if (failed == 0) return read.ok() ? kExitOk : kExitUnavailable;
+  if (failed == 0) return read.ok() && why_two_clusters(rows).empty() ? kExitOk : kExitUnavailable;
   write_error(fmt::format("status: {} of {} replicas did not answer", failed, rows.size()));
   if (const std::size_t hidden = rows.size() - judged.size(); hidden > 0) {
     write_error(fmt::format(
@@ -226,6 +238,10 @@ ExitStatus run_status(const Options& options, Session& session) {
   const auto recent = [&] {
     return ask_recent(rows, cluster.target, std::min(options.timeout, kTrialTime));
   };
+  const bool has_verdict = !options.events && options.format != OutputFormat::kJson;
+  if (const std::string two = why_two_clusters(rows); !two.empty() && !has_verdict) {
+    write_error("status: " + two);
+  }
   if (options.events) {
     write_output(describe_events(recent(), options.format));
     return exit_status_after(rows, judged, Status());
@@ -256,7 +272,8 @@ ExitStatus run_health(const Options& options, Session& session) {
   if (const Result<const Cluster*> named = session.cluster(); !named.ok()) {
     return report("health", named.status());
   }
-  const Status read = try_to_read(options, session);
+  Status read = try_to_read(options, session);
+  if (read.ok()) read = check_one_cluster(session.cluster().value()->target, options.timeout);
   if (read.code() == StatusCode::kDenied) return report("health", read);
   if (!read.ok()) {
     write_error("health: " + read.reason());

@@ -98,13 +98,14 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
 
   void an_expired_write_needs_a_new_id_unless_a_copy_may_have_run() {
     ids_.open({1, true});
-    Delivery delivery(loop_, both(), options(), ids_, *this);
+    Delivery delivery(loop_, over_tcp({first_.address()}), options(), ids_, *this);
     FakeOperation single(Effect::kWrites);
     send(delivery, single);
     single.answer(failing(StatusCode::kExpired));
     FakeOperation repeated(Effect::kWrites);
     send(delivery, repeated);
     repeated.fail(CallKind::kUnknown);
+    loop_.run_until([&] { return repeated.copies().size() == 2; }, kNever);
     repeated.answer(failing(StatusCode::kExpired));
     CPPUNIT_ASSERT_EQUAL(std::size_t{2}, events_.size());
     CPPUNIT_ASSERT_EQUAL(std::string("expired"), events_[0]);
@@ -112,7 +113,7 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
   }
 
   void an_expired_write_over_udp_has_ended() {
-    Delivery delivery(loop_, over_udp(both().servers()), options(), ids_, *this);
+    Delivery delivery(loop_, both(), options(), ids_, *this);
     FakeOperation write(Effect::kWrites);
     send(delivery, write);
     write.answer(failing(StatusCode::kExpired));
@@ -152,7 +153,8 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
     if (operation.effect == Effect::kWrites) operation.sequence = ids_.begin();
     delivery.send(operation);
   }
-  Target both() const { return over_tcp({first_.address(), second_.address()}); }
+  // Over TCP, each of several servers would have to name its cluster.
+  Target both() const { return over_udp({first_.address(), second_.address()}); }
   static Names servers_of(const FakeOperation& operation) {
     Names servers;
     servers.reserve(operation.copies().size());

@@ -187,9 +187,14 @@ class FakeReplica::State {
         svc_freeargs(transport, (xdrproc_t)xdr_kv_change_members_args, &args);
         break;
       }
-      default:
+      default: {
+        kv_status_args args{};
+        const bool is_status = request->rq_proc == STATUS &&
+                               svc_getargs(transport, (xdrproc_t)xdr_kv_status_args, &args);
         call.what = "status";
+        if (is_status && args.state_hash == FALSE) call.value = "plain";
         break;
+      }
     }
     const Reaction reaction = next_reaction(call);
     react(reaction, std::move(call), rpc::ReplyToken(request));
@@ -231,7 +236,9 @@ class FakeReplica::State {
     }
     if (call.what == "status") {
       ++questions_[call.what];
-      return afterwards_.kind == Reaction::Kind::kHold ? afterwards_ : Reaction{};
+      // A client asks for the plain one on each new connection.
+      const bool is_held = afterwards_.kind == Reaction::Kind::kHold && call.value != "plain";
+      return is_held ? afterwards_ : Reaction{};
     }
     calls_.push_back(call);
     called_.notify_all();
