@@ -21,6 +21,18 @@ constexpr const char* kSecurityProblemsHelp =
 constexpr std::uint64_t kCertificatesNotReloaded = 1;
 constexpr std::uint64_t kRulesNotReloaded = 2;
 constexpr std::uint64_t kRevocationNeedsCare = 4;
+// The options that a new member needs too, as the sum of the bits below. Release 0.3.0 lacks it.
+constexpr const char* kTlsOptionsCounter = "tls_options";
+constexpr const char* kTlsOptionsHelp =
+    "the sum of 1: --tls require, 2: --peer-tls require, 4: --one-root, 8: --peer-any-address, 16: "
+    "--client-cert require, 32: --crl, 64: --peer-crl";
+constexpr std::uint64_t kWithTlsRequired = 1;
+constexpr std::uint64_t kWithPeerTlsRequired = 2;
+constexpr std::uint64_t kWithOneRoot = 4;
+constexpr std::uint64_t kWithAnyPeerAddress = 8;
+constexpr std::uint64_t kWithClientCertificate = 16;
+constexpr std::uint64_t kWithCrl = 32;
+constexpr std::uint64_t kWithPeerCrl = 64;
 
 // A certificate that expires sooner gets a warning.
 constexpr std::uint64_t kSecondsPerDay = 24 * 3600;

@@ -20,6 +20,7 @@
 #include "http/probes.h"
 #include "net/descriptor_budget.h"
 #include "net/files.h"
+#include "net/own_name.h"
 #include "posix/memory_allowed.h"
 
 namespace rkv::etcd {
@@ -89,6 +90,9 @@ po::options_description describe_gateway_options() {
                                : value->value_name(each.value_name);
     all.add_options()(each.names, value, each.help);
   }
+  all.add_options()("check", po::bool_switch(),
+                    "do not serve, but test the options, certificates, rules and users. It opens "
+                    "no port, and calls no replica");
   all.add_options()("help,h", "print this text")("version", "print the version");
   return all;
 }
@@ -242,6 +246,7 @@ Result<GatewayOptions> read_gateway_options(int argument_count, const char* cons
   GatewayOptions options;
   options.text = all.value().text;
   if (!options.text.empty()) return options;
+  options.checks = all.value().values["check"].as<bool>();
   Result<Given> read = given_options(all.value());
   if (!read.ok()) return read.status();
   Given& given = read.value();
@@ -258,6 +263,25 @@ Result<GatewayOptions> read_gateway_options(int argument_count, const char* cons
     if (!status.ok()) return status;
   }
   return options;
+}
+
+Result<std::string> check_gateway_setup(const GatewayOptions& options) {
+  std::string fine = "ok: options";
+  if (const auto own = options.client_tls.context()) {
+    const auto is_named = [&own](const std::string& url) {
+      const auto at = net::split_host_port(url.substr(url.find("//") + 2), kEtcdPort);
+      return at.ok() &&
+             net::TlsPeer{.names = own->names(), .protocol = {}}.is_named(at.value().host);
+    };
+    if (std::ranges::none_of(options.advertised.urls, is_named)) {
+      const Status named = net::check_own_name("--tls-cert", *own, options.listen);
+      if (!named.ok()) return named;
+    }
+    fine += ", certificate (" + net::list_of_names(own->names()) + ")";
+  }
+  if (options.rkvd_tls.context() != nullptr) fine += ", certificates towards rkvd";
+  if (options.auth.rules() != nullptr) fine += ", access rules";
+  return options.auth.users().empty() ? fine : fine + ", users";
 }
 
 std::string fit_port_limits(std::uint64_t descriptors, GatewayOptions& options) {

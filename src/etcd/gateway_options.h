@@ -19,6 +19,7 @@ namespace rkv::etcd {
 // The options of rkv-etcd.
 struct GatewayOptions {
   std::string text;  // not empty: --help or --version; it is to be printed, and nothing else is set
+  bool checks = false;  // --check
   std::vector<client::Server> servers;
   std::vector<net::ListenAddress> listen;
   Advertised advertised;
@@ -37,6 +38,10 @@ struct GatewayOptions {
 // Looks up the host to listen at. A failure has a reason that names the option.
 Result<GatewayOptions> read_gateway_options(int argument_count, const char* const* arguments,
                                             const char* const* environment);
+
+// The rest of --check: fails unless --tls-cert names a host of --listen or --advertise. Returns a
+// line that says what is fine.
+Result<std::string> check_gateway_setup(const GatewayOptions& options);
 
 // Lowers the limits of both ports until they leave a reserve of the process's `descriptors`.
 // Returns a line for the log if it has lowered one.

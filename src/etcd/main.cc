@@ -43,6 +43,42 @@ client::Target target_of(const GatewayOptions& options) {
   return {options.servers, net::Transport::kTcp, options.rkvd_tls.context()};
 }
 
+void warn_of_open_port(const GatewayOptions& options, Logger& logger) {
+  const auto clients = options.client_tls.context();
+  const bool has_roots = clients != nullptr && clients->has_roots();
+  const access::AccessRules* const rules = options.auth.rules();
+  if (clients == nullptr && !options.auth.users().empty()) {
+    logger.warning("without --tls-cert, passwords and tokens cross the network as plain text");
+  }
+  if (rules != nullptr && rules->has_names() && !has_roots) {
+    logger.warning("the 'name' and 'cn' lines of --access match nobody without --tls-ca");
+  }
+  const bool checks_clients = has_roots || rules != nullptr;
+  if (checks_clients || options.rkvd_tls.context() == nullptr ||
+      net::is_loopback(options.listen.front().address)) {
+    return;
+  }
+  logger.warning("without --tls-ca, whoever reaches this gateway has its rights at rkvd");
+}
+
+void warn_of_expiry(const net::TlsContexts& side, Logger& logger) {
+  if (const auto warning = side.revocation_warning()) logger.warning("{}", *warning);
+  const std::optional<std::string> left = side.short_time_left();
+  if (!left) return;
+  logger.warning("a certificate of {} has {}; replace it, and send SIGHUP", side.owner(),
+                 side.seconds_left() == 0 ? "expired" : *left);
+}
+
+int run_check(const GatewayOptions& options) {
+  const Result<std::string> fine = check_gateway_setup(options);
+  if (!fine.ok()) return refuse(fine.status(), kExitUsage);
+  const std::unique_ptr<Logger> logger = posix::make_stderr_logger(options.log_level);
+  warn_of_open_port(options, *logger);
+  warn_of_expiry(options.client_tls, *logger);
+  warn_of_expiry(options.rkvd_tls, *logger);
+  return std::puts(fine.value().c_str()) < 0 ? kExitFailure : 0;
+}
+
 // The parts of the running program.
 class Program final : public net::EventLoop::Handler {
  public:
@@ -58,7 +94,7 @@ class Program final : public net::EventLoop::Handler {
                 options.client_tls.context()) {
     loop_.watch(signals_, EPOLLIN, this);
     add_metrics();
-    warn_of_open_port();
+    warn_of_open_port(options_, *logger_);
     check_certificates();
   }
   ~Program() override {
@@ -99,7 +135,7 @@ class Program final : public net::EventLoop::Handler {
     is_told_to_stop_ |= signal == SIGTERM || signal == SIGINT;
     if (signal != SIGHUP) return;
     for (net::TlsContexts* const side : {&options_.client_tls, &options_.rkvd_tls}) {
-      if (side->reload(*logger_)) warn_of_expiry(*side);
+      if (side->reload(*logger_)) warn_of_expiry(*side, *logger_);
     }
     options_.auth.reload(*logger_);
     gateway_.on_new_rules();
@@ -162,35 +198,9 @@ class Program final : public net::EventLoop::Handler {
     if (!status.ok()) logger_->error("{}", status.reason());
   }
 
-  void warn_of_open_port() {
-    const auto clients = options_.client_tls.context();
-    const bool has_roots = clients != nullptr && clients->has_roots();
-    const access::AccessRules* const rules = options_.auth.rules();
-    if (clients == nullptr && !options_.auth.users().empty()) {
-      logger_->warning("without --tls-cert, passwords and tokens cross the network as plain text");
-    }
-    if (rules != nullptr && rules->has_names() && !has_roots) {
-      logger_->warning("the 'name' and 'cn' lines of --access match nobody without --tls-ca");
-    }
-    const bool checks_clients = has_roots || rules != nullptr;
-    if (checks_clients || options_.rkvd_tls.context() == nullptr ||
-        net::is_loopback(options_.listen.front().address)) {
-      return;
-    }
-    logger_->warning("without --tls-ca, whoever reaches this gateway has its rights at rkvd");
-  }
-
-  void warn_of_expiry(const net::TlsContexts& side) {
-    if (const auto warning = side.revocation_warning()) logger_->warning("{}", *warning);
-    const std::optional<std::string> left = side.short_time_left();
-    if (!left) return;
-    logger_->warning("a certificate of {} has {}; replace it, and send SIGHUP", side.owner(),
-                     side.seconds_left() == 0 ? "expired" : *left);
-  }
-
   void check_certificates() {
-    warn_of_expiry(options_.client_tls);
-    warn_of_expiry(options_.rkvd_tls);
+    warn_of_expiry(options_.client_tls, *logger_);
+    warn_of_expiry(options_.rkvd_tls, *logger_);
     expiry_timer_ =
         loop_.add_timer(loop_.now() + kExpiryWarningInterval, [this] { check_certificates(); });
   }
@@ -228,6 +238,7 @@ int run_gateway(int argument_count, const char* const* arguments, const char* co
   if (!options.value().text.empty()) {
     return std::fputs(options.value().text.c_str(), stdout) < 0 ? kExitFailure : 0;
   }
+  if (options.value().checks) return run_check(options.value());
   Result<posix::ServiceManager> manager = posix::ServiceManager::take_environment();
   if (!manager.ok()) return refuse(manager.status(), kExitFailure);
   const std::string lowered = fit_port_limits(posix::raise_descriptor_limit(), options.value());

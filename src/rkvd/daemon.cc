@@ -10,12 +10,12 @@
 #include "base/failpoint.h"
 #include "base/security_counters.h"
 #include "datadir/open.h"
-#include "net/files.h"
 #include "posix/memory_allowed.h"
 #include "posix/system.h"
 #include "rkvd/daemon_redis_options.h"
 #include "rkvd/gateway_node.h"
 #include "rkvd/replica_node.h"
+#include "rkvd/setup.h"
 
 namespace rkv::daemon {
 namespace {
@@ -25,32 +25,6 @@ constexpr Duration kClosingTime = milliseconds(200);
 // A stop waits this long for the log, because the last save of the state needs a durable one.
 constexpr Duration kLastSyncTimeMax = seconds(2);
 constexpr Duration kSilence = milliseconds(100);
-
-Result<std::vector<ReplicaAddress>> replicas_of(const Options& options) {
-  if (options.replicas_file.empty()) {
-    return std::vector<ReplicaAddress>{{ReplicaId{options.id.value_or(1)}, kSingleHost}};
-  }
-  return net::read_replicas_file(options.replicas_file);
-}
-
-Status check_own_id(const Options& options, const std::vector<ReplicaAddress>& replicas) {
-  if (options.replicas_file.empty()) return {};
-  if (!options.id) return Status::invalid("--id N is missing: which replica of the file this is");
-  for (const ReplicaAddress& replica : replicas) {
-    if (replica.id.value == *options.id) return {};
-  }
-  return Status::invalid(options.replicas_file + ": there is no replica " +
-                         std::to_string(*options.id) + " (--id) in it");
-}
-
-Status check_coordinator(const Options& options, const std::vector<ReplicaAddress>& replicas) {
-  if (options.replicas_file.empty() || !options.coordinator) return {};
-  for (const ReplicaAddress& replica : replicas) {
-    if (replica.id.value == *options.coordinator) return {};
-  }
-  return Status::invalid(options.replicas_file + ": there is no replica " +
-                         std::to_string(*options.coordinator) + " (--coordinator) in it");
-}
 
 }  // namespace
 
@@ -80,21 +54,14 @@ class Daemon::SignalHandler final : public net::EventLoop::Handler {
 
 Result<std::unique_ptr<Daemon>> Daemon::start(const Options& options, Logger& logger,
                                               posix::ServiceManager& manager) {
-  Result<std::vector<ReplicaAddress>> replicas = replicas_of(options);
-  if (!replicas.ok()) return replicas.status();
-  Status status = check_coordinator(options, replicas.value());
-  if (status.ok() && replicas.value().size() > 1 && !uses_redis(options)) {
-    status = options.security.check_for_cluster();
-  }
-  if (!status.ok()) return status;
-  Result<std::unique_ptr<Security>> security = Security::load(options.security, logger);
-  if (!security.ok()) return security.status();
-  const Status fits_file = check_own_id(options, replicas.value());
+  Result<Setup> read = Setup::read(options, logger);
+  if (!read.ok()) return read.status();
+  Setup& setup = read.value();
   Cluster cluster;
-  cluster.replicas = std::move(replicas).value();
+  cluster.replicas = std::move(setup.replicas);
   std::unique_ptr<Daemon> daemon(
-      new Daemon(options, logger, manager, std::move(cluster), std::move(security).value()));
-  status = daemon->make_node(fits_file);
+      new Daemon(options, logger, manager, std::move(cluster), std::move(setup.security)));
+  Status status = daemon->make_node(setup.fits_file);
   if (!status.ok()) return status;
   daemon->add_metrics();
   daemon->security_->protect(daemon->client_server_, daemon->peer_server_, daemon->metrics_);

@@ -212,6 +212,9 @@ po::options_description general_options(Options& options) {
           ->default_value("info"),
       "error, warning, info, debug (a line for each operation), or trace (also for each step of "
       "the protocol)");
+  add("check", po::bool_switch(&options.checks),
+      "do not serve, but test the options, the replicas file, the certificates and the rules. It "
+      "opens no data directory and no port");
   add("help", "this text");
   add("version", "the version of the program");
   return group;
@@ -300,9 +303,6 @@ Status complete(const po::variables_map& values, Options& options) {
   if (status.ok() && !options.http.empty())
     status = http::addresses_of_http_option(options.http).status();
   if (status.ok() && !options.join.empty()) status = datadir::members_to_ask(options.join).status();
-  if (status.ok() && !options.join.empty() && options.create) {
-    status = Status::invalid("--create is for a new cluster, and --join for one that runs");
-  }
   if (status.ok()) status = check_limits(options);
   const auto is_given = [&values](const std::string& name) { return !values[name].defaulted(); };
   if (status.ok()) status = share_memory(options, posix::memory_allowed(), is_given);

@@ -31,6 +31,7 @@ enum class RpcbindUse {
 // over the configuration file.
 struct Options : datadir::DataOptions {
   bool recover_alone = false;  // run datadir::recover_alone() instead of serving
+  bool checks = false;         // run check_setup() instead of serving
   std::string listen;          // empty: the address in the replicas file
   std::string peer_listen;     // the same
   std::string http;            // empty: there is no such port

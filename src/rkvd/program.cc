@@ -14,6 +14,7 @@
 #include "rkvd/daemon_options.h"
 #include "rkvd/event_log.h"
 #include "rkvd/ports.h"
+#include "rkvd/setup.h"
 
 // Of jemalloc; null with another allocator.
 extern "C" [[gnu::weak]] int mallctl(const char* name, void* old_value, std::size_t* old_size,
@@ -52,6 +53,12 @@ int run_program(int argument_count, char** arguments, char** environment) {
   Options options = *outcome.value().options;
   free_memory_sooner(options.memory_bytes);
   const std::unique_ptr<Logger> logger = posix::make_stderr_logger(options.log_level);
+  if (options.checks) {
+    const Result<std::string> fine = check_setup(options, *logger);
+    if (!fine.ok()) return refuse_to_start(fine.status());
+    std::puts(fine.value().c_str());
+    return EXIT_SUCCESS;
+  }
   if (options.recover_alone) {
     const Status recovered = datadir::recover_alone(options, *logger);
     return recovered.ok() ? EXIT_SUCCESS : refuse_to_start(recovered);

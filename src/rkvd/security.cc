@@ -3,10 +3,33 @@
 #include <vector>
 
 #include "base/security_counters.h"
+#include "net/own_name.h"
 #include "service/client_service.h"
 #include "wire/peer_messages.h"
 
 namespace rkv::daemon {
+namespace {
+
+Status check_names_host(const std::string& option, const net::TlsContext* context,
+                        const std::string& host) {
+  if (context == nullptr) return {};
+  const std::vector<std::string>& names = context->names();
+  if (net::TlsPeer{.names = names, .protocol = {}}.is_named(host)) return {};
+  return Status::invalid(option + " has the wrong name: it names " + net::list_of_names(names) +
+                         ", and this replica's host is " + host);
+}
+
+std::uint64_t tls_option_bits(const SecurityOptions& options) {
+  return (options.tls == net::TlsMode::kRequire ? kWithTlsRequired : 0) |
+         (options.peer_mode() == net::TlsMode::kRequire ? kWithPeerTlsRequired : 0) |
+         (options.has_one_root ? kWithOneRoot : 0) |
+         (options.takes_any_peer_address ? kWithAnyPeerAddress : 0) |
+         (options.requires_client_certificate ? kWithClientCertificate : 0) |
+         (options.crl.path.empty() ? 0 : kWithCrl) |
+         (options.peer_crl.path.empty() ? 0 : kWithPeerCrl);
+}
+
+}  // namespace
 
 Result<std::unique_ptr<Security>> Security::load(const SecurityOptions& options, Logger& logger) {
   std::unique_ptr<Security> security(new Security(options, logger));
@@ -83,11 +106,26 @@ void Security::check_expiry() const {
 }
 
 void Security::check_own_host(const std::string& host) const {
-  if (peers_ == nullptr) return;
-  const std::vector<std::string>& names = peers_->names();
-  if (net::TlsPeer{.names = names, .protocol = {}}.is_named(host)) return;
-  logger_.warning("--peer-cert has the wrong name: it names {}, and this replica's host is {}",
-                  net::list_of_names(names), host);
+  const Status named = check_names_host("--peer-cert", peers_.get(), host);
+  if (!named.ok()) logger_.warning("{}", named.reason());
+}
+
+Result<std::string> Security::check(const ReplicaAddress* own,
+                                    const std::vector<net::ListenAddress>& listen) const {
+  Status status = certificates_.check_dates();
+  if (status.ok() && own != nullptr) {
+    status = check_names_host("--peer-cert", peers_.get(), own->host);
+    if (status.ok()) status = check_names_host("--cert", client_port_.get(), own->host);
+  } else if (status.ok() && client_port_ != nullptr) {
+    status = net::check_own_name("--cert", *client_port_, listen);
+  }
+  if (!status.ok()) return Status::invalid(status.reason());
+  check_expiry();
+  std::string fine;
+  if (client_port_ != nullptr)
+    fine += ", certificate (" + net::list_of_names(client_port_->names()) + ")";
+  if (peers_ != nullptr) fine += ", peer certificate (" + net::list_of_names(peers_->names()) + ")";
+  return access_ ? fine + ", access rules" : fine;
 }
 
 void Security::tell_rights(rpc::Server& clients) const {
@@ -122,6 +160,9 @@ void Security::protect(rpc::Server& clients, rpc::Server& peers, Metrics& metric
   }
   if (peers_ != nullptr) {
     peers.use_tls(options_.peer_mode(), peers_, kRequired, options_.peer_handshakes);
+    if (options_.takes_any_peer_address) {
+      peers.set_accept_filter([](const net::Address& /*from*/) { return true; });
+    }
     metrics.add_gauge(
         kPeerPlainCounter, "connections of replicas that carry calls without TLS",
         [&peers] { return peers.counters().plain_connections; }, kShown);
@@ -133,6 +174,8 @@ void Security::protect(rpc::Server& clients, rpc::Server& peers, Metrics& metric
   metrics.add_gauge(
       kCertificateCounter, "seconds until a certificate or a root expires",
       [this] { return certificates_.seconds_left(); }, kShown);
+  metrics.add_gauge(
+      kTlsOptionsCounter, kTlsOptionsHelp, [this] { return tls_option_bits(options_); }, kShown);
 }
 
 rpc::ChannelTls Security::to_peer_ports() const {

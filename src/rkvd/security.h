@@ -4,12 +4,15 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "access/access_rules.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "base/replicas_config.h"
 #include "base/status.h"
 #include "net/event_loop.h"
+#include "net/listen_address.h"
 #include "net/tls_contexts.h"
 #include "rkvd/security_options.h"
 #include "rpc/channel.h"
@@ -32,8 +35,13 @@ class Security {
   void check_expiry() const;
   // Logs a warning unless the peer certificate names this host.
   void check_own_host(const std::string& host) const;
+  // For --check: fails if a certificate has expired or does not name the host of `own`. If that is
+  // null, --cert must fit `listen`. Returns what is fine, with ", " before each part.
+  Result<std::string> check(const ReplicaAddress* own,
+                            const std::vector<net::ListenAddress>& listen) const;
 
   // Makes the servers use TLS, and adds the counters of that. They must outlive the registry's use.
+  // With --peer-any-address it replaces the accept filter of `peers`.
   void protect(rpc::Server& clients, rpc::Server& peers, Metrics& metrics) const;
   // Tells the server which callers have a right. Call it again when the rules have changed.
   void tell_rights(rpc::Server& clients) const;

@@ -52,6 +52,9 @@ Status check_caller_options(const SecurityOptions& options) {
   if (options.has_one_root && (options.access_file.empty() || options.files.ca.path.empty())) {
     return Status::invalid("--one-root needs --tls, --ca and --access");
   }
+  if (options.takes_any_peer_address && options.peer_mode() != net::TlsMode::kRequire) {
+    return Status::invalid("--peer-any-address needs --peer-tls require");
+  }
   const bool can_require = options.tls == net::TlsMode::kRequire && !options.files.ca.path.empty();
   if (!options.requires_client_certificate || can_require) return {};
   return Status::invalid("--client-cert require needs --tls require and --ca");
@@ -90,6 +93,13 @@ po::options_description security_options(SecurityOptions& options) {
   add("peer-ca", config::path(&options.peer_files.ca.path),
       "the same as --ca for the replicas' certificates; others than those of --ca");
   add("peer-crl", config::path(&options.peer_crl.path), "their lists of revoked certificates");
+  add("peer-any-address",
+      po::value<bool>(&options.takes_any_peer_address)
+          ->implicit_value(true, "yes")
+          ->default_value(false, "no")
+          ->value_name("yes|no"),
+      "take replicas from any address, as behind a proxy: the certificate stands for the address. "
+      "Needs --peer-tls require");
   add("one-root",
       po::value<bool>(&options.has_one_root)
           ->implicit_value(true, "yes")

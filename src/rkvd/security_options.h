@@ -23,9 +23,10 @@ struct SecurityOptions {
   net::TlsFile crl = {"", "--crl"};
   net::TlsFile peer_crl = {"", "--peer-crl"};
   bool requires_client_certificate = false;
-  bool has_one_root = false;        // clients and replicas may have certificates of the same root
-  std::string access_file;          // empty: everything is allowed
-  net::HandshakeLimits handshakes;  // of the client port
+  bool has_one_root = false;  // clients and replicas may have certificates of the same root
+  bool takes_any_peer_address = false;  // the certificate alone tells who a peer is
+  std::string access_file;              // empty: everything is allowed
+  net::HandshakeLimits handshakes;      // of the client port
   net::HandshakeLimits peer_handshakes;
 
   net::TlsMode peer_mode() const { return peer_tls.value_or(net::TlsMode::kOff); }

@@ -47,9 +47,11 @@ done
 expect_match 'a snapshot' "$(as api-server ctl snapshot save no.db 2>&1)" 'permission denied'
 expect_status 0 as server ctl snapshot save all.db
 
-step 'a replica joins'
+step 'a replica joins by the printed command'
 mapfile -t ports < <(free_ports 2)
 expect_status 0 rkv member add "127.0.0.1:${ports[0]}:${ports[1]}" --no-wait
-start_process fourth.log "$RKVD" --id 4 --data-dir fourth --join "${address_of_replica[1]}" \
-  "${options[@]}" --access rules --one-root
+read -ra words < <(sed -n '/rkvd --join/,/[^\\]$/p' <<<"$output" | tr -d '\\\n' |
+  sed -E 's/DIR/fourth/; s/ca FILE/ca ca.pem/g; s/cert FILE/cert peer.pem/g
+    s/key FILE/key peer.key/g; s/access FILE/access rules/')
+start_process fourth.log "$RKVD" "${words[@]:1}"
 expect_status 0 rkv member add "127.0.0.1:${ports[0]}:${ports[1]}"

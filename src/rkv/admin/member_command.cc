@@ -151,9 +151,23 @@ std::string timing_options(const client::ReplicaStatus& status) {
 std::string protection_options(const client::ReplicaStatus& status) {
   const bool has_tls = counter_of(status, kPlainCounter).has_value();
   const bool has_rules = counter_of(status, kAccessRulesCounter).has_value();
-  std::string text = has_tls ? " \\\n    --tls MODE --cert FILE --key FILE --ca FILE" : "";
+  const auto bits = counter_of(status, kTlsOptionsCounter);
+  const auto with = [&bits](std::uint64_t bit, const char* words, const char* otherwise = "") {
+    return (bits.value_or(0) & bit) != 0 ? words : otherwise;
+  };
+  const char* const other_mode = bits ? "offer" : "MODE";
+  std::string text;
+  if (has_tls) {
+    text = fmt::format(" \\\n    --tls {} --cert FILE --key FILE --ca FILE{}{}{}",
+                       with(kWithTlsRequired, "require", other_mode), with(kWithCrl, " --crl FILE"),
+                       with(kWithClientCertificate, " --client-cert require"),
+                       with(kWithOneRoot, " --one-root"));
+  }
   if (counter_of(status, kPeerPlainCounter)) {
-    text += " \\\n    --peer-tls MODE --peer-cert FILE --peer-key FILE --peer-ca FILE";
+    text += fmt::format(
+        " \\\n    --peer-tls {} --peer-cert FILE --peer-key FILE --peer-ca FILE{}{}",
+        with(kWithPeerTlsRequired, "require", other_mode), with(kWithPeerCrl, " --peer-crl FILE"),
+        with(kWithAnyPeerAddress, " --peer-any-address"));
   } else if (has_tls || has_rules) {
     text += " --peer-tls off";
   }
@@ -170,7 +184,7 @@ SharedOptions shared_options(const ClusterWatch& watch) {
   for (const auto& status : ask_each(watch.target(), client::AskStatus(), kAskTime)) {
     if (!status.ok()) continue;
     shared.has_certificates |= counter_of(status.value(), kCertificateCounter).has_value();
-    if (shared.text.empty())
+    if (shared.text.empty() || counter_of(status.value(), kTlsOptionsCounter))
       shared.text = timing_options(status.value()) + protection_options(status.value());
   }
   return shared;
