@@ -83,6 +83,7 @@ share_unit = $(foreach path,$(2),$(eval UNIT_$(path)/ := $(1)))
 $(call share_unit,src/protocols,$(addprefix src/,admission forward paxos replica trace twopc))
 $(call share_unit,src/daemon,$(addprefix src/,api datadir members monitor peers redis rkvd \
   service storage transfer wire))
+$(call share_unit,src/backup,src/input src/restore)
 $(call share_unit,src/rkv,$(patsubst %/,%,$(wildcard src/rkv/*/)))
 $(call share_unit,src/common,\
   $(addprefix src/,base client net rpc rpc/rpcbind kv/command.cc kv/lease.cc \

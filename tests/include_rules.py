@@ -23,6 +23,9 @@ HOUSE = {
     'forward': 'protocol',
     'storage': 'kv posix',
     'snapshot': 'kv posix',
+    'input': 'base',
+    'restore': 'env kv',
+    'backup': 'input restore snapshot',
     'replica': 'env kv protocol',
     'trace': 'replica paxos twopc forward',
     'net': 'env',
@@ -30,19 +33,19 @@ HOUSE = {
     'access': 'kv net',
     'api': 'replica access',
     'redis': 'api',
-    'wire': 'rpc kv env admission paxos twopc forward',
+    'wire': 'rpc restore admission paxos twopc forward',
     'peers': 'wire replica',
-    'datadir': 'peers storage snapshot',
+    'datadir': 'peers storage backup',
     'transfer': 'datadir',
     'members': 'transfer api',
     'service': 'members trace',
-    'client': 'rpc kv',
+    'client': 'rpc restore',
     'librkv': 'client',
     'posix': 'env',
     'monitor': 'service client http',
     'config': 'net',
     'rkvd': 'monitor redis config',
-    'rkv': 'client snapshot',
+    'rkv': 'client backup',
     'http': 'net',
     'etcd/proto': 'access',
     'etcd/transport': 'etcd/proto http',
@@ -55,7 +58,7 @@ HOUSE = {
 }
 
 # These know no operating system, no time, no chance and no threads.
-PURE = {'base', 'kv', 'protocol', 'admission', 'paxos', 'twopc', 'forward', 'trace'}
+PURE = {'base', 'kv', 'protocol', 'admission', 'paxos', 'twopc', 'forward', 'trace', 'restore'}
 # Neither does this one, but it names what the others bring.
 OS_FREE = PURE | {'env'}
 

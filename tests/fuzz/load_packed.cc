@@ -1,10 +1,11 @@
-// gzip, zstd, byte order marks and UTF-16, through TextInput. Input: a byte for the size of the
-// pieces, then the file. If all of it can be read, its pieces must not matter.
+// gzip, zstd, byte order marks and UTF-16, through input::TextInput. Input: a byte for the size of
+// the pieces, then the file. If all of it can be read, its pieces must not matter.
 
 #include <optional>
 
+#include "input/text_input.h"
 #include "load_target.h"
-#include "rkv/io/text_input.h"
+#include "rkv/syntax/files.h"
 
 namespace rkv::fuzz {
 namespace {
@@ -12,7 +13,7 @@ namespace {
 std::optional<std::string> unpacked_text(std::string_view bytes, std::size_t piece) {
   constexpr std::size_t kUnpackedMax = 256 * 1024;
   PiecesInput input("file", bytes, piece);
-  cli::TextInput text(input);
+  input::TextInput text(input);
   Result<std::string> all = cli::read_all(text, kUnpackedMax);
   if (all.ok()) return std::move(all).value();
   RKV_CHECK(all.status().reason().starts_with("file"), "a reason names the file");

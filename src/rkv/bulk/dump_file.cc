@@ -18,7 +18,7 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
-#include "rkv/io/text_input.h"
+#include "input/text_input.h"
 #include "rkv/syntax/files.h"
 
 namespace rkv::cli {
@@ -125,7 +125,7 @@ Status read_part(const std::string& path, std::uint64_t size, DumpHash* hash) {
   const Result<std::unique_ptr<InputFile>> file = InputFile::open(path);
   if (!file.ok()) return file.status();
   const bool has_size = file.value()->size() == size;
-  TextInput text(*file.value());
+  input::TextInput text(*file.value());
   LineReader lines(text, kDumpLineMax);
   DumpReader reader(false, "run it again without --resume");
   if (!has_size) return part_has_changed(path);

@@ -12,9 +12,9 @@
 
 #include "base/bytes.h"
 #include "base/limits.h"
+#include "input/text_input.h"
 #include "rkv/bulk/load_choice.h"
 #include "rkv/bulk/load_json_form.h"
-#include "rkv/io/text_input.h"
 
 namespace rkv::cli {
 namespace {
@@ -204,7 +204,7 @@ class InputLoad {
     return refusal_;
   }
 
-  TextInput text_;
+  input::TextInput text_;
   const LoadRules rules_;
   const LoadSink& sink_;
   const std::function<void()> on_read_;

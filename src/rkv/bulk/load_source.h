@@ -17,8 +17,8 @@ namespace rkv::cli {
 std::uint64_t load_directory(const std::string& directory, const LoadRules& rules,
                              const LoadSink& sink);
 
-// Loads an input of any form that load_choice.h has, read through a TextInput. Makes a note if the
-// input has no keys and does not say so itself. Does not call `sink.reached`.
+// Loads an input of any form that load_choice.h has, read through a input::TextInput. Makes a note
+// if the input has no keys and does not say so itself. Does not call `sink.reached`.
 void load_input(Input& input, const LoadRules& rules, const LoadSink& sink);
 
 // The same for a file, with calls of `sink.reached`.

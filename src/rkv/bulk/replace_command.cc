@@ -21,10 +21,10 @@
 #include "client/client.h"
 #include "client/listing.h"
 #include "client/loader.h"
+#include "input/text_input.h"
 #include "rkv/bulk/dump_leases.h"
 #include "rkv/io/output.h"
 #include "rkv/io/progress.h"
-#include "rkv/io/text_input.h"
 #include "rkv/syntax/files.h"
 
 namespace rkv::cli {
@@ -38,7 +38,7 @@ DumpEntries entries_of_dump(Input& text) {
 
 // Reads the whole dump, and returns its range. Its keys must be in order and in the range.
 Result<client::Range> check(InputFile& file, Progress& progress) {
-  TextInput text(file);
+  input::TextInput text(file);
   DumpEntries dump = entries_of_dump(text);
   const std::uint64_t size = file.size();
   std::string first;
@@ -115,7 +115,7 @@ class Replacement {
     listing_options.call = options_.call();
     listing_options.call.wants_leases = true;
     client::Listing listing(client_, range, listing_options);
-    TextInput text(file);
+    input::TextInput text(file);
     DumpEntries dump = entries_of_dump(text);
     const std::uint64_t size = file.size();
     std::uint64_t keys = 0;
@@ -154,7 +154,7 @@ class Replacement {
   Status put_keys_of(Round round, InputFile& file) {
     if (std::ranges::count(plan_, round, &Planned::round) == 0) return Status();
     if (Status status = file.rewind(); !status.ok()) return status;
-    TextInput text(file);
+    input::TextInput text(file);
     DumpEntries dump = entries_of_dump(text);
     std::size_t skipped_bytes = 0;
     for (std::size_t i = 0; failure_.ok(); ++i) {

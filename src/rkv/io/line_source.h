@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "base/status.h"
+#include "input/text_input.h"
 #include "rkv/io/line_editor.h"
-#include "rkv/io/text_input.h"
 #include "rkv/syntax/files.h"
 
 namespace rkv::cli {
@@ -46,8 +46,8 @@ class LineSource {
   std::uint64_t lines_read_ = 0;
 };
 
-// The lines of a file, which is read through a TextInput. Lines may end with CRLF. A file whose
-// first line ends with CR alone is kInvalid.
+// The lines of a file, which is read through a input::TextInput. Lines may end with CRLF. A file
+// whose first line ends with CR alone is kInvalid.
 class FileLines : public LineSource {
  public:
   explicit FileLines(std::unique_ptr<InputFile> file);
@@ -58,7 +58,7 @@ class FileLines : public LineSource {
 
  private:
   const std::unique_ptr<InputFile> file_;
-  TextInput text_;
+  input::TextInput text_;
   LineReader lines_;
   bool is_first_ = true;
 };

@@ -2,14 +2,11 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <poll.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <filesystem>
 #include <utility>
 
@@ -21,65 +18,6 @@ namespace {
 constexpr std::size_t kChunk = 64 * 1024;
 
 }  // namespace
-
-Status system_failure(const std::string& name, int error) {
-  return Status::internal(fmt::format("{}: {}", printable(name, 300), std::strerror(error)));
-}
-
-InputFile::InputFile(int descriptor, std::string name, bool owned)
-    : descriptor_(descriptor), name_(std::move(name)), owned_(owned) {}
-
-InputFile::~InputFile() {
-  if (owned_) close(descriptor_);
-}
-
-Result<std::unique_ptr<InputFile>> InputFile::open(const std::string& path) {
-  const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY);
-  if (descriptor < 0) return system_failure(path, errno);
-  std::unique_ptr<InputFile> file(new InputFile(descriptor, path, true));
-  struct stat info {};
-  if (fstat(descriptor, &info) != 0) return system_failure(path, errno);
-  if (S_ISDIR(info.st_mode)) return system_failure(path, EISDIR);
-  return file;
-}
-
-std::unique_ptr<InputFile> InputFile::standard_input() {
-  return std::unique_ptr<InputFile>(new InputFile(STDIN_FILENO, "standard input", false));
-}
-
-Result<std::size_t> InputFile::read(char* buffer, std::size_t size) {
-  while (true) {
-    const ssize_t count = ::read(descriptor_, buffer, size);
-    if (count >= 0) return static_cast<std::size_t>(count);
-    if (errno != EINTR) return system_failure(name_, errno);
-  }
-}
-
-bool InputFile::ready() const {
-  pollfd wanted{descriptor_, POLLIN, 0};
-  return poll(&wanted, 1, 0) > 0;
-}
-
-std::uint64_t InputFile::size() const {
-  struct stat info {};
-  if (fstat(descriptor_, &info) != 0 || !S_ISREG(info.st_mode)) return 0;
-  const off_t position = lseek(descriptor_, 0, SEEK_CUR);
-  if (position < 0 || position >= info.st_size) return 0;
-  return static_cast<std::uint64_t>(info.st_size - position);
-}
-
-Result<FileStamp> InputFile::stamp() const {
-  struct stat info {};
-  if (fstat(descriptor_, &info) != 0) return system_failure(name_, errno);
-  return FileStamp{static_cast<std::uint64_t>(info.st_ino),
-                   static_cast<std::uint64_t>(info.st_size),
-                   static_cast<std::uint64_t>(info.st_mtim.tv_sec) * 1'000'000'000 +
-                       static_cast<std::uint64_t>(info.st_mtim.tv_nsec)};
-}
-
-Status InputFile::rewind() {
-  return lseek(descriptor_, 0, SEEK_SET) == 0 ? Status() : system_failure(name_, errno);
-}
 
 Status line_too_long(std::size_t line_max) {
   return {StatusCode::kOverLimit,

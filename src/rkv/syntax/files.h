@@ -1,66 +1,19 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "base/status.h"
+#include "input/input_file.h"
 
 namespace rkv::cli {
 
-// kInternal with the name of a file and the reason of the system.
-Status system_failure(const std::string& name, int error);
-
-// Identifies a file, and shows whether it was changed.
-struct FileStamp {
-  std::uint64_t inode = 0;
-  std::uint64_t size = 0;
-  std::uint64_t modified_ns = 0;
-};
-
-// A source of bytes.
-class Input {
- public:
-  virtual ~Input() = default;
-  // Reads up to `size` bytes, and waits until there are some; 0 only at the end.
-  virtual Result<std::size_t> read(char* buffer, std::size_t size) = 0;
-  // Whether read() would return at once.
-  virtual bool ready() const = 0;
-  // The name to use in error messages.
-  virtual const std::string& name() const = 0;
-};
-
-// An open descriptor that is read from.
-class InputFile : public Input {
- public:
-  // Opens a file. On failure, and for a directory, kInternal with the file's name and the system's
-  // reason.
-  static Result<std::unique_ptr<InputFile>> open(const std::string& path);
-  static std::unique_ptr<InputFile> standard_input();
-  ~InputFile() override;
-  InputFile(const InputFile&) = delete;
-  InputFile& operator=(const InputFile&) = delete;
-
-  Result<std::size_t> read(char* buffer, std::size_t size) override;
-  bool ready() const override;
-  const std::string& name() const override { return name_; }
-  // The number of bytes left to read of a regular file; 0 if it is not known.
-  std::uint64_t size() const;
-  // The present stamp of the open file, even if its name means another file by now.
-  Result<FileStamp> stamp() const;
-  // Returns to the first byte. For regular files only.
-  Status rewind();
-
- private:
-  InputFile(int descriptor, std::string name, bool owned);
-
-  const int descriptor_;
-  const std::string name_;
-  const bool owned_;
-};
+using input::FileStamp;
+using input::Input;
+using input::InputFile;
+using input::system_failure;
 
 // kOverLimit, for a line of more than `line_max` bytes.
 Status line_too_long(std::size_t line_max);

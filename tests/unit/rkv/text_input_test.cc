@@ -1,4 +1,5 @@
-#include "rkv/io/text_input.h"
+#include "input/text_input.h"
+#include "rkv/syntax/files.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 #include <fmt/format.h>
@@ -116,7 +117,7 @@ class TextInputTest : public CppUnit::TestFixture {
     std::string packed = "\x28\xb5\x2f\xfd\0\x98"s;
     for (int i = 0; i < 4096; ++i) packed += "\2\0\x10x"s;
     GivenInput given(packed, packed.size());
-    TextInput input(given);
+    input::TextInput input(given);
     std::string buffer(100'000, '\0');
     Result<std::size_t> count = buffer.size();
     while (count.ok() && count.value() > 0) count = input.read(buffer.data(), buffer.size());
@@ -166,7 +167,7 @@ class TextInputTest : public CppUnit::TestFixture {
 
   static std::string read(const std::string& bytes, std::size_t piece, std::size_t size) {
     GivenInput given(bytes, piece);
-    TextInput input(given);
+    input::TextInput input(given);
     std::string text;
     std::string buffer(size, '\0');
     while (true) {

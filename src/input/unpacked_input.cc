@@ -1,4 +1,4 @@
-#include "rkv/io/unpacked_input.h"
+#include "input/unpacked_input.h"
 
 #include <fmt/format.h>
 #define ZLIB_CONST  // input may be const
@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 
-namespace rkv::cli {
+namespace rkv::input {
 namespace {
 
 constexpr std::size_t kPackedAtOnce = 4 * 1024;  // small, so that the progress of a load is visible
@@ -154,4 +154,4 @@ class ZstdInput : public PackedInput {
 std::unique_ptr<Input> unpack_gzip(Input& packed) { return std::make_unique<GzipInput>(packed); }
 std::unique_ptr<Input> unpack_zstd(Input& packed) { return std::make_unique<ZstdInput>(packed); }
 
-}  // namespace rkv::cli
+}  // namespace rkv::input

@@ -3,9 +3,9 @@
 #include <memory>
 #include <string_view>
 
-#include "rkv/syntax/files.h"
+#include "input/input_file.h"
 
-namespace rkv::cli {
+namespace rkv::input {
 
 // The first bytes of gzip and zstd data.
 constexpr std::string_view kGzipMark = "\x1f\x8b";
@@ -20,4 +20,4 @@ constexpr std::string_view kZstdSkippableMark = "\x50\x2a\x4d\x18";
 std::unique_ptr<Input> unpack_gzip(Input& packed);
 std::unique_ptr<Input> unpack_zstd(Input& packed);
 
-}  // namespace rkv::cli
+}  // namespace rkv::input

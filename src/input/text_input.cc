@@ -1,4 +1,4 @@
-#include "rkv/io/text_input.h"
+#include "input/text_input.h"
 
 #include <fmt/format.h>
 
@@ -9,9 +9,9 @@
 
 #include "base/bytes.h"
 #include "base/plain_text.h"
-#include "rkv/io/unpacked_input.h"
+#include "input/unpacked_input.h"
 
-namespace rkv::cli {
+namespace rkv::input {
 namespace {
 
 constexpr std::size_t kUnitsAtOnce = 16 * 1024;
@@ -131,7 +131,8 @@ Status TextInput::open() {
   const Result<std::string_view> packing = packed->find_mark({marks.begin(), marks.end()});
   if (!packing.ok()) return packing.status();
   add(std::move(packed));
-  if (!packing.value().empty()) {
+  is_packed_ = !packing.value().empty();
+  if (is_packed_) {
     add(packing.value() == kGzipMark ? unpack_gzip(*top_) : unpack_zstd(*top_));
   }
 
@@ -154,4 +155,4 @@ Result<std::size_t> TextInput::read(char* buffer, std::size_t size) {
   return top_->read(buffer, size);
 }
 
-}  // namespace rkv::cli
+}  // namespace rkv::input

@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "rkv/syntax/files.h"
+#include "input/input_file.h"
 
-namespace rkv::cli {
+namespace rkv::input {
 
 // A text file as the readers of rkv expect it, even if an editor, Windows or a backup program has
 // changed its form. Data packed with gzip or zstd is unpacked, a byte order mark is removed, and
@@ -20,6 +20,8 @@ class TextInput : public Input {
   Result<std::size_t> read(char* buffer, std::size_t size) override;
   bool ready() const override { return top_->ready(); }
   const std::string& name() const override { return top_->name(); }
+  // Known after the first read().
+  bool is_packed() const { return is_packed_; }
 
  private:
   Status open();
@@ -27,6 +29,7 @@ class TextInput : public Input {
   Input* top_;                                  // the last of the layers, or the input itself
   std::vector<std::unique_ptr<Input>> layers_;  // each reads from the one before it
   bool is_open_ = false;
+  bool is_packed_ = false;
 };
 
-}  // namespace rkv::cli
+}  // namespace rkv::input
