@@ -18,6 +18,7 @@ constexpr std::array kPrograms = {
     Program{"unit", rkv::tests::run_unit_tests, "the unit and contract tests"},
     Program{"sim", rkv::tests::run_simulator, "simulates clusters, by seed"},
     Program{"gateway-sim", rkv::tests::run_gateway_simulator, "simulates rkv-etcd, by seed"},
+    Program{"restore-sim", rkv::tests::run_restore_simulator, "simulates restores, by seed"},
     Program{"scenario", rkv::tests::run_scenarios, "compares scenarios with their transcripts"},
     Program{"check-history", rkv::tests::check_history, "whether a history is linearizable"},
     Program{"load", rkv::tests::run_load, "a load for a cluster to which things happen"},

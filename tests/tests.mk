@@ -5,6 +5,7 @@
 #                         LOG=disk LOST_DISKS=1 LOST_RETRIES=1 LIGHT=1 TRACE=1 SHRINK=1
 #   make sim-many FROM=n COUNT=n   many seeds, in WORKERS=2 processes; also REPLICAS= ... LIGHT=1
 #   make sim-gateways SEED=n       simulates rkv-etcd and its clients; also COUNT=n TRACE=1
+#   make sim-restores SEED=n       simulates rkv restore; the same
 #   make mutants          plants bugs in what is simulated, and says how each is found;
 #                         BUGS="..." for some of them
 #   make chaos            kills, pauses, cut links, power cuts, bad disks, failing roles: ROUNDS=n,
@@ -128,7 +129,7 @@ include-rules:
 	python3 tests/include_rules.py
 
 .PHONY: unit scenarios sim sim-many mutants chaos failover redis-nemesis attacks heavy-caller
-.PHONY: sim-gateways
+.PHONY: sim-gateways sim-restores
 .PHONY: large-store fuzz fuzz-run fuzz-merge bench bench-disks bench-rpc bench-replicated
 
 unit: $(BUILD)/tests
@@ -163,8 +164,8 @@ sim: $(BUILD)/tests
 sim-many: $(BUILD)/tests
 	$< sim --from $(or $(FROM),1) --count $(or $(COUNT),100) --workers $(or $(WORKERS),2) \
 	  $(SIM_FLAGS)
-sim-gateways: $(BUILD)/tests
-	$< gateway-sim $(or $(SEED),1) $(or $(COUNT),1) $(if $(TRACE),--trace)
+sim-gateways sim-restores: sim-%s: $(BUILD)/tests
+	$< $*-sim $(or $(SEED),1) $(or $(COUNT),1) $(if $(TRACE),--trace)
 
 # The simulator as a program of its own. make check links it, to notice when make mutants could not.
 $(BUILD)/simulator: $(BUILD)/obj/tests/sim/mutants/main.o $(SIM_OBJECTS) $(ETCD_OBJECTS) \

@@ -12,19 +12,13 @@
 #include "etcd/proto/errors.h"
 #include "sim/draw.h"
 #include "sim/scheduler.h"
+#include "sim/seed_runs.h"
 #include "sim/tasks.h"
 
 namespace rkv::sim::gateways {
 
 namespace pb = etcd::pb;
 using etcd::Error;
-
-// What a run has found.
-struct Findings {
-  std::map<std::string, std::string> violations;  // by rule: the first one
-  std::map<std::string, std::uint64_t> counts;    // of the work that the checks have had
-  std::uint64_t trace_hash = 0;
-};
 
 // The time, the chance and the findings of one run. All other parts refer to it.
 class World {

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Copies the sources to a folder, with the bugs of both patches in them. A file that is unchanged
+# Copies the sources to a folder, with the bugs of all patches in them. A file that is unchanged
 # since the last call keeps its time, so make does not compile it again.
 #
 #   plant.sh FOLDER
