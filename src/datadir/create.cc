@@ -7,27 +7,21 @@
 #include "base/member_list.h"
 #include "base/xdr.h"
 #include "datadir/join.h"
-#include "datadir/restore.h"
+#include "datadir/restore_notes.h"
+#include "datadir/restore_option.h"
 #include "paxos/paxos_records.h"
-#include "storage/format.h"
 
 namespace rkv::datadir {
 namespace {
 
 constexpr Duration kFirstWriteTime = seconds(30);  // for the first batch of a new log
 
-// Like a state that came from another replica, it has writes that are not in the log.
-Status restore_state(const DataOptions& options, ReplicaFiles& files) {
-  storage::RocksStore& store = files.store();
-  const Result<std::string> hash = restore(options, store, files.loop(), files.logger());
-  if (!hash.ok()) return hash.status();
-  Identity identity = files.identity();
-  identity.cluster = restored_cluster(identity.cluster, hash.value());
-  identity.level = store.coordination().marks().level;
-  files.set_identity(identity);
-  const Status status = store.put_metadata(kRestoredKey, hash.value());
-  if (!status.ok()) return status;
-  return store.put_metadata(storage::kReceivedName, storage::encode_number(store.applied()));
+// A new member may have the options of the first ones, whose cluster was restored since.
+Status note_joining(const DataOptions& options, ReplicaFiles& files) {
+  const std::optional<ClusterId> given = ClusterId::parse(options.cluster_id);
+  Status status = files.store().put_metadata(kJoinedKey, xdr::encode(MembersAt()));
+  if (!status.ok() || !given) return status;
+  return files.store().put_metadata(kRestoredKey, restored_value(*given, files.identity().cluster));
 }
 
 admission::Record first_record(const Identity& identity) {
@@ -39,18 +33,19 @@ admission::Record first_record(const Identity& identity) {
 
 }  // namespace
 
-Status begin_log(const DataOptions& options, ReplicaFiles& files) {
+Status begin_log(ReplicaFiles& files) {
   Status status = files.directory().make_log_folder();
   if (status.ok()) status = files.open_log();
   if (!status.ok()) return status;
   LogBatch batch;
   if (files.has_common_log()) batch.hard_state = paxos::encode_hard_state({});
   const env::LogDevice::BatchNumber first = files.log()->append(std::move(batch));
-  const bool is_durable =
-      files.loop().run_until([&files, first] { return files.log()->durable() >= first; },
-                             net::EventLoop::read_clock() + kFirstWriteTime);
+  const bool is_durable = files.loop().run_until(
+      [&files, first] { return files.log()->durable() >= first || !files.failure().ok(); },
+      net::EventLoop::read_clock() + kFirstWriteTime);
+  if (!files.failure().ok()) return files.failure();
   if (is_durable) return files.open_log();  // opened again, as the next start will find it
-  return Status::unavailable("data directory " + options.data_dir +
+  return Status::unavailable("data directory " + files.directory().path() +
                              ": the disk has not taken the first write of the log in " +
                              std::to_string(kFirstWriteTime.ms() / 1000) + " s");
 }
@@ -62,15 +57,15 @@ Status create_replica(const DataOptions& options, ReplicaFiles& files) {
   if (!identity.ok()) return identity.status();
   files.set_identity(identity.value());
   const bool has_log = keeps_log(files.identity().replication);
-  Status status = files.directory().begin_replica();
+  Status status = files.directory().begin_replica(options.restores());
   if (status.ok()) status = files.open_store(true, has_log);
-  if (status.ok() && !options.restore_file.empty()) status = restore_state(options, files);
-  if (status.ok() && has_log) status = begin_log(options, files);
+  if (status.ok() && options.restores()) status = restore_from_option(options, files);
+  if (status.ok() && has_log) status = begin_log(files);
   if (!status.ok()) return status;
   storage::RocksStore& store = files.store();
   status = store.put_metadata(kRecordKey, first_record(files.identity()).encode());
   if (status.ok() && !options.join.empty()) {
-    status = store.put_metadata(kJoinedKey, xdr::encode(MembersAt()));
+    status = note_joining(options, files);
   } else if (status.ok() && files.has_common_log() &&
              !RKV_FAILPOINT_FAILS(members_before_founding)) {
     status = store.put_metadata(kFounderKey, "yes");

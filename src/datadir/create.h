@@ -14,6 +14,6 @@ Status create_replica(const DataOptions& options, ReplicaFiles& files);
 
 // Makes the folder of the log, which must have no files, and writes a first batch. An empty log is
 // then known to be a lost one. On success the log is open. Runs turns of the loop.
-Status begin_log(const DataOptions& options, ReplicaFiles& files);
+Status begin_log(ReplicaFiles& files);
 
 }  // namespace rkv::datadir

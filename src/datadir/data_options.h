@@ -31,6 +31,10 @@ struct DataOptions {
   std::optional<std::uint32_t> coordinator;
   paxos::Options paxos;  // only its times; the replicas are not set
   storage::StoreLimits store_limits;
+
+  // What becomes of an empty directory. --join has precedence over --create and --restore.
+  bool may_create() const { return create || replicas_file.empty() || !join.empty(); }
+  bool restores() const { return !restore_file.empty() && join.empty(); }
 };
 
 // kInvalid, with a reason that begins with the name of the directory and goes on with `what`.

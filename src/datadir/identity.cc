@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "datadir/restore.h"
+#include "datadir/restore_notes.h"
 #include "posix/system.h"
 
 namespace rkv::datadir {
@@ -17,6 +17,7 @@ constexpr std::uint32_t kFormatRecovered = 3;    // also has log_cluster
 constexpr std::uint32_t kFormatWithMembers = 4;  // says of both of them whether they are there
 constexpr std::uint32_t kFormatRecovering = 5;   // recovering_to, and then one of the other formats
 constexpr std::uint32_t kFormatWithLevel = 6;    // level, and then one of the other formats
+constexpr std::uint32_t kFormatHeld = 7;         // held_for, and then one of the other formats
 constexpr std::uint32_t kSingleReplicaId = 1;
 
 Status wrong_directory(const DataOptions& options, const std::string& what) {
@@ -62,6 +63,10 @@ Status check_coordinator(const Identity& identity, const DataOptions& options) {
 
 std::string Identity::encode() const {
   std::string bytes;
+  if (held_for) {
+    append_uint32(bytes, kFormatHeld);
+    append_opaque(bytes, xdr::encode(*held_for));
+  }
   if (level != 0) {
     append_uint32(bytes, kFormatWithLevel);
     append_uint64(bytes, level);
@@ -95,6 +100,12 @@ Result<Identity> Identity::decode(std::string_view bytes) {
   XdrReader reader(bytes);
   std::uint32_t format = reader.read_uint32();
   Identity identity;
+  if (format == kFormatHeld) {
+    restore::Plan& plan = identity.held_for.emplace();
+    const Status decoded = xdr::decode(reader.read_opaque(bytes.size()), plan);
+    if (!decoded.ok() || plan.old.disks.empty()) return unreadable_identity();
+    format = reader.read_uint32();
+  }
   if (format == kFormatWithLevel) {
     identity.level = reader.read_uint64();
     format = reader.read_uint32();

@@ -11,6 +11,7 @@
 #include "base/ids.h"
 #include "base/status.h"
 #include "datadir/data_options.h"
+#include "restore/messages.h"
 
 namespace rkv::datadir {
 
@@ -33,6 +34,8 @@ struct Identity {
   // The log or the state may have commands and records of these features. Releases that lack one of
   // them refuse the directory.
   Features level = 0;
+  // The mark of a member that holds for a restore. Releases before 0.4.0 refuse the directory.
+  std::optional<restore::Plan> held_for;
 
   std::string encode() const;
   static Result<Identity> decode(std::string_view bytes);
@@ -49,6 +52,10 @@ constexpr const char* kNewestMembersKey = "told";
 constexpr const char* kListKey = "list";
 // Not empty: the replica was created with its cluster, which is to raise its level at once.
 constexpr const char* kFounderKey = "founder";
+// When the last backup ended: seconds since 1970, in decimal digits.
+constexpr const char* kLastBackupKey = "last_backup";
+// The number of starts.
+constexpr const char* kIncarnationKey = "incarnation";
 // replica::LeaseTimer::Memory.
 constexpr const char* kLeaseTimesKey = "lease_times";
 // This replica, as it was in the last list that had it.
@@ -62,8 +69,7 @@ admission::Record record_of_single(const Identity& identity);
 Result<Identity> new_identity(const DataOptions& options);
 
 // Checks that a replica with this identity may be started with these options. If not, the reason
-// names the directory. `restored`: what restore() has returned for this replica; empty: it was
-// not restored.
+// names the directory. `restored`: the value of kRestoredKey, if there is one.
 Status check_identity(const Identity& identity, const DataOptions& options,
                       const std::string& restored = "");
 

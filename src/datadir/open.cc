@@ -8,7 +8,8 @@
 #include "base/bytes.h"
 #include "datadir/create.h"
 #include "datadir/join.h"
-#include "datadir/restore.h"
+#include "datadir/restore_option.h"
+#include "datadir/swap.h"
 #include "net/address.h"
 #include "posix/system.h"
 #include "storage/damaged_state.h"
@@ -16,8 +17,6 @@
 
 namespace rkv::datadir {
 namespace {
-
-constexpr const char* kIncarnationKey = "incarnation";
 
 Result<bool> is_unused(ReplicaFiles& files) {
   if (files.is_store_open() && (files.store().applied() > 0 || files.store().keys() > 0)) {
@@ -182,6 +181,14 @@ Status load_founder(ReplicaData& data) {
   return found.status();
 }
 
+Status load_last_restore(ReplicaData& data) {
+  const Result<std::optional<std::string>> found = data.files.store().metadata(kLastRestoreKey);
+  if (!found.ok()) return found.status();
+  if (!xdr::decode(found.value().value_or(""), data.last_restore).ok()) data.last_restore = {};
+  if (!data.restore_warning.empty()) data.files.logger().warning("{}", data.restore_warning);
+  return {};
+}
+
 Status check_replicas(const DataOptions& options, const std::vector<ReplicaAddress>& replicas,
                       const ReplicaData& data) {
   if (data.files.identity().single) return {};
@@ -229,25 +236,39 @@ Status count_start(const DataOptions& options, ReplicaData& data) {
   return store.put_metadata(kIncarnationKey, counted);
 }
 
+Status create_files(const DataOptions& options, const Status& fits, ReplicaData& data) {
+  if (data.files.directory().content() == posix::DataDirectory::Content::kUnfinishedRestore &&
+      options.restore_file.empty() && options.join.empty()) {
+    return in_directory(options,
+                        " holds a restore that has failed: repeat it with --restore FILE, or empty "
+                        "the directory to start without data");
+  }
+  if (!options.may_create()) {
+    return in_directory(options,
+                        " is empty: a replica that has lost its data cannot come back without it; "
+                        "--create is only for the replicas of a new cluster");
+  }
+  if (!fits.ok() && options.join.empty()) return fits;
+  data.is_just_restored = options.restores();
+  if (options.restores()) data.restore_warning = warning_of_old_revision(options);
+  const Status created = create_replica(options, data.files);
+  return created.ok() ? load_members(options, data.members) : created;
+}
+
 // Opens the replica that the directory has, or creates one.
 Status open_files(const DataOptions& options, const Status& fits, ReplicaData& data) {
+  const Result<bool> swapped = swap_in_restored(data.files.directory());
+  if (!swapped.ok()) return swapped.status();
+  data.is_just_restored = swapped.value();
   const bool has_files =
       data.files.directory().content() == posix::DataDirectory::Content::kReplica;
   const Result<bool> is_replica = has_files ? open_state(options, data) : Result<bool>(false);
   if (!is_replica.ok()) return is_replica.status();
-  if (!is_replica.value()) {
-    if (!options.create && !options.replicas_file.empty()) {
-      return in_directory(
-          options,
-          " is empty: a replica that has lost its data cannot come back without it; "
-          "--create is only for the replicas of a new cluster");
-    }
-    const Status created = fits.ok() ? create_replica(options, data.files) : fits;
-    return created.ok() ? load_members(options, data.members) : created;
-  }
+  if (!is_replica.value()) return create_files(options, fits, data);
   if (!options.restore_file.empty()) {
-    const Status same = check_restored_before(options, data.files.store(), data.files.logger());
-    if (!same.ok()) return same;
+    const Result<std::string> warning = check_restored_before(options, data.files);
+    if (!warning.ok()) return warning.status();
+    data.restore_warning = warning.value();
   }
   const Status loaded = load_members(options, data.members);
   if (!loaded.ok()) return loaded;
@@ -259,7 +280,7 @@ Result<std::unique_ptr<ReplicaData>> try_to_open(const DataOptions& options,
                                                  const Status& fits, net::EventLoop& loop,
                                                  Logger& logger) {
   Result<posix::DataDirectory> directory =
-      posix::DataDirectory::open(options.data_dir, options.create || options.replicas_file.empty());
+      posix::DataDirectory::open(options.data_dir, options.may_create());
   if (!directory.ok()) return directory.status();
   auto data = std::make_unique<ReplicaData>(std::move(directory).value(), loop, logger);
   data->files.set_store_limits(options.store_limits);
@@ -268,7 +289,11 @@ Result<std::unique_ptr<ReplicaData>> try_to_open(const DataOptions& options,
   if (status.ok()) status = load_received(options, data->files, data->received);
   if (status.ok()) status = load_lease_times(*data);
   if (status.ok()) status = load_founder(*data);
-  if (status.ok()) status = meet_cluster(options, data->files, data->record.disk, data->members);
+  if (status.ok()) status = load_last_restore(*data);
+  // After a restore all members start at once, and would wait for each other's answers.
+  if (status.ok() && !data->is_just_restored) {
+    status = meet_cluster(options, data->files, data->record.disk, data->members);
+  }
   if (status.ok() && data->members.newest().slot == 0) {
     status = fits.ok() ? check_replicas(options, replicas, *data) : fits;
   }

@@ -25,6 +25,7 @@
 #include "datadir/identity.h"
 #include "datadir/logged_writes.h"
 #include "datadir/replica_files.h"
+#include "datadir/swap.h"
 #include "net/event_loop.h"
 #include "net/poster.h"
 #include "posix/data_directory.h"
@@ -223,6 +224,9 @@ void print_survivor(const Survivor& survivor, const std::string& written) {
   if (!survivor.log_damage.empty()) {
     fmt::print("Its log is damaged, and writes in it are lost: {}.\n", survivor.log_damage);
   }
+  if (identity.held_for) {
+    fmt::print("It holds for a restore, and knows of no decision. These are the old keys.\n");
+  }
   if (identity.recovering_to != 0) {
     fmt::print("An earlier --recover-alone of it was interrupted. This one finishes it.\n");
     return;
@@ -290,12 +294,13 @@ Status raise_state(const Survivor& survivor, const Identity& identity, ReplicaFi
   apply_logged(survivor.writes, files.has_common_log(), store, files.loop());
   begin_at_revision(
       store, first.value(),
-      files.has_common_log() ? list_alone(survivor, identity, first.value() - 1) : std::nullopt);
+      {.members = files.has_common_log() ? list_alone(survivor, identity, first.value() - 1)
+                                         : std::nullopt});
   return write_applied(store, files.loop());
 }
 
 // A damaged log is kept, because a person may still get writes out of it.
-Status replace_log(const DataOptions& options, const Survivor& survivor, ReplicaFiles& files) {
+Status replace_log(const Survivor& survivor, ReplicaFiles& files) {
   const std::string path = files.directory().log_path();
   Status status;
   if (!survivor.log_damage.empty() && files.directory().has_log_folder()) {
@@ -303,7 +308,7 @@ Status replace_log(const DataOptions& options, const Survivor& survivor, Replica
     if (status.ok()) status = storage::rename_path(path, path + ".damaged");
   }
   if (status.ok()) status = storage::remove_all(path);
-  return status.ok() ? begin_log(options, files) : status;
+  return status.ok() ? begin_log(files) : status;
 }
 
 // Replaces all that the replica knows of itself, and so removes the mark.
@@ -324,6 +329,10 @@ Status recover_alone(const DataOptions& options, Logger& logger) {
   if (directory.value().content() != posix::DataDirectory::Content::kReplica) {
     return in_directory(options, " holds no replica");
   }
+  const Result<bool> swapped = swap_in_restored(directory.value());
+  if (!swapped.ok()) return swapped.status();
+  if (swapped.value())
+    fmt::print("A decided restore is finished now. These are the restored keys.\n");
   const Result<Survivor> read = read_survivor(options, directory.value());
   if (!read.ok()) return read.status();
   const Survivor& survivor = read.value();
@@ -338,7 +347,7 @@ Status recover_alone(const DataOptions& options, Logger& logger) {
   const bool has_log = keeps_log(identity.replication);
   Status status = files.open_store(false, has_log);
   if (status.ok()) status = raise_state(survivor, identity, files);
-  if (status.ok() && has_log) status = replace_log(options, survivor, files);
+  if (status.ok() && has_log) status = replace_log(survivor, files);
   if (!status.ok()) return status;
   const Position position = files.store().applied();
   const std::optional<MembersAt> list = list_alone(survivor, identity, position);

@@ -10,6 +10,7 @@
 #include "datadir/own_metadata.h"
 #include "datadir/repair.h"
 #include "datadir/replica_files.h"
+#include "datadir/restore_notes.h"
 #include "datadir/stored_members.h"
 #include "net/event_loop.h"
 #include "posix/data_directory.h"
@@ -36,6 +37,9 @@ struct ReplicaData {
   std::string lease_times;  // replica::LeaseTimer::Memory::saved
   Position received = 0;    // protocol::Recovery::received
   bool is_founder = false;  // see kFounderKey
+  LastRestore last_restore;
+  bool is_just_restored = false;  // by this start
+  std::string restore_warning;    // about --restore; empty: none
   // Set if the state was damaged. The store is empty then, and must not be used: the replica waits
   // for the state of another one, and then starts again. Only with paxos, and with a whole log.
   std::optional<LostState> lost;

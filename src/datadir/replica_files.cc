@@ -40,7 +40,7 @@ Status ReplicaFiles::open_store(bool create, bool has_log) {
   };
   options.warn = [this](const std::string& line) { logger_.warning("{}", line); };
   options.evicts = [&](storage::RocksDatabase& database) {
-    return create ? has_common_log() : is_of_paxos(database);
+    return create ? is_staged_ || has_common_log() : is_of_paxos(database);
   };
   options.limits = store_limits_;
   if (!has_log) options.synced = [this](Duration took) { note_sync(took); };
@@ -57,7 +57,7 @@ Status ReplicaFiles::open_log() {
   log_disk_ = std::move(disk).value();
   storage::SegmentedLog::Options options;
   options.identity = {identity_.log_cluster.value_or(identity_.cluster), identity_.replica};
-  options.fatal = [this](const Status& failure) { end_process(failure); };
+  options.fatal = [this](const Status& failure) { disk_failed(failure); };
   // The first 0.1.0 can still open a directory that it has created.
   options.reuses_files = identity_.disk.has_value();
   options.planned_by_others = [this] { return store_ == nullptr ? 0 : store_->unwritten_bytes(); };
@@ -89,7 +89,7 @@ void ReplicaFiles::note_sync(Duration took) {
 
 // On a thread of the store. If a read has found damage, the disk has still done what it reported.
 void ReplicaFiles::store_failed(const Status& failure, const std::weak_ptr<bool>& life) {
-  if (failure.cause() != Cause::kStateDamaged) end_process(failure);
+  if (is_staged_ || failure.cause() != Cause::kStateDamaged) return disk_failed(failure);
   loop_.post([this, failure, life] {
     if (life.expired()) return;
     if (!damaged_ || !damaged_(failure.reason())) end_process(failure);
@@ -97,6 +97,11 @@ void ReplicaFiles::store_failed(const Status& failure, const std::weak_ptr<bool>
     const Status marked = storage::mark_as_damaged(directory_.store_path(), failure.reason());
     if (!marked.ok()) end_process(marked);
   });
+}
+
+void ReplicaFiles::disk_failed(const Status& failure) {
+  if (!is_staged_) end_process(failure);
+  loop_.post([this, failure] { failure_ = failure; });
 }
 
 void ReplicaFiles::end_process(const Status& failure) {

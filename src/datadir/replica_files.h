@@ -70,9 +70,16 @@ class ReplicaFiles {
     damaged_ = std::move(damaged);
   }
 
+  // For the files of a replica that is being staged; call it before they are opened. The store then
+  // keeps no more entries in memory than its cache takes. A failure does not end the process: it
+  // becomes failure(), in a later turn.
+  void use_for_staging() { is_staged_ = true; }
+  const Status& failure() const { return failure_; }
+
  private:
   void note_sync(Duration took);
   void store_failed(const Status& failure, const std::weak_ptr<bool>& life);
+  void disk_failed(const Status& failure);
   [[noreturn]] void end_process(const Status& failure);
 
   net::EventLoop& loop_;
@@ -80,6 +87,8 @@ class ReplicaFiles {
   const posix::DataDirectory directory_;
   Identity identity_;
   storage::StoreLimits store_limits_;
+  bool is_staged_ = false;
+  Status failure_;
   std::function<bool(const std::string& reason)> damaged_;
   mutable std::mutex syncs_mutex_;
   LatencyCounts syncs_;               // under syncs_mutex_

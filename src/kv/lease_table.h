@@ -24,6 +24,9 @@ class LeaseTable {
   const Rows& rows() const { return rows_; }
   // About the memory that it takes.
   std::size_t bytes() const { return rows_.size() * kRowBytes + key_bytes_; }
+  static std::size_t bytes_for(std::size_t leases, std::size_t keys, std::size_t key_bytes) {
+    return leases * kRowBytes + keys * kKeyBytes + key_bytes;
+  }
   // Null if there is no such lease. Valid until the next change.
   const Row* find(LeaseId id) const {
     const auto found = rows_.find(id);

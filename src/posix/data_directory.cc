@@ -25,8 +25,9 @@ constexpr std::uint64_t kRoomForStartMax = std::uint64_t{24} << 20;  // bytes
 constexpr const char* kLockName = "lock";
 constexpr const char* kStoreName = "store";
 constexpr const char* kNextStoreName = "store.next";
+constexpr const char* kDecidedName = "restore.decided";
 // This file exists while a replica is being created: no other replica has relied on the directory
-// yet.
+// yet. It is empty unless the replica is restored.
 constexpr const char* kUnfinishedName = "unfinished";
 
 Status directory_failure(const std::string& path, const std::string& what) {
@@ -122,8 +123,11 @@ Result<DataDirectory::Content> look_at(const std::string& path) {
   bool has_store = false;
   for (const std::filesystem::directory_entry& entry : entries) {
     const std::string name = entry.path().filename().string();
-    if (name == kUnfinishedName) return DataDirectory::Content::kUnfinished;
-    has_store = has_store || name == kStoreName || name == kNextStoreName;
+    if (name == kUnfinishedName) {
+      return entry.file_size(error) == 0 ? DataDirectory::Content::kUnfinished
+                                         : DataDirectory::Content::kUnfinishedRestore;
+    }
+    has_store = has_store || name == kStoreName || name == kNextStoreName || name == kDecidedName;
     // Hidden files such as .keep do not belong to a replica, and do no harm.
     others = others || (name != kLockName && name != "lost+found" && !name.starts_with('.'));
   }
@@ -200,13 +204,16 @@ bool DataDirectory::has_log_folder() const {
 
 Status DataDirectory::make_log_folder() const { return make_directory(log_path()); }
 
-Status DataDirectory::begin_replica() const {
+Status DataDirectory::begin_replica(bool is_restore) const {
   const std::string mark = path_ + "/" + kUnfinishedName;
   const int file = ::open(mark.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
-  if (file < 0) {
-    return directory_failure(path_, std::string("cannot be written: ") + std::strerror(errno));
+  const bool is_written =
+      file >= 0 && (!is_restore || (ftruncate(file, 1) == 0 && fsync(file) == 0));
+  const int failure = errno;
+  if (file >= 0) close(file);
+  if (!is_written) {
+    return directory_failure(path_, std::string("cannot be written: ") + std::strerror(failure));
   }
-  close(file);
   const Status marked = sync_directory(path_);
   if (!marked.ok()) return marked;
   for (const std::string& left : {path_ + "/" + kStoreName, log_path()}) {

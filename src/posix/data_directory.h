@@ -13,6 +13,7 @@ class DataDirectory {
   enum class Content {
     kEmpty,
     kUnfinished,  // a first start was interrupted: no other replica has relied on the content
+    kUnfinishedRestore,  // the same, and that start had --restore
     kReplica,
   };
 
@@ -36,6 +37,9 @@ class DataDirectory {
   std::string next_store_path() const { return path_ + "/store.next"; }
   std::string received_state_path() const { return path_ + "/received"; }
   std::string sent_state_path() const { return path_ + "/sent"; }
+  // The replica that `rkv restore` builds, before and after the decision.
+  std::string staged_path() const { return path_ + "/restore"; }
+  std::string decided_path() const { return path_ + "/restore.decided"; }
   // Makes the next open of the store read its list of tables and the end of its log from the disk,
   // not from memory that a failed write has left: see forget_cached(). The tables themselves need
   // no such care: the store lists them only once they are durable.
@@ -46,7 +50,7 @@ class DataDirectory {
   Status make_log_folder() const;
   // Call these before and after creating a replica. begin_replica() first removes the files of an
   // unfinished one.
-  Status begin_replica() const;
+  Status begin_replica(bool is_restore) const;
   Status finish_replica() const;
 
  private:

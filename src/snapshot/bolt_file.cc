@@ -47,6 +47,14 @@ Status read_whole(int descriptor, std::uint64_t offset, std::string& to) {
 Result<Source> Source::of_file(const std::string& path) {
   const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
   if (descriptor < 0) return Status::invalid(std::strerror(errno));
+  Result<Source> source = of_descriptor(descriptor);
+  close(descriptor);
+  return source;
+}
+
+Result<Source> Source::of_descriptor(int open_file) {
+  const int descriptor = fcntl(open_file, F_DUPFD_CLOEXEC, 0);
+  if (descriptor < 0) return Status::unavailable(std::strerror(errno));
   const std::shared_ptr<void> closer(nullptr, [descriptor](void*) { close(descriptor); });
   struct stat facts = {};
   if (fstat(descriptor, &facts) != 0 || !S_ISREG(facts.st_mode)) {
@@ -88,7 +96,6 @@ Status BoltFile::read_meta() {
   const auto cut = [this] {
     return Status::invalid(fmt::format("it is cut off, after {} bytes", source_.size));
   };
-  if (rest != 0 && rest != kDigestSize) return cut();
   std::string bytes(sizeof(PageHead) + sizeof(Meta), '\0');
   for (const std::uint64_t number : {0U, 1U}) {
     const std::uint64_t offset = number * meta_.page_size;
@@ -103,7 +110,12 @@ Status BoltFile::read_meta() {
     if (!is_good) return bad_page(number, "is no good meta page");
     if (number == 0 || meta.transaction > meta_.transaction) meta_ = meta;
   }
-  return meta_.pages > source_.size / meta_.page_size ? cut() : Status();
+  if (meta_.pages > source_.size / meta_.page_size) return cut();
+  if (rest == 0 || rest == kDigestSize) return {};
+  if (source_.size < meta_.pages * meta_.page_size + kDigestSize) return cut();
+  return Status::invalid(fmt::format(
+      "it has all its pages, but no snapshot has {} bytes; has a program written text behind it?",
+      source_.size));
 }
 
 Status BoltFile::check_digest() {

@@ -21,6 +21,8 @@ struct Source {
 
   // kInvalid unless the path names a regular file that no running etcd has locked.
   static Result<Source> of_file(const std::string& path);
+  // The same for an open file. The result has a descriptor of its own.
+  static Result<Source> of_descriptor(int open_file);
   // `bytes` must outlive the result.
   static Source of_bytes(std::string_view bytes);
 };
