@@ -577,6 +577,7 @@ const KV_FEATURE_RECENT = 128;      /* since 0.3.0: RECENT and PEER_RECENT */
 const KV_FEATURE_TRACE = 256;       /* since 0.4.0: TRACE */
 const KV_FEATURE_LEASE_TTL = 512;   /* since 0.4.0: LEASE_READ of a TTL alone */
 const KV_FEATURE_NOTES = 1024;      /* since 0.4.0: NOTES and PEER_NOTES */
+const KV_FEATURE_RESTORE = 2048;    /* since 0.4.0: RESTORE and PEER_RESTORE */
 
 struct kv_counter {
     kv_name name;
@@ -1410,6 +1411,132 @@ struct kv_trace_ok {
 union kv_trace_result switch (kv_status status) {
 case KV_OK:
     kv_trace_ok ok;
+default:
+    kv_failure failure;
+};
+
+/* ---- RESTORE (KV_FEATURE_RESTORE) ------------------------------------------------------------
+ *
+ * Replaces all data of a running cluster, which gets a new id. It needs TCP, the right admin, and
+ * replication paxos, 2pc or forward. The caller takes the steps at each member, and each answer is
+ * a report of that member. No call waits. src/restore/PROTOCOL.txt has the rules.
+ */
+
+const KV_RESTORE_SOURCE_MAX = 300;
+const KV_RESTORE_PART_MAX = 4194304;
+const KV_RESTORE_QUEUE_MAX = 2097152;   /* with this many queued bytes, a part is KV_BUSY */
+
+/* Each step but PLAN may be repeated. PART, END and COMMIT fail if the restore was dropped. */
+const KV_RESTORE_REPORT = 1;
+const KV_RESTORE_PLAN = 2;          /* the driver completes a draft, and begins to stage */
+const KV_RESTORE_BEGIN = 3;         /* another member begins to stage, by the driver's plan */
+const KV_RESTORE_PART = 4;          /* one without records does not count */
+const KV_RESTORE_END = 5;
+const KV_RESTORE_COMMIT = 6;        /* at the driver. The members then hang up on all clients */
+const KV_RESTORE_DROP = 7;          /* does nothing at a member that holds */
+
+/* The phases of a member. From MARKING on, it does not serve. */
+const KV_RESTORE_IDLE = 1;
+const KV_RESTORE_STAGING = 2;
+const KV_RESTORE_STAGED = 3;
+const KV_RESTORE_MARKING = 4;
+const KV_RESTORE_HELD = 5;
+const KV_RESTORE_DECIDING = 6;
+const KV_RESTORE_DECIDED = 7;
+const KV_RESTORE_RELEASING = 8;
+
+/* A dump has keys only, each with the TTL of its lease; they get new versions, revisions and lease
+   ids. A snapshot begins with its leases, as records without a key, and keeps all its numbers. */
+struct kv_restore_record {
+    kv_key key;
+    kv_entry entry;
+    kv_lease_id lease;
+    unsigned hyper ttl_ms;
+};
+
+struct kv_restore_contents {
+    bool is_snapshot;
+    unsigned hyper revision;        /* of the cluster that the backup is from, or 0 */
+    kv_features level;              /* that the records need */
+    unsigned hyper keys;
+    unsigned hyper bytes;           /* of the keys and values */
+    unsigned hyper leases;
+    unsigned hyper lease_memory_bytes;  /* 256 for a lease; 80 and its length for a key on one */
+};
+
+struct kv_restore_disk {
+    unsigned int replica;
+    opaque disk[KV_DISK_ID_SIZE];
+};
+
+struct kv_restore_configuration {
+    opaque cluster[KV_CLUSTER_ID_SIZE];
+    unsigned hyper members_slot;
+    kv_restore_disk disks<KV_REPLICAS_MAX>;     /* by id. The first member is the driver */
+    unsigned hyper size_limit_bytes;
+};
+
+struct kv_restore_member {
+    unsigned int id;
+    opaque disk[KV_DISK_ID_SIZE];
+    bool is_paxos;
+    kv_restore_configuration configuration;
+    bool are_members_changing;
+    kv_reason problem;              /* why it does not serve, or lacks a peer; or empty */
+    unsigned hyper position;
+    unsigned hyper epoch;
+    kv_features level;
+    unsigned hyper keys;
+    unsigned hyper size_bytes;
+    unsigned hyper disk_room_bytes; /* for a second state */
+    unsigned hyper memory_bytes;    /* under paxos for leases, else for all keys */
+};
+
+/* In a draft, the id is 0, and revision and epoch are the highest of the file and the members. */
+struct kv_restore_plan {
+    opaque id[KV_CLUSTER_ID_SIZE];  /* of the new cluster; it also names the restore */
+    kv_restore_configuration old;
+    kv_restore_contents contents;
+    opaque source<KV_RESTORE_SOURCE_MAX>;   /* the file, for people */
+    unsigned hyper revision;        /* the first one of the new cluster */
+    unsigned hyper epoch;
+    kv_features level;              /* of the records and of all members */
+};
+
+struct kv_restore_receipt {
+    unsigned hyper ticket;          /* drawn at random for each staging */
+    opaque hash[KV_STATE_HASH_SIZE];      /* of the new state and the plan */
+};
+
+struct kv_restore_staged {
+    unsigned int replica;
+    kv_restore_receipt receipt;
+};
+
+struct kv_restore_args {
+    unsigned int step;
+    opaque id[KV_CLUSTER_ID_SIZE];
+    kv_restore_plan *plan;          /* PLAN: a draft; BEGIN */
+    unsigned hyper wanted_revision; /* PLAN; 0: by the driver's clock */
+    unsigned hyper part;            /* PART: its number, from 0; END: their count */
+    opaque records<KV_RESTORE_PART_MAX>;    /* PART: XDR encodings of kv_restore_record */
+    kv_restore_staged receipts<KV_REPLICAS_MAX>;    /* COMMIT, by id */
+    kv_extension extension;
+};
+
+struct kv_restore_ok {
+    kv_restore_member member;
+    unsigned int phase;
+    kv_restore_plan *plan;          /* none if it is idle */
+    unsigned hyper queued_bytes;
+    kv_restore_receipt receipt;     /* from STAGED on */
+    kv_reason why_dropped;          /* the restore of the call, if the member remembers it */
+    kv_extension extension;
+};
+
+union kv_restore_result switch (kv_status status) {
+case KV_OK:
+    kv_restore_ok ok;
 default:
     kv_failure failure;
 };
@@ -2340,6 +2467,35 @@ default:
     kv_failure failure;
 };
 
+/* PEER_RESTORE (KV_FEATURE_RESTORE): the members agree on a restore. It needs no admission, and the
+   envelopes may name another cluster. HOLD is answered by YES or NO, and ASK by WAIT, DONE or NO.
+   The driver also sends DONE and NO as calls, whose answers mean nothing. */
+
+const KV_RESTORE_HOLD = 1;
+const KV_RESTORE_ASK = 2;
+const KV_RESTORE_YES = 3;
+const KV_RESTORE_WAIT = 4;
+const KV_RESTORE_DONE = 5;
+const KV_RESTORE_NO = 6;
+
+struct kv_restore_message {
+    kv_envelope envelope;
+    unsigned int word;
+    opaque id[KV_CLUSTER_ID_SIZE];          /* of the restore */
+    opaque cluster[KV_CLUSTER_ID_SIZE];     /* of the sender */
+    opaque disk[KV_DISK_ID_SIZE];           /* the same */
+    unsigned hyper ticket;          /* HOLD */
+    kv_reason reason;               /* NO */
+    kv_extension extension;
+};
+
+union kv_peer_restore_result switch (kv_status status) {
+case KV_OK:
+    kv_restore_message ok;
+default:
+    kv_failure failure;
+};
+
 /* ---- the programs ---------------------------------------------------------------------------
  *
  * They come after all types: rpcgen for Java wants it so.
@@ -2371,6 +2527,7 @@ program KV_PROG {
         kv_number_result CANCEL(kv_cancel_args) = 22;
         kv_trace_result TRACE(kv_trace_args) = 23;
         kv_notes_result NOTES(kv_notes_args) = 24;
+        kv_restore_result RESTORE(kv_restore_args) = 25;
     } = 1;
     version KV_V2 {
         kv_put_result PUT(kv_put_args) = 1;
@@ -2397,6 +2554,7 @@ program KV_PROG {
         kv_number_result CANCEL(kv_cancel_args) = 22;
         kv_trace_result TRACE(kv_trace_args) = 23;
         kv_notes_result NOTES(kv_notes_args) = 24;
+        kv_restore_result RESTORE(kv_restore_args) = 25;
     } = 2;
 } = 0x20006b76;
 
@@ -2414,5 +2572,6 @@ program KV_PEER_PROG {
         kv_report_result REPORT(kv_report_args) = 10;
         kv_peer_recent_result PEER_RECENT(kv_report_args) = 11;
         kv_peer_notes_result PEER_NOTES(kv_report_args) = 12;
+        kv_peer_restore_result PEER_RESTORE(kv_restore_message) = 13;
     } = 1;
 } = 0x20006b77;

@@ -145,6 +145,11 @@ const Meeting* Admission::meeting_of(ReplicaId peer) const {
   return found == peers_.end() || !found->second.is_met ? nullptr : &found->second.meeting;
 }
 
+void Admission::hold(const std::string& reason, TimePoint now) {
+  why_held_ = reason;
+  settle(now);
+}
+
 void Admission::tick(TimePoint now) { settle(now); }
 
 TimePoint Admission::next_tick() const {
@@ -181,7 +186,7 @@ void Admission::settle(TimePoint now) {
   found();
   remember();
   is_ready_ = is_ready(now);
-  problem_ = find_problem();
+  problem_ = why_held_.empty() ? find_problem() : why_held_;
   for (auto& [id, peer] : peers_) peer.is_accepted = accepts(id, peer);
   Summary summary{meeting_for_all(0), {}};
   summary.peers.reserve(peers_.size());

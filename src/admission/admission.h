@@ -58,6 +58,8 @@ class Admission {
   // still answers peers that have not heard of that: they may need it to learn of their new
   // members. No later list takes that back; the caller remembers it for the next start.
   void removed(const std::string& reason, TimePoint now);
+  // This replica takes no part, for this reason, until a call with an empty one.
+  void hold(const std::string& reason, TimePoint now);
   void tick(TimePoint now);
   TimePoint next_tick() const;
 
@@ -148,6 +150,7 @@ class Admission {
   bool is_urgent_ = false;  // record_ has changes besides newer batches of peers
   TimePoint saved_at_;
   std::map<ReplicaId, Peer> peers_;
+  std::string why_held_;
   std::string why_removed_;       // empty: this replica is a member
   std::string why_told_removed_;  // by a peer
   MembersAt members_;             // slot 0: they never changed

@@ -56,6 +56,11 @@ void Meetings::removed(const std::string& reason) {
   settle();
 }
 
+void Meetings::hold(const std::string& reason) {
+  admission_.hold(reason, net::EventLoop::read_clock());
+  settle();
+}
+
 void Meetings::set_members(const MembersAt& newest, const admission::Admission::Disks& accepted,
                            const std::optional<admission::Admission::Disks>& on_disk) {
   admission_.set_members(newest, accepted, on_disk, net::EventLoop::read_clock());

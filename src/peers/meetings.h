@@ -44,6 +44,7 @@ class Meetings {
   void met_older_release(ReplicaId peer);
   void lost(ReplicaId peer, const std::string& reason);
   void removed(const std::string& reason);
+  void hold(const std::string& reason);
   void set_members(const MembersAt& newest, const admission::Admission::Disks& accepted,
                    const std::optional<admission::Admission::Disks>& on_disk);
 

@@ -52,6 +52,21 @@ class PeerService {
     });
   }
 
+  // The same for a procedure that needs no admission, and whose caller may be in another cluster.
+  // The caller must have the number, the address and the certificate of a member. `done(Answer)`.
+  template <typename Wanted, typename Answer, typename Handler>
+  void add_for_any_cluster(const wire::PeerProcedure<Wanted, Answer>& procedure, Handler handler) {
+    add_unchecked(procedure, [this, handler](const wire::PeerCall<Wanted>& args, auto reply) {
+      wire::Envelope envelope = args.envelope;
+      envelope.cluster = cluster_.id;
+      const EnvelopeCheck check = check_envelope(cluster_, envelope);
+      if (check.status != KV_OK) return reply.send(refusal<Answer>(check.status, check.reason));
+      handler(envelope.sender, args.content,
+              [this, sender = envelope.sender, reply = std::move(reply)](
+                  const Answer& answer) mutable { reply.send(answer_to(sender, answer)); });
+    });
+  }
+
  private:
   // Decodes the calls into this program's own types, as the dispatcher of rpcgen would into its.
   template <typename Wanted, typename Answer, typename Handler>

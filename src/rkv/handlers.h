@@ -46,6 +46,10 @@ ExitStatus run_load(const Options& options, Session& session);
 // they are of one revision. Shows a progress line if standard error is a terminal.
 ExitStatus run_dump(const Options& options, Session& session);
 
+// restore FILE|-: replaces all data of the cluster. kExitUnknown if the members hold or start
+// again, and rkv has not seen the end.
+ExitStatus run_restore(const Options& options, Session& session);
+
 // replicas [--offline]: lists the replicas of the cluster, as the first server that answers knows
 // them. With --offline, lists those of the replicas file given with -f.
 ExitStatus run_replicas(const Options& options, Session& session);
@@ -103,15 +107,15 @@ struct CommandHandler {
 // One for each command except `exit`, which the shell handles itself. They are not in the rows of
 // command_table(), because syntax/ must link without the commands.
 inline constexpr auto kCommandHandlers = std::to_array<CommandHandler>({
-    {"put", run_put},           {"get", run_get},       {"ls", run_list},
-    {"del", run_del},           {"incr", run_incr},     {"append", run_append},
-    {"txn", run_txn},           {"watch", run_watch},   {"lease", run_lease},
-    {"lock", run_lock},         {"load", run_load},     {"dump", run_dump},
-    {"status", run_status},     {"health", run_health}, {"whoami", run_whoami},
-    {"replicas", run_replicas}, {"member", run_member}, {"shell", run_shell},
-    {"bench", run_bench},       {"demo", run_demo},     {"completion", run_completion},
-    {"version", run_version},   {"help", run_help},     {"limit", run_limit},
-    {"trace", run_trace},
+    {"put", run_put},           {"get", run_get},         {"ls", run_list},
+    {"del", run_del},           {"incr", run_incr},       {"append", run_append},
+    {"txn", run_txn},           {"watch", run_watch},     {"lease", run_lease},
+    {"lock", run_lock},         {"load", run_load},       {"dump", run_dump},
+    {"status", run_status},     {"health", run_health},   {"whoami", run_whoami},
+    {"replicas", run_replicas}, {"member", run_member},   {"shell", run_shell},
+    {"bench", run_bench},       {"demo", run_demo},       {"completion", run_completion},
+    {"version", run_version},   {"help", run_help},       {"limit", run_limit},
+    {"trace", run_trace},       {"restore", run_restore},
 });
 
 }  // namespace rkv::cli

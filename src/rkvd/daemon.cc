@@ -95,8 +95,17 @@ Daemon::Daemon(const Options& options, Logger& logger, posix::ServiceManager& ma
 Daemon::~Daemon() = default;
 
 Node::Environment Daemon::environment() {
-  return {options_,     cluster_, loop_,      resolver_, client_server_,
-          peer_server_, metrics_, *security_, logger_,   [this](const char* why) { restart(why); }};
+  return {options_,
+          cluster_,
+          loop_,
+          resolver_,
+          client_server_,
+          peer_server_,
+          metrics_,
+          *security_,
+          logger_,
+          [this](const char* why) { restart(why); },
+          [this](const char* why) { restart_at_once(why); }};
 }
 
 Status Daemon::make_node(const Status& fits_file) {
@@ -210,6 +219,11 @@ void Daemon::restart(const char* why) {
   if (stage_ != Stage::kServing) return;
   restarts_ = true;
   stop(why);
+}
+
+void Daemon::restart_at_once(const char* why) {
+  restart(why);
+  loop_.stop();
 }
 
 void Daemon::take_signal(int signal) {

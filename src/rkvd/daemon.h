@@ -40,7 +40,7 @@ class Daemon {
 
   // Serves until SIGTERM or SIGINT, then answers the calls under way. A second signal stops it at
   // once. Returns true if the replica must be started again instead, because it has received the
-  // state of another one.
+  // state of another one, or is restored.
   bool run();
 
  private:
@@ -64,6 +64,7 @@ class Daemon {
   void take_signal(int signal);
   void stop(const char* why);
   void restart(const char* why);
+  void restart_at_once(const char* why);
   void stop_further();
   bool clients_are_silent();
 

@@ -77,15 +77,15 @@ po::options_description identity_options(Options& options) {
       "create the replica with the keys of this dump (rkv backup) or of etcd's snapshot; "
       "- is standard input. For a "
       "cluster, give all its replicas the same dump. Later starts with this FILE go on with the "
-      "replica's data. Refused if the data directory has other data");
+      "replica's data. Refused if the data directory has other data: rkv restore replaces that");
   add("restore-revision", po::value<std::uint64_t>(&options.restore_revision)->value_name("N"),
       "with --restore: the first revision, the same at all replicas. Without it, a single replica "
       "takes 2^20 times the seconds since 2020. Otherwise, and if the dump has reached N, it is "
       "the dump's revision plus 2^40");
   add("join", config::text(&options.join, "HOST:PORT,..."),
       "create a replica that joins a running cluster, by way of the first of these members that "
-      "answers; first name this host with rkv member add. Needs no --replicas. Later starts ask "
-      "them for the present members");
+      "answers; first name this host with rkv member add. Needs no --replicas, and has precedence "
+      "over --create. Later starts ask them for the present members");
   add("recover-alone", po::bool_switch(&options.recover_alone),
       "do not serve, but make the replica in the data directory the only one of a new cluster: for "
       "clusters that have lost too many replicas");

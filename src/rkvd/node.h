@@ -37,6 +37,8 @@ class Node {
     Logger& logger;
     // Stops the daemon, so that the program starts a new one.
     std::function<void(const char* why)> restart;
+    // The same, without a wait for calls under way.
+    std::function<void(const char* why)> restart_at_once;
   };
   virtual ~Node() = default;
 

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/bytes.h"
 #include "base/counted.h"
 #include "base/election_times.h"
 #include "base/parse_number.h"
@@ -17,7 +18,6 @@ namespace rkv::daemon {
 namespace {
 
 constexpr Duration kPatienceWithoutLease = seconds(1);  // Admission::Options::patience
-constexpr const char* kLastBackupKey = "last_backup";
 
 // Below 2^61, and not 0: protocol::Recovery requires it.
 std::uint64_t draw_first_number() {
@@ -83,6 +83,7 @@ ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir
                   in_force_, data_->members.newest()),
       editor_({environment.cluster, changes_, manager_, meetings_.admission(), calls_,
                [this](const ReplicaAddress& own) { return check_own_address(own); }}),
+      restore_host_({environment_, *data_, manager_, changes_, meetings_, peers_, peer_service_}),
       role_log_(environment.logger) {
   membership_.listen([this](const members::Membership::View& view) { members_changed(view); });
   if (const members::Membership::View view = membership_.view(); view.newest.slot != 0) {
@@ -94,6 +95,7 @@ ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir
   if (protocol_.paxos != nullptr) serve_coordination();
   serve_status();
   serve_notes();
+  client_service_.restores().serve(restore_host_.participant());
   client_service_.traces().observe(manager_, protocol_.paxos);
   if (state_transfer_ == nullptr) {
     daily_hash_.emplace(timers_, [this] { manager_.hash([](const kv::StateHash& /*hash*/) {}); });
@@ -224,13 +226,20 @@ void ReplicaNode::serve_status() {
 }
 
 void ReplicaNode::serve_notes() {
-  const Result<std::optional<std::string>> saved = data_->files.store().metadata(kLastBackupKey);
+  const auto& [restored_at_s, source] = data_->last_restore;
+  client_service_.recent().show_restore({restored_at_s, source, data_->restore_warning});
+  if (data_->is_just_restored) {
+    environment_.logger.announce(Logger::Tone::kPlain,
+                                 "the cluster was restored from " + printable(source, 200));
+  }
+  const Result<std::optional<std::string>> saved =
+      data_->files.store().metadata(datadir::kLastBackupKey);
   const std::string digits = saved.ok() ? saved.value().value_or("") : "";
   client_service_.recent().keep_backup_time(
       parse_number<std::uint64_t>(digits).value_or(0), [this](std::uint64_t at_s) {
         // A failed write would stop the replica.
         if (!manager_.role().has_room) return;
-        data_->files.store().put_metadata(kLastBackupKey, std::to_string(at_s), [] {});
+        data_->files.store().put_metadata(datadir::kLastBackupKey, std::to_string(at_s), [] {});
       });
   peer_service_.add(wire::kPeerNotes, [this](ReplicaId, const wire::ReportWanted&, auto done) {
     done(client_service_.recent().own_notes());

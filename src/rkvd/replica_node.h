@@ -23,6 +23,7 @@
 #include "rkvd/list_wiring.h"
 #include "rkvd/make_protocol.h"
 #include "rkvd/node.h"
+#include "rkvd/restore_host.h"
 #include "rkvd/role_failures.h"
 #include "rkvd/role_log.h"
 #include "service/client_service.h"
@@ -92,6 +93,7 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   members::Changes& changes_;
   members::Membership membership_;
   members::Editor editor_;
+  RestoreHost restore_host_;
   net::LoopTimers timers_{environment_.loop};
   std::optional<members::LevelRaiser> level_raiser_;  // under paxos
   std::unique_ptr<RoleFailures> role_failures_;       // null without --fail

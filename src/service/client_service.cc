@@ -112,6 +112,8 @@ bool_t serve(const Args& args, WireResult* result, svc_req* request) {
     (service.recent().*Row::kHandler)(args, std::move(reply));
   } else if constexpr (std::is_invocable_v<Handler, TraceService&, Args, decltype(reply)>) {
     (service.traces().*Row::kHandler)(args, std::move(reply));
+  } else if constexpr (std::is_invocable_v<Handler, RestoreService&, Args, decltype(reply)>) {
+    (service.restores().*Row::kHandler)(args, std::move(reply));
   } else if (service.members()) {
     (*service.members().*Row::kHandler)(args, std::move(reply));
   } else {

@@ -13,6 +13,7 @@
 #include "service/call_counts.h"
 #include "service/member_service.h"
 #include "service/recent_service.h"
+#include "service/restore_service.h"
 #include "service/status_service.h"
 #include "service/trace_service.h"
 
@@ -44,6 +45,7 @@ class ClientService {
   StatusService& status() { return status_; }
   RecentService& recent() { return recent_; }
   TraceService& traces() { return traces_; }
+  RestoreService& restores() { return restores_; }
   std::optional<MemberService>& members() { return members_; }
 
  private:
@@ -52,6 +54,7 @@ class ClientService {
   StatusService status_;
   RecentService recent_;
   TraceService traces_;
+  RestoreService restores_{requests_};
   std::optional<MemberService> members_;
 };
 

@@ -34,9 +34,8 @@ enum ProcedureTraits : unsigned {
 //      them as a table. The owner of a lease is checked later (kv::Lease), and so is the host that
 //      calls JOIN (MemberService).
 //
-// The handler of a FUNCTION is in one of the files client_*.cc. That of a METHOD belongs to
-// StatusService, RecentService, TraceService or MemberService. BY_HAND is a FUNCTION whose
-// NAME_1_svc is written out in client_service.cc.
+// The handler of a FUNCTION is in one of the files client_*.cc. That of a METHOD belongs to a part
+// of ClientService. BY_HAND is a FUNCTION whose NAME_1_svc is written out in client_service.cc.
 // clang-format off
 #define RKV_PROCEDURES(BY_HAND, FUNCTION, METHOD)                                                 \
   BY_HAND(PUT, put, kv_put_args, kv_put_result, put,                                              \
@@ -88,6 +87,8 @@ enum ProcedureTraits : unsigned {
          kAlwaysServed, needs_standing(Standing::kAnyLine))                                       \
   FUNCTION(CANCEL, cancel, kv_cancel_args, kv_number_result, cancel,                              \
            kShortResult | kAlwaysServed, needs_standing(Standing::kAnyLine))                      \
+  METHOD(RESTORE, restore, kv_restore_args, kv_restore_result, RestoreService::take_step,         \
+         kAlwaysServed | kUrgent, needs_standing(Standing::kAdmin))                               \
   METHOD(TRACE, trace, kv_trace_args, kv_trace_result, TraceService::trace,                       \
          kAlwaysServed, needs_standing(Standing::kAdmin))                                         \
   METHOD(NOTES, notes, kv_notes_args, kv_notes_result, RecentService::notes,                      \

@@ -17,6 +17,7 @@
 #include "env/state_files.h"
 #include "protocol/list_change.h"
 #include "protocol/message.h"
+#include "restore/messages.h"
 #include "rpc/call_channel.h"
 #include "rpc/xdr_stream.h"
 
@@ -145,6 +146,8 @@ inline constexpr auto kRaiseLevel = peer_procedure<FeatureList, FeatureList>(RAI
 inline constexpr auto kReport = peer_procedure<ReportWanted, Report>(REPORT);
 inline constexpr auto kPeerRecent = peer_procedure<ReportWanted, Recent>(PEER_RECENT);
 inline constexpr auto kPeerNotes = peer_procedure<ReportWanted, Notes>(PEER_NOTES);
+inline constexpr auto kPeerRestore =
+    peer_procedure<restore::PeerMessage, restore::PeerMessage>(PEER_RESTORE);
 inline constexpr auto kStateChanges =
     peer_procedure<protocol::ChangesWanted, protocol::ChangesPart>(STATE_CHANGES);
 

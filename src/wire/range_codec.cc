@@ -149,8 +149,8 @@ Result<Listing> listing_from_wire(const kv_range_args& args, const Cluster& clus
   Token& token = decoded.value();
   if (token.arguments != arguments || !is_within(token.last, scan)) {
     return Status::invalid(
-        "the token is of another listing: all its pages have the same first, end, reverse and "
-        "what");
+        "the token is of another listing: first, end, reverse or what differ from those of its "
+        "first page, or the cluster was restored");
   }
   const Status status = check_place(token, cluster, has_total_order && scan.as_of == 0);
   if (!status.ok()) return status;

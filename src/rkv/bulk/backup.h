@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "base/status.h"
@@ -11,9 +12,10 @@ namespace rkv::cli {
 
 // Writes all keys to a new private file, packed by its ending, and shows the progress. Reads at
 // eventual consistency unless under paxos. Of the options it uses only the timeout. Returns the
-// number of keys. It fails if the file exists, or if the caller's StopSignals counts a signal. A
+// number of keys. It fails if the file exists, or if `after_page` does. A
 // failure leaves no file. The cluster does not count this as its last backup.
 Result<std::uint64_t> save_all_keys(client::Client& client, const Options& options,
-                                    const std::string& path);
+                                    const std::string& path,
+                                    const std::function<Status()>& after_page);
 
 }  // namespace rkv::cli

@@ -51,9 +51,9 @@ class Dump {
   Status to_output();
   // `file` must not have been opened yet.
   Status to_file(DumpFile& file);
-  // The same for a dump that is never resumed: a failure or a stop signal leaves no file. It reads
-  // at eventual consistency where the replication has no other listing.
-  Status to_file_or_nothing(DumpFile& file);
+  // The same for a dump that is never resumed: a failure, also of `after_page`, leaves no file. It
+  // reads at eventual consistency where the replication has no other listing.
+  Status to_file_or_nothing(DumpFile& file, const std::function<Status()>& after_page);
 
   std::uint64_t keys() const { return hash_.keys(); }
   std::optional<std::uint64_t> revision() const { return revision_; }
@@ -230,17 +230,13 @@ Status Dump::to_file(DumpFile& file) {
   return status;
 }
 
-Status Dump::to_file_or_nothing(DumpFile& file) {
-  const auto check_signals = [before = StopSignals::count()] {
-    return StopSignals::count() == before ? Status()
-                                          : Status::unavailable("a signal has stopped it");
-  };
+Status Dump::to_file_or_nothing(DumpFile& file, const std::function<Status()>& after_page) {
   if (Status status = file.check_path(); !status.ok()) return status;
   if (Status status = begin(); !status.ok()) return status;
   if (!is_one_revision_) call_.consistency = client::Consistency::kEventual;
   if (Status status = file.create(); !status.ok()) return status;
   Status status =
-      write_pages([&file](std::string_view lines) { return file.write(lines); }, check_signals);
+      write_pages([&file](std::string_view lines) { return file.write(lines); }, after_page);
   if (status.ok()) status = file.commit();
   if (!status.ok()) file.discard();
   return status;
@@ -305,7 +301,9 @@ ExitStatus dump_to_folder(Dump& dump, const Options& options, std::uint64_t kept
   Status status;
   {
     const StopSignals signals;
-    status = dump.to_file_or_nothing(file);
+    status = dump.to_file_or_nothing(file, [] {
+      return StopSignals::count() == 0 ? Status() : Status::unavailable("a signal has stopped it");
+    });
   }
   dump.erase_progress();
   StopSignals::raise_last();
@@ -318,7 +316,8 @@ ExitStatus dump_to_folder(Dump& dump, const Options& options, std::uint64_t kept
 }  // namespace
 
 Result<std::uint64_t> save_all_keys(client::Client& client, const Options& options,
-                                    const std::string& path) {
+                                    const std::string& path,
+                                    const std::function<Status()>& after_page) {
   if (std::error_code error; std::filesystem::exists(path, error)) {
     return Status::invalid(fmt::format("{} exists already: move it away", printable(path, 300)));
   }
@@ -327,7 +326,7 @@ Result<std::uint64_t> save_all_keys(client::Client& client, const Options& optio
   of_all_keys.timeout = options.timeout;
   Dump dump(client, of_all_keys, {});
   DumpFile file(path);
-  if (Status status = dump.to_file_or_nothing(file); !status.ok()) return status;
+  if (Status status = dump.to_file_or_nothing(file, after_page); !status.ok()) return status;
   return dump.keys();
 }
 

@@ -149,7 +149,7 @@ rkv load --replace monday.dump
     CommandSpec{Place::kEverywhere, "dump", "backup", "[FILE|-]", 0, 1, false,
                 "write all keys or a range; also named backup",
                 R"(`rkv backup` is another name for it. Without a range, a dump is a backup of the
-whole state: `rkvd --restore FILE` starts a new cluster from it. Under paxos, it
+whole state: `rkv restore FILE` brings a cluster back to it. Under paxos, it
 shows one revision, whatever is written meanwhile. The other replications need
 --consistency eventual. The data goes to FILE.part, which is synced and renamed
 when it is complete; without FILE it goes to standard output. --resume works for
@@ -161,6 +161,18 @@ but the newest N files with such names are removed.
                 R"(rkv backup monday.dump
 rkv backup --keep 7 .
 rkv dump --prefix user/ | gzip >users.dump.gz
+)"},
+    CommandSpec{Place::kCommandLine, "restore", "", "FILE|-", 1, 1, true,
+                "replace all data by a backup, or by etcd's",
+                R"(FILE is a dump, a snapshot of etcd or a member's db, and may be packed. rkv
+checks it whole, says what it will replace, and asks. The cluster serves its old
+data until every member has the new data ready. rkv then saves the old data in
+the current folder, and all members switch. The cluster gets a new id, revisions
+rise, and locks and watches end. It needs the right admin, and all members up.
+After any exit status but 0 and 4, the cluster is as it was.
+)",
+                R"(rkv restore monday.dump.zst
+rkv restore --dry-run snapshot.db
 )"},
     CommandSpec{Place::kEverywhere, "status", "", "", 0, 0, false,
                 "show the state of every replica",

@@ -92,8 +92,8 @@ std::string general_help(bool in_shell) {
       in_shell ? "" : "Usage: rkv [-s HOST[:PORT],... | -f FILE] [options] COMMAND [arguments]\n";
   for (const CommandSpec& command : command_table()) {
     if (find_command(command.name, in_shell) == nullptr) continue;
-    const bool is_in_last_line =
-        command.name == "help" || command.name == "version" || command.name == "completion";
+    const bool is_in_last_line = command.name == "help" || command.name == "version" ||
+                                 command.name == "completion" || command.name == "whoami";
     if (!in_shell && is_in_last_line) continue;
     std::string usage = usage_of(command);
     // One line for each command: its own help has all arguments.
@@ -105,7 +105,7 @@ std::string general_help(bool in_shell) {
            "\n'help COMMAND' explains a command, 'help options' the common options, and\n"
            "'help shell' the syntax of a line.\n";
   }
-  return text + "Also: completion, version. See 'rkv help COMMAND', 'rkv help options', rkv(1).\n";
+  return text + "Also: whoami, completion, version. See 'rkv help COMMAND', 'rkv help options'.\n";
 }
 
 std::string topic_help(std::string_view topic, bool in_shell) {

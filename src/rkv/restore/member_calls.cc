@@ -1,0 +1,99 @@
+#include "rkv/restore/member_calls.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstddef>
+
+#include "base/cluster.h"
+#include "client/restore_call.h"
+#include "rkv/admin/replica_survey.h"
+#include "rkv/io/stop_signals.h"
+
+namespace rkv::cli {
+namespace {
+
+constexpr Duration kMemberRetryPause = milliseconds(100);
+
+}  // namespace
+
+MemberCalls::Member MemberCalls::connect(const client::Server& server) {
+  Member member{{}, server};
+  member.channel = target_.open_channel(server, timeout_, loop_, resolver_, logger_);
+  return member;
+}
+
+Status MemberCalls::find_members(client::Client& client) {
+  const Result<client::ReplicaList> list =
+      client.call(client::AskReplicas(), {.timeout = timeout_});
+  if (!list.ok()) return list.status();
+  const Result<client::ReplicaStatus> meant =
+      client.call(client::AskStatus(), {.timeout = timeout_});
+  if (!meant.ok()) return meant.status();
+  std::vector<Member> named;
+  for (const client::Server& server : target_.servers()) named.push_back(connect(server));
+  call_once(named, {}, std::min(timeout_, kTrialTime));
+  for (const ReplicaAddress& address : list.value().replicas) {
+    const auto is_it = [&](const Member& each) {
+      return each.report.ok() && each.report.value().member.id == address.id &&
+             each.report.value().member.configuration.cluster == meant.value().cluster;
+    };
+    const auto found = std::ranges::find_if(named, is_it);
+    Member& member = members_.emplace_back(connect(
+        found != named.end() ? found->server : client::Server{address.host, address.client_port}));
+    member.id = address.id;
+    call_once({&member, 1}, {}, timeout_);
+    if (is_it(member)) continue;
+    // A refusal says more than an address that this host does not reach.
+    const auto refused = std::ranges::find_if(
+        named, [](const Member& each) { return !each.report.ok() && !each.may_pass; });
+    if (refused != named.end()) return refused->report.status();
+    const Status failure =
+        member.report.ok()
+            ? Status::unavailable("another replica answers at " + member.server.name())
+            : member.report.status();
+    return failure.with_reason(fmt::format("all members must take part, but {} does not: {}",
+                                           name_of(member.id), failure.reason()));
+  }
+  std::ranges::sort(members_, {}, &Member::id);
+  return members_.empty() ? Status::unavailable("the server names no member") : Status();
+}
+
+void MemberCalls::call_once(std::span<Member> members, const restore::Request& request,
+                            Duration timeout) {
+  // The loop has not run while rkv read its file. It learns here of connections that have ended.
+  pause({});
+  std::size_t unanswered = members.size();
+  for (Member& member : members) {
+    client::send_restore(*member.channel, request, net::EventLoop::read_clock() + timeout,
+                         [&member, &unanswered](Result<restore::Report> report, bool may_pass) {
+                           member.report = std::move(report);
+                           member.may_pass = may_pass;
+                           --unanswered;
+                         });
+  }
+  loop_.run_until([&unanswered] { return unanswered == 0; }, kNever);
+}
+
+Status MemberCalls::call(std::span<Member> members, const restore::Request& request) {
+  const TimePoint end = net::EventLoop::read_clock() + timeout_;
+  while (StopSignals::count() == 0) {
+    call_once(members, request, timeout_);
+    const auto failed = std::ranges::find_if(members, [](auto& each) { return !each.report.ok(); });
+    if (failed == members.end()) return {};
+    const Status failure = failed->report.status();
+    if (!failed->may_pass) return failure;
+    if (loop_.now() >= end)
+      return failure.with_reason(name_of(failed->id) + ": " + failure.reason());
+    pause(kMemberRetryPause);
+  }
+  return Status::unavailable("it was interrupted");
+}
+
+void MemberCalls::pause(Duration time) {
+  bool is_over = false;
+  loop_.add_timer(net::EventLoop::read_clock() + time, [&is_over] { is_over = true; });
+  loop_.run_until([&is_over] { return is_over; }, kNever);
+}
+
+}  // namespace rkv::cli
