@@ -20,8 +20,6 @@ constexpr std::size_t kMemoryPerBatch = 64;
 constexpr storage::StoreLimits kStagedLimits = {.cache_bytes = std::size_t{1} << 20,
                                                 .block_cache_bytes = std::size_t{1} << 20,
                                                 .open_files_max = 32};
-// For the new log, and for merges.
-constexpr std::uint64_t kStagedOverheadBytes = std::uint64_t{32} << 20;
 
 // The metadata that outlasts a restore.
 constexpr std::array kKeptKeys = {kIncarnationKey, kFounderKey, kRestoredFromKey, kRestoredFileKey,
@@ -43,7 +41,7 @@ Identity identity_after(const StagedReplica::Options& options) {
 
 std::uint64_t StagedReplica::room_beside(storage::RocksDatabase& present) {
   const std::uint64_t free = present.free_bytes();
-  return free - std::min(free, present.reserve() + kStagedOverheadBytes);
+  return free - std::min(free, present.reserve());
 }
 
 Status StagedReplica::begin() {

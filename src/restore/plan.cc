@@ -14,6 +14,8 @@ namespace {
 // Beyond these, a revision is not exact in JSON, and an epoch has no room in an operation id.
 constexpr Position kPlannedRevisionMax = Position{1} << 53;
 constexpr std::uint64_t kPlannedEpochMax = std::uint64_t{3} << 30;
+// On disk: for the new log, and for merges.
+constexpr std::uint64_t kStagedOverheadBytes = std::uint64_t{48} << 20;
 // A store passes its limit of memory by its last writes, and its backup must still fit.
 constexpr std::uint64_t kPartOverMemory = 20;
 
@@ -33,11 +35,13 @@ Status check_room(const Contents& contents, const MemberState& member) {
             fmt::format("the data has {}, and the limit of size is {}: raise it with 'rkv limit'",
                         size_text(size), size_text(limit))};
   }
-  if (size >= member.disk_room_bytes) {
+  const std::uint64_t room =
+      std::max(member.disk_room_bytes, kStagedOverheadBytes) - kStagedOverheadBytes;
+  if (size >= room) {
     return {StatusCode::kOverLimit,
             fmt::format("the data has {}, and the disk of {} has room for {} beside its present "
                         "data and its reserve",
-                        size_text(size), name_of(member.id), size_text(member.disk_room_bytes))};
+                        size_text(size), name_of(member.id), size_text(room))};
   }
   const std::uint64_t memory = member.is_paxos
                                    ? contents.lease_memory_bytes
@@ -107,6 +111,10 @@ Status check_plan(const Plan& plan, const MemberState& member) {
     return Status::invalid("the plan has an impossible id, level, revision or epoch");
   }
   if (Status status = check_configuration(plan.old, member); !status.ok()) return status;
+  // The saved copy of the old data may have filled it, and a start needs room.
+  if (member.disk_room_bytes == 0) {
+    return {StatusCode::kOverLimit, "the disk of " + name_of(member.id) + " is nearly full"};
+  }
   if (member.position + kWritesUnderWayMax < plan.revision &&
       member.epoch + kEpochsToExpire <= plan.epoch) {
     return {};

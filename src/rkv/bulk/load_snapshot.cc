@@ -16,7 +16,7 @@ Status check_revisions(const snapshot::Contents& contents, client::Client& clien
   if (!server.ok() || server.value().applied >= contents.last_change) return server.status();
   return Status::invalid(fmt::format(
       "the snapshot is at revision {}, and the cluster at {}. Clients of etcd that are not "
-      "restarted would miss changes in silence. 'rkvd --restore FILE' keeps the revisions; "
+      "restarted would miss changes in silence. 'rkv restore FILE' keeps the revisions; "
       "--new-revisions loads the keys all the same",
       contents.last_change, server.value().applied));
 }

@@ -243,7 +243,7 @@ ExitStatus RestoreCommand::run() {
   write_error(status.code() != StatusCode::kUnknown
                   ? "restore: nothing was changed"
                   : "restore: the members go on by themselves when all are up. It is done if "
-                    "'rkv status --all' shows cluster " +
+                    "'rkv -w json status' shows cluster " +
                         run_.plan().id.to_string());
   return exit_status_of(status.code());
 }
