@@ -11,12 +11,23 @@ read_recipes recovery.txt
 step 'backup and load'
 begin_cluster
 export RKV_SERVERS=${address_of_replica[1]}
-run_recipe 'rkv -f replicas.conf backup monday.dump'
+run_recipe 'rkv backup monday.dump.zst'
+mkdir FOLDER
+run_recipe '* --keep 14 FOLDER'
 expect_status 0 rkv shell <<<$'put color red\nput other value'
-run_recipe 'rkv -f replicas.conf load monday.dump'
+run_recipe 'rkv load monday.dump.zst'
 expect_equal 'the values' "$(rkv get color) $(rkv get other)" 'blue value'
-run_recipe '* load --replace monday.dump'
+run_recipe '* load --replace monday.dump.zst'
 expect_status 1 rkv get other
+
+step 'rkv restore'
+expect_status 0 rkv put other value
+run_recipe 'rkv restore --dry-run *'
+in_place_of[restore]='restore --yes' in_place_of[N]='1 monday.dump.zst'
+run_recipe 'rkv restore --revision N'
+expect_status 1 rkv get other
+run_recipe 'rkv restore monday.dump.zst'
+expect_status 0 rkv backup monday.dump
 
 step 'status and releases'
 run_recipe 'rkv status'
@@ -30,7 +41,7 @@ run_recipe 'rkvd --help'
 expect_match 'the help' "$output" '--join'
 run_recipe 'rkv limit none'
 
-step 'restore'
+step 'rkvd --restore'
 remove_replicas
 in_place_of[NEW]=single
 RKVD_LISTEN=${address_of_replica[1]} start_recipe single.log 'rkvd --restore monday.dump *'
