@@ -115,14 +115,11 @@ expect_refused_restore - 'line 2: it has more than' < <(head -n 1 all.dump; cat 
 
 step 'a refused restore gives advice that works'
 head -n -1 all.dump >cut.dump
-expect_refused_restore cut.dump "no end.*start without --restore and use 'rkv load --ignore-hash'"
+expect_refused_restore cut.dump "no end.*'rkv load --ignore-hash'"
 expect_refused_restore /dev/null 'it is empty'
 expect_refused_restore public 'Is a directory'
-for packer in gzip 'iconv -t UTF-16'; do
-  $packer <all.dump >packed
-  expect_refused_restore packed "restore what '(.*) <FILE' prints"
-  ${BASH_REMATCH[1]} <packed | cmp - all.dump || fail "the advice for $packer: $error"
-done
+base64 <all.dump >packed
+expect_refused_restore packed 'unpack it first'
 
 step 'a dump keeps its revision while its reader stalls'
 value=$(head -c 600000 /dev/zero | tr '\0' v)
@@ -154,7 +151,7 @@ for change in : 'cp later.dump saved.dump' 'rm saved.dump'; do
   start_replica restored --restore "$PWD/saved.dump"
   expect_equal "the value after '$change'" "$("$RKV" get user/1)" newer
   said='was done at an earlier start'
-  [[ $change != cp* ]] || said='is another dump than the one that made the replica'
+  [[ $change != cp* ]] || said='is another file than the one that made the replica'
   expect_match 'the log' "$(<replica.log)" "$said"
 done
 stop_replica
@@ -163,8 +160,9 @@ expect_match 'stderr' "$error" 'has data that was restored from /.*/saved.dump, 
 expect_status 2 "$RKVD" --data-dir data --listen "$address" --restore all.dump
 expect_match 'stderr' "$error" 'has data, and --restore is only for a new replica'
 
-step 'a restore from standard input'
-gzip <all.dump | gzip -dc | "$RKVD" --data-dir piped --listen "$address" --restore - 2>replica.log &
+step 'a restore from standard input, in UTF-16 and packed'
+iconv -t UTF-16 all.dump | gzip |
+  "$RKVD" --data-dir piped --listen "$address" --restore - 2>replica.log &
 replica=$!
 await_replica
 stop_replica

@@ -49,11 +49,11 @@ step 'wrong files are refused'
 head -c 100000 in.db >cut.db
 cp in.db changed.db
 printf x | dd of=changed.db bs=1 seek=20000 conv=notrunc status=none
-gzip -k in.db
+gzip <cut.db >cut.db.gz
 expect_refused_restore cut.db 'it is cut off'
 expect_refused_restore changed.db 'SHA-256'
-expect_refused_restore in.db.gz 'packed with gzip'
-expect_refused_restore - 'must be a regular file' <in.db
+expect_refused_restore cut.db.gz 'it is cut off'
+expect_refused_restore - 'SHA-256' < <(cat changed.db)
 expect_refused_restore export.json "restore the file of 'etcdctl snapshot save'"
 expect_refused_restore in.db 'needs replication paxos' --replication 2pc
 
