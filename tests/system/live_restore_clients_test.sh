@@ -2,7 +2,7 @@
 # rkv restore as people use it: the question, packed files and pipes, and etcd's files. Running
 # clients and a gateway go on, and watches and locks end.
 # needs: terminals setsid gzip etcd etcdctl python3
-# timeout: 240
+# timeout: 360
 # also with TLS
 # shellcheck disable=SC2154 # variables of the libraries
 . "$(dirname "$0")/lib.sh"

@@ -157,6 +157,12 @@ class Disks(Case):
         run.expect_end(6, 'replica 2: its disk has no more room')
         os.remove(filler)
         cluster.expect_old()
+
+        with cluster.restore_stopped_at(Step.COMMIT) as run:
+            self.fill(disk, 50 << 20)
+        run.expect_end(3, 'disk of replica 2.*\n.*nothing was changed')
+        os.remove(filler)
+        cluster.expect_old()
         cluster.restore()
 
     def test_no_room_for_the_saved_copy(self):

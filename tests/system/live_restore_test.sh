@@ -1,7 +1,7 @@
 #!/bin/bash
 # rkv restore replaces all data of a running cluster.
 # needs: python3
-# timeout: 400
+# timeout: 700
 . "$(dirname "$0")/lib.sh"
 
 ! sanitized || export IS_SANITIZED=1

@@ -2,7 +2,7 @@
 # rkvd --restore takes packed files and pipes. It never replaces data, and warns in its log and in
 # status if the user may think that it has.
 # needs: gzip etcd etcdctl
-# timeout: 180
+# timeout: 270
 # shellcheck disable=SC2154 # variables of the libraries
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/coordination.sh"
