@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 import access_calls as calls
 from access_calls import ask
+from live_restore_calls import Step, restore
 from tls_harness import (HERE, LOCAL, Case, as_client, certificate, free_port, main, peer_options,
                          read, tls_options, write)
 
@@ -136,6 +137,7 @@ OTHER_CALLS = [
     (calls.notes(2), {'look'}),
     (calls.cancel(1), {'look'}),
     (calls.trace(names_reader=True), {'admin'}),
+    *((restore(step), {'admin'}) for step in Step),
     (calls.limit(False), {'look'}),
     (calls.limit(True), {'admin'}),
 ]

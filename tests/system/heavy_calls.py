@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 import access_calls as calls
 from access_calls import END, NO_OPERATION, hypers, opaque, words
+from live_restore_calls import Step, restore
 
 LONG_VALUE = random.Random(0).randbytes(1_000_000)  # leaves room for appends
 LONG_KEYS = [f'h/long/{number}' for number in range(16)]  # as many as a transaction may read
@@ -153,7 +154,7 @@ def reads_of_a_lease(scene):
 def small_questions(scene):
     names = 'REPLICAS', 'SESSION', 'MEMBERS', 'WHOAMI'
     return [*map(calls.bare, names), calls.status(), calls.health(True), calls.recent(),
-            calls.notes(1), calls.notes(2, scene.random.randrange(1, 65536)),
+            calls.notes(), calls.notes(2, scene.random.randrange(1, 65536)),
             calls.recent(scene.random.randrange(1, 65536)), calls.cancel(1)] * scene.times(512)
 
 
@@ -177,6 +178,14 @@ def limits_of_size(scene):
     return [calls.limit(True), calls.limit(False)] * scene.times(128)
 
 
+def news_of_backups(scene):
+    return [calls.notes(1)] * scene.times(512)
+
+
+def parts_of_no_restore(scene):
+    return [restore(), restore(Step.PART, records=LONG_VALUE)] * scene.times(32)
+
+
 def same_members(scene):
     """A move to the present address, and a join without a disk."""
     number, replica = scene.random.choice(list(enumerate(scene.replicas, 1)))
@@ -184,7 +193,8 @@ def same_members(scene):
     return [('CHANGE_MEMBERS', move), ('JOIN', words(number) + bytes(16) + END)] * scene.times(64)
 
 
-OF_ADMINS = (hashes, traces, lists_of_leases, compactions, limits_of_size, same_members)
+OF_ADMINS = (hashes, traces, lists_of_leases, compactions, limits_of_size, news_of_backups,
+             parts_of_no_restore, same_members)
 BURSTS = (long_values, appends, appends_to_a_new_value, compares_that_write, compares_that_read,
           long_results, long_reads, listings, reads_at_revisions, watches_of_the_past,
           watches_of_one_write, range_delete_of_many_keys, range_deletes_not_taken,

@@ -127,6 +127,8 @@ expect_status 5 rkv "${files[@]}" member move-leader 2
 call_as operator
 expect_needs_files demo
 expect_needs_files trace get app/a
+expect_works backup all.dump
+expect_needs_files restore --yes all.dump
 expect_needs_files health --write
 expect_needs_files lease list
 expect_needs_files member move-leader 2
