@@ -66,7 +66,8 @@ class Report:
         self.number, self.disk, self.is_paxos = result.uint(), result.take(16), result.bool()
         self.configuration = Configuration.decode(result)
         self.are_members_changing, self.problem = result.bool(), result.string(KV_REASON_MAX)
-        self.position, self.epoch, self.level, *_ = (result.uhyper() for _ in range(7))
+        self.position, self.epoch, self.level = (result.uhyper() for _ in range(3))
+        self.keys, self.size, self.disk_room, self.memory = (result.uhyper() for _ in range(4))
         self.phase = Phase(result.uint())
         self.plan = Plan.decode(result) if result.bool() else None
         self.queued_bytes, self.receipt = result.uhyper(), result.take(24)

@@ -8,7 +8,7 @@ import signal
 import subprocess
 
 from live_restore_calls import Step
-from live_restore_harness import BACKUP, Cluster, kill
+from live_restore_harness import BACKUP, Cluster, kill, take_step
 from tls_harness import DEADLINE_S, Case, main, read, wait_until, write
 
 
@@ -137,7 +137,15 @@ class Disks(Case):
     def fill(self, folder, free_bytes):
         with open(f'{folder}/.filler', 'wb') as file:
             os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(folder).free - free_bytes)
-        return file.name
+
+    def take_room(self, replica):
+        """A member notices a change of its free space with a delay."""
+        self.fill(replica.data, 50 << 20)
+        wait_until(lambda: take_step(replica).disk_room == 0, replica.log)
+
+    def give_room(self, replica):
+        os.remove(f'{replica.data}/.filler')
+        wait_until(lambda: take_step(replica).disk_room > 64 << 20, replica.log)
 
     def test_no_room_at_a_member(self):
         replicas = self.members(3)
@@ -146,22 +154,22 @@ class Disks(Case):
         cluster = Cluster(self, replicas)
         cluster.load([('key', 'saved')])
         cluster.save()
-        filler = self.fill(disk, 80 << 20)
+        self.take_room(replicas[1])
         cluster.expect_refusal(6, 'the disk of replica 2 has room for')
-        os.remove(filler)
+        self.give_room(replicas[1])
         cluster.expect_old()
 
         with cluster.restore_stopped_at(Step.PART) as run:
             wait_until(lambda: os.path.exists(f'{disk}/restore/store/CURRENT'), replicas[1].log)
-            self.fill(disk, 50 << 20)
+            self.take_room(replicas[1])
         run.expect_end(6, 'replica 2: its disk has no more room')
-        os.remove(filler)
+        self.give_room(replicas[1])
         cluster.expect_old()
 
         with cluster.restore_stopped_at(Step.COMMIT) as run:
-            self.fill(disk, 50 << 20)
+            self.take_room(replicas[1])
         run.expect_end(3, 'disk of replica 2.*\n.*nothing was changed')
-        os.remove(filler)
+        self.give_room(replicas[1])
         cluster.expect_old()
         cluster.restore()
 
