@@ -122,7 +122,8 @@ class Paxos(Case):
             self.expect_order(self.trace(asked, 'get', *read), ('call', CLIENT, asked.id),
                               ('read-index', asked.id, leader.id), ('read-at', leader.id, asked.id),
                               ('reply', asked.id, CLIENT))
-        self.assertEqual(self.trace(asked, '--for', '0.5')['steps'], [])
+        # The status page of each replica tries a read now and then.
+        wait_until(lambda: not self.trace(asked, '--for', '0.5')['steps'], 'no trace is empty')
         wait_until(lambda: named(self.trace(asked, '--for', '0.5', '--heartbeats'), 'heartbeat'),
                    'no heartbeat')
 
