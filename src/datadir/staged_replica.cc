@@ -39,9 +39,9 @@ Identity identity_after(const StagedReplica::Options& options) {
 
 }  // namespace
 
-std::uint64_t StagedReplica::room_beside(storage::RocksDatabase& present) {
-  const std::uint64_t free = present.free_bytes();
-  return free - std::min(free, present.reserve());
+std::uint64_t StagedReplica::room_beside(const ReplicaFiles& present) {
+  const std::uint64_t free = storage::room_on_disk_of(present.directory().path());
+  return free - std::min(free, present.store().database().reserve());
 }
 
 Status StagedReplica::begin() {
@@ -73,8 +73,7 @@ Status StagedReplica::begin() {
 Status StagedReplica::check() const {
   if (is_canceled_) return Status::unavailable("the restore is dropped");
   if (!files_->failure().ok()) return Status::unavailable(files_->failure().reason());
-  const std::uint64_t free = storage::room_on_disk_of(present_.directory().path());
-  if (free >= present_.store().database().reserve() + files_->store().unwritten_bytes()) return {};
+  if (room_beside(present_) > files_->store().unwritten_bytes()) return {};
   return {StatusCode::kOverLimit, "its disk has no more room for the new data beside the old"};
 }
 

@@ -31,7 +31,7 @@ class StagedReplica {
   };
 
   // The bytes that a staged replica may take on the disk of the present one. Thread-safe.
-  static std::uint64_t room_beside(storage::RocksDatabase& present);
+  static std::uint64_t room_beside(const ReplicaFiles& present);
 
   // Both references must outlive the object. It uses only thread-safe parts of `present`.
   StagedReplica(Options options, const ReplicaFiles& present, const std::atomic<bool>& is_canceled)

@@ -29,7 +29,7 @@ std::string RestoreHost::problem() const {
 
 restore::MemberState RestoreHost::state() const {
   const datadir::ReplicaFiles& files = parts_.data.files;
-  storage::RocksStore& store = files.store();
+  const storage::RocksStore& store = files.store();
   const kv::StateMarks& marks = store.coordination().marks();
   const MembersAt& members = parts_.changes.in_force();
   restore::MemberState state;
@@ -51,7 +51,7 @@ restore::MemberState RestoreHost::state() const {
   state.level = marks.level | files.identity().level;
   state.keys = store.keys();
   state.size_bytes = kv::size_of_data(store);
-  state.disk_room_bytes = datadir::StagedReplica::room_beside(store.database());
+  state.disk_room_bytes = datadir::StagedReplica::room_beside(files);
   // Leases may take half of the cache.
   state.memory_bytes = store.memory_use().bytes_max / (state.is_paxos ? 2 : 1);
   return state;

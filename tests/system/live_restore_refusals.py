@@ -139,9 +139,8 @@ class Disks(Case):
             os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(folder).free - free_bytes)
 
     def take_room(self, replica):
-        """A member notices a change of its free space with a delay."""
         self.fill(replica.data, 50 << 20)
-        wait_until(lambda: take_step(replica).disk_room == 0, replica.log)
+        self.assertEqual(take_step(replica).disk_room, 0)
 
     def give_room(self, replica):
         os.remove(f'{replica.data}/.filler')
