@@ -27,11 +27,16 @@ an admin's files here:
 --etcd also starts rkv-etcd.service, at port 2379 of all addresses. With TLS it gets its files from
 the same FOLDER, and takes only clients of kv_r.sh certificate --etcd.
 
-A restored cluster is another one. To join it with a host of the old one, use --discard-local-data.
+A host that is a member already keeps its data, also after rkv restore. Run the command on the first
+host too, once the cluster has grown: its replica then never starts as a new cluster.
+
+If the data of this host is lost, use --discard-local-data after this command:
+
+    rkv -s MEMBER member replace ID HOST --no-wait
 
 To leave the cluster: rkv -s MEMBER member remove ID, then systemctl disable --now rkvd.
 
-Files: /etc/rkv/joined.env has the id of the replica, and a member to ask when it starts.
+Files: /etc/rkv/joined.env has the id of the replica, and the members to ask when it starts.
 /etc/rkv/joined-etcd.env has the options of the gateway.
 END
 }
@@ -52,8 +57,9 @@ tls_files=(rkvd.env access ca.pem peer-ca.pem server.pem server.key peer.pem pee
 gateway_settings=/etc/rkv/joined-etcd.env
 gateway_tls=/etc/rkv/etcd-tls
 report_interval_s=5
+restarts_max=3   # of the local replica, while this command waits for it
 
-discards='' has_gateway='' tls_source='' is_admin=yes
+discards='' has_gateway='' tls_source='' is_admin=yes is_own_name=yes
 arguments=()
 while (($# > 0)); do
   argument=$1 && shift
@@ -71,7 +77,7 @@ done
 ((${#arguments[@]} == 2)) || fail 'MEMBER and HOST are needed; see rkvd-join --help' 2
 member=${arguments[0]} host=${arguments[1]}
 ((EUID == 0)) || fail 'only root can do this'
-command -v rkv >/dev/null || fail 'there is no rkv in $PATH'
+command -v rkv >/dev/null || fail 'there is no rkv in PATH'
 [[ -d /run/systemd/system ]] ||
   fail 'this host does not run systemd; docs/operating.txt has the steps'
 [[ -z $has_gateway ]] || systemctl cat rkv-etcd.service >/dev/null 2>&1 ||
@@ -81,15 +87,68 @@ field() {   # JSON, name
   sed -nE "s/^ *\"$2\": \"?([^\",]*)\"?,?\$/\\1/p" <<<"$1" | head -n 1
 }
 
-# Prints a line for each member: its id, its address, and its stage: absent, joined or votes.
+# ---- the cluster --------------------------------------------------------------------------------
+
+# Sets $is_finished, and $members to a line for each member: its id, its address, its stage (absent,
+# joined or votes), and the id that it replaces. After a failure, $answer has the reason.
 ask_members() {
-  local list
-  list=$(rkv -s "$member" -w json member list) || return
-  tr -d '",' <<<"$list" | awk '{ field[$1] = $2 } $1 == "votes:" {
+  answer=$(rkv -s "$member" -w json member list 2>&1) || return
+  is_finished=$(field "$answer" finished)
+  members=$(tr -d '",' <<<"$answer" | awk '{ field[$1] = $2 } $1 == "replaces:" {
     host = field["host:"] ~ /:/ ? "[" field["host:"] "]" : field["host:"]
-    stage = $2 == "true" ? "votes" : field["joined:"] == "true" ? "joined" : "absent"
-    print field["id:"], host ":" field["client_port:"], stage }'
+    stage = field["votes:"] == "true" ? "votes" : field["joined:"] == "true" ? "joined" : "absent"
+    print field["id:"], tolower(host) ":" field["client_port:"], stage, $2 }' | sort -n)
 }
+
+advise_to_add() {
+  fail "$host is no member yet, and nothing is changed. On the operator's host, run: \
+rkv -s $member member add $host --no-wait"
+}
+
+# Sets $id and $stage to those of the newest member at HOST, or to nothing. Sets $join to the
+# addresses of the other voters.
+find_member() {
+  local status=0
+  ask_members || status=$?
+  # A peer certificate gives a right only while it names a member.
+  [[ $status != 5 || $answer != *', and no member'* ]] || advise_to_add
+  ((status == 0)) || echo "$answer" >&2
+  ((status != 5)) || fail "$member refuses this host; rkvd-join --help explains --tls" 5
+  ((status == 0)) || fail "$member must run, and take clients of other hosts. A replica of its own \
+does so after this command on its host: rkv member move 1 $member" "$status"
+  read -r id _ stage _ <<<"$(awk -v own="${own_address,,}" '$2 == own' <<<"$members" | tail -n 1)"
+  join=$(awk -v own="${own_address,,}" '$2 != own && $3 == "votes" { print $2 }' <<<"$members" |
+    paste -sd,)
+  [[ -n $join ]] || fail "$host is the only voter of the cluster at $member: MEMBER must be \
+another replica than HOST"
+}
+
+# Sets $cluster to its id, as the other members tell it.
+find_cluster() {
+  cluster=$(rkv -s "$member" --timeout 5 -w json status 2>/dev/null | tr -d '",' |
+    awk -v own="${own_address,,}" '$1 == "address:" { address = tolower($2) }
+      $1 == "cluster:" && address != own { print $2; exit }')
+  [[ -n $cluster ]] || fail "no other member tells its status; see rkv -s $member status" 3
+}
+
+has_joined() {
+  [[ $stage == joined || $stage == votes ]]
+}
+
+# Whether a replica votes, and no other one is to replace it.
+is_needed() {   # id
+  awk -v id="$1" '$1 == id && $3 == "votes" { votes = 1 } $4 == id { is_replaced = 1 }
+    END { exit !votes || is_replaced }' <<<"$members"
+}
+
+add_member() {
+  [[ -n $is_admin ]] || advise_to_add
+  answer=$(rkv -s "$member" -w json member add "$host" --no-wait) || exit
+  id=$(field "$answer" id)
+  [[ $id =~ ^[0-9]+$ ]] || fail "rkv member add has no id: $answer"
+}
+
+# ---- this host ----------------------------------------------------------------------------------
 
 # Lets rkv show this host's peer certificate, unless the operator has given another one.
 call_with_tls() {
@@ -110,36 +169,6 @@ install_tls_files() {
   [[ -n $tls_source && ! $tls_source -ef $tls ]] || return 0
   install -d -m 700 "$tls" || exit
   install -m 600 -t "$tls" -- "${tls_files[@]/#/"$tls_source/"}" || fail "$tls cannot be written"
-}
-
-# The local replica may still run without TLS.
-ask_local_replica() {   # address, argument of rkv...
-  env -u RKV_TLS_CA -u RKV_TLS_CERT -u RKV_TLS_KEY rkv -s "$1" --timeout 5 "${@:2}" ||
-    { [[ -n ${RKV_TLS_CA:-} ]] && rkv -s "$1" --timeout 5 "${@:2}"; }
-} 2>/dev/null
-
-# From "replica 1 takes clients at 127.0.0.1:7411 and ..."
-local_address() {
-  systemctl show --property=StatusText --value rkvd.service |
-    sed -nE 's/^.* takes clients at ([^ ,]*).*$/\1/p'
-}
-
-# Ends the command unless the local replica can go.
-check_local_replica() {
-  local address members keys
-  [[ -n $(ls -A "$data/" 2>/dev/null) ]] || return 0
-  address=$(local_address)
-  if [[ -n $address ]]; then
-    members=$(ask_local_replica "$address" -w json member list | grep -c '"votes": true')
-    ((members <= 1)) || fail "this host belongs to a cluster of $members replicas: remove it there \
-first (rkv -s $address member remove ID)"
-  fi
-  [[ -z $discards ]] || return 0
-  [[ -n $address ]] && keys=$(ask_local_replica "$address" ls --count-only) ||
-    fail "the local replica does not say whether it has keys: start it with systemctl start rkvd, \
-or remove its data with --discard-local-data"
-  [[ $keys == 0 ]] || fail "the local replica has keys ($keys): save them with \
-rkv -s $address backup FILE, then use --discard-local-data"
 }
 
 # Sets $name, $port and $own_address from HOST.
@@ -164,6 +193,7 @@ nothing is changed. HOST must be a name or address of this host, which calls its
   for address in ${addresses:-$name}; do
     [[ $address != 127.* && $address != ::1 && " $(hostname -I) " != *" $address "* ]] || return 0
   done
+  is_own_name=''
   say "warning: $name is no address of this host; the members must reach this host there"
 }
 
@@ -171,29 +201,26 @@ setting() {   # how its line begins
   sed -n "s/^$1//p" "$settings" 2>/dev/null
 }
 
-# Sets $cluster. A restored cluster has the hosts and ids of the old one, so only its own id tells.
-leave_former_cluster() {
-  local former
-  cluster=$(field "$(rkv -s "$member" -w json status)" cluster)
-  [[ -e $settings ]] || return 0
-  former=$(setting '# CLUSTER: ')
-  # An older rkvd-join has not noted it.
-  [[ -n $former ]] || former=$(field "$(ask_local_replica "$(local_address)" -w json status |
-    sed -n "/^    \"id\": $(setting RKVD_ID=),/,/^  }/p")" cluster)
-  [[ -n $cluster && -n $former && $former != "$cluster" ]] || return 0
-  [[ -n $discards ]] || fail "this host is a replica of the cluster $former, and $member is of \
-$cluster, as after a restore. --discard-local-data removes the local data, and joins that one"
-  say "the data of the cluster $former is removed"
-  systemctl stop rkvd.service || fail 'the local replica does not stop'
-  remove_data
-  rm "$settings" || exit
+# The stage of the member that has the id and the host of the settings. MEMBER may be of another
+# cluster, whose replica with this id is at another host.
+noted_stage() {
+  awk -v id="$(setting RKVD_ID=)" -v noted="$(setting '# HOST: \[*')" '$1 == id {
+    sub(/:[0-9]+$/, "", $2); gsub(/[][]/, "", $2); noted = tolower(noted)
+    if (index(noted ":", $2 ":") == 1 || index(noted, $2 "]") == 1) print $3 }' <<<"$members"
+}
+
+write_settings() {
+  printf '%s\n' '# Written by rkvd-join.' "# HOST: $host" "RKVD_ID=$id" "RKVD_JOIN=$join" \
+    >"$settings.new" || fail "$settings cannot be written"
+  mv "$settings.new" "$settings" || exit
 }
 
 start_gateway() {
   local lines=('# Written by rkvd-join.' "RKV_ETCD_SERVERS=$own_address,$member")
   lines+=('RKV_ETCD_LISTEN=*:2379')
   if [[ -n $tls_source ]]; then
-    install -d -m 700 "$gateway_tls" && install -m 600 -t "$gateway_tls" -- \
+    install -d -m 700 "$gateway_tls" || exit
+    install -m 600 -t "$gateway_tls" -- \
       "$tls_source"/{{,etcd-}ca.pem,{server,gateway}.{pem,key}} ||
       fail "--etcd needs --tls FOLDER, with the files of the gateway"
     lines+=("RKV_ETCD_TLS_CERT=$gateway_tls/server.pem" "RKV_ETCD_TLS_KEY=$gateway_tls/server.key"
@@ -205,113 +232,208 @@ start_gateway() {
   systemctl restart rkv-etcd.service || fail 'the gateway does not start: journalctl -u rkv-etcd'
 }
 
-# Takes back an earlier join under another HOST, if that replica has not got its vote.
-withdraw_wrong_join() {
-  local earlier id stage
-  earlier=$(setting '# HOST: ') id=$(setting RKVD_ID=)
-  [[ -n $earlier && $earlier != "$host" ]] || return 0
-  # MEMBER may be of another cluster, whose replica with this id is somebody else.
-  stage=$(awk -v id="$id" -v earlier="${earlier#'['}" '$1 == id {
-    sub(/:[0-9]+$/, "", $2); gsub(/[][]/, "", $2)
-    if (index(earlier ":", $2 ":") == 1 || index(earlier, $2 "]") == 1) print $3 }' <<<"$members")
-  [[ $stage == absent || $stage == joined ]] || return 0
-  [[ -n $is_admin ]] || fail "replica $id at $earlier has no vote yet. On the operator's host, run \
-rkv -s $member member remove $id. Here, run systemctl stop rkvd, remove $settings, and repeat with \
---discard-local-data"
-  say "replica $id at $earlier has no vote yet, and is removed"
+# ---- the unit -----------------------------------------------------------------------------------
+
+property() {   # name
+  systemctl show --property="$1" --value rkvd.service
+}
+
+# rkvd.service would lack the options of such a host.
+refuse_instances() {
+  compgen -G '/etc/systemd/system/*.wants/rkvd@*.service' >/dev/null || return 0
+  systemctl is-enabled --quiet rkvd.service || fail "this host uses rkvd@N: see \"Add or replace a \
+replica under rkvd@N\" in docs/install.txt. To use rkvd.service too, run systemctl enable rkvd"
+}
+
+start_replica() {
+  systemctl start --no-block rkvd.service || exit
+  restarts=0 last_count=$(property NRestarts) report_at=$((SECONDS + report_interval_s))
+}
+
+stop_replica() {
   systemctl stop rkvd.service || fail 'the local replica does not stop'
-  rkv -s "$member" member remove "$id" >/dev/null || exit
-  remove_data
-  rm "$settings" || exit
+}
+
+# Whether the replica has ended since start_replica, for good or again and again.
+has_failed() {
+  local count
+  count=$(property NRestarts)
+  ((count <= last_count)) || ((restarts += count - last_count))
+  last_count=$count
+  ((restarts >= restarts_max)) ||
+    [[ -z $(property Job) && $(property ActiveState) =~ ^(failed|inactive)$ ]]
+}
+
+fail_with_log() {   # advice
+  journalctl --no-pager --output=cat --lines=10 --unit=rkvd.service >&2
+  fail "the local replica does not start; its log is above. $1"
+}
+
+pause() {   # what the command waits for
+  sleep 0.2
+  ((SECONDS >= report_at)) || return 0
+  say "waiting: $1. See rkv -s $member status, and journalctl -u rkvd"
+  report_at=$((SECONDS + report_interval_s))
+}
+
+# Starts the replica unless it runs. Returns whether it has got ready.
+run_replica() {
+  start_replica
+  until [[ $(property ActiveState) == active ]]; do
+    ! has_failed || return 1
+    pause 'the local replica starts'
+  done
+}
+
+# ---- the local replica --------------------------------------------------------------------------
+
+has_data() {
+  [[ -n $(ls -A "$data/" 2>/dev/null) ]]
 }
 
 remove_data() {
   [[ ! -d $data ]] || find "$data/" -mindepth 1 -delete || fail "$data cannot be emptied"
 }
 
-# Sets $id and $join.
-add_member() {
-  local answer
-  answer=$(rkv -s "$member" -w json member add "$host" --no-wait) || exit
-  id=$(field "$answer" id) join=$(field "$answer" join)
-  [[ $id =~ ^[0-9]+$ ]] || fail "rkv member add has no id: $answer"
+# The local replica may still run without TLS.
+ask_local_replica() {   # arguments of rkv...
+  local address=${local_address//[][]/} line
+  line="$local_id ${address%:*} ${address##*:} 1"   # a client ignores the peer port
+  env -u RKV_TLS_CA -u RKV_TLS_CERT -u RKV_TLS_KEY rkv -f <(echo "$line") --timeout 5 "$@" ||
+    { [[ -n ${RKV_TLS_CA:-} ]] && rkv -f <(echo "$line") --timeout 5 "$@"; }
+} 2>/dev/null
+
+# Sets $local_id, $local_address and $local_cluster. The last is empty if the replica does not
+# answer. Only the replica knows its cluster, because each restore changes that id.
+find_local_replica() {
+  local listens
+  local_id=$(setting RKVD_ID=) local_cluster=''
+  [[ $(property ActiveState) == active &&
+    $(property StatusText) =~ replica\ ([0-9]+).*\ takes\ clients\ at\ ([^ ,]+) ]] || return 0
+  local_id=${BASH_REMATCH[1]} listens=${BASH_REMATCH[2]}
+  [[ ! $listens =~ ^(0\.0\.0\.0|\[::\]|\*): ]] || listens=127.0.0.1:${listens##*:}
+  # Its certificate may name only HOST.
+  for local_address in "$listens" ${is_own_name:+"${own_address%:*}:${listens##*:}"}; do
+    local_cluster=$(field "$(ask_local_replica -w json status)" cluster)
+    [[ -z $local_cluster ]] || return 0
+  done
 }
 
-# The same for a member that an admin has added. One that votes is this replica only after a join.
-find_member() {
-  local line
-  line=$(awk -v plain="${name,,}:$port" -v bracketed="[${name,,}]:$port" \
-    'tolower($2) == plain || tolower($2) == bracketed' <<<"$members" | tail -n 1)
-  read -r id _ <<<"$line"
-  join=$member
-  [[ -n $line ]] || fail "$host is no member yet, and nothing is changed. On the operator's host, \
-run: rkv -s $member member add $host --no-wait"
-  [[ $line == *' absent' ]] || has_joined "RKVD_ID=$id" || fail "replica $id at $host has \
-joined before. If its data is lost, run on the operator's host: \
+# Ends the command unless the local replica is the member at HOST.
+check_member() {
+  local advice="Nothing is removed. If its data is lost, run as an admin: \
 rkv -s $member member replace $id $host --no-wait"
+  has_data || fail "replica $id at $host has joined before, and $data has no data. $advice"
+  run_replica || fail_with_log "$advice"
+  find_local_replica
+  [[ -n $local_cluster ]] || fail 'the local replica does not answer: see journalctl -u rkvd'
+  [[ $local_id == "$id" && $local_cluster == "$cluster" ]] || fail "replica $id at $host has \
+joined the cluster $cluster, but this host has replica $local_id of $local_cluster. $advice"
 }
 
-watch_member_list() {
-  local stage doing report_at=$((SECONDS + report_interval_s))
-  while :; do
-    members=$(ask_members) || exit
-    stage=$(awk -v id="$id" '$1 == id { print $3 }' <<<"$members")
-    [[ -n $stage ]] || fail "replica $id is no member any more"
-    [[ $stage != votes ]] || break
-    sleep 0.2
-    ((SECONDS >= report_at)) || continue
-    if [[ $stage == absent ]]; then doing='has not joined'; else doing='receives the state'; fi
-    say "waiting: replica $id $doing. See rkv -s $member status, and journalctl -u rkvd"
-    report_at=$((SECONDS + report_interval_s))
-  done
+# Ends the command unless the data of a replica that has joined some cluster can go.
+check_former_member() {
+  if [[ ${local_cluster:-$cluster} == "$cluster" || $(noted_stage) == votes ]] &&
+    is_needed "$local_id"; then
+    fail "this host is a replica of a cluster already, and votes as replica $local_id at another \
+address: see rkv -s $member member list. If that is another host, remove $settings"
+  fi
+  [[ -n $discards ]] || fail "this host has the data of replica $local_id\
+${local_cluster:+ of the cluster $local_cluster}. --discard-local-data removes it, and joins the \
+cluster $cluster as a new replica"
 }
 
-# Waits as long as the state needs, and says at intervals what it waits for.
+# The same for a replica that has begun alone.
+check_own_replica() {
+  local voters keys=''
+  if [[ -n $local_cluster ]]; then
+    voters=$(ask_local_replica -w json member list | grep -c '"votes": true')
+    ((voters <= 1)) || fail "this host belongs to a cluster of $voters replicas: remove it there \
+first (rkv -s $local_address member remove $local_id)"
+    keys=$(ask_local_replica ls --count-only)
+  fi
+  [[ -z $discards ]] || return 0
+  [[ -n $keys ]] || fail "the local replica does not say whether it has keys: start it with \
+systemctl start rkvd, or remove its data with --discard-local-data"
+  [[ $keys == 0 ]] || fail "the local replica has keys ($keys): save them with \
+rkv -s $local_address backup FILE, then use --discard-local-data"
+}
+
+# ---- the join -----------------------------------------------------------------------------------
+
+# Takes back an earlier join under another HOST, if that replica has not got its vote.
+withdraw_wrong_join() {
+  local earlier id stage
+  earlier=$(setting '# HOST: ') id=$(setting RKVD_ID=)
+  [[ -n $earlier && $earlier != "$host" ]] || return 0
+  stage=$(noted_stage)
+  [[ $stage == absent || $stage == joined ]] || return 0
+  find_local_replica
+  [[ ${local_cluster:-$cluster} == "$cluster" ]] || return 0
+  [[ -n $is_admin ]] || fail "replica $id at $earlier has no vote yet. On the operator's host, run \
+rkv -s $member member remove $id. Here, run systemctl stop rkvd, remove $settings, and repeat with \
+--discard-local-data"
+  say "replica $id at $earlier has no vote yet, and is removed"
+  stop_replica
+  rkv -s "$member" member remove "$id" >/dev/null || exit
+  remove_data
+  rm "$settings" || exit
+}
+
+# Makes room for a new replica, unless an earlier run has begun it.
+prepare_new_replica() {
+  # With the id of a voter, it must tell whether it is of this cluster.
+  if has_data && is_needed "$(setting RKVD_ID=)"; then run_replica; fi
+  find_local_replica
+  if [[ -n $id && $id == "$(setting RKVD_ID=)" && ${local_cluster:-$cluster} == "$cluster" ]]; then
+    stop_replica
+    find_member   # it may have joined meanwhile
+    if has_joined || [[ -z $discards ]]; then return 0; fi
+  fi
+  if has_data && [[ -e $settings || $local_cluster == "$cluster" ]]; then
+    check_former_member
+  elif has_data; then
+    check_own_replica
+  fi
+  [[ -n $id ]] || add_member
+  stop_replica
+  remove_data
+}
+
+# Waits as long as the state needs.
 wait_for_vote() {
-  local said status
-  until said=$(rkv -s "$member" --timeout "$report_interval_s" member add "$host" 2>&1); do
-    status=$?
-    said=${said##*$'\n'}
-    ((status == 4)) || fail "replica $id does not vote yet: $said. Repeat the command" "$status"
-    said=${said%%;*}
-    say "waiting: ${said##*: }. See rkv -s $member status, and journalctl -u rkvd"
+  local wanted=$id
+  start_replica
+  while :; do
+    find_member
+    [[ $id == "$wanted" ]] || fail "replica $wanted is no member at $host any more"
+    ! has_failed || fail_with_log 'Mend the cause, and repeat the command'
+    case $stage,$is_finished in
+      absent,*) pause "replica $id has not joined" ;;
+      joined,*) pause "replica $id receives the state" ;;
+      votes,false) pause 'the change of the members is not finished' ;;
+      *) return 0 ;;
+    esac
   done
 }
 
-has_joined() {   # line of the settings
-  [[ -e $settings ]] || return 1
-  grep -qxF "$1" "$settings" || fail "this host is a replica of a cluster already, see $settings; \
-if it was removed there, remove this file and $data, and try again"
-}
-
-list_members() {
-  local status
-  members=$(ask_members) && return 0
-  status=$?
-  ((status != 5)) || fail "$member refuses this host; rkvd-join --help explains --tls" 5
-  fail "$member must run, and take clients of other hosts. A replica of its own does so after this \
-command on its host: rkv member move 1 $member" $status
-}
-
+refuse_instances
 split_host
 check_host
 call_with_tls
-list_members
-leave_former_cluster
+find_member
+find_cluster
 withdraw_wrong_join
-has_joined "# HOST: $host" || check_local_replica
-if [[ -n $is_admin ]]; then add_member; else find_member; fi
-install_tls_files
-if ! has_joined "RKVD_ID=$id"; then
-  systemctl stop rkvd.service || fail 'the local replica does not stop'
-  remove_data
-  printf '%s\n' '# Written by rkvd-join.' "# HOST: $host" "# CLUSTER: $cluster" "RKVD_ID=$id" \
-    "RKVD_JOIN=$join" >"$settings.new" && mv "$settings.new" "$settings" ||
-    fail "$settings cannot be written"
+find_member
+if has_joined; then
+  install_tls_files
+  check_member
+else
+  prepare_new_replica
+  install_tls_files
 fi
+write_settings
 systemctl enable --quiet rkvd.service
-# It is ready when it has joined, which the next command waits for.
-systemctl start --no-block rkvd.service || exit
-if [[ -n $is_admin ]]; then wait_for_vote; else watch_member_list; fi
+[[ $stage == votes && $(property ActiveState) == active ]] || wait_for_vote
 [[ -z $has_gateway ]] || start_gateway
 echo "ok: this host is replica $id${has_gateway:+, with a gateway at port 2379}"
