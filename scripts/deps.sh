@@ -19,7 +19,7 @@ etcd_packages='libnghttp2-dev libprotobuf-dev protobuf-compiler'
 # Tests run an rpcbind and an sshd of their own, where nothing else sees them.
 check_packages='libcppunit-dev pkg-config rpcbind strace python3 tshark openssh-client
   openssh-server iproute2 patch e2fsprogs mount zsh fish redis-server etcd-server etcd-client
-  openssl gnutls-bin stunnel4 curl'
+  openssl gnutls-bin stunnel4 curl procps'
 lint_packages='clang-format clang-tidy git python3 shellcheck flake8 mypy'
 fuzz_packages='clang libclang-rt-dev'
 bench_packages='etcd-server libzookeeper-java default-jre-headless redis-server openssl

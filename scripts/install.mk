@@ -47,8 +47,9 @@ stage: all
 	for shell in bash zsh fish; do \
 	  $(BUILD)/rkv completion $$shell >$(STAGE)/rkv.$$shell || exit; \
 	done
-	sed 's|/usr/local/|$(PREFIX)/|' scripts/rkvd@.service >$(STAGE)/rkvd@.service
-	sed 's|/usr/local/|$(PREFIX)/|' scripts/rkv-etcd.service >$(STAGE)/rkv-etcd.service
+	for unit in rkvd@ rkv-etcd rkv-backup; do \
+	  sed 's|/usr/local/|$(PREFIX)/|g' scripts/$$unit.service >$(STAGE)/$$unit.service || exit; \
+	done
 	sed -f scripts/single_unit.sed $(STAGE)/rkvd@.service >$(STAGE)/rkvd.service
 	sed 's|@PREFIX@|$(PREFIX)|; s|@LIBDIR@|$(LIBDIR)|; s|@VERSION@|$(VERSION)|' \
 	  src/librkv/librkv.pc.in >$(STAGE)/librkv.pc
@@ -78,6 +79,8 @@ INSTALLED = \
     644:$(STAGE)/rkvd@.service:$(UNITS)/rkvd@.service \
     644:$(STAGE)/rkvd.service:$(UNITS)/rkvd.service \
     644:scripts/rkvd@.socket:$(UNITS)/rkvd@.socket \
+    644:$(STAGE)/rkv-backup.service:$(UNITS)/rkv-backup.service \
+    644:scripts/rkv-backup.timer:$(UNITS)/rkv-backup.timer \
     644:$(BUILD)/rkv.1:$(PREFIX)/share/man/man1/rkv.1 \
     644:$(BUILD)/kv_r.sh.1:$(PREFIX)/share/man/man1/kv_r.sh.1 \
     644:$(BUILD)/rkvd.8:$(PREFIX)/share/man/man8/rkvd.8 \
