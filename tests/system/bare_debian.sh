@@ -16,20 +16,24 @@ dependencies() {
     grep -vE '^(rkv|rkvd|librkv0)?$' | sort -u
 }
 
-# Makes base.tar, the smallest installation; host.tar, which has systemd; and needed/, the packages
-# that rkv needs there.
-make_bare_debian() {
-  cmp -s "$debian/complete" <(dependencies) && return 0
-  rm -rf "$debian" && mkdir -p "$debian/needed" || return 1
+# Makes an installation, and downloads packages with all that they need there.
+bootstrap() {   # archive, folder for the packages, their names, options of mmdebstrap...
+  mkdir -p "$debian/$2" || return 1
   # shellcheck disable=SC2016 # mmdebstrap's variables
-  NEEDED="$(dependencies | tr '\n' ' ')" TO="$debian/needed" \
-    mmdebstrap --quiet --variant=minbase \
+  NEEDED=$3 TO=$debian/$2 mmdebstrap --quiet --variant=minbase "${@:4}" \
     --customize-hook='rm -f "$1"/var/cache/apt/archives/*.deb' \
     --customize-hook='APT_CONFIG="$MMDEBSTRAP_APT_CONFIG" apt-get -q -q --yes --download-only \
       --no-install-recommends install $NEEDED' \
     --customize-hook='mv "$1"/var/cache/apt/archives/*.deb "$TO"' \
-    "$suite" "$debian/base.tar" || return 1
-  mmdebstrap --quiet --variant=minbase --include=systemd-sysv,dbus,iproute2,procps \
-    "$suite" "$debian/host.tar" || return 1
-  dependencies >"$debian/complete"
+    "$suite" "$debian/$1"
+}
+
+# Makes base.tar, the smallest installation; host.tar, which has systemd; needed/, the packages
+# that rkv needs there; and etcd/, those of etcd.
+make_bare_debian() {
+  [[ -d $debian/etcd ]] && cmp -s "$debian/complete" <(dependencies) && return 0
+  rm -rf "$debian"
+  bootstrap base.tar needed "$(dependencies | tr '\n' ' ')" &&
+    bootstrap host.tar etcd 'etcd-server etcd-client' --include=systemd-sysv,dbus,iproute2,procps &&
+    dependencies >"$debian/complete"
 }

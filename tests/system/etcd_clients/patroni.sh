@@ -93,6 +93,25 @@ expect_equal 'the revision of the leader key' "$(leader_key CreateRevision)" "$c
 expect_status 0 has_role 1 primary
 expect_equal 'the demotions' "$(grep -i demot node-1.log)" ''
 
+step 'with the pause of docs/migration.txt, the primary stays through an outage and a restore'
+follow_manual() {   # command of patronictl
+  local line
+  line=$(grep "^    patronictl $1" "$repository/docs/migration.txt") || fail "no recipe has $1"
+  expect_status 0 env PATRONICTL_CONFIG_FILE=node-1.yml timeout "$deadline" bash -c "$line"
+}
+misses_store() { tail -n "+$lines" node-1.log | grep 'DCS is not accessible'; }
+follow_manual pause
+lines=$(wc -l <node-1.log)
+for gateway in 1 2 3; do kill_program "gateway-$gateway"; done
+eventually 'node 1 does not miss its store' misses_store
+expect_status 0 rkv_at 1 backup paused.dump
+expect_status 0 rkv_at 1 restore --yes --no-backup paused.dump
+for gateway in 1 2 3; do start_gateway "$gateway"; done
+follow_manual resume
+expect_new_setting 20
+eventually 'node 1 is not the primary' has_role 1 primary
+expect_equal 'the demotions' "$(grep -i demot node-1.log)" ''
+
 step 'the primary is killed, and the other node takes over'
 kill_program node-1
 kill -QUIT "$(head -n 1 node-1/data/postmaster.pid)"

@@ -3,14 +3,14 @@
 #
 #     kubernetes   kube-apiserver with its controller manager, while servers are killed
 #     kubernetes_limits   kube-apiserver with its largest objects, and at the limit of size
-#     kubernetes_move     from etcd to rkv, through a restore, and back
+#     kubernetes_move     from etcd to rkv, through two restores, and back, with kubeadm's settings
 #     patroni      two PostgreSQL servers under Patroni, while servers are killed
 #     coredns      CoreDNS with its records in keys
 #     traefik      Traefik with its routes in keys
 #     objects      the time in which kube-apiserver creates 5,000 objects, on rkv and on etcd
 #
 # Without a name it runs all but the last. The programs come from PATH. It needs root, because each
-# check has a network of its own, with loopback only. TIMEOUT_FACTOR multiplies the time limits.
+# check has a network of its own. TIMEOUT_FACTOR multiplies the time limits.
 set -uo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 BUILD=$(realpath -m "${BUILD:-$here/../../../build}")
@@ -19,7 +19,7 @@ export BUILD
 declare -A programs_of=(
   [kubernetes]='kube-apiserver kube-controller-manager kubectl openssl'
   [kubernetes_limits]='kube-apiserver kubectl openssl'
-  [kubernetes_move]='kube-apiserver kube-controller-manager kubectl openssl etcd etcdctl'
+  [kubernetes_move]='kube-apiserver kube-controller-manager kubectl kubeadm openssl etcd etcdctl'
   [patroni]='patroni patronictl postgres psql setpriv etcdctl openssl'
   [coredns]='coredns dig etcdctl'
   [traefik]='traefik etcdctl'
@@ -39,6 +39,7 @@ refuse() {
 source_of() {   # program
   case $1 in
     kube-*) echo "conda-forge's package kubernetes-server, or a release of Kubernetes" ;;
+    kubeadm) echo "conda-forge's package kubernetes-node, or a release of Kubernetes" ;;
     kubectl) echo "conda-forge's package kubernetes-client, or a release of Kubernetes" ;;
     coredns | traefik) echo "conda-forge's package $1, or a release of its makers" ;;
     patroni*) echo 'apt-get install patroni python3-etcd' ;;

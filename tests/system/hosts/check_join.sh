@@ -1,0 +1,98 @@
+# shellcheck shell=bash disable=SC2016,SC2154 # scripts of sed; what lib.sh sets
+# rkvd-join and the recipes of docs/install.txt for rkvd.service. For either kind of hosts.
+
+expect_refusal() {   # number, pattern of the reason, arguments of rkvd-join...
+  expect_status 1 at_host "$1" timeout $((2 * deadline)) rkvd-join "${@:3}"
+  expect_match 'the reason' "$error" "$2"
+}
+
+expect_to_join() {   # number, id, arguments of rkvd-join...
+  expect_status 0 at_host "$1" timeout $((2 * deadline)) rkvd-join "${@:3}"
+  expect_equal 'stdout' "$output" "ok: this host is replica $2"
+}
+
+expect_greetings() {
+  local number
+  for number in 1 2 3; do expect_value_on "$number" greeting hello; done
+}
+
+step 'rkvd-join keeps local keys, unless it is told otherwise'
+make_hosts_with_rkv 1 2 3
+expect_status 0 rkv_on 1 put greeting hello
+expect_status 3 at_host 2 env RKV_TIMEOUT=1 rkvd-join kv1 kv2
+expect_match 'stderr' "$error" 'rkv member move 1 kv1$'
+follow install 'member move 1' 1
+expect_status 0 rkv_on 2 put mine 1
+expect_refusal 2 'has keys \(1\).*--discard-local-data' kv1 kv2
+expect_refusal 2 "cannot look up 'kv22', and nothing is changed" --discard-local-data kv1 kv22
+expect_refusal 1 'MEMBER must be another' --discard-local-data kv1 kv1
+expect_status 0 rkv_on 2 get mine
+
+step 'it does not wait for a unit that has failed, or that fails again and again'
+echo RKVD_TLS=require >>host-2/etc/rkv/rkvd.env
+expect_refusal 2 '--cert.*does not start' --discard-local-data kv1 kv2
+sed -i '$d' host-2/etc/rkv/rkvd.env
+follow install 'rkvd-join kv1 kv2' 2
+expect_refusal 3 "$network.33 is no address of this host.*does not start" kv1 "$network.33"
+expect_to_join 3 4 kv1 kv3
+expect_match 'stderr' "$error" 'replica 3 at .* is removed'
+expect_to_join 3 4 kv1 kv3
+expect_greetings
+
+step 'a first host that has begun anew is not taken for its member'
+expect_status 0 shell_at 1 'systemctl stop rkvd; mv /var/lib/rkvd/{single,away}'
+expect_status 0 at_host 1 systemctl start rkvd
+expect_refusal 1 'but this host has replica 1 of.*member replace 1 kv1' kv2 kv1
+expect_status 0 shell_at 1 'systemctl stop rkvd; rm -r /var/lib/rkvd/single'
+mv host-1/var/lib/rkvd/{away,single}
+
+step 'after the recipe, the first host does not start without its disk'
+follow install 'rkvd-join kv2 kv1' 1
+expect_status 0 shell_at 1 'systemctl stop rkvd; mv /var/lib/rkvd/{single,away}'
+expect_status 1 at_host 1 systemctl start rkvd
+expect_status 0 shell_at 1 'systemctl stop rkvd; rm -r /var/lib/rkvd/single'
+mv host-1/var/lib/rkvd/{away,single}
+
+step 'a reboot of all; then a host is killed, and the others go on'
+reboot_all
+expect_greetings
+kill_host 2
+expect_soon rkv_on 1 -s kv1,kv3 put without 2
+boot 2
+expect_value_on 2 without 2
+
+step 'the daily backup'
+follow install rkv-backup.timer 1
+backup=$(cd host-1 && echo var/backups/rkv/*)
+expect_equal 'what others can read' "$(find host-1/var/backups/rkv -perm /077)" ''
+
+step 'after a restore each host is still its member, whatever its note says'
+expect_status 0 rkv_on 1 -w json status
+echo "# CLUSTER: $(json_field "$(json_objects <<<"$output")" cluster)" >>host-2/etc/rkv/joined.env
+expect_status 0 rkv_on 1 restore --yes "/$backup"
+expect_greetings
+expect_refusal 2 'a replica of a cluster already' --discard-local-data kv3 kv2:7500
+before=$(property_of 2 rkvd MainPID)
+expect_to_join 2 2 --discard-local-data kv1 kv2
+expect_equal 'the process' "$(property_of 2 rkvd MainPID)" "$before"
+expect_status 0 at_host 3 systemctl stop rkvd
+expect_to_join 3 4 --discard-local-data kv1 kv3
+expect_greetings
+
+step 'all disks are lost but one, which belongs to the old cluster'
+for number in 1 2; do lose_disk "$number"; done
+follow install 'rm -f /etc/rkv/joined.env' 1
+follow install 'member move 1' 1
+expect_to_join 2 2 --discard-local-data kv1 kv2
+expect_refusal 3 'data of replica 4 of the cluster .*--discard-local-data' kv1 kv3
+expect_to_join 3 3 --discard-local-data kv1 kv3
+follow install 'rkvd-join kv2 kv1' 1
+expect_status 0 rkv_on 1 restore --yes "/$backup"
+expect_greetings
+
+step 'a lost disk'
+lose_disk 3
+expect_refusal 3 'rkv -s kv1 member replace 3 kv3 --no-wait$' kv1 kv3
+follow install 'replace 3 .*rkvd-join' 3
+expect_status 0 has_voters '1 2 4'
+expect_greetings
