@@ -57,7 +57,8 @@ tls_files=(rkvd.env access ca.pem peer-ca.pem server.pem server.key peer.pem pee
 gateway_settings=/etc/rkv/joined-etcd.env
 gateway_tls=/etc/rkv/etcd-tls
 report_interval_s=5
-restarts_max=3   # of the local replica, while this command waits for it
+outage_max_s=10   # of MEMBER: a single replica restarts after its first change
+restarts_max=3    # of the local replica, while this command waits for it
 
 discards='' has_gateway='' tls_source='' is_admin=yes is_own_name=yes
 arguments=()
@@ -92,7 +93,12 @@ field() {   # JSON, name
 # Sets $is_finished, and $members to a line for each member: its id, its address, its stage (absent,
 # joined or votes), and the id that it replaces. After a failure, $answer has the reason.
 ask_members() {
-  answer=$(rkv -s "$member" -w json member list 2>&1) || return
+  local status end=$((SECONDS + outage_max_s))
+  until answer=$(rkv -s "$member" -w json member list 2>&1); do
+    status=$?
+    ((status == 3 && SECONDS < end)) || return "$status"
+    sleep 0.5
+  done
   is_finished=$(field "$answer" finished)
   members=$(tr -d '",' <<<"$answer" | awk '{ field[$1] = $2 } $1 == "replaces:" {
     host = field["host:"] ~ /:/ ? "[" field["host:"] "]" : field["host:"]

@@ -19,7 +19,7 @@ expect_greetings() {
 step 'rkvd-join keeps local keys, unless it is told otherwise'
 make_hosts_with_rkv 1 2 3
 expect_status 0 rkv_on 1 put greeting hello
-expect_status 3 at_host 2 env RKV_TIMEOUT=1 rkvd-join kv1 kv2
+expect_status 3 at_host 2 rkvd-join kv1 kv2
 expect_match 'stderr' "$error" 'rkv member move 1 kv1$'
 follow install 'member move 1' 1
 expect_status 0 rkv_on 2 put mine 1
