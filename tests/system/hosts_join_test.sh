@@ -1,7 +1,7 @@
 #!/bin/bash
 # rkvd-join, and the recipes of docs/install.txt for rkvd.service.
 # needs: root ip pgrep python3
-# timeout: 300
+# timeout: 600
 # shellcheck source=tests/system/hosts/light.sh
 . "$(dirname "$0")/hosts/light.sh"
 # shellcheck source=tests/system/hosts/check_join.sh

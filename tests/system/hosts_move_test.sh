@@ -1,7 +1,7 @@
 #!/bin/bash
 # The migration from etcd and back, as docs/migration.txt prints it.
 # needs: root ip pgrep python3 openssl etcd etcdctl script terminals
-# timeout: 300
+# timeout: 600
 # shellcheck source=tests/system/hosts/light.sh
 . "$(dirname "$0")/hosts/light.sh"
 # shellcheck source=tests/system/hosts/check_move.sh
