@@ -97,6 +97,10 @@ class ClusterWatch final : public ChangeWatch {
     if (members.ok()) target_ = named_.with_replicas(members.value().list.addresses());
     return members;
   }
+  // A single replica that is moved may answer only at its new address.
+  void also_ask(const ReplicaAddress& address) {
+    named_ = target_ = target_.with_replicas({address});
+  }
   void show(const std::string& text) override {
     if (options_.format == OutputFormat::kJson) return;
     write_done(text + "\n");
@@ -112,7 +116,7 @@ class ClusterWatch final : public ChangeWatch {
   const client::Target& target() const { return target_; }
 
  private:
-  const client::Target named_;
+  client::Target named_;
   client::Target target_;
   const Options& options_;
   TimePoint deadline_ = kNever;
@@ -281,6 +285,7 @@ ExitStatus run_change(const std::string& name, const MemberChange& change, const
   if (!changed.ok()) return report(name, changed.status());
   print_accepted(change, changed.value(), before.value(), shared, options.format);
   if (options.no_wait) return kExitOk;
+  if (change.kind == MemberChange::Kind::kMove) watch.also_ask(change.address);
   const Status finished = wait_for_change(change, changed.value(), watch);
   return finished.ok() ? kExitOk : report(name, finished);
 }
