@@ -235,7 +235,7 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
     {"replace", '\0', "", "", "load", true, take_flag<&Options::replace>,
      "also remove keys that the dump FILE does not have"},
     {"dry-run", '\0', "", "", "load restore", true, take_flag<&Options::dry_run>,
-     "only say whether FILE fits, and what is lost"},
+     "only say whether FILE fits; load needs no server for that"},
     {"yes", '\0', "", "", "restore", false, take_flag<&Options::yes>, "do not ask"},
     {"no-backup", '\0', "", "", "restore", false, take_flag<&Options::no_backup>,
      "do not save the present data first"},
