@@ -115,6 +115,13 @@ etcd_reads() { [[ $(there etcdctl get "$1" --print-value-only 2>&1) == "$2" ]]; 
 wait_until "$deadline" etcd_reads by UDP || fail "the gateway: $(docker logs rkv-etcd 2>&1)"
 docker rm --force --volumes rkv-etcd >/dev/null
 
+step 'a backup and a restore'
+mapfile -t recipes < <(grep '^    docker exec .*all\.dump$' "$top/docs/install.txt")
+expect_status 0 bash -c "${recipes[0]}"
+expect_status 0 rkv_in rkv2 put by mistake
+expect_status 0 bash -c "${recipes[1]}"
+has_key rkv5 by UDP || fail 'rkv5 lacks the restored value'
+
 step 'a container is killed: the others go on, and it catches up'
 docker kill rkv1 >/dev/null || fail 'docker kill'
 wait_until "$deadline" rkv_in rkv2 put killed 1 >/dev/null 2>&1 || fail 'no write without rkv1'
