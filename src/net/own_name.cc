@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "net/byte_stream.h"
 #include "net/resolver.h"
 
 namespace rkv::net {
