@@ -103,7 +103,7 @@ end_replicas
 step 'a load keeps values and leases, and must be told that revisions fall'
 begin_replicas
 expect_status 2 rkv load in.db
-expect_match 'the refusal' "$error" "at revision $old_revision, .*rkvd --restore.*--new-revisions"
+expect_match 'the refusal' "$error" "at revision $old_revision, .*rkv restore.*--new-revisions"
 expect_status 2 rkv load - <in.db
 expect_match 'the refusal' "$error" 'a snapshot of etcd: .* a regular file'
 key_count_is k/ 0 || fail 'a refused load has written'
