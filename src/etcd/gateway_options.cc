@@ -57,7 +57,7 @@ constexpr std::array<OptionText, 24> kGatewayOptions = {{
     {"tls-key", "FILE", "the key of --tls-cert"},
     {"tls-ca", "FILE",
      "every client must show a certificate from these roots or intermediates. Without it and "
-     "--access, whoever reaches the port has all rights of the gateway"},
+     "--access, every client has all rights of the gateway"},
     {"tls-crl", "FILE", "lists of the revoked certificates of clients, in PEM or DER"},
     {"cert-file", "FILE", "etcd's name of --tls-cert", "tls-cert"},
     {"key-file", "FILE", "etcd's name of --tls-key", "tls-key"},

@@ -58,7 +58,7 @@ void warn_of_open_port(const GatewayOptions& options, Logger& logger) {
       net::is_loopback(options.listen.front().address)) {
     return;
   }
-  logger.warning("without --tls-ca, whoever reaches this gateway has its rights at rkvd");
+  logger.warning("without --tls-ca, every client has this gateway's rights at rkvd");
 }
 
 void warn_of_expiry(const net::TlsContexts& side, Logger& logger) {
