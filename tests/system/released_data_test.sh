@@ -32,7 +32,8 @@ check_directories() {   # commit, replication
   rm -rf replicas replicas.conf
   make_replicas 3 --replication "$2"
   mkdir replicas
-  tar xJf "$kept/$1-$2.tar.xz" -C replicas || fail 'the sample cannot be unpacked'
+  # The files get the present time: rkvd removes a history file that is older than --history-hours.
+  tar xJf "$kept/$1-$2.tar.xz" --touch -C replicas || fail 'the sample cannot be unpacked'
   if [[ -f replicas/replicas.conf ]]; then
     launch_members
   else
