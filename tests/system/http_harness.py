@@ -11,6 +11,8 @@ import tls_harness as tls
 from tls_harness import DEADLINE_S, LOCAL, free_port, wait_until
 
 REPOSITORY = os.path.dirname(os.path.dirname(tls.HERE))
+# promtool refuses these words in the name of a metric.
+DERIVED_UNITS = {'bits', 'kb', 'mb', 'gb', 'ns', 'us', 'ms', 'minutes', 'hours', 'days'}
 PAGES = ('/', '/status.json', '/metrics', '/livez', '/readyz')
 Response = collections.namedtuple('Response', 'status headers text')
 
@@ -71,6 +73,8 @@ def families_in(text):
         series = re.search(rf'^{name}{{(.*)}} ', text, re.M)
         found[name, kind, meaning] = re.findall(r'(\w+)="', series[1]) if series else []
     assert len(found) == text.count('# TYPE '), 'a metric comes twice, or has no help'
+    for name, _, _ in found:
+        assert not DERIVED_UNITS & set(name.split('_')), f'{name} must count seconds or bytes'
     return found
 
 
