@@ -71,6 +71,12 @@ Result<Identity> identity_to_join(const DataOptions& options, ReplicaFiles& file
   identity.level = cluster.value().level;
   identity.disk.emplace();
   posix::fill_random(identity.disk->bytes.data(), identity.disk->bytes.size());
+  const Member* const member = cluster.value().members.list.find(identity.replica);
+  if (member == nullptr || !member->has_joined()) return identity;
+  // The cluster refuses a second disk. Asking now keeps the directory free for a new member.
+  const Status shown =
+      ask_to_join(options, identity.replica, *identity.disk, kJoinTime, files).status();
+  if (!shown.ok()) return shown;
   return identity;
 }
 

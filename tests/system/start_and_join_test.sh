@@ -53,6 +53,18 @@ expect_equal 'the options' "${words[*]}" '--id 2 --data-dir DIR --election-ms 40
 start_process two.log "$RKVD" --join "$nobody, $RKV_SERVERS" "${words[@]}"
 expect_status 0 "$RKV" member add "127.0.0.1:${ports[3]}:${ports[4]}" --timeout "$deadline"
 
+step 'a member that comes back empty creates nothing, so a new one can use its directory'
+for id in 1 2; do
+  expect_status 2 "$RKVD" --join "$RKV_SERVERS" --id "$id" --data-dir lost --election-ms 400
+  expect_match 'the reason' "$error" "replica $id has joined already.*rkv member replace $id HOST"
+done
+mapfile -t ports < <(free_ports 2)
+expect_status 0 "$RKV" member replace 2 "127.0.0.1:${ports[0]}:${ports[1]}" --no-wait
+read -ra words < <(grep -o -- '--join .*' <<<"${output/DIR/lost}")
+start_process three.log "$RKVD" "${words[@]}"
+expect_logged three.log 'has started'
+expect_status 0 "$RKV" member replace 2 "127.0.0.1:${ports[0]}:${ports[1]}" --timeout "$deadline"
+
 step 'a new cluster that waits for its replicas logs no error'
 mapfile -t ports < <(free_ports 6)
 write_replicas_file new.conf 2 "${ports[@]:0:4}"
