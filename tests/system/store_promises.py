@@ -63,6 +63,7 @@ class Damage(Case):
                               ('*.sst', ['status', '--state-hash'])):
             before = store.equal_hash(replicas)
             hurt.restart()
+            hurt.wait_for_rest()  # a merge after the start replaces files
             for path, size in hurt.files(pattern).items():
                 if size > 100_000:
                     store.flip_byte(path)
@@ -83,6 +84,7 @@ class Damage(Case):
 
     def test_a_replica_without_peers_stops_and_keeps_its_state(self):
         replica = self.single()
+        replica.wait_for_rest()
         tables = replica.files('*.sst')
         store.flip_byte(max(tables, key=tables.get))
         replica.rkv('--timeout', 1, 'get', '--prefix', 'ballast/')
