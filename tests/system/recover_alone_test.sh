@@ -120,8 +120,9 @@ kill_replicas 2
 step 'a change of members that only the log has does not bring the others back'
 new_cluster 3
 name_member 4 1 add
+kill_replicas 3   # the put then needs the vote of replica 1
 expect_status 0 rkv_at 1 put after change
-kill_replicas 1 2 3
+kill_replicas 1 2
 recover 1
 serve_alone 1
 expect_equal 'the last value' "$(rkv_at 1 get after)" change
