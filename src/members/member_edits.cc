@@ -13,6 +13,11 @@
 namespace rkv::members {
 namespace {
 
+std::string advice_to_replace(ReplicaId lost) {
+  return "rkv member replace " + std::to_string(lost.value) +
+         " HOST. Under 2pc and forward, add --lost";
+}
+
 // Whether two replicas could not both listen at these addresses.
 bool share_a_port(const ReplicaAddress& a, const ReplicaAddress& b) {
   const auto plain = [](std::string host) {
@@ -65,8 +70,7 @@ Status refuse_address(const Member& owner, const std::vector<env::PeerState>& pe
   if (!is_down(id, peers)) return Status::invalid(reason);
   // The newest member may only restart, and the command is then a repetition.
   return {id == list.last_id ? StatusCode::kUnavailable : StatusCode::kInvalid,
-          reason + ", and is down. If its disk is lost: rkv member replace " +
-              std::to_string(id.value) + " HOST"};
+          reason + ", and is down. If its disk is lost: " + advice_to_replace(id)};
 }
 
 // Whether only programs on this host can reach the address.
@@ -195,8 +199,8 @@ Result<bool> join_member(ReplicaId id, const DiskId& disk, MemberList& list, Rep
   if (member.has_joined()) {
     return Status(StatusCode::kDenied, name_of(joined) +
                                            " has joined already, with another disk. If that is "
-                                           "lost: rkv member replace " +
-                                           std::to_string(joined.value) + " HOST");
+                                           "lost: " +
+                                           advice_to_replace(joined));
   }
   member.disk = disk;
   return true;

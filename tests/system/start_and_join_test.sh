@@ -89,3 +89,7 @@ expect_status 0 "$RKV" -s "$RKV_SERVERS,127.0.0.1:${ports[5]}" status
 step 'the proposed command names the coordinator'
 expect_status 0 "$RKV" member add 127.0.0.2:7421 --no-wait
 expect_match 'the command' "$output" ' --data-dir DIR --coordinator 1$'
+
+step 'the advice for a lost disk fits 2pc'
+expect_status 2 "$RKVD" --join "$RKV_SERVERS" --id 2 --data-dir empty
+expect_match 'the reason' "$error" 'member replace 2 HOST.*2pc.*--lost$'

@@ -73,7 +73,8 @@ class MemberEditsTest : public CppUnit::TestFixture {
     expect("replica 2 has this address", add(at("KV2"), 1));
     expect("replica 2 has this address", add({{}, "kv2", kDefaultClientPort + 1, 9000}));
     expect(
-        "replica 3 has this address, and is down. If its disk is lost: rkv member replace 3 HOST",
+        "replica 3 has this address, and is down. If its disk is lost: rkv member replace 3 HOST"
+        ". Under 2pc and forward, add --lost",
         add(at("kv3")));
     expect("replica 2 has this address", told(replace_lost({3}, at("kv2"), peers_, list_, id_)));
     expect("replica 2 is at this address", told(move_member({1}, at("kv2"), list_)));
