@@ -33,8 +33,7 @@ struct Thresholds {
   std::size_t swept_rows = scaled(2048, 16);
   std::size_t swept_rows_max = scaled(32'768, 256);
   std::size_t warm_up_page_keys = scaled(2000);
-  // If more records have followed a state, its pages are counted row by row. If it is pinned, they
-  // are read from disk.
+  // If more records have followed a state, its pages are read from disk, if that has them.
   std::size_t records_after_pin = scaled(20'000);
   // A page skips keys that do not exist at its position. After this many it ends early.
   std::size_t page_skipped_keys = scaled(10'000);
@@ -42,6 +41,11 @@ struct Thresholds {
   std::size_t page_read_bytes = scaled(8 * kMib);
   // A page of events ends at the first position after this many records.
   std::size_t page_records = scaled(50'000);
+  // The journal keeps this much of the values that one position replaces. The rest goes from the
+  // state on disk to the history there.
+  std::size_t old_value_bytes = scaled(8 * kMib);
+  // Listings of the past keep half as much between their pages as the journal, or at least this.
+  std::size_t past_entries_bytes = scaled(4 * kMib, kKib);
   // Small enough for the allocator to reuse the memory.
   std::size_t journal_chunk_bytes = scaled(64 * kKib, 256);
 
@@ -66,9 +70,18 @@ struct Thresholds {
   std::size_t copied_bytes = scaled(256 * kMib, 40 * kMib);
   // No file is rewritten to free less than this.
   std::size_t reclaimed_bytes_min = scaled(kMib);
-  std::size_t history_file_bytes = scaled(64 * kMib);  // a save may exceed it
+  // A longer file has more of the values that its records replace. A save may exceed both limits.
+  std::size_t history_file_bytes = scaled(256 * kMib);
+  std::size_t history_file_blocks = scaled(1024, 32);
+  // A block of the history ends at this many bytes of values, or of keys and their numbers.
+  std::size_t history_block_bytes = scaled(2 * kMib);
+  std::size_t history_block_key_bytes = scaled(256 * kKib, 512);
+  std::size_t history_frame_bytes = scaled(32 * kKib, 64);  // of short values
+  // A file remembers the places of this many long values, for the records that replace them.
+  std::size_t history_places = scaled(65'536, 16);
+  std::size_t history_cache_bytes = scaled(4 * kMib);  // of the frames that were read last
   // A slow disk must not have the log wait for more of the history than this.
-  std::size_t history_sync_bytes = scaled(4 * kMib);
+  std::size_t history_sync_bytes = scaled(2 * kMib);
   std::size_t log_segment_bytes = scaled(16 * kMib, 4 * kMib);  // holds the longest command
 
   // ---- replica: replica::Limits explains the first five ----

@@ -59,7 +59,7 @@ bool Cache::hold_values(const LoadPointer& load) {
   for (; count < wanted.values; ++count) {
     const Found found = find(wanted.keys[count]);
     bytes += found.entry ? found.entry->value_size() : 0;
-    if (bytes > Store::kLoadedBytesMax) break;
+    if (bytes > wanted.bytes_max) break;
     lacks_value = lacks_value || !found.is_whole();
   }
   const bool has_turn = !long_loads_.empty() && long_loads_.front() == load;

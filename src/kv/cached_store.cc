@@ -124,6 +124,9 @@ void CachedStore::become_durable(Position position, Position history_from) {
   cache_.saved(position);
   evict();
   if (keys_fit(kWarmUpAgainEighths)) fill_cache();
+  past_.drop_before(coordination_.oldest());
+  for (auto& [query, done] : std::exchange(unsaved_events_, {}))
+    read_events(query, std::move(done));
   if (listener_) listener_(durable_);
 }
 
@@ -175,7 +178,7 @@ std::optional<ScanPage> CachedStore::page_in_memory(const Scan& scan) const {
   Overlay overlay(scan, wanted, applied());
   if (wanted < applied() && !(only.entry && only.entry->modified <= wanted)) {
     if (wanted + 1 < journal_.first_in_memory()) return std::nullopt;
-    if (scan.as_of == 0 && journal_.count_above(wanted) > thresholds().records_after_pin)
+    if ((scan.as_of == 0 || journal_.is_on_disk(wanted + 1)) && is_far_behind(wanted))
       return std::nullopt;
     journal_.visit_above(wanted, [&overlay](std::string_view records) {
       overlay.add(records);
@@ -209,24 +212,42 @@ std::optional<ScanPage> CachedStore::count_in_memory(const Scan& scan, Position 
   return page;
 }
 
+bool CachedStore::is_far_behind(Position wanted) const {
+  return wanted < journal_.dropped() ||
+         journal_.count_above(wanted) > thresholds().records_after_pin;
+}
+
+PageRequest CachedStore::request_for(const Scan& scan) {
+  const Position wanted = wanted_by(scan);
+  const bool has_history = wanted + 1 >= journal_.first();
+  const Position above = has_history ? std::clamp(wanted, journal_.dropped(), durable_) : durable_;
+  PageRequest request{scan,
+                      wanted,
+                      applied(),
+                      above,
+                      journal_.slices_above(above),
+                      has_history && journal_.has_history()};
+  if (journal_.is_on_disk(wanted + 1) &&
+      (wanted < journal_.lacks_values_at() || is_far_behind(wanted))) {
+    request.past = past_.take(scan, wanted);
+  }
+  return request;
+}
+
 void CachedStore::begin_pages() {
   while (!pages_.empty() &&
          (pages_under_way_ < kDiskPagesAtOnce || pages_.front().scan.is_for_write)) {
     const auto waiting = std::make_shared<WaitingPage>(std::move(pages_.front()));
     pages_.pop_front();
-    const Position wanted = wanted_by(waiting->scan);
-    const bool has_history = wanted + 1 >= journal_.first();
-    const Position above =
-        has_history ? std::clamp(wanted, journal_.dropped(), durable_) : durable_;
     ++pages_under_way_;
-    read_page({waiting->scan, wanted, applied(), above, journal_.slices_above(above),
-               has_history && journal_.has_history()},
-              [this, waiting](std::optional<ScanPage> page) {
-                --pages_under_way_;
-                if (page) end_page(*waiting, std::move(*page));
-                if (!page) pages_.push_front(std::move(*waiting));
-                begin_pages();
-              });
+    PageRequest request = request_for(waiting->scan);
+    auto done = [this, waiting, past = request.past](std::optional<ScanPage> page) {
+      --pages_under_way_;
+      if (past != nullptr && (!page || page->more)) past_.keep(past);
+      page ? end_page(*waiting, std::move(*page)) : pages_.push_front(std::move(*waiting));
+      begin_pages();
+    };
+    read_page(std::move(request), std::move(done));
   }
 }
 
@@ -241,7 +262,19 @@ void CachedStore::end_page(const WaitingPage& waiting, ScanPage page) const {
 // ---- Events ----
 
 void CachedStore::keep_history(std::size_t bytes_max) {
-  journal_.keep_history(bytes_max, open_history(bytes_max != 0));
+  TimeSpan last;
+  journal_.keep_history(bytes_max, open_history(bytes_max != 0, last));
+  last.last = applied();
+  times_ = RevisionTimes(last);
+  past_ = PastListings(std::max(bytes_max / 2, thresholds().past_entries_bytes));
+}
+
+void CachedStore::note_time(Position learned, bool is_current) {
+  if (journal_.has_history()) times_.observe(learned, clock_s(), is_current);
+}
+
+bool CachedStore::wants_write() const {
+  return journal_.lacks_values_at() > durable_ && journal_.is_on_disk(durable_ + 1);
 }
 
 EventPage CachedStore::events(const EventQuery& query) const {
@@ -252,6 +285,7 @@ EventPage CachedStore::events(const EventQuery& query) const {
     journal_.visit_above(query.from - 1,
                          [&finder](std::string_view records) { return finder.add(records); });
     page = finder.finish();
+    page.is_on_disk = page.oldest != 0 && journal_.is_on_disk(query.from);
   } else if (const Found key = query.range.is_one_key() ? find(query.range.first) : Found();
              !is_compacted && key.entry && key.entry->modified < query.from) {
     page.next = applied() + 1;  // the key itself shows that nothing was missed
@@ -265,7 +299,8 @@ EventPage CachedStore::events(const EventQuery& query) const {
   return page;
 }
 
-// A watch of one key loads that key first, which may show that it needs no history.
+// A watch of one key loads that key first, which may show that it needs no history. The
+// replaced values that the journal lacks are in the history after the next save.
 void CachedStore::read_events(const EventQuery& query, EventsDone done) {
   if (query.range.is_one_key() && !find(query.range.first).is_known) {
     return load({{query.range.first}}, [this, query, done = std::move(done)] {
@@ -273,6 +308,7 @@ void CachedStore::read_events(const EventQuery& query, EventsDone done) {
       page.is_on_disk ? read_events(query, done) : done(std::move(page));
     });
   }
+  if (query.from > durable_) return void(unsaved_events_.emplace_back(query, std::move(done)));
   read_history(query, durable_,
                [this, from = query.from, done = std::move(done)](std::optional<EventPage> page) {
                  if (!page) page.emplace().oldest = std::max(coordination_.oldest(), from + 1);

@@ -13,8 +13,10 @@
 #include "base/ids.h"
 #include "base/member_list.h"
 #include "kv/cache.h"
+#include "kv/disk_page.h"
 #include "kv/journal.h"
-#include "kv/overlay.h"
+#include "kv/past_entries.h"
+#include "kv/revision_times.h"
 #include "kv/store.h"
 #include "kv/summary.h"
 
@@ -57,6 +59,8 @@ class CachedStore : public Store {
   const MembersAt& members() const override { return members_; }
   const Coordination& coordination() const override { return coordination_; }
   void keep_history(std::size_t bytes_max) override;
+  void note_time(Position learned, bool is_current) override;
+  bool wants_write() const override;
   void warm_up() override;
   EventPage events(const EventQuery& query) const override;
   void read_events(const EventQuery& query, EventsDone done) override;
@@ -74,6 +78,7 @@ class CachedStore : public Store {
                        const OtherChanges& others);
   // A save writes the records since the last call, and the summary that they lead to.
   RecordSlices take_records() { return journal_.take(); }
+  TimeSpans take_times(Position last) { return times_.take(last); }
   const Summary& summary() const { return summary_; }
   // A save that goes beyond a pinned position must keep the state there, if it has room for that.
   bool is_pinned(Position at) const { return pins_.contains(at); }
@@ -92,11 +97,13 @@ class CachedStore : public Store {
   // latest one.
   virtual void read_page(PageRequest request,
                          std::function<void(std::optional<ScanPage>)> done) = 0;
-  // By an EventFinder. Nothing if the history lacks some of the records.
+  // By kv::read_events().
   virtual void read_history(const EventQuery& query, Position last,
                             std::function<void(std::optional<EventPage>)> done) = 0;
-  // Returns the first position of the history on disk; 0 if saves will write none.
-  virtual Position open_history(bool is_wanted) = 0;
+  // Returns the first position of the history on disk; 0 if saves will write none. Sets `last` to
+  // the time of its last revision, if that is known.
+  virtual Position open_history(bool is_wanted, TimeSpan& last) = 0;
+  virtual std::uint64_t clock_s() const = 0;  // since 1970
   virtual void drop_kept_state(Position at) = 0;
   // A key goes from one lease to another; 0 is none.
   virtual void note_lease(std::string_view /*key*/, LeaseId /*from*/, LeaseId /*to*/) {}
@@ -112,6 +119,8 @@ class CachedStore : public Store {
   bool is_kept(const Scan& scan) const;
   std::optional<ScanPage> page_in_memory(const Scan& scan) const;
   std::optional<ScanPage> count_in_memory(const Scan& scan, Position wanted) const;
+  bool is_far_behind(Position wanted) const;
+  PageRequest request_for(const Scan& scan);
   void begin_pages();
   void end_page(const WaitingPage& waiting, ScanPage page) const;
   bool keys_fit(std::size_t eighths) const;
@@ -127,6 +136,10 @@ class CachedStore : public Store {
   StateMarks marks_;
   Journal journal_;
   const Coordination coordination_{leases_, marks_, journal_};
+  RevisionTimes times_{{}};
+  PastListings past_;
+  // Reads of events that wait for the next save; their callers limit them.
+  std::vector<std::pair<EventQuery, EventsDone>> unsaved_events_;
   Cache cache_;
   std::map<Position, std::size_t> pins_;  // with their counts
   std::deque<WaitingPage> pages_;         // for the disk; their callers limit them

@@ -49,6 +49,11 @@ inline EntryInRange view_of(std::string_view key, const Entry& entry) {
 inline Entry copy_of(const EntryInRange& view) {
   return {std::string(view.value), view.version, view.created, view.modified, view.lease};
 }
+inline EntryInRange with_value(EntryInRange head, std::string_view value) {
+  head.value = value;
+  head.missing_bytes = 0;
+  return head;
+}
 inline Entry without_value(const Entry& entry) {
   return {{}, entry.version, entry.created, entry.modified, entry.lease};
 }

@@ -9,8 +9,8 @@
 
 namespace rkv::kv {
 
-EventFinder::EventFinder(const EventQuery& query, Position last, std::size_t bytes_max)
-    : query_(query), last_(last), bytes_max_(bytes_max), to_skip_(query.skip) {
+EventFinder::EventFinder(const EventQuery& query, Position last, SavedHistory* history)
+    : query_(query), last_(last), history_(history), to_skip_(query.skip) {
   page_.next = std::max(query.from, last + 1);
   page_.next_skip = query.from > last ? query.skip : 0;
 }
@@ -25,12 +25,12 @@ bool EventFinder::add(const Record& record) {
   if (position < query_.from) return true;
   if (position > last_) return false;
   if (std::exchange(seen_, position) != position &&
-      (records_ >= thresholds().page_records || bytes_ >= bytes_max_)) {
+      (records_ >= thresholds().page_records || bytes_ >= thresholds().page_read_bytes)) {
     page_.next = position;
     return false;
   }
   ++records_;
-  bytes_ += record.size();
+  bytes_ += record.key().size();
   page_.work += kWorkOfRecord;
   const bool is_wanted = record.is_put() ? query_.wants_puts : query_.wants_dels;
   if (!is_wanted || !query_.range.contains(record.key())) return true;
@@ -41,20 +41,28 @@ bool EventFinder::add(const Record& record) {
   const std::optional<EntryInRange> entry = record.entry();
   const std::optional<EntryInRange> before =
       query_.wants_previous ? record.before() : std::optional<EntryInRange>();
-  const bool lacks_value = before && before->missing_bytes != 0;
   const std::size_t size =
-      record.key().size() + (entry ? entry->value.size() : 0) + (before ? before->value.size() : 0);
+      record.key().size() + (entry ? entry->value_size() : 0) + (before ? before->value_size() : 0);
   size_ += size;
   const bool is_full = size_ > query_.size_max || page_.events.size() >= kEntriesMax;
-  if (lacks_value || (is_full && !page_.events.empty())) {
+  Event event{position, std::string(record.key()), {}, {}};
+  if ((is_full && !page_.events.empty()) || !copy_side(record, Record::Side::kNew, event.entry) ||
+      (before && !copy_side(record, Record::Side::kOld, event.previous))) {
     cut_at(position);
     return false;
   }
   page_.work += size;
-  Event& event = page_.events.emplace_back(Event{position, std::string(record.key()), {}, {}});
-  if (entry) event.entry = copy_of(*entry);
-  if (before) event.previous = copy_of(*before);
+  page_.events.push_back(std::move(event));
   return true;
+}
+
+// False if the value is not there.
+bool EventFinder::copy_side(const Record& record, Record::Side side, std::optional<Entry>& copy) {
+  const std::optional<EntryInRange> entry = record.side(side);
+  if (!entry) return true;
+  std::string& value = copy.emplace(copy_of(*entry)).value;
+  return entry->missing_bytes == 0 ||
+         (history_ != nullptr && history_->read_value(record, side, value));
 }
 
 // Ends the page before an event of this position. A position is split only if the page has no
@@ -69,6 +77,14 @@ void EventFinder::cut_at(Position position) {
   } else {
     while (page_.events.back().position == position) page_.events.pop_back();
   }
+}
+
+std::optional<EventPage> read_events(const EventQuery& query, Position last,
+                                     SavedHistory& history) {
+  EventFinder finder(query, last, &history);
+  const auto add = [&finder](const Record& record) { return finder.add(record); };
+  if (!history.read(query.from, last, query.range, add)) return std::nullopt;
+  return finder.finish();
 }
 
 }  // namespace rkv::kv

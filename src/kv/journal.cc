@@ -24,14 +24,20 @@ void Journal::begin(Position position) {
   replaced_bytes_ = 0;
 }
 
+std::size_t Journal::old_values_max() const {
+  constexpr std::size_t kLeastWithoutDisk = std::size_t{32} << 20;
+  return on_disk_ != 0 ? thresholds().old_value_bytes : std::max(kLeastWithoutDisk, bytes_max_ / 2);
+}
+
 void Journal::add(const Change& change, const EntryInRange* before) {
   Record::Content content{last_, change.key, change.entry ? &*change.entry : nullptr,
                           has_history() ? before : nullptr};
   if (content.before != nullptr) {
-    // A value that the cache lacks counts too. So the same records lack theirs at every replica.
     replaced_bytes_ += before->value_size();
-    content.keeps_old_value = replaced_bytes_ <= kOldValuesMax;
+    content.keeps_old_value = before->missing_bytes == 0 &&
+                              (replaced_bytes_ <= old_values_max() || before->modified > saved_);
     if (content.keeps_old_value) old_value_bytes_ += before->value.size();
+    if (!content.keeps_old_value) lacks_values_at_ = last_;
   }
   Record::write(content, allocate(Record::size_of(content)));
 }

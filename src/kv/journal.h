@@ -22,9 +22,6 @@ namespace rkv::kv {
 // too, and saved ones stay until the memory is over its limit. Older ones may be on disk.
 class Journal {
  public:
-  // One position keeps this many bytes of replaced values. Its further records lack theirs.
-  static constexpr std::size_t kOldValuesMax = std::size_t{32} << 20;
-
   // Has no history until keep_history().
   explicit Journal(Position applied)
       : last_(applied), saved_(applied), dropped_(applied), begun_(applied + 1), first_(begun_) {}
@@ -50,6 +47,13 @@ class Journal {
   Position first_in_memory() const { return first_; }
   Position first() const { return on_disk_ == 0 ? first_ : std::min(first_, on_disk_); }
   std::size_t bytes() const { return bytes_; }
+  // Whether the history on disk has the saved records from this position on.
+  bool is_on_disk(Position from) const { return on_disk_ != 0 && from >= on_disk_; }
+  // One position keeps this many bytes of the replaced values that the saved state has. Its further
+  // records lack theirs. A save copies those from the state to the history on disk.
+  std::size_t old_values_max() const;
+  // The last position with such a record; 0: none.
+  Position lacks_values_at() const { return lacks_values_at_; }
   // The bytes of all replaced values that it has ever kept.
   std::uint64_t old_value_bytes() const { return old_value_bytes_; }
 
@@ -87,6 +91,7 @@ class Journal {
   Position begun_;  // the first position whose records have the replaced entries
   Position first_;
   Position on_disk_ = 0;
+  Position lacks_values_at_ = 0;
   std::deque<Chunk> chunks_;
   std::size_t hidden_ = 0;  // the first chunks, which are over the limit and wait for their save
   std::size_t bytes_ = 0;   // of the others

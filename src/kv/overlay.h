@@ -3,14 +3,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
-#include "base/function_ref.h"
 #include "base/ids.h"
 #include "kv/records.h"
+#include "kv/saved_history.h"
 #include "kv/scan.h"
 
 namespace rkv::kv {
@@ -23,55 +22,26 @@ class Overlay {
   // `scan` must outlive the object.
   Overlay(const Scan& scan, Position wanted, Position base);
 
-  // Takes records in the order of their positions, and ignores those that it does not need. Unless
-  // it `copies`, their bytes must outlive the object.
-  void add(std::string_view records, bool copies = false);
+  // Takes records, those of each key in the order of their positions. It ignores those that it does
+  // not need. Their bytes must outlive the object.
+  void add(std::string_view records);
+  // It has not got the records from this key on. It must have one of an earlier key.
+  void end_at(std::string_view key) { end_ = key; }
   // `next` returns the entries of the base. The page ends early after `read_max` of their bytes.
-  // Nothing if it needs a value that the base or a record lacks.
-  std::optional<ScanPage> page(NextEntry next, std::size_t read_max = SIZE_MAX) const;
+  // Nothing if it needs a value that the base lacks, or that a record and `history` lack.
+  std::optional<ScanPage> page(NextEntry next, std::size_t read_max = SIZE_MAX,
+                               SavedHistory* history = nullptr) const;
 
  private:
-  struct Order {
-    bool reverse = false;
-    bool operator()(std::string_view one, std::string_view other) const {
-      return reverse ? other < one : one < other;
-    }
-  };
-  struct Kept {
-    const char* record = nullptr;
-    std::unique_ptr<char[]> copy;
-  };
-
-  void add(const Record& record, bool copies);
+  void add(const Record& record);
   bool is_covered(std::string_view key) const { return !end_ || order_(key, *end_); }
 
   const Scan& scan_;
   const Position wanted_;
   const Position base_;
-  const Order order_;
-  std::map<std::string_view, Kept, Order> kept_;  // the keys are those in the records
-  std::size_t copied_bytes_ = 0;
-  std::optional<std::string> end_;  // the records from this key on are not kept
+  const KeyOrder order_;
+  std::map<std::string_view, Record, KeyOrder> kept_;  // the keys are those in the records
+  std::optional<std::string> end_;                     // the records from this key on are not kept
 };
-
-// A page that must be read from disk, with all that a reading thread needs for it.
-struct PageRequest {
-  Scan scan;
-  Position wanted = 0;
-  Position applied = 0;  // of the store, when the request was made
-  // The records up to `applied`, above this position. It is at most that of the state on disk.
-  Position records_above = 0;
-  RecordSlices records;
-  bool has_history = false;  // the records above `wanted` have the replaced entries
-};
-
-// Gives `visit` the records of the history on disk from a position on, and perhaps some earlier
-// ones, until it returns false. Returns false if the history lacks some of them.
-using ReadHistory = FunctionRef<bool(Position from, FunctionRef<bool(std::string_view)> visit)>;
-
-// Reads the page from a state on disk, at the position `base`. Nothing if that state is newer than
-// the request; then a new request must be made. For any thread.
-std::optional<ScanPage> read_page(const PageRequest& request, Position base, NextEntry next,
-                                  ReadHistory read_history);
 
 }  // namespace rkv::kv

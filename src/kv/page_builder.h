@@ -18,6 +18,8 @@ class PageBuilder {
 
   // Returns whether the entry did fit, and there may be room for more.
   bool add(const EntryInRange& entry);
+  // Of the entry that was added last, with kEntries.
+  std::string& last_value() { return page_.entries.back().value; }
   // Skips a key that did not exist. Returns whether to look at another one.
   bool skip(std::string_view key);
   ScanPage finish();

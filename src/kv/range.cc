@@ -1,5 +1,7 @@
 #include "kv/range.h"
 
+#include <algorithm>
+
 namespace rkv::kv {
 
 Range Range::of_prefix(std::string_view prefix) {
@@ -9,6 +11,11 @@ Range Range::of_prefix(std::string_view prefix) {
   while (!range.end.empty() && range.end.back() == '\xff') range.end.pop_back();
   if (!range.end.empty()) ++range.end.back();
   return range;
+}
+
+Range Range::common_with(const Range& other) const {
+  const bool ends_first = !end.empty() && (other.end.empty() || end < other.end);
+  return {std::max(first, other.first), ends_first ? end : other.end};
 }
 
 Range Range::shortened(std::size_t key_size) const {

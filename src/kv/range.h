@@ -23,6 +23,14 @@ struct Range {
 
   bool is_empty() const { return !end.empty() && end <= first; }
   bool contains(std::string_view key) const { return key >= first && (end.empty() || key < end); }
+  bool contains(const Range& other) const {
+    return other.first >= first && (end.empty() || (!other.end.empty() && other.end <= end));
+  }
+  bool overlaps(const Range& other) const {
+    return (end.empty() || other.first < end) && (other.end.empty() || first < other.end);
+  }
+  // The keys that are in both.
+  Range common_with(const Range& other) const;
   bool is_one_key() const {
     return end.size() == first.size() + 1 && end.back() == '\0' && end.starts_with(first);
   }

@@ -33,7 +33,7 @@ void Record::write(const Content& content, char* to) {
   const int flags = (entry != nullptr ? kHasEntry : 0) | (before != nullptr ? kHasBefore : 0) |
                     (lacks_old_value ? kLacksOldValue : 0);
   const Head head{position, static_cast<std::uint32_t>(entry == nullptr ? 0 : entry->value.size()),
-                  static_cast<std::uint32_t>(old_value.size()),
+                  static_cast<std::uint32_t>(before == nullptr ? 0 : before->value_size()),
                   static_cast<std::uint16_t>(key.size()), static_cast<std::uint16_t>(flags)};
   to = copy_bytes(key, copy_object(head, to));
   if (entry != nullptr) {
@@ -45,28 +45,43 @@ void Record::write(const Content& content, char* to) {
   copy_bytes(old_value, to);
 }
 
-EntryInRange Record::side_at(std::size_t offset, std::size_t value_size) const {
-  const char* const at = bytes_ + sizeof head_ + head_.key_size + offset;
+std::optional<EntryInRange> Record::side(Side side) const {
+  if (!has(side)) return std::nullopt;
+  const char* const at = bytes_ + offset_of(side);
   Numbers numbers{};
   std::memcpy(&numbers, at, sizeof numbers);
-  return {key(),
-          {at + sizeof numbers, value_size},
-          numbers.version,
-          numbers.created,
-          numbers.modified,
-          numbers.lease};
-}
-
-std::optional<EntryInRange> Record::entry() const {
-  if (!is_put()) return std::nullopt;
-  return side_at(0, head_.value_size);
-}
-
-std::optional<EntryInRange> Record::before() const {
-  if ((head_.flags & kHasBefore) == 0) return std::nullopt;
-  EntryInRange entry = side_at(side_size(kHasEntry, head_.value_size), head_.old_value_size);
-  if ((head_.flags & kLacksOldValue) != 0) entry.missing_bytes = 1;
+  EntryInRange entry{key(), {}, numbers.version, numbers.created, numbers.modified, numbers.lease};
+  if (lacks_value(side)) {
+    entry.missing_bytes = std::max<std::size_t>(value_size(side), 1);  // 0.3.0 noted no size
+  } else if (is_apart()) {
+    entry.missing_bytes = value_size(side);
+  } else {
+    entry.value = {at + sizeof numbers, value_size(side)};
+  }
   return entry;
+}
+
+std::optional<ValuePlace> Record::place_of(Side side) const {
+  if (!is_apart() || !has(side) || lacks_value(side) || value_size(side) == 0) return std::nullopt;
+  ValuePlace place;
+  std::memcpy(&place, bytes_ + offset_of(side) + sizeof(Numbers), sizeof place);
+  return place;
+}
+
+void Record::append_apart(const ValuePlace& of_new, const std::optional<ValuePlace>& of_old,
+                          std::string& to) const {
+  Head head = head_;
+  head.flags = static_cast<std::uint16_t>((head_.flags & (kHasEntry | kHasBefore)) | kIsApart |
+                                          (has(Side::kOld) && !of_old ? kLacksOldValue : 0));
+  const std::size_t start = to.size();
+  to.resize(start + sizeof head + head.key_size + 2 * (sizeof(Numbers) + sizeof(ValuePlace)));
+  char* end = copy_bytes(key(), copy_object(head, &to[start]));
+  for (const Side each : {Side::kNew, Side::kOld}) {
+    if (!has(each)) continue;
+    end = copy_bytes({bytes_ + offset_of(each), sizeof(Numbers)}, end);
+    if (const auto place = each == Side::kNew ? of_new : of_old) end = copy_object(*place, end);
+  }
+  to.resize(static_cast<std::size_t>(end - to.data()));
 }
 
 }  // namespace rkv::kv

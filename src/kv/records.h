@@ -6,6 +6,7 @@
 #include <cstring>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -14,12 +15,20 @@
 
 namespace rkv::kv {
 
+// Where a value lies in the file of the history that has its record.
+struct [[gnu::packed]] ValuePlace {
+  std::uint64_t frame = 0;   // the offset of its frame in the file
+  std::uint32_t offset = 0;  // within the content of that frame
+};
+
 // A change of a key, as the journal and the files of the history have it: the new entry, and the
 // one that it has replaced. A view of bytes in the form of src/storage/FORMAT.txt.
 class Record {
  public:
+  enum class Side { kNew, kOld };
+
   // Null: the key is removed, or did not exist. Without `keeps_old_value` the record only notes
-  // that there was a value.
+  // the size of that value.
   struct Content {
     Position position = 0;
     std::string_view key;
@@ -34,22 +43,27 @@ class Record {
   explicit Record(const char* bytes) : bytes_(bytes) { std::memcpy(&head_, bytes, sizeof head_); }
 
   std::string_view bytes() const { return {bytes_, size()}; }
-  std::size_t size() const {
-    return sizeof head_ + head_.key_size + side_size(kHasEntry, head_.value_size) +
-           side_size(kHasBefore, head_.old_value_size);
-  }
+  std::size_t size() const { return offset_of(Side::kOld) + size_of(Side::kOld); }
   Position position() const { return head_.position; }
   std::string_view key() const { return {bytes_ + sizeof head_, head_.key_size}; }
-  bool is_put() const { return (head_.flags & kHasEntry) != 0; }
+  bool is_put() const { return has(Side::kNew); }
   // 1 if it creates its key, -1 if it removes it, else 0. Only for the records of a history.
-  int growth() const { return (is_put() ? 1 : 0) - ((head_.flags & kHasBefore) != 0 ? 1 : 0); }
-  std::optional<EntryInRange> entry() const;
-  // EntryInRange::missing_bytes is not 0 if the old value was not kept.
-  std::optional<EntryInRange> before() const;
+  int growth() const { return (is_put() ? 1 : 0) - (has(Side::kOld) ? 1 : 0); }
+  // EntryInRange::missing_bytes is not 0 if the value lies apart, or was not kept.
+  std::optional<EntryInRange> side(Side side) const;
+  std::optional<EntryInRange> entry() const { return side(Side::kNew); }
+  std::optional<EntryInRange> before() const { return side(Side::kOld); }
+
+  // Nothing unless that value lies apart.
+  std::optional<ValuePlace> place_of(Side side) const;
+  // Appends a copy that has the places of the values instead of their bytes. Without `of_old`, the
+  // copy lacks the replaced value.
+  void append_apart(const ValuePlace& of_new, const std::optional<ValuePlace>& of_old,
+                    std::string& to) const;
 
  private:
   static_assert(std::endian::native == std::endian::little, "the files have these bytes");
-  enum Flags : std::uint16_t { kHasEntry = 1, kHasBefore = 2, kLacksOldValue = 4 };
+  enum Flags : std::uint16_t { kHasEntry = 1, kHasBefore = 2, kLacksOldValue = 4, kIsApart = 8 };
   struct [[gnu::packed]] Head {
     Position position;
     std::uint32_t value_size;
@@ -65,10 +79,24 @@ class Record {
     LeaseId lease;
   };
 
-  std::size_t side_size(Flags side, std::size_t value_size) const {
-    return (head_.flags & side) == 0 ? 0 : sizeof(Numbers) + value_size;
+  bool has(Side side) const {
+    return (head_.flags & (side == Side::kNew ? kHasEntry : kHasBefore)) != 0;
   }
-  EntryInRange side_at(std::size_t offset, std::size_t value_size) const;
+  bool lacks_value(Side side) const {
+    return side == Side::kOld && (head_.flags & kLacksOldValue) != 0;
+  }
+  bool is_apart() const { return (head_.flags & kIsApart) != 0; }
+  std::size_t value_size(Side side) const {
+    return side == Side::kNew ? head_.value_size : head_.old_value_size;
+  }
+  std::size_t size_of(Side side) const {
+    if (!has(side)) return 0;
+    if (lacks_value(side)) return sizeof(Numbers);
+    return sizeof(Numbers) + (is_apart() ? sizeof(ValuePlace) : value_size(side));
+  }
+  std::size_t offset_of(Side side) const {
+    return sizeof head_ + head_.key_size + (side == Side::kNew ? 0 : size_of(Side::kNew));
+  }
 
   const char* bytes_;
   Head head_{};

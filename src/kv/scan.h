@@ -38,6 +38,16 @@ struct Scan {
   std::string behind = {};
   Position as_of = 0;         // not 0: read the state at this position from the history; `at` is 0
   bool is_for_write = false;  // it waits for no other page; there is one such scan at a time
+
+  Range range() const { return {first, end}; }
+};
+
+// The order in which a scan meets the keys.
+struct KeyOrder {
+  bool reverse = false;
+  bool operator()(std::string_view one, std::string_view other) const {
+    return reverse ? other < one : one < other;
+  }
 };
 
 struct ScannedEntry {
@@ -74,29 +84,40 @@ Scan rest_of(const Scan& scan, const ScanPage& page);
 // entry is valid until the next call.
 using NextEntry = FunctionRef<const EntryInRange*()>;
 
-// The entries that a scan covers in a sorted container: a NextEntry by next(). `View` makes an
-// EntryInRange of an element. Valid until the container changes.
-template <typename Entries, typename View>
-class RangeReader {
+// Reads ranges of one state.
+class EntryCursor {
  public:
-  RangeReader(const Entries& entries, const Scan& scan, View view)
-      : next_(entries.lower_bound(std::string_view(scan.first))),
-        end_(scan.end.empty() ? entries.end() : entries.lower_bound(std::string_view(scan.end))),
-        reverse_(scan.reverse),
-        view_(std::move(view)) {
-    if (!scan.end.empty() && scan.end <= scan.first) end_ = next_;
-  }
+  virtual ~EntryCursor() = default;
+  // Begins a range.
+  virtual void seek(const Range& range, bool reverse) = 0;
+  // As NextEntry.
+  virtual const EntryInRange* next() = 0;
+};
 
-  const EntryInRange* next() {
+// The cursor of a sorted container. `View` makes an EntryInRange of an element. Valid until the
+// container changes.
+template <typename Entries, typename View>
+class SortedCursor final : public EntryCursor {
+ public:
+  SortedCursor(const Entries& entries, View view) : entries_(entries), view_(std::move(view)) {}
+
+  void seek(const Range& range, bool reverse) override {
+    next_ = entries_.lower_bound(std::string_view(range.first));
+    end_ = range.end.empty() ? entries_.end() : entries_.lower_bound(std::string_view(range.end));
+    if (range.is_empty()) end_ = next_;
+    reverse_ = reverse;
+  }
+  const EntryInRange* next() override {
     if (next_ == end_) return nullptr;
     current_ = reverse_ ? view_(*--end_) : view_(*next_++);
     return &current_;
   }
 
  private:
+  const Entries& entries_;
   typename Entries::const_iterator next_;
   typename Entries::const_iterator end_;
-  const bool reverse_;
+  bool reverse_ = false;
   const View view_;
   EntryInRange current_;
 };

@@ -472,6 +472,7 @@ void StateMachine::finish_when_loaded(Applied applied, std::vector<Change> chang
     return finish(std::move(applied), std::move(changes), std::move(others));
   }
   Store::Wanted wanted{{}, store_.coordination().keeps_history() ? changes.size() : 0, true};
+  wanted.bytes_max = store_.coordination().journal().old_values_max();
   for (const Change& each : changes) wanted.keys.push_back(each.key);
   load(std::move(wanted), [this, applied = std::move(applied), changes = std::move(changes),
                            others = std::move(others)]() mutable {

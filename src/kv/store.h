@@ -56,13 +56,14 @@ class Store {
   // If true, every find() has Found::is_known.
   virtual bool knows_all_keys() const { return false; }
   // Brings keys into memory. While `done` runs, find() knows all of them. It also has the values of
-  // the first `values` keys, as far as these have kLoadedBytesMax together.
-  static constexpr std::size_t kLoadedBytesMax = Journal::kOldValuesMax;
+  // the first `values` keys, as far as these have `bytes_max` together.
+  static constexpr std::size_t kLoadedBytesMax = std::size_t{32} << 20;
   struct Wanted {
     std::vector<std::string> keys;
     std::size_t values = 0;
     bool is_for_write = false;  // it goes before other loads
     CallerProbe caller = {};    // if it leaves, the load may be dropped with its `done`
+    std::size_t bytes_max = kLoadedBytesMax;
   };
   virtual void load(Wanted wanted, UniqueFunction<void()> done) = 0;
 
@@ -85,7 +86,8 @@ class Store {
   // history is; scans then return ScanPage::gone. Pins are not durable.
   virtual Position pin() = 0;
   virtual void unpin(Position at) = 0;
-  // Whether the caller should begin a write soon, because that makes room on the disk.
+  // Whether the caller should begin a write soon, because that makes room on the disk, or
+  // because watchers may wait for it.
   virtual bool wants_write() const { return false; }
   virtual MemoryUse memory_use() const = 0;
   // Which further writes the store has room for. Cheap. The caller should take no others,
@@ -95,7 +97,7 @@ class Store {
 
   // Applies the changes of one position, which must be the last one plus 1. All of them become
   // durable together with the position, or none. find() must know each key that exists. The history
-  // has a replaced value only if find() had that too.
+  // in memory has a replaced value only if find() had that too.
   virtual void apply(Position position, std::vector<Change> changes, OtherChanges others) = 0;
 
   // Visits the replies that are kept at applied(), in the order of their ids. Only for the start:
@@ -113,6 +115,10 @@ class Store {
   // keep earlier ones on disk. Then the changes of each position must be in the order of their
   // keys. Call it once, before the loop runs: it blocks on the disk.
   virtual void keep_history(std::size_t bytes_max) = 0;
+  // For the times in the history: see RevisionTimes::observe(). The store reads the clock.
+  virtual void note_time(Position /*learned*/, bool /*is_current*/) {}
+  // For how long the history on disk has had its oldest revision, at least.
+  virtual Duration history_age() const { return {}; }
   // From now on it may fill its cache in the background. That slows other reads of the disk.
   virtual void warm_up() {}
 

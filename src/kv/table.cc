@@ -106,8 +106,9 @@ void Table::sweep(std::size_t rows, std::size_t bytes_max,
 }
 
 std::optional<ScanPage> Table::page(const Scan& scan, const Overlay& overlay) const {
-  RangeReader reader(rows_, scan, [](const Owner& owner) { return owner.row->view(); });
-  return overlay.page([&reader] { return reader.next(); });
+  SortedCursor cursor(rows_, [](const Owner& owner) { return owner.row->view(); });
+  cursor.seek(scan.range(), scan.reverse);
+  return overlay.page([&cursor] { return cursor.next(); });
 }
 
 ScanPage Table::count_keys(const Scan& scan, const Growth& growth) const {

@@ -540,6 +540,7 @@ protocol::Role Paxos::role() const {
   }
   if (elector_.is_campaigning()) role.name = "candidate";
   role.needs_state = needs_state();
+  role.lags = !learner_.is_running() || learner_.known_chosen() > learner_.learned();
   // What is truncated comes with the new state, and the log has the rest.
   role.state_above = learner_.learned();
   if (is_state_lost_) role.state_above = std::max<Slot>(learner_.truncated(), 1) - 1;

@@ -24,6 +24,7 @@ struct Role {
   // state of another replica, at a position above `state_above`.
   bool needs_state = false;
   Position state_above = 0;
+  bool lags = false;  // it knows of chosen writes that it has not learned
 };
 
 // The data with which a replica starts, or one of its roles.

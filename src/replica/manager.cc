@@ -64,6 +64,7 @@ Manager::Manager(std::unique_ptr<protocol::Protocol> protocol, const Environment
       pages_(state_machine_, store_, gate_, queue_, limits, !guarantees_.durable_log),
       watches_(state_machine_, store_, reads_, queue_),
       lease_timer_(environment.self, store_, writes_, environment.lease_times),
+      freshness_(environment.self),
       saver_(store_, state_machine_, log_, *protocol_, limits, queue_),
       role_switch_(*protocol_, log_, environment.incarnation, queue_) {
   RKV_CHECK(guarantees_.durable_log == (log_ != nullptr), "a protocol that needs a log has one");
@@ -221,7 +222,8 @@ void Manager::when_readable(const kv::ReadOptions& options, ReadQueue::Proceed d
 }
 
 Duration Manager::history_age(TimePoint now) const {
-  return now - TimePoint{applied_at_.time_of(store_.coordination().oldest(), now.ns)};
+  const TimePoint applied_at{applied_at_.time_of(store_.coordination().oldest(), now.ns)};
+  return std::max(now - applied_at, store_.history_age());
 }
 
 void Manager::peer_request(ReplicaId from, protocol::MessagePtr message, Answer answer,
@@ -263,6 +265,7 @@ void Manager::turn(TimePoint now) {
   const ReplicaId leader = role.leader;
   writes_.keep_epoch(leader, now);
   lease_timer_.begin_turn(now, leader);
+  freshness_.begin_turn(now, role);
   protocol::Effects effects;
   role_switch_.turn(state_machine_.last_position(), now, effects, observers_);
   for (protocol::Event& event : queue_.take()) {
@@ -271,8 +274,11 @@ void Manager::turn(TimePoint now) {
   }
   if (tick_is_due) protocol_->tick(now, effects);
   protocol_->flush(now, effects);
-  for (Observer* each : observers_) each->on_role(protocol_->role());
+  const protocol::Role new_role = protocol_->role();
+  for (Observer* each : observers_) each->on_role(new_role);
   execute(effects);
+  store_.note_time(state_machine_.last_position(), freshness_.is_current(now) && !new_role.lags);
+  freshness_.end_turn(now, protocol_->next_tick());
   reads_.end_turn(now);
   pages_.end_turn(now);
   watches_.end_turn(now, leader != ReplicaId{});
@@ -375,6 +381,7 @@ void Manager::execute(protocol::Apply&& apply) {
   RKV_CHECK(command.ok(), "commands are validated where they come in");
   kv::StateMachine::ApplyDone done;
   if (apply.proposal != 0) {
+    if (freshness_.confirm()) store_.note_time(apply.position - 1, true);
     done = [this, proposal = apply.proposal](const kv::Applied& applied) {
       writes_.applied(proposal, applied);
     };

@@ -21,6 +21,7 @@
 #include "kv/state_machine.h"
 #include "kv/store.h"
 #include "protocol/protocol.h"
+#include "replica/freshness.h"
 #include "replica/lease_timer.h"
 #include "replica/manager_limits.h"
 #include "replica/observer.h"
@@ -275,6 +276,7 @@ class Manager {
   LeaseTimer lease_timer_;
   Timeline applied_at_;
   TimePoint noted_at_ = kLongAgo;  // the last moment in it
+  Freshness freshness_;
   StateSaver saver_;
   RoleSwitch role_switch_;
   OldLogBudget old_log_{limits_.old_log_bytes_min};

@@ -8,87 +8,89 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include "base/function_ref.h"
 #include "base/ids.h"
 #include "base/status.h"
-#include "kv/records.h"
+#include "env/folder.h"
+#include "kv/revision_times.h"
+#include "kv/saved_history.h"
+#include "storage/frame_cache.h"
+#include "storage/history_reader.h"
+#include "storage/history_writer.h"
 
 namespace rkv::storage {
 
 // The history of a state on disk: the records of its saves, in files that FORMAT.txt describes. It
 // removes old files by itself. A failed write or damage only shortens the history, and a failed
-// read fails only its call. All are reported to Options::warn. Every function but first() and
-// bytes() blocks on the disk.
-class HistoryFiles {
+// read fails only its call. All are reported to Options::warn. Every function but first(), bytes(),
+// oldest() and oldest_s() blocks on the disk.
+class HistoryFiles final : public kv::SavedHistory {
  public:
   struct Options {
     std::uint64_t bytes_max = 0;  // 0: no history; a tenth of the disk if that is less
     std::chrono::seconds age_max{0};
+    std::function<std::uint64_t()> clock_s;             // since 1970
     std::function<void(const std::string& line)> warn;  // called on any thread; may be empty
   };
 
-  HistoryFiles(std::string folder, Options options)
-      : folder_(std::move(folder)), options_(std::move(options)) {}
-  ~HistoryFiles() { close_last(); }
-  HistoryFiles(const HistoryFiles&) = delete;
-  HistoryFiles& operator=(const HistoryFiles&) = delete;
+  // `folder` must outlive the object.
+  HistoryFiles(env::Folder& folder, Options options);
 
   // Until this is called, it keeps nothing. `position` is that of the state on disk. It drops the
   // records above that, and all files if they end below it or are not wanted. No save may be under
   // way.
   void open(Position position, bool is_wanted);
 
-  // For the one thread that saves the state. Makes the records of a save durable, which leads from
-  // the position `after` to `position`. Call it before the state is written. With less than
-  // `free_wanted` bytes on the disk, it drops the whole history instead.
-  void append(Position after, Position position, const kv::RecordSlices& records,
-              std::uint64_t free_wanted);
-  // For the same thread. Removes the files that are too old or too many, or whose positions are all
-  // below `compacted`. With less than `free_wanted` bytes on the disk it removes files until there
-  // are as many.
+  // For the one thread that saves the state. Makes the next save durable; call it before the state
+  // is written. Old files go first if they would exceed the limit, or leave less than `free_wanted`
+  // bytes on the disk. If that is not enough, it drops the whole history instead.
+  void append(const HistorySave& save, std::uint64_t free_wanted);
+  // For the same thread. Removes old files for the same reasons, for their age, or if their
+  // positions are all below `compacted`.
   void trim(Position compacted, std::uint64_t free_wanted);
 
   // The rest is thread-safe.
   // The first position whose records are there; 0 if it keeps nothing.
   Position first() const;
   std::uint64_t bytes() const;
-  // As kv::ReadHistory. It ends with the last append().
-  bool read(Position from, FunctionRef<bool(std::string_view records)> visit);
+  // The oldest revision that is not compacted, and by when it was written, as of the last trim().
+  Position oldest() const { return oldest_; }
+  std::uint64_t oldest_s() const { return oldest_s_; }
+
+  // They reach up to the last append().
+  bool read(Position first, Position last, const kv::Range& range, Visitor visit) override;
+  bool read_value(const kv::Record& record, kv::Record::Side side, std::string& value) override;
+  // When a revision was written. It has no bounds if the history lacks it.
+  kv::TimeSpan time_of(Position position);
 
  private:
-  using Clock = std::chrono::system_clock;
-  struct File {
-    Position first = 0;
-    std::uint64_t size = 0;  // of its complete saves
-    Clock::time_point written;
-  };
-
-  std::string path_of(Position first) const;
-  std::string parent() const;
-  void list_files();
+  std::uint64_t age_max_s() const { return static_cast<std::uint64_t>(options_.age_max.count()); }
+  Position end() const;
   Status cut_last_file(Position position);
-  Status begin_file(Position first);
-  void close_last();
+  HistoryWriter& writer_for_save();
+  Status make_room(const HistoryWriter& writer, std::uint64_t size, std::uint64_t free_wanted);
   // Removes the files that begin at or below this position.
   void drop_through(Position first);
-  std::optional<File> file_with(Position position, bool is_after) const;
-  void note_read_error(Position first, int error);
   void lose(Position first, const Status& why);
+  std::optional<NumberedFile> file_with(Position position, bool is_after) const;
+  bool visit_blocks(Position first, Position last, FunctionRef<bool(HistoryReader& block)> visit);
+  bool is_read(const NumberedFile& file, const Status& status);
 
-  const std::string folder_;
+  env::Folder& folder_;
   const Options options_;
+  FrameCache cache_;
   std::uint64_t bytes_max_ = 0;
-  int last_descriptor_ = -1;  // of the last file, if it takes further saves
-  Clock::time_point last_begun_;
-  Position last_first_ = 0;               // of that file
+  std::optional<HistoryWriter> writer_;  // of the last file, if that takes further saves
+  std::uint64_t writer_begun_s_ = 0;
+  std::atomic<Position> oldest_ = 0;
+  std::atomic<std::uint64_t> oldest_s_ = kv::TimeSpan::kUnknown;
   std::atomic<Position> unreadable_ = 0;  // the file of the last I/O error
   mutable std::mutex mutex_;
   // Under mutex_:
   bool is_open_ = false;
-  std::deque<File> files_;
-  Position end_ = 0;  // the position of the last save
+  std::deque<NumberedFile> files_;  // with the sizes of their complete saves
+  Position end_ = 0;                // the position of the last save
 };
 
 }  // namespace rkv::storage

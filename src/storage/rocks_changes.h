@@ -11,6 +11,7 @@
 
 #include "base/ids.h"
 #include "kv/records.h"
+#include "kv/revision_times.h"
 #include "kv/store.h"
 #include "kv/summary.h"
 
@@ -24,6 +25,9 @@ class RocksChanges {
   void add(Position position);
   // Adds the next records of the journal, and the summary that they lead to.
   void add(const kv::RecordSlices& records, const kv::Summary& summary);
+  void add_times(const kv::TimeSpans& times) {
+    times_.insert(times_.end(), times.begin(), times.end());
+  }
   // Adds a record of FORMAT.txt without content, or removes it.
   void add_note(std::string key, bool is_there);
   // Copies a reply's change, which belongs to the position added last. `is_new`: the change adds a
@@ -38,6 +42,7 @@ class RocksChanges {
   // Adds all changes of another object, which must come after these.
   void append(RocksChanges&& later);
   const kv::RecordSlices& records() const { return records_; }
+  const kv::TimeSpans& times() const { return times_; }
   const kv::Summary& summary() const { return summary_; }
   const std::optional<kv::StateMarks>& marks() const { return marks_; }
   // In the order of adding.
@@ -77,6 +82,7 @@ class RocksChanges {
   std::string& buffer_for(std::size_t size);
 
   kv::RecordSlices records_;
+  kv::TimeSpans times_;
   kv::Summary summary_;
   std::vector<std::pair<std::string, bool>> notes_;
   // The changes of replies in the order of adding. No change spans two buffers.

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/failpoint.h"
-#include "base/thresholds.h"
 #include "kv/event_finder.h"
 #include "posix/thread_time.h"
 
@@ -95,12 +94,8 @@ void RocksReader::read_page(kv::PageRequest request,
                             std::function<void(std::optional<kv::ScanPage>)> done) {
   pages_.run([this, request = std::move(request), done = keep(std::move(done))] {
     RKV_FAILPOINT(reader_before_page);
-    const auto read_history = [this](Position from, FunctionRef<bool(std::string_view)> visit) {
-      return history_.read(from, visit);
-    };
     const Duration before = posix::thread_time();
-    Result<std::optional<kv::ScanPage>> page =
-        database_.snapshots().read_page(request, read_history);
+    Result<std::optional<kv::ScanPage>> page = database_.snapshots().read_page(request, history_);
     if (page.ok() && page.value()) page.value()->reader_time = posix::thread_time() - before;
     hand_over(std::move(page), done);
   });
@@ -109,12 +104,7 @@ void RocksReader::read_page(kv::PageRequest request,
 void RocksReader::read_history(const kv::EventQuery& query, Position last,
                                std::function<void(std::optional<kv::EventPage>)> done) {
   events_.run([this, query, last, done = keep(std::move(done))] {
-    kv::EventFinder finder(query, last, thresholds().page_read_bytes);
-    const bool is_whole = history_.read(
-        query.from, [&finder](std::string_view records) { return finder.add(records); });
-    std::optional<kv::EventPage> page;
-    if (is_whole) page = finder.finish();
-    hand_over(Result<std::optional<kv::EventPage>>(std::move(page)), done);
+    hand_over(Result<std::optional<kv::EventPage>>(kv::read_events(query, last, history_)), done);
   });
 }
 

@@ -16,11 +16,11 @@ namespace {
 
 std::string entry_key(std::string_view key) { return std::string(1, kEntryPrefix).append(key); }
 
-// Where the entries of a scan begin and end in the database.
+// Where the entries of a range begin and end in the database.
 struct Bounds {
-  explicit Bounds(const kv::Scan& scan)
-      : first(entry_key(scan.first)),
-        end(scan.end.empty() ? std::string(1, kEntryPrefix + 1) : entry_key(scan.end)),
+  explicit Bounds(const kv::Range& range)
+      : first(entry_key(range.first)),
+        end(range.end.empty() ? std::string(1, kEntryPrefix + 1) : entry_key(range.end)),
         first_slice(first),
         end_slice(end) {}
   Bounds(const Bounds&) = delete;
@@ -34,31 +34,47 @@ struct Bounds {
 
 Status unreadable(const rocksdb::Status& status) { return failure_of("cannot read", status); }
 
-// A kv::NextEntry by next(). It ends early at a failure.
-class EntryReader {
+// After a failure it returns no more entries.
+class RocksCursor final : public kv::EntryCursor {
  public:
-  EntryReader(rocksdb::Iterator& records, bool reverse) : records_(records), reverse_(reverse) {}
+  RocksCursor(rocksdb::DB& database, rocksdb::ReadOptions options)
+      : database_(database), options_(std::move(options)) {}
 
-  const kv::EntryInRange* next() {
+  void seek(const kv::Range& range, bool reverse) override {
+    records_.reset();
+    const Bounds& bounds = bounds_.emplace(range);
+    options_.iterate_lower_bound = &bounds.first_slice;
+    options_.iterate_upper_bound = &bounds.end_slice;
+    records_.reset(database_.NewIterator(options_));
+    reverse_ = reverse;
+    has_begun_ = false;
+  }
+
+  const kv::EntryInRange* next() override {
+    if (!failure_.ok()) return nullptr;
     if (std::exchange(has_begun_, true)) {
-      reverse_ ? records_.Prev() : records_.Next();
+      reverse_ ? records_->Prev() : records_->Next();
     } else {
-      reverse_ ? records_.SeekToLast() : records_.SeekToFirst();
+      reverse_ ? records_->SeekToLast() : records_->SeekToFirst();
     }
-    if (!records_.Valid()) return nullptr;
-    const std::string_view key = records_.key().ToStringView().substr(1);
-    const Result<kv::EntryInRange> entry = decode_entry(key, records_.value().ToStringView());
+    if (!records_->Valid()) {
+      if (!records_->status().ok()) failure_ = unreadable(records_->status());
+      return nullptr;
+    }
+    const std::string_view key = records_->key().ToStringView().substr(1);
+    const Result<kv::EntryInRange> entry = decode_entry(key, records_->value().ToStringView());
     if (entry.ok()) return &(entry_ = entry.value());
     failure_ = bad_record("key " + printable(key), entry.status());
     return nullptr;
   }
-  Status status() const {
-    return records_.status().ok() ? failure_ : unreadable(records_.status());
-  }
+  const Status& status() const { return failure_; }
 
  private:
-  rocksdb::Iterator& records_;
-  const bool reverse_;
+  rocksdb::DB& database_;
+  rocksdb::ReadOptions options_;
+  std::optional<Bounds> bounds_;
+  std::unique_ptr<rocksdb::Iterator> records_;  // refers to bounds_
+  bool reverse_ = false;
   bool has_begun_ = false;
   kv::EntryInRange entry_;
   Status failure_;
@@ -96,24 +112,19 @@ RocksSnapshots::Snapshot RocksSnapshots::find(Position at) const {
 
 // The writer keeps a state before it writes beyond it. So the present state is taken first.
 Result<std::optional<kv::ScanPage>> RocksSnapshots::read_page(const kv::PageRequest& request,
-                                                              kv::ReadHistory read_history) const {
+                                                              kv::SavedHistory& history) const {
   rocksdb::ManagedSnapshot present(&database_);
   const Snapshot kept = find(request.wanted);
-  const Bounds bounds(request.scan);
   rocksdb::ReadOptions options;
   options.snapshot = (kept != nullptr ? *kept : present).snapshot();
   options.fill_cache = false;
   std::string position;
   const rocksdb::Status found = database_.Get(options, metadata_key(kPositionName), &position);
   if (!found.ok() && !found.IsNotFound()) return unreadable(found);
-  options.iterate_lower_bound = &bounds.first_slice;
-  options.iterate_upper_bound = &bounds.end_slice;
-  const std::unique_ptr<rocksdb::Iterator> records(database_.NewIterator(options));
-  EntryReader reader(*records, request.scan.reverse);
-  std::optional<kv::ScanPage> page = kv::read_page(
-      request, decode_number(position).value_or(0), [&reader] { return reader.next(); },
-      read_history);
-  if (Status status = reader.status(); !status.ok()) return status;
+  RocksCursor cursor(database_, options);
+  std::optional<kv::ScanPage> page =
+      kv::read_page(request, decode_number(position).value_or(0), cursor, history);
+  if (!cursor.status().ok()) return cursor.status();
   return page;
 }
 

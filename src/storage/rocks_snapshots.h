@@ -7,7 +7,7 @@
 
 #include "base/ids.h"
 #include "base/status.h"
-#include "kv/overlay.h"
+#include "kv/disk_page.h"
 
 namespace rocksdb {
 class DB;
@@ -31,7 +31,7 @@ class RocksSnapshots {
   // kv::read_page() with the state that is kept for the wanted position, or else with the present
   // one. Blocks on the disk.
   Result<std::optional<kv::ScanPage>> read_page(const kv::PageRequest& request,
-                                                kv::ReadHistory read_history) const;
+                                                kv::SavedHistory& history) const;
 
  private:
   // A state that is dropped while it is read goes when the page is complete.

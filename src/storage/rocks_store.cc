@@ -1,6 +1,7 @@
 #include "storage/rocks_store.h"
 
 #include <algorithm>
+#include <ctime>
 #include <utility>
 
 #include "base/check.h"
@@ -20,6 +21,8 @@ constexpr std::uint64_t room_after_deletes(std::size_t longest_key) {
          std::max(DiskSpace::kFloor, kDelRangeMax * (longest_key + kEntryOverhead));
 }
 static_assert(room_after_deletes(kLargeBounds.key_size) < kDiskReserve);
+
+std::uint64_t seconds_since_1970() { return static_cast<std::uint64_t>(std::time(nullptr)); }
 
 }  // namespace
 
@@ -44,8 +47,9 @@ RocksStore::RocksStore(const Options& options, std::unique_ptr<RocksDatabase> da
       notes_leased_keys_((coordination().marks().level & kFeatureLarge) != 0),
       alive_(std::make_shared<bool>(true)),
       database_(std::move(database)),
-      history_(options.directory + "/history",
-               {options.limits.history_disk_bytes, options.limits.history_age, options.warn}) {
+      history_folder_(options.directory, "history"),
+      history_(history_folder_, {options.limits.history_disk_bytes, options.limits.history_age,
+                                 seconds_since_1970, options.warn}) {
   const auto written = [this](Position at) { post([this, at] { finish_write(at); }); };
   const auto passed = [this](Position at, bool /*is_kept*/) {
     post([this, at] {
@@ -102,9 +106,20 @@ void RocksStore::put_metadata(std::string name, std::string value, std::function
       });
 }
 
-Position RocksStore::open_history(bool is_wanted) {
+Position RocksStore::open_history(bool is_wanted, kv::TimeSpan& last) {
   history_.open(durable(), is_wanted && durable() == applied());
+  last = history_.time_of(durable());
   return history_.first();
+}
+
+std::uint64_t RocksStore::clock_s() const { return seconds_since_1970(); }
+
+// The files know only the oldest revision of the last save.
+Duration RocksStore::history_age() const {
+  const std::uint64_t now_s = clock_s();
+  const std::uint64_t oldest_s = history_.oldest_s();
+  if (oldest_s >= now_s || coordination().oldest() > history_.oldest()) return {};
+  return seconds(static_cast<std::int64_t>(now_s - oldest_s - 1));
 }
 
 // The files may be ahead by a write that is not durable yet.
@@ -142,7 +157,9 @@ void RocksStore::apply_at(Position position, const std::vector<kv::Change>& chan
 }
 
 void RocksStore::close_part() {
-  if (!unfrozen_.empty()) unfrozen_.last().add(take_records(), summary());
+  if (unfrozen_.empty()) return;
+  unfrozen_.last().add(take_records(), summary());
+  unfrozen_.last().add_times(take_times(applied()));
 }
 
 void RocksStore::note_all_leased_keys() {
@@ -210,7 +227,7 @@ kv::Store::Room RocksStore::room() const {
 }
 
 bool RocksStore::wants_write() const {
-  return unwritten_delete_bytes_ > 0 && room() == Room::kNone;
+  return CachedStore::wants_write() || (unwritten_delete_bytes_ > 0 && room() == Room::kNone);
 }
 
 void RocksStore::finish_write(Position position) {

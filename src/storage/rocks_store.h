@@ -16,6 +16,7 @@
 #include "posix/task_thread.h"
 #include "storage/change_parts.h"
 #include "storage/history_files.h"
+#include "storage/posix_folder.h"
 #include "storage/rocks_database.h"
 #include "storage/rocks_reader.h"
 #include "storage/store_limits.h"
@@ -76,8 +77,9 @@ class RocksStore final : public kv::CachedStore {
   // Values of one name become durable in the order of the calls.
   void put_metadata(std::string name, std::string value, std::function<void()> done);
 
-  // True if the disk has room for no more deletes, and some are not written yet.
+  // Also true if the disk has room for no more deletes, and some are not written yet.
   bool wants_write() const override;
+  Duration history_age() const override;
   Room room() const override;
   void apply(Position position, std::vector<kv::Change> changes, kv::OtherChanges others) override;
   // Applies a position without changes of entries, which may be any one above applied().
@@ -109,7 +111,8 @@ class RocksStore final : public kv::CachedStore {
                     std::function<void(std::optional<kv::EventPage>)> done) override {
     reader_->read_history(query, last, std::move(done));
   }
-  Position open_history(bool is_wanted) override;
+  Position open_history(bool is_wanted, kv::TimeSpan& last) override;
+  std::uint64_t clock_s() const override;
   void drop_kept_state(Position at) override { reader_->drop_kept_state(at); }
   void note_lease(std::string_view key, kv::LeaseId from, kv::LeaseId to) override;
 
@@ -135,6 +138,7 @@ class RocksStore final : public kv::CachedStore {
   // Posted tasks hold this weakly: none runs after the store is gone.
   std::shared_ptr<bool> alive_;
   const std::unique_ptr<RocksDatabase> database_;
+  PosixFolder history_folder_;
   HistoryFiles history_;
   std::unique_ptr<RocksWriter> writer_;
   std::unique_ptr<RocksHasher> hasher_;

@@ -91,7 +91,9 @@ void RocksWriter::wait_for_merges() {
 // The history comes first: a start cuts it back to the position of the state.
 Status RocksWriter::save(RocksChanges changes) {
   const auto begun = std::chrono::steady_clock::now();
-  history_.append(summary_.position, changes.position(), changes.records(), free_for_history());
+  const auto read_entry = [this](std::string_view key) { return database_.read_entry(key); };
+  history_.append({changes.position(), changes.records(), changes.times(), read_entry},
+                  free_for_history());
   summary_ = changes.summary();
   if (changes.marks()) compacted_ = changes.marks()->compacted;
   Status written = database_.write(std::move(changes));

@@ -16,6 +16,14 @@ void MemoryStore::change(ReplyTable& table, const std::vector<ReplyChange>& chan
   }
 }
 
+MemoryStore::MemoryStore(const std::shared_ptr<SavedState>& disk, const Memory& memory)
+    : CachedStore(content_of(*disk, memory), memory),
+      disk_(disk),
+      replies_(disk->replies),
+      history_(disk->history,
+               {disk->history_bytes_max, std::chrono::hours(1), [this] { return clock_s(); }, {}}) {
+}
+
 CachedStore::Content MemoryStore::content_of(const SavedState& disk, const Memory& memory) {
   Content content;
   content.is_complete = !memory.evicts;
@@ -68,78 +76,72 @@ void MemoryStore::write_changes(const Unwritten& changes, SavedState& disk) {
   if (others.members) disk.members = *others.members;
 }
 
+void MemoryStore::write_files(Position position) {
+  if (position <= in_files_) return;
+  in_files_ = position;
+  RecordSlices records;
+  for (const Unwritten& each : unwritten_) {
+    if (each.position > position) break;
+    records.insert(records.end(), each.records.begin(), each.records.end());
+  }
+  const auto read_entry = [this](std::string_view key) {
+    return Result<std::optional<Entry>>(saved_entry(key));
+  };
+  history_.append({position, records, take_times(position), read_entry}, 0);
+}
+
 void MemoryStore::write_to_disk(Position position) {
-  RecordSlices& history = disk_->history;
+  if (position <= disk_->position) return;
+  write_files(position);
+  disk_->history.settle();
   for (; disk_->position < position; unwritten_.pop_front()) {
     if (is_pinned(disk_->position)) kept_[disk_->position] = disk_->entries;
-    const Unwritten& first = unwritten_.front();
-    write_changes(first, *disk_);
-    if (has_history_) history.insert(history.end(), first.records.begin(), first.records.end());
+    write_changes(unwritten_.front(), *disk_);
   }
-  for (; history.size() > disk_->history_slices_max; history.erase(history.begin())) {
-    disk_->history_from = history.front().last + 1;
-  }
-  if (has_history_) return;
-  history.clear();
-  disk_->history_from = position + 1;
+  history_.trim(disk_->marks.compacted, 0);
 }
 
 void MemoryStore::finish_write(Position position) {
   if (position <= durable()) return;
   write_to_disk(position);
-  become_durable(position, history_on_disk());
+  become_durable(position, std::min(history_.first(), position + 1));
 }
 
-Position MemoryStore::open_history(bool is_wanted) {
-  has_history_ = is_wanted && disk_->history_slices_max != 0;
-  return history_on_disk();
+Position MemoryStore::open_history(bool is_wanted, TimeSpan& last) {
+  history_.open(durable(), is_wanted && durable() == applied());
+  last = history_.time_of(durable());
+  return history_.first();
 }
 
 // ---- Reading ----
 
+std::optional<Entry> MemoryStore::saved_entry(std::string_view key) const {
+  const auto found = disk_->entries.find(key);
+  return found == disk_->entries.end() ? std::nullopt : std::optional(found->second);
+}
+
 void MemoryStore::read_entry(const std::string& key,
                              std::function<void(const std::optional<Entry>&)> done) {
   later([this, key, done = std::move(done)] {
-    const auto found = disk_->entries.find(key);
-    later([done, entry = found == disk_->entries.end()
-                             ? std::nullopt
-                             : std::optional(found->second)] { done(entry); });
+    later([done, entry = saved_entry(key)] { done(entry); });
   });
-}
-
-bool MemoryStore::read_saved_history(Position from,
-                                     FunctionRef<bool(std::string_view)> visit) const {
-  if (from < disk_->history_from) return false;
-  for (const RecordSlice& slice : disk_->history) {
-    if (slice.last >= from && !visit(slice.bytes)) break;
-  }
-  return true;
 }
 
 void MemoryStore::read_page(PageRequest request,
                             std::function<void(std::optional<ScanPage>)> done) {
   later([this, request = std::move(request), done = std::move(done)] {
     const auto kept = kept_.find(request.wanted);
-    RangeReader reader(kept == kept_.end() ? disk_->entries : kept->second, request.scan,
-                       [](const auto& row) { return view_of(row.first, row.second); });
-    const std::optional<ScanPage> page = kv::read_page(
-        request, kept == kept_.end() ? disk_->position : request.wanted,
-        [&reader] { return reader.next(); },
-        [this](Position from, FunctionRef<bool(std::string_view)> visit) {
-          return read_saved_history(from, visit);
-        });
-    later([done, page] { done(page); });
+    SortedCursor cursor(kept == kept_.end() ? disk_->entries : kept->second,
+                        [](const auto& row) { return view_of(row.first, row.second); });
+    const Position base = kept == kept_.end() ? disk_->position : request.wanted;
+    later([done, page = kv::read_page(request, base, cursor, history_)] { done(page); });
   });
 }
 
 void MemoryStore::read_history(const EventQuery& query, Position last,
                                std::function<void(std::optional<EventPage>)> done) {
   later([this, query, last, done = std::move(done)] {
-    constexpr std::size_t kBytesMax = 2000;  // so that some pages end early
-    EventFinder finder(query, last, kBytesMax);
-    const bool is_whole = read_saved_history(
-        query.from, [&finder](std::string_view records) { return finder.add(records); });
-    later([done, page = is_whole ? std::optional(finder.finish()) : std::nullopt] { done(page); });
+    later([done, page = kv::read_events(query, last, history_)] { done(page); });
   });
 }
 

@@ -11,6 +11,8 @@
 #include <vector>
 
 #include "kv/cached_store.h"
+#include "sim/memory_folder.h"
+#include "storage/history_files.h"
 
 namespace rkv::kv {
 
@@ -25,14 +27,13 @@ struct SavedState {
   StateMarks marks;
   std::uint64_t epoch = 0;
   MembersAt members;
-  // The records from `history_from` on. With a limit of 0 slices, saves write none.
-  RecordSlices history;
-  Position history_from = 1;
-  std::size_t history_slices_max = 0;
+  sim::MemoryFolder history;
+  std::uint64_t history_bytes_max = 0;  // of the next start; 0: saves write no history
 };
 
-// The product's cache and journal on a disk that is in memory. For tests and simulation. By default
-// it evicts nothing, a write is durable at once, and every callback runs before the call returns.
+// The product's cache, journal and files on a disk that is in memory. For tests and simulation. By
+// default it evicts nothing, a write is durable at once, and every callback runs before the call
+// returns.
 class MemoryStore : public CachedStore {
  public:
   using ReplyTable = std::map<ReplyId, Reply>;
@@ -41,8 +42,7 @@ class MemoryStore : public CachedStore {
 
   MemoryStore() : MemoryStore(std::make_shared<SavedState>(), {}) {}
   // If it evicts, it begins with an empty cache, and later() must defer its tasks.
-  MemoryStore(const std::shared_ptr<SavedState>& disk, const Memory& memory)
-      : CachedStore(content_of(*disk, memory), memory), disk_(disk), replies_(disk->replies) {}
+  MemoryStore(const std::shared_ptr<SavedState>& disk, const Memory& memory);
 
   void apply(Position position, std::vector<Change> changes, OtherChanges others) override;
   void visit_replies(ReplyVisitor visitor) const override;
@@ -55,7 +55,9 @@ class MemoryStore : public CachedStore {
   // Runs a read of the disk, and later again its answer.
   virtual void later(std::function<void()> task) { std::exchange(task, nullptr)(); }
   Position frozen() const { return frozen_; }
-  // Writes the changes up to a position that was frozen. The second function announces that too.
+  // The steps of a write up to a position that was frozen: the files beside the state, the state,
+  // and the announcement. Each one takes those before it, if they are missing.
+  void write_files(Position position);
   void write_to_disk(Position position);
   void finish_write(Position position);
 
@@ -67,15 +69,15 @@ class MemoryStore : public CachedStore {
   };
   static Content content_of(const SavedState& disk, const Memory& memory);
   static void write_changes(const Unwritten& changes, SavedState& disk);
-  Position history_on_disk() const { return has_history_ ? disk_->history_from : 0; }
-  bool read_saved_history(Position from, FunctionRef<bool(std::string_view)> visit) const;
+  std::optional<Entry> saved_entry(std::string_view key) const;
 
   void read_entry(const std::string& key,
                   std::function<void(const std::optional<Entry>&)> done) override;
   void read_page(PageRequest request, std::function<void(std::optional<ScanPage>)> done) override;
   void read_history(const EventQuery& query, Position last,
                     std::function<void(std::optional<EventPage>)> done) override;
-  Position open_history(bool is_wanted) override;
+  Position open_history(bool is_wanted, TimeSpan& last) override;
+  std::uint64_t clock_s() const override { return 0; }
   void drop_kept_state(Position at) override { kept_.erase(at); }
 
   const std::shared_ptr<SavedState> disk_;
@@ -83,7 +85,8 @@ class MemoryStore : public CachedStore {
   std::deque<Unwritten> unwritten_;
   std::map<Position, EntryMap> kept_;  // for pins
   Position frozen_ = durable();
-  bool has_history_ = false;
+  Position in_files_ = durable();
+  storage::HistoryFiles history_;
 };
 
 }  // namespace rkv::kv

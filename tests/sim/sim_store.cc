@@ -17,9 +17,17 @@ kv::CachedStore::Memory draw_memory(Random& random, bool may_evict) {
 
 SharedState StateImage::copy() const {
   const auto state = std::make_shared<kv::SavedState>(*state_);
-  state->history.clear();
-  state->history_from = state->position + 1;
+  state->history = {};
   return state;
+}
+
+const std::shared_ptr<kv::SavedState>& StateImage::power_on() {
+  state_->history.cut_power(random_);
+  const double which = draw_unit(random_);
+  state_->history_bytes_max = which < 0.2   ? 0
+                              : which < 0.6 ? draw_between(random_, 500, 50'000)
+                                            : 10'000'000;
+  return state_;
 }
 
 void StateImage::handle(EventKind kind, std::uint64_t argument) {
@@ -36,7 +44,7 @@ void StateImage::handle(EventKind kind, std::uint64_t argument) {
 }
 
 SimStore::SimStore(StateImage& image, bool may_evict, Watcher watcher, SavedWatcher saved_watcher)
-    : MemoryStore(image.state_, draw_memory(image.random_, may_evict)),
+    : MemoryStore{image.power_on(), draw_memory(image.random_, may_evict)},
       image_(image),
       watcher_(std::move(watcher)),
       saved_watcher_(std::move(saved_watcher)),
@@ -44,10 +52,6 @@ SimStore::SimStore(StateImage& image, bool may_evict, Watcher watcher, SavedWatc
   RKV_CHECK(image_.store_ == nullptr, "a state is opened by one process at a time");
   image_.store_ = this;
   ++image_.process_;
-  const double which = draw_unit(image.random_);
-  image.state_->history_slices_max = which < 0.2   ? 0
-                                     : which < 0.6 ? draw_between(image.random_, 1, 100)
-                                                   : 10'000;
 }
 
 SimStore::~SimStore() { image_.store_ = nullptr; }
@@ -60,6 +64,10 @@ void SimStore::later(std::function<void()> task) {
       draw_chance(image_.random_, slow_share_) ? milliseconds(30) : microseconds(200);
   image_.scheduler_.after(draw_exponential(image_.random_, mean), image_, EventKind::kStoreRead,
                           image_.process_);
+}
+
+std::uint64_t SimStore::clock_s() const {
+  return static_cast<std::uint64_t>(image_.scheduler_.now().ns / seconds(1).ns);
 }
 
 void SimStore::apply(Position position, std::vector<kv::Change> changes, kv::OtherChanges others) {
@@ -77,6 +85,7 @@ void SimStore::write_frozen() {
 
 void SimStore::begin_write() {
   writing_ = frozen();
+  write_files(writing_);
   constexpr Duration kWriteMin = milliseconds(1);
   constexpr Duration kWriteMean = milliseconds(5);
   image_.scheduler_.after(kWriteMin + draw_exponential(image_.random_, kWriteMean), image_,

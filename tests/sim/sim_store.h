@@ -39,6 +39,8 @@ class StateImage final : public EventHandler {
 
  private:
   friend class SimStore;
+  // The last process has ended by a cut of the power.
+  const std::shared_ptr<kv::SavedState>& power_on();
 
   Scheduler& scheduler_;
   Host& host_;
@@ -49,9 +51,9 @@ class StateImage final : public EventHandler {
                                // earlier ones
 };
 
-// A store whose image on disk lags behind. A write of the image takes time, and has no effect
-// unless it is complete. Reads take time too, and end in any order. Each start draws the size of
-// the cache, and that of the history on disk.
+// A store whose image on disk lags behind. A write of the image takes time, and a crash
+// meanwhile tears only the files beside the state. Reads take time too, and end in any order. Each
+// start draws the size of the cache, and that of the history on disk.
 class SimStore final : public kv::MemoryStore {
  public:
   // Sees every change of the state when it is made.
@@ -75,6 +77,7 @@ class SimStore final : public kv::MemoryStore {
  private:
   friend class StateImage;
   void later(std::function<void()> task) override;
+  std::uint64_t clock_s() const override;
   void begin_write();
   void end_write();
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The history on disk: watches and reads at a revision go on after a restart of all replicas, after
-# a crash in a save, and after a compaction. After 0.2.0 or damage it is shorter, and never wrong.
+# a crash in a save, and after a compaction. After an older release or damage it is shorter, and
+# never wrong.
 # timeout: 300
 # also made small
 # shellcheck disable=SC2154 # variables of the libraries
@@ -73,19 +74,21 @@ for failpoint in history_before_write history_after_write store_before_flush; do
   expect_equal 'the first revisions' "$(counters_named history_oldest | sort -u)" 1
 done
 
-if ! made_small &&
-  needs_release 0.2.0 'a replica has no history of its time with 0.2.0; the others serve it'; then
+for release in 0.3.0 0.2.0; do
+  ! made_small || continue
+  needs_release $release "a replica loses its history with $release; others serve it" || continue
   kill_replicas 1
   RKVD=$released_build/rkvd start_replicas 1
   write_numbers 3
   save
+  expect_whole_history
   kill_replicas 1
   start_replicas 1
   write_numbers 3
   save
   (($(counters_named history_oldest | head -n 1) > first)) || fail 'replica 1 claims all history'
   expect_whole_history
-fi
+done
 
 step 'damage shortens the history of one replica, which goes on'
 kill_replicas 2

@@ -94,7 +94,7 @@ class Damage(Case):
     def test_the_history_outlives_an_io_error_and_its_loss_is_logged(self):
         replica = self.single()
         files = replica.files('history/*')
-        replica.restart(failpoints='history_before_read=fail@2000')
+        replica.restart(failpoints='history_before_read=fail@200')
         watch = calls.watch('quiet/', 'quiet0', start=1)
         while (status := replica.ask(watch).status) == 'OK':
             pass
@@ -268,6 +268,39 @@ class Work(Case):
         while replica.ask(calls.grant()).status == 'OK':
             pass
         self.assertIn('leases take half of the cache', replica.rkv('status').stdout)
+
+
+class History(Case):
+    def test_a_large_delete_keeps_its_values_and_their_listing_reads_them_once(self):
+        replica = self.single('--compare-s', 0)
+        replica.run(puts(names('app/', 1500), 8000))
+        listed = self.rkv(replica, 'get', '--prefix', 'app/')
+        revision = replica.status(True).applied
+        self.rkv(replica, 'del', '--prefix', 'app/')
+        replica.run(puts(names('other/', 1000), 8000))
+        replica.restart()
+        before = replica.wait_for_rest()
+        self.assertTrue(self.rkv(replica, 'get', '--at', revision, '--prefix', 'app/') == listed)
+        self.assertLess(replica.read_bytes() - before, 1500 * 8000 * 1.5)
+
+    def test_a_quiet_watch_reads_little_of_the_history(self):
+        replica = self.single('--compare-s', 0)
+        replica.run(puts(names('nodes/', 100) * 20, 8000))
+        replica.run(puts(names('quiet/', 1), 10))
+        replica.restart()
+        before = replica.wait_for_rest()
+        self.rkv(replica, 'watch', '--prefix', 'quiet/', '--from-revision', 1, '--count', 1)
+        history_bytes = sum(replica.files('history/*').values())
+        self.assertLess(replica.read_bytes() - before, history_bytes / 20)
+
+    def test_its_age_outlives_a_restart(self):
+        def age_ms():
+            return replica.status().counters['history_age_ms']
+        replica = self.single()
+        wait_until(lambda: age_ms() >= 4000, 'the history does not age')
+        began = time.monotonic()
+        replica.restart()
+        wait_until(lambda: age_ms() > 1000 * (time.monotonic() - began + 1), 'its age is lost')
 
 
 class NewCluster(Case):

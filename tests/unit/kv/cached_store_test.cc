@@ -64,7 +64,7 @@ class CachedStoreTest : public CppUnit::TestFixture {
   }
 
   void a_cache_of_any_size_and_a_history_on_disk_give_the_same_answers() {
-    disk_->history_slices_max = 100;
+    disk_->history_bytes_max = 20'000;
     for (int round = 0; round < 30; ++round) {
       store_->write();
       restart(

@@ -1,125 +1,262 @@
 #include "storage/history_files.h"
 
 #include <cppunit/extensions/HelperMacros.h>
+#include <xxhash.h>
 
-#include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <filesystem>
-#include <fstream>
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "contract/temporary_directory.h"
+#include "base/random.h"
+#include "base/thresholds.h"
+#include "kv/event_finder.h"
 #include "kv/journal.h"
+#include "sim/memory_folder.h"
 
 namespace rkv::storage {
 namespace {
 
+// The files beside a model that has every event.
 class HistoryFilesTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(HistoryFilesTest);
-  CPPUNIT_TEST(each_position_is_read_across_files_and_starts);
-  CPPUNIT_TEST(a_save_whose_state_was_not_written_is_cut_off);
+  CPPUNIT_TEST(each_position_is_read_across_blocks_files_and_starts);
+  CPPUNIT_TEST(a_power_cut_in_a_save_leaves_the_history_before_it);
   CPPUNIT_TEST(a_state_of_an_older_program_ends_the_history);
-  CPPUNIT_TEST(old_files_go_by_size_and_by_compaction);
-  CPPUNIT_TEST(damage_shortens_the_history);
+  CPPUNIT_TEST(a_file_of_format_1_stays_readable);
+  CPPUNIT_TEST(old_files_go_by_size_by_compaction_and_by_age);
+  CPPUNIT_TEST(no_damaged_byte_gives_a_wrong_event);
   CPPUNIT_TEST(a_nearly_full_disk_ends_the_history);
+  CPPUNIT_TEST(a_save_above_the_limit_ends_the_history);
+  CPPUNIT_TEST(a_long_value_is_written_once_and_compressed);
+  CPPUNIT_TEST(a_quiet_range_between_busy_ones_reads_no_records);
+  CPPUNIT_TEST(an_index_covers_each_of_its_keys);
+  CPPUNIT_TEST(times_outlive_a_start);
   CPPUNIT_TEST_SUITE_END();
 
  public:
-  void setUp() override { start(0); }
+  void setUp() override { start(); }
 
  private:
-  static constexpr std::uint64_t kBytesMax = 16'000;  // a file takes no save above 1,000 bytes
+  static constexpr std::size_t kLong = kv::SavedHistory::kLongValue;
 
-  void start(Position position) {
-    files_.emplace(folder(), HistoryFiles::Options{kBytesMax, std::chrono::hours(1),
-                                                   [this](const std::string&) { ++warnings_; }});
-    files_->open(position, true);
-    saved_ = position;
+  void start(std::uint64_t bytes_max = 10'000'000) {
+    files_ = std::make_unique<HistoryFiles>(
+        folder_, HistoryFiles::Options{bytes_max, std::chrono::hours(1), [this] { return now_s_; },
+                                       [this](const std::string&) { ++warnings_; }});
+    files_->open(model_.last, true);
+    journal_ = kv::Journal(model_.last);
+    journal_.keep_history(1 << 20, 1);
   }
-  // Each save has two positions, and each position one record.
-  void save(int count, std::uint64_t free_wanted = 0) {
-    for (; count > 0; --count, saved_ += 2) {
-      kv::Journal journal(saved_);
-      for (const Position position : {saved_ + 1, saved_ + 2}) {
-        journal.begin(position);
-        journal.add({"key", kv::Entry{std::string(100, 'v'), 1, 1, position}}, nullptr);
-        journal.end();
-      }
-      files_->append(saved_, saved_ + 2, journal.take(), free_wanted);
+  std::string noise(std::size_t size) {
+    std::string bytes(size, '\0');
+    for (char& byte : bytes) byte = static_cast<char>(random_.next());
+    return bytes;
+  }
+  void put(const std::string& key, const std::string& value) {
+    const kv::Entry entry{value, 1, 1, ++model_.last};
+    const kv::Entry old = std::exchange(model_.entries[key], entry);
+    const kv::EntryInRange before = kv::view_of(key, old);
+    model_.events.push_back({model_.last, key, entry, {}});
+    if (old.version != 0) model_.events.back().previous = old;
+    journal_.begin(model_.last);
+    journal_.add({key, entry}, old.version != 0 ? &before : nullptr);
+    journal_.end();
+  }
+  void save(const kv::TimeSpans& times = {}, std::uint64_t free_wanted = 0) {
+    const auto read_entry = [this](std::string_view key) {
+      return Result<std::optional<kv::Entry>>(model_.saved.at(std::string(key)));
+    };
+    files_->append({model_.last, journal_.take(), times, read_entry}, free_wanted);
+    journal_.saved(model_.last, 1);
+    model_.saved = model_.entries;
+  }
+  void put_some() {
+    for (const std::size_t size : {std::size_t{0}, std::size_t{30}, kLong - 1, kLong}) {
+      put(std::to_string(random_.below(5)), noise(size));
     }
   }
-  // Whether it has one record for each position from this one on.
+  void put_and_save(int saves) {
+    for (; saves > 0; --saves) {
+      put_some();
+      save();
+    }
+  }
+  // Each event that it reads must be right.
   bool is_whole_from(Position from) {
-    Position next = from;
-    const bool is_read = files_->read(from, [&](std::string_view records) {
-      return kv::visit_records(records, [&](const kv::Record& record) {
-        if (record.position() >= from) CPPUNIT_ASSERT_EQUAL(next++, record.position());
-        return true;
-      });
-    });
-    return is_read && next == saved_ + 1;
+    auto expected = std::ranges::lower_bound(model_.events, from, {}, &kv::Event::position);
+    while (from <= model_.last) {
+      const auto page = kv::read_events({.range = {}, .from = from, .wants_previous = true},
+                                        model_.last, *files_);
+      if (!page || page->oldest != 0) return false;
+      for (const kv::Event& event : page->events) CPPUNIT_ASSERT(event == *expected++);
+      from = page->next;
+    }
+    CPPUNIT_ASSERT(expected == model_.events.end());
+    return true;
   }
 
-  void each_position_is_read_across_files_and_starts() {
-    save(10);
-    start(saved_);
-    save(10);
-    CPPUNIT_ASSERT_EQUAL(Position{1}, files_->first());
-    for (Position from = 1; from <= saved_ + 1; ++from) CPPUNIT_ASSERT(is_whole_from(from));
+  // At the small thresholds, the journal lacks the longer ones of the replaced values.
+  void each_position_is_read_across_blocks_files_and_starts() {
+    for (const std::size_t divisor : {1U, 16'384U}) {
+      const ScaledThresholds scaled(divisor);
+      start();
+      put_and_save(20);
+      CPPUNIT_ASSERT_EQUAL(divisor > 1, journal_.lacks_values_at() != 0);
+      for (Position from = 1; from <= model_.last; ++from) CPPUNIT_ASSERT(is_whole_from(from));
+    }
   }
 
-  void a_save_whose_state_was_not_written_is_cut_off() {
-    for (int round = 0; round < 8; ++round) {
-      save(round + 1);
-      start(saved_ - 2);
-      CPPUNIT_ASSERT(is_whole_from(1));
+  void a_power_cut_in_a_save_leaves_the_history_before_it() {
+    const ScaledThresholds scaled(4096);
+    for (int round = 0; round < 100; ++round) {
+      put_and_save(round % 3);
+      folder_.settle();
+      const Model before = model_;
+      put_and_save(1);
+      folder_.cut_power(random_);
+      model_ = before;
+      start();
+      CPPUNIT_ASSERT(is_whole_from(1) && warnings_ == 0);
     }
   }
 
   void a_state_of_an_older_program_ends_the_history() {
-    save(10);
-    start(saved_ + 5);
-    CPPUNIT_ASSERT(files_->first() == saved_ + 1 && files_->bytes() == 0);
-    save(1);
-    CPPUNIT_ASSERT(is_whole_from(saved_ - 1) && !is_whole_from(saved_ - 2));
+    put_and_save(10);
+    put_some();
+    start();
+    CPPUNIT_ASSERT(files_->first() == 45 && files_->bytes() == 0 && warnings_ == 1);
+    put_and_save(1);
+    CPPUNIT_ASSERT(is_whole_from(45) && !is_whole_from(44));
   }
 
-  void old_files_go_by_size_and_by_compaction() {
-    save(100);
-    files_->trim(0, 0);
+  void a_file_of_format_1_stays_readable() {
+    std::string& file = folder_.files()[numbered_name(1, kHistoryEnding)];
+    for (int saves = 0; saves < 3; ++saves) {
+      put_some();
+      for (const auto& [owner, bytes, last] : journal_.take()) {
+        file += BlockHead{last, bytes.size(), XXH3_64bits(bytes.data(), bytes.size())}.encode(1);
+        file += bytes;
+      }
+      file += BlockHead{model_.last}.encode(1);
+    }
+    start();
+    put_and_save(3);
+    for (Position from = 1; from <= model_.last; ++from) CPPUNIT_ASSERT(is_whole_from(from));
+    CPPUNIT_ASSERT(!BlockHead::decode(kHistoryMark, 13));
+  }
+
+  void old_files_go_by_size_by_compaction_and_by_age() {
+    constexpr std::uint64_t kBytesMax = 100'000;
+    start(kBytesMax);
+    put_and_save(100);
     CPPUNIT_ASSERT(files_->bytes() <= kBytesMax && files_->bytes() > kBytesMax * 3 / 4);
     CPPUNIT_ASSERT(is_whole_from(files_->first()) && !is_whole_from(files_->first() - 1));
-    files_->trim(190, 0);
-    CPPUNIT_ASSERT(files_->first() > 180 && is_whole_from(190));
-    CPPUNIT_ASSERT_EQUAL(0, warnings_);
+    now_s_ += 3599;
+    files_->trim(380, 0);
+    CPPUNIT_ASSERT(files_->first() > 360 && is_whole_from(380));
+    ++now_s_;
+    files_->trim(380, 0);
+    CPPUNIT_ASSERT(folder_.files().empty() && warnings_ == 0);
   }
 
-  void damage_shortens_the_history() {
-    save(10);
-    std::vector<std::filesystem::path> paths{std::filesystem::directory_iterator(folder()), {}};
-    std::ranges::sort(paths);
-    std::fstream(paths.at(1), std::ios::in | std::ios::out).seekp(100).put('x');
-    CPPUNIT_ASSERT(!is_whole_from(1));
-    CPPUNIT_ASSERT(warnings_ == 1 && files_->first() > 7 && is_whole_from(files_->first()));
+  void no_damaged_byte_gives_a_wrong_event() {
+    put_and_save(2);
+    start();
+    put_and_save(1);
+    const auto whole = folder_.files();
+    for (std::size_t at = 0; at < whole.begin()->second.size(); ++at) {
+      folder_.files() = whole;
+      std::string& file = folder_.files().begin()->second;
+      at % 3 == 0 ? file.resize(at) : void(file[at] ^= 4);
+      start();
+      warnings_ = 0;
+      CPPUNIT_ASSERT(!is_whole_from(1));
+      CPPUNIT_ASSERT(warnings_ == 1 && files_->first() == 9 && is_whole_from(9));
+    }
   }
 
   void a_nearly_full_disk_ends_the_history() {
-    save(10);
-    save(1, UINT64_MAX);
-    CPPUNIT_ASSERT(files_->first() == saved_ + 1 && std::filesystem::is_empty(folder()));
-    save(1);
-    CPPUNIT_ASSERT(is_whole_from(saved_ - 1));
+    put_and_save(10);
+    put_some();
+    save({}, UINT64_MAX);
+    CPPUNIT_ASSERT(files_->first() == 45 && folder_.files().empty());
+    put_and_save(1);
+    CPPUNIT_ASSERT(is_whole_from(45));
   }
 
-  std::string folder() const { return temporary_.path() / "history"; }
+  void a_save_above_the_limit_ends_the_history() {
+    start(100'000);
+    put("fits", noise(99'000));
+    save();
+    CPPUNIT_ASSERT(is_whole_from(1));
+    put("does not", noise(100'000));
+    save();
+    CPPUNIT_ASSERT(files_->first() == 3 && folder_.files().empty() && warnings_ == 1);
+  }
 
-  const contract::TemporaryDirectory temporary_;
-  std::optional<HistoryFiles> files_;
-  Position saved_ = 0;
+  void a_long_value_is_written_once_and_compressed() {
+    for (int i = 0; i < 100; ++i) {
+      put(std::to_string(i % 5), noise(4000) + std::string(4000, ' '));
+      if (i % 10 == 9) save();
+    }
+    CPPUNIT_ASSERT(files_->bytes() < 460'000 && is_whole_from(1));
+  }
+
+  void a_quiet_range_between_busy_ones_reads_no_records() {
+    for (int i = 0; i < 20'000; ++i)
+      put((i % 2 == 0 ? "r/leases/" : "r/pods/") + noise(8), noise(50));
+    save();
+    const auto page = kv::read_events({kv::Range::of_prefix("r/nodes/"), 1}, model_.last, *files_);
+    CPPUNIT_ASSERT(page && page->events.empty() && page->next == model_.last + 1);
+    CPPUNIT_ASSERT(folder_.read_bytes() < files_->bytes() / 100);
+  }
+
+  void an_index_covers_each_of_its_keys() {
+    for (int round = 0; round < 200; ++round) {
+      std::vector<std::string> keys(1 + random_.below(100));
+      for (std::string& key : keys) {
+        const std::size_t size = random_.below(2) * (BlockIndex::kBoundSizeMax - 2);
+        key = std::string(size + random_.below(4), "\xff\0a"[random_.below(3)]) + noise(1);
+      }
+      BlockIndex written;
+      written.cover({keys.begin(), keys.end()});
+      BlockIndex index;
+      CPPUNIT_ASSERT(xdr::decode(xdr::encode(written), index).ok());
+      for (const std::string& key : keys) CPPUNIT_ASSERT(index.may_hold(kv::Range::of_key(key)));
+    }
+  }
+
+  void times_outlive_a_start() {
+    put_some();
+    save({{1, 2, 50, 70}, {3, 3, 71, 71}, {4, 4, 71, kv::TimeSpan::kUnknown}});
+    start();
+    put_some();
+    save({{5, 8, 80, 80}});
+    CPPUNIT_ASSERT((files_->time_of(2) == kv::TimeSpan{2, 2, 50, 70}));
+    CPPUNIT_ASSERT((files_->time_of(3) == kv::TimeSpan{3, 3, 71, 71}));
+    CPPUNIT_ASSERT((files_->time_of(4) == kv::TimeSpan{4, 4, 71, 80}));
+    CPPUNIT_ASSERT((files_->time_of(9) == kv::TimeSpan{9, 9}));
+    files_->trim(3, 0);
+    CPPUNIT_ASSERT_EQUAL(std::uint64_t{71}, files_->oldest_s());
+  }
+
+  struct Model {
+    Position last = 0;
+    std::map<std::string, kv::Entry> entries;
+    std::map<std::string, kv::Entry> saved;
+    std::vector<kv::Event> events;
+  };
+  Model model_;
+  Random random_{1};
+  sim::MemoryFolder folder_;
+  kv::Journal journal_{0};
+  std::unique_ptr<HistoryFiles> files_;
+  std::uint64_t now_s_ = 100;
   int warnings_ = 0;
 };
 CPPUNIT_TEST_SUITE_REGISTRATION(HistoryFilesTest);
