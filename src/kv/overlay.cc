@@ -47,15 +47,16 @@ std::optional<ScanPage> Overlay::page(NextEntry next, std::size_t read_max,
     const std::string_view key = is_kept_first ? kept->first : base->key;
     if (read > read_max || !is_covered(key)) return page.finish_early();
     std::optional<EntryInRange> entry;
-    const Record* const record = is_kept_first ? &(kept++)->second : nullptr;
-    if (record != nullptr) {
+    std::optional<Record> record;
+    if (is_kept_first) {
+      record = (kept++)->second;
       entry = wanted_ < base_ ? record->before() : record->entry();
     } else if (base->modified <= wanted_ || wanted_ >= base_) {
       entry = *base;
     }
     if (!(entry ? page.add(*entry) : page.skip(key))) return page.finish();
     if (entry && entry->missing_bytes != 0 && scan_.what == RangeWhat::kEntries) {
-      if (record == nullptr || history == nullptr) return std::nullopt;
+      if (!record || history == nullptr) return std::nullopt;
       if (!history->read_value(*record, Record::Side::kOld, page.last_value())) return std::nullopt;
     }
     if (base == nullptr || (is_kept_first && base->key != key)) continue;
