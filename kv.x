@@ -578,6 +578,7 @@ const KV_FEATURE_TRACE = 256;       /* since 0.4.0: TRACE */
 const KV_FEATURE_LEASE_TTL = 512;   /* since 0.4.0: LEASE_READ of a TTL alone */
 const KV_FEATURE_NOTES = 1024;      /* since 0.4.0: NOTES and PEER_NOTES */
 const KV_FEATURE_RESTORE = 2048;    /* since 0.4.0: RESTORE and PEER_RESTORE */
+const KV_FEATURE_COUNTS = 4096;     /* since 0.4.0: RANGE counts a whole range */
 
 struct kv_counter {
     kv_name name;
@@ -967,13 +968,17 @@ default:
  * paxos. The replica reads them from its history (see WATCH) and keeps nothing for the next page,
  * so any replica may be asked for any page. The read options are not used. A revision that the
  * cluster has not reached is KV_INVALID, and one that is older than the history KV_REVISION_GONE.
+ *
+ * Case 3 of the extension counts a whole range in one call, and reads only its two ends. It needs
+ * KV_RANGE_COUNT without `reverse`. The answer may still have a token: while the replica builds its
+ * counts, and with keys in Redis. Then go on as usual, and add up the pages.
  */
 
 enum kv_range_what {
     KV_RANGE_ENTRIES = 0,           /* keys and values */
     KV_RANGE_KEYS = 1,              /* the values are empty */
     KV_RANGE_COUNT = 2              /* no entries, only their number; a page counts at most
-                                       KV_ENTRIES_MAX */
+                                       KV_ENTRIES_MAX, except with case 3 below */
 };
 
 typedef opaque kv_token<KV_LARGE_TOKEN_MAX>;
@@ -985,6 +990,9 @@ case 1:
     void;                           /* KV_FEATURE_LEASES: return the leases of the entries too */
 case 2:
     unsigned hyper at;              /* KV_FEATURE_WATCH: the same, and read at this revision */
+case 3:
+    unsigned hyper count_at;        /* KV_FEATURE_COUNTS: count beyond `limit`, at this revision;
+                                       0: the present */
 };
 
 struct kv_range_args {
@@ -1017,12 +1025,19 @@ struct kv_range_more {
     kv_lease_id leases<KV_ENTRIES_MAX>; /* for each entry; empty if none has a lease */
 };
 
+struct kv_range_counted {
+    unsigned hyper position;        /* as above, if the call names a revision */
+    unsigned hyper bytes;           /* of the counted keys and their values; 0 with keys in Redis */
+};
+
 union kv_range_ok_extension switch (unsigned int revision) {
 case 0:
     void;
 case 1:
     kv_range_more more;             /* when the arguments have case 2; or case 1, and an entry has a
                                        lease */
+case 2:
+    kv_range_counted counted;       /* when the arguments have case 3 */
 };
 
 struct kv_range_ok {

@@ -21,12 +21,13 @@ constexpr Features kFeatureTrace = 256;       // TRACE
 constexpr Features kFeatureLeaseTtl = 512;    // LEASE_READ of a TTL alone
 constexpr Features kFeatureNotes = 1024;      // NOTES and PEER_NOTES
 constexpr Features kFeatureRestore = 2048;    // RESTORE and PEER_RESTORE
+constexpr Features kFeatureCounts = 4096;     // RANGE counts a whole range
 
 // Those of this program.
 constexpr Features kOwnFeatures = kFeatureFeatures | kFeatureStateChanges | kFeatureWatch |
                                   kFeatureLeases | kFeatureAccess | kFeatureReport | kFeatureLarge |
                                   kFeatureRecent | kFeatureTrace | kFeatureLeaseTtl |
-                                  kFeatureNotes | kFeatureRestore;
+                                  kFeatureNotes | kFeatureRestore | kFeatureCounts;
 
 // The counters of STATUS with the features of a server, and with those that it shares with all its
 // peers.

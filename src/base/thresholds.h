@@ -37,6 +37,11 @@ struct Thresholds {
   std::size_t records_after_pin = scaled(20'000);
   // A page skips keys that do not exist at its position. After this many it ends early.
   std::size_t page_skipped_keys = scaled(10'000);
+  // A range without keys is remembered as a gap if it has this many deleted ones.
+  std::size_t gap_deleted_keys = scaled(64);
+  // The usual size of a stretch of the counts. A count reads two of them, of up to twice that size.
+  std::size_t stretch_bytes = scaled(1536 * kKib);
+  std::size_t stretch_keys = scaled(2048, 2);
   // A page of keys or events ends early after this many bytes from disk.
   std::size_t page_read_bytes = scaled(8 * kMib);
   // A page of events ends at the first position after this many records.
@@ -70,6 +75,10 @@ struct Thresholds {
   std::size_t copied_bytes = scaled(256 * kMib, 40 * kMib);
   // No file is rewritten to free less than this.
   std::size_t reclaimed_bytes_min = scaled(kMib);
+  // If a reader has passed this many tombstones in one range, its tables are merged.
+  std::size_t merged_tombstones = scaled(50'000);
+  // A file of the counts ends at twice the size of its first frame, and this much more.
+  std::size_t count_file_bytes = scaled(256 * kKib);
   // A longer file has more of the values that its records replace. A save may exceed both limits.
   std::size_t history_file_bytes = scaled(256 * kMib);
   std::size_t history_file_blocks = scaled(1024, 32);

@@ -33,6 +33,7 @@ constexpr u_int kGetWithLease = 3;
 constexpr u_int kTransactWithLeases = 1;
 constexpr u_int kRangeWithLeases = 1;
 constexpr u_int kRangeAtRevision = 2;
+constexpr u_int kRangeCountAll = 3;
 
 // Lets an xdr::Writer write to any stream of libtirpc, also to that of xdr_sizeof().
 struct StreamSink {
@@ -256,13 +257,18 @@ struct Description<ReadPage> {
     return {.size = query.range.first.size() + query.range.end.size() + query.token.size(),
             .reads_history = is_past,
             .needs_features = is_past,
-            .can_forgo_extension = options.wants_leases && !is_past,
+            .can_forgo_extension = query.counts_all() || (options.wants_leases && !is_past),
             .is_of_first_server = goes_on,
             .first_server = goes_on ? query.server : ""};
   }
   static kv_range_args args(const ReadPage& request, const Copy& copy) {
     const RangeQuery& query = request.query;
     const u_int of_present = copy.wants_leases ? kRangeWithLeases : 0;
+    kv_range_extension extension{query.revision != 0 ? kRangeAtRevision : of_present,
+                                 {.at = query.revision}};
+    if (query.counts_all() && !copy.is_for_older_server) {
+      extension = {kRangeCountAll, {.count_at = query.revision}};
+    }
     return {refer<kv_bound>(query.range.first),
             refer<kv_bound>(query.range.end),
             query.reverse ? TRUE : FALSE,
@@ -272,7 +278,7 @@ struct Description<ReadPage> {
             wire_read_options(copy.read),
             refer<kv_token>(query.token),
             query.one_page ? TRUE : FALSE,
-            {query.revision != 0 ? kRangeAtRevision : of_present, {query.revision}}};
+            extension};
   }
   static void read(const kv_range_ok& ok, PageOutcome& outcome) {
     outcome.entries.reserve(ok.entries.entries_len);
@@ -285,6 +291,8 @@ struct Description<ReadPage> {
       for (u_int i = 0; i < std::min(leases.leases_len, ok.entries.entries_len); ++i) {
         outcome.entries[i].entry.lease = leases.leases_val[i];
       }
+    } else if (ok.extension.revision == 2) {
+      outcome.present = ok.extension.kv_range_ok_extension_u.counted.position;
     }
     outcome.count = ok.count;
     outcome.position = ok.revision;

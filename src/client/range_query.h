@@ -31,6 +31,8 @@ struct RangeQuery {
   // For the history: the last key of the pages before; empty: not known.
   std::string behind;
 
+  // A forward count without a limit covers the whole range, if the server can do that.
+  bool counts_all() const { return what == RangeWhat::kCount && limit == 0 && !reverse; }
   // Makes this the query for the page after `page`, which is the answer to this query.
   void go_on(PageOutcome page);
 };

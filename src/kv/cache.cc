@@ -63,9 +63,9 @@ bool Cache::hold_values(const LoadPointer& load) {
     lacks_value = lacks_value || !found.is_whole();
   }
   const bool has_turn = !long_loads_.empty() && long_loads_.front() == load;
-  if (wanted.keys.size() > 1 && lacks_value && bytes > thresholds().short_read_bytes && !has_turn) {
-    const bool goes_next = wanted.is_for_write && !long_loads_.empty();
-    long_loads_.insert(goes_next ? long_loads_.begin() + 1 : long_loads_.end(), load);
+  const bool is_long = wanted.keys.size() > 1 && bytes > thresholds().short_read_bytes;
+  if (is_long && lacks_value && !wanted.is_for_write && !has_turn) {
+    long_loads_.push_back(load);
     if (long_loads_.size() > 1) return false;
   }
   while (load->held_values < count) ++holds_[wanted.keys[load->held_values++]].value_loads;
@@ -129,13 +129,22 @@ void Cache::finish(const LoadPointer& load) {
   if (!load->wanted.caller.has_left()) load->done();
   const Store::Wanted& wanted = load->wanted;
   for (std::size_t i = 0; i < wanted.keys.size(); ++i) {
-    const auto hold = holds_.find(wanted.keys[i]);
-    if (i < load->held_values) --hold->second.value_loads;
-    if (--hold->second.loads == 0) holds_.erase(hold);
+    if (i < load->held_values) --holds_.at(wanted.keys[i]).value_loads;
+    release(wanted.keys[i]);
   }
   if (long_loads_.empty() || long_loads_.front() != load) return;
   long_loads_.pop_front();
   if (!long_loads_.empty()) give_turn();
+}
+
+void Cache::hold(const EntryInRange& entry) {
+  ++holds_[std::string(entry.key)].loads;
+  if (!find(entry.key).is_whole()) table_.put(entry);
+}
+
+void Cache::release(std::string_view key) {
+  const auto hold = holds_.find(key);
+  if (--hold->second.loads == 0) holds_.erase(hold);
 }
 
 // A loop and not a recursion: thousands of loads in a row may need no read any more.
@@ -222,8 +231,7 @@ void Cache::fill(const ScanPage& page, std::size_t bytes_max) {
   if (!is_filling_) return;
   for (const ScannedEntry& each : page.entries) {
     if (find(each.key).is_known) continue;
-    const EntryInRange entry{each.key,     each.value,    each.version,
-                             each.created, each.modified, each.lease};
+    const EntryInRange entry = each.view();
     table_.put(table_.memory() < eighths_of(bytes_max, kWarmValueEighths) ? entry
                                                                           : Row::head_of(entry));
   }

@@ -58,6 +58,9 @@ class Cache {
   void load(Store::Wanted wanted, UniqueFunction<void()> done);
   // The entry that the disk had at some moment since the read began.
   void take(const std::string& key, const std::optional<Entry>& entry);
+  // Takes a present entry, perhaps without its value. find() knows its key until release().
+  void hold(const EntryInRange& entry);
+  void release(std::string_view key);
 
   // Makes a change. `note` sees the entry before it; null if the cache has none.
   void change(const Change& change, Position position,
@@ -116,7 +119,7 @@ class Cache {
   std::deque<std::string> other_reads_;
   std::size_t reads_under_way_ = 0;
   std::uint64_t reads_ = 0;
-  // Loads of many bytes take turns. The first one has its turn.
+  // Reads of many bytes take turns. The first one has its turn. A write waits for none of them.
   std::deque<LoadPointer> long_loads_;
   std::size_t turns_to_give_ = 0;  // not 0: give_turn() is on the stack
   std::size_t fruitless_ = 0;      // rows that were visited since one has freed memory

@@ -28,6 +28,7 @@ CachedStore::CachedStore(Content content, const Memory& memory)
             });
           }) {
   evict();
+  split_in_memory(SIZE_MAX);
 }
 
 // ---- Memory ----
@@ -62,6 +63,7 @@ bool CachedStore::keys_fit(std::size_t eighths) const {
 void CachedStore::warm_up() {
   may_fill_ = true;
   fill_cache();
+  split_stretches();
 }
 
 // Fills the cache in the background, if all keys would fit.
@@ -95,17 +97,24 @@ void CachedStore::apply_in_memory(Position position, const std::vector<Change>& 
   if (others.marks) marks_ = *others.marks;
   if (others.epoch) epoch_ = *others.epoch;
   if (others.members) members_ = *others.members;
+  for (const auto& [range, keys] : searched_) {
+    if (keys.size() >= thresholds().gap_deleted_keys) gaps_.add(range, position);
+  }
   journal_.begin(position);
   for (const Change& change : changes) {
     cache_.change(change, position, [&](const EntryInRange* before) { note(change, before); });
   }
   journal_.end();
+  end_search();
   evict();
+  split_stretches();
 }
 
 void CachedStore::note(const Change& change, const EntryInRange* before) {
   if (before == nullptr && !change.entry) return;
-  journal_.add(change, before);
+  const Record record = journal_.add(change, before);
+  counts_.add(change.key, record.growth());
+  if (record.creates_key()) gaps_.fill(change.key);
   if (before != nullptr) summary_.remove(change.key.size(), before->value_size());
   if (change.entry) summary_.add(change.key.size(), change.entry->value.size());
   const LeaseId from = before == nullptr ? 0 : before->lease;
@@ -157,6 +166,7 @@ bool CachedStore::is_kept(const Scan& scan) const {
 
 void CachedStore::scan(const Scan& scan, ScanDone done) {
   RKV_CHECK(scan.entries_max > 0, "a page has room for one entry at least");
+  if (scan.counts_all) split_stretches();
   WaitingPage waiting{scan, std::move(done)};
   if (std::optional<ScanPage> page = page_in_memory(scan)) {
     return end_page(waiting, std::move(*page));
@@ -174,7 +184,13 @@ std::optional<ScanPage> CachedStore::page_in_memory(const Scan& scan) const {
   if (empty.gone || range.is_empty()) return empty;
   const Found only = range.is_one_key() ? find(range.first) : Found();
   if (!cache_.is_complete() && !only.is_known) return std::nullopt;
-  if (std::optional<ScanPage> counted = count_in_memory(scan, wanted)) return counted;
+  if (const std::optional<CountPlan> plan = plan_of(scan)) {
+    if (is_far_behind(wanted)) return std::nullopt;
+    ScanPage page = count_by_plan(scan, *plan, journal_.growth_above(wanted, plan->range),
+                                  [this](const Scan& edge) { return present_page(edge); });
+    page.position = wanted;
+    return page;
+  }
   Overlay overlay(scan, wanted, applied());
   if (wanted < applied() && !(only.entry && only.entry->modified <= wanted)) {
     if (wanted + 1 < journal_.first_in_memory()) return std::nullopt;
@@ -185,31 +201,11 @@ std::optional<ScanPage> CachedStore::page_in_memory(const Scan& scan) const {
       return true;
     });
   }
-  return cache_.table().page(scan, overlay);
+  return cache_.table().page(overlay);
 }
 
-// Nothing if the page must be made row by row.
-std::optional<ScanPage> CachedStore::count_in_memory(const Scan& scan, Position wanted) const {
-  if (scan.what != RangeWhat::kCount || scan.reverse || !cache_.is_complete()) return std::nullopt;
-  const Range range{scan.first, scan.end};
-  Table::Growth growth;
-  if (wanted < applied()) {
-    if (wanted + 1 < journal_.first_in_memory() ||
-        journal_.count_above(wanted) > thresholds().records_after_pin) {
-      return std::nullopt;
-    }
-    journal_.visit_above(wanted, [&](std::string_view records) {
-      return visit_records(records, [&](const Record& record) {
-        if (record.growth() != 0 && range.contains(record.key())) {
-          growth[record.key()] += record.growth();
-        }
-        return true;
-      });
-    });
-  }
-  ScanPage page = cache_.table().count_keys(scan, growth);
-  page.position = wanted;
-  return page;
+std::optional<ScanPage> CachedStore::present_page(const Scan& scan) const {
+  return cache_.table().page(Overlay(scan, applied(), applied()));
 }
 
 bool CachedStore::is_far_behind(Position wanted) const {
@@ -219,15 +215,24 @@ bool CachedStore::is_far_behind(Position wanted) const {
 
 PageRequest CachedStore::request_for(const Scan& scan) {
   const Position wanted = wanted_by(scan);
+  std::optional<CountPlan> plan = plan_of(scan);
   const bool has_history = wanted + 1 >= journal_.first();
-  const Position above = has_history ? std::clamp(wanted, journal_.dropped(), durable_) : durable_;
+  const Position above =
+      has_history || plan ? std::clamp(wanted, journal_.dropped(), durable_) : durable_;
   PageRequest request{scan,
                       wanted,
                       applied(),
                       above,
                       journal_.slices_above(above),
                       has_history && journal_.has_history()};
-  if (journal_.is_on_disk(wanted + 1) &&
+  request.count = std::move(plan);
+  // The first page of a write brings the values that the journal will keep.
+  if (scan.is_for_write && searched_.empty() && journal_.has_history()) {
+    request.scan.what = RangeWhat::kEntries;
+    request.scan.size_max = thresholds().old_value_bytes;
+  }
+  request.parts = gaps_.parts_of(scan.range(), request.listed());
+  if (!request.count && journal_.is_on_disk(wanted + 1) &&
       (wanted < journal_.lacks_values_at() || is_far_behind(wanted))) {
     request.past = past_.take(scan, wanted);
   }
@@ -241,9 +246,12 @@ void CachedStore::begin_pages() {
     pages_.pop_front();
     ++pages_under_way_;
     PageRequest request = request_for(waiting->scan);
-    auto done = [this, waiting, past = request.past](std::optional<ScanPage> page) {
+    auto done = [this, waiting, past = request.past,
+                 listed = request.listed()](std::optional<ScanPage> page) {
       --pages_under_way_;
       if (past != nullptr && (!page || page->more)) past_.keep(past);
+      if (page) note_gaps(page->gaps, listed);
+      if (page && waiting->scan.is_for_write) note_search(waiting->scan, *page);
       page ? end_page(*waiting, std::move(*page)) : pages_.push_front(std::move(*waiting));
       begin_pages();
     };
@@ -257,6 +265,84 @@ void CachedStore::end_page(const WaitingPage& waiting, ScanPage page) const {
     page.oldest = std::max(coordination_.oldest(), page.gone ? waiting.scan.as_of + 1 : 0);
   }
   waiting.done(std::move(page));
+}
+
+// ---- Gaps ----
+
+void CachedStore::note_gaps(const std::vector<Range>& gaps, Position at) {
+  if (gaps.empty() || is_far_behind(at)) return;
+  for (const Range& gap : gaps) gaps_.add(gap, at);
+  journal_.visit_above(at, [this](std::string_view records) {
+    return visit_records(records, [this](const Record& record) {
+      if (record.creates_key()) gaps_.fill(record.key());
+      return true;
+    });
+  });
+}
+
+// The write need not read these keys again. Its range becomes a gap, as far as it removes them.
+void CachedStore::note_search(const Scan& scan, const ScanPage& page) {
+  if (page.position != applied()) return;
+  if (searched_.empty() || scan.first.empty() || searched_.back().range.end != scan.first) {
+    searched_.push_back({scan.range(), {}});
+  }
+  searched_.back().range.end = page.more ? rest_of(scan, page).first : scan.end;
+  for (const ScannedEntry& each : page.entries) {
+    cache_.hold(each.view());
+    searched_.back().keys.push_back(each.key);
+  }
+  evict();
+}
+
+void CachedStore::end_search() {
+  for (const Searched& each : searched_) {
+    for (const std::string& key : each.keys) {
+      if (find(key).entry) gaps_.fill(key);
+      cache_.release(key);
+    }
+  }
+  searched_.clear();
+}
+
+// ---- Counts ----
+
+// Nothing if the keys must be counted one by one.
+std::optional<CountPlan> CachedStore::plan_of(const Scan& scan) const {
+  if (!scan.counts_all || scan.range().is_one_key()) return std::nullopt;
+  const Position wanted = wanted_by(scan);
+  if (wanted < journal_.dropped() && !journal_.is_on_disk(wanted + 1)) return std::nullopt;
+  return counts_.plan(scan.range());
+}
+
+void CachedStore::split_in_memory(std::size_t splits_max) {
+  for (; splits_max > 0 && cache_.is_complete(); --splits_max) {
+    const std::optional<Scan> scan = counts_.next_split();
+    const std::optional<ScanPage> page = scan ? present_page(*scan) : std::nullopt;
+    if (!scan || !page) return;
+    end_split(*scan, *page);
+  }
+}
+
+// What is too much for one turn, or not in memory, is read in the background.
+void CachedStore::split_stretches() {
+  constexpr std::size_t kAtOnce = 4;
+  if (is_split_under_way_) return;
+  split_in_memory(kAtOnce);
+  const std::optional<Scan> next = may_fill_ && evicts() ? counts_.next_split() : std::nullopt;
+  if (!next) return;
+  is_split_under_way_ = true;
+  pages_.push_back({*next, [this, scan = *next](ScanPage&& page) {
+                      is_split_under_way_ = false;
+                      end_split(scan, page);
+                      split_stretches();
+                    }});
+  begin_pages();
+}
+
+void CachedStore::end_split(const Scan& scan, const ScanPage& page) {
+  if (page.position < journal_.dropped()) return;
+  const Range part{scan.first, page.more ? rest_of(scan, page).first : scan.end};
+  counts_.split(part, Tally{page.count, page.bytes} + journal_.growth_above(page.position, part));
 }
 
 // ---- Events ----

@@ -15,6 +15,8 @@
 #include "kv/cache.h"
 #include "kv/disk_page.h"
 #include "kv/journal.h"
+#include "kv/key_counts.h"
+#include "kv/key_gaps.h"
 #include "kv/past_entries.h"
 #include "kv/revision_times.h"
 #include "kv/store.h"
@@ -23,8 +25,8 @@
 namespace rkv::kv {
 
 // The part of a store that is in memory, and all that it decides: the cache, the journal, the
-// leases and the pins. A derived class adds the disk, which has the whole state as of the last
-// save. In the product that is storage::RocksStore; the simulator has its own.
+// counts, the gaps, the leases and the pins. A derived class adds the disk, which has the whole
+// state as of the last save. In the product that is storage::RocksStore; the simulator has its own.
 class CachedStore : public Store {
  public:
   // What a start has read from the disk.
@@ -79,6 +81,10 @@ class CachedStore : public Store {
   // A save writes the records since the last call, and the summary that they lead to.
   RecordSlices take_records() { return journal_.take(); }
   TimeSpans take_times(Position last) { return times_.take(last); }
+  CountChanges take_counts() { return counts_.take_changes(); }
+  // The counts that a save has written for applied(), if any.
+  void adopt_counts(const StretchTallies& saved) { counts_.adopt(saved); }
+  bool evicts() const { return memory_.evicts; }
   const Summary& summary() const { return summary_; }
   // A save that goes beyond a pinned position must keep the state there, if it has room for that.
   bool is_pinned(Position at) const { return pins_.contains(at); }
@@ -93,7 +99,7 @@ class CachedStore : public Store {
   // `done` must run in a later turn.
   virtual void read_entry(const std::string& key,
                           std::function<void(const std::optional<Entry>&)> done) = 0;
-  // By kv::read_page(): from the state that is kept for the wanted position, or else from the
+  // By kv::read_page(): from the state that is kept for PageRequest::listed(), or else from the
   // latest one.
   virtual void read_page(PageRequest request,
                          std::function<void(std::optional<ScanPage>)> done) = 0;
@@ -112,17 +118,29 @@ class CachedStore : public Store {
     Scan scan;
     ScanDone done;
   };
+  // A range that the next write may remove, with all its keys. The cache holds them.
+  struct Searched {
+    Range range;
+    std::vector<std::string> keys;
+  };
   void note(const Change& change, const EntryInRange* before);
   std::size_t table_bytes_max() const;
   void evict() { cache_.evict(table_bytes_max()); }
   Position wanted_by(const Scan& scan) const;
   bool is_kept(const Scan& scan) const;
   std::optional<ScanPage> page_in_memory(const Scan& scan) const;
-  std::optional<ScanPage> count_in_memory(const Scan& scan, Position wanted) const;
+  std::optional<ScanPage> present_page(const Scan& scan) const;
+  std::optional<CountPlan> plan_of(const Scan& scan) const;
   bool is_far_behind(Position wanted) const;
   PageRequest request_for(const Scan& scan);
   void begin_pages();
   void end_page(const WaitingPage& waiting, ScanPage page) const;
+  void note_gaps(const std::vector<Range>& gaps, Position at);
+  void note_search(const Scan& scan, const ScanPage& page);
+  void end_search();
+  void split_in_memory(std::size_t splits_max);
+  void split_stretches();
+  void end_split(const Scan& scan, const ScanPage& page);
   bool keys_fit(std::size_t eighths) const;
   void fill_cache();
   void fill_from(const Scan& scan);
@@ -141,11 +159,15 @@ class CachedStore : public Store {
   // Reads of events that wait for the next save; their callers limit them.
   std::vector<std::pair<EventQuery, EventsDone>> unsaved_events_;
   Cache cache_;
+  KeyCounts counts_{{summary_.keys, summary_.key_bytes + summary_.value_bytes}};
+  KeyGaps gaps_;
+  std::vector<Searched> searched_;        // the limits of a command bound it
   std::map<Position, std::size_t> pins_;  // with their counts
   std::deque<WaitingPage> pages_;         // for the disk; their callers limit them
   std::size_t pages_under_way_ = 0;
   bool may_fill_ = false;
   bool is_fill_under_way_ = false;
+  bool is_split_under_way_ = false;
   DurableListener listener_;
 };
 

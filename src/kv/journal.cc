@@ -29,17 +29,19 @@ std::size_t Journal::old_values_max() const {
   return on_disk_ != 0 ? thresholds().old_value_bytes : std::max(kLeastWithoutDisk, bytes_max_ / 2);
 }
 
-void Journal::add(const Change& change, const EntryInRange* before) {
-  Record::Content content{last_, change.key, change.entry ? &*change.entry : nullptr,
-                          has_history() ? before : nullptr};
-  if (content.before != nullptr) {
+Record Journal::add(const Change& change, const EntryInRange* before) {
+  Record::Content content{last_, change.key, change.entry ? &*change.entry : nullptr, before,
+                          has_history()};
+  if (before != nullptr && has_history()) {
     replaced_bytes_ += before->value_size();
     content.keeps_old_value = before->missing_bytes == 0 &&
                               (replaced_bytes_ <= old_values_max() || before->modified > saved_);
     if (content.keeps_old_value) old_value_bytes_ += before->value.size();
     if (!content.keeps_old_value) lacks_values_at_ = last_;
   }
-  Record::write(content, allocate(Record::size_of(content)));
+  char* const bytes = allocate(Record::size_of(content));
+  Record::write(content, bytes);
+  return Record(bytes);
 }
 
 char* Journal::allocate(std::size_t size) {
@@ -130,6 +132,17 @@ std::size_t Journal::count_above(Position position) const {
     return true;
   });
   return count;
+}
+
+Tally Journal::growth_above(Position position, const Range& range) const {
+  Tally growth;
+  visit_above(position, [&](std::string_view records) {
+    return visit_records(records, [&](const Record& record) {
+      if (range.contains(record.key())) growth += record.growth();
+      return true;
+    });
+  });
+  return growth;
 }
 
 }  // namespace rkv::kv

@@ -11,6 +11,7 @@
 #include "base/function_ref.h"
 #include "base/ids.h"
 #include "kv/changes.h"
+#include "kv/range.h"
 #include "kv/records.h"
 
 namespace rkv::kv {
@@ -18,7 +19,7 @@ namespace rkv::kv {
 // The latest changes of a store, as records in the order of their positions. Saves of the state,
 // watches, and reads of earlier states all use these same bytes. For one thread.
 //
-// It has every record that is not saved yet. With a history, the records have the replaced entries
+// It has every record that is not saved yet. With a history, the records have the replaced values
 // too, and saved ones stay until the memory is over its limit. Older ones may be on disk.
 class Journal {
  public:
@@ -30,9 +31,10 @@ class Journal {
   void keep_history(std::size_t bytes_max, Position on_disk);
 
   // Each position is begin(), add() for each change, and end(). With a history, the changes must be
-  // in the order of their keys. `before` is null if the key did not exist.
+  // in the order of their keys. `before` is null if the key did not exist. The record is
+  // valid until end().
   void begin(Position position);
-  void add(const Change& change, const EntryInRange* before);
+  Record add(const Change& change, const EntryInRange* before);
   void end() { trim(); }
 
   // The records that were added since the last call, for a save.
@@ -64,6 +66,8 @@ class Journal {
   RecordSlices slices_above(Position position) const;
   void visit_above(Position position, FunctionRef<bool(std::string_view records)> visit) const;
   std::size_t count_above(Position position) const;
+  // What these records add to a range.
+  Tally growth_above(Position position, const Range& range) const;
 
  private:
   struct Chunk {
@@ -88,7 +92,7 @@ class Journal {
   Position last_;
   Position saved_;
   Position dropped_;
-  Position begun_;  // the first position whose records have the replaced entries
+  Position begun_;  // the first position whose records have the replaced values
   Position first_;
   Position on_disk_ = 0;
   Position lacks_values_at_ = 0;

@@ -35,9 +35,15 @@ void Overlay::add(const Record& record) {
   if (kept_.size() > count_max) end_at(kept_.extract(std::prev(kept_.end())).key());
 }
 
-std::optional<ScanPage> Overlay::page(NextEntry next, std::size_t read_max,
+std::optional<ScanPage> Overlay::page(EntryCursor& entries, std::size_t read_max,
                                       SavedHistory* history) const {
   PageBuilder page(scan_, wanted_);
+  const auto next = [&] {
+    const EntryInRange* const entry = entries.next();
+    page.note_tombstones(entries.take_tombstones());
+    return entry;
+  };
+  entries.seek(scan_.range(), scan_.reverse);
   const EntryInRange* base = next();
   auto kept = kept_.begin();
   std::size_t read = 0;

@@ -27,9 +27,9 @@ class Overlay {
   void add(std::string_view records);
   // It has not got the records from this key on. It must have one of an earlier key.
   void end_at(std::string_view key) { end_ = key; }
-  // `next` returns the entries of the base. The page ends early after `read_max` of their bytes.
+  // `entries` are those of the base. The page ends early after `read_max` of their bytes.
   // Nothing if it needs a value that the base lacks, or that a record and `history` lack.
-  std::optional<ScanPage> page(NextEntry next, std::size_t read_max = SIZE_MAX,
+  std::optional<ScanPage> page(EntryCursor& entries, std::size_t read_max = SIZE_MAX,
                                SavedHistory* history = nullptr) const;
 
  private:

@@ -12,6 +12,7 @@
 
 #include "base/ids.h"
 #include "kv/entry.h"
+#include "kv/tally.h"
 
 namespace rkv::kv {
 
@@ -47,8 +48,9 @@ class Record {
   Position position() const { return head_.position; }
   std::string_view key() const { return {bytes_ + sizeof head_, head_.key_size}; }
   bool is_put() const { return has(Side::kNew); }
-  // 1 if it creates its key, -1 if it removes it, else 0. Only for the records of a history.
-  int growth() const { return (is_put() ? 1 : 0) - (has(Side::kOld) ? 1 : 0); }
+  bool creates_key() const { return is_put() && !has(Side::kOld); }
+  // What it adds to the state.
+  Tally growth() const { return tally_of(Side::kNew) - tally_of(Side::kOld); }
   // EntryInRange::missing_bytes is not 0 if the value lies apart, or was not kept.
   std::optional<EntryInRange> side(Side side) const;
   std::optional<EntryInRange> entry() const { return side(Side::kNew); }
@@ -88,6 +90,9 @@ class Record {
   bool is_apart() const { return (head_.flags & kIsApart) != 0; }
   std::size_t value_size(Side side) const {
     return side == Side::kNew ? head_.value_size : head_.old_value_size;
+  }
+  Tally tally_of(Side side) const {
+    return has(side) ? Tally{1, head_.key_size + value_size(side)} : Tally();
   }
   std::size_t size_of(Side side) const {
     if (!has(side)) return 0;

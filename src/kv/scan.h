@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/ids.h"
 #include "base/limits.h"
 #include "base/time.h"
@@ -36,8 +35,14 @@ struct Scan {
   // Only for a store that does not list keys in their order: the last key of the page before. Then
   // `first` and `end` are those of the whole range.
   std::string behind = {};
-  Position as_of = 0;         // not 0: read the state at this position from the history; `at` is 0
-  bool is_for_write = false;  // it waits for no other page; there is one such scan at a time
+  Position as_of = 0;  // not 0: read the state at this position from the history; `at` is 0
+  // It finds the keys that the next write may remove, with kKeys and forward. It waits for no
+  // other page. There is one such scan at a time.
+  bool is_for_write = false;
+  // With kCount, forward: the page covers the whole range, beyond entries_max. A store that has not
+  // built its counts yet covers less.
+  bool counts_all = false;
+  std::size_t counted_bytes_max = SIZE_MAX;  // takes the place of size_max with kCount
 
   Range range() const { return {first, end}; }
 };
@@ -52,11 +57,16 @@ struct KeyOrder {
 
 struct ScannedEntry {
   std::string key;
-  std::string value;  // empty with kKeys
+  std::string value;  // empty with kKeys, unless the scan is for a write
   std::uint64_t version = 0;
   Position created = 0;
   Position modified = 0;
   LeaseId lease = 0;
+  std::size_t missing_bytes = 0;  // only for a write: as in EntryInRange
+
+  EntryInRange view() const {
+    return {key, value, version, created, modified, lease, missing_bytes};
+  }
   bool operator==(const ScannedEntry&) const = default;
 };
 
@@ -75,14 +85,12 @@ struct ScanPage {
   Position oldest = 0;
   // The processor time of the thread that read it from disk; 0: none did.
   Duration reader_time = {};
+  std::uint64_t bytes = 0;       // of the keys that the page covers, and of their values
+  std::vector<Range> gaps = {};  // for the store: see KeyGaps
 };
 
 // The rest of a range after a page that has `more`.
 Scan rest_of(const Scan& scan, const ScanPage& page);
-
-// Returns the next present entry of a range, in the order of the scan, and null at the end. The
-// entry is valid until the next call.
-using NextEntry = FunctionRef<const EntryInRange*()>;
 
 // Reads ranges of one state.
 class EntryCursor {
@@ -90,8 +98,10 @@ class EntryCursor {
   virtual ~EntryCursor() = default;
   // Begins a range.
   virtual void seek(const Range& range, bool reverse) = 0;
-  // As NextEntry.
+  // Returns its next entry, and null at the end. The entry is valid until the next call.
   virtual const EntryInRange* next() = 0;
+  // How many deleted keys it has passed since the last call.
+  virtual std::size_t take_tombstones() { return 0; }
 };
 
 // The cursor of a sorted container. `View` makes an EntryInRange of an element. Valid until the

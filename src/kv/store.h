@@ -119,7 +119,8 @@ class Store {
   virtual void note_time(Position /*learned*/, bool /*is_current*/) {}
   // For how long the history on disk has had its oldest revision, at least.
   virtual Duration history_age() const { return {}; }
-  // From now on it may fill its cache in the background. That slows other reads of the disk.
+  // From now on it may fill its cache and build its counts in the background. That slows other
+  // reads of the disk.
   virtual void warm_up() {}
 
   // The changes from a position on, which is not 0. Takes at most about as long as a scan. If it

@@ -1,6 +1,5 @@
 #include "kv/table.h"
 
-#include <iterator>
 #include <utility>
 
 #include "base/check.h"
@@ -105,35 +104,9 @@ void Table::sweep(std::size_t rows, std::size_t bytes_max,
   hand_ = at == rows_.end() ? std::string_view() : at->row->key();
 }
 
-std::optional<ScanPage> Table::page(const Scan& scan, const Overlay& overlay) const {
+std::optional<ScanPage> Table::page(const Overlay& overlay) const {
   SortedCursor cursor(rows_, [](const Owner& owner) { return owner.row->view(); });
-  cursor.seek(scan.range(), scan.reverse);
-  return overlay.page([&cursor] { return cursor.next(); });
-}
-
-ScanPage Table::count_keys(const Scan& scan, const Growth& growth) const {
-  ScanPage page;
-  auto row = rows_.lower_bound(std::string_view(scan.first));
-  const auto count_up_to = [&](const auto stop) {
-    std::uint64_t count = page.count;
-    for (; row != stop && count < scan.entries_max; ++row) ++count;
-    if (std::exchange(page.count, count) != count) page.last = std::prev(row)->row->key();
-    page.more = row != stop;
-  };
-  for (const auto& [key, change] : growth) {
-    if (change == 0) continue;
-    count_up_to(rows_.lower_bound(key));
-    page.more = page.more || (change < 0 && page.count == scan.entries_max);
-    if (page.more) return page;
-    if (change > 0) {
-      ++row;
-    } else {
-      ++page.count;
-      page.last = key;
-    }
-  }
-  count_up_to(scan.end.empty() ? rows_.end() : rows_.lower_bound(std::string_view(scan.end)));
-  return page;
+  return overlay.page(cursor);
 }
 
 }  // namespace rkv::kv

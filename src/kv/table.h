@@ -5,7 +5,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -58,12 +57,7 @@ class Table {
              FunctionRef<Verdict(const EntryInRange& entry)> judge);
 
   // Overlay::page() with these rows as the base. Marks none as used.
-  std::optional<ScanPage> page(const Scan& scan, const Overlay& overlay) const;
-  // Keys of a range that have come (1) or gone (-1) since an earlier state. 0: both have happened.
-  using Growth = std::map<std::string_view, int>;
-  // The page of that state for a forward scan with kCount, without its position. It steps through
-  // the tree, and reads none of the rows that it counts.
-  ScanPage count_keys(const Scan& scan, const Growth& growth) const;
+  std::optional<ScanPage> page(const Overlay& overlay) const;
 
  private:
   static constexpr std::size_t kShards = 256;

@@ -150,6 +150,7 @@ replica::Manager ReplicaNode::make_manager() {
   if (protocol_.paxos != nullptr && addresses_ != nullptr) {
     limits.old_log_bytes_min = environment_.options.paxos.kept_bytes;
   }
+  data_->files.store().keep_counts(environment_.cluster.id);
   const auto save_lease_times = [this](std::string bytes) {
     data_->files.store().put_metadata(datadir::kLeaseTimesKey, std::move(bytes), [] {});
   };

@@ -44,7 +44,7 @@ void send_page(api::Requests& requests, const wire::Listing& listing, const kv::
   }
   const std::string token =
       wire::token_behind(listing, page, requests.cluster(), requests.backend().keeps_states());
-  const wire::OutgoingPage outgoing(page, token, listing.wants_leases);
+  const wire::OutgoingPage outgoing(page, token, listing);
   kv_range_result result{};
   result.status = KV_OK;
   result.kv_range_result_u.ok = outgoing.wire();

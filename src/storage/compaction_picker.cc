@@ -19,6 +19,12 @@ bool overlaps_any(const TableFile& table, TableFiles others) {
   });
 }
 
+// After a start, RocksDB has counted the records of only some tables.
+bool may_have_tombstones(const TableFile& table, const kv::Range& range) {
+  return (table.deletes > 0 || table.records == 0) && table.first < range.end &&
+         table.last >= range.first;
+}
+
 // The bytes that a merge of these tables into the next level reads. It writes no more.
 std::uint64_t bytes_of_merge(const FileLayout& files, TableFiles upper) {
   std::string_view first = upper.front().first;
@@ -60,7 +66,7 @@ struct TablesOfValues {
 }  // namespace
 
 std::optional<Compaction> pick_merge(const FileLayout& files, std::uint64_t sequence,
-                                     std::uint64_t room) {
+                                     std::uint64_t room, const kv::Range* littered) {
   const TableFiles tables = files.tables;
   const auto of_level_0 =
       static_cast<std::size_t>(std::ranges::count(tables, 0, &TableFile::level));
@@ -72,6 +78,7 @@ std::optional<Compaction> pick_merge(const FileLayout& files, std::uint64_t sequ
       continue;
     if (table.level != 0 && table.level == tables.back().level) break;
     if (table.first_sequence > sequence) continue;
+    if (littered != nullptr && !may_have_tombstones(table, *littered)) continue;
     if (table.deletes == 0 && !overlaps_any(table, tables.subspan(i + 1))) continue;
     // A table of level 0 cannot pass the older ones there.
     const TableFiles upper = tables.subspan(i, table.level == 0 ? of_level_0 - i : 1);

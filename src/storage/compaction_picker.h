@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "kv/range.h"
 #include "storage/file_layout.h"
 
 namespace rkv::storage {
@@ -20,9 +21,10 @@ struct Compaction {
 };
 
 // Merges a table into the next level, if it has records up to `sequence` that may shadow others.
-// The table with the most deletes goes first. Nothing if no such merge fits.
+// The table with the most deletes goes first. Nothing if no such merge fits. With `littered`, only
+// tables count that may have tombstones among these keys of the database.
 std::optional<Compaction> pick_merge(const FileLayout& files, std::uint64_t sequence,
-                                     std::uint64_t room);
+                                     std::uint64_t room, const kv::Range* littered = nullptr);
 
 // The tables that may have shadowed records. The lowest level comes first, and there the oldest.
 std::vector<TableFile> shadowed_tables(const FileLayout& files);

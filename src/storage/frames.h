@@ -12,8 +12,8 @@
 
 namespace rkv::storage {
 
-// The names of the files of the history, and their frames, which are compressed bytes with a
-// checksum. FORMAT.txt describes both.
+// The names of the files of the history and the counts, and their frames, which are compressed
+// bytes with a checksum. FORMAT.txt describes both.
 
 // A file that is named after its first position.
 struct NumberedFile {

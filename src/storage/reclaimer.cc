@@ -21,6 +21,7 @@ constexpr std::uint64_t kWritesPerGainWhenFull = 32;
 constexpr std::uint64_t kPartLeftByPass = 16;
 constexpr int kPauseAfterStep = 3;  // times the time of a step in the background
 constexpr std::chrono::milliseconds kReclaimPauseMin{10};
+constexpr std::chrono::seconds kRestAfterDeletes{2};
 
 // A start does not know what was deleted before it. Each delete in the tables probably shadows a
 // record of the mean size. RocksDB has counted the records of only some tables by then.
@@ -64,11 +65,21 @@ void Reclaimer::step(std::uint64_t state_bytes) {
     has_shrunk_ = has_shrunk_ || deleted_bytes_ >= thresholds().reclaimed_bytes_min;
     idle_at_bytes_ = 0;
   }
+  if (state_bytes != state_bytes_) {
+    const bool shrinks = state_bytes + thresholds().reclaimed_bytes_min <= state_bytes_;
+    shrinks_until_ = shrinks ? Clock::now() + kRestAfterDeletes : Clock::time_point();
+  }
   state_bytes_ = state_bytes;
   if (Clock::now() < next_step_.load()) return;
   next_step_ = Clock::now() + kInterval;
   space_.fix_copied_share(std::nullopt);
   space_.is_nearly_full() ? step_in_turn() : step_in_background();
+}
+
+void Reclaimer::clear_tombstones(kv::Range littered) {
+  if (littered_.size() == kLitteredMax) return;
+  littered_.emplace_back(std::move(littered), database_.GetLatestSequenceNumber());
+  idle_at_bytes_ = 0;
 }
 
 // The flush frees the write-ahead log, so it may use a part of the floor meanwhile. False: it has
@@ -98,16 +109,17 @@ void Reclaimer::step_in_turn() {
   next_step_ = Clock::now() + kInterval;
 }
 
-// A step leaves half of the room to the writes that go on meanwhile.
+// A step leaves half of the room to the writes that go on meanwhile. It waits for the end of a
+// large delete, because it would copy the keys that are deleted next.
 void Reclaimer::step_in_background() {
   const std::uint64_t file_bytes = space_.file_bytes();
-  if (file_bytes == idle_at_bytes_) return;
+  if (file_bytes == idle_at_bytes_ || Clock::now() < shrinks_until_) return;
   begin_pass_if_due(false);
   const bool has_pass = pass_ != nullptr;
   const std::uint64_t reserve = space_.reserve();
   std::optional<Compaction> next =
       pick((std::max(space_.free_bytes(), reserve) - reserve) / 2, false);
-  if (!has_pass && last_file_ == 0) idle_at_bytes_ = file_bytes;
+  if (!has_pass && last_file_ == 0 && littered_.empty()) idle_at_bytes_ = file_bytes;
   if (!next) return;
   space_.fix_copied_share(next->copied_share);
   space_.bound_compactions(database_);
@@ -172,7 +184,16 @@ std::optional<Compaction> Reclaimer::pick(std::uint64_t room, bool is_nearly_ful
   const FileLayout files = FileLayout::of(database_);
   std::optional<Compaction> next;
   if (pass_ != nullptr) next = pick_for_tables(files, room, is_nearly_full);
+  if (!next && !is_nearly_full) next = pick_for_readers(files, room);
   return next ? next : pick_for_values(files, room, is_nearly_full);
+}
+
+std::optional<Compaction> Reclaimer::pick_for_readers(const FileLayout& files, std::uint64_t room) {
+  for (; !littered_.empty(); littered_.pop_front()) {
+    const auto& [range, sequence] = littered_.front();
+    if (std::optional<Compaction> next = pick_merge(files, sequence, room, &range)) return next;
+  }
+  return std::nullopt;
 }
 
 // Ends the pass if it returns nothing.

@@ -3,8 +3,10 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "posix/task_thread.h"
 #include "storage/compaction_picker.h"
@@ -41,6 +43,9 @@ class Reclaimer {
   // the database has now.
   void step(std::uint64_t state_bytes);
   std::chrono::milliseconds pause() const;
+  // Later steps merge the tombstones among these keys of the database down the levels, until they
+  // are gone. Readers must pass them, so that pays also where it frees little space.
+  void clear_tombstones(kv::Range littered);
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -50,6 +55,7 @@ class Reclaimer {
   void step_in_background();
   void begin_pass_if_due(bool is_nearly_full);
   std::optional<Compaction> pick(std::uint64_t room, bool is_nearly_full);
+  std::optional<Compaction> pick_for_readers(const FileLayout& files, std::uint64_t room);
   std::uint64_t estimate_garbage(const FileLayout& files);
   std::optional<Compaction> pick_for_tables(const FileLayout& files, std::uint64_t room,
                                             bool is_nearly_full);
@@ -66,8 +72,12 @@ class Reclaimer {
   // excess is garbage. Compression can make it negative.
   std::optional<std::int64_t> least_excess_;
   std::uint64_t deleted_bytes_ = 0;  // the part of that garbage by which the state has shrunk
+  Clock::time_point shrinks_until_;  // a large delete is probably under way before this
   std::unique_ptr<ReclaimPass> pass_;
   std::uint64_t garbage_before_pass_ = 0;
+
+  static constexpr std::size_t kLitteredMax = 16;             // further ranges are left to RocksDB
+  std::deque<std::pair<kv::Range, std::uint64_t>> littered_;  // with RocksDB's sequence number then
 
   bool has_shrunk_ = true;       // since large values were last copied
   std::uint64_t last_file_ = 0;  // large values are being copied up to this file; 0: they are not

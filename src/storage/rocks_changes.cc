@@ -191,6 +191,7 @@ void RocksChanges::append(RocksChanges&& later) {
   if (later.marks_) marks_ = later.marks_;
   summary_ = later.summary_;
   add_times(later.times_);
+  add_counts(later.counts_);
   std::ranges::move(later.records_, std::back_inserter(records_));
   std::ranges::move(later.notes_, std::back_inserter(notes_));
   size_ += later.size_;

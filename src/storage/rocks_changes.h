@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "kv/key_counts.h"
 #include "kv/records.h"
 #include "kv/revision_times.h"
 #include "kv/store.h"
@@ -28,6 +29,9 @@ class RocksChanges {
   void add_times(const kv::TimeSpans& times) {
     times_.insert(times_.end(), times.begin(), times.end());
   }
+  void add_counts(const kv::CountChanges& counts) {
+    counts_.insert(counts_.end(), counts.begin(), counts.end());
+  }
   // Adds a record of FORMAT.txt without content, or removes it.
   void add_note(std::string key, bool is_there);
   // Copies a reply's change, which belongs to the position added last. `is_new`: the change adds a
@@ -43,6 +47,7 @@ class RocksChanges {
   void append(RocksChanges&& later);
   const kv::RecordSlices& records() const { return records_; }
   const kv::TimeSpans& times() const { return times_; }
+  const kv::CountChanges& counts() const { return counts_; }
   const kv::Summary& summary() const { return summary_; }
   const std::optional<kv::StateMarks>& marks() const { return marks_; }
   // In the order of adding.
@@ -83,6 +88,7 @@ class RocksChanges {
 
   kv::RecordSlices records_;
   kv::TimeSpans times_;
+  kv::CountChanges counts_;
   kv::Summary summary_;
   std::vector<std::pair<std::string, bool>> notes_;
   // The changes of replies in the order of adding. No change spans two buffers.

@@ -208,6 +208,8 @@ bool RocksDatabase::is_stalled() const {
 std::chrono::milliseconds RocksDatabase::make_room(std::uint64_t state_bytes) {
   if (is_nearly_full()) snapshots_->drop_all();
   if (!reclaimer_) return Reclaimer::kInterval;
+  if (auto littered = snapshots_->take_littered())
+    reclaimer_->clear_tombstones(std::move(*littered));
   reclaimer_->step(state_bytes);
   return reclaimer_->pause();
 }
@@ -253,35 +255,43 @@ Result<std::optional<kv::Entry>> RocksDatabase::read_entry(std::string_view key)
   return std::optional(kv::copy_of(entry.value()));
 }
 
-// Gives `take` the records of one kind, with their keys after the prefix.
-Status RocksDatabase::load_records(
-    char prefix, FunctionRef<Status(std::string_view key, std::string_view record)> take) {
-  const rocksdb::Slice first(&prefix, 1);
-  const std::unique_ptr<rocksdb::Iterator> records(db_->NewIterator(scan_options()));
-  for (records->Seek(first); records->Valid() && records->key().starts_with(first);
-       records->Next()) {
-    Status status = take(records->key().ToStringView().substr(1), records->value().ToStringView());
+// `range` is of the keys of the database.
+Status RocksDatabase::visit_range(const kv::Range& range, TakeRecord take) {
+  if (range.is_empty()) return {};
+  const rocksdb::Slice end(range.end);
+  rocksdb::ReadOptions options = scan_options();
+  if (!end.empty()) options.iterate_upper_bound = &end;
+  const std::unique_ptr<rocksdb::Iterator> records(db_->NewIterator(options));
+  for (records->Seek(range.first); records->Valid(); records->Next()) {
+    Status status = take(records->key().ToStringView(), records->value().ToStringView());
     if (!status.ok()) return status;
   }
   return records->status().ok() ? Status() : failure("cannot read", records->status());
 }
 
-// Looks at the first record of each kind.
+// Gives `take` the records of one kind, with their keys after the prefix.
+Status RocksDatabase::load_records(char prefix, TakeRecord take) {
+  return visit_range(kv::Range::of_prefix({&prefix, 1}),
+                     [take](std::string_view key, std::string_view record) {
+                       return take(key.substr(1), record);
+                     });
+}
+
+// Looks only between the known kinds. Their first records may lie behind millions of tombstones.
 Status RocksDatabase::check_kinds() {
   constexpr std::array kKinds = {kEntryPrefix, kLeasePrefix, kMetadataPrefix, kLeaseKeyPrefix,
                                  kReplyPrefix};
-  const std::unique_ptr<rocksdb::Iterator> records(db_->NewIterator(scan_options()));
-  for (records->SeekToFirst(); records->Valid();) {
-    const std::string_view key = records->key().ToStringView();
-    if (key == kLargeLevelKey) {
-      records->Next();
-    } else if (!key.empty() && std::ranges::count(kKinds, key.front()) == 1) {
-      records->Seek(std::string(1, static_cast<char>(key.front() + 1)));
-    } else {
-      return failure("a record of an unknown kind", printable(key));
-    }
+  static_assert(std::ranges::is_sorted(kKinds));
+  const auto refuse = [this](std::string_view key, std::string_view /*record*/) {
+    return key == kLargeLevelKey ? Status()
+                                 : failure("a record of an unknown kind", printable(key));
+  };
+  std::string first;
+  for (const char kind : kKinds) {
+    if (Status status = visit_range({first, {kind}}, refuse); !status.ok()) return status;
+    first = {static_cast<char>(kind + 1)};
   }
-  return records->status().ok() ? Status() : failure("cannot read", records->status());
+  return visit_range({first, {}}, refuse);
 }
 
 // 0 if there is no metadata of that name.
@@ -345,14 +355,12 @@ Status RocksDatabase::put_metadata(std::string_view name, std::string_view value
 
 Result<RocksDatabase::OwnMetadata> RocksDatabase::own_metadata() {
   OwnMetadata values;
-  const rocksdb::Slice prefix(&kMetadataPrefix, 1);
-  const std::unique_ptr<rocksdb::Iterator> records(db_->NewIterator(scan_options()));
-  for (records->Seek(prefix); records->Valid() && records->key().starts_with(prefix);
-       records->Next()) {
-    const std::string name(records->key().ToStringView().substr(1));
-    if (!is_of_state(name)) values[name] = records->value().ToStringView();
-  }
-  if (!records->status().ok()) return failure("cannot read", records->status());
+  const Status status =
+      load_records(kMetadataPrefix, [&values](std::string_view name, std::string_view record) {
+        if (!is_of_state(name)) values.emplace(name, record);
+        return Status();
+      });
+  if (!status.ok()) return status;
   return values;
 }
 

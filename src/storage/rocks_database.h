@@ -129,14 +129,15 @@ class RocksDatabase {
 
  private:
   class Listener;
+  using TakeRecord = FunctionRef<Status(std::string_view key, std::string_view record)>;
 
   RocksDatabase(const Options& options, rocksdb::Env* env, std::shared_ptr<Listener> listener);
   std::string place_of(std::string_view what) const;
   Status failure(std::string_view what, const rocksdb::Status& status) const;
   Status failure(std::string_view what, const std::string& reason) const;
   Status load_head(Content& content, std::optional<kv::Summary>& summary);
-  Status load_records(char prefix,
-                      FunctionRef<Status(std::string_view key, std::string_view record)> take);
+  Status visit_range(const kv::Range& range, TakeRecord take);
+  Status load_records(char prefix, TakeRecord take);
   Status load_entry(std::string_view key, std::string_view record, std::size_t bytes_max,
                     Content& content) const;
   Status load_leased_key(std::string_view key, Content& content) const;

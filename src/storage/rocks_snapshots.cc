@@ -1,6 +1,7 @@
 #include "storage/rocks_snapshots.h"
 
 #include <rocksdb/db.h>
+#include <rocksdb/perf_context.h>
 #include <rocksdb/snapshot.h>
 
 #include <string>
@@ -8,6 +9,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/thresholds.h"
 #include "storage/format.h"
 #include "storage/rocks_failure.h"
 
@@ -38,7 +40,9 @@ Status unreadable(const rocksdb::Status& status) { return failure_of("cannot rea
 class RocksCursor final : public kv::EntryCursor {
  public:
   RocksCursor(rocksdb::DB& database, rocksdb::ReadOptions options)
-      : database_(database), options_(std::move(options)) {}
+      : database_(database), options_(std::move(options)) {
+    rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
+  }
 
   void seek(const kv::Range& range, bool reverse) override {
     records_.reset();
@@ -48,6 +52,7 @@ class RocksCursor final : public kv::EntryCursor {
     records_.reset(database_.NewIterator(options_));
     reverse_ = reverse;
     has_begun_ = false;
+    passed_at_seek_ = passed_;
   }
 
   const kv::EntryInRange* next() override {
@@ -57,6 +62,7 @@ class RocksCursor final : public kv::EntryCursor {
     } else {
       reverse_ ? records_->SeekToLast() : records_->SeekToFirst();
     }
+    if (passed_ - passed_at_seek_ >= thresholds().merged_tombstones) note_littered();
     if (!records_->Valid()) {
       if (!records_->status().ok()) failure_ = unreadable(records_->status());
       return nullptr;
@@ -67,9 +73,17 @@ class RocksCursor final : public kv::EntryCursor {
     failure_ = bad_record("key " + printable(key), entry.status());
     return nullptr;
   }
+  std::size_t take_tombstones() override { return passed_ - std::exchange(taken_, passed_); }
   const Status& status() const { return failure_; }
+  const std::optional<kv::Range>& littered() const { return littered_; }
 
  private:
+  void note_littered() {
+    kv::Range& range = littered_.emplace(kv::Range{options_.iterate_lower_bound->ToString(),
+                                                   options_.iterate_upper_bound->ToString()});
+    if (records_->Valid()) (reverse_ ? range.first : range.end) = records_->key().ToString();
+  }
+
   rocksdb::DB& database_;
   rocksdb::ReadOptions options_;
   std::optional<Bounds> bounds_;
@@ -78,6 +92,11 @@ class RocksCursor final : public kv::EntryCursor {
   bool has_begun_ = false;
   kv::EntryInRange entry_;
   Status failure_;
+  // The tombstones that this thread has ever passed.
+  const std::uint64_t& passed_ = rocksdb::get_perf_context()->internal_delete_skipped_count;
+  std::uint64_t passed_at_seek_ = passed_;
+  std::uint64_t taken_ = passed_;
+  std::optional<kv::Range> littered_;
 };
 
 }  // namespace
@@ -112,9 +131,9 @@ RocksSnapshots::Snapshot RocksSnapshots::find(Position at) const {
 
 // The writer keeps a state before it writes beyond it. So the present state is taken first.
 Result<std::optional<kv::ScanPage>> RocksSnapshots::read_page(const kv::PageRequest& request,
-                                                              kv::SavedHistory& history) const {
+                                                              kv::SavedHistory& history) {
   rocksdb::ManagedSnapshot present(&database_);
-  const Snapshot kept = find(request.wanted);
+  const Snapshot kept = find(request.listed());
   rocksdb::ReadOptions options;
   options.snapshot = (kept != nullptr ? *kept : present).snapshot();
   options.fill_cache = false;
@@ -125,7 +144,14 @@ Result<std::optional<kv::ScanPage>> RocksSnapshots::read_page(const kv::PageRequ
   std::optional<kv::ScanPage> page =
       kv::read_page(request, decode_number(position).value_or(0), cursor, history);
   if (!cursor.status().ok()) return cursor.status();
+  const std::lock_guard lock(mutex_);
+  if (cursor.littered()) littered_ = cursor.littered();
   return page;
+}
+
+std::optional<kv::Range> RocksSnapshots::take_littered() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(littered_, std::nullopt);
 }
 
 }  // namespace rkv::storage

@@ -28,10 +28,12 @@ class RocksSnapshots {
   void drop(Position at);
   void drop_all();
 
-  // kv::read_page() with the state that is kept for the wanted position, or else with the present
+  // kv::read_page() with the state that is kept for the listed position, or else with the present
   // one. Blocks on the disk.
   Result<std::optional<kv::ScanPage>> read_page(const kv::PageRequest& request,
-                                                kv::SavedHistory& history) const;
+                                                kv::SavedHistory& history);
+  // The keys of the database among which a page has last passed very many tombstones, once.
+  std::optional<kv::Range> take_littered();
 
  private:
   // A state that is dropped while it is read goes when the page is complete.
@@ -40,7 +42,9 @@ class RocksSnapshots {
 
   rocksdb::DB& database_;
   mutable std::mutex mutex_;
-  std::map<Position, Snapshot> snapshots_;  // under mutex_
+  // Under mutex_:
+  std::map<Position, Snapshot> snapshots_;
+  std::optional<kv::Range> littered_;
 };
 
 }  // namespace rkv::storage

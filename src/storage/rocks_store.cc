@@ -49,7 +49,8 @@ RocksStore::RocksStore(const Options& options, std::unique_ptr<RocksDatabase> da
       database_(std::move(database)),
       history_folder_(options.directory, "history"),
       history_(history_folder_, {options.limits.history_disk_bytes, options.limits.history_age,
-                                 seconds_since_1970, options.warn}) {
+                                 seconds_since_1970, options.warn}),
+      count_folder_(options.directory, "counts") {
   const auto written = [this](Position at) { post([this, at] { finish_write(at); }); };
   const auto passed = [this](Position at, bool /*is_kept*/) {
     post([this, at] {
@@ -58,7 +59,7 @@ RocksStore::RocksStore(const Options& options, std::unique_ptr<RocksDatabase> da
   };
   const auto cut = [this] { post([this] { cut_history(history_from(durable())); }); };
   writer_ = std::make_unique<RocksWriter>(
-      *database_, history_, summary(), coordination().marks().compacted,
+      *database_, history_, count_files_, summary(), coordination().marks().compacted,
       RocksWriter::Callbacks{written, passed, options.fatal, options.synced, cut});
   const auto fail = [this](const Status& failure) { writer_->fail(failure); };
   hasher_ = std::make_unique<RocksHasher>(
@@ -104,6 +105,11 @@ void RocksStore::put_metadata(std::string name, std::string value, std::function
         }
         post(done);
       });
+}
+
+// A store that evicts nothing counts its keys in memory at each start.
+void RocksStore::keep_counts(const ClusterId& cluster) {
+  if (evicts()) adopt_counts(count_files_.open(cluster, applied()));
 }
 
 Position RocksStore::open_history(bool is_wanted, kv::TimeSpan& last) {
@@ -160,6 +166,7 @@ void RocksStore::close_part() {
   if (unfrozen_.empty()) return;
   unfrozen_.last().add(take_records(), summary());
   unfrozen_.last().add_times(take_times(applied()));
+  unfrozen_.last().add_counts(take_counts());
 }
 
 void RocksStore::note_all_leased_keys() {

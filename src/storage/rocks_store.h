@@ -15,6 +15,7 @@
 #include "kv/cached_store.h"
 #include "posix/task_thread.h"
 #include "storage/change_parts.h"
+#include "storage/count_files.h"
 #include "storage/history_files.h"
 #include "storage/posix_folder.h"
 #include "storage/rocks_database.h"
@@ -30,11 +31,11 @@ namespace rkv::storage {
 class RocksHasher;
 class RocksWriter;
 
-// A store on disk. RocksDB has the whole state, in the format of FORMAT.txt, and HistoryFiles has
-// the history. Each write has only the last change of each key and the position that they lead to,
-// and is atomic. The store's own threads read, write and hash. All its functions are called on one
-// thread, the loop's. Changes that are applied but not yet written are in memory twice, with every
-// change of a key; the caller must limit them.
+// A store on disk. RocksDB has the whole state, in the format of FORMAT.txt. The history and the
+// counts have files of their own. Each write has only the last change of each key and the position
+// that they lead to, and is atomic. The store's own threads read, write and hash. All its functions
+// are called on one thread, the loop's. Changes that are applied but not yet written are in memory
+// twice, with every change of a key; the caller must limit them.
 class RocksStore final : public kv::CachedStore {
  public:
   struct Options {
@@ -76,6 +77,10 @@ class RocksStore final : public kv::CachedStore {
   // The same while the loop runs. `done` runs on the loop's thread, once the value is durable.
   // Values of one name become durable in the order of the calls.
   void put_metadata(std::string name, std::string value, std::function<void()> done);
+
+  // Reads the counts of the state, and from now on saves them with it. Without this, each start
+  // builds them anew. Call it once, before the first write: it blocks on the disk.
+  void keep_counts(const ClusterId& cluster);
 
   // Also true if the disk has room for no more deletes, and some are not written yet.
   bool wants_write() const override;
@@ -140,6 +145,8 @@ class RocksStore final : public kv::CachedStore {
   const std::unique_ptr<RocksDatabase> database_;
   PosixFolder history_folder_;
   HistoryFiles history_;
+  PosixFolder count_folder_;
+  CountFiles count_files_{count_folder_};
   std::unique_ptr<RocksWriter> writer_;
   std::unique_ptr<RocksHasher> hasher_;
   std::unique_ptr<RocksReader> reader_;

@@ -7,10 +7,11 @@
 
 namespace rkv::storage {
 
-RocksWriter::RocksWriter(RocksDatabase& database, HistoryFiles& history, const kv::Summary& summary,
-                         Position compacted, Callbacks callbacks)
+RocksWriter::RocksWriter(RocksDatabase& database, HistoryFiles& history, CountFiles& counts,
+                         const kv::Summary& summary, Position compacted, Callbacks callbacks)
     : database_(database),
       history_(history),
+      counts_(counts),
       callbacks_(std::move(callbacks)),
       summary_(summary),
       compacted_(compacted),
@@ -88,12 +89,13 @@ void RocksWriter::wait_for_merges() {
   }
 }
 
-// The history comes first: a start cuts it back to the position of the state.
+// The history and the counts come first: a start cuts them back to the position of the state.
 Status RocksWriter::save(RocksChanges changes) {
   const auto begun = std::chrono::steady_clock::now();
   const auto read_entry = [this](std::string_view key) { return database_.read_entry(key); };
   history_.append({changes.position(), changes.records(), changes.times(), read_entry},
                   free_for_history());
+  counts_.append(changes.position(), changes.counts());
   summary_ = changes.summary();
   if (changes.marks()) compacted_ = changes.marks()->compacted;
   Status written = database_.write(std::move(changes));

@@ -12,6 +12,7 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "storage/change_parts.h"
+#include "storage/count_files.h"
 #include "storage/history_files.h"
 #include "storage/rocks_changes.h"
 #include "storage/rocks_database.h"
@@ -37,10 +38,10 @@ class RocksWriter {
     // The history has lost its beginning between two writes. May be empty.
     std::function<void()> history_cut = {};
   };
-  // `database` and `history` must outlive the writer. The callbacks run on the writer's thread.
-  // `summary` and `compacted` are of the state that the database has now.
-  RocksWriter(RocksDatabase& database, HistoryFiles& history, const kv::Summary& summary,
-              Position compacted, Callbacks callbacks);
+  // `database`, `history` and `counts` must outlive the writer. The callbacks run on the writer's
+  // thread. `summary` and `compacted` are of the state that the database has now.
+  RocksWriter(RocksDatabase& database, HistoryFiles& history, CountFiles& counts,
+              const kv::Summary& summary, Position compacted, Callbacks callbacks);
   // Waits until all changes are written, unless there was a failure or no room.
   ~RocksWriter();
   RocksWriter(const RocksWriter&) = delete;
@@ -69,6 +70,7 @@ class RocksWriter {
 
   RocksDatabase& database_;
   HistoryFiles& history_;
+  CountFiles& counts_;
   const Callbacks callbacks_;
   // As of the last write; for the writer's thread.
   kv::Summary summary_;

@@ -23,7 +23,10 @@ static_assert(static_cast<int>(RangeWhat::kEntries) == KV_RANGE_ENTRIES);
 static_assert(static_cast<int>(RangeWhat::kKeys) == KV_RANGE_KEYS);
 static_assert(static_cast<int>(RangeWhat::kCount) == KV_RANGE_COUNT);
 
-constexpr u_int kRangeAtRevision = 2;  // a case of kv_range_extension
+// Cases of kv_range_extension.
+constexpr u_int kRangeAtRevision = 2;
+constexpr u_int kRangeCountAll = 3;
+
 constexpr std::uint32_t kTokenVersion = 2;
 // Two checksums, the version, the replica, two numbers, the listing, a key with its length and
 // padding.
@@ -117,6 +120,20 @@ std::size_t limit_of(u_int wanted, std::size_t max) {
   return wanted == 0 ? max : std::min<std::size_t>(wanted, max);
 }
 
+Status read_extension(const kv_range_extension& extension, Scan& scan) {
+  if (extension.revision == kRangeAtRevision) {
+    scan.as_of = extension.kv_range_extension_u.at;
+    if (scan.as_of == 0) return Status::invalid("there is no revision 0");
+  } else if (extension.revision == kRangeCountAll) {
+    scan.as_of = extension.kv_range_extension_u.count_at;
+    scan.counts_all = true;
+    if (scan.what != RangeWhat::kCount || scan.reverse) {
+      return Status::invalid("the count of a whole range needs KV_RANGE_COUNT without reverse");
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<Listing> listing_from_wire(const kv_range_args& args, const Cluster& cluster,
@@ -134,10 +151,7 @@ Result<Listing> listing_from_wire(const kv_range_args& args, const Cluster& clus
   scan.size_max = limit_of(args.size_max, kPageSizeMax);
   const std::uint32_t arguments =
       checksum_of(scan.first, scan.end, scan.reverse, scan.what, cluster);
-  if (args.extension.revision == kRangeAtRevision) {
-    scan.as_of = args.extension.kv_range_extension_u.at;
-    if (scan.as_of == 0) return Status::invalid("there is no revision 0");
-  }
+  if (Status status = read_extension(args.extension, scan); !status.ok()) return status;
   const auto listing_of = [&](Scan of_page) {
     return Listing{std::move(of_page), arguments, args.one_page != FALSE,
                    args.extension.revision != 0};
@@ -183,16 +197,19 @@ std::string token_behind(const Listing& listing, const kv::ScanPage& page, const
   return encode(token);
 }
 
-OutgoingPage::OutgoingPage(const kv::ScanPage& page, std::string_view token, bool wants_leases) {
+OutgoingPage::OutgoingPage(const kv::ScanPage& page, std::string_view token,
+                           const Listing& listing) {
   entries_.reserve(page.entries.size());
   for (const kv::ScannedEntry& each : page.entries) {
     entries_.push_back({key_to_wire(each.key),
                         {value_to_wire(each.value), each.version, {each.created, each.modified}}});
-    if (!wants_leases || each.lease == 0) continue;
+    if (!listing.wants_leases || each.lease == 0) continue;
     leases_.resize(page.entries.size());
     leases_[entries_.size() - 1] = each.lease;
   }
-  if (page.present != 0 || !leases_.empty()) {
+  if (listing.scan.counts_all) {
+    wire_.extension = {2, {.counted = {page.present, page.bytes}}};
+  } else if (page.present != 0 || !leases_.empty()) {
     wire_.extension.revision = 1;
     wire_.extension.kv_range_ok_extension_u.more = {
         std::max(page.present, page.position),

@@ -54,7 +54,7 @@ std::string token_behind(const Listing& listing, const kv::ScanPage& page, const
 // two must outlive the object.
 class OutgoingPage {
  public:
-  OutgoingPage(const kv::ScanPage& page, std::string_view token, bool wants_leases = false);
+  OutgoingPage(const kv::ScanPage& page, std::string_view token, const Listing& listing = {});
   OutgoingPage(const OutgoingPage&) = delete;
   OutgoingPage& operator=(const OutgoingPage&) = delete;
   const kv_range_ok& wire() const { return wire_; }

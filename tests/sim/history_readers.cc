@@ -187,8 +187,9 @@ void HistoryReaders::begin_listing() {
     kv::Scan scan;
     scan.first = std::move(range.first);
     scan.end = std::move(range.end);
-    scan.reverse = draw_chance(random_, 0.5);
-    scan.what = static_cast<kv::RangeWhat>(draw_chance(random_, 0.7) ? 0 : random_.below(3));
+    scan.what = static_cast<kv::RangeWhat>(draw_chance(random_, 0.4) ? 0 : random_.below(3));
+    scan.counts_all = scan.what == kv::RangeWhat::kCount && draw_chance(random_, 0.8);
+    scan.reverse = !scan.counts_all && draw_chance(random_, 0.5);
     if (draw_chance(random_, 0.5)) scan.entries_max = draw_between(random_, 1, 8);
     if (draw_chance(random_, 0.3)) scan.size_max = draw_between(random_, 1, 200);
     scan.as_of = draw_revision();

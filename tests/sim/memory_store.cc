@@ -22,6 +22,7 @@ MemoryStore::MemoryStore(const std::shared_ptr<SavedState>& disk, const Memory& 
       replies_(disk->replies),
       history_(disk->history,
                {disk->history_bytes_max, std::chrono::hours(1), [this] { return clock_s(); }, {}}) {
+  if (evicts()) adopt_counts(count_files_.open({}, applied()));
 }
 
 CachedStore::Content MemoryStore::content_of(const SavedState& disk, const Memory& memory) {
@@ -46,7 +47,7 @@ void MemoryStore::apply(Position position, std::vector<Change> changes, OtherCha
   RKV_CHECK(position == applied() + 1, "changes are applied in the order of their positions");
   change(replies_, others.replies);
   apply_in_memory(position, changes, others);
-  unwritten_.push_back({position, std::move(others), take_records()});
+  unwritten_.push_back({position, std::move(others), take_records(), take_counts()});
 }
 
 void MemoryStore::visit_replies(ReplyVisitor visitor) const {
@@ -80,20 +81,24 @@ void MemoryStore::write_files(Position position) {
   if (position <= in_files_) return;
   in_files_ = position;
   RecordSlices records;
+  CountChanges counts;
   for (const Unwritten& each : unwritten_) {
     if (each.position > position) break;
     records.insert(records.end(), each.records.begin(), each.records.end());
+    counts.insert(counts.end(), each.counts.begin(), each.counts.end());
   }
   const auto read_entry = [this](std::string_view key) {
     return Result<std::optional<Entry>>(saved_entry(key));
   };
   history_.append({position, records, take_times(position), read_entry}, 0);
+  count_files_.append(position, counts);
 }
 
 void MemoryStore::write_to_disk(Position position) {
   if (position <= disk_->position) return;
   write_files(position);
   disk_->history.settle();
+  disk_->counts.settle();
   for (; disk_->position < position; unwritten_.pop_front()) {
     if (is_pinned(disk_->position)) kept_[disk_->position] = disk_->entries;
     write_changes(unwritten_.front(), *disk_);
@@ -130,10 +135,10 @@ void MemoryStore::read_entry(const std::string& key,
 void MemoryStore::read_page(PageRequest request,
                             std::function<void(std::optional<ScanPage>)> done) {
   later([this, request = std::move(request), done = std::move(done)] {
-    const auto kept = kept_.find(request.wanted);
+    const auto kept = kept_.find(request.listed());
     SortedCursor cursor(kept == kept_.end() ? disk_->entries : kept->second,
                         [](const auto& row) { return view_of(row.first, row.second); });
-    const Position base = kept == kept_.end() ? disk_->position : request.wanted;
+    const Position base = kept == kept_.end() ? disk_->position : request.listed();
     later([done, page = kv::read_page(request, base, cursor, history_)] { done(page); });
   });
 }

@@ -12,6 +12,7 @@
 
 #include "kv/cached_store.h"
 #include "sim/memory_folder.h"
+#include "storage/count_files.h"
 #include "storage/history_files.h"
 
 namespace rkv::kv {
@@ -28,6 +29,7 @@ struct SavedState {
   std::uint64_t epoch = 0;
   MembersAt members;
   sim::MemoryFolder history;
+  sim::MemoryFolder counts;
   std::uint64_t history_bytes_max = 0;  // of the next start; 0: saves write no history
 };
 
@@ -66,6 +68,7 @@ class MemoryStore : public CachedStore {
     Position position = 0;
     OtherChanges others;
     RecordSlices records = {};
+    CountChanges counts = {};
   };
   static Content content_of(const SavedState& disk, const Memory& memory);
   static void write_changes(const Unwritten& changes, SavedState& disk);
@@ -87,6 +90,7 @@ class MemoryStore : public CachedStore {
   Position frozen_ = durable();
   Position in_files_ = durable();
   storage::HistoryFiles history_;
+  storage::CountFiles count_files_{disk_->counts};
 };
 
 }  // namespace rkv::kv

@@ -257,7 +257,11 @@ std::string flaw_of(const kv::ScanPage& page, const kv::Scan& scan, const KeySta
   }
   if (scan.reverse) std::reverse(range.begin(), range.end());
   if (page.count > range.size()) return "has keys that were not there";
-  if (page.count > scan.entries_max) return "has more keys than were asked for";
+  if (page.count > scan.entries_max && !scan.counts_all) return "has more keys than were asked for";
+  std::uint64_t bytes = 0;
+  for (std::size_t i = 0; i < page.count; ++i) {
+    bytes += range[i].first.size() + range[i].second.value.size();
+  }
   if (!page.more && page.count < range.size()) return "says that nothing follows";
   const bool counts = scan.what == kv::RangeWhat::kCount;
   if (page.entries.size() != (counts ? 0 : page.count)) return "has other keys than it counts";
@@ -281,7 +285,7 @@ std::string flaw_of(const kv::ScanPage& page, const kv::Scan& scan, const KeySta
       return "has something else under " + range[i].first + " than was there";
     }
   }
-  return {};
+  return page.bytes == bytes ? "" : "counts other bytes than were there";
 }
 
 }  // namespace rkv::sim

@@ -18,11 +18,13 @@ kv::CachedStore::Memory draw_memory(Random& random, bool may_evict) {
 SharedState StateImage::copy() const {
   const auto state = std::make_shared<kv::SavedState>(*state_);
   state->history = {};
+  state->counts = {};
   return state;
 }
 
 const std::shared_ptr<kv::SavedState>& StateImage::power_on() {
   state_->history.cut_power(random_);
+  state_->counts.cut_power(random_);
   const double which = draw_unit(random_);
   state_->history_bytes_max = which < 0.2   ? 0
                               : which < 0.6 ? draw_between(random_, 500, 50'000)

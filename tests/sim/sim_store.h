@@ -28,7 +28,7 @@ class StateImage final : public EventHandler {
   // The position that a crash now would leave.
   Position position() const { return state_->position; }
   const MembersAt& members() const { return state_->members; }
-  // A copy of the state on disk, without its history.
+  // A copy of the state on disk, without its history and its counts.
   SharedState copy() const;
   // Replaces the state by such a copy, or by an empty state (null). No process may run.
   void replace(const SharedState& copy) {

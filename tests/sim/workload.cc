@@ -222,6 +222,7 @@ void Workload::make_listing(Request& request, Random& random) const {
   scan.what = static_cast<kv::RangeWhat>(random.below(3));
   scan.entries_max = draw_between(random, 1, 5);
   if (draw_chance(random, 0.3)) scan.size_max = draw_between(random, 1, 100);
+  scan.counts_all = scan.what == kv::RangeWhat::kCount && !scan.reverse && draw_chance(random, 0.8);
   request.is_recorded = false;
 }
 

@@ -183,7 +183,7 @@ class RangeRead final : public ListQueue::List, public std::enable_shared_from_t
 
   void count_rest() {
     query_.what = client::RangeWhat::kCount;
-    query_.reverse = false;  // a replica counts faster forward
+    query_.reverse = false;  // see RangeQuery::counts_all()
     if (!known_count_) return go_on();
     reply_.set_count(*known_count_);
     finish();

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/thresholds.h"
 #include "sim/memory_store.h"
 
 namespace rkv::kv {
@@ -39,6 +40,8 @@ class CachedStoreTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(CachedStoreTest);
   CPPUNIT_TEST(events_and_states_are_those_of_the_model);
   CPPUNIT_TEST(a_cache_of_any_size_and_a_history_on_disk_give_the_same_answers);
+  CPPUNIT_TEST(counts_are_exact_while_they_are_built_and_after_a_restart);
+  CPPUNIT_TEST(the_load_of_a_write_waits_for_no_long_read);
   CPPUNIT_TEST(a_late_read_brings_no_key_back);
   CPPUNIT_TEST(a_load_brings_the_values_that_fit_at_its_end);
   CPPUNIT_TEST(the_scan_of_a_write_waits_for_no_other_page);
@@ -74,6 +77,41 @@ class CachedStoreTest : public CppUnit::TestFixture {
       CPPUNIT_ASSERT(round == 0 || store_->coordination().oldest() + 20 < store_->applied());
       for (int i = 0; i < 100; ++i) change_and_read();
     }
+  }
+
+  void counts_are_exact_while_they_are_built_and_after_a_restart() {
+    const ScaledThresholds small(16'384);
+    disk_->history_bytes_max = 1'000'000;
+    for (int round = 0; round < 40; ++round) {
+      store_->write();
+      if (round % 3 == 0) disk_->counts = {};
+      restart({.bytes_max = round % 2 == 0 ? 0 : SIZE_MAX, .evicts = true});
+      store_->keep_history(2048);
+      store_->warm_up();
+      for (int i = 0; i < 50; ++i) {
+        apply(random_changes());
+        if (random_() % 8 == 0) store_->write();
+        const Position back = random_() % std::min<Position>(store_->applied(), 40);
+        expect_count(store_->applied() - back, random_range());
+      }
+      run_until([this] { return store_->steps() == 0; });
+      CPPUNIT_ASSERT_EQUAL(1, expect_count(store_->applied(), {"a", "z"}));
+    }
+  }
+
+  void the_load_of_a_write_waits_for_no_long_read() {
+    const std::string value(thresholds().short_read_bytes, 'v');
+    apply({{"a", value}, {"b", value}, {"c", value}, {"d", value}});
+    store_->write();
+    restart({.bytes_max = 0, .evicts = true});
+    store_->load({.keys = {"a", "b"}, .values = 2}, [] {});
+    run_until([this] { return store_->memory_use().reads > 2; });  // it has its turn
+    const std::size_t of_read = store_->steps();
+    bool is_loaded = false;
+    store_->load({.keys = {"c", "d"}, .values = 2, .is_for_write = true},
+                 [&] { is_loaded = true; });
+    while (store_->steps() > of_read) store_->step(of_read);
+    CPPUNIT_ASSERT(is_loaded);
   }
 
   void a_late_read_brings_no_key_back() {
@@ -309,6 +347,26 @@ class CachedStoreTest : public CppUnit::TestFixture {
     store_->scan(scan, [&result](ScanPage&& page) { result = std::move(page); });
     run_until([&result] { return result.has_value(); });
     return result.value_or(ScanPage());
+  }
+  // Returns the number of pages.
+  int expect_count(Position position, const Range& range) {
+    Tally left;
+    for (const auto& [key, it] : states_[position]) {
+      if (range.contains(key)) left += {1, key.size() + it.value.size()};
+    }
+    Scan scan{range.first, range.end, false, RangeWhat::kCount, 1};
+    scan.as_of = position;
+    scan.counts_all = true;
+    int pages = 0;
+    for (bool more = true; more; ++pages) {
+      const ScanPage page = read(scan);
+      CPPUNIT_ASSERT(!page.gone);
+      left -= {page.count, page.bytes};
+      more = page.more;
+      scan = rest_of(scan, page);
+    }
+    CPPUNIT_ASSERT(left == Tally());
+    return pages;
   }
   void expect_state(Position position, const Range& range, bool reverse) {
     std::vector<ScannedEntry> wanted;

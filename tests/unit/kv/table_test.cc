@@ -39,7 +39,7 @@ void change(Table& table, const std::vector<Change>& changes) {
 std::vector<std::pair<std::string, std::string>> content_of(const Table& table) {
   std::vector<std::pair<std::string, std::string>> content;
   const Scan all;
-  const ScanPage page = table.page(all, Overlay(all, 1, 1)).value_or(ScanPage());
+  const ScanPage page = table.page(Overlay(all, 1, 1)).value_or(ScanPage());
   for (const ScannedEntry& each : page.entries) {
     content.emplace_back(each.key, each.value);
   }
@@ -54,35 +54,9 @@ class TableTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(numbers_and_sizes_of_any_length_are_kept);
   CPPUNIT_TEST(is_what_a_map_is_under_many_changes);
   CPPUNIT_TEST(a_sweep_spares_a_row_that_was_used_since_the_last_one);
-  CPPUNIT_TEST(counts_the_keys_of_an_earlier_state);
   CPPUNIT_TEST_SUITE_END();
 
  public:
-  // Every pair of an earlier and a present state of the keys a to e, with every limit.
-  void counts_the_keys_of_an_earlier_state() {
-    const std::vector<std::string> keys = {"a", "b", "c", "d", "e"};
-    for (unsigned states = 0; states < 1U << 10U; ++states) {
-      Table table;
-      change(table, {plain_put("0", ""), plain_put("z", "")});
-      Table::Growth growth;
-      std::vector<std::string> earlier;
-      for (unsigned i = 0; i < keys.size(); ++i) {
-        const int was = static_cast<int>(states >> i & 1U);
-        const int is = static_cast<int>(states >> (i + 5) & 1U);
-        if (was != 0) earlier.push_back(keys[i]);
-        if (is != 0) change(table, {plain_put(keys[i], "")});
-        if (was != is || i == 2) growth[keys[i]] = is - was;
-      }
-      for (std::size_t limit = 1; limit <= keys.size(); ++limit) {
-        const ScanPage page =
-            table.count_keys({.first = "a", .end = "f", .entries_max = limit}, growth);
-        CPPUNIT_ASSERT_EQUAL(std::min(limit, earlier.size()), page.count);
-        CPPUNIT_ASSERT_EQUAL(earlier.size() > limit, page.more);
-        if (page.more) CPPUNIT_ASSERT_EQUAL(earlier[limit - 1], page.last);
-      }
-    }
-  }
-
   void what_was_changed_last_is_found() {
     Table table;
     change(table,

@@ -347,6 +347,7 @@ class InvariantsTest : public CppUnit::TestFixture {
     kv::ScanPage page;
     page.entries = {{"key", "b", 2, 1, 2}};
     page.count = 1;
+    page.bytes = 4;
     page.last = "key";
     page.position = 2;
     all_->states.answers_scan(scan, page);
