@@ -24,7 +24,8 @@ enum class Code {
 };
 
 // How a call ends. The text is printable ASCII without %, \ and quotes, so that neither gRPC nor
-// JSON has to escape it. It is a constant, except in the errors of JsonParser.
+// JSON has to escape it. It is a constant, except in the errors of JsonParser and of a snapshot.
+// Call::end() copies it.
 struct [[nodiscard]] Error {
   Code code = Code::kOk;
   std::string_view text;
@@ -78,8 +79,6 @@ constexpr Error kNewCluster{Code::kUnavailable, "another cluster of rkv answers 
 constexpr Error kNoAlarms{Code::kUnimplemented, "rkv has no alarms: use rkv limit to stop puts"};
 constexpr Error kSnapshotUnderWay{Code::kResourceExhausted,
                                   "this gateway is making another snapshot"};
-constexpr Error kSnapshotTooLarge{Code::kResourceExhausted,
-                                  "the snapshot needs over half of rkv-etcd --memory-mb: raise it"};
 constexpr Error kBadSpool{Code::kResourceExhausted,
                           "rkv-etcd cannot write to its --spool-dir; its log says why"};
 constexpr Error kNoSuchMethod{Code::kUnimplemented, "rkv-etcd does not have this method"};

@@ -18,6 +18,8 @@ namespace rkv::etcd {
 namespace {
 
 constexpr std::size_t kBlobSize = std::size_t{32} << 10;
+constexpr std::size_t kMemoryPerKey =
+    2 * snapshot::Writer::kBytesPerKey;  // half is for other calls
 constexpr int kSnapshotAttemptsMax = 3;
 constexpr client::CallOptions kSnapshotCalls{.timeout = seconds(10), .wants_leases = true};
 
@@ -75,7 +77,9 @@ class SnapshotStream final : public ServerStream {
     spool_ = spool.value();
     writer_ = std::make_shared<snapshot::Writer>(spool_);
     slot_.is_taken = true;
-    list_keys();
+    client::RangeQuery all;
+    all.what = client::RangeWhat::kCount;
+    count_keys(all, 0);
   }
 
   // The worker destroys the writer, because it takes long to close a large spool.
@@ -111,6 +115,31 @@ class SnapshotStream final : public ServerStream {
 
   // ---- Reading ----
 
+  // An older replica counts page by page.
+  void count_keys(const client::RangeQuery& query, std::uint64_t counted) {
+    const auto on_answer = [this, query, counted](client::PageOutcome page) {
+      if (page.status.code() == StatusCode::kRevisionGone) return list_keys();
+      if (!page.status.ok()) return end(upstream().error_for(page.status));
+      const std::uint64_t keys = counted + page.count;
+      if (page.next.empty()) return has_memory_for(keys) ? list_keys() : refuse(keys);
+      client::RangeQuery rest = query;
+      rest.go_on(std::move(page));
+      count_keys(rest, keys);
+    };
+    upstream().call(Channel::kRanges, client::ReadPage{query}, while_open(on_answer),
+                    kSnapshotCalls);
+  }
+
+  bool has_memory_for(std::uint64_t keys) const {
+    return keys * kMemoryPerKey <= memory().replies.limit();
+  }
+  void refuse(std::uint64_t keys) {
+    const std::string text =
+        fmt::format("a snapshot of {} keys needs rkv-etcd --memory-mb {} or more; it has {}", keys,
+                    (keys * kMemoryPerKey >> 20U) + 1, memory().replies.limit() >> 20U);
+    end({Code::kResourceExhausted, text});
+  }
+
   void list_keys() {
     upstream().call(Channel::kRanges, client::ReadPage{query_},
                     while_open([this](client::PageOutcome page) { on_keys(page); }),
@@ -133,7 +162,8 @@ class SnapshotStream final : public ServerStream {
       if (each.entry.lease != 0) used_leases_.insert(each.entry.lease);
     }
     index_.grow(page.entries.size() * snapshot::Writer::kBytesPerKey);
-    if (index_.size() > memory().replies.limit() / 2) return end(kSnapshotTooLarge);
+    const std::uint64_t keys = index_.size() / snapshot::Writer::kBytesPerKey;
+    if (!has_memory_for(keys)) return refuse(keys);  // they have grown since the count
     const auto entries = std::make_shared<std::vector<client::RangeEntry>>(page.entries);
     const bool has_more = !page.next.empty();
     query_.go_on(std::move(page));

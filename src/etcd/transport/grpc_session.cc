@@ -100,7 +100,8 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
     has_ended_ = true;
     if (on_end) on_end(error.code);
     if (!on_end && error == kTooLarge) link_->environment.service.note_too_large();
-    error_ = error;
+    error_text_ = error.text;
+    error_ = {error.code, error_text_};
     go_on();
   }
 
@@ -267,6 +268,7 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
   ReplyQueue output_;
   StallTimer stall_timer_;
   std::size_t accounted_ = 0;  // the bytes that this call has added to GrpcLink::bytes
+  std::string error_text_;
   Error error_;
   bool is_post_ = false;
   bool has_grpc_type_ = false;
