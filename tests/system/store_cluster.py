@@ -129,7 +129,11 @@ class Replica(launcher.Server):
     def read_bytes(self):
         return self.number('io', 'rchar')
 
-    def wait_for_rest(self):
+    def wait_for_save(self):
+        applied = self.status().applied
+        wait_until(lambda: self.status().durable >= applied, 'it does not save', 6 * DEADLINE_S)
+
+    def wait_for_rest(self, deadline_s=3 * DEADLINE_S):
         """Returns the bytes that it has read, once that number stands still for a second."""
         seen = [(time.monotonic(), self.read_bytes())]
 
@@ -137,7 +141,7 @@ class Replica(launcher.Server):
             if self.read_bytes() > seen[-1][1] + 10_000:
                 seen.append((time.monotonic(), self.read_bytes()))
             return time.monotonic() > seen[-1][0] + 1
-        wait_until(rests, 'it goes on reading', 3 * DEADLINE_S)
+        wait_until(rests, 'it goes on reading', deadline_s)
         return self.read_bytes()
 
     def files(self, pattern='*.*'):
