@@ -205,7 +205,7 @@ std::optional<ScanPage> CachedStore::page_in_memory(const Scan& scan) const {
 }
 
 std::optional<ScanPage> CachedStore::present_page(const Scan& scan) const {
-  return cache_.table().page(Overlay(scan, applied(), applied()));
+  return cache_.table().page(Overlay(scan, summary_.position, summary_.position));
 }
 
 bool CachedStore::is_far_behind(Position wanted) const {
