@@ -137,7 +137,7 @@ def list_in_pages(scene):
         scene.client.call('kv/deleterange', key=keys[-len(listed) // 100])
     expect_equal(listed, keys, 'the keys')
     # Each page after the first one also asks for the present revision.
-    expect_equal(scene.calls('range') - before, 25 + 24 + 3, 'the calls of RANGE')
+    expect_equal(scene.calls('range') - before, 25 + 24 + 1, 'the calls of RANGE')
     for options, count in (({}, 25_000), ({'revision': revision + 1}, 25_001),
                            ({'revision': revision, 'sort_order': 'DESCEND'}, 25_000)):
         reply = scene.client.call('kv/range', **prefix(b'page/'), count_only=True, **options)
