@@ -579,6 +579,7 @@ const KV_FEATURE_LEASE_TTL = 512;   /* since 0.4.0: LEASE_READ of a TTL alone */
 const KV_FEATURE_NOTES = 1024;      /* since 0.4.0: NOTES and PEER_NOTES */
 const KV_FEATURE_RESTORE = 2048;    /* since 0.4.0: RESTORE and PEER_RESTORE */
 const KV_FEATURE_COUNTS = 4096;     /* since 0.4.0: RANGE counts a whole range */
+const KV_FEATURE_UNDO = 8192;       /* since 0.4.0: TIMES, PURGE, and reads behind a compaction */
 
 struct kv_counter {
     kv_name name;
@@ -983,6 +984,12 @@ enum kv_range_what {
 
 typedef opaque kv_token<KV_LARGE_TOKEN_MAX>;
 
+/* As case 2 or 3 below, but an admin also reads behind a compaction: see COMPACT. */
+struct kv_range_kept {
+    unsigned hyper at;              /* not 0 */
+    bool counts_all;                /* as case 3; the answer is that of case 2 or 3 */
+};
+
 union kv_range_extension switch (unsigned int revision) {
 case 0:
     void;
@@ -993,6 +1000,8 @@ case 2:
 case 3:
     unsigned hyper count_at;        /* KV_FEATURE_COUNTS: count beyond `limit`, at this revision;
                                        0: the present */
+case 4:
+    kv_range_kept kept;             /* KV_FEATURE_UNDO */
 };
 
 struct kv_range_args {
@@ -1069,6 +1078,20 @@ default:
  * not answer: turn to another one some time after `wait_ms`.
  */
 
+/* Reviews past changes: the events have the sizes of their values, and the values are empty. The
+ * call does not wait. An admin also reads behind a compaction: see COMPACT. */
+struct kv_watch_review {
+    unsigned hyper last;            /* the last revision that is wanted */
+    unsigned hyper values_below;    /* `previous` has its value if that is of a lower revision */
+};
+
+union kv_watch_extension switch (unsigned int revision) {
+case 0:
+    void;
+case 1:
+    kv_watch_review review;         /* KV_FEATURE_UNDO */
+};
+
 struct kv_watch_args {
     kv_bound first;                 /* as in kv_range_args */
     kv_bound end;
@@ -1082,7 +1105,7 @@ struct kv_watch_args {
     bool wants_previous;            /* return the entry before each change */
     bool no_puts;                   /* leave these changes out */
     bool no_dels;
-    kv_extension extension;
+    kv_watch_extension extension;
 };
 
 struct kv_event {
@@ -1094,13 +1117,26 @@ struct kv_event {
     kv_lease_id previous_lease;
 };
 
+/* The bytes of the two values of an event, as far as they are left out. */
+struct kv_missing_bytes {
+    unsigned int entry;
+    unsigned int previous;
+};
+
+union kv_watch_ok_extension switch (unsigned int revision) {
+case 0:
+    void;
+case 1:
+    kv_missing_bytes missing<KV_ENTRIES_MAX>;   /* when the arguments have case 1: for each event */
+};
+
 struct kv_watch_ok {
     kv_event events<KV_ENTRIES_MAX>;
     unsigned hyper next;            /* never below `from` */
     unsigned int next_skip;         /* not 0: the revision `next` does not fit one answer. This many
                                        of its events have been sent, the last ones in this answer */
     unsigned hyper position;        /* the present revision of this replica */
-    kv_extension extension;
+    kv_watch_ok_extension extension;
 };
 
 union kv_watch_result switch (kv_status status) {
@@ -1154,8 +1190,11 @@ struct kv_lease_revoke_args {
     kv_extension extension;
 };
 
-/* Drops the history below a revision, at all replicas. rkv itself never needs this. A replica that
- * lags still answers from the older history until it has applied this call. */
+/* Hides the history below a revision, at all replicas: WATCH and RANGE find it gone. A replica that
+ * lags still answers from the older history until it has applied this call.
+ *
+ * With KV_FEATURE_UNDO, that history stays on disk until its limits or a PURGE. kv_watch_review and
+ * kv_range_kept read it. They are KV_DENIED there unless the caller is an admin. */
 struct kv_compact_args {
     unsigned hyper revision;        /* KV_INVALID if the cluster has not reached it */
     kv_extension extension;
@@ -1234,6 +1273,77 @@ struct kv_lease_read_ok {
 union kv_lease_read_result switch (kv_status status) {
 case KV_OK:
     kv_lease_read_ok ok;
+default:
+    kv_failure failure;
+};
+
+/* ---- TIMES and PURGE (KV_FEATURE_UNDO) --------------------------------------------------------
+ *
+ * Both need paxos, and begin with a linearizable read. Each concerns only the replica that answers.
+ * A call that names another replica is KV_NOT_FOUND, so a client can search for its address.
+ */
+
+const KV_TIME_SPANS_MAX = 256;
+
+/* When revisions were written, in seconds since 1970 by this replica's clock. The bounds differ if
+ * it has learned of them late, as after a restart. */
+struct kv_time_span {
+    unsigned hyper first;
+    unsigned hyper last;
+    unsigned hyper earliest_s;      /* 0: not known */
+    unsigned hyper latest_s;        /* 2^64 - 1: that of any later revision */
+};
+
+struct kv_times_args {
+    unsigned int replica;           /* 0: any */
+    unsigned hyper from;            /* the spans that end below this revision are not wanted */
+    unsigned hyper around_s;        /* not 0: nor are those before the last one whose latest_s is at
+                                       most this */
+    kv_extension extension;
+};
+
+struct kv_times_ok {
+    kv_time_span spans<KV_TIME_SPANS_MAX>;  /* without a gap; they may end before the present */
+    unsigned hyper oldest;          /* the first revision that this caller can review here */
+    unsigned hyper position;        /* the present revision */
+    unsigned hyper clock_s;         /* the present time */
+    kv_extension extension;
+};
+
+union kv_times_result switch (kv_status status) {
+case KV_OK:
+    kv_times_ok ok;
+default:
+    kv_failure failure;
+};
+
+/* The files from which PURGE removes the values that were replaced or deleted up to a revision. */
+enum kv_purge_scope {
+    KV_PURGE_HISTORY = 1,           /* KV_INVALID unless that revision is compacted. Its own events
+                                       stay, but with wants_previous they may be KV_REVISION_GONE */
+    KV_PURGE_STATE = 2,             /* it waits for listings of older states. A revision in the
+                                       future means the present */
+    KV_PURGE_ALL = 3                /* both; listings of states below the revision end */
+};
+
+/* The answer comes at once, and the work goes on until it is done or the replica stops. Repeat the
+ * call with the revision of its answer. KV_OVER_LIMIT: the disk has no room for the work. */
+struct kv_purge_args {
+    unsigned int replica;           /* 0: any */
+    kv_purge_scope scope;
+    unsigned hyper revision;        /* 0: nothing is removed; the call only shows that it works */
+    kv_extension extension;
+};
+
+struct kv_purge_ok {
+    bool is_done;                   /* the files with those values are removed */
+    unsigned hyper revision;
+    kv_extension extension;
+};
+
+union kv_purge_result switch (kv_status status) {
+case KV_OK:
+    kv_purge_ok ok;
 default:
     kv_failure failure;
 };
@@ -2543,6 +2653,8 @@ program KV_PROG {
         kv_trace_result TRACE(kv_trace_args) = 23;
         kv_notes_result NOTES(kv_notes_args) = 24;
         kv_restore_result RESTORE(kv_restore_args) = 25;
+        kv_times_result TIMES(kv_times_args) = 26;
+        kv_purge_result PURGE(kv_purge_args) = 27;
     } = 1;
     version KV_V2 {
         kv_put_result PUT(kv_put_args) = 1;
@@ -2570,6 +2682,8 @@ program KV_PROG {
         kv_trace_result TRACE(kv_trace_args) = 23;
         kv_notes_result NOTES(kv_notes_args) = 24;
         kv_restore_result RESTORE(kv_restore_args) = 25;
+        kv_times_result TIMES(kv_times_args) = 26;
+        kv_purge_result PURGE(kv_purge_args) = 27;
     } = 2;
 } = 0x20006b76;
 

@@ -356,7 +356,7 @@ void Requests::read_leases(const Caller& caller, ReadLeases request, LeasesRead 
 
 replica::Watches::Id Requests::watch(const Caller& caller, Watch request,
                                      replica::Watches::Done done) {
-  Status valid = check_coordination("a watch");
+  Status valid = check_coordination(request.query.review ? "the history" : "a watch");
   if (valid.ok()) valid = rules_.check(caller, request);
   if (!valid.ok()) {
     done(valid, {});

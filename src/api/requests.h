@@ -127,6 +127,16 @@ class Requests {
   replica::Watches::Id watch(const Caller& caller, Watch request, replica::Watches::Done done);
   void end_watch(replica::Watches::Id id) { manager_->end_watch(id); }
 
+  // For a call that asks to read behind a compaction, from this revision on: whether the caller
+  // may. kDenied if it may not, and this replica has kept that revision for admins.
+  Result<bool> may_read_compacted(const Caller& caller, Position revision);
+  // TIMES and PURGE of kv.x. `done` of a purge gets its position, and whether it is done.
+  using TimesDone = UniqueFunction<void(const Result<kv::TimePage>& page)>;
+  void find_times(const Caller& caller, ReplicaId replica, const kv::TimeQuery& query,
+                  TimesDone done);
+  using PurgeDone = UniqueFunction<void(Position position, const Result<bool>& is_done)>;
+  void purge(const Caller& caller, ReplicaId replica, kv::Purge request, PurgeDone done);
+
  private:
   // The line that is logged when a request ends. Null unless the log has the level debug.
   struct DebugLine {
@@ -140,6 +150,9 @@ class Requests {
   static std::string_view first_key_of(const kv::Transaction& transaction);
   // `what`: "a watch", "a lease".
   Status check_coordination(std::string_view what) const;
+  // The same, and kNotFound if the call names another replica.
+  Status check_replica(std::string_view what, ReplicaId replica) const;
+  Result<bool> begin_purge(const Caller& caller, const kv::Purge& request);
   // See kv::Lease::is_open_to().
   std::string lease_user_of(const Caller& caller) const;
   // kDenied unless the lease is open to the caller, and the caller has `right`, if one is given, on
@@ -196,6 +209,8 @@ class Requests {
   const KeyHash account_hash_;
   RepeatedLines admin_lines_;
   RepeatedLines member_lines_;
+  RepeatedLines purge_lines_;
+  std::size_t time_queries_ = 0;  // under way
   std::uint64_t calls_denied_ = 0;
   std::uint64_t trials_ = 0;  // of writes
   // By the caller's address, so that the many lines of one do not crowd out those of the others.

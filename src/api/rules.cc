@@ -144,8 +144,11 @@ Status Rules::status_of(const kv::Applied& applied) const {
     case kv::Applied::Outcome::kOverLimit:
       return refusal_of(StatusCode::kOverLimit, applied);
     case kv::Applied::Outcome::kOverSize:
-      return {StatusCode::kOverLimit, refusal_of(StatusCode::kOverLimit, applied).reason(),
-              Cause::kStoreFull};
+      // The result itself must be the same in every release.
+      return {
+          StatusCode::kOverLimit,
+          refusal_of(StatusCode::kOverLimit, applied).reason() + "; 'rkv du' shows what fills it",
+          Cause::kStoreFull};
     case kv::Applied::Outcome::kDenied:
       return refusal_of(StatusCode::kDenied, applied);
     case kv::Applied::Outcome::kFull:

@@ -22,12 +22,13 @@ constexpr Features kFeatureLeaseTtl = 512;    // LEASE_READ of a TTL alone
 constexpr Features kFeatureNotes = 1024;      // NOTES and PEER_NOTES
 constexpr Features kFeatureRestore = 2048;    // RESTORE and PEER_RESTORE
 constexpr Features kFeatureCounts = 4096;     // RANGE counts a whole range
+constexpr Features kFeatureUndo = 8192;       // TIMES, PURGE, and reads behind a compaction
 
 // Those of this program.
 constexpr Features kOwnFeatures = kFeatureFeatures | kFeatureStateChanges | kFeatureWatch |
                                   kFeatureLeases | kFeatureAccess | kFeatureReport | kFeatureLarge |
                                   kFeatureRecent | kFeatureTrace | kFeatureLeaseTtl |
-                                  kFeatureNotes | kFeatureRestore | kFeatureCounts;
+                                  kFeatureNotes | kFeatureRestore | kFeatureCounts | kFeatureUndo;
 
 // The counters of STATUS with the features of a server, and with those that it shares with all its
 // peers.
@@ -40,6 +41,10 @@ constexpr const char* kLevelCounter = "level";
 // The counters with the size of the data, and with its limit or 0: LIMIT in kv.x.
 constexpr const char* kSizeCounter = "size_bytes";
 constexpr const char* kSizeLimitCounter = "size_limit_bytes";
+
+// The counters with the oldest revision that `rkv undo` can take back, and with its age.
+constexpr const char* kKeptOldestCounter = "history_kept_oldest";
+constexpr const char* kKeptAgeCounter = "history_kept_age_ms";
 
 // The counters of the cache: its bytes, its reads from disk, and their milliseconds.
 constexpr const char* kCacheCounter = "cache_bytes";

@@ -101,6 +101,7 @@ Status AsyncClient::State::failure_so_far(const Operation& operation) const {
   if (text.empty() && question != nullptr && question != &operation) {
     text = failure_so_far(*question).reason();
   }
+  if (text.empty() && operation.is_for_one_replica) text = "no known server is that replica";
   if (text.empty()) {
     text = fmt::format("{}: not sent within its time", target().servers().front().name());
   }

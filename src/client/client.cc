@@ -198,6 +198,7 @@ RemoveRangeOutcome Client::delete_range(const Range& range, const CallOptions& o
       }
       return outcome;
     }
+    if (outcome.at_once) outcome.first_position = transacted.position;
     outcome.removed += transacted.results.front().removed;
     if (!transacted.results.front().more) return outcome;
     outcome.at_once = false;

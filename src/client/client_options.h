@@ -29,6 +29,8 @@ struct CallOptions {
   bool wants_leases = false;
   // Over TCP, set Outcome::cluster. That takes one STATUS on each new connection.
   bool wants_cluster = false;
+  // Ranges at a revision: an admin also reads behind a compaction.
+  bool reads_compacted = false;
 };
 
 // How a client works. Where it connects to, and how, is its Target.

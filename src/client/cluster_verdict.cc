@@ -250,7 +250,7 @@ std::string SizeReport::warning() const {
   if (limit_bytes == 0 || bytes * 100 / limit_bytes < kSizeWarningPercent) return {};
   return fmt::format(
       "the data has {}, and new keys are refused at the limit: delete keys, or raise it with 'rkv "
-      "limit'",
+      "limit'; 'rkv du' shows what fills it",
       size_of_limit_text(bytes, limit_bytes));
 }
 

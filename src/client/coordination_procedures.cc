@@ -46,11 +46,13 @@ struct Description<Watch> {
     return {.reads_history = true,
             .needs_features = true,
             .wait = watch.query.from == 0 ? Duration() : wait,
-            .tag = watch.tag};
+            .tag = watch.tag,
+            .needs_undo = watch.query.review.has_value()};
   }
   static kv_watch_args args(const Watch& watch, const Copy& copy) {
     const EventQuery& query = watch.query;
     const bool is_one_key = query.range.is_one_key();
+    const kv::Review review = query.review.value_or(kv::Review());
     return {refer<kv_bound>(query.range.first),
             is_one_key ? kv_bound{} : refer<kv_bound>(query.range.end),
             is_one_key ? TRUE : FALSE,
@@ -61,7 +63,7 @@ struct Description<Watch> {
             query.wants_previous ? TRUE : FALSE,
             query.wants_puts ? FALSE : TRUE,
             query.wants_dels ? FALSE : TRUE,
-            {}};
+            {query.review ? 1U : 0U, {{review.last, review.values_below}}}};
   }
   static void read(const kv_watch_ok& ok, EventsOutcome& outcome) {
     outcome.position = ok.position;
@@ -72,6 +74,12 @@ struct Description<Watch> {
       outcome.events.push_back({each.revision, bytes_of(each.key),
                                 entry_on_lease(each.entry, each.lease),
                                 entry_on_lease(each.previous, each.previous_lease)});
+    }
+    if (ok.extension.revision == 0) return;
+    const auto missing = items_of(ok.extension.kv_watch_ok_extension_u.missing);
+    for (std::size_t i = 0; i < std::min(missing.size(), outcome.events.size()); ++i) {
+      outcome.events[i].missing_bytes = missing[i].entry;
+      outcome.events[i].previous_missing_bytes = missing[i].previous;
     }
   }
   static bool fits(const Watch& watch, const EventsOutcome& outcome) {

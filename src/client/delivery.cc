@@ -37,6 +37,12 @@ ServerPoolOptions pool_options(const ClientOptions& options) {
   return result;
 }
 
+std::string why_too_old(const Operation& operation, const std::string& server) {
+  return server + (operation.needs_undo
+                       ? " runs a release before 0.4.0: upgrade it"
+                       : " runs an older version without watches and leases: upgrade it");
+}
+
 }  // namespace
 
 Delivery::Delivery(net::EventLoop& loop, Target target, const ClientOptions& options,
@@ -75,7 +81,8 @@ void Delivery::send(Operation& operation) {
   if (operation.is_canceled) return listener_.ended(operation, Status::unavailable("canceled"));
   const std::optional<ServerPool::Index> server = choose_server(operation);
   const bool may_give_up =
-      !options_.retry_until_deadline && !operation.may_have_run && !operation.was_busy;
+      (!options_.retry_until_deadline || operation.is_for_one_replica || operation.is_too_new()) &&
+      !operation.may_have_run && !operation.was_busy;
   // Every server that answers has said that the history is gone.
   const bool is_gone =
       !server && !operation.gone.ok() && !std::exchange(operation.was_unavailable, false);
@@ -244,16 +251,16 @@ void Delivery::copy_ended(Operation& operation, ServerPool::Index server,
     operation.is_for_older_server = true;
     return send_again(operation, server);
   }
-  const bool lacks_features =
-      operation.needs_features && (is_older || outcome.error.re_status == RPC_PROCUNAVAIL);
+  const bool lacks_features = (operation.needs_features || operation.needs_undo) &&
+                              (is_older || outcome.error.re_status == RPC_PROCUNAVAIL);
   std::string reason = outcome.answered() ? answer.status.reason() : outcome.reason;
-  if (lacks_features)
-    reason = pool_->name(server) + " runs an older version without watches and leases: upgrade it";
+  if (lacks_features) reason = why_too_old(operation, pool_->name(server));
   std::erase_if(operation.reasons, [server](const auto& each) { return each.server == server; });
   if (!reason.empty()) {
     operation.reasons.push_back({server, std::move(reason), outcome.answered(),
                                  outcome.error.re_status == RPC_AUTHERROR,
-                                 outcome.answered() ? answer.status.cause() : cause_of(outcome)});
+                                 outcome.answered() ? answer.status.cause() : cause_of(outcome),
+                                 lacks_features && operation.needs_undo});
   }
   if (lacks_features) {
     operation.answerer = {};
@@ -341,6 +348,10 @@ void Delivery::answered(Operation& operation, ServerPool::Index server,
     is_write ? go_on_in_doubt(operation) : send(operation);
   } else if (code == StatusCode::kRevisionGone && operation.reads_history) {
     operation.gone = answer.status;
+    send(operation);
+  } else if (code == StatusCode::kNotFound && operation.is_for_one_replica) {
+    std::erase_if(operation.reasons, [server](const auto& each) { return each.server == server; });
+    operation.answerer = {};
     send(operation);
   } else if (code == StatusCode::kExpired && is_write) {
     expired(operation, answer.status);

@@ -34,6 +34,7 @@ constexpr u_int kTransactWithLeases = 1;
 constexpr u_int kRangeWithLeases = 1;
 constexpr u_int kRangeAtRevision = 2;
 constexpr u_int kRangeCountAll = 3;
+constexpr u_int kRangeKept = 4;
 
 // Lets an xdr::Writer write to any stream of libtirpc, also to that of xdr_sizeof().
 struct StreamSink {
@@ -257,7 +258,8 @@ struct Description<ReadPage> {
     return {.size = query.range.first.size() + query.range.end.size() + query.token.size(),
             .reads_history = is_past,
             .needs_features = is_past,
-            .can_forgo_extension = query.counts_all() || (options.wants_leases && !is_past),
+            .can_forgo_extension =
+                query.counts_all() || (is_past ? options.reads_compacted : options.wants_leases),
             .is_of_first_server = goes_on,
             .first_server = goes_on ? query.server : ""};
   }
@@ -268,6 +270,9 @@ struct Description<ReadPage> {
                                  {.at = query.revision}};
     if (query.counts_all() && !copy.is_for_older_server) {
       extension = {kRangeCountAll, {.count_at = query.revision}};
+    }
+    if (query.revision != 0 && copy.reads_compacted && !copy.is_for_older_server) {
+      extension = {kRangeKept, {.kept = {query.revision, query.counts_all() ? TRUE : FALSE}}};
     }
     return {refer<kv_bound>(query.range.first),
             refer<kv_bound>(query.range.end),
@@ -293,6 +298,7 @@ struct Description<ReadPage> {
       }
     } else if (ok.extension.revision == 2) {
       outcome.present = ok.extension.kv_range_ok_extension_u.counted.position;
+      outcome.bytes = ok.extension.kv_range_ok_extension_u.counted.bytes;
     }
     outcome.count = ok.count;
     outcome.position = ok.revision;

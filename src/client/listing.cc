@@ -62,6 +62,7 @@ CountOutcome count_range(Client& client, const Range& range, const CallOptions& 
     PageOutcome page = client.call(ReadPage{query}, options);
     static_cast<Outcome&>(outcome) = page;
     outcome.count += page.count;
+    outcome.bytes += page.bytes;
     query.go_on(std::move(page));
   } while (outcome.status.ok() && !query.token.empty());
   return outcome;

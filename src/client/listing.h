@@ -64,6 +64,7 @@ class Listing {
 // The number of keys in a range. `position` is the revision.
 struct CountOutcome : Outcome {
   std::uint64_t count = 0;
+  std::uint64_t bytes = 0;  // see PageOutcome
 
   Certainty certainty() const { return certainty_of_read(status); }
 };

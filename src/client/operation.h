@@ -40,6 +40,8 @@ struct Traits {
   std::uint64_t tag = 0;            // not 0: it can be canceled
   bool is_of_first_server = false;  // no other server can execute it, even if that one is busy
   std::string first_server = {};    // the server to try first; empty: any
+  bool needs_undo = false;          // releases before 0.4.0 cannot execute it
+  bool is_for_one_replica = false;  // the others answer kNotFound
 };
 
 // One operation of an AsyncClient: the request, the latest answer, and its progress. Each copy of
@@ -53,6 +55,7 @@ class Operation : public Traits {
     bool was_answered = false;
     bool is_of_tls = false;  // one side has refused the other's TLS, or the lack of it
     Cause cause = Cause::kOther;
+    bool lacks_undo = false;
   };
   // The answer to a copy.
   struct Answer {
@@ -100,6 +103,11 @@ class Operation : public Traits {
     return !reasons.empty() && std::ranges::all_of(reasons, &Reason::is_of_tls);
   }
 
+  // The same if every server is too old.
+  bool is_too_new() const {
+    return !reasons.empty() && std::ranges::all_of(reasons, &Reason::lacks_undo);
+  }
+
   const CallOptions options;
 
   // State that the AsyncClient keeps for it.
@@ -138,7 +146,8 @@ class Operation : public Traits {
             options.wants_leases && !is_for_older_server,
             std::max(wait_left, Duration()),
             is_large,
-            is_for_older_server};
+            is_for_older_server,
+            options.reads_compacted};
   }
 };
 

@@ -17,6 +17,7 @@
 #include "client/members.h"
 #include "client/range_query.h"
 #include "client/results.h"
+#include "kv/purge.h"
 #include "kv/read_options.h"
 
 namespace rkv::rpc {
@@ -111,6 +112,27 @@ struct Limit {
   std::optional<std::uint64_t> bytes = {};  // sets the limit first; 0: none
 };
 
+// ---- the history at one replica, which needs paxos: history_procedures.cc -----------------------
+
+// The client tries each of its servers once for that replica.
+struct AtReplica {
+  ReplicaId id;             // 0: any
+  std::string server = {};  // where it has answered before; may be empty
+};
+
+struct AskTimes {
+  using Answer = TimesOutcome;
+  AtReplica replica;
+  kv::TimeQuery query;
+};
+
+// Begins a purge, or asks whether it is done.
+struct Purge {
+  using Answer = PurgeOutcome;
+  AtReplica replica;
+  kv::Purge purge;
+};
+
 // ---- the cluster, as the first server that answers knows it: cluster_procedures.cc --------------
 
 struct AskReplicas {
@@ -194,6 +216,7 @@ struct Copy {
   Duration wait = {};                // the rest of the time for which the server may hold it back
   bool is_large = false;             // it is a call of version 2
   bool is_for_older_server = false;  // which has refused the extension of the copy before
+  bool reads_compacted = false;
 };
 
 // An answer names the server that sent it. Its reason is always one line of text, even if the

@@ -13,6 +13,7 @@
 #include "kv/entry.h"
 #include "kv/event.h"
 #include "kv/lease.h"
+#include "kv/revision_times.h"
 #include "kv/state_hash.h"
 #include "kv/transaction.h"
 
@@ -103,8 +104,9 @@ struct TransactOutcome : Outcome {
 
 // The outcome of the removal of a range. Also kUnknown if some keys were removed before a failure.
 struct RemoveRangeOutcome : Outcome {
-  std::uint64_t removed = 0;  // number of removed keys, also after a failure
-  bool at_once = true;        // false: it took several transactions
+  std::uint64_t removed = 0;    // number of removed keys, also after a failure
+  bool at_once = true;          // false: it took several transactions
+  Position first_position = 0;  // of the first one; 0: none is known to have succeeded
 };
 
 struct RangeEntry {
@@ -120,6 +122,7 @@ struct PageOutcome : Outcome {
   std::string next;                // for RangeQuery::token; empty: this is the last page
   Position present = 0;            // with RangeQuery::revision: the present one at that server
   bool is_gone_elsewhere = false;  // a server that was asked before lacks the revision
+  std::uint64_t bytes = 0;  // of the keys and values of RangeQuery::counts_all(); 0: not known
 
   Certainty certainty() const { return certainty_of_read(status); }
 };
@@ -137,6 +140,15 @@ struct NumberOutcome : Outcome {
   std::uint64_t number = 0;
   // A copy of the call got no clear answer. A compaction may then have met its own effect.
   bool may_have_run_before = false;
+};
+
+struct TimesOutcome : Outcome {
+  kv::TimePage page;
+};
+
+struct PurgeOutcome : Outcome {
+  bool is_done = false;
+  Position revision = 0;  // for the next call
 };
 
 struct SizeOutcome : Outcome {

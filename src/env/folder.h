@@ -33,6 +33,10 @@ class Folder {
   virtual Status write(const std::string& name, std::uint64_t offset, std::string_view bytes) = 0;
   // A crash may bring the file back.
   virtual void remove(const std::string& name) = 0;
+  // Makes all removals so far durable.
+  virtual Status sync() = 0;
+  // No file may have the new name. It is durable on return.
+  virtual Status rename(const std::string& from, const std::string& to) = 0;
 
   // Of the disk, in bytes.
   struct Space {

@@ -133,10 +133,15 @@ void CachedStore::become_durable(Position position, Position history_from) {
   cache_.saved(position);
   evict();
   if (keys_fit(kWarmUpAgainEighths)) fill_cache();
-  past_.drop_before(coordination_.oldest());
+  past_.drop_before(coordination_.oldest(true));
   for (auto& [query, done] : std::exchange(unsaved_events_, {}))
     read_events(query, std::move(done));
   if (listener_) listener_(durable_);
+}
+
+void CachedStore::cut_history(Position history_from, Position purged) {
+  journal_.saved(durable_, history_from);
+  journal_.purge(purged);
 }
 
 // ---- Pages ----
@@ -161,7 +166,7 @@ Position CachedStore::wanted_by(const Scan& scan) const {
 bool CachedStore::is_kept(const Scan& scan) const {
   if (scan.as_of == 0) return scan.at == 0 || is_pinned(scan.at);
   return scan.as_of <= applied() && scan.as_of + 1 >= journal_.first() &&
-         scan.as_of >= std::min(marks_.compacted, applied());
+         scan.as_of >= std::min(coordination_.floor(scan.reads_compacted), applied());
 }
 
 void CachedStore::scan(const Scan& scan, ScanDone done) {
@@ -216,7 +221,7 @@ bool CachedStore::is_far_behind(Position wanted) const {
 PageRequest CachedStore::request_for(const Scan& scan) {
   const Position wanted = wanted_by(scan);
   std::optional<CountPlan> plan = plan_of(scan);
-  const bool has_history = wanted + 1 >= journal_.first();
+  const bool has_history = wanted + 1 >= journal_.first() && wanted >= journal_.purged();
   const Position above =
       has_history || plan ? std::clamp(wanted, journal_.dropped(), durable_) : durable_;
   PageRequest request{scan,
@@ -262,7 +267,8 @@ void CachedStore::begin_pages() {
 void CachedStore::end_page(const WaitingPage& waiting, ScanPage page) const {
   if (waiting.scan.as_of != 0) {
     page.present = applied();
-    page.oldest = std::max(coordination_.oldest(), page.gone ? waiting.scan.as_of + 1 : 0);
+    page.oldest = std::max(coordination_.oldest(waiting.scan.reads_compacted),
+                           page.gone ? waiting.scan.as_of + 1 : 0);
   }
   waiting.done(std::move(page));
 }
@@ -351,12 +357,23 @@ void CachedStore::keep_history(std::size_t bytes_max) {
   TimeSpan last;
   journal_.keep_history(bytes_max, open_history(bytes_max != 0, last));
   last.last = applied();
-  times_ = RevisionTimes(last);
+  times_ = RevisionTimes(last, clock_s());
   past_ = PastListings(std::max(bytes_max / 2, thresholds().past_entries_bytes));
 }
 
 void CachedStore::note_time(Position learned, bool is_current) {
   if (journal_.has_history()) times_.observe(learned, clock_s(), is_current);
+}
+
+void CachedStore::find_times(const TimeQuery& query, TimesDone done) {
+  const std::uint64_t now_s = clock_s();
+  TimePage page{times_.find(query, applied(), now_s), 0, applied(), now_s};
+  if (page.spans.empty() || page.spans.front().first != 0) return done(std::move(page));
+  read_saved_times(query,
+                   [page = std::move(page), done = std::move(done)](TimeSpans saved) mutable {
+                     if (!saved.empty()) page.spans = std::move(saved);
+                     done(std::move(page));
+                   });
 }
 
 bool CachedStore::wants_write() const {
@@ -365,7 +382,8 @@ bool CachedStore::wants_write() const {
 
 EventPage CachedStore::events(const EventQuery& query) const {
   EventPage page;
-  const bool is_compacted = query.from < marks_.compacted;
+  const bool is_compacted = query.from < coordination_.floor(query.reads_compacted);
+  const Position oldest = coordination_.oldest(query.reads_compacted);
   if (!is_compacted && query.from >= journal_.first_in_memory()) {
     EventFinder finder(query, applied());
     journal_.visit_above(query.from - 1,
@@ -375,11 +393,10 @@ EventPage CachedStore::events(const EventQuery& query) const {
   } else if (const Found key = query.range.is_one_key() ? find(query.range.first) : Found();
              !is_compacted && key.entry && key.entry->modified < query.from) {
     page.next = applied() + 1;  // the key itself shows that nothing was missed
-  } else if (query.from >= coordination_.oldest() ||
-             (!is_compacted && query.range.is_one_key() && !key.is_known)) {
+  } else if (query.from >= oldest || (!is_compacted && query.range.is_one_key() && !key.is_known)) {
     page.is_on_disk = true;
   } else {
-    page.oldest = coordination_.oldest();
+    page.oldest = oldest;
   }
   page.position = applied();
   return page;
@@ -396,8 +413,9 @@ void CachedStore::read_events(const EventQuery& query, EventsDone done) {
   }
   if (query.from > durable_) return void(unsaved_events_.emplace_back(query, std::move(done)));
   read_history(query, durable_,
-               [this, from = query.from, done = std::move(done)](std::optional<EventPage> page) {
-                 if (!page) page.emplace().oldest = std::max(coordination_.oldest(), from + 1);
+               [this, query, done = std::move(done)](std::optional<EventPage> page) {
+                 const Position oldest = coordination_.oldest(query.reads_compacted);
+                 if (!page) page.emplace().oldest = std::max(oldest, query.from + 1);
                  page->position = applied();
                  done(std::move(*page));
                });

@@ -44,6 +44,7 @@ class CachedStore : public Store {
     std::size_t bytes_max = SIZE_MAX;  // for entries and leases
     // If false, the table must be complete, and room() refuses puts at that limit.
     bool evicts = false;
+    bool keeps_compacted = true;  // see Coordination::floor()
   };
 
   CachedStore(const CachedStore&) = delete;
@@ -66,6 +67,7 @@ class CachedStore : public Store {
   void warm_up() override;
   EventPage events(const EventQuery& query) const override;
   void read_events(const EventQuery& query, EventsDone done) override;
+  void find_times(const TimeQuery& query, TimesDone done) override;
   void set_durable_listener(DurableListener listener) override { listener_ = std::move(listener); }
   Position applied() const override { return summary_.position; }
   Position durable() const override { return durable_; }
@@ -90,8 +92,8 @@ class CachedStore : public Store {
   bool is_pinned(Position at) const { return pins_.contains(at); }
   // A save has ended. `history_from`: see Journal::saved().
   void become_durable(Position position, Position history_from);
-  // The history on disk has lost its beginning.
-  void cut_history(Position history_from) { journal_.saved(durable_, history_from); }
+  // The history on disk has lost its beginning. `purged`: the position of its latest purge, or 0.
+  void cut_history(Position history_from, Position purged);
 
  private:
   // ---- The disk. Each `done` runs on this thread, or not at all after a failure. ----
@@ -106,6 +108,8 @@ class CachedStore : public Store {
   // By kv::read_events().
   virtual void read_history(const EventQuery& query, Position last,
                             std::function<void(std::optional<EventPage>)> done) = 0;
+  // By a TimeFinder. No spans if the history lacks them.
+  virtual void read_saved_times(const TimeQuery& query, std::function<void(TimeSpans)> done) = 0;
   // Returns the first position of the history on disk; 0 if saves will write none. Sets `last` to
   // the time of its last revision, if that is known.
   virtual Position open_history(bool is_wanted, TimeSpan& last) = 0;
@@ -153,7 +157,7 @@ class CachedStore : public Store {
   LeaseTable leases_;
   StateMarks marks_;
   Journal journal_;
-  const Coordination coordination_{leases_, marks_, journal_};
+  const Coordination coordination_{leases_, marks_, journal_, memory_.keeps_compacted};
   RevisionTimes times_{{}};
   PastListings past_;
   // Reads of events that wait for the next save; their callers limit them.

@@ -24,12 +24,21 @@ struct Event {
   std::string key;
   std::optional<Entry> entry;     // nothing: the key was removed
   std::optional<Entry> previous;  // if it was wanted and the key existed
+  // The bytes of the two values, as far as a Review has left them out.
+  std::uint32_t missing_bytes = 0;
+  std::uint32_t previous_missing_bytes = 0;
 
   // The bytes of its key and values.
   std::size_t size() const {
     return key.size() + (entry ? entry->value.size() : 0) + (previous ? previous->value.size() : 0);
   }
   bool operator==(const Event&) const = default;
+};
+
+// Asks for past changes without their values; kv_watch_review in kv.x.
+struct Review {
+  Position last = 0;
+  Position values_below = 0;  // a previous entry has its value if that is of a lower position
 };
 
 // Asks for the changes of a range; kv_watch_args in kv.x.
@@ -41,6 +50,8 @@ struct EventQuery {
   bool wants_previous = false;
   bool wants_puts = true;
   bool wants_dels = true;
+  std::optional<Review> review = {};
+  bool reads_compacted = false;  // only the server sets it: see Coordination::floor()
 };
 
 // All events of a query up to below `next`, and `next_skip` events of that position.

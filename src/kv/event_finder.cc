@@ -10,9 +10,12 @@
 namespace rkv::kv {
 
 EventFinder::EventFinder(const EventQuery& query, Position last, SavedHistory* history)
-    : query_(query), last_(last), history_(history), to_skip_(query.skip) {
-  page_.next = std::max(query.from, last + 1);
-  page_.next_skip = query.from > last ? query.skip : 0;
+    : query_(query),
+      last_(query.review ? std::min(last, query.review->last) : last),
+      history_(history),
+      to_skip_(query.skip) {
+  page_.next = std::max(query.from, last_ + 1);
+  page_.next_skip = query.from > last_ ? query.skip : 0;
 }
 
 bool EventFinder::add(std::string_view records) {
@@ -38,17 +41,27 @@ bool EventFinder::add(const Record& record) {
     --to_skip_;
     return true;
   }
-  const std::optional<EntryInRange> entry = record.entry();
-  const std::optional<EntryInRange> before =
-      query_.wants_previous ? record.before() : std::optional<EntryInRange>();
-  const std::size_t size =
-      record.key().size() + (entry ? entry->value_size() : 0) + (before ? before->value_size() : 0);
+  return add_event(record);
+}
+
+bool EventFinder::add_event(const Record& record) {
+  using enum Record::Side;
+  const EntryInRange entry = record.entry().value_or(EntryInRange());
+  const EntryInRange before =
+      query_.wants_previous ? record.before().value_or(EntryInRange()) : EntryInRange();
+  const bool has_new_value = !query_.review;
+  const bool has_old_value = !query_.review || before.modified < query_.review->values_below;
+  Event event{record.position(), std::string(record.key()), {}, {}};
+  if (!has_new_value) event.missing_bytes = static_cast<std::uint32_t>(entry.value_size());
+  if (!has_old_value)
+    event.previous_missing_bytes = static_cast<std::uint32_t>(before.value_size());
+  const std::size_t size = event.key.size() + (has_new_value ? entry.value_size() : 0) +
+                           (has_old_value ? before.value_size() : 0);
   size_ += size;
   const bool is_full = size_ > query_.size_max || page_.events.size() >= kEntriesMax;
-  Event event{position, std::string(record.key()), {}, {}};
-  if ((is_full && !page_.events.empty()) || !copy_side(record, Record::Side::kNew, event.entry) ||
-      (before && !copy_side(record, Record::Side::kOld, event.previous))) {
-    cut_at(position);
+  if ((is_full && !page_.events.empty()) || !copy_side(record, kNew, has_new_value, event.entry) ||
+      (query_.wants_previous && !copy_side(record, kOld, has_old_value, event.previous))) {
+    cut_at(record.position());
     return false;
   }
   page_.work += size;
@@ -57,9 +70,11 @@ bool EventFinder::add(const Record& record) {
 }
 
 // False if the value is not there.
-bool EventFinder::copy_side(const Record& record, Record::Side side, std::optional<Entry>& copy) {
-  const std::optional<EntryInRange> entry = record.side(side);
+bool EventFinder::copy_side(const Record& record, Record::Side side, bool has_value,
+                            std::optional<Entry>& copy) {
+  std::optional<EntryInRange> entry = record.side(side);
   if (!entry) return true;
+  if (!has_value) entry = with_value(*entry, {});
   std::string& value = copy.emplace(copy_of(*entry)).value;
   return entry->missing_bytes == 0 ||
          (history_ != nullptr && history_->read_value(record, side, value));
@@ -81,6 +96,7 @@ void EventFinder::cut_at(Position position) {
 
 std::optional<EventPage> read_events(const EventQuery& query, Position last,
                                      SavedHistory& history) {
+  if (query.review) last = std::min(last, query.review->last);
   EventFinder finder(query, last, &history);
   const auto add = [&finder](const Record& record) { return finder.add(record); };
   if (!history.read(query.from, last, query.range, add)) return std::nullopt;

@@ -28,7 +28,9 @@ class EventFinder {
   EventPage finish() { return std::move(page_); }
 
  private:
-  bool copy_side(const Record& record, Record::Side side, std::optional<Entry>& copy);
+  bool add_event(const Record& record);
+  bool copy_side(const Record& record, Record::Side side, bool has_value,
+                 std::optional<Entry>& copy);
   void cut_at(Position position);
 
   const EventQuery& query_;

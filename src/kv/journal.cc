@@ -82,6 +82,11 @@ void Journal::saved(Position position, Position on_disk) {
   trim();
 }
 
+void Journal::purge(Position position) {
+  purged_ = std::max(purged_, position);
+  first_ = std::max(first_, position + 1);
+}
+
 // With a history on disk, a chunk counts until it is saved, so that the history has no gap.
 void Journal::trim() {
   const std::size_t bytes_max = has_history() ? bytes_max_ : thresholds().journal_chunk_bytes;

@@ -42,6 +42,9 @@ class Journal {
   std::size_t untaken_bytes() const { return untaken_bytes_; }
   // All records up to `position` are saved. `on_disk`: as above, and at most `position` + 1.
   void saved(Position position, Position on_disk);
+  // Ends the history in memory up to a saved position, since it has the replaced values.
+  void purge(Position position);
+  Position purged() const { return purged_; }
 
   bool has_history() const { return bytes_max_ != 0; }
   // The first position of the history: in memory, and with the disk. Above the last one if there is
@@ -95,6 +98,7 @@ class Journal {
   Position begun_;  // the first position whose records have the replaced values
   Position first_;
   Position on_disk_ = 0;
+  Position purged_ = 0;
   Position lacks_values_at_ = 0;
   std::deque<Chunk> chunks_;
   std::size_t hidden_ = 0;  // the first chunks, which are over the limit and wait for their save

@@ -30,11 +30,12 @@ PastEntries::Records::const_iterator PastEntries::first_of(const Scan& scan) con
 }
 
 bool PastEntries::extend(SavedHistory& history, const Scan& scan, Position last) {
-  for (const auto first = first_of(scan); records_.begin() != first;
+  const bool have_moved = std::exchange(generation_, history.generation()) != history.generation();
+  for (const auto first = have_moved ? records_.end() : first_of(scan); records_.begin() != first;
        records_.erase(records_.begin())) {
     bytes_ -= cost_of(Record(records_.begin()->second.data()));
   }
-  const bool is_used_up = records_.empty() && kept_ != listed_;
+  const bool is_used_up = have_moved || (records_.empty() && kept_ != listed_);
   listed_ = scan.range();
   kept_ = is_used_up ? listed_ : kept_.common_with(listed_);
   if (is_used_up) last_ = wanted_;

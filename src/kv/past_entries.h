@@ -52,6 +52,7 @@ class PastEntries {
   Position last_;    // it has seen the records up to here
   Records records_;  // short values are in them, and long ones lie apart
   std::size_t bytes_ = 0;
+  std::uint64_t generation_ = 0;  // of the history
   bool lacks_short_values_ = false;
   bool has_failed_ = false;
 };

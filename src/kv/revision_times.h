@@ -2,6 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
@@ -23,7 +25,39 @@ struct TimeSpan {
 };
 using TimeSpans = std::vector<TimeSpan>;
 
-// The times of the revisions that are not saved yet. A revision gets the second in which the
+// Asks for the times of revisions; kv_times_args in kv.x.
+struct TimeQuery {
+  Position from = 0;
+  std::uint64_t around_s = 0;
+};
+
+// Its answer; kv_times_ok in kv.x.
+struct TimePage {
+  static constexpr std::size_t kSpansMax = 256;
+
+  TimeSpans spans;
+  Position oldest = 0;
+  Position position = 0;
+  std::uint64_t clock_s = 0;
+};
+
+// Makes the spans of a TimePage from those of a history, which may overlap or have gaps.
+class TimeFinder {
+ public:
+  // It leaves out the revisions above `last`.
+  TimeFinder(const TimeQuery& query, Position last) : query_(query), last_(last) {}
+
+  // Takes the next span. False: it needs no more.
+  bool add(TimeSpan span);
+  TimeSpans finish() { return std::move(spans_); }
+
+ private:
+  const TimeQuery query_;
+  const Position last_;
+  TimeSpans spans_;
+};
+
+// The times of the latest revisions. A revision gets the second in which the
 // replica learns of it, if the replica is current both then and just before. Else it was written at
 // some time since the replica was last current.
 class RevisionTimes {
@@ -33,19 +67,22 @@ class RevisionTimes {
   static constexpr std::uint64_t kBehindMaxS = std::uint64_t{24} * 3600;
 
   // `saved`: the last span of the history on disk, or one with only `last`.
-  explicit RevisionTimes(const TimeSpan& saved);
+  explicit RevisionTimes(const TimeSpan& saved, std::uint64_t now_s = TimeSpan::kUnknown);
 
   // The replica has learned all revisions up to `learned`. `is_current`: it would know of any later
   // one.
   void observe(Position learned, std::uint64_t now_s, bool is_current);
   // Hands over the spans up to a position, for a save.
   TimeSpans take(Position last);
+  // Answers from memory, up to `last`. All older revisions share one span, which begins at 0.
+  TimeSpans find(const TimeQuery& query, Position last, std::uint64_t now_s) const;
 
  private:
   Position learned_;
   std::uint64_t current_at_s_;
   std::uint64_t highest_s_;  // that the clock has shown
   bool was_current_ = false;
+  std::deque<TimeSpan> taken_;  // the latest kSpansMax
   TimeSpans spans_;
 };
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 
 #include "base/function_ref.h"
@@ -27,6 +28,9 @@ class SavedHistory {
   // Reads a value of such a record, or of a copy of it.
   [[nodiscard]] virtual bool read_value(const Record& record, Record::Side side,
                                         std::string& value) = 0;
+  // It changes when values move, which happens only between two pages. Copies of earlier records
+  // are of no use then.
+  virtual std::uint64_t generation() const = 0;
 };
 
 }  // namespace rkv::kv

@@ -43,6 +43,7 @@ struct Scan {
   // built its counts yet covers less.
   bool counts_all = false;
   std::size_t counted_bytes_max = SIZE_MAX;  // takes the place of size_max with kCount
+  bool reads_compacted = false;              // with as_of: see Coordination::floor()
 
   Range range() const { return {first, end}; }
 };

@@ -13,11 +13,14 @@
 #include "base/function_ref.h"
 #include "base/ids.h"
 #include "base/member_list.h"
+#include "base/status.h"
 #include "base/unique_function.h"
 #include "kv/changes.h"
 #include "kv/coordination.h"
 #include "kv/entry.h"
 #include "kv/event.h"
+#include "kv/purge.h"
+#include "kv/revision_times.h"
 #include "kv/scan.h"
 #include "kv/state_hash.h"
 
@@ -117,8 +120,8 @@ class Store {
   virtual void keep_history(std::size_t bytes_max) = 0;
   // For the times in the history: see RevisionTimes::observe(). The store reads the clock.
   virtual void note_time(Position /*learned*/, bool /*is_current*/) {}
-  // For how long the history on disk has had its oldest revision, at least.
-  virtual Duration history_age() const { return {}; }
+  // For how long the history on disk has had a position of Coordination::oldest(), at least.
+  virtual Duration history_age(Position /*oldest*/) const { return {}; }
   // From now on it may fill its cache and build its counts in the background. That slows other
   // reads of the disk.
   virtual void warm_up() {}
@@ -128,6 +131,12 @@ class Store {
   virtual EventPage events(const EventQuery& query) const = 0;
   using EventsDone = std::function<void(EventPage&& page)>;
   virtual void read_events(const EventQuery& query, EventsDone done) = 0;
+  // When revisions were written. TimePage::oldest is not set. The caller must limit the calls.
+  using TimesDone = std::function<void(TimePage&& page)>;
+  virtual void find_times(const TimeQuery& query, TimesDone done) = 0;
+  // Returns whether a purge is done. If not, the store does it in the background, once its position
+  // is durable. A failure ends that work, and is returned once.
+  virtual Result<bool> purge(const Purge& purge) = 0;
 
   // Starts to make everything applied so far durable. Changes that come while an earlier write is
   // in progress are gathered into the next one. Does nothing if nothing is new.

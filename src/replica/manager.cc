@@ -221,9 +221,10 @@ void Manager::when_readable(const kv::ReadOptions& options, ReadQueue::Proceed d
   });
 }
 
-Duration Manager::history_age(TimePoint now) const {
-  const TimePoint applied_at{applied_at_.time_of(store_.coordination().oldest(), now.ns)};
-  return std::max(now - applied_at, store_.history_age());
+Duration Manager::history_age(TimePoint now, bool reads_compacted) const {
+  const Position oldest = store_.coordination().oldest(reads_compacted);
+  const TimePoint applied_at{applied_at_.time_of(oldest, now.ns)};
+  return std::max(now - applied_at, store_.history_age(oldest));
 }
 
 void Manager::peer_request(ReplicaId from, protocol::MessagePtr message, Answer answer,

@@ -139,9 +139,9 @@ class Manager {
   // The leases in the store as it is.
   kv::LeasePage leases(const kv::LeaseQuery& query) const { return lease_timer_.read(query); }
   // For how long this replica has had the oldest change in its history, at least.
-  Duration history_age(TimePoint now) const;
+  Duration history_age(TimePoint now, bool reads_compacted = false) const;
   const kv::Store& store() const { return store_; }
-  kv::Store& store() { return store_; }  // for loads; only the manager applies and saves
+  kv::Store& store() { return store_; }  // only the manager applies and saves
 
   const protocol::Guarantees& guarantees() const { return guarantees_; }
   // The current epoch of operations, as far as this replica knows.

@@ -51,7 +51,7 @@ void PageQueue::read(Page&& page) {
           Status::invalid("revision " + std::to_string(scan.as_of) +
                           " is in the future: the cluster is at " + std::to_string(read.present));
     } else if (read.gone && scan.as_of != 0) {
-      status = history_is_gone(scan.as_of, store_.coordination());
+      status = history_is_gone(scan.as_of, store_.coordination(), scan.reads_compacted);
     } else if (read.gone) {
       status = {StatusCode::kRevisionGone,
                 "the state of revision " + std::to_string(scan.at) +

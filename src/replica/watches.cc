@@ -19,14 +19,19 @@ TimePoint watch_deadline(TimePoint now, Duration wait) {
 
 }  // namespace
 
-Status history_is_gone(Position wanted, const kv::Coordination& state) {
-  const std::string why = !state.keeps_history() ? "this replica keeps none (rkvd --history-mb 0)"
-                          : wanted < state.marks().compacted
-                              ? "it was compacted, or the cluster restored, at " +
-                                    std::to_string(state.marks().compacted)
-                          : wanted >= state.oldest()
-                              ? "this replica has not kept all of it"
-                              : "that of this replica begins at " + std::to_string(state.oldest());
+Status history_is_gone(Position wanted, const kv::Coordination& state, bool reads_compacted) {
+  const Position floor = state.floor(reads_compacted);
+  const Position oldest = state.oldest(reads_compacted);
+  std::string why = "this replica has not kept all of it";
+  if (!state.keeps_history()) {
+    why = "this replica keeps none (rkvd --history-mb 0)";
+  } else if (reads_compacted && wanted <= state.journal().purged()) {
+    why = "it was purged at " + std::to_string(state.journal().purged());
+  } else if (wanted < floor) {
+    why = "it was compacted, or the cluster restored, at " + std::to_string(floor);
+  } else if (wanted < oldest) {
+    why = "that of this replica begins at " + std::to_string(oldest);
+  }
   return {StatusCode::kRevisionGone,
           "the history of revision " + std::to_string(wanted) + " is gone: " + why};
 }
@@ -112,7 +117,7 @@ std::size_t Watches::serve(Calls::iterator found, TimePoint now) {
   if (page.is_on_disk) {
     serve_from_disk(id, call.query);
   } else if (page.oldest != 0) {
-    end(found, history_is_gone(call.query.from, store_.coordination()), std::move(page));
+    end(found, gone(call.query), std::move(page));
   } else if (!page.events.empty() || page.next <= page.position || call.is_confirmed) {
     end(found, Status(), std::move(page));
   } else {
@@ -147,9 +152,7 @@ void Watches::serve_from_disk(Id id, const kv::EventQuery& query) {
       ready_.push_back(id);
       return queue_.want_turn();
     }
-    const Status status = page.oldest == 0
-                              ? Status()
-                              : history_is_gone(call->second.query.from, store_.coordination());
+    const Status status = page.oldest == 0 ? Status() : gone(call->second.query);
     end(call, status, std::move(page));
   });
 }
@@ -177,6 +180,10 @@ void Watches::confirmed(const std::vector<Id>& ids, const Status& status) {
     if (!status.ok() || call.is_parked || call.query.from == 0)
       end(found, status, without_events(call));
   }
+}
+
+Status Watches::gone(const kv::EventQuery& query) const {
+  return history_is_gone(query.from, store_.coordination(), query.reads_compacted);
 }
 
 kv::EventPage Watches::without_events(const Call& call) const {

@@ -75,6 +75,7 @@ class Watches {
   void unpark(Id id, Call& call);
   void confirm_due(TimePoint now);
   void confirmed(const std::vector<Id>& ids, const Status& status);
+  Status gone(const kv::EventQuery& query) const;
   kv::EventPage without_events(const Call& call) const;
   void end(Calls::iterator call, const Status& status, kv::EventPage&& page);
 
@@ -97,6 +98,6 @@ class Watches {
 };
 
 // kRevisionGone, with a reason that says where the history of this replica begins.
-Status history_is_gone(Position wanted, const kv::Coordination& state);
+Status history_is_gone(Position wanted, const kv::Coordination& state, bool reads_compacted);
 
 }  // namespace rkv::replica

@@ -179,6 +179,11 @@ po::options_description replication_options(Options& options) {
   add("history-hours",
       config::units(&options.store_limits.history_age, std::chrono::hours(1), {24, 1, 100'000}),
       "paxos: changes leave the disk after this time");
+  add("compacted-history",
+      config::word(&options.store_limits.keeps_compacted, "keep|drop", "it is keep or drop",
+                   {{"keep", true}, {"drop", false}}),
+      "paxos: keep, the default, leaves the changes below a compaction on disk until those limits, "
+      "for rkv undo; drop removes them");
   add("watches-max", config::units(&options.client_limits.parked_max, 1, {65536}),
       "paxos: the most watches that wait at this replica; one host may have half of them");
   add("state-mb-per-s", config::units(&options.state_bytes_per_second, kUnitMb, {40}),

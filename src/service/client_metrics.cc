@@ -182,12 +182,19 @@ void add_coordination_metrics(const replica::Manager& manager, Metrics& metrics)
                     of(&Counters::history_oldest), kShown);
   metrics.add_gauge("history_bytes", "bytes of memory for the history",
                     of(&Counters::history_bytes), kShown);
+  const auto age_ms = [&manager](bool reads_compacted) {
+    return [&manager, reads_compacted] {
+      const Duration age = manager.history_age(net::EventLoop::read_clock(), reads_compacted);
+      return static_cast<std::uint64_t>(age.ms());
+    };
+  };
+  metrics.add_gauge("history_age_ms", "milliseconds that the history reaches back", age_ms(false),
+                    kShown);
   metrics.add_gauge(
-      "history_age_ms", "milliseconds that the history reaches back",
-      [&manager] {
-        return static_cast<std::uint64_t>(manager.history_age(net::EventLoop::read_clock()).ms());
-      },
-      kShown);
+      kKeptOldestCounter, "the first revision in the history, compacted or not",
+      [&store] { return store.coordination().oldest(true); }, kShown);
+  metrics.add_gauge(kKeptAgeCounter, "milliseconds that rkv undo reaches back", age_ms(true),
+                    kShown);
 }
 
 }  // namespace rkv::service

@@ -56,7 +56,12 @@ void send_page(api::Requests& requests, const wire::Listing& listing, const kv::
 // first page has kept its state, it is read again from that state.
 void read_page(api::Requests& requests, RangeCall call, rpc::Reply<kv_range_result> reply) {
   const api::Caller caller = caller_of(reply);
-  const api::Page request{call.listing.scan, call.options, call.is_first, call.listing.one_page};
+  api::Page request{call.listing.scan, call.options, call.is_first, call.listing.one_page};
+  if (call.listing.wants_compacted) {
+    const Result<bool> may = requests.may_read_compacted(caller, request.scan.as_of);
+    if (!may.ok()) return send_failure(reply, kRangeArms, may.status(), requests.cluster().self);
+    request.scan.reads_compacted = may.value();
+  }
   const auto shared = std::make_shared<rpc::Reply<kv_range_result>>(std::move(reply));
   auto done = [&requests, call = std::move(call), shared](const Status& status,
                                                           const kv::ScanPage& page) mutable {

@@ -40,7 +40,12 @@ api::Watch watch_from_wire(const kv_watch_args& args) {
   query.wants_previous = args.wants_previous != FALSE;
   query.wants_puts = args.no_puts == FALSE;
   query.wants_dels = args.no_dels == FALSE;
-  watch.wait = milliseconds(args.wait_ms);
+  if (args.extension.revision == 0) {
+    watch.wait = milliseconds(args.wait_ms);
+  } else {
+    const kv_watch_review& review = args.extension.kv_watch_extension_u.review;
+    query.review = {review.last, review.values_below};
+  }
   return watch;
 }
 
@@ -70,21 +75,24 @@ Status cut_to_plain_events(const kv::EventQuery& query, kv::EventPage& page) {
   return {};
 }
 
-void send_events(const kv::EventPage& page, rpc::Reply<kv_watch_result>& reply) {
+void send_events(const kv::EventPage& page, bool is_review, rpc::Reply<kv_watch_result>& reply) {
   std::vector<kv_event> events;
+  std::vector<kv_missing_bytes> missing;
   events.reserve(page.events.size());
-  for (const auto& [position, key, entry, previous] : page.events) {
-    events.push_back({position, wire::key_to_wire(key), wire::to_wire(entry),
-                      entry ? entry->lease : 0, wire::to_wire(previous),
-                      previous ? previous->lease : 0});
+  for (const kv::Event& each : page.events) {
+    events.push_back({each.position, wire::key_to_wire(each.key), wire::to_wire(each.entry),
+                      each.entry ? each.entry->lease : 0, wire::to_wire(each.previous),
+                      each.previous ? each.previous->lease : 0});
+    if (is_review) missing.push_back({each.missing_bytes, each.previous_missing_bytes});
   }
   kv_watch_result result{};
   result.status = KV_OK;
-  result.kv_watch_result_u.ok = {{static_cast<u_int>(events.size()), events.data()},
-                                 page.next,
-                                 page.next_skip,
-                                 page.position,
-                                 {}};
+  result.kv_watch_result_u.ok = {
+      {static_cast<u_int>(events.size()), events.data()},
+      page.next,
+      page.next_skip,
+      page.position,
+      {is_review ? 1U : 0U, {{static_cast<u_int>(missing.size()), missing.data()}}}};
   reply.send(result);
 }
 
@@ -97,6 +105,11 @@ void run_watch(api::Requests& requests, api::Watch request,
   }
   const api::Caller caller = caller_of(reply);
   api::Watch copy = request;
+  if (request.query.review) {
+    const Result<bool> may = requests.may_read_compacted(caller, request.query.from);
+    if (!may.ok()) return send_failure(reply, kWatchArms, may.status(), self);
+    copy.query.reads_compacted = may.value();
+  }
   parked->id = requests.watch(
       caller, std::move(copy),
       [&requests, self, parked, request = std::move(request), reply = std::move(reply)](
@@ -106,7 +119,7 @@ void run_watch(api::Requests& requests, api::Watch request,
             takes_large(reply) ? Status() : cut_to_plain_events(request.query, page);
         if (!fits.ok()) return send_failure(reply, kWatchArms, fits, self);
         if (page.events.empty() || reply.has_room(size_of_events(page)))
-          return send_events(page, reply);
+          return send_events(page, request.query.review.has_value(), reply);
         request.query.skip =
             page.events.front().position == request.query.from ? request.query.skip : 0;
         request.query.from = page.events.front().position;

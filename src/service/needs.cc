@@ -73,4 +73,9 @@ access::Needs needs_of_lease_read(const kv_lease_read_args& args) {
                            : needs_standing(Standing::kOwnLine);
 }
 
+access::Needs needs_of_purge(const kv_purge_args& args) {
+  return wire::number_of(args.scope) == KV_PURGE_ALL ? needs_standing(Standing::kAdmin)
+                                                     : needs_range(Right::kWrite, {}, {});
+}
+
 }  // namespace rkv::service

@@ -22,5 +22,7 @@ access::Needs needs_range(Right right, const kv_bound& first, const kv_bound& en
 // The keys of both branches: which one runs would tell something of the state.
 access::Needs needs_keys_of(const kv_transaction& transaction);
 access::Needs needs_of_lease_read(const kv_lease_read_args& args);
+// etcd's physical Compact and its Defragment work with the rights that a gateway has for COMPACT.
+access::Needs needs_of_purge(const kv_purge_args& args);
 
 }  // namespace rkv::service

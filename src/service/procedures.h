@@ -91,6 +91,10 @@ enum ProcedureTraits : unsigned {
          kAlwaysServed | kUrgent, needs_standing(Standing::kAdmin))                               \
   METHOD(TRACE, trace, kv_trace_args, kv_trace_result, TraceService::trace,                       \
          kAlwaysServed, needs_standing(Standing::kAdmin))                                         \
+  FUNCTION(TIMES, times, kv_times_args, kv_times_result, find_times,                              \
+           kOrdinary, needs_standing(Standing::kOwnLine))                                         \
+  FUNCTION(PURGE, purge, kv_purge_args, kv_purge_result, purge,                                   \
+           kShortResult, needs_of_purge(args))                                                    \
   METHOD(NOTES, notes, kv_notes_args, kv_notes_result, RecentService::notes,                      \
          kAlwaysServed,                                                                           \
          args.news == KV_NEWS_BACKUP ? needs_range(Right::kRead, {}, {})                          \

@@ -25,4 +25,11 @@ Result<FrameCache::Pointer> FrameCache::get(const FramePlace& place,
   return frame;
 }
 
+void FrameCache::clear() {
+  const std::lock_guard lock(mutex_);
+  by_place_.clear();
+  frames_.clear();
+  bytes_ = 0;
+}
+
 }  // namespace rkv::storage

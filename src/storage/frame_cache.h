@@ -22,6 +22,7 @@ class FrameCache {
 
   // Calls `read` if it lacks the frame. Other threads do not wait for that.
   Result<Pointer> get(const FramePlace& place, FunctionRef<Result<Frame>()> read);
+  void clear();
 
  private:
   using Frames = std::list<std::pair<FramePlace, Pointer>>;

@@ -28,11 +28,13 @@ void HistoryFiles::open(Position position, bool is_wanted) {
   bytes_max_ = is_wanted ? std::min(options_.bytes_max, folder_.space().capacity / 10) : 0;
   std::ranges::copy(keep_files_through(position, folder_, kHistoryEnding),
                     std::back_inserter(files_));
+  keep_files_through(0, folder_, kUnfinishedEnding);
   if (bytes_max_ == 0) drop_through(UINT64_MAX);
   const Status cut = files_.empty() ? Status() : cut_last_file(position);
   if (!cut.ok()) lose(UINT64_MAX, cut);
   const std::lock_guard lock(mutex_);
   end_ = position;
+  end_s_ = files_.empty() ? options_.clock_s() : files_.back().modified_s;
   is_open_ = bytes_max_ != 0;
 }
 
@@ -65,7 +67,7 @@ HistoryWriter& HistoryFiles::writer_for_save() {
   }
   writer_begun_s_ = now_s;
   files_.push_back({end_ + 1, 0, now_s});
-  return writer_.emplace(folder_, end_ + 1);
+  return writer_.emplace(folder_, end_ + 1, end_s_);
 }
 
 void HistoryFiles::append(const HistorySave& save, std::uint64_t free_wanted) {
@@ -82,6 +84,8 @@ void HistoryFiles::append(const HistorySave& save, std::uint64_t free_wanted) {
   }
   const std::lock_guard lock(mutex_);
   end_ = save.position;
+  const bool has_time = !save.times.empty() && save.times.back().last == end_;
+  end_s_ = has_time ? save.times.back().latest_s : options_.clock_s();
   if (!files_.empty()) files_.back() = {writer.first(), writer.size(), options_.clock_s()};
 }
 
@@ -107,16 +111,58 @@ void HistoryFiles::trim(Position compacted, std::uint64_t free_wanted) {
   if (first() == 0) return;
   while (const std::optional<NumberedFile> oldest = file_with(0, true)) {
     const std::optional<NumberedFile> next = file_with(oldest->first, true);
-    const bool is_kept = bytes() <= bytes_max_ && !(next && next->first <= compacted) &&
+    const bool is_compacted = next && next->first <= compacted;
+    const bool is_kept = bytes() <= bytes_max_ && (options_.keeps_compacted || !is_compacted) &&
                          options_.clock_s() < oldest->modified_s + age_max_s() &&
                          folder_.space().free >= free_wanted;
     if (is_kept) break;
     drop_through(oldest->first);
   }
-  const Position oldest = std::max(first(), compacted);
-  if (oldest == oldest_) return;
-  oldest_s_ = time_of(oldest).latest_s;
-  if (oldest <= end()) oldest_ = oldest;
+  const std::array positions = {first(), std::max(first(), compacted)};
+  for (std::size_t i = 0; i < positions.size(); ++i) {
+    if (positions[i] == oldest_[i].first || positions[i] > end()) continue;
+    const kv::TimeSpan time = time_of(positions[i]);
+    const std::lock_guard lock(mutex_);
+    oldest_[i] = time;
+  }
+}
+
+// The old file goes before its copy gets a name, because the positions of files must not overlap.
+Status HistoryFiles::purge(Position position, std::uint64_t free_wanted) {
+  const std::optional<NumberedFile> file = file_with(position, false);
+  if (!file) return folder_.sync();
+  drop_through(file->first - 1);
+  if (writer_ && writer_->first() == file->first) writer_.reset();
+  const Result<NumberedFile> copy = copy_from(position, *file, free_wanted);
+  const std::lock_guard no_further_pages(turnstile_);
+  const std::lock_guard no_pages(pages_);
+  ++generation_;
+  cache_.clear();
+  folder_.remove(history_name(file->first));
+  Status removed = folder_.sync();
+  RKV_FAILPOINT(history_before_rename);
+  Status renamed = removed.ok() ? copy.status() : removed;
+  const std::string unfinished = numbered_name(position, kUnfinishedEnding);
+  if (renamed.ok() && first() == file->first) {
+    renamed = folder_.rename(unfinished, history_name(position));
+    const std::lock_guard lock(mutex_);
+    files_.front() = copy.value();
+  }
+  folder_.remove(unfinished);
+  if (!renamed.ok()) lose(position, renamed);
+  return removed;
+}
+
+Result<NumberedFile> HistoryFiles::copy_from(Position position, const NumberedFile& file,
+                                             std::uint64_t free_wanted) {
+  HistoryReader reader(folder_, cache_, file);
+  HistoryWriter writer(folder_, position, time_of(position).latest_s, kUnfinishedEnding);
+  const Status status = writer.copy(reader, [&](std::uint64_t /*size*/) {
+    const bool has_room = folder_.space().free >= free_wanted;
+    return has_room ? Status() : Status(StatusCode::kBusy, "the disk is nearly full");
+  });
+  if (!status.ok()) return status;
+  return NumberedFile{position, writer.size(), file.modified_s};
 }
 
 // The oldest file goes first. A crash that brings one back leaves a gap, which a read finds.
@@ -155,6 +201,19 @@ std::uint64_t HistoryFiles::bytes() const {
   std::uint64_t sum = 0;
   for (const NumberedFile& file : files_) sum += file.size;
   return sum;
+}
+
+std::uint64_t HistoryFiles::written_by_s(Position position) const {
+  const std::lock_guard lock(mutex_);
+  for (const kv::TimeSpan& time : oldest_) {
+    if (time.first >= position) return time.latest_s;
+  }
+  return kv::TimeSpan::kUnknown;
+}
+
+std::shared_lock<std::shared_mutex> HistoryFiles::lock_for_page() {
+  const std::lock_guard turn(turnstile_);
+  return std::shared_lock(pages_);
 }
 
 // The last file that begins at or below a position, or the first one that begins after it.
@@ -219,6 +278,7 @@ kv::TimeSpan HistoryFiles::time_of(Position position) {
   kv::TimeSpan time{position, position};
   visit_blocks(position, end(), [&](const HistoryReader& block) {
     for (const kv::TimeSpan& span : block.index().times) {
+      if (span.first == 0) continue;  // of the positions before the file
       if (span.first <= position) time.earliest_s = span.earliest_s;
       if (span.last >= position) time.latest_s = span.latest_s;
       if (time.latest_s != kv::TimeSpan::kUnknown) return false;
@@ -226,6 +286,21 @@ kv::TimeSpan HistoryFiles::time_of(Position position) {
     return true;
   });
   return time;
+}
+
+// It begins with the last file whose first revision is early enough.
+kv::TimeSpans HistoryFiles::find_times(const kv::TimeQuery& query) {
+  const Position last = end();
+  std::optional<NumberedFile> file = query.around_s == 0 ? std::nullopt : file_with(last, false);
+  while (file && time_of(file->first).latest_s > query.around_s) {
+    file = file_with(file->first - 1, false);
+  }
+  kv::TimeFinder finder(query, last);
+  const auto add = [&finder](const kv::TimeSpan& span) { return finder.add(span); };
+  visit_blocks(
+      std::max(query.from, file ? file->first : first()), last,
+      [&](const HistoryReader& block) { return std::ranges::all_of(block.index().times, add); });
+  return finder.finish();
 }
 
 }  // namespace rkv::storage

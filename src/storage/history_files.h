@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -7,6 +8,7 @@
 #include <functional>
 #include <mutex>
 #include <optional>
+#include <shared_mutex>
 #include <string>
 
 #include "base/function_ref.h"
@@ -23,8 +25,8 @@ namespace rkv::storage {
 
 // The history of a state on disk: the records of its saves, in files that FORMAT.txt describes. It
 // removes old files by itself. A failed write or damage only shortens the history, and a failed
-// read fails only its call. All are reported to Options::warn. Every function but first(), bytes(),
-// oldest() and oldest_s() blocks on the disk.
+// read fails only its call. All are reported to Options::warn. Every function but first(), bytes()
+// and written_by_s() blocks on the disk.
 class HistoryFiles final : public kv::SavedHistory {
  public:
   struct Options {
@@ -32,6 +34,7 @@ class HistoryFiles final : public kv::SavedHistory {
     std::chrono::seconds age_max{0};
     std::function<std::uint64_t()> clock_s;             // since 1970
     std::function<void(const std::string& line)> warn;  // called on any thread; may be empty
+    bool keeps_compacted = true;
   };
 
   // `folder` must outlive the object.
@@ -46,23 +49,32 @@ class HistoryFiles final : public kv::SavedHistory {
   // is written. Old files go first if they would exceed the limit, or leave less than `free_wanted`
   // bytes on the disk. If that is not enough, it drops the whole history instead.
   void append(const HistorySave& save, std::uint64_t free_wanted);
-  // For the same thread. Removes old files for the same reasons, for their age, or if their
-  // positions are all below `compacted`.
+  // For the same thread. Removes old files for the same reasons, and for their age. Without
+  // Options::keeps_compacted, it also removes those whose positions are all below `compacted`.
   void trim(Position compacted, std::uint64_t free_wanted);
+  // For the same thread, between two saves. Durably removes the records below a saved position, and
+  // the values that this position has replaced. It copies the rest of their file. If that fails or
+  // a crash interrupts it, that rest may go too.
+  Status purge(Position position, std::uint64_t free_wanted);
 
   // The rest is thread-safe.
   // The first position whose records are there; 0 if it keeps nothing.
   Position first() const;
   std::uint64_t bytes() const;
-  // The oldest revision that is not compacted, and by when it was written, as of the last trim().
-  Position oldest() const { return oldest_; }
-  std::uint64_t oldest_s() const { return oldest_s_; }
+  // By when a position was written. It knows only two, as of the last trim(): the first one, and
+  // the first one that is not compacted. TimeSpan::kUnknown above these.
+  std::uint64_t written_by_s(Position position) const;
 
+  // Another thread than that of purge() must have this lock for all the reads of one page.
+  [[nodiscard]] std::shared_lock<std::shared_mutex> lock_for_page();
+  std::uint64_t generation() const override { return generation_; }
   // They reach up to the last append().
   bool read(Position first, Position last, const kv::Range& range, Visitor visit) override;
   bool read_value(const kv::Record& record, kv::Record::Side side, std::string& value) override;
   // When a revision was written. It has no bounds if the history lacks it.
   kv::TimeSpan time_of(Position position);
+  // No spans if the history has none of them.
+  kv::TimeSpans find_times(const kv::TimeQuery& query);
 
  private:
   std::uint64_t age_max_s() const { return static_cast<std::uint64_t>(options_.age_max.count()); }
@@ -70,6 +82,8 @@ class HistoryFiles final : public kv::SavedHistory {
   Status cut_last_file(Position position);
   HistoryWriter& writer_for_save();
   Status make_room(const HistoryWriter& writer, std::uint64_t size, std::uint64_t free_wanted);
+  Result<NumberedFile> copy_from(Position position, const NumberedFile& file,
+                                 std::uint64_t free_wanted);
   // Removes the files that begin at or below this position.
   void drop_through(Position first);
   void lose(Position first, const Status& why);
@@ -83,14 +97,17 @@ class HistoryFiles final : public kv::SavedHistory {
   std::uint64_t bytes_max_ = 0;
   std::optional<HistoryWriter> writer_;  // of the last file, if that takes further saves
   std::uint64_t writer_begun_s_ = 0;
-  std::atomic<Position> oldest_ = 0;
-  std::atomic<std::uint64_t> oldest_s_ = kv::TimeSpan::kUnknown;
+  std::uint64_t end_s_ = 0;  // by when the position of the last save was written
+  std::mutex turnstile_;     // keeps further pages out while a purge waits for pages_
+  std::shared_mutex pages_;
+  std::uint64_t generation_ = 0;          // under pages_
   std::atomic<Position> unreadable_ = 0;  // the file of the last I/O error
   mutable std::mutex mutex_;
   // Under mutex_:
   bool is_open_ = false;
-  std::deque<NumberedFile> files_;  // with the sizes of their complete saves
-  Position end_ = 0;                // the position of the last save
+  std::deque<NumberedFile> files_;      // with the sizes of their complete saves
+  Position end_ = 0;                    // the position of the last save
+  std::array<kv::TimeSpan, 2> oldest_;  // for written_by_s()
 };
 
 }  // namespace rkv::storage

@@ -18,6 +18,8 @@ namespace rkv::storage {
 
 // Also of format 2, so that release 0.3.0 finds such files, and removes them.
 constexpr std::string_view kHistoryEnding = ".hist1";
+// Of a copy that a purge has not finished.
+constexpr std::string_view kUnfinishedEnding = ".part";
 // The first bytes of format 2. They have the size of a BlockHead, and fail its checksum.
 constexpr std::string_view kHistoryMark = "rkv history, format 2..........\n";
 

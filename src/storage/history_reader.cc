@@ -115,6 +115,7 @@ bool HistoryReader::read_index() {
 }
 
 bool HistoryReader::visit_records(kv::SavedHistory::Visitor visit) {
+  if (index_.ranges.empty()) return true;
   const FrameCache::Pointer frame = frame_at(records_at_);
   if (frame == nullptr) return false;
   if (!has_format_1_) return kv::visit_records(frame->content, visit);

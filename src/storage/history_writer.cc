@@ -13,37 +13,52 @@
 
 namespace rkv::storage {
 
-HistoryWriter::HistoryWriter(env::Folder& folder, Position first)
-    : folder_(folder), end_{first, 0}, unwritten_(kHistoryMark) {}
+HistoryWriter::HistoryWriter(env::Folder& folder, Position first, std::uint64_t before_s,
+                             std::string_view ending)
+    : folder_(folder),
+      name_(numbered_name(first, ending)),
+      times_{{0, first - 1, 0, before_s}},
+      end_{first, 0},
+      unwritten_(kHistoryMark) {}
 
 std::string_view HistoryWriter::Pending::value(Side side) const {
   const kv::EntryInRange entry = record.side(side).value_or(kv::EntryInRange());
-  return entry.missing_bytes == 0 ? entry.value : old_value;
+  if (entry.missing_bytes == 0) return entry.value;
+  return side == Side::kNew ? new_value : old_value;
 }
 
 Status HistoryWriter::append(const HistorySave& save, MakeRoom make_room) {
   Status status;
   const auto take = [&](const kv::Record& record) {
-    if (pending_key_bytes_ >= thresholds().history_block_key_bytes ||
-        pending_value_bytes_ >= thresholds().history_block_bytes) {
-      end_block(nullptr);
-      if (unwritten_.size() >= thresholds().history_sync_bytes) status = flush(make_room);
-    }
-    if (status.ok()) status = add(record, save);
+    status = add_saved(record, save, make_room);
     return status.ok();
   };
   for (const kv::RecordSlice& slice : save.records) {
     if (!kv::visit_records(slice.bytes, take)) return status;
   }
-  end_block(&save);
+  end_save(save.position, save.times);
   status = flush(make_room);
   unwritten_.shrink_to_fit();
   return status;
 }
 
-Status HistoryWriter::add(const kv::Record& record, const HistorySave& save) {
-  constexpr std::size_t kNumbersSize = 108;  // of a record whose values lie apart
-  Pending& added = pending_.emplace_back(Pending{record});
+Status HistoryWriter::copy(HistoryReader& other, MakeRoom make_room) {
+  Status status;
+  const auto take = [&](const kv::Record& record) {
+    if (record.position() >= first()) status = add_copy(record, other, make_room);
+    return status.ok();
+  };
+  while (status.ok() && other.next_block(first()) && other.visit_records(take)) {
+    if (other.index().ends_save) end_save(other.last(), other.index().times);
+    status = flush_if_due(make_room);
+  }
+  if (status.ok()) status = other.status();
+  return status.ok() ? flush(make_room) : status;
+}
+
+Status HistoryWriter::add_saved(const kv::Record& record, const HistorySave& save,
+                                MakeRoom make_room) {
+  Pending added{record};
   if (const auto before = record.before(); before && before->missing_bytes != 0) {
     Result<std::optional<kv::Entry>> read = save.read_entry(record.key());
     if (!read.ok()) return read.status();
@@ -53,8 +68,33 @@ Status HistoryWriter::add(const kv::Record& record, const HistorySave& save) {
     }
     added.old_value = std::move(entry->value);
   }
-  pending_key_bytes_ += kNumbersSize + record.key().size();
+  return add(std::move(added), make_room);
+}
+
+Status HistoryWriter::add_copy(const kv::Record& record, HistoryReader& other, MakeRoom make_room) {
+  const auto read = [&](Side side, std::string& value) {
+    const std::size_t size = record.side(side).value_or(kv::EntryInRange()).value_size();
+    const std::optional<kv::ValuePlace> place = record.place_of(side);
+    return size == 0 || (place && other.read_value(*place, size, value));
+  };
+  auto bytes = std::make_unique<const std::string>(record.bytes());
+  Pending added{kv::Record(bytes->data())};
+  added.bytes = std::move(bytes);
+  read(Side::kNew, added.new_value);
+  added.has_old_value = record.position() > first() && read(Side::kOld, added.old_value);
+  return other.status().ok() ? add(std::move(added), make_room) : other.status();
+}
+
+Status HistoryWriter::add(Pending added, MakeRoom make_room) {
+  constexpr std::size_t kNumbersSize = 108;  // of a record whose values lie apart
+  if (pending_key_bytes_ >= thresholds().history_block_key_bytes ||
+      pending_value_bytes_ >= thresholds().history_block_bytes) {
+    end_block(pending_.back().record.position(), {});
+    if (Status status = flush_if_due(make_room); !status.ok()) return status;
+  }
+  pending_key_bytes_ += kNumbersSize + added.record.key().size();
   pending_value_bytes_ += added.value(Side::kNew).size() + added.value(Side::kOld).size();
+  pending_.push_back(std::move(added));
   return {};
 }
 
@@ -79,7 +119,7 @@ void HistoryWriter::add_long_values() {
   for (Pending& each : pending_) {
     for (const Side side : {Side::kOld, Side::kNew}) {
       const std::optional<kv::EntryInRange> entry = each.record.side(side);
-      if (!entry || entry->value_size() < kv::SavedHistory::kLongValue) continue;
+      if (!entry || each.value(side).size() < kv::SavedHistory::kLongValue) continue;
       known_.resize(thresholds().history_places);
       const std::uint64_t hash = XXH3_64bits(entry->key.data(), entry->key.size());
       Known& known = known_[hash % known_.size()];
@@ -92,8 +132,14 @@ void HistoryWriter::add_long_values() {
   }
 }
 
-// `ended`: the save that this block ends; else null.
-void HistoryWriter::end_block(const HistorySave* ended) {
+void HistoryWriter::end_save(Position position, const kv::TimeSpans& times) {
+  for (const kv::TimeSpan& span : times) {
+    if (span.last >= first() && times_.size() < BlockIndex::kTimesMax) times_.push_back(span);
+  }
+  end_block(position, {true, {}, std::exchange(times_, {})});
+}
+
+void HistoryWriter::end_block(Position last, BlockIndex index) {
   const std::size_t start = unwritten_.size();
   unwritten_.append(sizeof(BlockHead), '\0');
   add_short_values();
@@ -101,13 +147,12 @@ void HistoryWriter::end_block(const HistorySave* ended) {
   std::string records;
   std::vector<std::string_view> keys;
   for (const Pending& each : pending_) {
-    each.record.append_apart(each.of_new, each.of_old, records);
+    each.record.append_apart(
+        each.of_new, each.has_old_value ? std::optional(each.of_old) : std::nullopt, records);
     keys.push_back(each.record.key());
   }
-  BlockIndex index{ended != nullptr, {}, ended != nullptr ? ended->times : kv::TimeSpans()};
-  index.times.resize(std::min(index.times.size(), BlockIndex::kTimesMax));
   index.cover(std::move(keys));
-  BlockHead head{ended != nullptr ? ended->position : pending_.back().record.position()};
+  BlockHead head{last};
   head.content = next_offset();
   append_frame(xdr::encode(index), end_, unwritten_);
   append_frame(records, end_, unwritten_);
@@ -118,11 +163,14 @@ void HistoryWriter::end_block(const HistorySave* ended) {
   pending_key_bytes_ = pending_value_bytes_ = 0;
 }
 
+Status HistoryWriter::flush_if_due(MakeRoom make_room) {
+  return unwritten_.size() >= thresholds().history_sync_bytes ? flush(make_room) : Status();
+}
+
 Status HistoryWriter::flush(MakeRoom make_room) {
   Status status = make_room(next_offset());
   if (RKV_FAILPOINT_FAILS(history_before_write)) status = Status::internal("failpoint");
-  if (status.ok())
-    status = folder_.write(numbered_name(first(), kHistoryEnding), size(), unwritten_);
+  if (status.ok()) status = folder_.write(name_, size(), unwritten_);
   end_.offset = next_offset();
   unwritten_.clear();
   return status;

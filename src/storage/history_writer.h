@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,6 +15,8 @@
 #include "kv/records.h"
 #include "kv/revision_times.h"
 #include "storage/frames.h"
+#include "storage/history_format.h"
+#include "storage/history_reader.h"
 
 namespace rkv::storage {
 
@@ -29,13 +32,17 @@ struct HistorySave {
 // Writes one new file of the history. It has one block in memory at a time. For one thread.
 class HistoryWriter {
  public:
-  // `folder` must outlive the object.
-  HistoryWriter(env::Folder& folder, Position first);
+  // `folder` must outlive the object. `before_s`: by when the position before `first` was written.
+  HistoryWriter(env::Folder& folder, Position first, std::uint64_t before_s,
+                std::string_view ending = kHistoryEnding);
 
   // The save is durable on return. `make_room` runs before each write with the size that the file
   // will have, and may refuse. After a failure the object must not be used again.
   using MakeRoom = FunctionRef<Status(std::uint64_t size)>;
   Status append(const HistorySave& save, MakeRoom make_room);
+  // The same for the saves of another file, from first() on. It leaves out the values that this
+  // position has replaced.
+  Status copy(HistoryReader& other, MakeRoom make_room);
 
   Position first() const { return end_.file; }
   std::uint64_t size() const { return end_.offset; }
@@ -46,7 +53,11 @@ class HistoryWriter {
   // A record of the next block.
   struct Pending {
     kv::Record record;
-    std::string old_value = {};  // if the record lacks it
+    // The values that the record lacks. Without `has_old_value`, the file will lack that one too.
+    std::string new_value = {};
+    std::string old_value = {};
+    bool has_old_value = true;
+    std::unique_ptr<const std::string> bytes = {};  // of a copied record
     kv::ValuePlace of_new = {};
     kv::ValuePlace of_old = {};
 
@@ -61,14 +72,20 @@ class HistoryWriter {
   };
 
   std::uint64_t next_offset() const { return end_.offset + unwritten_.size(); }
-  Status add(const kv::Record& record, const HistorySave& save);
+  Status add_saved(const kv::Record& record, const HistorySave& save, MakeRoom make_room);
+  Status add_copy(const kv::Record& record, HistoryReader& other, MakeRoom make_room);
+  Status add(Pending added, MakeRoom make_room);
   void add_short_values();
   void add_long_values();
-  void end_block(const HistorySave* ended);
+  void end_block(Position last, BlockIndex index);
+  void end_save(Position position, const kv::TimeSpans& times);
+  Status flush_if_due(MakeRoom make_room);
   Status flush(MakeRoom make_room);
 
   env::Folder& folder_;
-  FramePlace end_;  // of what is written
+  const std::string name_;
+  kv::TimeSpans times_;  // of the position before the file, until the first save
+  FramePlace end_;       // of what is written
   std::size_t blocks_ = 0;
   std::string unwritten_;
   std::vector<Pending> pending_;

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <filesystem>
 #include <system_error>
@@ -71,6 +72,15 @@ Status PosixFolder::write(const std::string& name, std::uint64_t offset, std::st
 }
 
 void PosixFolder::remove(const std::string& name) { unlink(path_of(name).c_str()); }
+
+Status PosixFolder::sync() {
+  return ::access(path_.c_str(), F_OK) == 0 ? sync_folder(path_) : Status();
+}
+
+Status PosixFolder::rename(const std::string& from, const std::string& to) {
+  const std::string path = path_of(from);
+  return ::rename(path.c_str(), path_of(to).c_str()) == 0 ? sync() : failure_at(path, errno);
+}
 
 env::Folder::Space PosixFolder::space() const {
   std::error_code error;

@@ -19,6 +19,8 @@ class PosixFolder final : public env::Folder {
                            std::size_t size) const override;
   Status write(const std::string& name, std::uint64_t offset, std::string_view bytes) override;
   void remove(const std::string& name) override;
+  Status sync() override;
+  Status rename(const std::string& from, const std::string& to) override;
   Space space() const override;
   std::string path() const override { return path_; }
 

@@ -82,6 +82,17 @@ void Reclaimer::clear_tombstones(kv::Range littered) {
   idle_at_bytes_ = 0;
 }
 
+std::optional<Status> Reclaimer::defragment() {
+  std::optional<Status> outcome = defrag_ ? defrag_->outcome() : std::nullopt;
+  if (outcome) {
+    defrag_.reset();
+  } else if (!defrag_) {
+    if (!flush()) return Status(StatusCode::kOverLimit, "its disk is full");
+    defrag_.emplace(database_);
+  }
+  return outcome;
+}
+
 // The flush frees the write-ahead log, so it may use a part of the floor meanwhile. False: it has
 // no room, or has failed.
 bool Reclaimer::flush() {
@@ -113,7 +124,7 @@ void Reclaimer::step_in_turn() {
 // large delete, because it would copy the keys that are deleted next.
 void Reclaimer::step_in_background() {
   const std::uint64_t file_bytes = space_.file_bytes();
-  if (file_bytes == idle_at_bytes_ || Clock::now() < shrinks_until_) return;
+  if ((file_bytes == idle_at_bytes_ && !defrag_) || Clock::now() < shrinks_until_) return;
   begin_pass_if_due(false);
   const bool has_pass = pass_ != nullptr;
   const std::uint64_t reserve = space_.reserve();
@@ -180,9 +191,9 @@ void Reclaimer::begin_pass_if_due(bool is_nearly_full) {
 }
 
 std::optional<Compaction> Reclaimer::pick(std::uint64_t room, bool is_nearly_full) {
-  if (pass_ != nullptr && pass_->must_wait()) return std::nullopt;
   const FileLayout files = FileLayout::of(database_);
-  std::optional<Compaction> next;
+  std::optional<Compaction> next = defrag_ ? defrag_->next(files, room) : std::nullopt;
+  if (next || (pass_ != nullptr && pass_->must_wait())) return next;
   if (pass_ != nullptr) next = pick_for_tables(files, room, is_nearly_full);
   if (!next && !is_nearly_full) next = pick_for_readers(files, room);
   return next ? next : pick_for_values(files, room, is_nearly_full);

@@ -10,6 +10,7 @@
 
 #include "posix/task_thread.h"
 #include "storage/compaction_picker.h"
+#include "storage/defrag_pass.h"
 #include "storage/disk_space.h"
 
 namespace rkv::storage {
@@ -46,6 +47,8 @@ class Reclaimer {
   // Later steps merge the tombstones among these keys of the database down the levels, until they
   // are gone. Readers must pass them, so that pays also where it frees little space.
   void clear_tombstones(kv::Range littered);
+  // Begins a DefragPass, unless there is one. Later steps take it. Returns its outcome, once.
+  std::optional<Status> defragment();
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -75,6 +78,8 @@ class Reclaimer {
   Clock::time_point shrinks_until_;  // a large delete is probably under way before this
   std::unique_ptr<ReclaimPass> pass_;
   std::uint64_t garbage_before_pass_ = 0;
+
+  std::optional<DefragPass> defrag_;
 
   static constexpr std::size_t kLitteredMax = 16;             // further ranges are left to RocksDB
   std::deque<std::pair<kv::Range, std::uint64_t>> littered_;  // with RocksDB's sequence number then

@@ -88,6 +88,10 @@ class RocksDatabase {
   // Returns the time until the next call. Only for the thread that calls write(). `state_bytes`:
   // that of the changes that were written last.
   std::chrono::milliseconds make_room(std::uint64_t state_bytes);
+  // See Reclaimer::defragment(). For the same thread.
+  std::optional<Status> defragment() {
+    return reclaimer_ ? reclaimer_->defragment() : Status::invalid("the state is read-only");
+  }
 
   // Writes the last change of each key and reply, and their position, atomically. `changes` must
   // not be empty. All is durable when this returns success. After a failure the content of the disk

@@ -94,6 +94,7 @@ void RocksReader::read_page(kv::PageRequest request,
                             std::function<void(std::optional<kv::ScanPage>)> done) {
   pages_.run([this, request = std::move(request), done = keep(std::move(done))] {
     RKV_FAILPOINT(reader_before_page);
+    const auto lock = history_.lock_for_page();
     const Duration before = posix::thread_time();
     Result<std::optional<kv::ScanPage>> page = database_.snapshots().read_page(request, history_);
     if (page.ok() && page.value()) page.value()->reader_time = posix::thread_time() - before;
@@ -104,7 +105,15 @@ void RocksReader::read_page(kv::PageRequest request,
 void RocksReader::read_history(const kv::EventQuery& query, Position last,
                                std::function<void(std::optional<kv::EventPage>)> done) {
   events_.run([this, query, last, done = keep(std::move(done))] {
+    const auto lock = history_.lock_for_page();
     hand_over(Result<std::optional<kv::EventPage>>(kv::read_events(query, last, history_)), done);
+  });
+}
+
+void RocksReader::read_times(const kv::TimeQuery& query, std::function<void(kv::TimeSpans)> done) {
+  events_.run([this, query, done = keep(std::move(done))] {
+    const auto lock = history_.lock_for_page();
+    hand_over(Result<kv::TimeSpans>(history_.find_times(query)), done);
   });
 }
 

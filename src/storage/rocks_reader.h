@@ -39,6 +39,7 @@ class RocksReader {
   void read_page(kv::PageRequest request, std::function<void(std::optional<kv::ScanPage>)> done);
   void read_history(const kv::EventQuery& query, Position last,
                     std::function<void(std::optional<kv::EventPage>)> done);
+  void read_times(const kv::TimeQuery& query, std::function<void(kv::TimeSpans)> done);
   // The end of a snapshot may wait for the disk.
   void drop_kept_state(Position at);
 

@@ -32,7 +32,8 @@ Result<std::unique_ptr<RocksStore>> RocksStore::open(const Options& options) {
        options.is_read_only, options.limits.block_cache_bytes, options.limits.open_files_max});
   if (!database.ok()) return database.status();
   const bool evicts = options.evicts && options.evicts(*database.value());
-  const Memory memory{evicts ? options.limits.cache_bytes : options.limits.all_keys_bytes, evicts};
+  const Memory memory{evicts ? options.limits.cache_bytes : options.limits.all_keys_bytes, evicts,
+                      options.limits.keeps_compacted};
   Result<RocksDatabase::Content> content = database.value()->load(options.table_seed, memory);
   if (!content.ok()) return content.status();
   return std::unique_ptr<RocksStore>(
@@ -49,7 +50,7 @@ RocksStore::RocksStore(const Options& options, std::unique_ptr<RocksDatabase> da
       database_(std::move(database)),
       history_folder_(options.directory, "history"),
       history_(history_folder_, {options.limits.history_disk_bytes, options.limits.history_age,
-                                 seconds_since_1970, options.warn}),
+                                 seconds_since_1970, options.warn, options.limits.keeps_compacted}),
       count_folder_(options.directory, "counts") {
   const auto written = [this](Position at) { post([this, at] { finish_write(at); }); };
   const auto passed = [this](Position at, bool /*is_kept*/) {
@@ -57,7 +58,7 @@ RocksStore::RocksStore(const Options& options, std::unique_ptr<RocksDatabase> da
       if (!is_pinned(at)) drop_kept_state(at);
     });
   };
-  const auto cut = [this] { post([this] { cut_history(history_from(durable())); }); };
+  const auto cut = [this] { post([this] { follow_history(); }); };
   writer_ = std::make_unique<RocksWriter>(
       *database_, history_, count_files_, summary(), coordination().marks().compacted,
       RocksWriter::Callbacks{written, passed, options.fatal, options.synced, cut});
@@ -120,12 +121,21 @@ Position RocksStore::open_history(bool is_wanted, kv::TimeSpan& last) {
 
 std::uint64_t RocksStore::clock_s() const { return seconds_since_1970(); }
 
-// The files know only the oldest revision of the last save.
-Duration RocksStore::history_age() const {
+Duration RocksStore::history_age(Position oldest) const {
   const std::uint64_t now_s = clock_s();
-  const std::uint64_t oldest_s = history_.oldest_s();
-  if (oldest_s >= now_s || coordination().oldest() > history_.oldest()) return {};
-  return seconds(static_cast<std::int64_t>(now_s - oldest_s - 1));
+  const std::uint64_t oldest_s = history_.written_by_s(oldest);
+  return oldest_s >= now_s ? Duration() : seconds(static_cast<std::int64_t>(now_s - oldest_s - 1));
+}
+
+// The journal follows the files in a later turn.
+Result<bool> RocksStore::purge(const kv::Purge& purge) {
+  const Result<bool> is_done = writer_->purger().ask(purge);
+  if (!is_done.ok()) return is_done.status();
+  return is_done.value() && coordination().journal().purged() >= purge.of_history();
+}
+
+void RocksStore::follow_history() {
+  cut_history(history_from(durable()), std::min(writer_->purger().history_purged(), durable()));
 }
 
 // The files may be ahead by a write that is not durable yet.

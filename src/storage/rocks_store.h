@@ -84,7 +84,8 @@ class RocksStore final : public kv::CachedStore {
 
   // Also true if the disk has room for no more deletes, and some are not written yet.
   bool wants_write() const override;
-  Duration history_age() const override;
+  Duration history_age(Position oldest) const override;
+  Result<bool> purge(const kv::Purge& purge) override;
   Room room() const override;
   void apply(Position position, std::vector<kv::Change> changes, kv::OtherChanges others) override;
   // Applies a position without changes of entries, which may be any one above applied().
@@ -116,6 +117,10 @@ class RocksStore final : public kv::CachedStore {
                     std::function<void(std::optional<kv::EventPage>)> done) override {
     reader_->read_history(query, last, std::move(done));
   }
+  void read_saved_times(const kv::TimeQuery& query,
+                        std::function<void(kv::TimeSpans)> done) override {
+    reader_->read_times(query, std::move(done));
+  }
   Position open_history(bool is_wanted, kv::TimeSpan& last) override;
   std::uint64_t clock_s() const override;
   void drop_kept_state(Position at) override { reader_->drop_kept_state(at); }
@@ -130,6 +135,7 @@ class RocksStore final : public kv::CachedStore {
   void apply(const kv::ReplyChange& change);
   void count_deletes(Position position, const std::vector<kv::Change>& changes);
   void finish_write(Position position);
+  void follow_history();
   Position history_from(Position saved) const;
 
   const std::function<void(std::function<void()>)> post_;

@@ -108,9 +108,10 @@ Status RocksWriter::save(RocksChanges changes) {
 std::uint64_t RocksWriter::free_for_history() const { return 4 * database_.reserve(); }
 
 void RocksWriter::make_room() {
+  purger_.step(summary_.position, free_for_history());
   history_.trim(compacted_, free_for_history());
-  const Position first = history_.first();
-  if (std::exchange(history_first_, first) != first && callbacks_.history_cut) {
+  const std::pair cut(history_.first(), purger_.history_purged());
+  if (std::exchange(history_cut_, cut) != cut && callbacks_.history_cut) {
     callbacks_.history_cut();
   }
   room_pause_ = database_.make_room(summary_.key_bytes + summary_.value_bytes +

@@ -7,6 +7,7 @@
 #include <functional>
 #include <mutex>
 #include <thread>
+#include <utility>
 
 #include "base/ids.h"
 #include "base/status.h"
@@ -14,6 +15,7 @@
 #include "storage/change_parts.h"
 #include "storage/count_files.h"
 #include "storage/history_files.h"
+#include "storage/purger.h"
 #include "storage/rocks_changes.h"
 #include "storage/rocks_database.h"
 
@@ -35,7 +37,7 @@ class RocksWriter {
     std::function<void(const Status& failure)> fatal;
     // The time of a write with its sync. May be empty.
     std::function<void(Duration took)> synced = {};
-    // The history has lost its beginning between two writes. May be empty.
+    // The history has lost its beginning between two writes, or was purged. May be empty.
     std::function<void()> history_cut = {};
   };
   // `database`, `history` and `counts` must outlive the writer. The callbacks run on the writer's
@@ -53,6 +55,9 @@ class RocksWriter {
 
   // The bytes of the changes that are not durable yet.
   std::size_t unwritten_bytes() const { return unwritten_bytes_; }
+
+  // The writer takes its steps.
+  Purger& purger() { return purger_; }
 
   // Makes the writer fail with this reason, on its own thread. May be called from any thread. Only
   // the first reason counts.
@@ -72,10 +77,11 @@ class RocksWriter {
   HistoryFiles& history_;
   CountFiles& counts_;
   const Callbacks callbacks_;
+  Purger purger_{database_, history_};
   // As of the last write; for the writer's thread.
   kv::Summary summary_;
   Position compacted_;
-  Position history_first_ = 0;
+  std::pair<Position, Position> history_cut_;  // its first position, and that of its last purge
   std::chrono::milliseconds room_pause_ = Reclaimer::kInterval;  // until the next make_room()
   std::atomic<std::size_t> unwritten_bytes_ = 0;
   std::mutex mutex_;

@@ -14,6 +14,7 @@ struct StoreLimits {
   std::uint64_t history_disk_bytes = 0;
   std::chrono::seconds history_age{0};
   std::size_t open_files_max = 256;  // descriptors that RocksDB may hold
+  bool keeps_compacted = true;       // the history stays on disk after a compaction
 };
 
 }  // namespace rkv::storage

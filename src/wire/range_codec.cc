@@ -26,6 +26,7 @@ static_assert(static_cast<int>(RangeWhat::kCount) == KV_RANGE_COUNT);
 // Cases of kv_range_extension.
 constexpr u_int kRangeAtRevision = 2;
 constexpr u_int kRangeCountAll = 3;
+constexpr u_int kRangeKept = 4;
 
 constexpr std::uint32_t kTokenVersion = 2;
 // Two checksums, the version, the replica, two numbers, the listing, a key with its length and
@@ -121,15 +122,17 @@ std::size_t limit_of(u_int wanted, std::size_t max) {
 }
 
 Status read_extension(const kv_range_extension& extension, Scan& scan) {
-  if (extension.revision == kRangeAtRevision) {
-    scan.as_of = extension.kv_range_extension_u.at;
-    if (scan.as_of == 0) return Status::invalid("there is no revision 0");
-  } else if (extension.revision == kRangeCountAll) {
-    scan.as_of = extension.kv_range_extension_u.count_at;
+  const auto& arms = extension.kv_range_extension_u;
+  if (extension.revision == kRangeCountAll) {
+    scan.as_of = arms.count_at;
     scan.counts_all = true;
-    if (scan.what != RangeWhat::kCount || scan.reverse) {
-      return Status::invalid("the count of a whole range needs KV_RANGE_COUNT without reverse");
-    }
+  } else if (extension.revision == kRangeAtRevision || extension.revision == kRangeKept) {
+    scan.as_of = extension.revision == kRangeKept ? arms.kept.at : arms.at;
+    scan.counts_all = extension.revision == kRangeKept && arms.kept.counts_all != FALSE;
+    if (scan.as_of == 0) return Status::invalid("there is no revision 0");
+  }
+  if (scan.counts_all && (scan.what != RangeWhat::kCount || scan.reverse)) {
+    return Status::invalid("the count of a whole range needs KV_RANGE_COUNT without reverse");
   }
   return {};
 }
@@ -154,7 +157,7 @@ Result<Listing> listing_from_wire(const kv_range_args& args, const Cluster& clus
   if (Status status = read_extension(args.extension, scan); !status.ok()) return status;
   const auto listing_of = [&](Scan of_page) {
     return Listing{std::move(of_page), arguments, args.one_page != FALSE,
-                   args.extension.revision != 0};
+                   args.extension.revision != 0, args.extension.revision == kRangeKept};
   };
   if (args.token.kv_token_len == 0) return listing_of(std::move(scan));
 

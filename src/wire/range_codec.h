@@ -36,6 +36,7 @@ struct Listing {
   std::uint32_t arguments = 0;  // checksum of the selected keys, for tokens
   bool one_page = false;        // no other page will be requested
   bool wants_leases = false;
+  bool wants_compacted = false;  // the caller's rights decide on Scan::reads_compacted
 };
 
 // Reads from a call which page it requests. Returns kInvalid, with a reason, for unknown values,

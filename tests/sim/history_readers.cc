@@ -23,17 +23,29 @@ std::optional<kv::Entry> entry_of_state(const KeyState& state) {
   return kv::Entry{state.value, state.version, state.created, state.modified, state.lease};
 }
 
+// Returns its size.
+std::uint32_t drop_value(std::optional<kv::Entry>& entry) {
+  return entry ? static_cast<std::uint32_t>(std::exchange(entry->value, {}).size()) : 0;
+}
+
 // The events of a position that a query asks for, with those that it skips.
 std::vector<kv::Event> events_at(Position position, const kv::EventQuery& query,
                                  const States& states) {
   std::vector<kv::Event> events;
-  if (position > states.position()) return events;
+  if (position > states.position() || (query.review && position > query.review->last))
+    return events;
   for (const auto& [key, state] : states.changes_at(position)) {
     const bool is_wanted = state.present ? query.wants_puts : query.wants_dels;
     if (!is_wanted || !query.range.contains(key)) continue;
     const KeyState previous =
         query.wants_previous ? states.state_at(key, position - 1) : KeyState();
     events.push_back({position, key, entry_of_state(state), entry_of_state(previous)});
+    if (!query.review) continue;
+    kv::Event& event = events.back();
+    event.missing_bytes = drop_value(event.entry);
+    if (previous.modified >= query.review->values_below) {
+      event.previous_missing_bytes = drop_value(event.previous);
+    }
   }
   return events;
 }
@@ -106,6 +118,10 @@ kv::EventQuery HistoryReaders::draw_query() {
   query.wants_previous = draw_chance(random_, 0.5);
   query.wants_puts = draw_chance(random_, 0.9);
   query.wants_dels = !query.wants_puts || draw_chance(random_, 0.9);
+  if (query.from != 0 && draw_chance(random_, 0.2)) {
+    query.review = {query.from + random_.below(100), draw_revision()};
+    query.reads_compacted = draw_chance(random_, 0.7);
+  }
   return query;
 }
 
@@ -123,7 +139,13 @@ void HistoryReaders::watch(const kv::EventQuery& query) {
 
 void HistoryReaders::serve_watch(const kv::EventQuery& query, Duration wait, Replica& replica,
                                  const ReplicaCaller::Reply& reply) {
-  const Watch call{query, states_.seen(), replica.store().coordination().marks().compacted,
+  const Position compacted = replica.store().coordination().marks().compacted;
+  if (draw_chance(random_, 0.03)) {
+    const kv::Purge purge{kv::Purge::Scope::kHistory, random_.below(compacted + 1)};
+    RKV_CHECK(replica.manager().store().purge(purge).ok(), "the simulated disk has room");
+  }
+  const Position purged = replica.store().coordination().journal().purged();
+  const Watch call{query, states_.seen(), query.reads_compacted ? purged : compacted,
                    draw_chance(random_, 0.1)};
   const auto id = replica.manager().watch(
       query, wait, [this, call, reply](const Status& status, kv::EventPage&& page) {
@@ -176,7 +198,7 @@ kv::EventQuery HistoryReaders::next_query(kv::EventQuery query, const Status& st
     query.from = page.oldest;
     query.skip = 0;
   }
-  return query;
+  return query.review && query.from > query.review->last ? draw_query() : query;
 }
 
 // ---- Reads at a revision ----
@@ -193,6 +215,7 @@ void HistoryReaders::begin_listing() {
     if (draw_chance(random_, 0.5)) scan.entries_max = draw_between(random_, 1, 8);
     if (draw_chance(random_, 0.3)) scan.size_max = draw_between(random_, 1, 200);
     scan.as_of = draw_revision();
+    scan.reads_compacted = draw_chance(random_, 0.3);
     list(scan);
   });
 }

@@ -34,6 +34,18 @@ Status MemoryFolder::write(const std::string& name, std::uint64_t offset, std::s
 
 void MemoryFolder::remove(const std::string& name) { removed_.insert(files_.extract(name)); }
 
+Status MemoryFolder::sync() {
+  removed_.clear();
+  return {};
+}
+
+Status MemoryFolder::rename(const std::string& from, const std::string& to) {
+  RKV_CHECK(files_.contains(from) && !files_.contains(to), "a file gets a free name");
+  files_[to] = std::move(files_.extract(from).mapped());
+  unsettled_.erase(to);
+  return sync();
+}
+
 void MemoryFolder::cut_power(Random& random) {
   for (auto& [name, bytes] : std::exchange(removed_, {})) {
     if (random.below(4) == 0) files_.emplace(name, std::move(bytes));

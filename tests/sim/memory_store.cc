@@ -112,6 +112,14 @@ void MemoryStore::finish_write(Position position) {
   become_durable(position, std::min(history_.first(), position + 1));
 }
 
+Result<bool> MemoryStore::purge(const Purge& purge) {
+  if (purge.position > durable() || in_files_ > durable()) return false;
+  if (purge.of_history() <= coordination().journal().purged()) return true;
+  if (Status status = history_.purge(purge.position, 0); !status.ok()) return status;
+  cut_history(history_.first(), purge.position);
+  return true;
+}
+
 Position MemoryStore::open_history(bool is_wanted, TimeSpan& last) {
   history_.open(durable(), is_wanted && durable() == applied());
   last = history_.time_of(durable());
@@ -148,6 +156,10 @@ void MemoryStore::read_history(const EventQuery& query, Position last,
   later([this, query, last, done = std::move(done)] {
     later([done, page = kv::read_events(query, last, history_)] { done(page); });
   });
+}
+
+void MemoryStore::read_saved_times(const TimeQuery& query, std::function<void(TimeSpans)> done) {
+  later([this, query, done = std::move(done)] { done(history_.find_times(query)); });
 }
 
 void MemoryStore::hash(HashDone done, CallerProbe /*caller*/) {

@@ -31,6 +31,7 @@ struct SavedState {
   sim::MemoryFolder history;
   sim::MemoryFolder counts;
   std::uint64_t history_bytes_max = 0;  // of the next start; 0: saves write no history
+  std::uint64_t clock_s = 0;
 };
 
 // The product's cache, journal and files on a disk that is in memory. For tests and simulation. By
@@ -50,6 +51,8 @@ class MemoryStore : public CachedStore {
   void visit_replies(ReplyVisitor visitor) const override;
   void freeze() override;
   void write_frozen() override { finish_write(frozen_); }
+  // It works within the call, if it can, and not in the background.
+  Result<bool> purge(const Purge& purge) override;
   // Of the state at applied().
   void hash(HashDone done, CallerProbe caller = {}) override;
 
@@ -79,8 +82,9 @@ class MemoryStore : public CachedStore {
   void read_page(PageRequest request, std::function<void(std::optional<ScanPage>)> done) override;
   void read_history(const EventQuery& query, Position last,
                     std::function<void(std::optional<EventPage>)> done) override;
+  void read_saved_times(const TimeQuery& query, std::function<void(TimeSpans)> done) override;
   Position open_history(bool is_wanted, TimeSpan& last) override;
-  std::uint64_t clock_s() const override { return 0; }
+  std::uint64_t clock_s() const override { return disk_->clock_s; }
   void drop_kept_state(Position at) override { kept_.erase(at); }
 
   const std::shared_ptr<SavedState> disk_;

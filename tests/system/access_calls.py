@@ -131,9 +131,26 @@ def keys_and_token(answer):
     return keys, result.opaque(1280)
 
 
-def watch(first, end='', one_key=False, start=0, wait_ms=0):
+def watch(first, end='', one_key=False, start=0, wait_ms=0, extension=END):
     return 'WATCH', (opaque(first, end) + words(one_key) + hypers(start) +
-                     words(0, wait_ms, 0, False, False, False) + END)
+                     words(0, wait_ms, 0, extension != END, False, False) + extension)
+
+
+def review(first, end, start):
+    """Of one revision, with the values that it has replaced."""
+    return watch(first, end, start=start, extension=words(1) + hypers(start, start))
+
+
+def kept_page(first, end, revision):
+    return page(first, end, extension=words(4) + hypers(revision) + words(False))
+
+
+def times():
+    return 'TIMES', words(0) + hypers(0, 0) + END
+
+
+def purge(scope, revision=0):
+    return 'PURGE', words(0, scope) + hypers(revision) + END
 
 
 def remove_member(number):

@@ -11,7 +11,7 @@ failpoint_rkvd=$BUILD/failpoints/rkvd
 # Those of a state that goes from one replica to another are those of state_transfer_test, those of
 # a damaged state of damage_test, and those of a change of members of members_of_all_crash_test.
 # history_test has those of the history, and memory_test those of reads from disk.
-# live_restore_crashes_test has those of a restore.
+# live_restore_crashes_test has those of a restore, and purge_test that of a purge.
 mapfile -t all_failpoints < <(RKVD_FAILPOINTS=list "$failpoint_rkvd" |
   grep -vE '^(import|export|damage|members|newcomer|history|reader|restore)_')
 writes=40          # in each round

@@ -12,7 +12,30 @@ class RevisionTimesTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_clock_that_is_behind_gives_no_time);
   CPPUNIT_TEST(a_clock_that_was_far_ahead_is_believed_again);
   CPPUNIT_TEST(too_many_spans_get_wider);
+  CPPUNIT_TEST(saved_spans_are_found_until_they_are_too_many);
+  CPPUNIT_TEST(a_gap_between_spans_gets_bounds);
   CPPUNIT_TEST_SUITE_END();
+
+  void saved_spans_are_found_until_they_are_too_many() {
+    constexpr Position kLast = 11 + RevisionTimes::kSpansMax;
+    for (Position each = 10; each <= kLast; ++each) {
+      times_.observe(each, 1000 + each, true);
+      times_.take(each);
+    }
+    CPPUNIT_ASSERT(
+        (times_.find({}, 13, 9000) == TimeSpans{{0, 12, 0, 1012}, {13, 13, 1013, 1013}}));
+    const TimeSpans around = times_.find({0, 2000}, kLast, 9000);
+    CPPUNIT_ASSERT(around.size() == TimePage::kSpansMax && around[0].first == 1000);
+    CPPUNIT_ASSERT((times_.find({kLast + 1}, kLast + 1, 9000) ==
+                    TimeSpans{{kLast + 1, kLast + 1, 1000 + kLast, 9000}}));
+  }
+
+  void a_gap_between_spans_gets_bounds() {
+    TimeFinder finder({}, 9);
+    CPPUNIT_ASSERT(finder.add({1, 2, 10, 10}) && finder.add({0, 2, 0, 15}));
+    CPPUNIT_ASSERT(!finder.add({5, 12, 20, 20}));
+    CPPUNIT_ASSERT((finder.finish() == TimeSpans{{1, 2, 10, 10}, {3, 9, 10, 20}}));
+  }
 
   void a_replay_has_bounds_and_later_revisions_have_their_second() {
     times_.observe(20, 150, true);

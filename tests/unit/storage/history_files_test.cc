@@ -16,6 +16,7 @@
 #include "base/thresholds.h"
 #include "kv/event_finder.h"
 #include "kv/journal.h"
+#include "kv/past_entries.h"
 #include "sim/memory_folder.h"
 
 namespace rkv::storage {
@@ -36,6 +37,10 @@ class HistoryFilesTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_quiet_range_between_busy_ones_reads_no_records);
   CPPUNIT_TEST(an_index_covers_each_of_its_keys);
   CPPUNIT_TEST(times_outlive_a_start);
+  CPPUNIT_TEST(a_time_is_found_in_any_file_and_just_before_the_first);
+  CPPUNIT_TEST(a_purge_at_any_position_removes_the_old_values_and_keeps_the_rest);
+  CPPUNIT_TEST(a_purge_without_room_drops_the_file);
+  CPPUNIT_TEST(a_listing_outlasts_the_move_of_its_values);
   CPPUNIT_TEST_SUITE_END();
 
  public:
@@ -46,8 +51,9 @@ class HistoryFilesTest : public CppUnit::TestFixture {
 
   void start(std::uint64_t bytes_max = 10'000'000) {
     files_ = std::make_unique<HistoryFiles>(
-        folder_, HistoryFiles::Options{bytes_max, std::chrono::hours(1), [this] { return now_s_; },
-                                       [this](const std::string&) { ++warnings_; }});
+        folder_,
+        HistoryFiles::Options{bytes_max, std::chrono::hours(1), [this] { return now_s_; },
+                              [this](const std::string&) { ++warnings_; }, keeps_compacted_});
     files_->open(model_.last, true);
     journal_ = kv::Journal(model_.last);
     journal_.keep_history(1 << 20, 1);
@@ -125,6 +131,82 @@ class HistoryFilesTest : public CppUnit::TestFixture {
     }
   }
 
+  bool is_in_files(const std::string& value) {
+    return std::ranges::any_of(folder_.files(), [&value](const auto& file) {
+      return file.second.find(value) != std::string::npos;
+    });
+  }
+  void expect_purge(Position position) {
+    CPPUNIT_ASSERT(files_->purge(position, 0).ok());
+    CPPUNIT_ASSERT(files_->first() == position && is_whole_from(position + 1) && warnings_ == 0);
+    const auto own = kv::read_events({.range = {}, .from = position}, position, *files_);
+    CPPUNIT_ASSERT(own && own->events.at(0).entry == model_.events.at(position - 1).entry);
+    for (const kv::Event& event : model_.events) {
+      const std::string old = event.previous.value_or(kv::Entry()).value;
+      CPPUNIT_ASSERT(event.position > position || old.empty() || !is_in_files(old));
+    }
+  }
+
+  void a_purge_at_any_position_removes_the_old_values_and_keeps_the_rest() {
+    for (const std::size_t divisor : {1U, 4096U}) {
+      const ScaledThresholds scaled(divisor);
+      put_and_save(12);
+      CPPUNIT_ASSERT(is_in_files(model_.events.back().entry.value_or(kv::Entry()).value));
+      for (Position position = files_->first(); position <= model_.last; ++position) {
+        expect_purge(position);
+        if (position % 9 == 0) put_and_save(1);
+        if (position % 5 != 0) continue;
+        folder_.settle();
+        folder_.cut_power(random_);
+        start();
+        expect_purge(position);
+      }
+    }
+  }
+
+  void a_purge_without_room_drops_the_file() {
+    put_and_save(3);
+    CPPUNIT_ASSERT(files_->purge(5, UINT64_MAX).ok());
+    CPPUNIT_ASSERT(folder_.files().empty() && warnings_ == 1);
+    put_and_save(1);
+    CPPUNIT_ASSERT(is_whole_from(13));
+  }
+
+  void a_listing_outlasts_the_move_of_its_values() {
+    for (const char* key : {"a", "a", "a", "b", "a"}) put(key, noise(kLong));
+    save();
+    const kv::Scan scan;
+    kv::PastEntries past(scan, 4, 1 << 20);
+    CPPUNIT_ASSERT(past.extend(*files_, scan, 5));
+    expect_purge(3);
+    CPPUNIT_ASSERT(past.extend(*files_, scan, 5));
+    kv::Overlay overlay(scan, 4, 5);
+    past.fill(scan, overlay);
+    const std::map<std::string, kv::Entry, std::less<>> none;
+    kv::SortedCursor cursor(none, [](const auto& it) { return kv::view_of(it.first, it.second); });
+    const auto page = overlay.page(cursor, SIZE_MAX, files_.get());
+    CPPUNIT_ASSERT(page && kv::copy_of(page->entries.at(0).view()) == model_.events[2].entry);
+  }
+
+  // Position N is written at N * 100 s. A file covers 225 s, and goes after an hour.
+  void a_time_is_found_in_any_file_and_just_before_the_first() {
+    keeps_compacted_ = true;
+    start();
+    for (; model_.last < 50; now_s_ += 100) {
+      put("key", "value");
+      save({{model_.last, model_.last, now_s_, now_s_}});
+      files_->trim(model_.last, 0);
+    }
+    start();
+    CPPUNIT_ASSERT_EQUAL(Position{13}, files_->first());
+    for (Position position = 12; position <= 50; ++position) {
+      const kv::TimeSpans spans = files_->find_times({0, position * 100 + 50});
+      CPPUNIT_ASSERT(spans.size() == 51 - position && spans[0].last == position);
+      CPPUNIT_ASSERT_EQUAL(position * 100, spans[0].latest_s);
+    }
+    CPPUNIT_ASSERT((files_->find_times({50}) == kv::TimeSpans{{50, 50, 5000, 5000}}));
+  }
+
   void a_state_of_an_older_program_ends_the_history() {
     put_and_save(10);
     put_some();
@@ -148,6 +230,7 @@ class HistoryFilesTest : public CppUnit::TestFixture {
     put_and_save(3);
     for (Position from = 1; from <= model_.last; ++from) CPPUNIT_ASSERT(is_whole_from(from));
     CPPUNIT_ASSERT(!BlockHead::decode(kHistoryMark, 13));
+    expect_purge(6);
   }
 
   void old_files_go_by_size_by_compaction_and_by_age() {
@@ -242,7 +325,7 @@ class HistoryFilesTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT((files_->time_of(4) == kv::TimeSpan{4, 4, 71, 80}));
     CPPUNIT_ASSERT((files_->time_of(9) == kv::TimeSpan{9, 9}));
     files_->trim(3, 0);
-    CPPUNIT_ASSERT_EQUAL(std::uint64_t{71}, files_->oldest_s());
+    CPPUNIT_ASSERT_EQUAL(std::uint64_t{71}, files_->written_by_s(files_->first() + 1));
   }
 
   struct Model {
@@ -258,6 +341,7 @@ class HistoryFilesTest : public CppUnit::TestFixture {
   std::unique_ptr<HistoryFiles> files_;
   std::uint64_t now_s_ = 100;
   int warnings_ = 0;
+  bool keeps_compacted_ = false;
 };
 CPPUNIT_TEST_SUITE_REGISTRATION(HistoryFilesTest);
 
