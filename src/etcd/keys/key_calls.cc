@@ -5,6 +5,7 @@
 
 #include "etcd/keys/txn_run.h"
 #include "etcd/proto/ranges.h"
+#include "etcd/upstream/purge_run.h"
 
 namespace rkv::etcd {
 
@@ -59,7 +60,7 @@ void serve_compact(const UnaryCallPointer& call, const pb::CompactionRequest& re
   if (request.revision() < 0) return call->fail(kCompacted);
   const auto revision = static_cast<Position>(request.revision());
   const ClusterView& view = call->upstream.view();
-  const auto answer = [call, revision, known = view.compacted(),
+  const auto answer = [call, revision, is_physical = request.physical(), known = view.compacted(),
                        generation = view.generation()](const client::NumberOutcome& earlier) {
     if (earlier.status.code() == StatusCode::kInvalid) return call->fail(kFutureRevision);
     if (!earlier.status.ok()) {
@@ -71,6 +72,9 @@ void serve_compact(const UnaryCallPointer& call, const pb::CompactionRequest& re
     const bool is_own_effect = is_new && earlier.may_have_run_before;
     if (earlier.number != 0 && revision <= earlier.number && !is_own_effect)
       return call->fail(kCompacted);
+    if (is_physical) {
+      return purge_and_answer(call, {kv::Purge::Scope::kHistory, revision}, earlier.position);
+    }
     pb::HeaderResponse reply;
     call->answer(reply, earlier.position);
   };

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "client/cluster_verdict.h"
+#include "etcd/upstream/purge_run.h"
 #include "net/address.h"
 
 namespace rkv::etcd {
@@ -104,8 +105,9 @@ void serve_alarm(const UnaryCallPointer& call, const pb::AlarmRequest& request) 
   request.action() == pb::AlarmRequest::ACTIVATE ? call->fail(kNoAlarms) : answer_with_header(call);
 }
 
-// rkv frees its space by itself.
-void serve_defragment(const UnaryCallPointer& call) { answer_with_header(call); }
+void serve_defragment(const UnaryCallPointer& call) {
+  purge_and_answer(call, {kv::Purge::Scope::kState, UINT64_MAX}, call->upstream.view().seen());
+}
 
 void serve_auth_status(const UnaryCallPointer& call, bool has_users) {
   pb::AuthStatusResponse reply;

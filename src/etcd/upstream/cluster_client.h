@@ -37,10 +37,10 @@ class ClusterClient {
   };
   template <typename... Requests>
   using OneOf = std::variant<Pending<Requests>...>;
-  using AnyCall =
-      OneOf<client::Put, client::Get, client::Transact, client::ReadPage, client::Watch,
-            client::Grant, client::Renew, client::Revoke, client::ReadLeases, client::Compact,
-            client::AskReplicas, client::AskStatus, client::TryHealth, client::AskRecent>;
+  using AnyCall = OneOf<client::Put, client::Get, client::Transact, client::ReadPage, client::Watch,
+                        client::Grant, client::Renew, client::Revoke, client::ReadLeases,
+                        client::Compact, client::AskReplicas, client::AskStatus, client::TryHealth,
+                        client::AskRecent, client::Purge>;
 
   virtual void start(AnyCall&& call, const client::CallOptions& options) = 0;
   // From now on no callback runs.

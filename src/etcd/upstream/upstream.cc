@@ -57,6 +57,14 @@ bool Upstream::accept(ClusterView::Source source) {
   return true;
 }
 
+void Upstream::after(Duration delay, std::function<void()> task) {
+  const auto entry = delayed_.emplace(delayed_.end(), std::move(task), timers_);
+  entry->second.start(delay, [this, entry] {
+    entry->first();
+    delayed_.erase(entry);
+  });
+}
+
 void Upstream::advance_revision() {
   if (std::exchange(is_advancing_, true)) return;
   call(Channel::kCalls, client::TryHealth{true},

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <memory>
 #include <string>
 #include <type_traits>
@@ -49,6 +50,8 @@ class Upstream {
   // Takes what the view has said of an answer. Returns false for kFormer.
   bool accept(ClusterView::Source source);
   env::Timers& timers() { return timers_; }
+  // Runs a task later. As a `done` of call(), it is dropped with this object.
+  void after(Duration delay, std::function<void()> task);
 
   // Turns a failure of rkv into etcd's error. It logs the reason, which etcd's texts cannot say.
   Error error_for(const Status& status);
@@ -76,7 +79,8 @@ class Upstream {
   RepeatedLines warnings_;
   std::uint64_t last_tag_ = 0;
   bool is_advancing_ = false;
-  const std::array<std::unique_ptr<ClusterClient>, 4> clients_;  // by channel
+  std::list<std::pair<std::function<void()>, env::Timer>> delayed_;  // their calls limit them
+  const std::array<std::unique_ptr<ClusterClient>, 4> clients_;      // by channel
 };
 
 template <typename Request, typename Done>
@@ -106,6 +110,8 @@ Position Upstream::present_below(const Request& request, const client::CallOptio
     if (request.query.revision != 0 || !request.query.token.empty()) return 0;
   } else if constexpr (std::is_same_v<Request, client::Renew>) {
     return 0;  // it has no position before the first lease of a cluster
+  } else if constexpr (std::is_same_v<Request, client::Purge>) {
+    return 0;  // it has none
   }
   return options.consistency == client::Consistency::kLinearizable ? UINT64_MAX : 0;
 }

@@ -269,6 +269,8 @@ class KeyClient final : public EtcdClient {
                           const Error& error, const pb::HeaderResponse& response) {
       if (!is_outage(error)) check_compaction(revision, begun, error, response.header());
     };
+    request.set_physical(world_.chance(0.1));
+    if (request.physical()) clusters_.physical_compactions.insert(request.revision());
     ++compactions_[request.revision()];
     ask<pb::HeaderResponse>("kv/compaction", request, {"root"}, done);
   }

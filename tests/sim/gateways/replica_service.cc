@@ -164,6 +164,15 @@ void ReplicaService::serve(const client::Compact& request, Done<client::Compact>
   write_for_number(manager, command, done);
 }
 
+void ReplicaService::serve(const client::Purge& request, Done<client::Purge> done) const {
+  client::PurgeOutcome outcome;
+  outcome.revision = request.purge.position;
+  manager.save_soon();
+  outcome.is_done = outcome.revision <= manager.store().coordination().marks().compacted &&
+                    manager.store().purge(request.purge).value();
+  done(outcome);
+}
+
 void ReplicaService::serve(const client::AskStatus&, Done<client::AskStatus> done) const {
   client::ReplicaStatus status;
   status.cluster = cluster.id;

@@ -24,6 +24,7 @@ struct ReplicaService {
   void serve(const client::Revoke& request, Done<client::Revoke> done) const;
   void serve(const client::ReadLeases& request, Done<client::ReadLeases> done) const;
   void serve(const client::Compact& request, Done<client::Compact> done) const;
+  void serve(const client::Purge& request, Done<client::Purge> done) const;
   void serve(const client::AskStatus& request, Done<client::AskStatus> done) const;
   void serve(const client::TryHealth& request, Done<client::TryHealth> done) const;
   void serve(const client::AskReplicas& request, Done<client::AskReplicas> done) const;

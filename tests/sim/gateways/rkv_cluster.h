@@ -88,6 +88,7 @@ class Clusters {
   // What the gateways cannot know, because answers were lost.
   std::set<std::string> keys_in_doubt;
   std::set<Position> repeated_compactions;
+  std::set<std::int64_t> physical_compactions;  // they may take the events of their own revision
 
  private:
   World& world_;

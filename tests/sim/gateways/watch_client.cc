@@ -200,7 +200,8 @@ class WatchClient final : public EtcdClient {
       return true;
     }
     if (oldest <= watch.next) return false;
-    if (oldest <= cluster.revisions.back().compacted) {
+    if (oldest <= cluster.revisions.back().compacted ||
+        clusters_.physical_compactions.contains(oldest - 1)) {
       world_.count("watches compacted");
       return true;
     }
