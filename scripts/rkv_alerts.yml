@@ -178,7 +178,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the data has {{ $value | humanizePercentage }} of its limit of size"
-          description: New keys are refused at the limit. Delete keys, or raise it with rkv limit.
+          description: >-
+            New keys are refused at the limit. Delete keys, or raise it with rkv limit.
+            rkv du shows what fills the store.
 
       - alert: RkvSlowSyncs
         expr: histogram_quantile(0.99, rate(rkv_sync_duration_seconds_bucket[5m])) > 0.5

@@ -38,6 +38,16 @@ ExitStatus run_watch(const Options& options, Session& session);
 ExitStatus run_lease(const Options& options, Session& session);
 ExitStatus run_lock(const Options& options, Session& session);
 
+// log [KEY], or a range: prints a line for each revision of the history that has changed them.
+ExitStatus run_log(const Options& options, Session& session);
+// undo REVISION[..REVISION], or --since. kExitNotFound if it leaves a key alone. kExitUnknown if it
+// has stopped after some writes.
+ExitStatus run_undo(const Options& options, Session& session);
+// purge [REVISION]. kExitPartlyApplied if a replica fails after the compaction.
+ExitStatus run_purge(const Options& options, Session& session);
+// du [PREFIX]: prints the largest prefixes.
+ExitStatus run_du(const Options& options, Session& session);
+
 // load DIR|FILE|-: many puts, pipelined. Returns the status of the worst failure. Shows a progress
 // line if standard error is a terminal.
 ExitStatus run_load(const Options& options, Session& session);
@@ -115,7 +125,8 @@ inline constexpr auto kCommandHandlers = std::to_array<CommandHandler>({
     {"replicas", run_replicas}, {"member", run_member},   {"shell", run_shell},
     {"bench", run_bench},       {"demo", run_demo},       {"completion", run_completion},
     {"version", run_version},   {"help", run_help},       {"limit", run_limit},
-    {"trace", run_trace},       {"restore", run_restore},
+    {"trace", run_trace},       {"restore", run_restore}, {"log", run_log},
+    {"undo", run_undo},         {"purge", run_purge},     {"du", run_du},
 });
 
 }  // namespace rkv::cli

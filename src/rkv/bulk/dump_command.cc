@@ -23,6 +23,7 @@
 #include "rkv/bulk/dump_file.h"
 #include "rkv/bulk/dump_leases.h"
 #include "rkv/handlers.h"
+#include "rkv/history/cluster_history.h"
 #include "rkv/io/output.h"
 #include "rkv/io/progress.h"
 #include "rkv/io/stop_signals.h"
@@ -43,9 +44,11 @@ bool is_whole_dump(const Options& options) {
 // A dump in progress: reads pages and writes lines.
 class Dump {
  public:
-  Dump(client::Client& client, const Options& options, client::Range range)
-      : client_(client), options_(options), call_(options.call()), leases_(client, call_) {
+  Dump(ReadPoint point, const Options& options, client::Range range)
+      : point_(std::move(point)), options_(options) {
     query_.range = std::move(range);
+    query_.revision = point_.revision;
+    call_.reads_compacted = true;
   }
 
   Status to_output();
@@ -73,10 +76,11 @@ class Dump {
   void keep_revision();
   Status go_on_with(DumpFile& file, const DumpCheckpoint& checkpoint);
 
-  client::Client& client_;
+  ReadPoint point_;
+  client::Client& client_ = *point_.client;
   const Options& options_;
-  client::CallOptions call_;  // for pages
-  DumpedLeases leases_;
+  client::CallOptions call_ = point_.call;  // for pages
+  DumpedLeases leases_{client_, call_};
   Progress progress_;
   const std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
   client::RangeQuery query_;                       // for the next page
@@ -96,14 +100,17 @@ Status Dump::begin() {
   call.timeout = options_.timeout;
   const Result<client::ReplicaStatus> status = client_.call(client::AskStatus(), call);
   if (!status.ok()) return status.status();
-  if (is_whole_dump(options_)) keys_total_ = status.value().keys;
+  if (is_whole_dump(options_) && !options_.at) keys_total_ = status.value().keys;
   is_one_revision_ = status.value().replication == "paxos";
   header_["cluster"] = status.value().cluster.to_string();
   header_["replication"] = status.value().replication;
   add_range(header_, options_);
   call_.wants_leases = is_one_revision_;
-  if ((counter_of(status.value(), kLevelCounter).value_or(0) & kFeatureLarge) != 0) {
-    header_["rkv_dump"] = kDumpVersionLarge;
+  const Features level = counter_of(status.value(), kLevelCounter).value_or(0);
+  const bool is_large = (level & kFeatureLarge) != 0;
+  // A past state may have leases that have ended.
+  if (is_large || (options_.at && (level & kFeatureLeases) != 0)) {
+    header_["rkv_dump"] = is_large ? kDumpVersionLarge : kDumpVersionWithLeases;
     return Status();
   }
   const auto& counters = status.value().counters;
@@ -144,7 +151,7 @@ Status Dump::write_pages(const Write& write, const std::function<Status()>& note
   while (true) {
     client::PageOutcome page = page_ahead_ ? *std::exchange(page_ahead_, {})
                                            : client_.call(client::ReadPage{query_}, call_);
-    if (!page.status.ok()) return page.status;
+    if (!page.status.ok()) return point_.explain(page.status);
     if (is_one_revision_) revision_ = page.position;
     Result<std::string> made = lines_of(page);
     if (!made.ok()) return made.status();
@@ -278,7 +285,8 @@ ExitStatus dump_to_output(Dump& dump) {
 
 ExitStatus dump_to_file(Dump& dump, const Options& options) {
   DumpFile file(options.arguments[0]);
-  const Status status = dump.to_file(file);
+  const Status status =
+      options.at ? dump.to_file_or_nothing(file, [] { return Status(); }) : dump.to_file(file);
   dump.erase_progress();
   if (status.ok()) {
     write_totals(dump, options.format);
@@ -287,7 +295,7 @@ ExitStatus dump_to_file(Dump& dump, const Options& options) {
   const ExitStatus exit_status = report("dump", status);
   const bool may_pass =
       status.code() == StatusCode::kUnavailable || status.code() == StatusCode::kBusy;
-  if (may_pass && dump.keys() > 0) {
+  if (may_pass && dump.keys() > 0 && !options.at) {
     write_error(fmt::format("dump: {} in {} so far; --resume continues it, for about a minute",
                             counted(dump.keys(), "key"), printable(file.part_path(), 300)));
   }
@@ -324,7 +332,7 @@ Result<std::uint64_t> save_all_keys(client::Client& client, const Options& optio
   Options of_all_keys;
   of_all_keys.command = "dump";
   of_all_keys.timeout = options.timeout;
-  Dump dump(client, of_all_keys, {});
+  Dump dump({&client, of_all_keys.call()}, of_all_keys, {});
   DumpFile file(path);
   if (Status status = dump.to_file_or_nothing(file, after_page); !status.ok()) return status;
   return dump.keys();
@@ -342,17 +350,22 @@ ExitStatus run_dump(const Options& options, Session& session) {
     return report("dump",
                   Status::invalid("--keep goes with a folder, without a range and --resume"));
   }
+  if (options.at && (options.resume || options.kept_backups)) {
+    return report("dump", Status::invalid("--at goes with neither --resume nor --keep"));
+  }
   if (options.transport == net::Transport::kUdp) {
     return report("dump", Status::invalid("goes over TCP only, without -t udp"));
   }
-  const Result<client::Client*> client = session.client();
-  if (!client.ok()) return report("dump", client.status());
-  Dump dump(*client.value(), options, range.value().value_or(client::Range{}));
+  const client::Range keys = range.value().value_or(client::Range{});
+  Result<ReadPoint> point = find_read_point(options, keys, session);
+  if (!point.ok()) return report("dump", point.status());
+  client::Client& client = *point.value().client;
+  Dump dump(std::move(point).value(), options, keys);
   const ExitStatus status = options.kept_backups
                                 ? dump_to_folder(dump, options, *options.kept_backups)
                             : is_to_output ? dump_to_output(dump)
                                            : dump_to_file(dump, options);
-  if (status == kExitOk && is_whole_dump(options)) tell_of_backup(*client.value());
+  if (status == kExitOk && is_whole_dump(options) && !options.at) tell_of_backup(client);
   return status;
 }
 

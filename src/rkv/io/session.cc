@@ -35,7 +35,7 @@ Result<client::Client*> Session::client() {
   return client_.get();
 }
 
-Result<std::unique_ptr<client::Client>> Session::lasting_client() {
+Result<std::unique_ptr<client::Client>> Session::lasting_client(std::optional<Duration> timeout) {
   if (options_.transport == net::Transport::kUdp) {
     return Status::invalid("goes over TCP only, without -t udp");
   }
@@ -45,7 +45,7 @@ Result<std::unique_ptr<client::Client>> Session::lasting_client() {
   if (!list.ok()) return list.status();
   return std::make_unique<client::Client>(
       first.value()->target().with_replicas(list.value().replicas),
-      client::ClientOptions{.timeout = options_.timeout});
+      client::ClientOptions{.timeout = timeout.value_or(options_.timeout)});
 }
 
 Result<client::HistoryRecorder*> Session::recorder() {

@@ -34,8 +34,9 @@ class Session {
   // named.
   Result<client::Client*> client();
   // A new client for a command that runs long: it knows all replicas, and retries for its whole
-  // timeout. Fails if no server answers now, or if the transport is UDP.
-  Result<std::unique_ptr<client::Client>> lasting_client();
+  // timeout. Fails if no server answers now, or if the transport is UDP. `timeout`: of a line of
+  // the shell, in place of the session's.
+  Result<std::unique_ptr<client::Client>> lasting_client(std::optional<Duration> timeout = {});
   // Success, or the reason why not all calls could be recorded.
   Status history_status() const;
 

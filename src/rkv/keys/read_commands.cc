@@ -11,6 +11,7 @@
 #include "client/client.h"
 #include "client/listing.h"
 #include "rkv/handlers.h"
+#include "rkv/history/cluster_history.h"
 #include "rkv/io/output.h"
 #include "rkv/keys/entry_output.h"
 #include "rkv/syntax/selection.h"
@@ -18,13 +19,14 @@
 namespace rkv::cli {
 namespace {
 
-ExitStatus get_one(const Options& options, client::Client& client, bool in_shell) {
+ExitStatus get_one(const Options& options, ReadPoint& point, bool in_shell) {
   const std::string& key = options.arguments[0];
-  client::CallOptions call = options.call();
+  client::CallOptions call = point.call;
   call.wants_revisions = options.format == OutputFormat::kJson;
-  const client::ReadOutcome outcome =
-      options.at != 0 ? client::get_at(client, key, options.at, call) : client.get(key, call);
-  if (!outcome.status.ok()) return report("get", outcome.status);
+  const client::ReadOutcome outcome = point.revision != 0
+                                          ? client::get_at(*point.client, key, point.revision, call)
+                                          : point.client->get(key, call);
+  if (!outcome.status.ok()) return report("get", point.explain(outcome.status));
   if (options.format != OutputFormat::kJson) {
     show_value(outcome.entry.value, in_shell);
     return kExitOk;
@@ -62,10 +64,10 @@ ExitStatus get_several(const Options& options, client::Client& client) {
   return status;
 }
 
-ExitStatus count_keys(const Options& options, const client::Range& range, client::Client& client) {
+ExitStatus count_keys(const Options& options, const client::Range& range, ReadPoint& point) {
   const client::CountOutcome outcome =
-      client::count_range(client, range, options.call(), options.at);
-  if (!outcome.status.ok()) return report(options.command, outcome.status);
+      client::count_range(*point.client, range, point.call, point.revision);
+  if (!outcome.status.ok()) return report(options.command, point.explain(outcome.status));
   if (options.format == OutputFormat::kJson) {
     write_output(to_text(Json{{"count", outcome.count}, {"revision", outcome.position}}));
   } else {
@@ -84,14 +86,14 @@ bool print_with_null(const std::string& key) {
   return true;
 }
 
-ExitStatus get_range(const Options& options, const client::Range& range, client::Client& client) {
+ExitStatus get_range(const Options& options, const client::Range& range, ReadPoint& point) {
   client::ListingOptions listing_options;
   listing_options.keys_only = options.keys_only;
   listing_options.reverse = options.reverse;
   listing_options.limit = options.limit.value_or(0);
-  listing_options.revision = options.at;
-  listing_options.call = options.call();
-  client::Listing listing(client, range, listing_options);
+  listing_options.revision = point.revision;
+  listing_options.call = point.call;
+  client::Listing listing(*point.client, range, listing_options);
   EntryPrinter printer(options.format, options.keys_only);
   bool has_all = true;
   while (listing.next()) {
@@ -103,7 +105,7 @@ ExitStatus get_range(const Options& options, const client::Range& range, client:
     // Stops if the output cannot be written any more.
     if (listing.count() % EntryPrinter::kTableRowsMax == 0 && !flush_output()) return kExitError;
   }
-  const Status& status = listing.status();
+  const Status status = point.explain(listing.status());
   if (!status.ok() && listing.count() == 0) return report(options.command, status);
   printer.finish(
       {{"count", listing.count()}, {"revision", listing.revision()}, {"complete", status.ok()}});
@@ -132,7 +134,7 @@ Status check_get(const Options& options, bool has_range) {
     return Status::invalid(
         "--limit, --keys-only, --count-only and --reverse go with --prefix, --from or --to");
   }
-  if (options.at != 0 && options.arguments.size() > 1) {
+  if (options.at && options.arguments.size() > 1) {
     return Status::invalid("--at goes with one KEY, or with a range");
   }
   if (options.count_only && (options.limit || options.keys_only || options.reverse)) {
@@ -149,14 +151,16 @@ ExitStatus run_get(const Options& options, Session& session) {
   if (const Status status = check_get(options, range.value().has_value()); !status.ok()) {
     return report(options.command, status);
   }
-  const Result<client::Client*> client = session.client();
-  if (!client.ok()) return report(options.command, client.status());
-  if (range.value()) {
-    return options.count_only ? count_keys(options, *range.value(), *client.value())
-                              : get_range(options, *range.value(), *client.value());
+  const std::optional<client::Range>& given = range.value();
+  const client::Range keys = given ? *given : client::Range::of_key(options.arguments[0]);
+  Result<ReadPoint> point = find_read_point(options, keys, session);
+  if (!point.ok()) return report(options.command, point.status());
+  if (given) {
+    return options.count_only ? count_keys(options, keys, point.value())
+                              : get_range(options, keys, point.value());
   }
-  return options.arguments.size() == 1 ? get_one(options, *client.value(), session.in_shell())
-                                       : get_several(options, *client.value());
+  return options.arguments.size() == 1 ? get_one(options, point.value(), session.in_shell())
+                                       : get_several(options, *point.value().client);
 }
 
 ExitStatus run_list(const Options& given, Session& session) {

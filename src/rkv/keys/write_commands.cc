@@ -12,6 +12,7 @@
 #include "kv/command.h"
 #include "kv/lease.h"
 #include "rkv/handlers.h"
+#include "rkv/history/undo_command.h"
 #include "rkv/io/output.h"
 #include "rkv/keys/entry_output.h"
 #include "rkv/syntax/selection.h"
@@ -93,9 +94,7 @@ ExitStatus show_outcome(const Options& options, const client::WriteOutcome& outc
   return kExitOk;
 }
 
-ExitStatus remove_range(const Options& options, const client::Range& range,
-                        client::Client& client) {
-  const client::RemoveRangeOutcome outcome = client.delete_range(range, options.call());
+ExitStatus show_removal(const Options& options, const client::RemoveRangeOutcome& outcome) {
   if (!outcome.status.ok()) return report("del", outcome.status);
   if (options.format != OutputFormat::kJson) {
     write_done(fmt::format("ok, {} removed\n", counted(outcome.removed, "key")));
@@ -107,6 +106,22 @@ ExitStatus remove_range(const Options& options, const client::Range& range,
   object["at_once"] = outcome.at_once;
   write_done(json_text(std::move(object), outcome));
   return kExitOk;
+}
+
+// The advice needs a history, and the right to read it. A first look at the history shows both.
+ExitStatus remove_range(const Options& options, const client::Range& range, Session& session) {
+  client::Client& client = *session.client().value();
+  const client::RemoveRangeOutcome outcome = client.delete_range(range, options.call());
+  const ExitStatus status = show_removal(options, outcome);
+  const bool is_for_person = output_is_terminal() && options.format != OutputFormat::kJson;
+  if (status != kExitOk || outcome.removed == 0 || !is_for_person) return status;
+  const Revisions revisions{outcome.first_position, outcome.position};
+  const client::EventQuery look{
+      .range = range, .from = revisions.first, .size_max = 1, .review = kv::Review{revisions.last}};
+  if (client.call(client::Watch{look}, options.call()).status.ok()) {
+    write_done("To take it back: " + undo_command_line(revisions, options, session) + "\n");
+  }
+  return status;
 }
 
 // Removes each key with a call of its own, because that works under every replication.
@@ -207,7 +222,7 @@ ExitStatus run_del(const Options& options, Session& session) {
   }
   const Result<client::Client*> client = session.client();
   if (!client.ok()) return report_not_tried("del", client.status());
-  if (range.value()) return remove_range(options, *range.value(), *client.value());
+  if (range.value()) return remove_range(options, *range.value(), session);
   if (options.arguments.size() > 1) return remove_several(options, *client.value());
   return show_outcome(
       options, client.value()->del(options.arguments[0], conditions_of(options), options.call()),

@@ -7,10 +7,8 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
-#include <cstdlib>
 #include <ctime>
 #include <filesystem>
-#include <fstream>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -29,6 +27,8 @@
 #include "rkv/handlers.h"
 #include "rkv/io/output.h"
 #include "rkv/io/progress.h"
+#include "rkv/io/question.h"
+#include "rkv/io/spool.h"
 #include "rkv/io/stop_signals.h"
 #include "rkv/restore/restore_run.h"
 
@@ -40,13 +40,6 @@ constexpr Duration kReadyPause = milliseconds(100);
 constexpr int kCopiesInASecondMax = 100;
 constexpr std::uint64_t kKeysPerProgress = 1024;
 
-// /tmp is often in memory.
-std::string spool_folder() {
-  const char* const given = std::getenv("TMPDIR");
-  if (given != nullptr && *given != '\0') return given;
-  return ::access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp";
-}
-
 // A new name in the current folder.
 std::string name_for_old_data() {
   const std::string stem =
@@ -56,17 +49,6 @@ std::string name_for_old_data() {
     name = fmt::format("{}_{}.dump.zst", stem, copy);
   }
   return name;
-}
-
-// Standard input may be the file, so the answer comes from the terminal itself.
-Status ask_for_yes() {
-  std::ifstream terminal(isatty(STDIN_FILENO) != 0 ? "/dev/stdin" : "/dev/tty");
-  if (!terminal) terminal.open("/dev/tty");
-  if (!terminal.is_open()) return Status::invalid("there is no terminal to ask at: give --yes");
-  std::fputs("Type yes to replace all data: ", stderr);
-  std::string answer;
-  std::getline(terminal, answer);
-  return answer == "yes" ? Status() : Status::unavailable("the answer was not yes");
 }
 
 // The exit status must say what has become of the data, also if the output cannot be written. After
@@ -183,7 +165,7 @@ Status RestoreCommand::prepare() {
   if (options_.yes || options_.dry_run) return {};
   // The answer may take long, and is meant for the cluster that was shown.
   const ClusterId shown = draft_.old.cluster;
-  status = ask_for_yes();
+  status = ask_for_yes("replace all data");
   if (status.ok()) status = make_draft();
   if (!status.ok() || draft_.old.cluster == shown) return status;
   return Status::unavailable("another cluster serves there by now");

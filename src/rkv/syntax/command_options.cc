@@ -8,6 +8,7 @@
 
 #include "base/limits.h"
 #include "net/files.h"
+#include "rkv/syntax/command_table.h"
 #include "rkv/syntax/words.h"
 
 namespace rkv::cli {
@@ -78,11 +79,12 @@ Status check_options(const Options& options) {
   for (const GivenOption& given : options.given) {
     const OptionSpec& spec = *given.spec;
     if (has_option(spec, options.command)) continue;
-    std::string owners(spec.commands);
-    for (std::size_t i = 0; (i = owners.find(' ', i)) != std::string::npos; i += 2) {
-      owners.replace(i, 1, ", ");
+    std::vector<std::string_view> owners;
+    for (const OptionSpec& each : option_table()) {
+      if (each.name != spec.name || each.value != spec.value) continue;
+      for_each_word(each.commands, [&owners](std::string_view name) { owners.push_back(name); });
     }
-    return Status::invalid(fmt::format("{} is for {} only", given.shown, owners));
+    return Status::invalid(fmt::format("{} is for {} only", given.shown, fmt::join(owners, ", ")));
   }
   return Status();
 }

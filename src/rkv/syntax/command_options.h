@@ -17,6 +17,7 @@
 #include "net/endpoint.h"
 #include "rkv/syntax/bench_options.h"
 #include "rkv/syntax/load_format.h"
+#include "rkv/syntax/moment.h"
 #include "rkv/syntax/option_table.h"
 
 namespace rkv::cli {
@@ -63,7 +64,11 @@ struct Options : CommonOptions {
   bool prev = false;
   std::optional<Duration> ttl;
   kv::LeaseId lease = 0;
-  Position at = 0;  // get: the revision; 0: the present
+  std::optional<Moment> at;
+  std::optional<Moment> since;
+  std::uint64_t depth = 1;            // du
+  bool with_leases = false;           // undo
+  std::vector<std::string> prefixes;  // undo: in place of `prefix`
   Position from_revision = 0;
   bool initial = false;
   std::optional<std::uint64_t> count;
@@ -94,7 +99,7 @@ struct Options : CommonOptions {
   bool skip_hidden = false;    // load: leave out names that begin with a dot
   bool timed = false;          // shell: print a log of the commands
 
-  bool yes = false;        // restore: do not ask
+  bool yes = false;        // do not ask
   bool no_backup = false;  // restore: do not save the present data
   Position revision = 0;   // restore: the first one; 0: by the clock
 

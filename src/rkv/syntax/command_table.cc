@@ -136,6 +136,46 @@ Needs replication paxos. docs/coordination.txt says what a lock cannot promise.
                 R"(rkv lock backup -- ./backup.sh
 rkv lock --wait 60 -E 75 deploy -- ./deploy.sh
 )"},
+    CommandSpec{Place::kEverywhere, "log", "", "[KEY or a range]", 0, 1, false,
+                "show what has changed, and when",
+                R"(Prints a line for each revision in the history, the oldest first: its time, its
+number and its changes, with tabs between them. It prints no value. A ~ marks an
+upper bound, where no replica knows the exact time. Only an admin sees what lies
+behind a compaction. Needs replication paxos. See docs/undo.txt.
+)",
+                R"(rkv log --since 1h
+rkv log --prefix user/
+)"},
+    CommandSpec{Place::kCommandLine, "undo", "", "[REV[..REV]]", 0, 1, false,
+                "take back what some revisions have changed",
+                R"(Shows what it will put and remove, and asks. It makes ordinary writes, which can
+be undone too. It leaves a key alone that was changed later, or that is or was
+on a lease. Then it names that key, and the exit status is 1. It writes nothing
+unless the history has all that it needs. If it is interrupted, it prints the
+command that goes on. Needs replication paxos. See docs/undo.txt.
+)",
+                R"(rkv undo 1041
+rkv undo --since 10m --prefix app/ --prefix user/
+)"},
+    CommandSpec{Place::kCommandLine, "purge", "", "[REVISION]", 0, 1, false,
+                "remove old values from the disks",
+                R"(Compacts the history, and has each replica remove the values that were replaced
+or deleted up to REVISION, or up to now. Nothing can undo those revisions then.
+It asks first. It needs the right admin, replication paxos, and all replicas up.
+Logs, kept replies and backups may still have a value: see docs/security.txt.
+)",
+                R"(rkv purge
+rkv purge --yes 1041
+)"},
+    CommandSpec{Place::kEverywhere, "du", "", "[PREFIX]", 0, 1, false, "show what fills the store",
+                R"(Lists the largest prefixes below PREFIX, with their sizes and keys. A level ends
+at a /. Sizes are those of `rkv limit`. With --since, it adds the writes and the
+growth of each, and the prefixes with the most writes; that needs replication
+paxos. It needs the right to read PREFIX. Not under replication redis.
+)",
+                R"(rkv du
+rkv du /registry/ --depth 2 --since 1h
+)"},
     CommandSpec{Place::kEverywhere, "load", "", "DIR|FILE|-", 1, 1, true, "put many keys, fast",
                 R"(Loads the files under a DIR, with their paths as keys. A FILE, or standard input
 (-), may be a dump, etcd's snapshot, lines KEY<TAB>VALUE, or a JSON export of

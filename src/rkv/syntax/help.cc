@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 namespace rkv::cli {
 namespace {
@@ -10,6 +11,10 @@ namespace {
 constexpr std::size_t kLineWidth = 80;
 constexpr std::size_t kCommandWidth = 26;
 constexpr std::size_t kOptionWidthMax = 24;
+
+// The general help has no line for these commands, so that it fits a screen.
+constexpr auto kOnlyNamed = std::to_array<std::string_view>(
+    {"append", "purge", "limit", "replicas", "whoami", "bench", "completion", "version"});
 
 constexpr std::string_view kExitStatuses =
     R"(Exit status: 0 ok, 1 no such key or a condition does not hold, 2 wrong usage,
@@ -92,9 +97,9 @@ std::string general_help(bool in_shell) {
       in_shell ? "" : "Usage: rkv [-s HOST[:PORT],... | -f FILE] [options] COMMAND [arguments]\n";
   for (const CommandSpec& command : command_table()) {
     if (find_command(command.name, in_shell) == nullptr) continue;
-    const bool is_in_last_line = command.name == "help" || command.name == "version" ||
-                                 command.name == "completion" || command.name == "whoami";
-    if (!in_shell && is_in_last_line) continue;
+    const bool is_only_named =
+        command.name == "help" || std::ranges::count(kOnlyNamed, command.name) > 0;
+    if (!in_shell && is_only_named) continue;
     std::string usage = usage_of(command);
     // One line for each command: its own help has all arguments.
     if (usage.size() + 2 > kCommandWidth) usage = fmt::format("{} ...", command.name);
@@ -102,10 +107,11 @@ std::string general_help(bool in_shell) {
   }
   if (in_shell) {
     return text +
-           "\n'help COMMAND' explains a command, 'help options' the common options, and\n"
+           "'help COMMAND' explains a command, 'help options' the common options, and\n"
            "'help shell' the syntax of a line.\n";
   }
-  return text + "Also: whoami, completion, version. See 'rkv help COMMAND', 'rkv help options'.\n";
+  return text + fmt::format("Also: {}.\nSee 'rkv help COMMAND' and 'rkv help options'.\n",
+                            fmt::join(kOnlyNamed, ", "));
 }
 
 std::string topic_help(std::string_view topic, bool in_shell) {

@@ -6,7 +6,9 @@
 #include <array>
 #include <cmath>
 #include <cstdint>
+#include <ctime>
 #include <optional>
+#include <set>
 #include <type_traits>
 #include <utility>
 
@@ -135,8 +137,18 @@ Status take_load_format(const GivenOption& given, Options* options) {
   return must_be_a_choice(given);
 }
 
+Result<Moment> parse_given_moment(std::string_view name, const std::string& text) {
+  Result<Moment> moment = parse_moment(text, std::time(nullptr));
+  return moment.ok() ? moment : must_be(name, text, moment.status().reason());
+}
+
+Status take_further_prefix(const GivenOption& given, Options* options) {
+  options->prefixes.push_back(given.value);
+  return {};
+}
+
 constexpr std::string_view kReadCommands = "get ls txn dump shell";
-constexpr std::string_view kRangeCommands = "get del dump watch";
+constexpr std::string_view kRangeCommands = "get del dump watch log undo";
 constexpr std::string_view kListCommands = "get ls";
 
 constexpr auto kOptionTable = std::to_array<OptionSpec>({
@@ -190,8 +202,15 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
      "of a new lease, from 1; the default of a lock is 10"},
     {"lease", '\0', "ID", "", "put", true, take_parsed<&Options::lease, parse_lease>,
      "the key is removed when this lease ends"},
-    {"at", '\0', "REVISION", "", kListCommands, true, take_number<&Options::at, 1>,
-     "as it was then, if the history still has it"},
+    {"at", '\0', "WHEN", "", "get ls dump", true, take_parsed<&Options::at, parse_given_moment>,
+     "as it was at a revision, at 14:05, or 10m ago"},
+    {"since", '\0', "WHEN", "", "log undo du", true,
+     take_parsed<&Options::since, parse_given_moment>,
+     "from a revision on, from 14:05, or for the last 10m"},
+    {"with-leases", '\0', "", "", "undo", false, take_flag<&Options::with_leases>,
+     "also keys on leases that still live, but no locks"},
+    {"depth", '\0', "N", "", "du", true, take_number<&Options::depth, 1, kLargeBounds.key_size>,
+     "levels below PREFIX; the default is 1"},
     {"from-revision", '\0', "R", "", "watch", false, take_number<&Options::from_revision, 1>,
      "begin with the changes of R, not with the next one"},
     {"initial", '\0', "", "", "watch", false, take_flag<&Options::initial>,
@@ -202,13 +221,17 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
      "renew: go on until the lease or rkv is ended"},
     {"keep", '\0', "N", "", "dump", true, take_number<&Options::kept_backups, 1>,
      "write a dated file into a folder, and keep the newest N"},
-    {"prefix", '\0', "P", "", kRangeCommands, true, take_text<&Options::prefix>,
+    {"prefix", '\0', "P", "", "get del dump watch log", true, take_text<&Options::prefix>,
      "every key that begins with P"},
+    {"prefix", '\0', "P", "", "undo", false, take_further_prefix,
+     "only keys that begin with P; may be repeated", true},
     {"from", '\0', "A", "", kRangeCommands, true, take_text<&Options::from>,
      "the keys from A on, in bytewise order"},
     {"to", '\0', "B", "", kRangeCommands, true, take_text<&Options::to>, "the keys before B"},
     {"limit", '\0', "N", "", kListCommands, true, take_number<&Options::limit, 1>,
      "the first N keys only"},
+    {"limit", '\0', "N", "", "du", true, take_number<&Options::limit, 1, kEntriesMax>,
+     "the N largest prefixes; the default is 20"},
     {"keys-only", '\0', "", "", "get", true, take_flag<&Options::keys_only>, "without the values"},
     {"count-only", '\0', "", "", kListCommands, true, take_flag<&Options::count_only>,
      "only how many keys there are"},
@@ -236,7 +259,9 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
      "also remove keys that the dump FILE does not have"},
     {"dry-run", '\0', "", "", "load restore", true, take_flag<&Options::dry_run>,
      "only say whether FILE fits; load needs no server for that"},
-    {"yes", '\0', "", "", "restore", false, take_flag<&Options::yes>, "do not ask"},
+    {"dry-run", '\0', "", "", "undo", false, take_flag<&Options::dry_run>,
+     "only show what it would do, with every key"},
+    {"yes", '\0', "", "", "restore undo purge", false, take_flag<&Options::yes>, "do not ask"},
     {"no-backup", '\0', "", "", "restore", false, take_flag<&Options::no_backup>,
      "do not save the present data first"},
     {"revision", '\0', "N", "", "restore", false, take_number<&Options::revision, 1>,
@@ -340,6 +365,20 @@ Written read_option(const std::string& text, std::string_view command) {
   return written;
 }
 
+// An option before the command was taken for the first one of its name.
+Status assign_options(std::string_view command, std::vector<GivenOption>& options) {
+  std::set<std::string_view> names;
+  for (GivenOption& each : options) {
+    const OptionSpec* const own = find_option(each.shown, command);
+    if (own != nullptr && own->value == each.spec->value) each.spec = own;
+    if (!names.insert(each.spec->name).second && !each.spec->may_repeat) {
+      return Status::invalid(
+          fmt::format("option '{}' cannot be given more than once", printable(each.shown)));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 std::span<const OptionSpec> option_table() { return kOptionTable; }
@@ -425,11 +464,11 @@ Result<SplitWords> split_options(std::vector<Word> words, std::string_view comma
       }
       written.value = std::move(words[++i].text);
     }
-    if (is_given(split.options, written.spec->name)) {
-      return Status::invalid(fmt::format("option '{}' cannot be given more than once", shown));
-    }
     split.options.push_back({written.spec, written.name, std::move(written.value).value_or("")});
   }
+  if (command.empty() && !split.rest.empty()) command = split.rest.front().text;
+  const Status status = assign_options(to_command_name(command, false), split.options);
+  if (!status.ok()) return status;
   return split;
 }
 

@@ -28,6 +28,7 @@ struct OptionSpec {
   // Sets the option's field. kInvalid with a reason for the user if the value is wrong.
   Status (*take)(const GivenOption& given, Options* options);
   std::string_view help;
+  bool may_repeat = false;
 };
 
 // All options, in the order of the help. They exist until the program ends.
@@ -61,7 +62,7 @@ Result<Duration> parse_ttl(std::string_view name, const std::string& text);
 Result<kv::LeaseId> parse_lease(std::string_view name, const std::string& text);
 
 struct SplitWords {
-  std::vector<GivenOption> options;  // each at most once
+  std::vector<GivenOption> options;  // each at most once, unless it may repeat
   std::vector<Word> rest;            // the command and its arguments
   std::size_t after_dashes = 0;      // this many of them follow "--"
 };

@@ -168,7 +168,7 @@ class CommandTableTest : public CppUnit::TestFixture {
   void completes_lines_of_the_shell() {
     CPPUNIT_ASSERT_EQUAL(std::string("tatus "), complete("s").inserted);
     CPPUNIT_ASSERT_EQUAL(std::string("ATUS "), complete("  sT").inserted);
-    CPPUNIT_ASSERT((complete("d").candidates == Texts{"del", "demo", "dump"}));
+    CPPUNIT_ASSERT((complete("d").candidates == Texts{"del", "demo", "du", "dump"}));
     CPPUNIT_ASSERT_EQUAL(std::string(), complete("de").inserted);
     CPPUNIT_ASSERT_EQUAL(std::string("eys-only "), complete("get --k").inserted);
     CPPUNIT_ASSERT((complete("put k v --if-").candidates ==

@@ -1,0 +1,23 @@
+#pragma once
+
+#include "base/function_ref.h"
+#include "base/ids.h"
+#include "base/status.h"
+#include "client/client.h"
+
+namespace rkv::cli {
+
+// Consecutive revisions, from 1. Empty if `last` is below `first`.
+struct Revisions {
+  Position first = 0;
+  Position last = 0;
+};
+
+// Visits the changes that these revisions have made to a range, in their order, with one page in
+// memory. Each has its previous entry, and no values but those of kv::Review::values_below. It ends
+// with the first failure of `visit`, which may change `range` for the later revisions.
+// kRevisionGone: no replica has them. kDenied also behind a compaction, except for an admin.
+Status review_changes(client::Client& client, const client::Range& range, Revisions revisions,
+                      FunctionRef<Status(client::Event& change)> visit, Position values_below = 0);
+
+}  // namespace rkv::cli

@@ -1,0 +1,76 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/function_ref.h"
+#include "base/xdr.h"
+#include "kv/event.h"
+#include "kv/transaction.h"
+
+namespace rkv::cli {
+
+// What an undo knows of a key that its revisions have changed, and what it decides for it. Pure.
+struct UndoKey {
+  enum class Verdict {
+    kPut,
+    kRemove,
+    kDone,  // the key is as it was before the revisions
+    // These leave the key alone.
+    kChanged,
+    kOnLease,
+    kLeaseIsLost,  // the lease has ended, or is of another owner
+    kOfLock,
+  };
+  // An entry without its value. All is 0 if the key is missing.
+  struct Head {
+    Position modified = 0;
+    kv::LeaseId lease = 0;
+    std::uint32_t size = 0;
+
+    bool exists() const { return modified != 0; }
+    static void fields(auto& io, auto& it) { io(it.modified, it.lease, it.size); }
+  };
+
+  std::string key;
+  Head wanted;
+  std::string value;  // the wanted one
+  Head present;
+  bool has_value = false;  // see_entry() has found the wanted value
+  bool is_changed = false;
+  bool had_lease = false;
+  bool was_of_lock = false;
+
+  // Begins with its first change in the revisions. The value is not set.
+  static UndoKey before(const kv::Event& first_change);
+  // Takes each change from that one on. `is_later`: it came after the revisions.
+  void see_change(const kv::Event& change, bool is_later);
+  // Whether the verdict needs see_entry().
+  bool may_have_value() const {
+    return wanted.exists() && present.exists() && wanted.size == present.size;
+  }
+  // Takes what a read of the key has found now.
+  void see_entry(const std::optional<kv::Entry>& entry);
+
+  // `may_use`: whether a lease lives, and is open to the caller.
+  Verdict verdict(bool with_leases, FunctionRef<bool(kv::LeaseId)> may_use) const;
+  // For kPut and kRemove: adds the write, and the condition that the key is still as it was seen.
+  void add_to(kv::Transaction& transaction) const;
+
+  static void fields(auto& io, auto& it) {
+    io(xdr::bytes(it.key, kLargeBounds.key_size), it.wanted,
+       xdr::bytes(it.value, kLargeBounds.value_size), it.present, it.had_lease);
+  }
+};
+
+// The keys of one transaction. It keeps to kPlainBounds, unless one key alone is over them.
+struct UndoBatch {
+  std::vector<UndoKey> keys;
+
+  bool has_room_for(const UndoKey& further) const;
+};
+
+}  // namespace rkv::cli

@@ -1,0 +1,129 @@
+#include "rkv/history/undo_run.h"
+
+#include <optional>
+#include <string>
+
+#include "rkv/history/undo_search.h"
+#include "rkv/io/stop_signals.h"
+
+namespace rkv::cli {
+namespace {
+
+UndoKey::Verdict write_of(const UndoKey& key) {
+  return key.wanted.exists() ? UndoKey::Verdict::kPut : UndoKey::Verdict::kRemove;
+}
+
+}  // namespace
+
+// The present values may be too long for one answer.
+Status UndoRun::read_entries(std::span<UndoKey* const> keys) {
+  std::vector<std::string> names;
+  for (const UndoKey* each : keys) names.push_back(each->key);
+  const client::ReadManyOutcome read = client_.get_many(names, {.wants_leases = true});
+  if (read.status.code() == StatusCode::kOverLimit && keys.size() > 1) {
+    const Status status = read_entries(keys.first(keys.size() / 2));
+    return status.ok() ? read_entries(keys.subspan(keys.size() / 2)) : status;
+  }
+  for (std::size_t i = 0; i < read.entries.size(); ++i) keys[i]->see_entry(read.entries[i]);
+  return read.status;
+}
+
+Result<bool> UndoRun::may_use(kv::LeaseId lease) {
+  if (usable_leases_.contains(lease)) return usable_leases_[lease];
+  const Status status = client_.read_leases({.id = lease}).status;
+  const bool is_lost =
+      status.code() == StatusCode::kNotFound || status.code() == StatusCode::kDenied;
+  if (!status.ok() && !is_lost) return status;
+  return usable_leases_[lease] = status.ok();
+}
+
+// Only the keys to write stay in the batch. `listener` gets the others.
+Status UndoRun::judge(UndoBatch& batch, bool reads_all, Listener listener) {
+  std::vector<UndoKey*> unread;
+  for (UndoKey& each : batch.keys) {
+    if (reads_all || each.may_have_value()) unread.push_back(&each);
+  }
+  Status status = read_entries(unread);
+  if (!status.ok()) return status;
+  usable_leases_.clear();
+  for (UndoKey& each : std::exchange(batch.keys, {})) {
+    const UndoKey::Verdict verdict = each.verdict(settings_.with_leases, [&](kv::LeaseId lease) {
+      const Result<bool> may = may_use(lease);
+      status = may.status();
+      return may.ok() && may.value();
+    });
+    if (!status.ok()) return status;
+    verdict == write_of(each) ? batch.keys.push_back(std::move(each)) : listener(each, verdict);
+  }
+  return {};
+}
+
+// ---- The plan ----
+
+Status UndoRun::plan(const client::Range& range, Revisions revisions, Position present,
+                     Listener listener) {
+  UndoBatch batch;
+  const Status found = find_undo_keys(client_, range, revisions, present, [&](UndoKey key) {
+    Status status =
+        batch.has_room_for(key) ? Status() : plan_batch(std::exchange(batch, {}), listener);
+    batch.keys.push_back(std::move(key));
+    return status;
+  });
+  return found.ok() ? plan_batch(std::move(batch), listener) : found;
+}
+
+Status UndoRun::plan_batch(UndoBatch batch, Listener listener) {
+  Status status = judge(batch, false, listener);
+  for (const UndoKey& each : batch.keys) {
+    if (!status.ok()) break;
+    listener(each, write_of(each));
+    if (!settings_.is_dry) status = planned_.write(xdr::encode(each));
+  }
+  return status;
+}
+
+// ---- The writes ----
+
+Status UndoRun::write(Listener listener) {
+  for (UndoBatch batch;;) {
+    const Result<std::optional<std::string>> read = planned_.read();
+    if (!read.ok()) return read.status();
+    const std::optional<std::string>& record = read.value();
+    if (!record) return write_batch(std::move(batch), listener);
+    UndoKey key;
+    Status status = xdr::decode(*record, key);
+    if (status.ok() && !batch.has_room_for(key)) {
+      status = write_batch(std::exchange(batch, {}), listener);
+    }
+    if (!status.ok()) return status;
+    batch.keys.push_back(std::move(key));
+  }
+}
+
+// A transaction fails if a key has changed or a lease has ended, and judge() then drops that key.
+// It finds none only if a missing key was put and removed again, so such rounds have a limit.
+Status UndoRun::write_batch(UndoBatch batch, Listener listener) {
+  constexpr int kIdleRoundsMax = 100;
+  for (int idle_rounds = 0; !batch.keys.empty();) {
+    if (StopSignals::count() > 0) return Status::unavailable("a signal has stopped it");
+    client::Transact request;
+    for (const UndoKey& each : batch.keys) each.add_to(request.transaction);
+    const client::TransactOutcome outcome = client_.call(std::move(request));
+    if (outcome.status.ok() && outcome.succeeded) {
+      written_ = {written_.last == 0 ? outcome.position : written_.first, outcome.position};
+      break;
+    }
+    if (!outcome.status.ok() && outcome.status.code() != StatusCode::kNotFound) {
+      return outcome.status;
+    }
+    const std::size_t count = batch.keys.size();
+    if (Status status = judge(batch, true, listener); !status.ok()) return status;
+    if (batch.keys.size() == count && ++idle_rounds == kIdleRoundsMax) {
+      return Status::unavailable("others put and remove these keys all the time");
+    }
+  }
+  for (const UndoKey& each : batch.keys) listener(each, write_of(each));
+  return {};
+}
+
+}  // namespace rkv::cli

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "base/status.h"
+#include "client/client.h"
+#include "rkv/history/review.h"
+#include "rkv/history/undo_key.h"
+#include "rkv/io/spool.h"
+
+namespace rkv::cli {
+
+// The two steps of an undo. The first one reads all that the second one writes, because those
+// writes may push the revisions out of the history. Every function blocks.
+class UndoRun {
+ public:
+  // Gets each key of a step once.
+  using Listener = FunctionRef<void(const UndoKey& key, UndoKey::Verdict verdict)>;
+  struct Settings {
+    bool with_leases = false;
+    bool is_dry = false;  // write() will not be called
+  };
+
+  // `client` must outlive the object.
+  UndoRun(client::Client& client, Settings settings) : client_(client), settings_(settings) {}
+
+  // Judges the keys of a range as of `present` or later. Call it for ranges that do not overlap.
+  Status plan(const client::Range& range, Revisions revisions, Position present, Listener listener);
+  // Makes the planned writes, and judges a key anew if it has changed meanwhile. `listener` gets
+  // kPut and kRemove once they are done. A stop signal ends it as kUnavailable.
+  Status write(Listener listener);
+
+  // From the first to the last of its writes; empty if there was none.
+  Revisions written() const { return written_; }
+
+ private:
+  Status read_entries(std::span<UndoKey* const> keys);
+  Result<bool> may_use(kv::LeaseId lease);
+  Status judge(UndoBatch& batch, bool reads_all, Listener listener);
+  Status plan_batch(UndoBatch batch, Listener listener);
+  Status write_batch(UndoBatch batch, Listener listener);
+
+  client::Client& client_;
+  const Settings settings_;
+  std::map<kv::LeaseId, bool> usable_leases_;  // of one batch
+  Spool planned_;
+  Revisions written_{1, 0};
+};
+
+}  // namespace rkv::cli

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <cstddef>
+
+#include "base/function_ref.h"
+#include "base/status.h"
+#include "client/client.h"
+#include "rkv/history/review.h"
+#include "rkv/history/undo_key.h"
+
+namespace rkv::cli {
+
+// The memory for keys in one pass through the history. More keys take further passes.
+constexpr std::size_t kUndoWindowBytes = std::size_t{64} << 20;
+
+// Hands over each key of a range that the revisions have changed, once. It has its wanted value,
+// and has seen all changes up to `present`. Fails as review_changes(), or as `take`.
+Status find_undo_keys(client::Client& client, client::Range range, Revisions revisions,
+                      Position present, FunctionRef<Status(UndoKey key)> take);
+
+}  // namespace rkv::cli

@@ -1,0 +1,13 @@
+#pragma once
+
+#include <string_view>
+
+#include "base/status.h"
+
+namespace rkv::cli {
+
+// Asks "Type yes to <action>: " at the terminal. kInvalid if there is none, and kUnavailable after
+// any other answer.
+Status ask_for_yes(std::string_view action);
+
+}  // namespace rkv::cli
