@@ -1,0 +1,73 @@
+"""The measurements of undo.sh, which starts it. Bytes read include the page cache's."""
+
+import contextlib
+import json
+import os
+import shutil
+import subprocess
+import time
+
+import store_cluster as store
+
+PATIENCE_S = 600
+
+
+@contextlib.contextmanager
+def cluster(count):
+    replicas = store.make_cluster(count, f'{os.environ["BUILD"]}/rkvd', '--memory-mb', 128,
+                                  '--compare-s', 0)
+    try:
+        store.start_all(replicas)
+        yield replicas
+    finally:
+        for each in replicas:
+            each.kill()
+            shutil.rmtree(each.data)
+
+
+def measure(replicas, *arguments):
+    """Runs rkv in 128 MiB, and returns its output."""
+    read_before = sum(each.wait_for_rest(PATIENCE_S) for each in replicas)
+    began = time.monotonic()
+    output = subprocess.check_output(['prlimit', f'--data={128 << 20}', os.environ['RKV'], '-s',
+                                      replicas[0].address, *arguments], text=True)
+    read_mb = (sum(each.read_bytes() for each in replicas) - read_before) // 10**6
+    peak_mib = max(each.peak_mib() for each in replicas)
+    print(f'{" ".join(arguments):<40}{time.monotonic() - began:6.1f} s, {read_mb} MB read, '
+          f'{len(output.splitlines())} lines; rkvd: {peak_mib} MiB')
+    return output
+
+
+def undo_after_a_crash():
+    print('three replicas, 100,000 keys of 8,000 bytes')
+    with cluster(3) as replicas:
+        def dump():
+            return json.loads(replicas[0].rkv('-w', 'json', 'dump', 'file').stdout)
+        replicas[0].run(store.puts(store.names('app/', 100_000), 8000))
+        before = dump()
+        measure(replicas, 'del', '--prefix', 'app/')
+        for each in replicas:
+            each.kill()
+        store.start_all(replicas, PATIENCE_S)
+        assert replicas[0].status().keys == 0
+        measure(replicas, 'undo', '--yes', f'--since={before["revision"] + 1}')
+        assert dump()['xxh3_128'] == before['xxh3_128']
+        store.equal_hash(replicas, PATIENCE_S)
+
+
+def du_and_purge():
+    print('one replica, 100 prefixes with 12,500 keys of 3,200 bytes each')
+    with cluster(1) as replicas:
+        for number in range(100):
+            replicas[0].run(store.puts(store.names(f'team-{number}/', 12_500), 3200))
+        replicas[0].restart()
+        measure(replicas, 'du')
+        assert measure(replicas, 'du', '--limit=100').count(' 12500 ') == 100
+        measure(replicas, 'du', '--depth=2')
+        measure(replicas, 'du', '--since=1h')
+        measure(replicas, 'purge', '--yes')
+
+
+if __name__ == '__main__':
+    undo_after_a_crash()
+    du_and_purge()

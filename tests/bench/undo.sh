@@ -1,0 +1,11 @@
+#!/bin/bash
+# Prints the figures of "Undo, du and purge" in docs/performance.txt. Its files go to $TMPDIR, and
+# need 20 GB.
+set -euo pipefail
+top=$(cd "$(dirname "$0")/../.." && pwd)
+BUILD=$(realpath "${BUILD:-$top/build}")
+export BUILD RKV=$BUILD/rkv PYTHONPATH=$top/tests/system
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+cd "$work"
+python3 -B -u "$top/tests/bench/undo.py"
