@@ -108,10 +108,9 @@ Position Upstream::present_below(const Request& request, const client::CallOptio
     if (request.query.from != 0) return request.query.from;
   } else if constexpr (std::is_same_v<Request, client::ReadPage>) {
     if (request.query.revision != 0 || !request.query.token.empty()) return 0;
-  } else if constexpr (std::is_same_v<Request, client::Renew>) {
-    return 0;  // it has no position before the first lease of a cluster
-  } else if constexpr (std::is_same_v<Request, client::Purge>) {
-    return 0;  // it has none
+  } else if constexpr (std::is_same_v<Request, client::Renew> ||
+                       std::is_same_v<Request, client::Purge>) {
+    return 0;  // a purge has no position, nor has a renewal before the first lease of a cluster
   }
   return options.consistency == client::Consistency::kLinearizable ? UINT64_MAX : 0;
 }
