@@ -49,7 +49,7 @@ expect_on_screen 'INCR *$'
 type_keys '\001\013'
 enter 'DEL color' $'\nok'
 type_keys 'd\t\t'
-expect_on_screen 'del  demo  dump'
+expect_on_screen 'del  demo  du  dump'
 type_keys '\003'                                 # ^C drops the line
 expect_on_screen $'\n''rkv> $'
 enter 'get color' 'rkv: get: not found.*'

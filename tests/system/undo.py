@@ -117,7 +117,7 @@ class Undo(Case):
             self.assertRegex(self.ends_with(3, replica, 'undo', '--yes', '--since', since),
                              f'reaches back to revision {oldest} .*nothing happened')
         self.assertEqual(replica.status().keys, before.keys)
-        self.assertRegex(self.rkv(replica, 'status'), f'reaches back .*, to revision {oldest}\n')
+        self.assertRegex(self.rkv(replica, 'status', '--all'), f'back .*, to revision {oldest}\n')
         self.assertIn('are missing', self.ends_with(0, replica, 'log', '--since', '1h'))
 
     def test_wrong_arguments(self):

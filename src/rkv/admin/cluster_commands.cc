@@ -261,6 +261,10 @@ ExitStatus run_status(const Options& options, Session& session) {
   if (options.format != OutputFormat::kJson)
     write_output(describe_gateways(recent()) + notes.text() +
                  describe_security(rows, cluster.target.tls()));
+  // Scripts count the lines of the plain output.
+  if ((options.all || output_is_terminal()) && options.format != OutputFormat::kJson) {
+    write_output(describe_history(rows));
+  }
   if (options.all && options.format != OutputFormat::kJson) {
     write_output(describe_features(rows) + describe_way_back(rows));
   }

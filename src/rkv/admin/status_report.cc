@@ -285,22 +285,6 @@ std::string describe_size(const std::vector<StatusRow>& rows) {
   return "the data has " + size_of_limit_text(size->bytes, size->limit_bytes) + "\n";
 }
 
-// Of the replica whose history is the longest. Empty if none has a history, or is of 0.4.0.
-std::string describe_history(const std::vector<StatusRow>& rows) {
-  std::map<Position, std::uint64_t> ages_ms;
-  for (const StatusRow& row : rows) {
-    if (!row.status.ok()) continue;
-    const Position oldest = counter_of(row.status.value(), kKeptOldestCounter).value_or(UINT64_MAX);
-    if (oldest > row.status.value().applied) continue;
-    ages_ms[oldest] =
-        std::max(ages_ms[oldest], counter_of(row.status.value(), kKeptAgeCounter).value_or(0));
-  }
-  if (ages_ms.empty()) return {};
-  const auto [oldest, age_ms] = *ages_ms.begin();
-  return fmt::format("the history reaches back {}, to revision {}\n",
-                     short_duration(milliseconds(static_cast<std::int64_t>(age_ms))), oldest);
-}
-
 // Empty while all data is in memory.
 std::string describe_caches(const std::vector<StatusRow>& rows) {
   constexpr std::uint64_t kQuickSizeMax = std::uint64_t{256} << 20;
@@ -328,7 +312,7 @@ std::string describe_caches(const std::vector<StatusRow>& rows) {
 
 std::string describe_below(const std::vector<StatusRow>& rows) {
   return describe_in_doubt(rows) + describe_down_peers(rows) + describe_problems(rows) +
-         describe_size(rows) + describe_history(rows) + describe_caches(rows);
+         describe_size(rows) + describe_caches(rows);
 }
 
 // A server without the counter is 0.1.0.
@@ -470,6 +454,21 @@ std::string short_status_table(const std::vector<StatusRow>& rows, OutputFormat 
     table.push_back(std::move(cells));
   }
   return render_table(table, format) + describe_silent(rows) + describe_below(rows);
+}
+
+std::string describe_history(const std::vector<StatusRow>& rows) {
+  std::map<Position, std::uint64_t> ages_ms;
+  for (const StatusRow& row : rows) {
+    if (!row.status.ok()) continue;
+    const Position oldest = counter_of(row.status.value(), kKeptOldestCounter).value_or(UINT64_MAX);
+    if (oldest > row.status.value().applied) continue;
+    ages_ms[oldest] =
+        std::max(ages_ms[oldest], counter_of(row.status.value(), kKeptAgeCounter).value_or(0));
+  }
+  if (ages_ms.empty()) return {};
+  const auto [oldest, age_ms] = *ages_ms.begin();
+  return fmt::format("the history reaches back {}, to revision {}\n",
+                     short_duration(milliseconds(static_cast<std::int64_t>(age_ms))), oldest);
 }
 
 std::string describe_features(const std::vector<StatusRow>& rows) {

@@ -26,6 +26,8 @@ std::string short_status_table(const std::vector<StatusRow>& rows, OutputFormat 
 // The same for programs: a list with an object for each replica.
 Json status_json(const std::vector<StatusRow>& rows, bool with_hash);
 
+// How far the longest history reaches back. Empty if no replica of 0.4.0 or later has one.
+std::string describe_history(const std::vector<StatusRow>& rows);
 // A line for each release that the replicas run, with its features, and one with the features that
 // the cluster can use.
 std::string describe_features(const std::vector<StatusRow>& rows);
