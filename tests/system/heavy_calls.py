@@ -113,6 +113,10 @@ def watches_of_the_past(scene):
             for _ in range(scene.times(256))]
 
 
+def times_of_revisions(scene):
+    return [calls.times()] * scene.times(512)
+
+
 def watches_of_one_write(scene):
     return [watch('long', scene.revision + 1, 500)] * scene.times(256) + long_values(scene)[:1]
 
@@ -174,6 +178,10 @@ def compactions(scene):
     return [calls.compact(scene.past())] * scene.times(256)
 
 
+def defragmentations(scene):
+    return [calls.purge(2, scene.revision)] * scene.times(256)
+
+
 def limits_of_size(scene):
     return [calls.limit(True), calls.limit(False)] * scene.times(128)
 
@@ -194,9 +202,9 @@ def same_members(scene):
 
 
 OF_ADMINS = (hashes, traces, lists_of_leases, compactions, limits_of_size, news_of_backups,
-             parts_of_no_restore, same_members)
+             parts_of_no_restore, same_members, defragmentations)
 BURSTS = (long_values, appends, appends_to_a_new_value, compares_that_write, compares_that_read,
           long_results, long_reads, listings, reads_at_revisions, watches_of_the_past,
-          watches_of_one_write, range_delete_of_many_keys, range_deletes_not_taken,
-          range_delete_of_long_values, end_of_a_full_lease, short_leases, renewals,
-          reads_of_a_lease, small_questions, *OF_ADMINS)
+          times_of_revisions, watches_of_one_write, range_delete_of_many_keys,
+          range_deletes_not_taken, range_delete_of_long_values, end_of_a_full_lease, short_leases,
+          renewals, reads_of_a_lease, small_questions, *OF_ADMINS)
