@@ -17,7 +17,7 @@ ttl_s=4
 # "lease grant|renew", has a line for each word.
 all_commands() {
   local name choices
-  for name in $(rkv help | sed -nE 's/^  ([a-z-]+) .*/\1/p'); do
+  for name in $(rkv help | sed -nE 's/^  ([a-z-]+) .*/\1/p; /^Also:/s/Also:|[,.]//gp'); do
     choices=$(rkv help "$name" | sed -nE "1s/^Usage: rkv $name ([a-z-]+(\|[a-z-]+)+)( .*)?\$/\1/p")
     if [[ -z $choices ]]; then
       echo "$name"
@@ -91,6 +91,13 @@ expect_status 1 rkv "${files[@]}" get app/c
 expect_works shell <<<'load keys.tsv'
 expect_value app/c loaded
 
+step 'the history'
+expect_works put app/c wrong
+expect_needs_files log app/c
+expect_needs_files undo --yes --prefix app/ "$(awk 'END { print $2 }' <<<"$output")"
+expect_value app/c loaded
+expect_needs_files du app/ --since 1h
+
 step 'a lock and a kept lease outlive their time to live'
 expect_needs_files lease grant "$ttl_s"
 lease=$output
@@ -127,6 +134,7 @@ expect_status 5 rkv "${files[@]}" member move-leader 2
 call_as operator
 expect_needs_files demo
 expect_needs_files trace get app/a
+expect_needs_files purge --yes
 expect_works backup all.dump
 expect_needs_files restore --yes all.dump
 expect_needs_files health --write
