@@ -200,7 +200,6 @@ but the newest N files with such names are removed.
 )",
                 R"(rkv backup monday.dump
 rkv backup --keep 7 .
-rkv dump --prefix user/ | gzip >users.dump.gz
 )"},
     CommandSpec{Place::kCommandLine, "restore", "", "FILE|-", 1, 1, true,
                 "replace all data by a backup, or by etcd's",
