@@ -403,7 +403,8 @@ EventPage CachedStore::events(const EventQuery& query) const {
 }
 
 // A watch of one key loads that key first, which may show that it needs no history. The
-// replaced values that the journal lacks are in the history after the next save.
+// replaced values that the journal lacks are in the history after the next save. A purge may have
+// removed those of the compacted revision: as with etcd, a watch then gets its events without them.
 void CachedStore::read_events(const EventQuery& query, EventsDone done) {
   if (query.range.is_one_key() && !find(query.range.first).is_known) {
     return load({{query.range.first}}, [this, query, done = std::move(done)] {
@@ -412,13 +413,18 @@ void CachedStore::read_events(const EventQuery& query, EventsDone done) {
     });
   }
   if (query.from > durable_) return void(unsaved_events_.emplace_back(query, std::move(done)));
-  read_history(query, durable_,
-               [this, query, done = std::move(done)](std::optional<EventPage> page) {
-                 const Position oldest = coordination_.oldest(query.reads_compacted);
-                 if (!page) page.emplace().oldest = std::max(oldest, query.from + 1);
-                 page->position = applied();
-                 done(std::move(*page));
-               });
+  const auto answer = [this, query, done = std::move(done)](std::optional<EventPage> page) {
+    const Position oldest = coordination_.oldest(query.reads_compacted);
+    if (!page) page.emplace().oldest = std::max(oldest, query.from + 1);
+    page->position = applied();
+    done(std::move(*page));
+  };
+  read_history(query, durable_, [this, again = query, answer](auto page) mutable {
+    const bool is_purged = page && page->oldest != 0 && again.from <= marks_.compacted;
+    if (!is_purged || again.review) return answer(std::move(page));
+    again.wants_previous = false;
+    read_history(again, again.from, answer);
+  });
 }
 
 }  // namespace rkv::kv

@@ -142,6 +142,7 @@ void HistoryReaders::serve_watch(const kv::EventQuery& query, Duration wait, Rep
   const Position compacted = replica.store().coordination().marks().compacted;
   if (draw_chance(random_, 0.03)) {
     const kv::Purge purge{kv::Purge::Scope::kHistory, random_.below(compacted + 1)};
+    purged_.insert(purge.position);
     RKV_CHECK(replica.manager().store().purge(purge).ok(), "the simulated disk has room");
   }
   const Position purged = replica.store().coordination().journal().purged();
@@ -174,6 +175,12 @@ void HistoryReaders::check(const Watch& watch, const Status& status, const kv::E
     counters_.watch_events += page.events.size();
     counters_.split_revisions += page.next_skip != 0 ? 1 : 0;
     flaw = flaw_of(page, query, states_);
+    if (!flaw.empty() && !query.review && purged_.contains(query.from) &&
+        page.next <= query.from + 1) {
+      kv::EventQuery bare = query;
+      bare.wants_previous = false;
+      flaw = flaw_of(page, bare, states_);
+    }
     if (query.from != 0 && query.from < watch.compacted) flaw = "reads what was compacted";
     const bool is_on_its_way = page.next > query.from && page.next <= page.position;
     if (page.events.empty() && !watch.is_ended_early && !is_on_its_way && page.next <= watch.seen) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 
 #include "base/ids.h"
@@ -62,6 +63,7 @@ class HistoryReaders {
   States& states_;
   Counters& counters_;
   Violation& violation_;
+  std::set<Position> purged_;  // their events may lack the previous entries
   bool is_stopped_ = false;
 };
 

@@ -66,7 +66,7 @@ class Purge(PurgeCase):
             self.ends_with(3, first, 'undo', '--dry-run', revision)
             self.ends_with(3, first, 'dump', '--at', revision - 1)
             self.assertIn('secret', self.rkv(first, 'watch', '--prefix', 'b', '--count', 4,
-                                             '--from-revision', revision))
+                                             '--prev', '--from-revision', revision))
             for each in replicas:
                 each.kill()
             store.start_all(replicas)

@@ -171,9 +171,13 @@ class WatchClient final : public EtcdClient {
   void on_events(Watched& watch, const pb::WatchResponse& response, const RkvCluster& cluster) {
     const std::int64_t revision = response.header().revision();
     const bool is_progress = response.events().empty();
-    const bool fits =
-        watch.cluster == &cluster && revision + 1 >= watch.next &&
-        std::ranges::equal(events_up_to(watch, revision), response.events(), are_equal);
+    const auto matches = [this](pb::Event expected, const pb::Event& got) {
+      const bool is_purged = clusters_.physical_compactions.contains(got.kv().mod_revision());
+      if (is_purged && !got.has_prev_kv()) expected.clear_prev_kv();
+      return are_equal(expected, got);
+    };
+    const bool fits = watch.cluster == &cluster && revision + 1 >= watch.next &&
+                      std::ranges::equal(events_up_to(watch, revision), response.events(), matches);
     world_.expect(fits, is_progress ? "no progress overtakes an event" : kInOrder,
                   "watch {} is at {}, and gets {} events up to {}", response.watch_id(), watch.next,
                   response.events_size(), revision);
