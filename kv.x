@@ -1320,7 +1320,7 @@ default:
 /* The files from which PURGE removes the values that were replaced or deleted up to a revision. */
 enum kv_purge_scope {
     KV_PURGE_HISTORY = 1,           /* KV_INVALID unless that revision is compacted. Its own events
-                                       stay on disk, and a plain WATCH gets them without `previous` */
+                                       stay on disk. A plain WATCH gets them without `previous` */
     KV_PURGE_STATE = 2,             /* it waits for listings of older states. A revision in the
                                        future means the present */
     KV_PURGE_ALL = 3                /* both; listings of states below the revision end */
