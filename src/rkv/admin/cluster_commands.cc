@@ -13,6 +13,7 @@
 #include "kv/transaction.h"
 #include "rkv/admin/recent_report.h"
 #include "rkv/admin/replica_survey.h"
+#include "rkv/admin/status_json.h"
 #include "rkv/admin/status_report.h"
 #include "rkv/handlers.h"
 #include "rkv/io/output.h"

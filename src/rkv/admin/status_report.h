@@ -3,7 +3,6 @@
 #include <string>
 #include <vector>
 
-#include "base/json.h"
 #include "client/cluster_verdict.h"
 #include "rkv/syntax/command_options.h"
 
@@ -22,9 +21,6 @@ std::string status_table(const std::vector<StatusRow>& rows, OutputFormat format
 // it there are also the reasons why replicas do not answer.
 std::string short_status_table(const std::vector<StatusRow>& rows, OutputFormat format,
                                bool with_hash);
-
-// The same for programs: a list with an object for each replica.
-Json status_json(const std::vector<StatusRow>& rows, bool with_hash);
 
 // How far the longest history reaches back. Empty if no replica of 0.4.0 or later has one.
 std::string describe_history(const std::vector<StatusRow>& rows);

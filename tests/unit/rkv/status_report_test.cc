@@ -1,4 +1,5 @@
 #include "rkv/admin/status_report.h"
+#include "rkv/admin/status_json.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 
