@@ -39,6 +39,11 @@ class Undo(Case):
         run_advice(printed, 'take it back', '--yes')
         self.assertEqual(self.values(replica, 'it'), {})
 
+    def test_a_time_in_place_of_a_revision_names_since(self):
+        result = self.single().rkv('undo', '14:05')
+        self.assertEqual(result.returncode, 2)
+        self.assertIn('--since takes a time', result.stderr)
+
     def test_it_asks_and_guards_against_what_happens_meanwhile(self):
         replica = self.single()
         lease = self.rkv(replica, 'lease', 'grant', 600).strip()

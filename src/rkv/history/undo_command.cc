@@ -47,7 +47,8 @@ Result<std::optional<Revisions>> revisions_to_undo(const Options& options) {
   const auto last = dots == text.npos ? first : parse_number<Position>(text.substr(dots + 2));
   if (first && last && *first <= *last) return std::optional(Revisions{*first, *last});
   return Status::invalid(fmt::format(
-      "'{}' is neither a revision such as 1041 nor a span such as 1041..1050", printable(text)));
+      "'{}' is neither a revision such as 1041 nor a span such as 1041..1050; --since takes a time",
+      printable(text)));
 }
 
 // In their order, and none overlaps another. An empty bound is usually an unset variable.
