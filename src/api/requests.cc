@@ -249,7 +249,7 @@ void Requests::hold(const Caller& caller, kv::Command command, DebugLinePtr debu
 // has acknowledged, and so would give a lock to two holders.
 Status Requests::check_coordination(std::string_view what) const {
   if (manager_ != nullptr) return {};
-  return needs("paxos", what, "use a cluster with that replication", cluster_);
+  return needs("paxos", what, "rkv lacks it: use a cluster with paxos", cluster_);
 }
 
 void Requests::coordinate(const Caller& caller, kv::Command command, Coordinated done) {
