@@ -57,9 +57,9 @@ class TimeFinder {
   TimeSpans spans_;
 };
 
-// The times of the latest revisions. A revision gets the second in which the
-// replica learns of it, if the replica is current both then and just before. Else it was written at
-// some time since the replica was last current.
+// The times of the latest revisions. A revision gets the second in which the replica learns of it,
+// if the replica is current both then and just before. Else it was written at some time since the
+// replica was last current.
 class RevisionTimes {
  public:
   static constexpr std::size_t kSpansMax = 4096;  // beyond it, the last span gets wider bounds

@@ -11,8 +11,8 @@
 
 namespace rkv::storage {
 
-// The purges of a store: what is wanted, and what is done. Those that are wanted at the same time
-// share their work. Nothing of it is durable, so a purge after a restart does the work again.
+// Runs the purges of a store. Concurrent purges share their work. Their progress is not durable, so
+// a purge after a restart does the work again.
 class Purger {
  public:
   // Both must outlive the object.
