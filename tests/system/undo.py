@@ -19,8 +19,9 @@ from undo_harness import Case, Terminal, quiet_second
 def run_advice(text, lead, *options):
     """Runs the command that rkv has printed behind these words."""
     words = shlex.split(re.search(f'{lead}: rkv (.*)', text)[1])
-    return subprocess.run([os.environ['RKV'], *words, *options], capture_output=True, text=True,
-                          check=True).stdout
+    result = subprocess.run([os.environ['RKV'], *words, *options], capture_output=True, text=True)
+    assert result.returncode == 0, result.stderr
+    return result.stdout
 
 
 class Undo(Case):
@@ -38,11 +39,6 @@ class Undo(Case):
         self.assertEqual(self.values(replica, 'it'), before)
         run_advice(printed, 'take it back', '--yes')
         self.assertEqual(self.values(replica, 'it'), {})
-
-    def test_a_time_in_place_of_a_revision_names_since(self):
-        result = self.single().rkv('undo', '14:05')
-        self.assertEqual(result.returncode, 2)
-        self.assertIn('--since takes a time', result.stderr)
 
     def test_it_asks_and_guards_against_what_happens_meanwhile(self):
         replica = self.single()
@@ -97,7 +93,8 @@ class Undo(Case):
         self.rkv(replica, 'del', '--prefix', 'k/')
         replica.kill()
         replica.launch().wait_to_serve(3 * DEADLINE_S)
-        arguments = ['undo', '--yes', f'--since={before["revision"] + 1}']
+        timeout = f'--timeout {3 * DEADLINE_S}'
+        arguments = f'undo --yes {timeout} --since={before["revision"] + 1}'.split()
         with mock.patch.dict(os.environ, TMPDIR='missing'):
             self.assertIn('nothing happened', self.ends_with(7, replica, *arguments))
         self.assertEqual(replica.status().keys, 0)
@@ -107,6 +104,7 @@ class Undo(Case):
             process.terminate()
             printed = process.communicate()[1]
         self.assertEqual(process.returncode, -signal.SIGTERM)
+        self.assertIn(timeout, printed)
         self.assertIn('already as wanted', run_advice(printed, 'to go on'))
         self.assertEqual(self.json(replica, 'dump', 'file.zst')['xxh3_128'], before['xxh3_128'])
 
@@ -130,6 +128,7 @@ class Undo(Case):
         for arguments in ('', '0', '5..4', '5..', '10m', '1 --since=1', '99999', '--since=99999',
                           '1 --prefix=', '1 --prefix=a --to=b', '--since=2999-01-01T00:00'):
             self.ends_with(2, replica, 'undo', '--yes', *arguments.split())
+        self.assertIn('--since takes a time', self.ends_with(2, replica, 'undo', '14:05'))
         self.ends_with(2, replica, 'log', '--since', 99999)
         self.ends_with(2, replica, 'del', '--prefix', 'a', '--prefix', 'b')
         self.assertIn('Nothing to', self.rkv(replica, '--prefix=x', '--dry-run', 'undo', '1..9'))

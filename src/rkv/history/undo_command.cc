@@ -273,7 +273,7 @@ std::string undo_command_line(Revisions revisions, const Options& options, const
       line += " " + each.shown + (each.spec->value.empty() ? "" : " " + shell_word(each.value));
     }
   };
-  add(session.options(), {"servers", "replicas", "ca", "cert", "key"});
+  add(session.options(), {"servers", "replicas", "ca", "cert", "key", "timeout"});
   line += fmt::format(" undo {}", revisions.first);
   if (revisions.last != revisions.first) line += fmt::format("..{}", revisions.last);
   add(options, {"prefix", "from", "to", "with-leases"});

@@ -9,7 +9,7 @@
 namespace rkv::cli {
 
 // The command that undoes these revisions, for the user's shell. It has the range and --with-leases
-// of `options`, and the session's options for servers and TLS.
+// of `options`, and the session's options for servers, TLS and the timeout.
 std::string undo_command_line(Revisions revisions, const Options& options, const Session& session);
 
 }  // namespace rkv::cli
