@@ -238,6 +238,7 @@ parse_certificate_options() {
     esac
     (($# == 0)) || shift
   done
+  certificate_days=${certificate_days%d}
   if [[ ! $certificate_days =~ ^[1-9][0-9]{0,3}$ ]] || ((certificate_days > root_days)); then
     usage_error "--days takes a number from 1 to $root_days"
   fi

@@ -30,7 +30,7 @@ std::string size_of_limit_text(std::uint64_t bytes, std::uint64_t limit) {
   return fmt::format("{} of {} ({} %)", size_text(bytes), size_text(limit), bytes * 100 / limit);
 }
 
-std::optional<std::uint64_t> parse_size(std::string_view text) {
+std::optional<std::uint64_t> parse_size(std::string_view text, std::uint64_t plain_unit) {
   constexpr std::string_view kUnits = "kmgt";
   constexpr double kBeyond = 0x1p60;
   double number = 0;
@@ -39,10 +39,13 @@ std::optional<std::uint64_t> parse_size(std::string_view text) {
   if (error != std::errc()) return std::nullopt;
   std::string unit = in_lower_case(std::string_view(end, text.end()));
   if (unit.starts_with(' ')) unit.erase(0, 1);
-  if (!unit.empty() && unit != "b") {
+  if (unit.empty()) {
+    number *= static_cast<double>(plain_unit);
+  } else if (unit != "b") {
     const std::size_t index = kUnits.find(unit.front());
     const std::string_view rest = std::string_view(unit).substr(1);
-    if (index == std::string_view::npos || (!rest.empty() && rest != "b" && rest != "ib")) {
+    if (index == std::string_view::npos ||
+        (!std::string_view("ib").starts_with(rest) && rest != "b")) {
       return std::nullopt;
     }
     number = std::ldexp(number, static_cast<int>((index + 1) * kBitsOfUnit));

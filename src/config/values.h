@@ -1,16 +1,15 @@
 #pragma once
 
-#include <fmt/format.h>
-
 #include <boost/program_options.hpp>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
-#include <type_traits>
 
 #include "base/bytes.h"
 #include "base/plain_text.h"
+#include "base/time.h"
 
 // The kinds of values for the rows of an options_description, which owns the result. read() sets
 // each target, so the target must live until then. `name` stands for the value in --help.
@@ -55,20 +54,14 @@ inline po::typed_value<std::uint32_t>* optional_number(std::optional<std::uint32
 
 // Of a number of units.
 struct Bounds {
-  std::uint32_t usual;  // the default
-  std::uint32_t min = 0;
-  std::uint32_t max = UINT32_MAX;
+  std::uint64_t usual;  // the default
+  std::uint64_t min = 0;
+  std::uint64_t max = UINT64_MAX;
 };
-template <typename T>
-po::typed_value<std::uint32_t>* units(T* target, std::type_identity_t<T> unit, Bounds bounds) {
-  const auto take = [target, unit, bounds](std::uint32_t given) {
-    *target = unit * given;
-    if (given >= bounds.min && given <= bounds.max) return;
-    throw po::error(bounds.max == UINT32_MAX
-                        ? fmt::format("must be at least {}", bounds.min)
-                        : fmt::format("must be from {} to {}", bounds.min, bounds.max));
-  };
-  return po::value<std::uint32_t>()->default_value(bounds.usual)->value_name("N")->notifier(take);
-}
+
+// A size, such as 512Mi or 2G, and a time, such as 1h30m. A plain number counts in `unit`. A value
+// between 0 and one unit is refused. A time is rounded down to milliseconds.
+po::value_semantic* size(std::size_t* target_bytes, std::size_t unit, Bounds bounds);
+po::value_semantic* duration(Duration* target, Duration unit, Bounds bounds);
 
 }  // namespace rkv::config

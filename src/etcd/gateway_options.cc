@@ -14,6 +14,7 @@
 #include <sstream>
 #include <utility>
 
+#include "base/byte_size.h"
 #include "base/bytes.h"
 #include "base/parse_number.h"
 #include "config/reader.h"
@@ -205,14 +206,22 @@ Status read_tls_side(Given& given, const std::string& prefix, net::TlsContexts& 
   return status.ok() ? side.check_dates() : status;
 }
 
-// Keeps `number` if the option is not given.
-Status read_count(Given& given, const std::string& name, std::size_t unit, std::size_t& number) {
+Status read_connections_max(const std::string& text, std::size_t& count) {
   constexpr std::size_t kCountMax = 1'000'000;
-  if (given[name].empty()) return {};
-  const std::size_t count = parse_number<std::size_t>(given[name]).value_or(0);
-  number = count * unit;
-  if (count >= 1 && count <= kCountMax) return {};
-  return wrong_option(name, printable(given[name]) + " is no number from 1 to 1000000");
+  if (text.empty()) return {};
+  count = parse_number<std::size_t>(text, 1, kCountMax).value_or(0);
+  if (count != 0) return {};
+  return wrong_option("connections-max", printable(text) + " is no number from 1 to 1000000");
+}
+
+Status read_memory(const std::string& text, std::size_t& bytes) {
+  constexpr std::size_t kUnit = std::size_t{1} << 20;
+  constexpr std::size_t kBytesMax = 1'000'000 * kUnit;
+  if (text.empty()) return {};
+  bytes = parse_size(text, kUnit).value_or(0);
+  if (bytes >= kUnit && bytes <= kBytesMax) return {};
+  return wrong_option("memory-mb",
+                      printable(text) + " is no size from 1 to 1000000 MiB, such as 512 or 2Gi");
 }
 
 Status read_auth(Given& given, GatewayOptions& options) {
@@ -257,8 +266,8 @@ Result<GatewayOptions> read_gateway_options(int argument_count, const char* cons
         check_tls_options(given), read_tls_side(given, "tls-", options.client_tls),
         read_tls_side(given, "", options.rkvd_tls), read_auth(given, options),
         read_spool_dir(given["spool-dir"], options),
-        read_count(given, "memory-mb", std::size_t{1} << 20, options.memory_bytes),
-        read_count(given, "connections-max", 1, options.limits.connections_max),
+        read_memory(given["memory-mb"], options.memory_bytes),
+        read_connections_max(given["connections-max"], options.limits.connections_max),
         read_log_level(given["log-level"], options.log_level)}) {
     if (!status.ok()) return status;
   }

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <boost/program_options.hpp>
-#include <chrono>
 
 #include "base/election_times.h"
 #include "base/plain_text.h"
@@ -38,10 +37,11 @@ constexpr const char* kUsage =
     "\n"
     "Each option is also an environment variable (--data-dir: RKVD_DATA_DIR) and a key of the\n"
     "configuration file (data-dir = DIR). The command line has precedence over the environment,\n"
-    "the environment over the file.\n";
+    "the environment over the file. Sizes and times may have a unit: 512Mi, 2G, 1h30m, 7d.\n";
 
 constexpr Duration kUnitMs = milliseconds(1);
 constexpr Duration kUnitS = seconds(1);
+constexpr Duration kUnitHours = seconds(3600);
 constexpr std::size_t kUnitMb = 1 << 20;
 
 po::value_semantic* role_failures(std::vector<RoleFailure>* target) {
@@ -116,7 +116,7 @@ po::options_description network_options(Options& options) {
           ->default_value("auto"),
       "register the client port with this machine's rpcbind: auto (if there is one), off, or "
       "require (do not start without)");
-  add("rpcbind-check-ms", config::units(&options.rpcbind_check_interval, kUnitMs, {30000, 1}),
+  add("rpcbind-check-ms", config::duration(&options.rpcbind_check_interval, kUnitMs, {30000, 1}),
       "check the registration this often, and repeat it if necessary");
   return group;
 }
@@ -125,7 +125,7 @@ po::options_description limit_options(Options& options) {
   po::options_description group("Limits and times");
   rpc::ServerLimits& limits = options.client_limits;
   po::options_description_easy_init add = group.add_options();
-  add("memory-mb", config::units(&options.memory_bytes, kUnitMb, {0}),
+  add("memory-mb", config::size(&options.memory_bytes, kUnitMb, {0}),
       "MiB of memory for this process; 0: half of what its cgroup, ulimit and the machine allow. "
       "Under paxos, data beyond it is read from disk; under 2pc and forward, puts are refused");
   add("connections-max", config::number(&limits.connections_max),
@@ -134,17 +134,17 @@ po::options_description limit_options(Options& options) {
       "the same from one address");
   add("calls-max", config::number(&limits.calls_max),
       "calls that wait for their answer; further ones are answered BUSY");
-  add("call-bytes-max", config::number(&limits.call_bytes_max),
+  add("call-bytes-max", config::size(&limits.call_bytes_max, 1, {limits.call_bytes_max}),
       "bytes of those calls; further calls are answered BUSY");
   add("calls-per-connection-max", config::number(&limits.calls_per_connection_max),
       "the same for one connection; further ones are read later");
-  add("idle-timeout-s", config::units(&limits.idle_timeout, kUnitS, {600}),
+  add("idle-timeout-s", config::duration(&limits.idle_timeout, kUnitS, {600}),
       "a connection without calls is closed after this time");
-  add("record-timeout-s", config::units(&limits.record_timeout, kUnitS, {30}),
+  add("record-timeout-s", config::duration(&limits.record_timeout, kUnitS, {30}),
       "a connection is closed if a call takes longer to arrive");
-  add("write-timeout-s", config::units(&limits.write_timeout, kUnitS, {30}),
+  add("write-timeout-s", config::duration(&limits.write_timeout, kUnitS, {30}),
       "a connection is closed if its client reads no answers for this time");
-  add("stop-timeout-ms", config::units(&options.stop_timeout, kUnitMs, {5000}),
+  add("stop-timeout-ms", config::duration(&options.stop_timeout, kUnitMs, {5000}),
       "the longest time that a clean stop takes");
   return group;
 }
@@ -152,44 +152,44 @@ po::options_description limit_options(Options& options) {
 po::options_description replication_options(Options& options) {
   po::options_description group("Replication");
   po::options_description_easy_init add = group.add_options();
-  add("heartbeat-ms", config::units(&options.paxos.heartbeat, kUnitMs, {kDefaultHeartbeatMs}),
+  add("heartbeat-ms", config::duration(&options.paxos.heartbeat, kUnitMs, {kDefaultHeartbeatMs}),
       "paxos: the leader sends a message at least this often; at most a third of --election-ms");
-  add("election-ms", config::units(&options.paxos.election_min, kUnitMs, {kDefaultElectionMs}),
+  add("election-ms", config::duration(&options.paxos.election_min, kUnitMs, {kDefaultElectionMs}),
       "paxos: a replica that hears of no leader campaigns after a random time between this and "
       "twice this; a leader's lease is this long. The same at all replicas");
   add("request-timeout-ms",
-      config::units(&options.paxos.request_timeout, kUnitMs, {kDefaultRequestTimeoutMs, 1}),
+      config::duration(&options.paxos.request_timeout, kUnitMs, {kDefaultRequestTimeoutMs, 1}),
       "paxos: the longest time that a call waits for a leader or a majority; 2pc: that a write "
       "waits for other writes or for votes; redis: that a server takes to answer");
   add("coordinator", config::optional_number(&options.coordinator),
       "2pc: this replica coordinates all writes; without it, each replica coordinates the writes "
       "that it is asked for. The same at all replicas");
-  add("answer-timeout-ms", config::units(&options.answer_timeout, kUnitMs, {2000, 1}),
+  add("answer-timeout-ms", config::duration(&options.answer_timeout, kUnitMs, {2000, 1}),
       "forward, redis: a write is partly applied if another replica takes longer to answer");
-  add("epoch-s", config::units(&options.epoch_age, kUnitS, {900, 1, 86400}),
+  add("epoch-s", config::duration(&options.epoch_age, kUnitS, {900, 1, 86400}),
       "paxos, 2pc: a write can be retried for at least this long, and at most about twice as long; "
       "after that a retry is refused as expired");
-  add("log-keep-mb", config::units(&options.paxos.kept_bytes, kUnitMb, {64, 1, 16384}),
+  add("log-keep-mb", config::size(&options.paxos.kept_bytes, kUnitMb, {64, 1, 16384}),
       "paxos: MiB of writes that are kept in memory for lagging replicas, and at least as many on "
       "disk; a replica that has missed more fetches the whole state of another one");
-  add("history-mb", config::units(&options.history_bytes, kUnitMb, {64}),
+  add("history-mb", config::size(&options.history_bytes, kUnitMb, {64}),
       "paxos: MiB of memory for the latest changes, which watches and reads at a revision need");
-  add("history-disk-mb", config::units(&options.store_limits.history_disk_bytes, kUnitMb, {4096}),
+  add("history-disk-mb", config::size(&options.store_limits.history_disk_bytes, kUnitMb, {4096}),
       "paxos: MiB of disk for earlier changes, and a tenth of the disk at most; 0: none");
   add("history-hours",
-      config::units(&options.store_limits.history_age, std::chrono::hours(1), {24, 1, 100'000}),
+      config::duration(&options.store_limits.history_age, kUnitHours, {24, 1, 100'000}),
       "paxos: changes leave the disk after this time");
   add("compacted-history",
       config::word(&options.store_limits.keeps_compacted, "keep|drop", "it is keep or drop",
                    {{"keep", true}, {"drop", false}}),
       "paxos: keep, the default, leaves the changes below a compaction on disk until those limits, "
       "for rkv undo; drop removes them");
-  add("watches-max", config::units(&options.client_limits.parked_max, 1, {65536}),
+  add("watches-max", config::number(&options.client_limits.parked_max),
       "paxos: the most watches that wait at this replica; one host may have half of them");
-  add("state-mb-per-s", config::units(&options.state_bytes_per_second, kUnitMb, {40}),
+  add("state-mb-per-s", config::size(&options.state_bytes_per_second, kUnitMb, {40}),
       "paxos: the most MiB a second of its state that this replica sends to another one; 0: no "
       "limit");
-  add("compare-s", config::units(&options.compare_interval, kUnitS, {60}),
+  add("compare-s", config::duration(&options.compare_interval, kUnitS, {60}),
       "paxos: while this replica leads, all compare their states this often, or less often if that "
       "took more than half a percent of a processor; 0: never");
   add("fail", role_failures(&options.role_failures),
@@ -272,7 +272,8 @@ Status take_replication(Options& options) {
   }
   paxos.election_max = paxos.election_min * 2;
   paxos.lease = paxos.election_min;
-  options.client_limits.parked_per_host_max = (options.client_limits.parked_max + 1) / 2;
+  options.client_limits.parked_per_host_max =
+      options.client_limits.parked_max - options.client_limits.parked_max / 2;
   options.twopc.request_timeout = paxos.request_timeout;
   options.twopc.vote_timeout = std::min(options.twopc.vote_timeout, options.twopc.request_timeout);
   return {};

@@ -1,10 +1,10 @@
 #include "rkvd/role_failures.h"
+#include "base/duration_text.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <optional>
 #include <set>
@@ -14,16 +14,12 @@ namespace rkv::daemon {
 namespace {
 
 constexpr double kNsPerSecond = 1e9;
-constexpr double kMeanMin = 1e-3;  // seconds
-constexpr double kMeanMax = 1e6;
+constexpr Duration kMeanMin = milliseconds(1);
+constexpr Duration kMeanMax = seconds(1'000'000);
 
 std::optional<Duration> parse_mean(std::string_view text) {
-  double number = 0;
-  const char* const end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, number, std::chars_format::fixed);
-  if (error != std::errc() || stop != end) return std::nullopt;
-  if (!(number >= kMeanMin && number <= kMeanMax)) return std::nullopt;
-  return Duration{static_cast<std::int64_t>(number * kNsPerSecond)};
+  const std::optional<Duration> mean = parse_duration(text);
+  return mean >= kMeanMin && mean <= kMeanMax ? mean : std::nullopt;
 }
 
 double in_seconds(Duration time) { return static_cast<double>(time.ns) / kNsPerSecond; }
@@ -42,8 +38,8 @@ Result<RoleFailure> parse_role_failure(std::string_view text) {
   const std::optional<Duration> between = parse_mean(text.substr(first + 1, second - first - 1));
   const std::optional<Duration> repair = parse_mean(text.substr(second + 1));
   if (!between || !repair) {
-    return Status::invalid(
-        fmt::format("\"{}\": both times must be numbers of seconds, from 0.001 to 1000000", text));
+    return Status::invalid(fmt::format(
+        "\"{}\": both times must be from 0.001 to 1000000 seconds, such as 10 or 500ms", text));
   }
   return RoleFailure{std::string(text.substr(0, first)), *between, *repair};
 }

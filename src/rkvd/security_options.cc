@@ -114,7 +114,7 @@ po::options_description security_options(SecurityOptions& options) {
       "TLS handshakes under way at a port; further connections are closed");
   add("handshakes-per-host-max", config::number(&options.handshakes.per_host_max),
       "the same from one address");
-  add("handshake-timeout-s", config::units(&options.handshakes.timeout, seconds(1), {timeout_s}),
+  add("handshake-timeout-s", config::duration(&options.handshakes.timeout, seconds(1), {timeout_s}),
       "a connection is closed if its handshake takes longer");
   return group;
 }

@@ -49,7 +49,8 @@ RocksStore::RocksStore(const Options& options, std::unique_ptr<RocksDatabase> da
       alive_(std::make_shared<bool>(true)),
       database_(std::move(database)),
       history_folder_(options.directory, "history"),
-      history_(history_folder_, {options.limits.history_disk_bytes, options.limits.history_age,
+      history_(history_folder_, {options.limits.history_disk_bytes,
+                                 std::chrono::seconds(options.limits.history_age.ms() / 1000),
                                  seconds_since_1970, options.warn, options.limits.keeps_compacted}),
       count_folder_(options.directory, "counts") {
   const auto written = [this](Position at) { post([this, at] { finish_write(at); }); };

@@ -1,8 +1,8 @@
 #pragma once
 
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include "base/time.h"
 
 namespace rkv::storage {
 
@@ -12,7 +12,7 @@ struct StoreLimits {
   std::size_t all_keys_bytes = SIZE_MAX;                 // the same, if it does not
   std::size_t block_cache_bytes = std::size_t{8} << 20;  // RocksDB's indexes, filters and blocks
   std::uint64_t history_disk_bytes = 0;
-  std::chrono::seconds history_age{0};
+  Duration history_age = {};
   std::size_t open_files_max = 256;  // descriptors that RocksDB may hold
   bool keeps_compacted = true;       // the history stays on disk after a compaction
 };

@@ -1,12 +1,11 @@
 #include "rkv/syntax/moment.h"
 
 #include <algorithm>
-#include <array>
 #include <optional>
 #include <set>
 #include <tuple>
-#include <utility>
 
+#include "base/duration_text.h"
 #include "base/parse_number.h"
 
 namespace rkv::cli {
@@ -18,24 +17,6 @@ constexpr std::uint64_t kLastTimeS = 253'402'000'000;  // in the year 9999
 Status no_moment() {
   return Status::invalid(
       "a revision from 1, an age such as 10m, or a time such as 14:05 or '2026-03-01 14:05'");
-}
-
-std::optional<std::uint64_t> parse_age_s(std::string_view text) {
-  constexpr std::array<std::pair<std::string_view, double>, 5> kUnits = {
-      {{"s", 1}, {"min", 60}, {"m", 60}, {"h", 3600}, {"d", 86'400}}};
-  constexpr double kCountMax = 1e8;
-  double age_s = 0;
-  do {
-    const std::string_view digits = text.substr(0, text.find_first_not_of("0123456789."));
-    text.remove_prefix(digits.size());
-    const std::optional<double> count = parse_number(digits, 0.0, kCountMax);
-    const auto* const unit =
-        std::ranges::find_if(kUnits, [text](const auto& it) { return text.starts_with(it.first); });
-    if (!count || unit == kUnits.end()) return std::nullopt;
-    age_s += *count * unit->second;
-    text.remove_prefix(unit->first.size());
-  } while (!text.empty());
-  return static_cast<std::uint64_t>(age_s);
 }
 
 // If the text begins with this format of strptime(3), moves that part into `fields`.
@@ -104,7 +85,9 @@ Result<Moment> parse_moment(std::string_view text, std::time_t now) {
   using enum Moment::Kind;
   if (const auto revision = parse_number<std::uint64_t>(text, 1))
     return Moment{kRevision, *revision};
-  if (const auto age_s = parse_age_s(text)) return Moment{kAge, *age_s};
+  if (const auto age = parse_duration(text, Duration())) {
+    return Moment{kAge, static_cast<std::uint64_t>(age->ms() / 1000)};
+  }
   if (text.starts_with('@')) {
     const auto time_s = parse_number<std::uint64_t>(text.substr(1), 1, kLastTimeS);
     return time_s ? Result<Moment>(Moment{kTime, *time_s}) : no_moment();

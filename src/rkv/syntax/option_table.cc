@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cmath>
 #include <cstdint>
 #include <ctime>
 #include <optional>
@@ -12,8 +11,10 @@
 #include <type_traits>
 #include <utility>
 
+#include "base/byte_size.h"
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/duration_text.h"
 #include "base/limits.h"
 #include "base/parse_number.h"
 #include "base/plain_text.h"
@@ -77,24 +78,26 @@ Status take_number(const GivenOption& given, Options* options) {
   return Status();
 }
 
-// A number of seconds, or a number with one of the units ms, s, m, h and d.
-std::optional<double> parse_seconds(std::string_view text, double min_s, double max_s) {
-  constexpr std::array<std::pair<std::string_view, double>, 6> kUnits = {
-      {{"ms", 0.001}, {"s", 1}, {"m", 60}, {"h", 3600}, {"d", 86'400}, {"", 1}}};
-  const auto [unit, unit_s] =
-      *std::ranges::find_if(kUnits, [text](const auto& it) { return text.ends_with(it.first); });
-  text.remove_suffix(unit.size());
-  const std::optional<double> number = parse_number(text, min_s / unit_s, max_s / unit_s);
-  return number ? std::optional(*number * unit_s) : std::nullopt;
+template <auto Field, std::uint64_t Max>
+Status take_size(const GivenOption& given, Options* options) {
+  const std::optional<std::uint64_t> bytes = parse_size(given.value);
+  if (!bytes || *bytes > Max) {
+    return must_be(given.shown, given.value,
+                   fmt::format("bytes from 0 to {}, such as 100 or 4Ki", Max));
+  }
+  field_of(options, Field) = *bytes;
+  return Status();
 }
 
 template <auto Field, int Max, bool MayBeZero = false>
 Status take_seconds(const GivenOption& given, Options* options) {
-  constexpr double kMin = MayBeZero ? 0 : 0.001;
-  const std::optional<double> number = parse_seconds(given.value, kMin, Max);
-  if (!number)
-    return must_be(given.shown, given.value, fmt::format("seconds from {:g} to {}", kMin, Max));
-  field_of(options, Field) = Duration{std::llround(*number * 1e9)};
+  const std::optional<Duration> time = parse_duration(given.value);
+  if (!time || *time < milliseconds(MayBeZero ? 0 : 1) || *time > seconds(Max)) {
+    return must_be(
+        given.shown, given.value,
+        fmt::format("seconds from {} to {}, such as 90 or 1m30s", MayBeZero ? "0" : "0.001", Max));
+  }
+  field_of(options, Field) = *time;
   return Status();
 }
 
@@ -292,7 +295,7 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
      take_number<&BenchOptions::reads_percent, 0, 100>,
      "share of gets in a mix; the default is 50"},
     {"value-size", '\0', "BYTES", "", "bench", false,
-     take_number<&BenchOptions::value_size, 0, kLargeBounds.value_size>, "of each value; 128"},
+     take_size<&BenchOptions::value_size, kLargeBounds.value_size>, "of each value; 128"},
     {"keys", '\0', "N", "", "bench", false,
      take_number<&BenchOptions::keys, 1, BenchOptions::kKeysMax>, "different keys; 10000"},
     {"in-flight", '\0', "N", "", "bench", false,
@@ -415,11 +418,10 @@ bool is_given(const std::vector<GivenOption>& given, std::string_view name) {
 }
 
 Result<Duration> parse_ttl(std::string_view name, const std::string& text) {
-  constexpr double kMsPerSecond = 1000;
-  const std::optional<double> ttl_s =
-      parse_seconds(text, kv::kTtlMsMin / kMsPerSecond, kv::kTtlMsMax / kMsPerSecond);
-  if (ttl_s) return milliseconds(std::llround(*ttl_s * kMsPerSecond));
-  return must_be(name, text, "a number of seconds, from 1 to ten years");
+  const Duration ttl = parse_duration(text).value_or(Duration());
+  if (ttl >= milliseconds(kv::kTtlMsMin) && ttl <= milliseconds(kv::kTtlMsMax))
+    return milliseconds(ttl.ms());
+  return must_be(name, text, "a number of seconds, from 1 to ten years, or a time such as 1h30m");
 }
 
 Result<kv::LeaseId> parse_lease(std::string_view name, const std::string& text) {

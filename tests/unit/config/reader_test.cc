@@ -45,7 +45,7 @@ class OptionReaderTest : public CppUnit::TestFixture {
     Syntax syntax = {"my-tool", "", po::options_description(), "; ask"};
     po::options_description_easy_init add = syntax.known.add_options();
     add("name,n", text(&name_, "NAME"), "");
-    add("size-kb", units(&size_, 1024, {2, 1, 8}), "");
+    add("size-kb", size(&size_, 1024, {2, 1, 8}), "");
     add("version", "");
     arguments.insert(arguments.begin(), "my-tool");
     environment.push_back(nullptr);

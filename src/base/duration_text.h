@@ -1,0 +1,14 @@
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "base/time.h"
+
+namespace rkv {
+
+// Reads a time as people type it: "500ms", "1.5h", "1h30m", "30min" or "7d". A plain number counts
+// in `plain_unit`, and is refused if that is 0. Nothing if the text is no time from 0 to 200 years.
+std::optional<Duration> parse_duration(std::string_view text, Duration plain_unit = seconds(1));
+
+}  // namespace rkv

@@ -1,0 +1,57 @@
+#include "config/values.h"
+
+#include <fmt/format.h>
+
+#include <string_view>
+
+#include "base/byte_size.h"
+#include "base/duration_text.h"
+
+namespace rkv::config {
+namespace {
+
+// Boost takes a plus sign before other numbers.
+std::string_view without_plus(std::string_view given) {
+  return given.substr(given.starts_with('+') ? 1 : 0);
+}
+
+// `value` and `unit` are both in bytes, or both in nanoseconds.
+void check_bounds(std::uint64_t value, std::uint64_t unit, const Bounds& bounds) {
+  const bool is_whole_unit = value >= unit || value == 0;
+  if (is_whole_unit && value / unit >= bounds.min && (value + unit - 1) / unit <= bounds.max)
+    return;
+  if (bounds.max != UINT64_MAX) {
+    throw po::error(fmt::format("must be from {} to {}", bounds.min, bounds.max));
+  }
+  throw po::error(bounds.min == 0 ? "must be 0, or at least 1"
+                                  : fmt::format("must be at least {}", bounds.min));
+}
+
+}  // namespace
+
+po::value_semantic* size(std::size_t* target_bytes, std::size_t unit, Bounds bounds) {
+  const auto take = [target_bytes, unit, bounds](const std::string& given) {
+    const std::optional<std::uint64_t> bytes = parse_size(without_plus(given), unit);
+    if (!bytes) {
+      throw po::error(printable(given) + ": not a number from 0, or a size such as 512Mi or 2G");
+    }
+    check_bounds(*bytes, unit, bounds);
+    *target_bytes = *bytes;
+  };
+  return text(nullptr, "N")->default_value(std::to_string(bounds.usual))->notifier(take);
+}
+
+po::value_semantic* duration(Duration* target, Duration unit, Bounds bounds) {
+  const auto take = [target, unit, bounds](const std::string& given) {
+    const std::optional<Duration> time = parse_duration(without_plus(given), unit);
+    if (!time) {
+      throw po::error(printable(given) +
+                      ": not a number from 0, or a time such as 500ms, 1h30m or 7d");
+    }
+    check_bounds(static_cast<std::uint64_t>(time->ns), static_cast<std::uint64_t>(unit.ns), bounds);
+    *target = milliseconds(time->ms());
+  };
+  return text(nullptr, "N")->default_value(std::to_string(bounds.usual))->notifier(take);
+}
+
+}  // namespace rkv::config
