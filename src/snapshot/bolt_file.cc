@@ -17,7 +17,7 @@ namespace rkv::snapshot {
 namespace {
 
 constexpr std::size_t kBoltPageSizeMax = 65'536;
-constexpr std::array<std::string_view, 4> kReadBuckets = {"key", "lease", "meta", "auth"};
+constexpr std::array<std::string_view, 5> kReadBuckets = {"key", "lease", "meta", "auth", "alarm"};
 
 // `bytes` must be long enough.
 template <typename Struct>
@@ -91,25 +91,35 @@ Result<BoltFile> BoltFile::open(Source source) {
   return file;
 }
 
+// Takes the meta page at this offset, if it is good and newer.
+Status BoltFile::take_meta(std::uint64_t offset) {
+  if (offset + kSectorSize > source_.size) return {};
+  std::string bytes(sizeof(PageHead) + sizeof(Meta), '\0');
+  if (Status status = source_.read(offset, bytes); !status.ok()) return status;
+  const auto meta = struct_at<Meta>(bytes, sizeof(PageHead));
+  const bool is_good = is_snapshot(bytes) && meta.version == Meta().version &&
+                       meta.checksum == meta.own_checksum() &&
+                       std::has_single_bit(meta.page_size) && meta.page_size >= kSectorSize &&
+                       meta.page_size <= kBoltPageSizeMax &&
+                       (offset == 0 || meta.page_size == offset);
+  if (is_good && (good_metas_++ == 0 || meta.transaction > meta_.transaction)) meta_ = meta;
+  return {};
+}
+
+// A loss of power may tear one of a member's two meta pages. Without the first one, the second one
+// is sought behind a page of each size.
 Status BoltFile::read_meta() {
   const std::uint64_t rest = source_.size % kSectorSize;
   const auto cut = [this] {
     return Status::invalid(fmt::format("it is cut off, after {} bytes", source_.size));
   };
-  std::string bytes(sizeof(PageHead) + sizeof(Meta), '\0');
-  for (const std::uint64_t number : {0U, 1U}) {
-    const std::uint64_t offset = number * meta_.page_size;
-    if (offset + kSectorSize > source_.size) return cut();
-    if (Status status = source_.read(offset, bytes); !status.ok()) return status;
-    const auto meta = struct_at<Meta>(bytes, sizeof(PageHead));
-    const bool is_good = is_snapshot(bytes) && meta.version == Meta().version &&
-                         meta.checksum == meta.own_checksum() &&
-                         std::has_single_bit(meta.page_size) && meta.page_size >= kSectorSize &&
-                         meta.page_size <= kBoltPageSizeMax &&
-                         (number == 0 || meta.page_size == meta_.page_size);
-    if (!is_good) return bad_page(number, "is no good meta page");
-    if (number == 0 || meta.transaction > meta_.transaction) meta_ = meta;
+  if (source_.size < kSectorSize) return cut();
+  Status status = take_meta(0);
+  for (std::uint64_t size = kSectorSize; status.ok() && size <= kBoltPageSizeMax; size *= 2) {
+    if (good_metas_ == 0 || size == meta_.page_size) status = take_meta(size);
   }
+  if (!status.ok()) return status;
+  if (good_metas_ == 0) return bad_page(0, "is no good meta page");
   if (meta_.pages > source_.size / meta_.page_size) return cut();
   if (rest == 0 || rest == kDigestSize) return {};
   if (source_.size < meta_.pages * meta_.page_size + kDigestSize) return cut();

@@ -40,6 +40,8 @@ class BoltFile {
   // The SHA-256 of the file without a digest at its end, and whether it has one there.
   const std::string& digest() const { return digest_; }
   bool has_digest() const { return source_.size % kSectorSize != 0; }
+  // If so, the file may show the state before its last transaction.
+  bool has_torn_meta() const { return good_metas_ < 2; }
   bool has_bucket(std::string_view name) const { return buckets_.contains(name); }
 
   // Visits the elements of a bucket in their order, up to the first failure.
@@ -55,6 +57,7 @@ class BoltFile {
 
   explicit BoltFile(Source source) : source_(std::move(source)) {}
   Status check_digest();
+  Status take_meta(std::uint64_t offset);
   Status read_meta();
   Status visit_page(std::uint64_t number, std::size_t depth, Walk& walk) const;
   Status visit_node(std::string_view node, std::uint64_t number, std::size_t depth,
@@ -63,6 +66,7 @@ class BoltFile {
   Source source_;
   std::string digest_;
   Meta meta_;
+  int good_metas_ = 0;
   std::map<std::string, std::string, std::less<>> buckets_;  // those that are read, by name
 };
 

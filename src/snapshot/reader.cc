@@ -95,9 +95,15 @@ Result<Reader> Reader::open(Result<Source> source) {
         "this is the file of a member: it has no checksum, and may lack the last writes. Stop etcd "
         "cleanly, and take the leader's");
   }
+  if (reader.file_.has_torn_meta()) {
+    reader.contents_.warnings.emplace_back(
+        "one of its two meta pages is damaged, so it may lack etcd's last commit. Start etcd on "
+        "it, and save a snapshot");
+  }
   Status status = reader.find_present_records();
   if (status.ok()) status = reader.read_leases();
   if (status.ok()) status = reader.read_marks();
+  if (status.ok()) status = reader.read_alarms();
   if (status.ok()) status = reader.count_keys();
   if (!status.ok()) return status;
   return reader;
@@ -164,6 +170,22 @@ Status Reader::read_marks() {
     }
     return Status();
   });
+}
+
+// The key of an alarm is a message of protobuf. Its last field, number 2, is 2 for CORRUPT.
+Status Reader::read_alarms() {
+  if (!file_.has_bucket("alarm")) return {};
+  bool is_corrupt = false;
+  Status status = file_.visit("alarm", [&](std::string_view alarm, std::string_view /*empty*/) {
+    is_corrupt |= alarm.ends_with("\x10\x02");
+    return Status();
+  });
+  if (is_corrupt) {
+    contents_.warnings.emplace_back(
+        "etcd had the alarm CORRUPT: its members differed. Check with 'etcdctl endpoint hashkv' "
+        "that this file is of a good one");
+  }
+  return status;
 }
 
 Status Reader::count_keys() {

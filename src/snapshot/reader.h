@@ -58,6 +58,7 @@ class Reader {
   explicit Reader(BoltFile file) : file_(std::move(file)) {}
   Status read_leases();
   Status read_marks();
+  Status read_alarms();
   Status find_present_records();
   Status visit_as_stored(FunctionRef<Status(KeyRecord record)> visitor) const;
   Status count_keys();
