@@ -17,6 +17,7 @@
 #include "base/byte_size.h"
 #include "base/bytes.h"
 #include "base/parse_number.h"
+#include "base/plain_text.h"
 #include "config/reader.h"
 #include "http/probes.h"
 #include "net/descriptor_budget.h"
@@ -42,7 +43,7 @@ struct OptionText {
   const char* help;
   const char* same_as = nullptr;  // it is another name of this option
 };
-constexpr std::array<OptionText, 24> kGatewayOptions = {{
+constexpr auto kGatewayOptions = std::to_array<OptionText>({
     {"servers,s", "HOST[:PORT],...",
      "replicas of rkv; it prefers the first one, and learns of the others (default "
      "127.0.0.1:7411)"},
@@ -54,12 +55,13 @@ constexpr std::array<OptionText, 24> kGatewayOptions = {{
      "each replica with this port; at loopback, this gateway)"},
     {"http", "HOST:PORT", "serve /metrics, /livez and /readyz there too; HTTPS with --tls-cert"},
     {"tls-cert", "FILE",
-     "the certificate that etcd's clients see, in PEM. With it, they must use TLS 1.3"},
+     "the certificate that etcd's clients see, in PEM. With it, they must use TLS"},
     {"tls-key", "FILE", "the key of --tls-cert"},
     {"tls-ca", "FILE",
      "every client must show a certificate from these roots or intermediates. Without it and "
      "--access, every client has all rights of the gateway"},
     {"tls-crl", "FILE", "lists of the revoked certificates of clients, in PEM or DER"},
+    {"tls-min-version", "VERSION", "of clients: TLS1.2 (default) or TLS1.3"},
     {"cert-file", "FILE", "etcd's name of --tls-cert", "tls-cert"},
     {"key-file", "FILE", "etcd's name of --tls-key", "tls-key"},
     {"trusted-ca-file", "FILE", "etcd's name of --tls-ca", "tls-ca"},
@@ -78,7 +80,7 @@ constexpr std::array<OptionText, 24> kGatewayOptions = {{
     {"spool-dir", "DIR", "a snapshot needs room for all data there (default /var/tmp)"},
     {"connections-max", "N", "further connections are closed (default 16384)"},
     {"log-level", "LEVEL", "error, warning or info (default)"},
-}};
+});
 
 using Given = std::map<std::string, std::string>;  // by the long name; empty: not given
 
@@ -177,6 +179,14 @@ Status read_http(Given& given, GatewayOptions& options) {
 }
 
 Status check_tls_options(Given& given) {
+  const std::string& version = given["tls-min-version"];
+  if (!std::set<std::string>{"", "1.2", "1.3", "tls1.2", "tls1.3"}.contains(
+          in_lower_case(version))) {
+    return wrong_option("tls-min-version", printable(version) + " is neither TLS1.2 nor TLS1.3");
+  }
+  if (!version.empty() && given["tls-cert"].empty()) {
+    return Status::invalid("--tls-min-version needs --tls-cert and --tls-key");
+  }
   if (!given["tls-ca"].empty() && given["tls-cert"].empty()) {
     return Status::invalid("--tls-ca needs --tls-cert and --tls-key; the roots of rkvd are --ca");
   }
@@ -193,7 +203,8 @@ Status read_tls_side(Given& given, const std::string& prefix, net::TlsContexts& 
   const auto file = [&given, &prefix](const char* name) {
     return net::TlsFile{given[prefix + name], "--" + prefix + name};
   };
-  const net::TlsFiles files = {file("ca"), file("cert"), file("key"), {}, file("crl")};
+  net::TlsFiles files = {file("ca"), file("cert"), file("key"), {}, file("crl")};
+  files.allows_tls_1_2 = prefix == "tls-" && !given["tls-min-version"].ends_with("1.3");
   const bool has_ca = !files.ca.path.empty();
   const bool has_cert = !files.cert.path.empty();
   if (!has_ca && !files.crl.path.empty()) {

@@ -25,18 +25,19 @@ constexpr const char* kGroups = "*X25519MLKEM768:*X25519:P-256:P-384";
 constexpr const char* kOlderGroups = "X25519:P-256:P-384";
 
 // Every handshake is a full one, so each connection is checked against the present roots.
-std::shared_ptr<SSL_CTX> make_ssl_context() {
+std::shared_ptr<SSL_CTX> make_ssl_context(const std::string& more_groups) {
   // A global object of a program may end its connections after main() has returned.
   OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, nullptr);
   std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
   SSL_CTX* const ssl = context.get();
   if (ssl == nullptr) return nullptr;
   SSL_CTX_set_min_proto_version(ssl, TLS1_3_VERSION);
-  if (SSL_CTX_set1_groups_list(ssl, kGroups) != 1) {
+  if (SSL_CTX_set1_groups_list(ssl, (kGroups + more_groups).c_str()) != 1) {
     ERR_clear_error();
-    if (SSL_CTX_set1_groups_list(ssl, kOlderGroups) != 1) return nullptr;
+    if (SSL_CTX_set1_groups_list(ssl, (kOlderGroups + more_groups).c_str()) != 1) return nullptr;
   }
   SSL_CTX_set_num_tickets(ssl, 0);
+  SSL_CTX_set_options(ssl, SSL_OP_NO_TICKET);
   SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_read_ahead(ssl, 1);
@@ -44,6 +45,13 @@ std::shared_ptr<SSL_CTX> make_ssl_context() {
   SSL_CTX_set_verify_depth(ssl, kIntermediatesMax);
   SSL_CTX_set_alpn_select_cb(ssl, TlsStream::choose_protocol, nullptr);
   return context;
+}
+
+// RFC 9113, section 9.2, demands all this of TLS 1.2 under HTTP/2.
+bool allow_tls_1_2(SSL_CTX* ssl) {
+  SSL_CTX_set_options(ssl, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
+  return SSL_CTX_set_cipher_list(ssl, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1 &&
+         SSL_CTX_set_min_proto_version(ssl, TLS1_2_VERSION) == 1;
 }
 
 using ChainCheck = std::unique_ptr<X509_STORE_CTX, FreedBy<X509_STORE_CTX_free>>;
@@ -68,8 +76,11 @@ Result<TlsContext> TlsContext::load(const TlsFiles& files) {
     return Status::invalid(files.cert.option + " and " + files.key.option + " go together");
   }
   TlsContext context;
-  context.ssl_ = make_ssl_context();
-  if (context.ssl_ == nullptr) return Status::internal("OpenSSL: " + take_openssl_reason());
+  // In TLS 1.2 the groups also bound the curves of clients' certificates.
+  context.ssl_ = make_ssl_context(files.allows_tls_1_2 ? ":P-521" : "");
+  if (context.ssl_ == nullptr || (files.allows_tls_1_2 && !allow_tls_1_2(context.ssl_.get()))) {
+    return Status::internal("OpenSSL: " + take_openssl_reason());
+  }
   context.ca_ = files.ca;
   Result<std::shared_ptr<const Trust>> trust =
       Trust::load(files, SSL_CTX_get_cert_store(context.ssl_.get()));

@@ -38,9 +38,11 @@ struct TlsFiles {
   TlsFile other_crl = {};
   // Certificates that come from these are refused, even if a root of `ca` has issued these.
   TlsFile barred_ca = {};
+  // Also TLS 1.2, with forward secrecy and AEAD. Not for ONC RPC: see RFC 9289, section 5.
+  bool allows_tls_1_2 = false;
 };
 
-// The certificates of one end of TLS 1.3 connections, as a client or as a server. A value that is
+// The certificates of one end of TLS connections, as a client or as a server. A value that is
 // cheap to copy. Streams refer to it by a shared pointer, so its owner can assign a newly loaded
 // one on their thread. New connections then use that.
 class TlsContext {

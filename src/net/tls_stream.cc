@@ -267,7 +267,10 @@ std::string TlsStream::describe_error() const {
       return "it has shown no certificate";
     case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_TLSV1_ALERT_PROTOCOL_VERSION:
-      return "it does not speak TLS 1.3";
+      return SSL_get_min_proto_version(ssl_) == TLS1_2_VERSION ? "it speaks neither TLS 1.2 nor 1.3"
+                                                               : "it does not speak TLS 1.3";
+    case SSL_R_NO_SHARED_CIPHER:
+      return "it offers no fitting cipher; TLS 1.2 needs ECDHE with AES-GCM or ChaCha20";
     case SSL_R_NO_APPLICATION_PROTOCOL:
     case SSL_R_TLSV1_ALERT_NO_APPLICATION_PROTOCOL:
       return "it does not speak the protocol " + terms_.protocols.front() + " (ALPN)";

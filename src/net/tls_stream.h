@@ -31,7 +31,7 @@ struct TlsTerms {
   std::string first_output = {};   // is sent in the clear before the handshake
 };
 
-// TLS 1.3 over another stream. read() and write() may be used when handshake() has returned true. A
+// TLS over another stream. read() and write() may be used when handshake() has returned true. A
 // failure of TLS is the error EPROTO, and failure() has its cause. The end of the other stream is
 // an end here too, since the protocols above know where their messages end.
 class TlsStream final : public ByteStream {
