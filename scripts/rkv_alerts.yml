@@ -221,7 +221,7 @@ groups:
           summary: >-
             a certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}
           description: >-
-            Replace the certificate or its root, and send SIGHUP to the server. See
+            Replace the certificate or its root. The server notices the new file. See
             docs/security.txt.
 
       - alert: RkvSecurityFiles

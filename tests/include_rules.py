@@ -43,7 +43,7 @@ HOUSE = {
     'librkv': 'client',
     'posix': 'env',
     'monitor': 'service client http',
-    'config': 'net',
+    'config': 'net posix',
     'rkvd': 'monitor redis config',
     'rkv': 'client backup',
     'http': 'net',

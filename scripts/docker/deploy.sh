@@ -179,7 +179,7 @@ tls_variables() {   # name of the replica
 # A reload logs a line for the certificates, and then one for the rules.
 reload_ended() {   # container, how many such lines it had logged
   verdict=$(reloads_of "$1" | tail -n "+$(($2 + 1))")
-  [[ $verdict == *$'\n'* ]]
+  [[ $verdict == *'access rules'* ]]
 }
 
 reloads_of() {   # container

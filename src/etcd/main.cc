@@ -14,6 +14,7 @@
 
 #include "base/metrics.h"
 #include "base/security_counters.h"
+#include "config/certificate_watch.h"
 #include "etcd/gateway.h"
 #include "etcd/gateway_options.h"
 #include "etcd/heartbeat.h"
@@ -65,7 +66,7 @@ void warn_of_expiry(const net::TlsContexts& side, Logger& logger) {
   if (const auto warning = side.revocation_warning()) logger.warning("{}", *warning);
   const std::optional<std::string> left = side.short_time_left();
   if (!left) return;
-  logger.warning("a certificate of {} has {}; replace it, and send SIGHUP", side.owner(),
+  logger.warning("a certificate of {} has {}; replace it", side.owner(),
                  side.seconds_left() == 0 ? "expired" : *left);
 }
 
@@ -144,6 +145,10 @@ class Program final : public net::EventLoop::Handler {
  private:
   bool has_ended() const { return is_told_to_stop_ || !refusal_.ok(); }
 
+  config::CertificateWatch watch_files_of(net::TlsContexts& side) {
+    return {loop_, *logger_, side, [this, &side] { warn_of_expiry(side, *logger_); }};
+  }
+
   Status open_http_port() {
     http::Server& server =
         http_server_.emplace(loop_, *logger_, options_.http_limits, options_.client_tls.context());
@@ -219,6 +224,8 @@ class Program final : public net::EventLoop::Handler {
   net::EventLoop& loop_;
   const int signals_ = posix::take_over_signals();  // before a client starts a thread
   const std::unique_ptr<Logger> logger_;
+  config::CertificateWatch client_tls_watch_ = watch_files_of(options_.client_tls);
+  config::CertificateWatch rkvd_tls_watch_ = watch_files_of(options_.rkvd_tls);
   net::EventLoop::TimerId expiry_timer_ = 0;
   std::optional<StatusCode> attempt_;  // of the last one to reach the cluster
   Status refusal_;                     // the cluster is of the wrong kind

@@ -1,5 +1,8 @@
 #include "net/files.h"
 
+#include <fmt/format.h>
+#include <sys/stat.h>
+
 #include <array>
 #include <cerrno>
 #include <cstdio>
@@ -22,6 +25,17 @@ Result<std::string> read_file(const std::string& path, std::size_t size_max) {
   if (bytes.size() <= size_max) return bytes;
   return Status(StatusCode::kOverLimit,
                 path + ": larger than " + std::to_string(size_max) + " bytes");
+}
+
+std::string stamp_of_files(const std::vector<std::string>& paths) {
+  std::string stamp;
+  for (const std::string& path : paths) {
+    struct stat facts = {};
+    if (stat(path.c_str(), &facts) == 0 && !S_ISREG(facts.st_mode)) return {};
+    stamp += fmt::format("{} {} {} {}.{}\n", facts.st_dev, facts.st_ino, facts.st_size,
+                         facts.st_ctim.tv_sec, facts.st_ctim.tv_nsec);
+  }
+  return stamp;
 }
 
 Result<std::vector<ReplicaAddress>> read_replicas_file(const std::string& path) {

@@ -16,6 +16,10 @@ namespace rkv::net {
 // The whole content of a file of at most `size_max` bytes.
 Result<std::string> read_file(const std::string& path, std::size_t size_max);
 
+// Returns a text that changes when one of the files is written, replaced or removed. Links are
+// followed. It is empty if a path names a pipe or a device, which cannot be read twice.
+std::string stamp_of_files(const std::vector<std::string>& paths);
+
 // The replicas in a file of at most 1 MiB. parse_replicas() describes the format.
 Result<std::vector<ReplicaAddress>> read_replicas_file(const std::string& path);
 

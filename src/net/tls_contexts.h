@@ -29,6 +29,14 @@ class TlsContexts {
   // Reads all files again, and logs the outcome. The contexts keep their addresses. If a file is
   // wrong or a certificate has expired, all stay as they are. Returns whether they were replaced.
   bool reload(Logger& logger);
+  // The same for files that were seen with this stamp. It does nothing if they have changed since,
+  // and does not log the same failure twice.
+  bool renew(const std::string& stamp, Logger& logger);
+
+  // The files of all contexts, and their stamp_of_files() before they were last read.
+  const std::vector<std::string>& paths() const { return paths_; }
+  const std::string& stamp() const { return stamp_; }
+  bool has_reload_failed() const { return !failure_.empty(); }
 
   const std::string& owner() const { return owner_; }
   // The one that was added first; null if there is none.
@@ -51,9 +59,15 @@ class TlsContexts {
     std::shared_ptr<TlsContext> context;
   };
 
+  std::string name() const;
+  Result<TlsContexts> read_again();
+  bool take(const Result<TlsContexts>& fresh, Logger& logger);
+
   std::string owner_;
   std::vector<Loaded> all_;
-  bool has_reload_failed_ = false;  // the last one
+  std::vector<std::string> paths_;
+  std::string stamp_;
+  std::string failure_;  // of the last reload
 };
 
 }  // namespace rkv::net

@@ -86,6 +86,8 @@ Daemon::Daemon(const Options& options, Logger& logger, posix::ServiceManager& ma
       cluster_(std::move(cluster)),
       security_(std::move(security)),
       signals_(std::make_unique<SignalHandler>(*this)),
+      certificate_watch_(loop_, logger, security_->certificates(),
+                         [this] { security_->check_expiry(); }),
       resolver_(loop_),
       client_server_(loop_, logger, "client port", options.client_limits),
       peer_server_(loop_, logger, "peer port", options.peer_limits) {

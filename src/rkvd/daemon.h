@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/status.h"
+#include "config/certificate_watch.h"
 #include "net/event_loop.h"
 #include "net/resolver.h"
 #include "posix/service_manager.h"
@@ -80,6 +81,7 @@ class Daemon {
   // Each member uses earlier ones only, because later ones are destroyed first.
   net::EventLoop loop_;
   std::unique_ptr<SignalHandler> signals_;
+  config::CertificateWatch certificate_watch_;
   net::Resolver resolver_;
   rpc::Server client_server_;
   rpc::Server peer_server_;

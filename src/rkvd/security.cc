@@ -98,10 +98,9 @@ bool Security::reload() {
 void Security::check_expiry() const {
   if (const auto warning = certificates_.revocation_warning()) logger_.warning("{}", *warning);
   if (const Status dates = certificates_.check_dates(); !dates.ok()) {
-    logger_.error("{}; replace it, and send SIGHUP", dates.reason());
+    logger_.error("{}; replace it", dates.reason());
   } else if (const std::optional<std::string> left = certificates_.short_time_left()) {
-    logger_.warning("a certificate or root of this replica has {}; replace it, and send SIGHUP",
-                    *left);
+    logger_.warning("a certificate or root of this replica has {}; replace it", *left);
   }
 }
 

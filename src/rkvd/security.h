@@ -46,6 +46,7 @@ class Security {
   // Tells the server which callers have a right. Call it again when the rules have changed.
   void tell_rights(rpc::Server& clients) const;
 
+  net::TlsContexts& certificates() { return certificates_; }
   // Null without --access. Valid as long as this object.
   const access::AccessRules* access() const { return access_ ? &*access_ : nullptr; }
   // For calls to the peer ports of other replicas, and to their client ports.
