@@ -47,7 +47,7 @@ stage: all
 	for shell in bash zsh fish; do \
 	  $(BUILD)/rkv completion $$shell >$(STAGE)/rkv.$$shell || exit; \
 	done
-	for unit in rkvd@ rkv-etcd rkv-backup; do \
+	for unit in rkvd@ rkv-etcd rkv-backup rkv-certificates; do \
 	  sed 's|/usr/local/|$(PREFIX)/|g' scripts/$$unit.service >$(STAGE)/$$unit.service || exit; \
 	done
 	sed -f scripts/single_unit.sed $(STAGE)/rkvd@.service >$(STAGE)/rkvd.service
@@ -71,6 +71,7 @@ INSTALLED = \
     644:scripts/kv_r_certificates.sh:$(PREFIX)/share/rkv/kv_r_certificates.sh \
     644:scripts/kv_r_tls.sh:$(PREFIX)/share/rkv/kv_r_tls.sh \
     755:scripts/copy_keys.sh:$(PREFIX)/share/rkv/copy_keys.sh \
+    755:scripts/renew_copies.sh:$(PREFIX)/share/rkv/renew_copies.sh \
     644:scripts/rkv_alerts.yml:$(PREFIX)/share/rkv/rkv_alerts.yml \
     644:scripts/rkv_dashboard.json:$(PREFIX)/share/rkv/rkv_dashboard.json \
     644:$(STAGE)/rkv.bash:$(PREFIX)/share/bash-completion/completions/rkv \
@@ -81,6 +82,8 @@ INSTALLED = \
     644:scripts/rkvd@.socket:$(UNITS)/rkvd@.socket \
     644:$(STAGE)/rkv-backup.service:$(UNITS)/rkv-backup.service \
     644:scripts/rkv-backup.timer:$(UNITS)/rkv-backup.timer \
+    644:$(STAGE)/rkv-certificates.service:$(UNITS)/rkv-certificates.service \
+    644:scripts/rkv-certificates.timer:$(UNITS)/rkv-certificates.timer \
     644:$(BUILD)/rkv.1:$(PREFIX)/share/man/man1/rkv.1 \
     644:$(BUILD)/kv_r.sh.1:$(PREFIX)/share/man/man1/kv_r.sh.1 \
     644:$(BUILD)/rkvd.8:$(PREFIX)/share/man/man8/rkvd.8 \
