@@ -22,7 +22,7 @@ Gateway::Gateway(Parts parts)
       probe_(upstream_, [this](const Status& status) { on_probed(status); }),
       logins_(parts_.environment),
       snapshots_{parts_.environment, parts_.spool_dir},
-      polls_(upstream_) {}
+      polls_(upstream_, parts_.api.fragment_bytes_max) {}
 
 void Gateway::on_probed(const Status& status) {
   if (probe_.is_leader_lost()) streams_.announce_no_leader();
@@ -42,7 +42,7 @@ void Gateway::count_end(const Method& method, Call& call) {
 
 void Gateway::note_too_large() {
   upstream_.warn(fmt::format("a request is refused: it has over {} bytes, or over {} fields",
-                             kMessageSizeMax, kRequestItemsMax));
+                             parts_.api.request_bytes_max, kRequestItemsMax));
 }
 
 void Gateway::note_left_out(const LeftOut& left_out) {
@@ -65,7 +65,7 @@ Error Gateway::refusal_of(const Call& call) {
 // These need neither the cluster nor a right.
 bool Gateway::answer_alone(const Method& method, Call& call) {
   using enum Method::Id;
-  if (method.id == kVersion) serve_version(call);
+  if (method.id == kVersion) serve_version(call, parts_.api.version);
   if (method.id == kCheckServing) call.answer(serving_of(upstream_.view()));
   if (method.id == kLive) call.answer_text(kPlainTextType, "ok\n");
   if (method.id == kMetrics) {
@@ -78,6 +78,10 @@ void Gateway::run(const Method& method, Message& request, CallPointer transport)
   count_end(method, *transport);
   if (answer_alone(method, *transport)) return;
   if (const Error error = refusal_of(*transport); !error.ok()) return transport->end(error);
+  if (parts_.api.is_too_large(request)) {
+    note_too_large();
+    return transport->end(kTooLarge);
+  }
   const Principal principal(parts_.auth, denials_, upstream_, *transport);
   const auto call = std::make_shared<UnaryCall>(upstream_, parts_.memory, std::move(transport));
   if (const Error error = call->reserve_request(request.SpaceUsedLong()); !error.ok()) {
@@ -125,7 +129,7 @@ void Gateway::serve(const Method& method, Message& request, const UnaryCallPoint
     case kMembers:
       return serve_members(call, parts_.advertised);
     case kStatus:
-      return serve_status(call);
+      return serve_status(call, parts_.api.version);
     case kAlarm:
       return serve_alarm(call, static_cast<pb::AlarmRequest&>(request));
     case kDefragment:
@@ -161,7 +165,8 @@ std::shared_ptr<Stream> Gateway::open(const Method& method, Call& call) {
   using enum Method::Id;
   count_end(method, call);
   StreamParts parts{upstream_, parts_.memory, streams_,
-                    method,    call,          Principal(parts_.auth, denials_, upstream_, call)};
+                    method,    call,          Principal(parts_.auth, denials_, upstream_, call),
+                    parts_.api};
   if (method.id == kWatchServing) return open_serving_watch(std::move(parts));
   Error error = refusal_of(call);
   // After "no leader", Go's client would close all watches of the stream for good.

@@ -12,6 +12,7 @@
 #include "etcd/auth/principal.h"
 #include "etcd/call_counts.h"
 #include "etcd/keys/range_reader.h"
+#include "etcd/proto/api_options.h"
 #include "etcd/proto/call.h"
 #include "etcd/services/abandoned_keys.h"
 #include "etcd/services/cluster_calls.h"
@@ -39,6 +40,7 @@ class Gateway final : public Service {
     Advertised advertised;
     std::string spool_dir;
     std::function<void(const Status&)> on_probed;  // see ClusterProbe
+    ApiOptions api = {};
   };
   explicit Gateway(Parts parts);
 

@@ -16,6 +16,7 @@
 
 #include "base/byte_size.h"
 #include "base/bytes.h"
+#include "base/duration_text.h"
 #include "base/parse_number.h"
 #include "base/plain_text.h"
 #include "config/reader.h"
@@ -73,6 +74,11 @@ constexpr auto kGatewayOptions = std::to_array<OptionText>({
     {"cert", "FILE", "the certificate that rkvd sees; its name bounds the rights of all clients"},
     {"key", "FILE", "the key of --cert"},
     {"crl", "FILE", "lists of the revoked certificates of rkvd"},
+    {"claimed-version", "3.X.Y", "the release of etcd that it says it is (default 3.6.14)"},
+    {"max-request-bytes", "SIZE",
+     "larger requests are refused; etcd has 1.5Mi (default 4Mi, which is the most)"},
+    {"watch-progress-notify-interval", "TIME",
+     "between two notices to an idle watch that asks for them (default 5s)"},
     {"memory-mb", "N",
      "MiB for replies that are being read from rkv, and as much for those that wait for their "
      "clients; a list may have 3/4 of it, another reply half (default 512, or a quarter of what "
@@ -235,6 +241,33 @@ Status read_memory(const std::string& text, std::size_t& bytes) {
                       printable(text) + " is no size from 1 to 1000000 MiB, such as 512 or 2Gi");
 }
 
+Status read_version(std::string_view text, EtcdVersion& version) {
+  if (text.empty()) return {};
+  const std::string_view rest = text.starts_with("3.") ? text.substr(2) : "";
+  const std::size_t dot = rest.find('.');
+  version = {parse_number<unsigned>(rest.substr(0, dot)).value_or(0),
+             parse_number<unsigned>(rest.substr(dot + 1)).value_or(0)};
+  if (version.text() == text) return {};
+  return wrong_option("claimed-version", printable(text) + " is no version such as 3.5.24");
+}
+
+Status read_request_limit(const std::string& text, ApiOptions& api) {
+  constexpr std::size_t kBytesMin = 1024;
+  if (text.empty()) return {};
+  api.request_bytes_max = parse_size(text).value_or(0);
+  api.fragment_bytes_max = std::min(api.fragment_bytes_max, api.request_bytes_max);
+  if (api.request_bytes_max >= kBytesMin && api.request_bytes_max <= kMessageSizeMax) return {};
+  return wrong_option("max-request-bytes", printable(text) + " is no size from 1Ki to 4Mi");
+}
+
+Status read_progress_interval(const std::string& text, Duration& interval) {
+  if (text.empty()) return {};
+  interval = parse_duration(text).value_or(Duration());
+  if (interval >= milliseconds(100) && interval <= seconds(86'400)) return {};
+  return wrong_option("watch-progress-notify-interval",
+                      printable(text) + " is no time from 100ms to 1d");
+}
+
 Status read_auth(Given& given, GatewayOptions& options) {
   Result<AuthConfig> auth = AuthConfig::load(given["access"], given["users"]);
   if (auth.ok()) options.auth = auth.value();
@@ -277,6 +310,10 @@ Result<GatewayOptions> read_gateway_options(int argument_count, const char* cons
         check_tls_options(given), read_tls_side(given, "tls-", options.client_tls),
         read_tls_side(given, "", options.rkvd_tls), read_auth(given, options),
         read_spool_dir(given["spool-dir"], options),
+        read_version(given["claimed-version"], options.api.version),
+        read_request_limit(given["max-request-bytes"], options.api),
+        read_progress_interval(given["watch-progress-notify-interval"],
+                               options.api.progress_interval),
         read_memory(given["memory-mb"], options.memory_bytes),
         read_connections_max(given["connections-max"], options.limits.connections_max),
         read_log_level(given["log-level"], options.log_level)}) {

@@ -8,6 +8,7 @@
 #include "base/status.h"
 #include "client/server.h"
 #include "etcd/auth/auth_config.h"
+#include "etcd/proto/api_options.h"
 #include "etcd/services/cluster_calls.h"
 #include "etcd/transport/server.h"
 #include "http/server.h"
@@ -23,6 +24,7 @@ struct GatewayOptions {
   std::vector<client::Server> servers;
   std::vector<net::ListenAddress> listen;
   Advertised advertised;
+  ApiOptions api;
   Server::Limits limits;
   std::size_t memory_bytes = std::size_t{512} << 20;  // see MemoryBudget
   std::vector<net::ListenAddress> http;               // empty: there is no such port

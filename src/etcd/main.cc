@@ -90,7 +90,8 @@ class Program final : public net::EventLoop::Handler {
         memory_(options.memory_bytes),
         environment_(loop, *logger_, target_of(options)),
         gateway_({environment_, memory_, options.auth, metrics_, options.advertised,
-                  options.spool_dir, [this](const Status& status) { on_probed(status); }}),
+                  options.spool_dir, [this](const Status& status) { on_probed(status); },
+                  options.api}),
         server_(loop, *logger_, gateway_, memory_.connections, options.limits,
                 options.client_tls.context()) {
     loop_.watch(signals_, EPOLLIN, this);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "etcd/auth/principal.h"
+#include "etcd/proto/api_options.h"
 #include "etcd/proto/call.h"
 #include "etcd/proto/memory_budget.h"
 #include "etcd/upstream/upstream.h"
@@ -37,6 +38,7 @@ struct StreamParts {
   const Method& method;
   Call& call;
   Principal principal;
+  const ApiOptions& api;
 };
 
 // The base of all streams of the services. A shared pointer must own it. For the loop's thread.
@@ -56,6 +58,7 @@ class ServiceStream : public Stream, public std::enable_shared_from_this<Service
   const ClusterView& view() const { return parts_.upstream.view(); }
   MemoryBudget& memory() const { return parts_.memory; }
   const Method& method() const { return parts_.method; }
+  const ApiOptions& api() const { return parts_.api; }
   Call& call() const { return parts_.call; }
   const Principal& principal() const { return parts_.principal; }
 

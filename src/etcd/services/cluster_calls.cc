@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/features.h"
 #include "client/cluster_verdict.h"
 #include "etcd/upstream/purge_run.h"
 #include "net/address.h"
@@ -12,9 +13,6 @@
 namespace rkv::etcd {
 namespace {
 
-// Clients choose their calls by the version. Kubernetes asks for progress only from 3.5.13 on.
-constexpr const char* kEtcdVersion = "3.5.16";
-constexpr const char* kEtcdClusterVersion = "3.5.0";
 constexpr Duration kHealthTimeout = seconds(3);
 
 pb::MemberListResponse members_of(std::vector<ReplicaAddress> replicas,
@@ -73,30 +71,35 @@ void serve_members(const UnaryCallPointer& call, const Advertised& advertised) {
   call->ask(Channel::kCalls, client::AskReplicas(), answer);
 }
 
-void serve_status(const UnaryCallPointer& call) {
-  const auto answer =
-      [call, mark = call->upstream.view().mark()](const Result<client::ReplicaStatus>& result) {
-        if (!result.ok()) return call->fail(result.status());
-        const client::ReplicaStatus& status = result.value();
-        const client::PaxosStatus paxos = status.paxos.value_or(client::PaxosStatus());
-        pb::StatusResponse reply;
-        reply.set_version(kEtcdVersion);
-        const auto bytes = [&status](const char* name) {
-          return static_cast<std::int64_t>(counter_of(status, name).value_or(0));
-        };
-        reply.set_dbsizeinuse(std::max<std::int64_t>(bytes("size_bytes"), 1));
-        reply.set_dbsize(std::max(bytes("disk_state_bytes"), reply.dbsizeinuse()));
-        reply.set_leader(status.leader.value);
-        reply.set_raftindex(std::max(paxos.chosen, status.applied));
-        reply.set_raftappliedindex(status.applied);
-        if (status.leader == ReplicaId()) reply.add_errors(std::string(kNoLeader.text));
-        if (!status.problem.empty()) reply.add_errors(printable(status.problem, kReasonSizeMax));
-        call->upstream.accept(call->upstream.view().on_status(mark, status));
-        call->upstream.view().fill(*reply.mutable_header(), call->upstream.view().seen());
-        reply.set_raftterm(reply.header().raft_term());
-        reply.mutable_header()->set_member_id(status.replica.value);
-        call->answer(reply);
-      };
+void serve_status(const UnaryCallPointer& call, EtcdVersion version) {
+  const auto answer = [call, version, mark = call->upstream.view().mark()](
+                          const Result<client::ReplicaStatus>& result) {
+    if (!result.ok()) return call->fail(result.status());
+    const client::ReplicaStatus& status = result.value();
+    const client::PaxosStatus paxos = status.paxos.value_or(client::PaxosStatus());
+    pb::StatusResponse reply;
+    reply.set_version(version.text());
+    const auto bytes = [&status](const char* name) {
+      return static_cast<std::int64_t>(counter_of(status, name).value_or(0));
+    };
+    reply.set_dbsizeinuse(std::max<std::int64_t>(bytes("size_bytes"), 1));
+    reply.set_dbsize(std::max(bytes("disk_state_bytes"), reply.dbsizeinuse()));
+    if (version.has_fields_of_3_6()) {
+      reply.set_storageversion(version.cluster_text());
+      reply.set_dbsizequota(bytes(kSizeLimitCounter));
+      reply.mutable_downgradeinfo();
+    }
+    reply.set_leader(status.leader.value);
+    reply.set_raftindex(std::max(paxos.chosen, status.applied));
+    reply.set_raftappliedindex(status.applied);
+    if (status.leader == ReplicaId()) reply.add_errors(std::string(kNoLeader.text));
+    if (!status.problem.empty()) reply.add_errors(printable(status.problem, kReasonSizeMax));
+    call->upstream.accept(call->upstream.view().on_status(mark, status));
+    call->upstream.view().fill(*reply.mutable_header(), call->upstream.view().seen());
+    reply.set_raftterm(reply.header().raft_term());
+    reply.mutable_header()->set_member_id(status.replica.value);
+    call->answer(reply);
+  };
   call->ask(Channel::kCalls, client::AskStatus(), answer);
 }
 
@@ -115,10 +118,10 @@ void serve_auth_status(const UnaryCallPointer& call, bool has_users) {
   call->answer(reply, call->upstream.view().seen());
 }
 
-void serve_version(Call& call) {
+void serve_version(Call& call, EtcdVersion version) {
   pb::VersionResponse reply;
-  reply.set_etcdserver(kEtcdVersion);
-  reply.set_etcdcluster(kEtcdClusterVersion);
+  reply.set_etcdserver(version.text());
+  reply.set_etcdcluster(version.cluster_text());
   call.answer(reply);
 }
 

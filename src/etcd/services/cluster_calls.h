@@ -21,11 +21,11 @@ struct Advertised {
 
 // The calls about the cluster. Each ends its call.
 void serve_members(const UnaryCallPointer& call, const Advertised& advertised);
-void serve_status(const UnaryCallPointer& call);
+void serve_status(const UnaryCallPointer& call, EtcdVersion version);
 void serve_alarm(const UnaryCallPointer& call, const pb::AlarmRequest& request);
 void serve_defragment(const UnaryCallPointer& call);
 void serve_auth_status(const UnaryCallPointer& call, bool has_users);
-void serve_version(Call& call);
+void serve_version(Call& call, EtcdVersion version);
 // GET /health, or /readyz, whose answer is text.
 void serve_health(const UnaryCallPointer& call, bool is_text);
 

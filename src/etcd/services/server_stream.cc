@@ -9,6 +9,10 @@ namespace rkv::etcd {
 
 void ServerStream::on_request(Message& request) {
   if (request_ != nullptr) return call().end(kBadMessage);
+  if (api().is_too_large(request)) {
+    upstream().warn("a request is refused: it is over --max-request-bytes");
+    return call().end(kTooLarge);
+  }
   request_.reset(request.New());
   request_->CopyFrom(request);
   // A derived class may keep a copy, and have another one at rkv.

@@ -220,6 +220,7 @@ class SnapshotStream final : public ServerStream {
   void send_part(std::string_view part) {
     const bool is_digest = unsent_bytes_ == 0;
     pb::SnapshotResponse reply;
+    if (api().version.has_fields_of_3_6()) reply.set_version(api().version.cluster_text());
     for (std::size_t at = 0; at < part.size(); at += kBlobSize) {
       reply.set_blob(std::string(part.substr(at, kBlobSize)));
       if (!is_digest) unsent_bytes_ -= reply.blob().size();

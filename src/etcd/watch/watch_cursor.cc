@@ -7,17 +7,16 @@
 namespace rkv::etcd {
 
 // A watch may have two polls, so the page may be older than the cursor.
-void WatchCursor::on_page(const client::EventsOutcome& page,
-                          std::shared_ptr<EncodedFields> events) {
+void WatchCursor::on_page(const client::EventsOutcome& page, const ReplyParts& events) {
   RKV_CHECK(state_ != State::kDeferred, "a deferred watch has no poll");
   if (page.next >= query_.from) {
     query_.from = page.next;
     query_.skip = page.next_skip;
   }
   read_ = std::max(progress_, std::min(page.next - 1, page.position));
-  if (events != nullptr) {
-    held_.grow(events->bytes.size());
-    events_.push_back(std::move(events));
+  for (const auto& part : events) {
+    held_.grow(part->bytes.size());
+    events_.push_back(part);
   }
   if (events_.empty()) {
     progress_ = read_;

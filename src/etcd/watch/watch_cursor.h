@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstddef>
-#include <memory>
 #include <utility>
 
 #include "client/results.h"
@@ -40,9 +39,9 @@ class WatchCursor {
   // The client would go on after this revision, so no message may have a lower one.
   Position told() const { return told_; }
 
-  // Takes the answer to a poll. `events` is null if it has none. If the watch then holds events in
-  // kPolling, take_events() or defer() must follow.
-  void on_page(const client::EventsOutcome& page, std::shared_ptr<EncodedFields> events);
+  // Takes the answer to a poll. If the watch then holds events in kPolling, take_events() or
+  // defer() must follow.
+  void on_page(const client::EventsOutcome& page, const ReplyParts& events);
   // Returns the events. They must be sent, with the revision progress().
   ReplyParts take_events();
   // A message without events is sent with this revision.

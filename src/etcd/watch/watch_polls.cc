@@ -18,12 +18,25 @@ void fill_event(pb::Event& change, client::Event& event) {
                  event.entry ? std::move(*event.entry) : kv::Entry{{}, 0, 0, event.position});
 }
 
-WatchPolls::Answer encode_events(client::EventsOutcome outcome) {
-  if (outcome.events.empty()) return {std::move(outcome), nullptr};
-  pb::WatchResponse all;
-  for (client::Event& event : outcome.events) fill_event(*all.add_events(), event);
-  outcome.events.clear();
-  return {std::move(outcome), std::make_shared<EncodedFields>(all)};
+WatchPolls::Answer encode_events(client::EventsOutcome outcome, std::size_t part_bytes_max) {
+  constexpr std::size_t kFieldHeadSizeMax = 5;  // the number and the size of a field
+  ReplyParts parts;
+  pb::WatchResponse part;
+  std::size_t bytes = 0;
+  for (client::Event& event : std::exchange(outcome.events, {})) {
+    pb::Event change;
+    fill_event(change, event);
+    const std::size_t size = kFieldHeadSizeMax + change.ByteSizeLong();
+    if (bytes != 0 && bytes + size > part_bytes_max) {
+      parts.push_back(std::make_shared<EncodedFields>(part));
+      part.Clear();
+      bytes = 0;
+    }
+    part.add_events()->Swap(&change);
+    bytes += size;
+  }
+  if (bytes != 0) parts.push_back(std::make_shared<EncodedFields>(part));
+  return {std::move(outcome), std::move(parts)};
 }
 
 }  // namespace
@@ -42,13 +55,11 @@ class WatchPolls::SharedCall : public std::enable_shared_from_this<SharedCall> {
   SharedCall& operator=(const SharedCall&) = delete;
 
   void begin(const Request& request) {
-    polls_.upstream_.call(
-        Channel::kWatches,
-        client::Watch{request.query, request.is_long ? kLongWait : Duration(), tag_},
-        [weak = weak_from_this()](client::EventsOutcome outcome) {
-          if (const auto self = weak.lock()) self->end(std::move(outcome));
-        },
-        {kPollTimeout});
+    polls_.upstream_.call(Channel::kWatches, client::Watch{request.query, request.wait, tag_},
+                          [weak = weak_from_this()](client::EventsOutcome outcome) {
+                            if (const auto self = weak.lock()) self->end(std::move(outcome));
+                          },
+                          {kPollTimeout});
   }
 
   std::map<std::uint64_t, Done> waiting;  // by the numbers of the tickets
@@ -57,7 +68,7 @@ class WatchPolls::SharedCall : public std::enable_shared_from_this<SharedCall> {
   void end(client::EventsOutcome outcome) {
     if (place_) polls_.calls_.erase(*place_);
     place_.reset();
-    const Answer answer = encode_events(std::move(outcome));
+    const Answer answer = encode_events(std::move(outcome), polls_.part_bytes_max_);
     while (!waiting.empty()) waiting.extract(waiting.begin()).mapped()(answer);
   }
 
@@ -71,7 +82,7 @@ WatchPolls::TicketPointer WatchPolls::poll(const Request& request, Done done) {
   const client::EventQuery& query = request.query;
   const auto [place, is_new] =
       calls_.try_emplace({upstream_.view().generation(), request.is_alone ? number : 0, query.from,
-                          query.skip, request.is_long, query.wants_previous, query.wants_puts,
+                          query.skip, request.wait, query.wants_previous, query.wants_puts,
                           query.wants_dels, query.range.first, query.range.end});
   const auto call = is_new ? std::make_shared<SharedCall>(*this, place) : place->second.lock();
   if (is_new) {

@@ -19,19 +19,18 @@ namespace rkv::etcd {
 // streams check the rights of their clients before they poll. For the loop's thread.
 class WatchPolls {
  public:
-  // Also the interval of progress_notify. A poll that joins a call may end sooner.
   static constexpr Duration kLongWait = seconds(5);
 
   struct Request {
     const client::EventQuery& query;
-    bool is_long = false;  // it waits for an event
+    Duration wait;  // for an event. A poll that joins a call may end sooner
     // It shares no call. Each client of JSON needs its own copy of the events, and a shared answer
     // would make all those copies in one turn.
     bool is_alone = false;
   };
   struct Answer {
-    client::EventsOutcome outcome;          // without its events
-    std::shared_ptr<EncodedFields> events;  // fields of a WatchResponse; null: there are none
+    client::EventsOutcome outcome;  // without its events
+    ReplyParts events;              // fields of a WatchResponse
   };
   using Done = std::function<void(const Answer& answer)>;
 
@@ -39,8 +38,10 @@ class WatchPolls {
   class Ticket;
   using TicketPointer = std::unique_ptr<Ticket>;
 
-  // `upstream` must outlive the object, and the object its tickets.
-  explicit WatchPolls(Upstream& upstream) : upstream_(upstream) {}
+  // `upstream` must outlive the object, and the object its tickets. Each part of an answer
+  // has one event, or at most `part_bytes_max`. So fragments share their bytes too.
+  WatchPolls(Upstream& upstream, std::size_t part_bytes_max)
+      : upstream_(upstream), part_bytes_max_(part_bytes_max) {}
 
   // `done` runs once, in a later turn, unless the ticket is destroyed before. It may destroy any
   // ticket.
@@ -49,11 +50,12 @@ class WatchPolls {
  private:
   class SharedCall;
   // The generation and a number for a poll that is alone, and then all that a call asks for.
-  using Key = std::tuple<std::uint64_t, std::uint64_t, Position, std::uint32_t, bool, bool, bool,
-                         bool, std::string, std::string>;
+  using Key = std::tuple<std::uint64_t, std::uint64_t, Position, std::uint32_t, Duration, bool,
+                         bool, bool, std::string, std::string>;
   using Calls = std::map<Key, std::weak_ptr<SharedCall>>;
 
   Upstream& upstream_;
+  const std::size_t part_bytes_max_;
   Calls calls_;                    // that have no answer yet; at most two for each watch
   std::uint64_t last_number_ = 0;  // of tickets
 };

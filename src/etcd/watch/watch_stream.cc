@@ -54,6 +54,8 @@ struct Watch {
   const std::int64_t id;
   WatchCursor cursor;
   bool notifies = false;
+  bool takes_fragments = false;
+  TimePoint idle_since;  // only if it notifies
   Progress owed = Progress::kNotOwed;
   WatchPolls::TicketPointer long_poll;  // null: none is under way
   WatchPolls::TicketPointer probe;      // a poll without a wait
@@ -182,6 +184,8 @@ class WatchStream final : public ServiceStream {
     query.from = has_start ? static_cast<Position>(request.start_revision()) : present + 1;
     Watch& watch = watches_.try_emplace(id, id, std::move(query), memory()).first->second;
     watch.notifies = request.progress_notify();
+    watch.takes_fragments = request.fragment();
+    end_idle_time(watch);
     key_bytes_ += watch.key_bytes();
     if (owing_ > 0) owe_progress(watch);
     if (is_foreign(view(), request, present)) return end_as_foreign(id);
@@ -236,6 +240,21 @@ class WatchStream final : public ServiceStream {
     if (watch.cursor.progress() < watch.cursor.told()) return;
     watch.cursor.tell(watch.cursor.progress());
     call().send(reply_for(watch.id, watch.cursor.progress()));
+    end_idle_time(watch);
+  }
+
+  void end_idle_time(Watch& watch) {
+    if (watch.notifies) watch.idle_since = upstream().timers().now();
+  }
+  // A notice follows a long poll, so the interval is cut into equal polls.
+  Duration long_wait_of(const Watch& watch) const {
+    const Duration interval = watch.notifies ? api().progress_interval : WatchPolls::kLongWait;
+    return interval / ((interval.ns - 1) / WatchPolls::kLongWait.ns + 1);
+  }
+  bool is_notice_due(const Watch& watch) const {
+    if (!watch.notifies || api().progress_interval <= WatchPolls::kLongWait) return watch.notifies;
+    const Duration idle_time = upstream().timers().now() - watch.idle_since;
+    return idle_time + long_wait_of(watch) / 2 >= api().progress_interval;
   }
 
   // ---- Polls ----
@@ -262,7 +281,8 @@ class WatchStream final : public ServiceStream {
       resume_deferred();
     };
     const bool is_long = !is_probe && watch.refetch.size() == 0;
-    ticket = polls_.poll({watch.cursor.query(), is_long, call().is_json}, done);
+    const Duration wait = is_long ? long_wait_of(watch) : Duration();
+    ticket = polls_.poll({watch.cursor.query(), wait, call().is_json}, done);
   }
 
   void on_answer(Watch& watch, const Poll& asked, const WatchPolls::Answer& answer) {
@@ -274,7 +294,7 @@ class WatchStream final : public ServiceStream {
     watch.cursor.on_page(outcome, answer.events);
     if (watch.cursor.held_bytes() != 0) {
       if (!on_events(watch)) return;
-    } else if (watch.notifies && !asked.is_probe && outcome.next > outcome.position) {
+    } else if (is_notice_due(watch) && !asked.is_probe && outcome.next > outcome.position) {
       send_progress(watch);
     }
     if (asked.is_probe && watch.cursor.progress() >= wanted_progress_) settle_progress(watch);
@@ -294,10 +314,20 @@ class WatchStream final : public ServiceStream {
       defer(watch, watch.cursor.held_bytes());
       return false;
     }
-    if (has_more) return true;
-    const ReplyParts events = watch.cursor.take_events();
-    call().send_parts(reply_for(watch.id, watch.cursor.progress()), events);
+    if (!has_more) send_events(watch);
     return true;
+  }
+
+  // All fragments are sent at once, because clients expect no other message between them.
+  void send_events(Watch& watch) {
+    const ReplyParts events = watch.cursor.take_events();
+    pb::WatchResponse head = reply_for(watch.id, watch.cursor.progress());
+    end_idle_time(watch);
+    if (!watch.takes_fragments) return call().send_parts(head, events);
+    for (const auto& part : events) {
+      head.set_fragment(part != events.back());
+      call().send_parts(head, {part});
+    }
   }
 
   void on_failure(Watch& watch, const Poll& asked, const client::EventsOutcome& outcome) {
