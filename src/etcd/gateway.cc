@@ -9,6 +9,7 @@
 #include "etcd/services/keep_alive_stream.h"
 #include "etcd/services/lease_calls.h"
 #include "etcd/services/lock_calls.h"
+#include "etcd/services/range_stream.h"
 #include "etcd/transport/request_parser.h"
 #include "etcd/watch/watch_stream.h"
 #include "http/prometheus_text.h"
@@ -177,6 +178,7 @@ std::shared_ptr<Stream> Gateway::open(const Method& method, Call& call) {
     return nullptr;
   }
   if (method.id == kWatch) return open_watch_stream(std::move(parts), polls_);
+  if (method.id == kRangeStream) return open_range_stream(std::move(parts), ranges_, page_turns_);
   if (method.id == kKeepAlive) return open_keep_alive(std::move(parts));
   if (method.id == kSnapshot) return open_snapshot(std::move(parts), snapshots_);
   return method.id == kObserve ? open_observer(std::move(parts), ranges_)

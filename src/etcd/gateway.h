@@ -16,6 +16,7 @@
 #include "etcd/proto/call.h"
 #include "etcd/services/abandoned_keys.h"
 #include "etcd/services/cluster_calls.h"
+#include "etcd/services/page_turns.h"
 #include "etcd/services/snapshot_stream.h"
 #include "etcd/upstream/cluster_probe.h"
 #include "etcd/upstream/unary_call.h"
@@ -76,6 +77,7 @@ class Gateway final : public Service {
   Upstream upstream_;
   ClusterProbe probe_;
   RangeReader ranges_{parts_.memory, upstream_.timers()};
+  PageTurns page_turns_{parts_.memory, upstream_.timers()};
   AbandonedKeys abandoned_{upstream_, parts_.memory, ranges_};
   Logins logins_;
   SnapshotSlot snapshots_;

@@ -74,7 +74,9 @@ void add_leader(RequiredRights& rights, const pb::ProclaimRequest& request) {
 
 void add_request(RequiredRights& rights, Method::Id id, const Message& request) {
   using enum Method::Id;
-  if (id == kRange) add_range(rights, static_cast<const pb::RangeRequest&>(request));
+  if (id == kRange || id == kRangeStream) {
+    add_range(rights, static_cast<const pb::RangeRequest&>(request));
+  }
   if (id == kPut) add_put(rights, static_cast<const pb::PutRequest&>(request));
   if (id == kDelete) add_delete(rights, static_cast<const pb::DeleteRangeRequest&>(request));
   if (id == kTxn) add_txn(rights, static_cast<const pb::TxnRequest&>(request));

@@ -32,6 +32,11 @@ bool ServiceStream::is_passing(const Error& error) const {
   return error == kTimedOut || error == kTooManyRequests;
 }
 
+bool ServiceStream::is_crowded() const {
+  constexpr std::size_t kUnreadDivisor = 8;
+  return call().unread_of_connection() > memory().connections.limit() / kUnreadDivisor;
+}
+
 void ServiceStream::check_cluster() {
   if (std::exchange(generation_, view().generation()) != view().generation()) on_new_cluster();
 }

@@ -67,6 +67,8 @@ class ServiceStream : public Stream, public std::enable_shared_from_this<Service
   bool is_active() const { return call().is_open() && generation_ == view().generation(); }
   // Whether the stream should go on after this failure, and repeat its call to rkv.
   bool is_passing(const Error& error) const;
+  // Whether its connection has so much unread that the stream should fetch nothing more.
+  bool is_crowded() const;
   // Makes a callback that does nothing once the call has ended.
   auto while_open(auto function) {
     return [weak = weak_from_this(), function](auto&&... arguments) {

@@ -58,6 +58,8 @@ class RangeRead final : public ListQueue::List, public std::enable_shared_from_t
         done_(std::move(done)),
         parts_(std::move(parts)) {}
 
+  void stop_at_first_keys() { stops_at_first_keys_ = true; }
+
   void begin() {
     drop_pages();
     is_of_past() && !request_.serializable() ? ask_for_present() : read_page();
@@ -144,6 +146,10 @@ class RangeRead final : public ListQueue::List, public std::enable_shared_from_t
     // The queue decides whether the memory of all lists allows another page.
     if (add(page) == kReplyTooLarge) return end(kReplyTooLarge);
     if (page.next.empty()) return finish();
+    if (stops_at_first_keys_ && pairs_ > 0 && missing() > 0) {
+      reply_.set_more(true);
+      return end({});
+    }
     if (!is_wanted()) return end(kTooLate);
     if (is_pinned()) {
       query_.go_on(std::move(page));
@@ -266,6 +272,7 @@ class RangeRead final : public ListQueue::List, public std::enable_shared_from_t
   Position present_ = 0;                            // from ask_for_present()
   int restarts_ = 0;
   int lagging_pages_ = 0;
+  bool stops_at_first_keys_ = false;
 };
 
 bool is_of_present_key(const pb::RangeRequest& request) {
@@ -281,6 +288,13 @@ void RangeReader::read(UnaryCallPointer call, pb::RangeRequest request, RangeDon
   std::make_shared<RangeRead>(rest_counts_, lists_, std::move(call), std::move(request),
                               std::move(done), nullptr)
       ->begin();
+}
+
+void RangeReader::read_beginning(UnaryCallPointer call, pb::RangeRequest request, RangeDone done) {
+  const auto list = std::make_shared<RangeRead>(rest_counts_, lists_, std::move(call),
+                                                std::move(request), std::move(done), nullptr);
+  list->stop_at_first_keys();
+  list->begin();
 }
 
 void RangeReader::answer(const UnaryCallPointer& call, pb::RangeRequest request) {

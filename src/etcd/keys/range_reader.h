@@ -24,6 +24,9 @@ class RangeReader {
   // The same, and answers the call. Pairs in the order of their keys are encoded page by page for
   // gRPC. So a long list holds up no other client, and is in memory only once.
   void answer(const UnaryCallPointer& call, pb::RangeRequest request);
+  // As read(), for a request in the order of the keys. But it may stop after a page that has keys,
+  // if that is before the limit. The reply then has `more`, and its count is that of its keys.
+  void read_beginning(UnaryCallPointer call, pb::RangeRequest request, RangeDone done);
 
  private:
   RestCounts rest_counts_;

@@ -64,6 +64,10 @@ constexpr Error kTimedOut{Code::kUnavailable, "etcdserver: request timed out"}; 
 constexpr Error kStopping{Code::kUnavailable, "etcdserver: server stopped"};
 constexpr Error kTooManyRequests{Code::kResourceExhausted, "etcdserver: too many requests"};
 constexpr Error kNoSpace{Code::kResourceExhausted, "etcdserver: mvcc: database space exceeded"};
+constexpr Error kStreamWithSort{Code::kUnimplemented,
+                                "RangeStream does not support custom sort orders"};
+constexpr Error kStreamWithFilter{Code::kUnimplemented,
+                                  "RangeStream does not support revision filters"};
 // With kResourceExhausted, the watches of Go's client would end.
 constexpr Error kTooManyLogins = kTimedOut;
 constexpr Error kSessionOver{Code::kUnknown, "mutex: session is expired"};

@@ -23,6 +23,7 @@ const std::vector<Method>& all_methods() {
   const Message& nothing = empty<pb::Empty>();
   static const std::vector<Method> kMethods = {
       {kRange, "KV/Range", "kv/range", empty<pb::RangeRequest>()},
+      {kRangeStream, "KV/RangeStream", "", empty<pb::RangeRequest>()},
       {kPut, "KV/Put", "kv/put", empty<pb::PutRequest>()},
       {kTxn, "KV/Txn", "kv/txn", empty<pb::TxnRequest>()},
       {kDelete, "KV/DeleteRange", "kv/deleterange", empty<pb::DeleteRangeRequest>()},

@@ -17,6 +17,7 @@ using Message = google::protobuf::Message;
 struct Method {
   enum class Id {
     kRange,
+    kRangeStream,
     kPut,
     kDelete,
     kTxn,
@@ -61,7 +62,7 @@ struct Method {
   std::string_view name() const { return grpc_name.empty() ? http_name : grpc_name; }
   bool has_many_replies() const {
     return id == Id::kWatch || id == Id::kKeepAlive || id == Id::kObserve || id == Id::kSnapshot ||
-           id == Id::kWatchServing;
+           id == Id::kWatchServing || id == Id::kRangeStream;
   }
   // Whether a Stream serves it.
   bool is_stream() const { return has_many_replies() || id == Id::kLock || id == Id::kCampaign; }

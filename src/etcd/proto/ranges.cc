@@ -70,6 +70,15 @@ Error check_range(const pb::RangeRequest& request) {
   return is_known ? Error() : kBadSort;
 }
 
+Error check_streamed_range(const pb::RangeRequest& request) {
+  if (const Error error = check_range(request); !error.ok()) return error;
+  if (request.sort_target() != pb::RangeRequest::KEY ||
+      request.sort_order() == pb::RangeRequest::DESCEND) {
+    return kStreamWithSort;
+  }
+  return has_filters(request) ? kStreamWithFilter : Error();
+}
+
 bool is_in_key_order(const pb::RangeRequest& request) {
   return request.sort_target() == pb::RangeRequest::KEY && !has_filters(request);
 }

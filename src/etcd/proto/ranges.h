@@ -22,6 +22,7 @@ kv::Range span_behind(const kv::Range& range, std::string_view key, bool reverse
 void fill_key_value(pb::KeyValue& pair, std::string key, kv::Entry entry);
 
 Error check_range(const pb::RangeRequest& request);
+Error check_streamed_range(const pb::RangeRequest& request);
 // Whether the first keys in their order, or in the reverse one, are the answer.
 bool is_in_key_order(const pb::RangeRequest& request);
 bool needs_values(const pb::RangeRequest& request);

@@ -21,8 +21,6 @@ namespace {
 using State = WatchCursor::State;
 
 constexpr std::int64_t kAllWatches = -1;
-// Watches are deferred while the unread replies of their connection exceed this part of the memory.
-constexpr std::size_t kUnreadDivisor = 8;
 // The reason of etcd, which clients compare.
 constexpr std::string_view kWatchDenied =
     "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
@@ -357,10 +355,6 @@ class WatchStream final : public ServiceStream {
   }
 
   // ---- Deferred watches ----
-
-  bool is_crowded() const {
-    return call().unread_of_connection() > memory().connections.limit() / kUnreadDivisor;
-  }
 
   void defer(Watch& watch, std::size_t expected_bytes) {
     watch.cursor.defer();

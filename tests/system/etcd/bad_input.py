@@ -100,7 +100,7 @@ def bad_grpc(address):
                              ('transactions in transactions', h2.TXN, framed(nested))):
         status = connection.status_of(path, data)
         expect(status in range(1, 17), f'{name}: {status}')
-    for path in ('/etcdserverpb.KV/RangeStream', '/KV/Range', '/', '/%\x01' + 'x' * 999):
+    for path in ('/etcdserverpb.KV/NoSuchCall', '/KV/Range', '/', '/%\x01' + 'x' * 999):
         expect_equal(connection.status_of(path, GET), UNIMPLEMENTED, f'the status of {path[:30]}')
     expect(connection.status_of(h2.RANGE, GET, {':path': None}) != 0, 'a call without a path works')
     expect_equal(connection.status_of(h2.PUT, framed({1: b'key', 2: bytes(4 * MIB)})), INVALID,
