@@ -9,6 +9,7 @@
 #include "etcd/services/keep_alive_stream.h"
 #include "etcd/services/lease_calls.h"
 #include "etcd/services/lock_calls.h"
+#include "etcd/services/move_leader.h"
 #include "etcd/services/range_stream.h"
 #include "etcd/transport/request_parser.h"
 #include "etcd/watch/watch_stream.h"
@@ -135,6 +136,8 @@ void Gateway::serve(const Method& method, Message& request, const UnaryCallPoint
       return serve_alarm(call, static_cast<pb::AlarmRequest&>(request));
     case kDefragment:
       return serve_defragment(call);
+    case kMoveLeader:
+      return serve_move_leader(call, static_cast<pb::MoveLeaderRequest&>(request));
     case kAuthenticate:
       return serve_login(call, static_cast<pb::AuthenticateRequest&>(request));
     case kAuthStatus:

@@ -60,6 +60,8 @@ constexpr Error kNoUserName{Code::kInvalidArgument, "etcdserver: user name is em
 constexpr Error kBadToken{Code::kUnauthenticated, "etcdserver: invalid auth token"};
 constexpr Error kNoPermission{Code::kPermissionDenied, "etcdserver: permission denied"};
 constexpr Error kNoLeader{Code::kUnavailable, "etcdserver: no leader"};
+constexpr Error kNotLeader{Code::kFailedPrecondition, "etcdserver: not leader"};
+constexpr Error kBadTransferee{Code::kFailedPrecondition, "etcdserver: bad leader transferee"};
 constexpr Error kTimedOut{Code::kUnavailable, "etcdserver: request timed out"};  // outcome unknown
 constexpr Error kStopping{Code::kUnavailable, "etcdserver: server stopped"};
 constexpr Error kTooManyRequests{Code::kResourceExhausted, "etcdserver: too many requests"};

@@ -50,6 +50,8 @@ const std::vector<Method>& all_methods() {
       {kAlarm, "Maintenance/Alarm", "maintenance/alarm", empty<pb::AlarmRequest>()},
       {kDefragment, "Maintenance/Defragment", "maintenance/defragment", nothing, kAdmin},
       {kSnapshot, "Maintenance/Snapshot", "maintenance/snapshot", nothing, kAdmin},
+      {kMoveLeader, "Maintenance/MoveLeader", "maintenance/transfer-leadership",
+       empty<pb::MoveLeaderRequest>(), kAdmin},
       {kAuthenticate, "Auth/Authenticate", "auth/authenticate", empty<pb::AuthenticateRequest>(),
        kNone},
       {kAuthStatus, "Auth/AuthStatus", "auth/status", nothing, kNone},
@@ -70,14 +72,12 @@ struct LeftOutPaths {
   LeftOut left_out;
 };
 constexpr Code kLacking = Code::kUnimplemented;
-constexpr std::array<LeftOutPaths, 6> kLeftOut = {{
+constexpr std::array<LeftOutPaths, 5> kLeftOut = {{
     {{".auth/", "/auth/"},
      {"Auth",
       {kLacking, "rkv-etcd has its users and rights in the files of --users and --access"}}},
     {{".cluster/", "/cluster/"},
      {"Cluster", {kLacking, "rkv-etcd changes no members: use rkv member"}}},
-    {{"/moveleader", "/transfer-leadership"},
-     {"MoveLeader", {kLacking, "rkv-etcd moves no leader: use rkv member move-leader"}}},
     {{"maintenance/hash", "maintenance/hash"},
      {"Hash", {kLacking, "rkv-etcd has no hashes: use rkv status --state-hash"}}},
     {{"/downgrade", "/downgrade"},

@@ -40,6 +40,7 @@ struct Method {
     kAlarm,
     kDefragment,
     kSnapshot,
+    kMoveLeader,
     kAuthenticate,
     kAuthStatus,
     kCheckServing,

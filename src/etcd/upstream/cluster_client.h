@@ -40,7 +40,7 @@ class ClusterClient {
   using AnyCall = OneOf<client::Put, client::Get, client::Transact, client::ReadPage, client::Watch,
                         client::Grant, client::Renew, client::Revoke, client::ReadLeases,
                         client::Compact, client::AskReplicas, client::AskStatus, client::TryHealth,
-                        client::AskRecent, client::Purge>;
+                        client::AskRecent, client::Purge, client::ChangeMembers>;
 
   virtual void start(AnyCall&& call, const client::CallOptions& options) = 0;
   // From now on no callback runs.

@@ -192,7 +192,11 @@ void ReplicaService::serve(const client::TryHealth& request, Done<client::TryHea
                 [reply](const replica::WriteResult& write) { reply(write.status); });
 }
 
-// No simulated client causes these two.
+// No simulated client causes these three.
+void ReplicaService::serve(const client::ChangeMembers&, Done<client::ChangeMembers> done) const {
+  done(Status::invalid("not simulated"));
+}
+
 void ReplicaService::serve(const client::AskReplicas&, Done<client::AskReplicas> done) const {
   done(Status::invalid("not simulated"));
 }

@@ -28,6 +28,7 @@ struct ReplicaService {
   void serve(const client::AskStatus& request, Done<client::AskStatus> done) const;
   void serve(const client::TryHealth& request, Done<client::TryHealth> done) const;
   void serve(const client::AskReplicas& request, Done<client::AskReplicas> done) const;
+  void serve(const client::ChangeMembers& request, Done<client::ChangeMembers> done) const;
   void serve(const client::AskRecent& request, Done<client::AskRecent> done) const;
 
   World& world;
