@@ -222,6 +222,15 @@ bool has_writes(const Steps& steps) {
                               [](const pb::RequestOp& step) { return step.has_request_range(); });
 }
 
+bool is_serializable(const pb::TxnRequest& request) {
+  const auto may_lag = [](const pb::RequestOp& step) {
+    return step.request_range().serializable();
+  };
+  return request.success_size() + request.failure_size() > 0 &&
+         std::ranges::all_of(request.success(), may_lag) &&
+         std::ranges::all_of(request.failure(), may_lag);
+}
+
 kv::Transaction native_of(const pb::TxnRequest& request) {
   kv::Transaction native{
       {}, native_steps_of(request.success()), native_steps_of(request.failure())};

@@ -29,6 +29,8 @@ Error check_txn(const pb::TxnRequest& request);
 bool has_native_step(const pb::RequestOp& step);
 bool is_range_delete(const pb::RequestOp& step);
 bool has_writes(const Steps& steps);
+// Whether it has steps, and all are serializable reads. It then needs no majority.
+bool is_serializable(const pb::TxnRequest& request);
 // The result may be over rkv's limits.
 kv::Transaction native_of(const pb::TxnRequest& request);
 

@@ -39,6 +39,8 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
         long_delete_(long_delete),
         done_(std::move(done)) {}
 
+  void allow_lag() { consistency_ = client::Consistency::kSequential; }
+
   // Goes on with the step of this index, in both branches together.
   void count_from(int index) {
     for (; long_delete_ == LongDelete::kRefuse && index < step_count(); ++index) {
@@ -111,6 +113,7 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
       pb::RangeRequest range;
       range.set_key(asked.key());
       range.set_revision(asked.revision());
+      range.set_serializable(consistency_ == client::Consistency::kSequential);
       range.set_count_only(true);
       const auto go_on = [self = shared_from_this(), index, &asked](
                              const Error& error, const pb::RangeResponse& /*reply*/) {
@@ -165,10 +168,12 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
                                      "compares over {} keys",
                                      kLargeBounds.steps, kLargeBounds.compares)));
     }
-    call_->ask(Channel::kCalls, client::Transact{std::move(native)},
-               [self = shared_from_this()](client::TransactOutcome done) {
-                 self->on_outcome(std::move(done));
-               });
+    call_->ask(
+        Channel::kCalls, client::Transact{std::move(native)},
+        [self = shared_from_this()](client::TransactOutcome done) {
+          self->on_outcome(std::move(done));
+        },
+        consistency_);
   }
 
   void on_outcome(client::TransactOutcome outcome) {
@@ -263,6 +268,7 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
   const UnaryCallPointer call_;
   const pb::TxnRequest request_;
   const LongDelete long_delete_;
+  client::Consistency consistency_ = client::Consistency::kLinearizable;
   TxnDone done_;
   pb::TxnResponse reply_;
   pb::DeleteRangeResponse removed_;  // by the earlier parts of a long delete
@@ -274,12 +280,6 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
   bool has_more_ = false;  // the range delete has left keys
   bool has_written_ = false;
 };
-
-void run_plain(RangeReader& ranges, const UnaryCallPointer& call, pb::TxnRequest request,
-               LongDelete long_delete, TxnDone done) {
-  std::make_shared<TxnRun>(ranges, call, std::move(request), long_delete, std::move(done))
-      ->count_from(0);
-}
 
 // One call that needs probes.
 class ProbedRun : public std::enable_shared_from_this<ProbedRun> {
@@ -321,8 +321,11 @@ class ProbedRun : public std::enable_shared_from_this<ProbedRun> {
   // A plain call has the values that were kept, so it may be far longer than the request.
   void run(pb::TxnRequest plain, TxnDone done) {
     const Error error = call_->reserve_request(request_.SpaceUsedLong() + plain.SpaceUsedLong());
-    if (error.ok())
-      return run_plain(ranges_, call_, std::move(plain), LongDelete::kRefuse, std::move(done));
+    if (error.ok()) {
+      return std::make_shared<TxnRun>(ranges_, call_, std::move(plain), LongDelete::kRefuse,
+                                      std::move(done))
+          ->count_from(0);
+    }
     pb::TxnResponse none;
     done_(error, none);
   }
@@ -355,10 +358,14 @@ void run_txn(RangeReader& ranges, const UnaryCallPointer& call, pb::TxnRequest r
                            kLargeBounds.steps, kNestedStepsMax)),
         none);
   }
-  if (!needs_probes(request)) {
-    return run_plain(ranges, call, std::move(request), long_delete, std::move(done));
+  if (needs_probes(request)) {
+    return std::make_shared<ProbedRun>(ranges, call, std::move(request), std::move(done))->begin();
   }
-  std::make_shared<ProbedRun>(ranges, call, std::move(request), std::move(done))->begin();
+  const bool may_lag = is_serializable(request);
+  const auto run =
+      std::make_shared<TxnRun>(ranges, call, std::move(request), long_delete, std::move(done));
+  if (may_lag) run->allow_lag();
+  run->count_from(0);
 }
 
 }  // namespace rkv::etcd

@@ -21,7 +21,8 @@ constexpr std::size_t kBlobSize = std::size_t{32} << 10;
 constexpr std::size_t kMemoryPerKey =
     2 * snapshot::Writer::kBytesPerKey;  // half is for other calls
 constexpr int kSnapshotAttemptsMax = 3;
-constexpr client::CallOptions kSnapshotCalls{.timeout = seconds(10), .wants_leases = true};
+constexpr Duration kSnapshotCallTimeout = seconds(10);
+constexpr Duration kLeaderlessTimeout = seconds(3);  // of the first read, if no leader is known
 
 // Above all that rkv has given out, also after this snapshot. So every watcher lists again.
 Position revision_for_etcd(Position listed, Position by_clock) {
@@ -77,9 +78,9 @@ class SnapshotStream final : public ServerStream {
     spool_ = spool.value();
     writer_ = std::make_shared<snapshot::Writer>(spool_);
     slot_.is_taken = true;
-    client::RangeQuery all;
-    all.what = client::RangeWhat::kCount;
-    count_keys(all, 0);
+    options_.consistency = client::Consistency::kLinearizable;
+    options_.timeout = view().has_leader() ? kSnapshotCallTimeout : kLeaderlessTimeout;
+    count_all();
   }
 
   // The worker destroys the writer, because it takes long to close a large spool.
@@ -115,10 +116,29 @@ class SnapshotStream final : public ServerStream {
 
   // ---- Reading ----
 
+  bool may_be_old() const { return options_.consistency == client::Consistency::kEventual; }
+
+  void count_all() {
+    client::RangeQuery all;
+    all.what = client::RangeWhat::kCount;
+    count_keys(all, 0);
+  }
+
+  // A recovery begins with a snapshot of a replica that is left.
+  void on_first_read_failed(const Status& status) {
+    const Error error = upstream().error_for(status);
+    if (status.code() != StatusCode::kUnavailable || may_be_old() || call().needs_leader)
+      return end(error);
+    options_.consistency = client::Consistency::kEventual;
+    count_all();
+  }
+
   // An older replica counts page by page.
   void count_keys(const client::RangeQuery& query, std::uint64_t counted) {
     const auto on_answer = [this, query, counted](client::PageOutcome page) {
+      options_.timeout = kSnapshotCallTimeout;
       if (page.status.code() == StatusCode::kRevisionGone) return list_keys();
+      if (!page.status.ok() && query.token.empty()) return on_first_read_failed(page.status);
       if (!page.status.ok()) return end(upstream().error_for(page.status));
       const std::uint64_t keys = counted + page.count;
       if (page.next.empty()) return has_memory_for(keys) ? list_keys() : refuse(keys);
@@ -126,8 +146,7 @@ class SnapshotStream final : public ServerStream {
       rest.go_on(std::move(page));
       count_keys(rest, keys);
     };
-    upstream().call(Channel::kRanges, client::ReadPage{query}, while_open(on_answer),
-                    kSnapshotCalls);
+    upstream().call(Channel::kRanges, client::ReadPage{query}, while_open(on_answer), options_);
   }
 
   bool has_memory_for(std::uint64_t keys) const {
@@ -142,8 +161,7 @@ class SnapshotStream final : public ServerStream {
 
   void list_keys() {
     upstream().call(Channel::kRanges, client::ReadPage{query_},
-                    while_open([this](client::PageOutcome page) { on_keys(page); }),
-                    kSnapshotCalls);
+                    while_open([this](client::PageOutcome page) { on_keys(page); }), options_);
   }
 
   void on_keys(client::PageOutcome& page) {
@@ -156,6 +174,13 @@ class SnapshotStream final : public ServerStream {
     }
     if (page.status.code() == StatusCode::kRevisionGone) return begin_again();
     if (!page.status.ok()) return end(upstream().error_for(page.status));
+    if (may_be_old() && page.position == 0) return end(kNoLeader);  // its disk is new
+    if (may_be_old() && page.next.empty()) {
+      upstream().warn(
+          fmt::format("a snapshot may be old: no majority has answered, so it is the state of {} "
+                      "at revision {}",
+                      page.server, page.position));
+    }
     revision_ = page.position;
     if (!page.entries.empty()) last_key_ = page.entries.back().key;
     for (const client::RangeEntry& each : page.entries) {
@@ -194,8 +219,7 @@ class SnapshotStream final : public ServerStream {
       if ((all && read.status.ok()) || used_leases_.empty()) return plan_file();
       list_leases({.id = used_leases_.extract(used_leases_.begin()).value(), .is_ttl_only = true});
     };
-    upstream().call(Channel::kRanges, client::ReadLeases{query}, while_open(on_answer),
-                    kSnapshotCalls);
+    upstream().call(Channel::kRanges, client::ReadLeases{query}, while_open(on_answer), options_);
   }
 
   // ---- Sending ----
@@ -228,7 +252,7 @@ class SnapshotStream final : public ServerStream {
       call().send(reply);
     }
     if (is_digest) {
-      ++slot_.sent;
+      if (!may_be_old()) ++slot_.sent;
       return end({});
     }
     waits_for_room_ = true;
@@ -238,6 +262,7 @@ class SnapshotStream final : public ServerStream {
   SnapshotSlot& slot_;
   std::shared_ptr<snapshot::Writer> writer_;  // null unless it has the slot
   int spool_ = -1;                            // the writer owns it
+  client::CallOptions options_{.wants_leases = true};
   client::RangeQuery query_;
   Position revision_ = 0;
   std::string last_key_;
