@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "kv/lease.h"
 
@@ -44,18 +45,26 @@ void read_time_to_live(const UnaryCallPointer& call, const Principal& principal,
   call->ask(Channel::kCalls, client::ReadLeases{query}, std::move(on_answer));
 }
 
-void read_leases_above(const UnaryCallPointer& call, client::LeaseId id,
-                       pb::LeaseLeasesResponse reply) {
-  auto on_answer = [call, reply = std::move(reply)](const client::LeasesOutcome& read) mutable {
+using LeaseEnds = std::vector<std::pair<TimePoint, client::LeaseId>>;
+
+// As in etcd, the lease that ends first comes first.
+void answer_leases(const UnaryCallPointer& call, LeaseEnds ends, Position revision) {
+  std::ranges::sort(ends);
+  pb::LeaseLeasesResponse reply;
+  for (const auto& [end, id] : ends) reply.add_leases()->set_id(static_cast<std::int64_t>(id));
+  call->answer(reply, revision);
+}
+
+void read_leases_above(const UnaryCallPointer& call, client::LeaseId id, LeaseEnds ends) {
+  auto on_answer = [call, ends = std::move(ends)](const client::LeasesOutcome& read) mutable {
     if (!read.status.ok()) return call->fail(read.status);
-    for (const kv::LeaseState& each : read.page.leases) {
-      reply.add_leases()->set_id(static_cast<std::int64_t>(each.id));
-    }
-    if (!read.page.more) return call->answer(reply, read.position);
+    const TimePoint now = call->upstream.timers().now();
+    for (const kv::LeaseState& each : read.page.leases) ends.emplace_back(now + each.left, each.id);
+    if (!read.page.more) return answer_leases(call, std::move(ends), read.position);
     if (!call->is_wanted()) return call->fail(kTooLate);
     if (const Error error = call->reserve_reply(kPageSizeMax); !error.ok())
       return call->fail(error);
-    read_leases_above(call, read.page.leases.back().id, std::move(reply));
+    read_leases_above(call, read.page.leases.back().id, std::move(ends));
   };
   call->ask(Channel::kCalls, client::ReadLeases{{id, true}}, std::move(on_answer));
 }
