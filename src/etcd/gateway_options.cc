@@ -150,7 +150,7 @@ Status read_servers(Given& given, GatewayOptions& options) {
 }
 
 Status read_addresses(Given& given, GatewayOptions& options) {
-  const std::string& listen = given["listen"];
+  const std::string& listen = options.listen_text = given["listen"];
   for (const std::string scheme : {"http://", "https://"}) {
     if (listen.starts_with(scheme)) return wrong_option("listen", "leave out " + scheme);
   }
@@ -178,8 +178,9 @@ Status read_addresses(Given& given, GatewayOptions& options) {
 }
 
 Status read_http(Given& given, GatewayOptions& options) {
-  if (given["http"].empty()) return {};
-  auto addresses = http::addresses_of_http_option(given["http"]);
+  options.http_text = given["http"];
+  if (options.http_text.empty()) return {};
+  auto addresses = http::addresses_of_http_option(options.http_text);
   if (addresses.ok()) options.http = addresses.value();
   return addresses.status();
 }

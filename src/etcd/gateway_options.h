@@ -23,6 +23,8 @@ struct GatewayOptions {
   bool checks = false;  // --check
   std::vector<client::Server> servers;
   std::vector<net::ListenAddress> listen;
+  std::string listen_text;  // --listen and --http as they were given
+  std::string http_text;
   Advertised advertised;
   ApiOptions api;
   Server::Limits limits;

@@ -117,6 +117,8 @@ class Program final : public net::EventLoop::Handler {
                                options_.listen.front().address.to_string() +
                                (options_.client_tls.context() == nullptr ? "" : " with TLS");
       logger_->info("{}", line);
+      net::log_single_family(*logger_, "--listen", options_.listen_text);
+      net::log_single_family(*logger_, "--http", options_.http_text);
       posix::log_memory(*logger_, options_.memory_bytes, 2);
       const Heartbeat heartbeat(loop_, gateway_, target_of(options_),
                                 options_.listen.front().address);

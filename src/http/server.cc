@@ -19,7 +19,7 @@ constexpr int kMethodNotAllowed = 405;
 
 // A page may use its own script and styles, and ask this server. It may do nothing else.
 constexpr std::string_view kCommonHeaders =
-    "Allow: GET, HEAD\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n"
+    "Allow: GET, HEAD, OPTIONS\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n"
     "Content-Security-Policy: default-src 'none'; script-src 'unsafe-inline'; "
     "style-src 'unsafe-inline'; connect-src 'self'; img-src data:\r\n";
 
@@ -99,7 +99,8 @@ class Server::Connection final : public net::EventLoop::Handler,
     enter(State::kAnswering, server_.limits_.write_timeout);
     keeps_alive_ = request.keeps_alive;
     wants_head_ = request.method == "HEAD";
-    if (request.method != "GET" && !wants_head_) {
+    // The checks of haproxy send OPTIONS.
+    if (request.method != "GET" && request.method != "OPTIONS" && !wants_head_) {
       return respond(refusal_with(kMethodNotAllowed, "this port is for reading only"));
     }
     const auto found = server_.handlers_.find(request.path);

@@ -51,6 +51,15 @@ Result<HostPort> split_listen_option(const std::string& option, std::uint16_t po
   return split.ok() && split.value().host == kEveryHost ? split : parse_host_port(option, port);
 }
 
+void log_single_family(Logger& logger, const char* name, const std::string& option) {
+  const Result<HostPort> given = split_listen_option(option, 1);
+  const Result<Address> address = Address::parse(given.ok() ? given.value().host : "", 1);
+  if (!address.ok() || (address.value().host() != "0.0.0.0" && address.value().host() != "::"))
+    return;
+  logger.info("{} {} is {} only; the host * takes both families", name, option,
+              is_v6(address.value()) ? "IPv6" : "IPv4");
+}
+
 Result<std::vector<ListenAddress>> listen_addresses(const std::string& option,
                                                     const std::string& host, std::uint16_t port) {
   if (!option.empty()) return addresses_of_option(option, port);

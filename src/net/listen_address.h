@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/log.h"
 #include "base/status.h"
 #include "net/address.h"
 
@@ -21,6 +22,10 @@ constexpr const char* kEveryHost = "*";
 
 // Splits HOST:PORT, HOST or PORT; PORT alone is for kEveryHost.
 Result<HostPort> split_listen_option(const std::string& option, std::uint16_t port);
+
+// Logs a line if `option`, whose name is `name`, has the host 0.0.0.0 or [::]. Each stands for one
+// family here, but for both in programs of Go.
+void log_single_family(Logger& logger, const char* name, const std::string& option);
 
 // The addresses to listen at. If `option` (HOST:PORT) is not empty, it decides: PORT or *:PORT
 // means all addresses of this machine, and if a name has addresses of both families, IPv6 is

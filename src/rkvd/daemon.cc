@@ -192,6 +192,9 @@ Status Daemon::register_with_rpcbind() {
 void Daemon::announce() {
   const ReplicaAddress* const own = cluster_.find(cluster_.self);
   if (own != nullptr && node_->has_peers()) security_->check_own_host(own->host);
+  net::log_single_family(logger_, "--listen", options_.listen);
+  net::log_single_family(logger_, "--peer-listen", options_.peer_listen);
+  net::log_single_family(logger_, "--http", options_.http);
   posix::log_memory(logger_, options_.memory_bytes, 1);
   check_certificates();
   limit_watch_.emplace(metrics_, loop_, logger_);

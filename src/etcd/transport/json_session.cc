@@ -34,6 +34,16 @@ std::string json_of(const Message& message, const ReplyParts& parts) {
   return json;
 }
 
+// The checks of haproxy send OPTIONS, by default for the path /. Others send HEAD.
+const Method* method_of(const http::Request& request) {
+  const Method* const method = find_http_method(request.path);
+  const bool is_page = method != nullptr && method->grpc_name.empty();
+  if (request.method == "OPTIONS") return is_page ? method : find_http_method("/livez");
+  const bool fits =
+      is_page ? request.method == "GET" || request.method == "HEAD" : request.method == "POST";
+  return fits ? method : nullptr;
+}
+
 // The exchange of one request and its response.
 class JsonCall final : public Call {
  public:
@@ -89,6 +99,7 @@ class JsonCall final : public Call {
 
   bool has_many_replies = false;
   bool is_health = false;
+  bool wants_body = true;
   std::shared_ptr<Stream> stream;
   std::string output;
 
@@ -96,7 +107,7 @@ class JsonCall final : public Call {
   void respond(Code code, std::string_view body, std::string_view type = kJsonType) {
     has_responded_ = true;
     output += http::response_head(http_status_of(code), type, body.size(), keeps_alive_);
-    output += body;
+    if (wants_body) output += body;
     environment_->wake();
   }
   void add_chunk(std::string_view bytes) {
@@ -179,9 +190,11 @@ class JsonSession final : public Session {
   void begin(const http::Request& request) {
     call_ =
         std::make_shared<JsonCall>(environment_, request.keeps_alive && request.method != "HEAD");
-    const Method* const method = find_http_method(request.path);
-    if (method == nullptr || request.method != (method->grpc_name.empty() ? "GET" : "POST")) {
-      const LeftOut& left_out = left_out_at(method == nullptr ? request.path : "");
+    call_->wants_body = request.method != "HEAD";
+    const Method* const method = method_of(request);
+    if (method == nullptr) {
+      const LeftOut& left_out =
+          left_out_at(find_http_method(request.path) == nullptr ? request.path : "");
       environment_.service.note_left_out(left_out);
       return call_->end(left_out.error);
     }
