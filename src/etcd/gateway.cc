@@ -12,6 +12,7 @@
 #include "etcd/services/move_leader.h"
 #include "etcd/services/range_stream.h"
 #include "etcd/transport/request_parser.h"
+#include "etcd/watch/refused_watch.h"
 #include "etcd/watch/watch_stream.h"
 #include "http/prometheus_text.h"
 
@@ -176,6 +177,7 @@ std::shared_ptr<Stream> Gateway::open(const Method& method, Call& call) {
   // After "no leader", Go's client would close all watches of the stream for good.
   if (error == kNoLeader && !call.needs_leader && method.id == kWatch) error = kNotReady;
   if (error.ok()) error = parts.principal.check({method.name(), method.standing});
+  if (error == kBadToken && method.id == kWatch) return open_refused_watch(std::move(parts));
   if (!error.ok()) {
     call.end(error);
     return nullptr;

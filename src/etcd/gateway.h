@@ -52,7 +52,7 @@ class Gateway final : public Service {
   Upstream& upstream() { return upstream_; }
   const CallCounts& counts() const { return counts_; }
   std::uint64_t snapshots_sent() const { return snapshots_.sent; }
-  std::uint64_t denials() const { return denials_.count(); }
+  const DenialLog& denials() const { return denials_; }
 
   void run(const Method& method, Message& request, CallPointer transport) override;
   std::shared_ptr<Stream> open(const Method& method, Call& call) override;

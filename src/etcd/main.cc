@@ -177,7 +177,9 @@ class Program final : public net::EventLoop::Handler {
     if (options_.auth.rules() != nullptr) {
       metrics_.add_counter("denied",
                            "calls and logins that the gateway has refused for their rights",
-                           [this] { return gateway_.denials(); });
+                           [this] { return gateway_.denials().count(); });
+      metrics_.add_counter("tokens_refused", "calls whose token fits no line of --users",
+                           [this] { return gateway_.denials().tokens(); });
     } else if (!has_tls) {
       return;
     }

@@ -34,7 +34,10 @@ Error Principal::check(const RequiredRights& rights) const {
   using enum access::Needs::Standing;
   if (checks_nothing() || rights.standing == kNone) return {};
   const access::Caller client = caller();
-  if (!token_.empty() && client.user.empty()) return kBadToken;
+  if (!token_.empty() && client.user.empty()) {
+    denials_->add_token(origin_->address.host(), auth_->users().named_by(token_));
+    return kBadToken;
+  }
   const Status status = auth_->rules()->check(client, rights.needs());
   if (status.ok()) return {};
   const bool should_log_in = token_.empty() && !auth_->users().empty() &&

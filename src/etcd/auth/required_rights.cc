@@ -29,9 +29,7 @@ void add_lock_keys(RequiredRights& rights, Right right, const std::string& name)
 
 void add_put(RequiredRights& rights, const pb::PutRequest& put) {
   add_keys(rights, Right::kWrite, put.key());
-  if (put.prev_kv() || put.ignore_value() || put.ignore_lease()) {
-    add_keys(rights, Right::kRead, put.key());
-  }
+  if (put.prev_kv()) add_keys(rights, Right::kRead, put.key());
   add_lease(rights, put.lease());
 }
 

@@ -72,8 +72,12 @@ const User* Users::named(std::string_view name) const {
   return found == by_name_.end() ? nullptr : &found->second;
 }
 
+const User* Users::named_by(std::string_view token) const {
+  return named(from_hex(token.substr(0, token.find('.'))).value_or(""));
+}
+
 const User* Users::with_token(std::string_view token) const {
-  const User* const user = named(from_hex(token.substr(0, token.find('.'))).value_or(""));
+  const User* const user = named_by(token);
   return user != nullptr && is_same_secret(user->token, token) ? user : nullptr;
 }
 

@@ -28,6 +28,7 @@ class Users {
   bool empty() const { return by_name_.empty(); }
   // Null if there is none.
   const User* named(std::string_view name) const;
+  const User* named_by(std::string_view token) const;  // which need not be valid
   const User* with_token(std::string_view token) const;
   // The file must not be empty.
   const User& first() const { return by_name_.begin()->second; }

@@ -58,6 +58,10 @@ class Call {
     end(kNoSuchMethod);
   }
 
+  // Takes an item of gRPC's metadata, whose name is in lower case. It sets `needs_leader` or
+  // `token`.
+  void take_metadata(std::string_view name, std::string_view value);
+
   TimePoint deadline = kNever;  // of the client
   bool needs_leader = false;    // it is to fail while the cluster has no leader
   bool is_json = false;

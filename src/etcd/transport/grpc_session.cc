@@ -108,10 +108,9 @@ class GrpcCall final : public Call, public std::enable_shared_from_this<GrpcCall
   void take_header(std::string_view name, std::string_view value, TimePoint now) {
     if (name == ":path") method_ = find_grpc_method(value);
     if (name == ":path" && method_ == nullptr) left_out_ = &left_out_at(value);
-    if (name == "token" || name == "authorization") token = value.substr(0, kLoginTokenSizeMax);
     if (name == ":method") is_post_ = value == "POST";
     if (name == "content-type") has_grpc_type_ = is_grpc_type(value);
-    if (name == "hasleader") needs_leader = value == "true";
+    take_metadata(name, value);
     if (name != "grpc-timeout") return;
     if (const std::optional<Duration> timeout = parse_grpc_timeout(value))
       deadline = now + *timeout;

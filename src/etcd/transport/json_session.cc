@@ -17,7 +17,8 @@ namespace rkv::etcd {
 namespace {
 
 constexpr std::string_view kJsonType = "application/json";
-constexpr std::size_t kBodySizeMax = 2 * kMessageSizeMax;  // bytes are in base64
+constexpr std::string_view kMetadataPrefix = "grpc-metadata-";  // of a header
+constexpr std::size_t kBodySizeMax = 2 * kMessageSizeMax;       // bytes are in base64
 
 std::string json_of(const Message& message, const ReplyParts& parts) {
   if (!parts.empty()) {
@@ -199,8 +200,9 @@ class JsonSession final : public Session {
       return call_->end(left_out.error);
     }
     for (const auto& [name, value] : request.headers) {
-      call_->needs_leader |= name == "grpc-metadata-hasleader" && value == "true";
-      if (name == "authorization") call_->token = value.substr(0, kLoginTokenSizeMax);
+      if (name == "authorization") call_->take_metadata(name, value);
+      if (name.starts_with(kMetadataPrefix))
+        call_->take_metadata(name.substr(kMetadataPrefix.size()), value);
     }
     call_->is_serializable =
         ('&' + request.query + '&').find("&serializable=true&") != std::string::npos;
