@@ -169,6 +169,23 @@ Result<AccessLine> access_line_of(const std::vector<std::string>& words) {
   return line;
 }
 
+// Empty if there is none. `text` is the whole line.
+std::string doubt_about(const AccessLine& line, std::string_view text, const Doubts& doubts) {
+  const std::string prefix = in_lower_case(line.prefix);
+  if ((prefix == "read" || prefix == "write" || prefix == "admin") &&
+      text.find('"' + line.prefix + '"') == std::string_view::npos) {
+    return fmt::format(
+        "{} is taken as the prefix, and not as a right. Write read,write PREFIX, or put this "
+        "prefix in double quotes",
+        line.prefix);
+  }
+  if (line.kind != AccessLine::Kind::kUser || !doubts.is_user || doubts.is_user(line.name))
+    return {};
+  return fmt::format(
+      "this rule matches nobody: --users has no user {}{}", printable(line.name),
+      line.name.find(',') == std::string::npos ? "" : ". Write a line for each user");
+}
+
 }  // namespace
 
 Network Network::of(const net::Address& address, unsigned bits) {
@@ -187,7 +204,8 @@ Network Network::of(const net::Address& address, unsigned bits) {
   return network;
 }
 
-Result<std::vector<AccessLine>> parse_access_file(std::string bytes, const std::string& file_name) {
+Result<std::vector<AccessLine>> parse_access_file(std::string bytes, const std::string& file_name,
+                                                  Doubts* doubts) {
   const Result<std::string> text = to_plain_text(std::move(bytes));
   if (!text.ok()) return Status::invalid(file_name + ": " + text.status().reason());
   std::vector<AccessLine> lines;
@@ -200,6 +218,11 @@ Result<std::vector<AccessLine>> parse_access_file(std::string bytes, const std::
     Result<AccessLine> line = words.ok() ? access_line_of(words.value()) : words.status();
     if (!line.ok()) {
       return Status::invalid(fmt::format("{}:{}: {}", file_name, number, line.status().reason()));
+    }
+    if (doubts != nullptr && doubts->warnings.size() < Doubts::kLinesMax) {
+      const std::string doubt = doubt_about(line.value(), one, *doubts);
+      if (!doubt.empty())
+        doubts->warnings.push_back(fmt::format("{}:{}: {}", file_name, number, doubt));
     }
     lines.push_back(std::move(line).value());
   }

@@ -70,10 +70,11 @@ AccessRules::AccessRules(std::vector<AccessLine> lines) : lines_(std::move(lines
   }
 }
 
-Result<AccessRules> AccessRules::read(const std::string& path) {
+Result<AccessRules> AccessRules::read(const std::string& path, Doubts& doubts) {
   Result<std::string> bytes = net::read_file(path, kAccessFileSizeMax);
   if (!bytes.ok()) return Status::invalid("--access " + bytes.status().reason());
-  Result<std::vector<AccessLine>> lines = parse_access_file(std::move(bytes).value(), path);
+  Result<std::vector<AccessLine>> lines =
+      parse_access_file(std::move(bytes).value(), path, &doubts);
   if (!lines.ok()) return lines.status();
   return AccessRules(std::move(lines).value());
 }

@@ -57,7 +57,7 @@ class AccessRules {
  public:
   explicit AccessRules(std::vector<AccessLine> lines);
   // Reads the file of --access, and so blocks. kInvalid, with a reason that names the file.
-  static Result<AccessRules> read(const std::string& path);
+  static Result<AccessRules> read(const std::string& path, Doubts& doubts);
 
   // kDenied, with a reason that names the missing right and the caller.
   Status check(const Caller& caller, const Needs& needs) const;

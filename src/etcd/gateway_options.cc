@@ -324,6 +324,7 @@ Result<GatewayOptions> read_gateway_options(int argument_count, const char* cons
 }
 
 Result<std::string> check_gateway_setup(const GatewayOptions& options) {
+  if (const Status users = options.auth.check_users(); !users.ok()) return users;
   std::string fine = "ok: options";
   if (const auto own = options.client_tls.context()) {
     const auto is_named = [&own](const std::string& url) {

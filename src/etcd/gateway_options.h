@@ -43,8 +43,8 @@ struct GatewayOptions {
 Result<GatewayOptions> read_gateway_options(int argument_count, const char* const* arguments,
                                             const char* const* environment);
 
-// The rest of --check: fails unless --tls-cert names a host of --listen or --advertise. Returns a
-// line that says what is fine.
+// The rest of --check: fails unless --tls-cert names a host of --listen or --advertise, and each
+// user can log in. Returns a line that says what is fine.
 Result<std::string> check_gateway_setup(const GatewayOptions& options);
 
 // Lowers the limits of both ports until they leave a reserve of the process's `descriptors`.

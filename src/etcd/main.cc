@@ -75,6 +75,7 @@ int run_check(const GatewayOptions& options) {
   if (!fine.ok()) return refuse(fine.status(), kExitUsage);
   const std::unique_ptr<Logger> logger = posix::make_stderr_logger(options.log_level);
   warn_of_open_port(options, *logger);
+  options.auth.log_doubts(*logger);
   warn_of_expiry(options.client_tls, *logger);
   warn_of_expiry(options.rkvd_tls, *logger);
   return std::puts(fine.value().c_str()) < 0 ? kExitFailure : 0;
@@ -97,6 +98,7 @@ class Program final : public net::EventLoop::Handler {
     loop_.watch(signals_, EPOLLIN, this);
     add_metrics();
     warn_of_open_port(options_, *logger_);
+    options_.auth.log_doubts(*logger_);
     check_certificates();
   }
   ~Program() override {

@@ -29,13 +29,21 @@ std::uint64_t tls_option_bits(const SecurityOptions& options) {
          (options.peer_crl.path.empty() ? 0 : kWithPeerCrl);
 }
 
+Result<access::AccessRules> read_rules(const std::string& path, Logger& logger) {
+  access::Doubts doubts;
+  Result<access::AccessRules> rules = access::AccessRules::read(path, doubts);
+  if (!rules.ok()) return rules;
+  for (const std::string& each : doubts.warnings) logger.warning("{}", each);
+  return rules;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Security>> Security::load(const SecurityOptions& options, Logger& logger) {
   std::unique_ptr<Security> security(new Security(options, logger));
   if (const Status status = security->read_certificates(); !status.ok()) return status;
   if (options.access_file.empty()) return security;
-  Result<access::AccessRules> rules = access::AccessRules::read(options.access_file);
+  Result<access::AccessRules> rules = read_rules(options.access_file, logger);
   if (!rules.ok()) return rules.status();
   const bool takes_names = options.tls != net::TlsMode::kOff && !options.files.ca.path.empty();
   if (rules.value().has_names() && !takes_names) {
@@ -81,7 +89,7 @@ bool Security::reload() {
   }
   if (certificates_.reload(logger_)) check_expiry();
   if (!access_) return false;
-  Result<access::AccessRules> rules = access::AccessRules::read(options_.access_file);
+  Result<access::AccessRules> rules = read_rules(options_.access_file, logger_);
   has_rules_reload_failed_ = !rules.ok();
   if (!rules.ok()) {
     logger_.note(Logger::Tone::kTrouble, "a reload of the access rules has failed");

@@ -28,25 +28,38 @@ Result<AuthConfig> AuthConfig::load(const std::string& access_file, const std::s
     if (users_file.empty()) return AuthConfig();
     return Status::invalid("--users needs --access, with a line 'user NAME ...' for each user");
   }
-  Result<access::AccessRules> rules = access::AccessRules::read(access_file);
-  if (!rules.ok()) return rules.status();
   Result<Users> users = users_file.empty() ? Users() : read_users(users_file);
   if (!users.ok()) return users.status();
+  access::Doubts doubts{[&](const std::string& it) { return users.value().named(it) != nullptr; }};
+  Result<access::AccessRules> rules = access::AccessRules::read(access_file, doubts);
+  if (!rules.ok()) return rules.status();
   AuthConfig auth(std::move(rules).value(), std::move(users).value());
   auth.access_file_ = access_file;
   auth.users_file_ = users_file;
+  auth.doubtful_rules_ = std::move(doubts.warnings);
   return auth;
+}
+
+Status AuthConfig::check_users() const {
+  return users_.dead_lines().empty() ? Status() : Status::invalid(users_.dead_lines().front());
+}
+
+void AuthConfig::log_doubts(Logger& logger) const {
+  for (const std::string& each : users_.dead_lines()) logger.warning("{}", each);
+  for (const std::string& each : doubtful_rules_) logger.warning("{}", each);
 }
 
 void AuthConfig::reload(Logger& logger) {
   if (!rules_) return;
   Result<AuthConfig> next = load(access_file_, users_file_);
-  has_reload_failed_ = !next.ok();
-  if (!next.ok()) {
+  const Status status = next.ok() ? next.value().check_users() : next.status();
+  has_reload_failed_ = !status.ok();
+  if (!status.ok()) {
     return logger.error("reload failed: {}; the old rules and users stay in force",
-                        next.status().reason());
+                        status.reason());
   }
   *this = std::move(next).value();
+  log_doubts(logger);
   logger.info("reloaded the access rules{}", users_.empty() ? "" : " and the users");
 }
 

@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "access/access_rules.h"
 #include "base/log.h"
@@ -22,6 +23,11 @@ class AuthConfig {
   static Result<AuthConfig> load(const std::string& access_file, const std::string& users_file);
   // Reads both files again, and logs the outcome. After a failure both stay as they were.
   void reload(Logger& logger);
+  // kInvalid if a line of the users can never match. A reload refuses such a file. A start takes
+  // it, as earlier releases did.
+  Status check_users() const;
+  // Logs a warning for such lines, and for doubtful rules.
+  void log_doubts(Logger& logger) const;
 
   // Null without --access.
   const access::AccessRules* rules() const { return rules_ ? &*rules_ : nullptr; }
@@ -33,6 +39,7 @@ class AuthConfig {
   std::string users_file_;
   std::optional<access::AccessRules> rules_;
   Users users_;
+  std::vector<std::string> doubtful_rules_;
   bool has_reload_failed_ = false;
 };
 

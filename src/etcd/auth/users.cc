@@ -6,12 +6,14 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <optional>
 #include <sstream>
 #include <utility>
 
 #include "access/access_file.h"
 #include "base/bytes.h"
+#include "base/parse_number.h"
 #include "base/plain_text.h"
 
 namespace rkv::etcd {
@@ -24,6 +26,37 @@ constexpr std::array<std::pair<std::string_view, std::size_t>, 6> kHashKinds = {
 std::string_view without_blanks(std::string_view text) {
   text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
   return text.substr(0, text.find_last_not_of(" \t\r") + 1);
+}
+
+bool is_crypt_base64(std::string_view text) {
+  return std::ranges::all_of(
+      text, [](unsigned char c) { return std::isalnum(c) != 0 || c == '.' || c == '/'; });
+}
+
+// Whether crypt(3) can give this hash, which is of a known kind. crypt(5) has the formats.
+bool can_match(std::string_view hash) {
+  constexpr std::string_view kRounds = "rounds=";
+  constexpr std::size_t kShaSaltSizeMax = 16;
+  std::vector<std::string> parts;
+  std::istringstream text(std::string(hash.substr(1)));
+  for (std::string part; std::getline(text, part, '$');) parts.push_back(part);
+  if (parts.size() < 3 || parts.size() > 4 || !is_crypt_base64(parts.back())) return false;
+  const bool has_options = parts.size() == 4;
+  const std::string& first = parts[1];
+  const std::string& salt = parts[parts.size() - 2];
+  if (parts[0].starts_with('2'))
+    return !has_options && first.size() == 2 && parse_number(first, 4, 31);
+  if (parts[0] == "y") return has_options && !first.empty() && is_crypt_base64(first + salt);
+  if (has_options != first.starts_with(kRounds)) return false;
+  if (has_options && !parse_number(first.substr(kRounds.size()), 1000, 999'999'999)) return false;
+  return salt.size() <= kShaSaltSizeMax && salt.find_first_of(" \t!*:;\\") == std::string::npos;
+}
+
+std::string why_dead(const User& user) {
+  return fmt::format("the user {} can never log in: {}", printable(user.name),
+                     user.hash.find(':') != std::string::npos
+                         ? "the line has a second colon. Give each user a line of its own"
+                         : "no password has this hash. Make it with 'htpasswd -B -C 10'");
 }
 
 Result<User> user_of_line(std::string_view line) {
@@ -57,6 +90,11 @@ Result<Users> Users::parse(std::string bytes, const std::string& file_name) {
     const std::string_view line = without_blanks(whole);
     if (line.empty() || line.starts_with('#')) continue;
     const Result<User> user = user_of_line(line);
+    if (user.ok() && !can_match(user.value().hash) &&
+        users.dead_lines_.size() < access::Doubts::kLinesMax) {
+      users.dead_lines_.push_back(
+          fmt::format("{}:{}: {}", file_name, number, why_dead(user.value())));
+    }
     if (user.ok() && users.by_name_.emplace(user.value().name, user.value()).second) continue;
     return Status::invalid(
         fmt::format("{}:{}: {}", file_name, number,

@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/status.h"
 
@@ -26,6 +27,8 @@ class Users {
   static Result<Users> parse(std::string bytes, const std::string& file_name);
 
   bool empty() const { return by_name_.empty(); }
+  // A reason for each of the first lines that look like a hash, but fit no password.
+  const std::vector<std::string>& dead_lines() const { return dead_lines_; }
   // Null if there is none.
   const User* named(std::string_view name) const;
   const User* named_by(std::string_view token) const;  // which need not be valid
@@ -35,6 +38,7 @@ class Users {
 
  private:
   std::map<std::string, User, std::less<>> by_name_;
+  std::vector<std::string> dead_lines_;
 };
 
 // HMAC with SHA-256.
