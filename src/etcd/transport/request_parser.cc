@@ -159,6 +159,11 @@ bool set_scalar(Message& message, const FieldDescriptor& field, const std::strin
     if (value) access.SetInt64(&message, &field, *value);
     return value.has_value();
   }
+  if (field.type() == FieldDescriptor::TYPE_UINT64) {
+    const std::optional<std::uint64_t> value = parse_number<std::uint64_t>(text);
+    if (value) access.SetUInt64(&message, &field, *value);
+    return value.has_value();
+  }
   if (field.type() == FieldDescriptor::TYPE_BOOL) {
     const std::optional<bool> value = truth_of(text);
     if (value) access.SetBool(&message, &field, *value);
@@ -189,6 +194,7 @@ std::string form_of(const FieldDescriptor& field) {
   if (field.type() == FieldDescriptor::TYPE_STRING) return "must be a string of text";
   if (field.type() == FieldDescriptor::TYPE_BOOL) return "must be true or false";
   if (field.type() == FieldDescriptor::TYPE_INT64) return "must be an integer of 64 bits";
+  if (field.type() == FieldDescriptor::TYPE_UINT64) return "must be an unsigned integer";
   if (field.enum_type() == nullptr) return "must be an object";
   std::string demand = "must be one of";
   for (int i = 0; i < field.enum_type()->value_count(); ++i) {
