@@ -17,10 +17,10 @@ std::string_view without_plus(std::string_view given) {
 
 // `value` and `unit` are both in bytes, or both in nanoseconds.
 void check_bounds(std::uint64_t value, std::uint64_t unit, const Bounds& bounds) {
-  const bool is_whole_unit = value >= unit || value == 0;
-  if (is_whole_unit && value / unit >= bounds.min && (value + unit - 1) / unit <= bounds.max)
-    return;
-  if (bounds.max != UINT64_MAX) {
+  const bool is_low = value / unit < bounds.min || (value != 0 && value < unit);
+  const bool is_high = (value + unit - 1) / unit > bounds.max;
+  if (!is_low && !is_high) return;
+  if (is_high || bounds.max < UINT32_MAX) {
     throw po::error(fmt::format("must be from {} to {}", bounds.min, bounds.max));
   }
   throw po::error(bounds.min == 0 ? "must be 0, or at least 1"

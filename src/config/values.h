@@ -56,7 +56,7 @@ inline po::typed_value<std::uint32_t>* optional_number(std::optional<std::uint32
 struct Bounds {
   std::uint64_t usual;  // the default
   std::uint64_t min = 0;
-  std::uint64_t max = UINT64_MAX;
+  std::uint64_t max = UINT32_MAX;
 };
 
 // A size, such as 512Mi or 2G, and a time, such as 1h30m. A plain number counts in `unit`. A value

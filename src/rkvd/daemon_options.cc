@@ -134,7 +134,8 @@ po::options_description limit_options(Options& options) {
       "the same from one address");
   add("calls-max", config::number(&limits.calls_max),
       "calls that wait for their answer; further ones are answered BUSY");
-  add("call-bytes-max", config::size(&limits.call_bytes_max, 1, {limits.call_bytes_max}),
+  add("call-bytes-max",
+      config::size(&limits.call_bytes_max, 1, {limits.call_bytes_max, 0, UINT64_MAX}),
       "bytes of those calls; further calls are answered BUSY");
   add("calls-per-connection-max", config::number(&limits.calls_per_connection_max),
       "the same for one connection; further ones are read later");

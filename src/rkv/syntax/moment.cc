@@ -86,6 +86,8 @@ Result<Moment> parse_moment(std::string_view text, std::time_t now) {
   if (const auto revision = parse_number<std::uint64_t>(text, 1))
     return Moment{kRevision, *revision};
   if (const auto age = parse_duration(text, Duration())) {
+    // The history has its times in seconds.
+    if (*age > Duration() && *age < seconds(1)) return no_moment();
     return Moment{kAge, static_cast<std::uint64_t>(age->ms() / 1000)};
   }
   if (text.starts_with('@')) {
