@@ -20,8 +20,13 @@ class BackupClient final : public EtcdClient {
 
   ExchangePointer save(const Manner& manner) {
     const auto file = std::make_shared<std::string>();
-    const auto on_closed = [this, file, begun = clusters_.now()](const Error& error) {
-      if (error.ok()) return check(*file, begun);
+    const auto on_closed = [this, file, begun = clusters_.now(),
+                            begun_at = world_.now()](const Error& error) {
+      // A linearizable read takes this long to fail. Then the snapshot may be old.
+      const bool may_be_old = world_.now() - begun_at >= seconds(3);
+      if (error.ok() && may_be_old && !clusters_.present().has_majority())
+        world_.count("snapshots without a majority");
+      if (error.ok()) return check(*file, {begun.cluster, may_be_old ? 0 : begun.revision});
       world_.expect(is_outage(error) || error == etcd::kSnapshotUnderWay,
                     "a snapshot outlasts a compaction", "{}", error.text);
     };

@@ -9,7 +9,10 @@ namespace rkv::sim::gateways {
 
 // All clients have one address, as behind a proxy.
 Exchange::Exchange(World& world, GatewayProcess& to, const std::string& path)
-    : process(to), world_(world), method_(*etcd::find_http_method("/v3/" + path)) {
+    : process(to),
+      world_(world),
+      method_(path.starts_with('/') ? *etcd::find_grpc_method(path)
+                                    : *etcd::find_http_method("/v3/" + path)) {
   static const auto kOrigin =
       std::make_shared<etcd::Origin>(etcd::Origin{net::Address::parse("192.0.2.1", 1).value(), {}});
   origin = kOrigin;
@@ -106,7 +109,7 @@ void Exchange::read() {
 
 void Exchange::trace(std::string_view what, const etcd::Message* message) const {
   if (!world_.scheduler.has_transcript()) return;
-  world_.scheduler.trace("call {} of {} at gateway {}: {} {}", number_, method_.http_name,
+  world_.scheduler.trace("call {} of {} at gateway {}: {} {}", number_, method_.name(),
                          process.number, what,
                          message == nullptr ? "" : message->ShortDebugString());
 }

@@ -19,7 +19,7 @@ constexpr Error kGivenUp{etcd::Code::kDeadlineExceeded, "the client has given up
 // One call between a client and a gateway. It stands in for a stream of HTTP/2.
 class Exchange final : public etcd::Call, public std::enable_shared_from_this<Exchange> {
  public:
-  // `path` is that of the method in JSON, such as "kv/range".
+  // `path` is that of the method in JSON, such as "kv/range", or its whole path in gRPC.
   Exchange(World& world, GatewayProcess& to, const std::string& path);
 
   // ---- For the client ----

@@ -49,8 +49,8 @@ void GatewayProcess::stop() {
 void GatewayProcess::restart() {
   stop();
   ++starts;
-  gateway_ = std::make_unique<etcd::Gateway>(
-      etcd::Gateway::Parts{*this, memory, auth_, metrics_, {}, {}, [](const Status&) {}});
+  gateway_ = std::make_unique<etcd::Gateway>(etcd::Gateway::Parts{
+      *this, memory, auth_, metrics_, {}, {}, [](const Status&) {}, world_.api});
   tick();
 }
 

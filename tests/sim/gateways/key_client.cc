@@ -29,6 +29,7 @@ class KeyClient final : public EtcdClient {
   struct KeyCall {
     pb::TxnRequest txn;
     bool is_range = false;
+    bool has_got_keys = false;  // of a stream
     Clusters::Moment begun;
     TimePoint begun_at;
     std::int64_t compacted = 0;             // when it began
@@ -145,6 +146,7 @@ class KeyClient final : public EtcdClient {
         txn.compare().empty() && txn.failure().empty() && txn.success_size() == 1;
     const pb::RequestOp& op = is_single ? txn.success(0) : pb::RequestOp::default_instance();
     call->is_range = op.has_request_range();
+    if (call->is_range && world_.chance(stream_share_)) return send_streamed(call, manner);
     if (call->is_range) {
       return send_alone(call, "kv/range", op.request_range(), manner,
                         &pb::ResponseOp::mutable_response_range);
@@ -174,7 +176,41 @@ class KeyClient final : public EtcdClient {
     call->exchange = ask<Response>(path, request, manner, done);
   }
 
+  // The messages together must be the answer of Range.
+  void send_streamed(const KeyCallPointer& call, const Manner& manner) {
+    pb::RangeRequest& range = *call->txn.mutable_success(0)->mutable_request_range();
+    range.clear_sort_order();
+    range.clear_sort_target();
+    range.clear_min_mod_revision();
+    const auto whole = std::make_shared<pb::TxnResponse>();
+    whole->set_succeeded(true);
+    whole->add_responses();
+    const auto on_message = [this, call, whole](const pb::RangeStreamResponse& message) {
+      const pb::RangeResponse& part = message.range_response();
+      const bool is_good = part.has_header()
+                               ? !part.more() || !part.kvs().empty()
+                               : !part.more() && part.count() == 0 && !part.kvs().empty();
+      world_.expect(is_good && !whole->has_header(), "Kubernetes takes each message of a list",
+                    "{}", part.ShortDebugString());
+      if (std::exchange(call->has_got_keys, true)) world_.count("streamed pages");
+      if (part.has_header()) *whole->mutable_header() = part.header();
+      whole->mutable_responses(0)->mutable_response_range()->MergeFrom(part);
+    };
+    const ExchangePointer stream = open<pb::RangeStreamResponse>(
+        "/etcdserverpb.KV/RangeStream", manner, on_message,
+        [this, call, whole](const Error& error) { on_end(call, error, *whole); });
+    call->exchange = stream;
+    stream->write(range);
+    misbehave(stream);
+  }
+
   // ---- Checks ----
+
+  static bool is_serializable(const pb::TxnRequest& txn) {
+    const auto is_one = [](const pb::RequestOp& op) { return op.request_range().serializable(); };
+    return txn.success_size() + txn.failure_size() > 0 &&
+           std::ranges::all_of(txn.success(), is_one) && std::ranges::all_of(txn.failure(), is_one);
+  }
 
   void on_end(const KeyCallPointer& call, const Error& error, const pb::TxnResponse& response) {
     const bool has_lost_pages = world_.loss_share + world_.late_share > 0 ||
@@ -193,7 +229,7 @@ class KeyClient final : public EtcdClient {
 
   // The header says where the call stands in the order of all calls.
   void check_response(const KeyCall& call, const pb::TxnResponse& response) {
-    const bool may_lag = call.is_range && call.txn.success(0).request_range().serializable();
+    const bool may_lag = is_serializable(call.txn);
     const pb::ResponseHeader& header = response.header();
     const RkvCluster* const cluster =
         clusters_.check_header(header, {call.begun.cluster, may_lag ? 0 : call.begun.revision});
@@ -224,12 +260,18 @@ class KeyClient final : public EtcdClient {
     }
     // The revision may be of a former cluster.
     if (error == etcd::kCompacted && clusters_.now().cluster > 0) return;
+    const Clusters::Moment oldest{call.begun.cluster,
+                                  is_serializable(call.txn) ? 0 : call.begun.revision};
+    if (error == etcd::kCompacted && call.has_got_keys &&
+        clusters_.present().revisions.back().compacted >= oldest.revision) {
+      return world_.count("streams compacted");
+    }
     const auto gives_it = [&](const Revisions& revisions, std::int64_t at) {
       const ModelResult model = run_model(revisions, {call.txn, at, revisions[at].compacted});
       return std::ranges::count(model.errors, error) > 0;
     };
     world_.count("errors checked");
-    if (clusters_.any_since(call.begun, gives_it)) return;
+    if (clusters_.any_since(call.is_range ? call.begun : oldest, gives_it)) return;
     world_.expect(false, kErrorFitsModel, "{} for {}", error.text, call.txn.ShortDebugString());
   }
 
@@ -293,6 +335,7 @@ class KeyClient final : public EtcdClient {
     }
   }
 
+  const double stream_share_ = world_.one_of({0.0, 0.3, 0.8});
   const bool has_long_values_ = world_.chance(0.3);
   const double compaction_share_ = world_.one_of({0.0, 0.03, 0.15, 0.5});
   std::vector<KeyCallPointer> writers_;      // that may still change keys

@@ -72,9 +72,10 @@ class WatchClient final : public EtcdClient {
 
   void open_stream() {
     stream_ = open<pb::WatchResponse>(
-        "watch", {user_}, [this](const pb::WatchResponse& it) { on_response(it); },
+        "watch", {user_}, [this](const pb::WatchResponse& it) { on_message(it); },
         [this](const Error& error) { on_closed(error); });
     unanswered_.clear();
+    fragments_.Clear();
     auth_version_ = stream_->process.auth_version;
     if (watches_.empty()) create(some_watch());
     for (auto& [id, watch] : std::exchange(watches_, {})) {
@@ -101,6 +102,7 @@ class WatchClient final : public EtcdClient {
     if (world_.chance(0.1)) request.add_filters(pb::WatchCreateRequest::NOPUT);
     if (world_.chance(0.1)) request.add_filters(pb::WatchCreateRequest::NODELETE);
     request.set_prev_kv(world_.chance(0.5));
+    request.set_fragment(world_.chance(0.5));
     request.set_progress_notify(world_.chance(0.3));
     return request;
   }
@@ -135,6 +137,24 @@ class WatchClient final : public EtcdClient {
     return events;
   }
 
+  void on_message(const pb::WatchResponse& message) {
+    constexpr std::size_t kHeadSizeMax = 64;
+    const auto watch = watches_.find(message.watch_id());
+    const bool may_split = watch != watches_.end() && watch->second.request.fragment();
+    world_.expect(!may_split || message.events_size() <= 1 ||
+                      message.ByteSizeLong() <= world_.api.fragment_bytes_max + kHeadSizeMax,
+                  "a large response is split", "{} bytes", message.ByteSizeLong());
+    if (!message.fragment() && !fragments_.fragment()) return on_response(message);
+    const bool goes_on =
+        !fragments_.fragment() || (message.watch_id() == fragments_.watch_id() &&
+                                   are_equal(message.header(), fragments_.header()));
+    world_.expect(may_split && goes_on && !message.events().empty(),
+                  "fragments come together, and only on request", "watch {}", message.watch_id());
+    world_.count("fragments");
+    fragments_.MergeFrom(message);
+    if (!message.fragment()) on_response(std::exchange(fragments_, {}));
+  }
+
   void on_response(const pb::WatchResponse& response) {
     const RkvCluster* const cluster = clusters_.check_header(response.header(), {});
     if (cluster == nullptr) return;
@@ -156,7 +176,9 @@ class WatchClient final : public EtcdClient {
     Watched watch = std::move(unanswered_.front());
     unanswered_.pop_front();
     if (response.canceled()) {
-      world_.expect(may_be_denied(), kErrorFitsModel, "{}", response.cancel_reason());
+      const bool is_void = response.cancel_reason().ends_with(etcd::kBadToken.text) &&
+                           stream_->token != stream_->process.token_of(user_);
+      world_.expect(is_void || may_be_denied(), kErrorFitsModel, "{}", response.cancel_reason());
       return;
     }
     const std::int64_t start = watch.request.start_revision();
@@ -219,7 +241,8 @@ class WatchClient final : public EtcdClient {
   const double slow_share_ = world_.one_of({0.0, 0.02, 0.2});
   const double progress_share_ = world_.one_of({0.02, 0.3, 0.9});
   ExchangePointer stream_;
-  int auth_version_ = 0;  // of its gateway, when the stream began
+  int auth_version_ = 0;         // of its gateway, when the stream began
+  pb::WatchResponse fragments_;  // of a response that is not whole yet
   std::deque<Watched> unanswered_;
   std::map<std::int64_t, Watched> watches_;
   std::int64_t wanted_progress_ = 0;

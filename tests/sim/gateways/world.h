@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "etcd/proto/api_options.h"
 #include "etcd/proto/errors.h"
 #include "sim/draw.h"
 #include "sim/scheduler.h"
@@ -75,6 +76,9 @@ class World {
   const std::size_t page_event_bytes = one_of({1, 500, 100'000});
   const bool has_users = chance(0.5);
   const bool may_list_leases = chance(0.5);  // the gateways are admins at rkv
+  const etcd::ApiOptions api = {
+      .progress_interval = milliseconds(one_of({700, 5000, 5000, 12'000})),
+      .fragment_bytes_max = one_of<std::size_t>({1, 1000, 1'000'000})};
 
  private:
   Tasks tasks_{scheduler, nullptr};
