@@ -5,6 +5,8 @@
 #     kubernetes_limits   kube-apiserver with its largest objects, and at the limit of size
 #     kubernetes_move     from etcd to rkv, through two restores, and back, with kubeadm's settings
 #     kubernetes_undo     a deleted namespace comes back, by the recipe of docs/undo.txt
+#     kubeadm      its preflight accepts rkv as the external store
+#     proxies      etcdctl through haproxy and nginx
 #     patroni      two PostgreSQL servers under Patroni, while servers are killed
 #     coredns      CoreDNS with its records in keys
 #     traefik      Traefik with its routes in keys
@@ -22,6 +24,8 @@ declare -A programs_of=(
   [kubernetes_limits]='kube-apiserver kubectl openssl'
   [kubernetes_move]='kube-apiserver kube-controller-manager kubectl kubeadm openssl etcd etcdctl'
   [kubernetes_undo]='kube-apiserver kube-controller-manager kubectl openssl'
+  [kubeadm]='kubeadm openssl'
+  [proxies]='haproxy nginx etcdctl openssl'
   [patroni]='patroni patronictl postgres psql setpriv etcdctl openssl'
   [coredns]='coredns dig etcdctl'
   [traefik]='traefik etcdctl'
@@ -91,7 +95,7 @@ run_check() {   # name
   fi
 }
 
-(($# > 0)) || set -- kubernetes{,_limits,_move,_undo} patroni coredns traefik
+(($# > 0)) || set -- kubernetes{,_limits,_move,_undo} kubeadm proxies patroni coredns traefik
 check_programs "$@"
 unshare --net --ipc --pid --mount-proc --fork true 2>/dev/null ||
   refuse 'the checks cannot get a network of their own; run them as root'
