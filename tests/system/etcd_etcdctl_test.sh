@@ -102,7 +102,7 @@ expect_match 'the members' "$output" "started, .*http://$gateway"
 expect_status 0 ctl endpoint health
 expect_match 'the health' "$output$error" "$gateway is healthy"
 expect_status 0 ctl endpoint status
-expect_match 'the status' "$output" "^$gateway, [0-9a-f]+, 3\.5\.[0-9]+, "
+expect_match 'the status' "$output" "^$gateway, [0-9a-f]+, 3\.6\.[0-9]+, "
 expect_status 1 ctl user list
 expect_match 'the error' "$error" Unimplemented
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # etcd's snapshot goes into rkv and out again, with all keys, versions, revisions and leases.
-# needs: etcd etcdctl openssl python3
+# needs: curl etcd etcdctl openssl python3
 # timeout: 300
 # shellcheck disable=SC2154 # variables of the libraries
 . "$(dirname "$0")/lib.sh"
@@ -31,6 +31,8 @@ gateway=$etcd expect_status 0 ctl snapshot save in.db
 old_revision=$(revision_at "$etcd")
 expect_refused_restore etcd/member/snap/db 'a running etcd has it open'
 gateway=$etcd ctl get '' --prefix -w json >export.json
+expect_status 0 curl --disable -fsS "http://$etcd/v3/maintenance/alarm" \
+  -d '{"action":"ACTIVATE","alarm":"CORRUPT","memberID":1}'
 kill -TERM "$etcd_pid"
 wait_for_end "$etcd_pid"
 
@@ -41,6 +43,7 @@ expect_match 'the report' "$output" "^$keys keys, .* 3 leases, at revision $old_
 expect_match 'the losses' "$error" 'users, roles.* are not kept'
 expect_status 0 rkv load --dry-run etcd/member/snap/db
 expect_match "the report of a member's file" "$output$error" "^$keys keys, .*has no checksum"
+expect_match 'its warnings' "$error" 'the alarm CORRUPT'
 printf 'a\t1\n%04097d\t2\n' 0 >misfit.tsv
 expect_status 2 rkv load --dry-run misfit.tsv
 expect_match 'the report' "$error$output" 'has 4097 bytes.*2 keys, .*: 1 error'

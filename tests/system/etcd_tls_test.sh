@@ -82,6 +82,20 @@ expect_status 0 ctl endpoint status --cluster
 expect_status 0 ctl lock app/lock true
 check tls "${address_of_gateway[1]}" ca.pem app
 
+step 'TLS 1.2 needs forward secrecy and AEAD, resumes no session, and can be turned off'
+expect_status 0 https app /health --tls-max 1.2 --fail
+expect_status 35 https app /health --tls-max 1.2 --ciphers 'ALL:!AESGCM:!CHACHA20'
+expect_log 1 'offers no fitting cipher'
+expect_status 35 https stranger /health --tls-max 1.2
+expect_status 0 openssl s_client -connect "${address_of_gateway[1]}" -tls1_2 -reconnect \
+  -cert app.pem -key app.key </dev/null
+[[ $output != *Reused* ]] || fail 'a session is resumed'
+launch_tls_gateway 4 "${to_clients[@]}" "${to_rkvd[@]}" --tls-min-version TLS1.3
+eventually health_is 200 none
+expect_status 35 https none /health --tls-max 1.2
+stop_gateway 4
+gateway=https://${address_of_gateway[1]}
+
 step 'all clients have the rights of the gateway'
 expect_denied put other 1
 expect_denied get --prefix ''

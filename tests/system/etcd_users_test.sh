@@ -29,9 +29,28 @@ cat users users >twice
 expect_refusal 'twice:6: this user comes twice' --access rules --users twice
 expect_refusal '--spool-dir: absent: No such file' --spool-dir absent
 
+step 'doubtful rules only warn'
+printf '%s\n' 'user ann,bob read ""' 'user ann read write' 'user ann read "write"' >doubtful
+expect_status 0 "$RKV_ETCD" --check --access doubtful --users users
+expect_match 'the warnings' "$error" 'doubtful:1: .*no user ann,bob.*doubtful:2: write is .* prefix'
+[[ $error != *doubtful:3* ]] || fail "a prefix in quotes gets a warning: $error"
+expect_status 0 "$RKVD" --check --data-dir none --access doubtful
+expect_one_line 'the warning of rkvd' "$error"
+expect_match 'that warning' "$error" doubtful:2:
+
 guest_hash=$(openssl passwd -6 'of a guest')
 for name in guest{0..129}; do echo "$name:$guest_hash"; done >>users
 begin_replicas --replication paxos
+
+step 'a dead line of the users: a start warns, and --check and a reload refuse it'
+head -n 2 users | tr -d '\r\n' >dead
+expect_refusal 'dead:1: the user root can never log in' --check --access rules --users dead
+start_gateway 2 --access rules --users dead
+grep -q 'dead:1: the user root can never' gateway-2.log || fail 'no warning'
+kill -HUP "${pid_of_gateway[2]}"
+eventually grep -q 'reload failed: dead:1' gateway-2.log
+stop_gateway 2
+
 start_gateway 1 --access rules --users users
 grep -q 'passwords and tokens cross the network as plain text' gateway-1.log || fail 'no warning'
 
@@ -44,6 +63,8 @@ expect_status 0 ctl --user 'root:of root' snapshot save all.db
 grep -q 'denied: KV/Range needs the right read on the key "bob/x".* user ann' gateway-1.log ||
   fail "the log does not name the right: $(<gateway-1.log)"
 
+check users tokens "$gateway"
+grep -q 'token .* for the user ann is refused.*Copy one file' gateway-1.log || fail 'no advice'
 check users matrix "$gateway"
 check users flood "$gateway"
 check users misses_of_one_user "$gateway"

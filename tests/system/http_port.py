@@ -43,9 +43,10 @@ class Protocol(Case):
             self.assertEqual(response.status, 404)
             self.assertIn('/readyz', response.text)
             self.assertNotIn('<b>', response.text)
-        for method in 'POST', 'PUT', 'DELETE', 'OPTIONS':
+        for method in 'POST', 'PUT', 'DELETE':
             response = port.get('/metrics', method, 'a body')
-            self.assertEqual((response.status, response.headers['Allow']), (405, 'GET, HEAD'))
+            self.assertEqual((response.status, response.headers['Allow']),
+                             (405, 'GET, HEAD, OPTIONS'))
 
     def test_bad_requests_are_answered_and_closed(self):
         replica = self.single()

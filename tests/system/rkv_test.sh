@@ -43,7 +43,8 @@ check 2 '' "rkv: unrecognised option '--frob'; see 'rkv help'" --frob get k
 check 2 '' "rkv: unrecognised option '-v'; see 'rkv help'" put k -v
 check 2 '' "rkv: the required argument for option '--timeout' is missing; see 'rkv help'" \
   get k --timeout
-check 2 '' "rkv: --timeout is soon, but must be seconds from 0.001 to 86400; see 'rkv help'" \
+times='seconds from 0.001 to 86400, such as 90 or 1m30s'
+check 2 '' "rkv: --timeout is soon, but must be $times; see 'rkv help'" \
   --timeout soon get k
 check 2 '' "rkv: -w is xml, but must be simple, table or json; see 'rkv help'" -w xml get k
 check 2 '' "rkv: put: an argument is missing: put KEY VALUE|-|@FILE; see 'rkv help put'" put k
@@ -56,7 +57,7 @@ echo '0 host' >bad.conf
 check 2 '' "rkv: get: invalid: bad.conf:1: id 0 is not a number from 1 to 4294967295" \
   -f bad.conf get k
 RKV_TIMEOUT=-1 check 2 '' \
-  "rkv: RKV_TIMEOUT is -1, but must be seconds from 0.001 to 86400; see 'rkv help'" version
+  "rkv: RKV_TIMEOUT is -1, but must be $times; see 'rkv help'" version
 
 step 'help and version'
 for arguments in help --help -h; do

@@ -13,6 +13,7 @@ END_STREAM, ACK, END_HEADERS = 1, 1, 4
 TABLE_SIZE, STREAM_WINDOW = 1, 4  # settings
 FRAME_BYTES, FIRST_WINDOW, WINDOW_MAX = 16384, 65535, 2**31 - 1
 RANGE, PUT, TXN = (f'/etcdserverpb.KV/{name}' for name in ('Range', 'Put', 'Txn'))
+RANGE_STREAM = '/etcdserverpb.KV/RangeStream'
 WATCH, KEEP_ALIVE = '/etcdserverpb.Watch/Watch', '/etcdserverpb.Lease/LeaseKeepAlive'
 # The server may use no header table, so the name is there: plain or in Huffman's code. That code
 # does not shorten two digits.

@@ -10,7 +10,7 @@ import time
 
 import grpc_client as h2
 from json_client import (DEADLINE_S, Client, decode, encode, eventually, expect, expect_equal,
-                         paused, prefix, put_step, step)
+                         metric, paused, prefix, put_step, step)
 
 DENIED = 403
 PERMISSION_DENIED = 7  # the code of gRPC
@@ -36,6 +36,8 @@ class User(Client):
         response = self.send(f'/v3/{path}', encode(request))
         reason = decode(response.readline()).get('result', {}).get('cancel_reason', '')
         self.close()
+        if 'invalid auth token' in reason:
+            return 401
         return DENIED if 'permission denied' in reason else response.status
 
 
@@ -58,6 +60,7 @@ def calls_about(root, own):
         ('read', 'election/leader', {'name': name}),
         ('read', 'election/observe', {'name': name}),
         ('write', 'kv/put', {'key': key}),
+        ('write', 'kv/put', {'key': key, 'ignore_lease': True, 'ignore_value': True}),
         ('write', 'kv/txn', {'success': [nested]}),
         ('both', 'kv/put', {'key': key, 'prev_kv': True}),
         ('both', 'kv/deleterange', {'key': key, 'prev_kv': True}),
@@ -100,6 +103,26 @@ def matrix(address):
                          f'{caller.token[:14]} with {rights}: {path} {request}')
         expect_equal(caller.first_answer('cluster/member/list', {}), 200, 'the member list')
     expect(User(address).call('auth/status')['enabled'], 'the status says that it has no users')
+
+
+def tokens(address):
+    step('the headers of a token, and the rights of RangeStream and MoveLeader')
+    ann, connection = User(address, 'ann'), h2.Connection(address)
+    for headers in ({'Authorization': f'Bearer {ann.token}'}, {'Grpc-Metadata-Token': ann.token},
+                    {'Grpc-Metadata-Authorization': f'bearer {ann.token}'},
+                    {'Grpc-Metadata-Token': ann.token, 'Authorization': 'Basic YTpi'}):
+        ann.connection.request('POST', '/v3/kv/range', encode({'key': b'ann/x'}), headers)
+        expect('header' in decode(ann.connection.getresponse().read()), headers)
+    for end, status in (b'ann0', 0), (b'c', PERMISSION_DENIED):
+        expect_equal(connection.status_of(h2.RANGE_STREAM, h2.framed({1: b'ann/', 2: end}),
+                                          {'authorization': f'Bearer {ann.token}'}), status, end)
+    expect_equal(ann.ask('maintenance/transfer-leadership', {'targetID': 1})[0], DENIED, 'a move')
+
+    step('a refused token is counted, and cancels its watch')
+    stream = connection.open(h2.WATCH, {'token': ann.token + '0'})
+    connection.send(stream, h2.framed({1: {1: b'ann/x'}}))
+    expect(connection.message(stream)[6][0].endswith(b'invalid auth token'), 'no reason')
+    expect_equal(metric(address, 'rkv_etcd_tokens_refused'), 1, 'the count')
 
 
 def reload(address, pid):

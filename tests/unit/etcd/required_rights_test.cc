@@ -20,7 +20,7 @@ class RequiredRightsTest : public CppUnit::TestFixture {
     expect("kv/range", "key: 'a' range_end: 'c'", "read a-c ");
     expect("kv/put", "key: 'a' lease: 5", "write a lease 5 ");
     expect("kv/put", "key: 'a' prev_kv: true", "write a read a ");
-    expect("kv/put", "key: 'a' ignore_value: true", "write a read a ");
+    expect("kv/put", "key: 'a' ignore_value: true", "write a ");
     expect("kv/deleterange", "key: 'a' range_end: '\\0'", "write a- ");
     expect("kv/deleterange", "key: 'a' prev_kv: true", "write a read a ");
     expect("kv/compaction", "", "write - ");

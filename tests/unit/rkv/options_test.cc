@@ -179,8 +179,10 @@ class RkvOptionsTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(bench.keys == 7 && bench.duration == seconds(2));
     CPPUNIT_ASSERT_EQUAL(std::string("--reads is 101, but must be a number from 0 to 100"),
                          why_refused({"--reads=101"}));
-    CPPUNIT_ASSERT_EQUAL(std::string("--duration is 0, but must be seconds from 0.001 to 604800"),
-                         why_refused({"--duration=0"}));
+    CPPUNIT_ASSERT_EQUAL(
+        std::string(
+            "--duration is 0, but must be seconds from 0.001 to 604800, such as 90 or 1m30s"),
+        why_refused({"--duration=0"}));
   }
 
   void refuses_options_that_a_command_does_not_have() {

@@ -56,7 +56,7 @@ class RkvdRoleFailuresTest : public CppUnit::TestFixture {
   void what_makes_no_sense_is_refused_with_a_reason() {
     for (const char* text :
          {"", "acceptor", "acceptor:1", ":1:1", "acceptor:1:", "acceptor::1", "acceptor:1:1:1",
-          "acceptor:0:1", "acceptor:-1:1", "acceptor:1:nan", "acceptor:inf:1", "acceptor:1e3:1",
+          "acceptor:0:1", "acceptor:-1:1", "acceptor:1:nan", "acceptor:inf:1", "acceptor:1e7:1",
           "acceptor:1:2000000", "acceptor:1 :1", "acceptor:1:1s"}) {
       const Result<RoleFailure> read = parse_role_failure(text);
       CPPUNIT_ASSERT_MESSAGE(text, !read.ok());

@@ -75,7 +75,11 @@ class SnapshotTest : public CppUnit::TestFixture {
     };
     constexpr std::size_t kLeaf = 2 * kPage;
     constexpr std::size_t kFirstKey = kLeaf + 48;
-    assert_refused(with(kPage + 40, 9), "page 1 is no good meta page");
+    for (const std::size_t meta : {std::size_t{0}, kPage}) {
+      const Contents torn = read(with(meta + 40, 9)).value().contents();
+      CPPUNIT_ASSERT(torn.keys == 2 && torn.warnings.back().starts_with("one of its two meta"));
+    }
+    assert_refused(with(40, 9).replace(kPage + 40, 1, "x"), "page 0 is no good meta page");
     assert_refused(with(kLeaf, 9), "page 2 has the number of another one");
     assert_refused(with(kLeaf + 8, 9), "page 2 is no page of a tree");
     assert_refused(with(kLeaf + 12, 9), "page 2 is too long");
