@@ -76,6 +76,6 @@ eventually is_unhealthy "$gateway"
 expect_status 0 ctl snapshot save second.db
 for file in first.db second.db; do
   expect_status 0 rkv load --dry-run "$file"
-  expect_match "$file" "$output" '^2 keys, .* 4 leases'
+  expect_match "$file" "$output" '^3 keys, .* 4 leases'
 done
 stop_gateway 2

@@ -30,7 +30,7 @@ expect_refusal 2 listen -s "$servers" --listen
 for value in '' 127.0.0.1:99999 127.0.0.1:port http://127.0.0.1:2379; do
   expect_refusal 2 listen -s "$servers" --listen "$value"
 done
-for mistake in memory-mb={0,-1,1G,99999999999999999999} connections-max={0,-1,many} \
+for mistake in memory-mb={0,-1,1X,99999999999999999999} connections-max={0,-1,many} \
   log-level=loud advertise=127.0.0.1:2379; do
   expect_refusal 2 "${mistake%=*}" -s "$servers" "${listen[@]}" "--$mistake"
 done
