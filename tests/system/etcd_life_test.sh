@@ -41,7 +41,7 @@ launch_gateway 1 -f replicas.conf --advertise http://127.0.0.1:1,http://127.0.0.
 gateway=${address_of_gateway[1]}
 eventually is_unhealthy "$gateway"
 check life no_leader "$gateway"
-expect_match 'the version' "$(http_get "$gateway" /version)" '"etcdserver":"3\.5\.[0-9]+"'
+expect_match 'the version' "$(http_get "$gateway" /version)" '"etcdserver":"3\.6\.[0-9]+"'
 launch_all
 wait_for_gateway 1
 expect_ctl OK put key 1
