@@ -12,6 +12,11 @@ start_own_gateway() {   # id of its replica, options...
   servers=${address_of_replica[$1]} start_gateway "$@"
 }
 
+# A gateway leaves its replica for a moment if that could not serve a call.
+are_at_own_replicas() {
+  [[ $(ctl endpoint status | awk '{ printf "%s", $2 }') == 1,2,3, ]]
+}
+
 step 'a refusal shows an example'
 for wrong in 'claimed-version 3.6 3.5.24' 'claimed-version 4.0.0 3.5.24' 'memory-mb 2X 2Gi' \
   'max-request-bytes 4194305 4Mi' 'max-request-bytes 1023 1Ki' 'tls-min-version 1.1 TLS1.2' \
@@ -49,21 +54,26 @@ check habits progress "$gateway" 7
 step 'etcdctl move-leader'
 gateway=$(IFS=,; echo "${address_of_gateway[*]}")
 for target in 1 2 3 3 1; do
+  eventually are_at_own_replicas
   expect_status 0 ctl move-leader "$target"
   wait_for_leader
   expect_equal 'the leader' "$leader" "$target"
 done
+eventually are_at_own_replicas
 for target in 0 9 100000002; do
   expect_match "a move to $target" "$(ctl move-leader "$target" 2>&1)" 'bad leader transferee'
 done
 check habits not_leader "${address_of_gateway[2]}"
+kill_replicas 3
+is_refused() { [[ $(ctl move-leader 3 2>&1) == *'bad leader transferee' ]]; }
+gateway=${address_of_gateway[1]} eventually is_refused
 
 step 'a snapshot without a majority, also after a restart of the last host'
 gateway=${address_of_gateway[2]}
 expect_status 0 rkv put --ttl 1h last word
 expect_ctl $'last\nword' get last
 ! grep 'may be old' gateway-*.log || fail 'a snapshot of a healthy cluster may be old'
-kill_replicas 1 3
+kill_replicas 1
 expect_status 0 ctl snapshot save first.db
 grep -q "may be old.* ${address_of_replica[2]} at revision" gateway-2.log || fail 'no warning'
 check habits no_majority "$gateway"

@@ -1,6 +1,8 @@
 #include "etcd/services/move_leader.h"
 
+#include <algorithm>
 #include <cstdint>
+#include <string>
 
 namespace rkv::etcd {
 namespace {
@@ -8,11 +10,16 @@ namespace {
 constexpr Duration kLeaderCheckInterval = milliseconds(20);
 constexpr Duration kTransferTimeMax = seconds(5);
 
-// The log gets the cause. etcd lets the transfer to a member that is down time out.
+// The log gets the cause.
 void fail_transfer(const UnaryCallPointer& call, const Status& status) {
   const Error error = call->upstream.error_for(status);
   if (status.code() == StatusCode::kInvalid) return call->fail(kBadTransferee);
   call->fail(error == kNoLeader ? kTimedOut : error);
+}
+
+bool is_peer_down(const client::ReplicaStatus& status, std::uint64_t id) {
+  return std::ranges::any_of(status.peers,
+                             [id](const auto& it) { return it.id.value == id && !it.up; });
 }
 
 void await_leader(const UnaryCallPointer& call, ReplicaId target, TimePoint until) {
@@ -44,6 +51,10 @@ void serve_move_leader(const UnaryCallPointer& call, const pb::MoveLeaderRequest
     if (own.value().leader != own.value().replica) return call->fail(kNotLeader);
     // To rkvd, 0 means any other replica.
     if (id == 0 || id > UINT32_MAX) return call->fail(kBadTransferee);
+    if (is_peer_down(own.value(), id)) {
+      call->upstream.warn("MoveLeader is refused: replica " + std::to_string(id) + " is down");
+      return call->fail(kBadTransferee);
+    }
     if (!call->is_wanted()) return call->fail(kTooLate);
     transfer_to(call, ReplicaId{static_cast<std::uint32_t>(id)});
   };
