@@ -114,7 +114,7 @@ step 'wrong usage'
 expect_refused "'frob' is no workload: put, get or mix" frob
 expect_refused -- '--reads goes with mix only' put --reads 5
 expect_refused '--reads is 101, but must be a number from 0 to 100' --reads 101
-expect_refused '--value-size is 3145729, but must be a number from 0 to 3145728' \
+expect_refused '--value-size is 3145729, but must be bytes from 0 to 3145728, such as 100 or 4Ki' \
   --value-size 3145729
 expect_refused '--keys is 0, but must be a number from 1 to ' --keys 0
 expect_refused '--in-flight is many, but must be a number from 1 to ' --in-flight many

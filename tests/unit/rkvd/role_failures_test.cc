@@ -24,6 +24,7 @@ const std::vector<std::string_view> kRoles = {"acceptor", "proposer"};
 class RkvdRoleFailuresTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(RkvdRoleFailuresTest);
   CPPUNIT_TEST(the_option_is_read);
+  CPPUNIT_TEST(times_may_have_units);
   CPPUNIT_TEST(what_makes_no_sense_is_refused_with_a_reason);
   CPPUNIT_TEST(roles_that_are_not_there_or_twice_are_refused);
   CPPUNIT_TEST(a_role_stops_and_starts_in_turns);
@@ -53,11 +54,18 @@ class RkvdRoleFailuresTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(read.value().repair == milliseconds(250));
   }
 
+  void times_may_have_units() {
+    const Result<RoleFailure> read = parse_role_failure("learner:1m30s:250ms");
+    CPPUNIT_ASSERT(read.ok());
+    CPPUNIT_ASSERT(read.value().between == seconds(90));
+    CPPUNIT_ASSERT(read.value().repair == milliseconds(250));
+  }
+
   void what_makes_no_sense_is_refused_with_a_reason() {
     for (const char* text :
          {"", "acceptor", "acceptor:1", ":1:1", "acceptor:1:", "acceptor::1", "acceptor:1:1:1",
           "acceptor:0:1", "acceptor:-1:1", "acceptor:1:nan", "acceptor:inf:1", "acceptor:1e7:1",
-          "acceptor:1:2000000", "acceptor:1 :1", "acceptor:1:1s"}) {
+          "acceptor:1:2000000", "acceptor:1 :1", "acceptor:1:1x", "acceptor:1:30d"}) {
       const Result<RoleFailure> read = parse_role_failure(text);
       CPPUNIT_ASSERT_MESSAGE(text, !read.ok());
       CPPUNIT_ASSERT(read.status().code() == StatusCode::kInvalid);
