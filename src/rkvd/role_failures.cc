@@ -1,5 +1,4 @@
 #include "rkvd/role_failures.h"
-#include "base/duration_text.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -9,6 +8,8 @@
 #include <optional>
 #include <set>
 #include <utility>
+
+#include "base/duration_text.h"
 
 namespace rkv::daemon {
 namespace {

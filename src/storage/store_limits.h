@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+
 #include "base/time.h"
 
 namespace rkv::storage {
