@@ -59,8 +59,9 @@ struct Bounds {
   std::uint64_t max = UINT32_MAX;
 };
 
-// A size, such as 512Mi or 2G, and a time, such as 1h30m. A plain number counts in `unit`. A value
-// between 0 and one unit is refused. A time is rounded down to milliseconds.
+// A size, such as 512Mi or 2G, and a time, such as 1h30m. A plain number counts in `unit`: a byte,
+// a MiB, a millisecond, a second or an hour. A value between 0 and one unit is refused. A time is
+// rounded down to milliseconds.
 po::value_semantic* size(std::size_t* target_bytes, std::size_t unit, Bounds bounds);
 po::value_semantic* duration(Duration* target, Duration unit, Bounds bounds);
 

@@ -260,9 +260,9 @@ Status take_replication(Options& options) {
   const std::int64_t election_ms = paxos.election_min.ms();
   if (heartbeat_ms == 0 || election_ms > kTimeMax ||
       election_ms / kHeartbeatsPerElection < heartbeat_ms) {
-    return Status::invalid("--heartbeat-ms must be at least 1, and --election-ms at least " +
+    return Status::invalid("--heartbeat-ms must be at least 1ms, and --election-ms at least " +
                            std::to_string(kHeartbeatsPerElection) + " times as much and at most " +
-                           std::to_string(kTimeMax));
+                           std::to_string(kTimeMax) + "ms");
   }
   // For an existing replica the protocol may be left out; then it may be paxos.
   const bool has_elections = options.replication.empty() || options.replication == "paxos";

@@ -23,7 +23,8 @@ Status share_memory(Options& options, std::uint64_t allowed,
                     FunctionRef<bool(const std::string& option)> is_given) {
   const bool is_chosen = options.memory_bytes != 0;
   if (is_chosen && options.memory_bytes < kMemoryMin) {
-    return Status::invalid("--memory-mb must be at least " + std::to_string(kMemoryMin / kMib));
+    return Status::invalid("--memory-mb must be at least " + std::to_string(kMemoryMin / kMib) +
+                           "Mi");
   }
   if (!is_chosen) options.memory_bytes = std::max<std::size_t>(allowed / 2, kMemoryMin);
   const std::size_t memory = options.memory_bytes;

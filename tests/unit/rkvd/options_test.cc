@@ -39,6 +39,7 @@ class OptionsTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(times_of_2pc_follow_the_request_timeout);
   CPPUNIT_TEST(elections_bound_the_request_timeout_of_paxos_alone);
   CPPUNIT_TEST(an_epoch_has_a_second_to_a_day);
+  CPPUNIT_TEST(a_refused_size_or_time_gets_its_bounds_with_a_unit);
   CPPUNIT_TEST(states_are_compared_unless_that_is_turned_off);
   CPPUNIT_TEST(words_are_taken_in_capitals_and_yes_and_no_in_every_form);
   CPPUNIT_TEST(a_wrong_port_is_refused);
@@ -100,8 +101,15 @@ class OptionsTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(taken({"--epoch-s", "1"}).epoch_age == seconds(1));
     CPPUNIT_ASSERT(taken({}, {"RKVD_EPOCH_S=86400"}).epoch_age == seconds(86'400));
     for (const char* wrong : {"0", "86401"}) {
-      assert_refused("--epoch-s must be from 1 to 86400", {"--epoch-s", wrong});
+      assert_refused("--epoch-s must be from 1s to 86400s", {"--epoch-s", wrong});
     }
+  }
+
+  void a_refused_size_or_time_gets_its_bounds_with_a_unit() {
+    assert_refused("--history-hours must be from 1h to 100000h", {"--history-hours", "30m"});
+    assert_refused("--answer-timeout-ms must be at least 1ms", {"--answer-timeout-ms", "500us"});
+    assert_refused("--history-mb must be 0, or at least 1Mi", {"--history-mb", "512Ki"});
+    assert_refused("--log-keep-mb must be from 1Mi to 16384Mi", {"--log-keep-mb", "17Gi"});
   }
 
   void states_are_compared_unless_that_is_turned_off() {
