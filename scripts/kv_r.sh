@@ -97,10 +97,10 @@ A new cluster of Redis gets a password, in DIR/redis-password, off loopback or w
 With --ssh, all hosts get it. Without, run start on the host of the first replica, copy that file
 into DIR on each other host, and run start there. --cluster-id is not needed.
 
-  $KV_R_TIMEOUT is how many seconds start, stop, restart and add wait for a replica (20). $RKVD,
-  $RKV and $RKV_ETCD name the programs; without them they are looked for in build/, then beside
-  kv_r.sh, then in $PATH. Without --ssh, a cluster on several hosts is created by running start on
-  each of them with the same --cluster-id.
+  $KV_R_TIMEOUT is how long start, stop, restart and add wait for a replica: seconds, or a time such
+  as 1m30s (20). $RKVD, $RKV and $RKV_ETCD name the programs; without them they are looked for in
+  build/, then beside kv_r.sh, then in $PATH. Without --ssh, a cluster on several hosts is created
+  by running start on each of them with the same --cluster-id.
 
 With --ssh, kv_r.sh runs itself on every other host of the file, by ssh to the name or address that
 the file has, on all at once. rkv is installed there already. What a host says has "HOST: " before
@@ -132,6 +132,16 @@ fail() {
 
 usage_error() {
   fail "$1; see kv_r.sh --help" 2
+}
+
+# Prints the seconds of a time such as 90, 90s, 30min or 1h30m. Fails unless they are 1 to 999999.
+seconds_of() {   # text
+  local number='([0-9]{1,6})' text=$1
+  [[ $text == *[!0-9]* ]] || text+=s
+  [[ $text =~ ^(${number}d)?(${number}h)?(${number}m(in)?)?(${number}s)?$ ]] || return
+  local days=0${BASH_REMATCH[2]} hours=0${BASH_REMATCH[4]} minutes=0${BASH_REMATCH[6]}
+  local seconds=$((((10#$days * 24 + 10#$hours) * 60 + 10#$minutes) * 60 + 10#0${BASH_REMATCH[9]}))
+  ((seconds > 0 && seconds < 1000000)) && echo "$seconds"
 }
 
 # The other files are beside this one, or where make install puts them.
@@ -482,9 +492,8 @@ rkvd='' rkv='' rkv_etcd='' replicas_file='' sent_replicas='' gone=''
 added_host=''   # the host of a replica that the file does not have yet
 dir=${KV_R_DIR:-}
 over_ssh=${KV_R_SSH:-0}
-timeout=${KV_R_TIMEOUT:-20}
-[[ $timeout =~ ^[1-9][0-9]{0,5}$ ]] ||
-  usage_error "KV_R_TIMEOUT=$timeout is not a number of seconds"
+timeout=$(seconds_of "${KV_R_TIMEOUT:-20}") ||
+  usage_error "KV_R_TIMEOUT=$KV_R_TIMEOUT is no time from 1s to 11d, such as 90 or 1m30s"
 [[ $over_ssh == [01] ]] || usage_error "KV_R_SSH=$over_ssh is neither 1 nor 0"
 
 while (($# > 0)); do

@@ -237,7 +237,7 @@ expect_match 'stderr of the put' "$error" 'not available: replica 2 is down'
 expect_status 0 rkv_at 1 get key-1
 expect_equal 'the value' "$output" value
 printf '%s\0' --replication 2pc --coordinator 1 >cluster/2/options
-KV_R_TIMEOUT=2 expect_status 1 kv_r restart 2
+KV_R_TIMEOUT=0m2s expect_status 1 kv_r restart 2
 expect_one_line 'stderr' "$error"
 expect_match 'stderr' "$error" 'do not all reach one another after 2 s'
 expect_match 'who is down' "$(rkv_at 1 status)" \
@@ -268,7 +268,11 @@ for arguments in '' no-such-command kill 'kill 1 2' 'kill x' 'kill 9' 'status 1'
   expect_status 2 kv_r $arguments
   expect_one_line "stderr of kv_r.sh $arguments" "$error"
 done
-expect_status 0 kv_r --help
+for time in 0 0s 12d 1m30 1.5s soon; do
+  KV_R_TIMEOUT=$time expect_status 2 kv_r --help
+  expect_match 'stderr' "$error" "KV_R_TIMEOUT=$time .* such as 90 or 1m30s"
+done
+KV_R_TIMEOUT=1h30min expect_status 0 kv_r --help
 for command in start stop status kill restart pause resume logs clean demo; do
   expect_match 'the help' "$output" "$command"
 done
