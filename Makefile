@@ -328,4 +328,6 @@ clean:
 WARNED := $(if $(AS_ERRORS),$(shell find $(BUILD) -name '*.warnings' 2>/dev/null))
 $(WARNED:.warnings=): FORCE
 
--include $(shell find $(BUILD) -name 'tmp.*' -prune -o -name '*.d' -print 2>/dev/null)
+# The pruned folders have other source trees, which an interrupted build leaves behind.
+-include $(shell find $(BUILD) \( -name 'tmp.*' -o -path build/released -o -path build/deb \) \
+                      -prune -o -name '*.d' -print 2>/dev/null)
