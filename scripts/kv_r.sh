@@ -64,7 +64,7 @@ this host. --tls with a value, such as --tls offer, is rkvd's option, for certif
   certificate --replica HOST [NAME...]
                            all files of a replica, in DIR/tls/replicas/HOST. Each NAME is another
                            name or address under which clients call it
-  certificate --renew      all certificates again, with the same keys; then run reload
+  certificate --renew      all certificates again, with the same keys; other hosts need a copy
   --days N                 how long a certificate is valid (365)
 
 With --etcd, start also runs a gateway for the clients of etcd, rkv-etcd, beside each replica, and

@@ -218,9 +218,10 @@ certify_host() {   # host, further name...
 certify_all_again() {
   in_authority renew_all
   echo "All certificates in $tls are valid for $certificate_days days from now."
-  echo 'Run kv_r.sh reload, and give the clients their new .pem files. The keys have not changed.'
+  echo 'Give the clients their new .pem files. The keys have not changed.'
+  echo 'Servers notice their new files by themselves. kv_r.sh --ssh reload sends other hosts theirs.'
   echo "With the packages, copy the files of $tls/replicas/HOST to /etc/rkv/tls at each host"
-  echo "instead, and run 'systemctl reload rkvd'; for a gateway /etc/rkv/etcd-tls and rkv-etcd."
+  echo 'instead, and for a gateway to /etc/rkv/etcd-tls.'
 }
 
 # Sets $kind, $names and $certificate_days.
