@@ -219,7 +219,7 @@ certify_all_again() {
   in_authority renew_all
   echo "All certificates in $tls are valid for $certificate_days days from now."
   echo 'Give the clients their new .pem files. The keys have not changed.'
-  echo 'Servers notice their new files by themselves. kv_r.sh --ssh reload sends other hosts theirs.'
+  echo 'Servers notice new files by themselves. kv_r.sh --ssh reload sends them to other hosts.'
   echo "With the packages, copy the files of $tls/replicas/HOST to /etc/rkv/tls at each host"
   echo 'instead, and for a gateway to /etc/rkv/etcd-tls.'
 }
