@@ -57,7 +57,7 @@ CountOutcome count_range(Client& client, const Range& range, const CallOptions& 
   query.range = range;
   query.what = RangeWhat::kCount;
   CountOutcome outcome;
-  // Ends, because each page that is not the last one passes at least one key.
+  // Ends, because each page that is not the last one passes at least one key or shard.
   do {
     PageOutcome page = client.call(ReadPage{query}, options);
     static_cast<Outcome&>(outcome) = page;

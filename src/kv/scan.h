@@ -32,9 +32,10 @@ struct Scan {
   // The number of the listing of that state to which the page belongs (replica::Listings). A store
   // ignores it.
   std::uint32_t listing = 0;
-  // Only for a store that does not list keys in their order: the last key of the page before. Then
-  // `first` and `end` are those of the whole range.
+  // Only for a store that lists shard by shard, and not in the order of the keys: `last` and
+  // `next_shard` of the page before. Then `first` and `end` are those of the whole range.
   std::string behind = {};
+  std::uint32_t shard = 0;
   Position as_of = 0;  // not 0: read the state at this position from the history; `at` is 0
   // It finds the keys that the next write may remove, with kKeys and forward. It waits for no
   // other page. There is one such scan at a time.
@@ -81,6 +82,8 @@ struct ScanPage {
   bool gone = false;          // the state is not kept any more: the page has nothing else
   Position position = 0;      // of the state that was read
   std::uint32_t listing = 0;  // Scan::listing of the next page; not set by a store
+  // Not 0: the page ends before this shard (see Scan::shard), and `last` is empty.
+  std::uint32_t next_shard = 0;
   // With Scan::as_of: the last position that was applied, and Coordination::oldest().
   Position present = 0;
   Position oldest = 0;

@@ -14,6 +14,9 @@ namespace {
 // The number of slots that a listing asks at once. It asks more while they hold little.
 constexpr std::uint32_t kSlotsAtOnceMin = 16;
 constexpr std::uint32_t kSlotsAtOnceMax = 1024;
+// A page asks no further slots after this time. Its last round may take as long again, and a client
+// with several gateways waits two seconds for an answer.
+constexpr Duration kPageTimeMax = milliseconds(500);
 
 std::string data_key(std::string_view key) { return std::string(kDataPrefix).append(key); }
 
@@ -64,7 +67,7 @@ void ClusterGateway::ask_about_store(const Arguments& command, Link::Done done) 
 
 void ClusterGateway::turn() {
   ++turns_;
-  if (std::exchange(wants_count_, false) && !is_counting_) count_keys();
+  if (std::exchange(wants_count_, false) && !is_counting_) count_keys(0, 0);
   calls_.turn();
   shards_.flush();
 }
@@ -175,7 +178,39 @@ struct ClusterGateway::PartialPage {
   std::vector<kv::ScanPage> answers;  // of the slots that are asked now
   std::size_t missing = 0;
   Status status;
+  TimePoint until;
+
+  // Adds the answer of `slot`, as far as it fits. Returns false if the page ends there.
+  bool take(kv::ScanPage& answer);
+  void end_before_slot() {
+    page.more = true;
+    page.last.clear();
+    page.next_shard = slot;
+  }
 };
+
+bool ClusterGateway::PartialPage::take(kv::ScanPage& answer) {
+  if (scan.what == kv::RangeWhat::kCount) {
+    const bool has_limit = scan.entries_max < kEntriesMax;
+    if (has_limit && page.count > 0 && page.count + answer.count > scan.entries_max) {
+      end_before_slot();
+      return false;
+    }
+    page.count += answer.count;
+    page.last = std::move(answer.last);
+  }
+  for (kv::ScannedEntry& entry : answer.entries) {
+    size += entry.key.size() + entry.value.size();
+    page.more = page.count > 0 && (page.count == scan.entries_max || size > scan.size_max);
+    if (page.more) return false;
+    ++page.count;
+    page.last = entry.key;
+    page.entries.push_back(std::move(entry));
+  }
+  // A slot can have more than a page takes.
+  page.more = answer.more;
+  return !page.more;
+}
 
 void ClusterGateway::scan(kv::Scan scan, bool /*may_follow*/, const kv::ReadOptions& /*options*/,
                           ScanDone done, ScanWanted is_wanted) {
@@ -184,9 +219,14 @@ void ClusterGateway::scan(kv::Scan scan, bool /*may_follow*/, const kv::ReadOpti
     done(Status::unavailable("the page is not wanted any more"), {});
     return;
   }
+  if (scan.shard >= kSlots) {
+    done(Status::invalid("no gateway has made this token: it names no slot"), {});
+    return;
+  }
   const auto partial = std::make_shared<PartialPage>();
   partial->done = std::move(done);
-  if (!scan.behind.empty()) partial->slot = slot_of(data_key(scan.behind));
+  partial->until = loop_.now() + kPageTimeMax;
+  partial->slot = scan.behind.empty() ? scan.shard : slot_of(data_key(scan.behind));
   partial->scan = std::move(scan);
   partial->answers.resize(kSlotsAtOnceMin);
   gather(partial);
@@ -221,7 +261,7 @@ void ClusterGateway::gather(const std::shared_ptr<PartialPage>& partial) {
   }
 }
 
-// Takes the answers in the order of their slots, until the page is full.
+// Takes the answers in the order of their slots, until the page is full or its time is over.
 void ClusterGateway::gathered(const std::shared_ptr<PartialPage>& partial) {
   if (!partial->status.ok()) {
     partial->done(partial->status, {});
@@ -230,29 +270,13 @@ void ClusterGateway::gathered(const std::shared_ptr<PartialPage>& partial) {
   const kv::Scan& scan = partial->scan;
   kv::ScanPage& page = partial->page;
   for (kv::ScanPage& answer : partial->answers) {
-    if (scan.what == kv::RangeWhat::kCount) page.count += answer.count;
-    for (kv::ScannedEntry& entry : answer.entries) {
-      partial->size += entry.key.size() + entry.value.size();
-      const bool is_full =
-          page.count > 0 && (page.count == scan.entries_max || partial->size > scan.size_max);
-      if (is_full) {
-        page.more = true;
-        partial->done({}, std::move(page));
-        return;
-      }
-      ++page.count;
-      page.last = entry.key;
-      page.entries.push_back(std::move(entry));
-    }
-    // A slot can have more than a page takes.
-    if (answer.more) {
-      page.more = true;
-      partial->done({}, std::move(page));
-      return;
-    }
+    if (!partial->take(answer)) break;
+    ++partial->slot;
   }
-  partial->slot += static_cast<std::uint32_t>(partial->answers.size());
-  if (partial->slot >= kSlots) {
+  if (!page.more && partial->slot < kSlots && loop_.now() >= partial->until) {
+    partial->end_before_slot();
+  }
+  if (page.more || partial->slot == kSlots) {
     partial->done({}, std::move(page));
     return;
   }
@@ -262,14 +286,17 @@ void ClusterGateway::gathered(const std::shared_ptr<PartialPage>& partial) {
   gather(partial);
 }
 
-void ClusterGateway::count_keys() {
+// Counts the keys from `slot` on. The slots before it have `counted` keys.
+void ClusterGateway::count_keys(std::uint32_t slot, std::uint64_t counted) {
   is_counting_ = true;
   kv::Scan scan;
   scan.what = kv::RangeWhat::kCount;
-  this->scan(std::move(scan), false, {},
-             [this](const Status& status, kv::ScanPage&& page) {
+  scan.shard = slot;
+  this->scan(std::move(scan), true, {},
+             [this, counted](const Status& status, kv::ScanPage&& page) {
+               if (page.next_shard != 0) return count_keys(page.next_shard, counted + page.count);
                is_counting_ = false;
-               if (status.ok()) keys_ = page.count;
+               if (status.ok()) keys_ = counted + page.count;
              },
              {});
 }
@@ -294,8 +321,7 @@ replica::ManagerCounters ClusterGateway::counters() const {
   return counters;
 }
 
-// Returns the last count of the keys, and has them counted for the next call: that takes some ten
-// milliseconds.
+// Returns the last count of the keys, and has them counted for the next call: that asks all slots.
 api::Progress ClusterGateway::progress() const {
   wants_count_ = true;
   return {0, 0, keys_};

@@ -50,7 +50,7 @@ class ClusterGateway final : public StoreGateway {
   void ask_about_store(const Arguments& command, Link::Done done);
   void gather(const std::shared_ptr<PartialPage>& partial);
   void gathered(const std::shared_ptr<PartialPage>& partial);
-  void count_keys();
+  void count_keys(std::uint32_t slot, std::uint64_t counted);
 
   net::EventLoop& loop_;
   const Options& options_;

@@ -164,7 +164,8 @@ Result<Listing> listing_from_wire(const kv_range_args& args, const Cluster& clus
   Result<Token> decoded = decode(view_of(args.token));
   if (!decoded.ok()) return decoded.status();
   Token& token = decoded.value();
-  if (token.arguments != arguments || !is_within(token.last, scan)) {
+  if (!in_order && token.last.empty()) scan.shard = std::exchange(token.listing, 0);
+  if (token.arguments != arguments || (scan.shard == 0 && !is_within(token.last, scan))) {
     return Status::invalid(
         "the token is of another listing: first, end, reverse or what differ from those of its "
         "first page, or the cluster was restored");
@@ -187,9 +188,11 @@ Result<Listing> listing_from_wire(const kv_range_args& args, const Cluster& clus
 std::string token_behind(const Listing& listing, const kv::ScanPage& page, const Cluster& cluster,
                          bool has_total_order) {
   if (!page.more) return {};
-  RKV_CHECK(!page.last.empty(), "a page with more after it ends at a key");
+  RKV_CHECK(page.last.empty() == (page.next_shard != 0),
+            "a page with more after it ends either at a key or before a shard");
   Token token;
   token.arguments = listing.arguments;
+  token.listing = page.next_shard;
   if (has_total_order && listing.scan.as_of == 0) {
     token.replica = cluster.self;
     token.incarnation = cluster.incarnation;

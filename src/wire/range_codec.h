@@ -28,7 +28,8 @@ namespace rkv::wire {
 //   show, and the number of the listing at that position; under the other protocols, and at a
 //   revision, every replica accepts any token: zeros;
 // - a checksum of the arguments that select the keys, to recognise a token of another listing;
-// - the last key of the page. This key and the arguments define the rest of the range.
+// - the last key of the page. This key and the arguments define the rest of the range. A page that
+//   ends between two shards has none: the next shard takes the place of the listing's number.
 
 // The request of a call of RANGE.
 struct Listing {
@@ -42,7 +43,8 @@ struct Listing {
 // Reads from a call which page it requests. Returns kInvalid, with a reason, for unknown values,
 // and for a token that is damaged or of other arguments. Returns kRevisionGone for a token of
 // another replica, or of an earlier start of this one. `has_total_order`: all pages show one state.
-// If they are not `in_order` of the keys, the scan has the whole range, and Scan::behind.
+// If they are not `in_order` of the keys, the scan has the whole range, and Scan::behind or
+// Scan::shard.
 Result<Listing> listing_from_wire(const kv_range_args& args, const Cluster& cluster,
                                   bool has_total_order, bool in_order = true);
 

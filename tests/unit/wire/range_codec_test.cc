@@ -76,6 +76,7 @@ class RangeCodecTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_token_is_of_one_listing);
   CPPUNIT_TEST(a_token_is_of_one_replica_and_incarnation);
   CPPUNIT_TEST(without_a_total_order_a_token_is_of_all_replicas);
+  CPPUNIT_TEST(without_an_order_a_token_names_a_key_or_a_shard);
   CPPUNIT_TEST(what_is_no_token_is_refused);
   CPPUNIT_TEST(a_page_goes_out_as_it_is);
   CPPUNIT_TEST_SUITE_END();
@@ -167,6 +168,24 @@ class RangeCodecTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(listing.ok());
     CPPUNIT_ASSERT_EQUAL(Position{0}, listing.value().scan.at);
     CPPUNIT_ASSERT_EQUAL(std::string("key\0", 4), listing.value().scan.first);
+  }
+
+  void without_an_order_a_token_names_a_key_or_a_shard() {
+    Arguments arguments{"a", "z", ""};
+    kv::ScanPage page;
+    page.more = true;
+    page.next_shard = 77;
+    const std::string before_shard =
+        token_behind(arguments.listing(kHere, false).value(), page, kHere, false);
+    arguments.token = arguments.token_behind_key("key", false);
+    kv::Scan scan = listing_from_wire(arguments.wire(), kHere, false, false).value().scan;
+    CPPUNIT_ASSERT(scan.behind == "key" && scan.shard == 0 && scan.first == "a");
+    arguments.token = before_shard;
+    scan = listing_from_wire(arguments.wire(), kHere, false, false).value().scan;
+    CPPUNIT_ASSERT(scan.behind.empty() && scan.shard == 77 && scan.listing == 0);
+    // A store that lists in order has no shards.
+    assert_refused(StatusCode::kInvalid, "the token is of another listing",
+                   arguments.listing(kHere, false));
   }
 
   void what_is_no_token_is_refused() {
