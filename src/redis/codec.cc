@@ -244,6 +244,7 @@ Result<kv::ScanPage> page_of(const kv::Scan& scan, const Reply& reply) {
     page.entries.push_back(
         {page.last, std::move(entry->value), entry->version, entry->created, entry->modified});
   }
+  if (page.more && page.last.empty()) return unexpected_reply();
   return page;
 }
 

@@ -57,6 +57,7 @@ class RedisCodecTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(arguments_of_a_put);
   CPPUNIT_TEST(an_outstanding_write_of_an_earlier_session);
   CPPUNIT_TEST(a_client_that_acknowledges_nothing);
+  CPPUNIT_TEST(a_page_with_more_after_it_ends_at_a_key);
   CPPUNIT_TEST(lost_positions);
   CPPUNIT_TEST(results_of_writes);
   CPPUNIT_TEST(errors);
@@ -112,6 +113,17 @@ class RedisCodecTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(expected == arguments);
     CPPUNIT_ASSERT(check_id(command.operation).ok());
     CPPUNIT_ASSERT(check_id({77, 5, 6}).code() == StatusCode::kExpired);
+  }
+
+  void a_page_with_more_after_it_ends_at_a_key() {
+    const auto page_with = [](std::vector<Made> entries) {
+      Made made = Made::list({Made::number(7), Made::text(""), Made::text(""), Made::number(1),
+                              Made::number(1), Made::list(std::move(entries))});
+      return page_of({}, made.reply());
+    };
+    const kv::ScanPage page = page_with({Made::text("key"), Made::text("1 2 3 value")}).value();
+    CPPUNIT_ASSERT(page.more && page.last == "key");
+    CPPUNIT_ASSERT(!page_with({}).ok());
   }
 
   void lost_positions() {
