@@ -43,7 +43,9 @@ void Listing::next_page() {
   begun_ = true;
   page_ = client_.call(ReadPage{query_}, options_.call);
   const bool is_cut = page_.entries.size() < query_.limit && !page_.next.empty();
-  if (query_.one_page && page_.status.ok() && is_cut) {
+  // A cut page is read again, so that the server keeps its state for the next one. A page of a
+  // Redis Cluster has no revision, and its token needs no state.
+  if (query_.one_page && page_.status.ok() && is_cut && page_.position != 0) {
     query_.one_page = false;
     page_ = client_.call(ReadPage{query_}, options_.call);
   }
@@ -57,7 +59,7 @@ CountOutcome count_range(Client& client, const Range& range, const CallOptions& 
   query.range = range;
   query.what = RangeWhat::kCount;
   CountOutcome outcome;
-  // Ends, because each page that is not the last one passes at least one key or shard.
+  // The loop ends: each page before the last one passes at least one key or shard.
   do {
     PageOutcome page = client.call(ReadPage{query}, options);
     static_cast<Outcome&>(outcome) = page;

@@ -55,7 +55,9 @@ list() {   # options of get...
 list --prefix few/ --keys-only
 expect_equal 'the keys' "$(sort <<<"$output")" "$(<keys)"
 grep -q '"goes_on":true' history || fail 'the listing has one page'
+rm history
 list --prefix few/ --keys-only --reverse --limit 39
+expect_equal 'the calls for a first page' "$(grep -vc '"goes_on":true' history)" 1
 expect_equal 'the keys with a limit' "$(sort -u <<<"$output" | comm -12 - keys | wc -l)" 39
 list --prefix few/ --count-only
 expect_equal 'the count' "$output" 40
