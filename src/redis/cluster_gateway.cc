@@ -14,8 +14,8 @@ namespace {
 // The number of slots that a listing asks at once. It asks more while they hold little.
 constexpr std::uint32_t kSlotsAtOnceMin = 16;
 constexpr std::uint32_t kSlotsAtOnceMax = 1024;
-// A page asks no further slots after this time. Its last round may take as long again, and a client
-// with several gateways waits two seconds for an answer.
+// The gateway ends a page after this time, between two slots. The slots that it has already asked
+// may take as long again. The sum must stay below the 2 s that a client waits for one gateway.
 constexpr Duration kPageTimeMax = milliseconds(500);
 
 std::string data_key(std::string_view key) { return std::string(kDataPrefix).append(key); }
@@ -321,7 +321,7 @@ replica::ManagerCounters ClusterGateway::counters() const {
   return counters;
 }
 
-// Returns the last count of the keys, and has them counted for the next call: that asks all slots.
+// Returns the last count of the keys, and starts a new count for the next call.
 api::Progress ClusterGateway::progress() const {
   wants_count_ = true;
   return {0, 0, keys_};
