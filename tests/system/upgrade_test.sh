@@ -3,6 +3,7 @@
 # refuses writes meanwhile but applies none partly. Clients of both versions use it all the time.
 # A replica goes back to the release in between. If the release has leases, a lease, a lock and a
 # watch last through it all. Otherwise leases are refused until the last replica is upgraded.
+# All replicas can go back to a release with leases, also after trace, undo and purge were used.
 # The released programs are built from the history of the repository (make check does it).
 # timeout: 400
 # shellcheck disable=SC2154 # variables of lib.sh
@@ -111,6 +112,27 @@ end_holding() {
   holder=()
 }
 
+# The commands of 0.4.0 that could have left something in a data directory.
+use_trace_undo_and_purge() {
+  local revision
+  expect_status 0 rkv_at 1 trace put undone kept
+  expect_match 'the trace' "$output" 'call +put undone'
+  expect_status 0 rkv_at 1 put undone mistake
+  expect_status 0 rkv_at 1 -w json get undone
+  revision=$(json_field "$(tr -d ' \n' <<<"$output")" modified)
+  expect_status 0 rkv_at 2 --timeout "$deadline" undo --yes "$revision"
+  expect_still_held 3   # the watchers are now beyond what the purge compacts
+  expect_status 0 rkv_at 3 --timeout "$deadline" purge --yes "$revision"
+}
+
+# Replaces the present rkvd by the released one at all replicas, and upgrades them again.
+go_back_and_forth() {
+  local id
+  for id in $(all_ids); do restart_with "$id" "$old_rkvd"; done
+  expect_equal 'the key of the undo' "$("$old_rkv" -s "$servers" get undone)" kept
+  upgrade_all
+}
+
 # ---- from 0.1.0 ---------------------------------------------------------------------------------
 
 # Replica 1 is upgraded, and replica 3 is not.
@@ -177,10 +199,13 @@ for replication in paxos 2pc; do
   upgrade_all
   if is_from_0_1; then
     [[ $replication != paxos ]] || expect_leases
+  elif [[ $replication == paxos ]]; then
+    use_trace_undo_and_purge
+    go_back_and_forth
+    end_holding
   else
     restart_with 2 "$old_rkvd"   # the upgrade alone does not close the way back
     restart_with 2 "$present_rkvd"
-    ! is_holding || end_holding
   fi
   kill -TERM "$counters" || fail "the counters have ended by themselves: $(<counters.log)"
   wait_for_end "$counters"
