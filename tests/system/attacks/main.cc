@@ -5,7 +5,8 @@
 //   attacks --list
 //
 // Starts a server for every attack: build/rkvd or build/attacks_stock_server, which must be in the
-// folder of this program. Ends with "N passed, N failed", and with status 0 if all passed.
+// folder of this program. Ends with "N passed, N failed", and with status 0 if all passed. With
+// both targets, only rkvd counts: libtirpc is known to fail most attacks.
 
 #include <fmt/core.h>
 
@@ -133,6 +134,7 @@ int run(const Options& options) {
       line.outcomes.emplace_back(kind, run_attack(*line.attack, kind, options.programs));
       const Outcome& outcome = line.outcomes.back().second;
       print_outcome(*line.attack, kind, outcome);
+      if (kind == Kind::kStock && options.targets.size() > 1) continue;
       if (outcome.verdict == Verdict::kPassed) {
         ++passed;
       } else {
