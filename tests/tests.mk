@@ -1,4 +1,6 @@
 # Tools for tests:
+#   make release-check    all long checks in turn, as root; it goes on where it was stopped.
+#                         CHECKS="thread fuzzers" runs these, also if they have passed
 #   make unit             the unit and contract tests alone
 #   make scenarios        writes the transcripts in tests/sim/scenario anew, for review
 #   make sim SEED=n       simulates the cluster of a seed; also STEPS=n REPLICAS=3|5|7 REPLICATION=
@@ -129,8 +131,11 @@ include-rules:
 	python3 tests/include_rules.py
 
 .PHONY: unit scenarios sim sim-many mutants chaos failover redis-nemesis attacks heavy-caller
-.PHONY: sim-gateways sim-restores
+.PHONY: sim-gateways sim-restores release-check
 .PHONY: large-store fuzz fuzz-run fuzz-merge bench bench-disks bench-rpc bench-replicated
+
+release-check:
+	bash tests/release_check.sh $(CHECKS)
 
 unit: $(BUILD)/tests
 	TSAN_OPTIONS="suppressions=tests/tsan.supp die_after_fork=0" $< unit
@@ -193,9 +198,8 @@ redis-nemesis: all $(BUILD)/tests
 	BUILD=$(BUILD) python3 -B tests/system/redis_nemesis/main.py $(MINUTES:%=--minutes %) \
 	  $(REDIS:%=--redis %) $(SEED:%=--seed %)
 
-# Stock libtirpc fails most of them: that is what the table says, and no error here.
 attacks: all $(CHECK_PROGRAMS)
-	-$(BUILD)/tests attacks --target rkvd --target stock --table tests/system/attacks/results.txt
+	$(BUILD)/tests attacks --target rkvd --target stock --table tests/system/attacks/results.txt
 
 # The logs and the data of the replicas stay in $(BUILD)/heavy-caller until the next run.
 heavy-caller: all
@@ -226,7 +230,8 @@ check-containers: deb
 # ---- libFuzzer -----------------------------------------------------------------------------------
 
 # Each target is a program. It takes what it needs from archives of all other sources.
-FUZZ_SOURCES := $(wildcard tests/fuzz/*.cc) tests/unit/rpc/ledger_service.cc
+FUZZ_SOURCES := $(wildcard tests/fuzz/*.cc) tests/unit/rpc/ledger_service.cc \
+                tests/sim/memory_folder.cc
 FUZZ_MAINS := $(shell grep -l '^RKV_FUZZ_TARGET' $(FUZZ_SOURCES))
 FUZZ_TARGETS := $(basename $(notdir $(FUZZ_MAINS)))
 FUZZ_HELPERS := $(patsubst %.cc,$(BUILD)/obj/%.o,$(filter-out $(FUZZ_MAINS),$(FUZZ_SOURCES)))
