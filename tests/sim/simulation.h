@@ -60,6 +60,10 @@ struct Outcome {
 // operation must end. Finally all are healed, and every replica must reach the same state. If too
 // many disks are lost for that, only the first phase is checked. Some runs go on to see that
 // leases end although the lead moves or all replicas restart, again and again.
+//
+// Half of the seeds have small thresholds. Reads of the state can fail, and lagging replicas catch
+// up from old logs. Under paxos, the lines "history" and "leases" of the summary count the checks
+// of history_readers.h and lease_holders.h.
 class Simulation final : public EventHandler {
  public:
   Simulation(const Options& options, Schedule schedule);

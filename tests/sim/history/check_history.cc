@@ -2,7 +2,7 @@
 //
 //   tests check-history [--steps N] FILE...
 //
-// The files are one history, in the format of docs/developing.txt. Prints whether it is
+// The files are one history, in the format of history_file.h. Prints whether it is
 // linearizable. If its answers have slots, also prints whether the slots can be true
 // (sequential.h). Exit status: 0 all is well; 1 something is not; 2 not known, because N steps for
 // a key or group of keys (4000000) were not enough; 3 a file cannot be read or the command line is
