@@ -66,6 +66,7 @@ INSTALLED = \
     644:scripts/kv_r_ssh.sh:$(PREFIX)/share/rkv/kv_r_ssh.sh \
     644:scripts/kv_r_etcd.sh:$(PREFIX)/share/rkv/kv_r_etcd.sh \
     644:scripts/kv_r_http.sh:$(PREFIX)/share/rkv/kv_r_http.sh \
+    644:scripts/kv_r_options.sh:$(PREFIX)/share/rkv/kv_r_options.sh \
     644:scripts/kv_r_redis.sh:$(PREFIX)/share/rkv/kv_r_redis.sh \
     644:scripts/kv_r_redis_primary.sh:$(PREFIX)/share/rkv/kv_r_redis_primary.sh \
     644:scripts/kv_r_certificates.sh:$(PREFIX)/share/rkv/kv_r_certificates.sh \

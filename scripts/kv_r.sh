@@ -1,7 +1,7 @@
 #!/bin/bash
 # kv_r.sh: starts and drives the replicas of an rkv cluster, those on this host or, over ssh, all.
 # See --help. It sources kv_r_host.sh for one host, kv_r_ssh.sh for the others, kv_r_etcd.sh for the
-# gateways, kv_r_http.sh, kv_r_redis*.sh, and kv_r_tls.sh with kv_r_certificates.sh.
+# gateways, kv_r_options.sh, kv_r_http.sh, kv_r_redis*.sh, kv_r_tls.sh and kv_r_certificates.sh.
 
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"   # for: sh kv_r.sh
 set +o posix
@@ -31,7 +31,8 @@ usage: kv_r.sh [-f REPLICAS.CONF] [-d DIR] [--ssh] COMMAND
                      those of DIR/replicas.conf, also where -f names an older file with the earlier
                      ones. With --ssh, HOST may be any host
   kill ID            kill -9
-  restart ID         stop the replica if it runs, and start it with the options it had
+  restart ID         stop the replica if it runs, and start it with the options it had. Those in
+                     $RKVD_... and $RKV_ETCD_... hold too, except passwords, unless they are set now
   pause ID           hold the replica (SIGSTOP)
   resume ID          let it go on
   promote ID         under redis, with all replicas stopped: make the copy of this replica the
@@ -159,6 +160,8 @@ done
 . "$parts/kv_r_ssh.sh"
 # shellcheck source=scripts/kv_r_etcd.sh
 . "$parts/kv_r_etcd.sh"
+# shellcheck source=scripts/kv_r_options.sh
+. "$parts/kv_r_options.sh"
 # shellcheck source=scripts/kv_r_http.sh
 . "$parts/kv_r_http.sh"
 # shellcheck source=scripts/kv_r_redis.sh
@@ -302,8 +305,7 @@ command_start() {
   for id in "${local_ids[@]}"; do
     if ! runs "$id"; then
       mkdir -p "$dir/$id" || fail "cannot make $dir/$id"
-      : >"$dir/$id/options"
-      ((${#rkvd_options[@]} == 0)) || printf '%s\0' "${rkvd_options[@]}" >"$dir/$id/options"
+      keep_options "$id"
       [[ -z $dump ]] || end_of_dump "$dump" >"$dir/$id/restored"
       launch "$id"
       to_start+=("$id")
@@ -383,6 +385,7 @@ command_kill() {
 
 command_restart() {
   need_local_id "$@"
+  restore_variables "$1"
   if is_gateway "$1"; then
     restart_gateway "$1"
     return

@@ -3,8 +3,8 @@
 # which the functions for processes in kv_r_host.sh take as they take the id of a replica.
 #
 # Below $dir: etcd-port has the port of the first gateway of a host. It is there from start --etcd
-# until start --no-etcd or clean. E1/log and E1/pid are as for a replica. E1/place has the address
-# at which that gateway was started, and the URLs that it advertises.
+# until start --no-etcd or clean. E1/log, E1/pid and E1/variables are as for a replica. E1/place has
+# the address at which that gateway was started, and the URLs that it advertises.
 
 readonly default_etcd_port=2379 gateway_answer_s=5
 declare -a etcd_options=()      # those of start or add that are for the gateways
@@ -186,7 +186,8 @@ start_gateways() {   # id of a replica...
     id=${gateway#E}
     if [[ " ${local_ids[*]} " != *" $id "* ]]; then
       outdated+=("$gateway")
-    elif runs "$gateway" && [[ $(<"$dir/$gateway/place") != "$(place_of "$id")" ]]; then
+    elif runs "$gateway" &&
+      [[ $(<"$dir/$gateway/place") != "$(restore_variables "$gateway"; place_of "$id")" ]]; then
       outdated+=("$gateway") wanted+=("$id")
     fi
   done
@@ -194,7 +195,7 @@ start_gateways() {   # id of a replica...
   stop_replicas "${outdated[@]}"
   echo "$first_etcd_port" >"$dir/etcd-port" || exit 1
   for id in "${wanted[@]}"; do
-    runs "E$id" || launch_gateway "$id"
+    runs "E$id" || (restore_variables "E$id"; launch_gateway "$id") || exit
   done
   wait_for_gateways "${wanted[@]}"
 }
@@ -206,7 +207,7 @@ stop_gateways() {
 
 # Starts or stops the gateways of this host, as $dir and $etcd_options say. The replicas run.
 settle_gateways() {
-  local status
+  local status id
   if ! plan_gateways; then
     stop_gateways
     rm -f "$dir/etcd-port"
@@ -215,6 +216,9 @@ settle_gateways() {
   # The replication may come from a file of options, or from an earlier start.
   status=$("$rkv" -s "$(address_of "${local_ids[0]}")" --timeout 1 -w json status 2>/dev/null)
   [[ ! $status =~ \"replication\":\ *\"([a-z0-9]+)\" ]] || need_paxos "${BASH_REMATCH[1]}"
+  for id in "${local_ids[@]}"; do
+    runs "E$id" || { mkdir -p "$dir/E$id" && keep_variables "E$id" RKV_ETCD_; } || exit 1
+  done
   start_gateways "${local_ids[@]}"
   echo "etcd endpoints: $(gateway_urls "${local_ids[@]}")"
 }

@@ -412,21 +412,6 @@ launch() {
   wait_until 5 launched "$id" $! || :
 }
 
-# Removes --restore and its revision from the options of a replica: they are for the creation alone.
-forget_restore() {
-  local id=$1 options=() kept=() i
-  mapfile -d '' options <"$dir/$id/options"
-  for ((i = 0; i < ${#options[@]}; ++i)); do
-    case ${options[i]} in
-      --restore | --restore-revision) ((++i)) ;;
-      --restore=* | --restore-revision=*) ;;
-      *) kept+=("${options[i]}") ;;
-    esac
-  done
-  : >"$dir/$id/options"
-  ((${#kept[@]} == 0)) || printf '%s\0' "${kept[@]}" >"$dir/$id/options"
-}
-
 launched() {
   runs "$1" || ! kill -0 "$2" 2>/dev/null
 }
@@ -491,8 +476,7 @@ start_member() {   # id, address of a member
   if ! runs "$1"; then
     mkdir -p "$dir/$1" || fail "cannot make $dir/$1"
     [[ -z $2 ]] || echo "$2" >"$dir/to-join-$1"
-    : >"$dir/$1/options"
-    ((${#rkvd_options[@]} == 0)) || printf '%s\0' "${rkvd_options[@]}" >"$dir/$1/options"
+    keep_options "$1"
     launch "$1"
   fi
   until wait_until "$timeout" votes_or_ended "$1"; do

@@ -93,25 +93,6 @@ choose_http_port() {   # id, first port
 
 # ---- a launch ----------------------------------------------------------------------------------
 
-# Prints the value of an option of rkvd in $options.
-value_in_options() {   # name
-  local i
-  for i in "${!options[@]}"; do
-    [[ ${options[i]} != "--$1" ]] || echo "${options[i + 1]:-}"
-    [[ ${options[i]} != "--$1="* ]] || echo "${options[i]#*=}"
-  done
-}
-
-# Prints the value that rkvd will take: from $options, the environment, or the file of --config.
-setting_of_rkvd() {   # name, of one word
-  local value variable=RKVD_${1^^} config
-  value=$(value_in_options "$1") config=$(value_in_options config)
-  value=${value:-${!variable:-}} config=${config:-${RKVD_CONFIG:-}}
-  [[ -n $value || ! -f $config ]] ||
-    value=$(sed -nE "s/^\s*$1\s*=\s*[\"']?([^\"'#;[:space:]]*).*/\1/p" "$config")
-  echo "$value"
-}
-
 # Adds --http to the $options of a replica or gateway, if $dir has this choice. The port is at the
 # addresses of the client port.
 add_http_option() {   # id

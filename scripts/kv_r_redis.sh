@@ -96,7 +96,7 @@ prepare_redis() {
     echo 'kv_r.sh: --tls does not encrypt the connections to and between the Redis servers' >&2
   [[ -n $redis_password ]] || needs_no_password ||
     echo "kv_r.sh: the Redis servers and Sentinels of this cluster have no password; see \
-docs/replication.txt" >&2
+docs/security.txt" >&2
   for id in "${ids[@]}"; do
     list+=("$(host_for_list "$id"):$(sentinel_port_of "$id")")
   done

@@ -80,6 +80,19 @@ expect_status 0 kv_r resume E3
 expect_refusal 1 'gateway E2 does not run' kill E2
 expect_refusal 2 'no replica 9' kill E9
 
+step 'a restart keeps the options that the start had in variables'
+memory_of() { kv_r logs "$1" | sed -n 's/.*--memory-mb is \([0-9]*\).*/\1/p' | tail -n 1; }
+expect_status 0 kv_r kill 2
+RKVD_MEMORY_MB=300 RKV_ETCD_MEMORY_MB=200 RKVD_REDIS_PASSWORD='' expect_status 0 kv_r start
+for process in 2:300 E2:200; do
+  RKVD_MEMORY_MB=400 RKV_ETCD_MEMORY_MB=400 expect_status 0 kv_r restart "${process%:*}"
+  expect_equal 'the memory of one restart' "$(memory_of "${process%:*}")" 400
+  expect_status 0 kv_r restart "${process%:*}"
+  expect_equal 'the memory of the next' "$(memory_of "${process%:*}")" "${process#*:}"
+done
+! grep -q PASSWORD cluster/2/variables || fail 'a password is on the disk'
+expect_status 0 kv_r kill E2
+
 step 'another program has the port'
 start_process squatter.log "$RKVD" --data-dir squatter --listen "127.0.0.1:$((first + 1))"
 wait_until "$deadline" "$RKV" -s "127.0.0.1:$((first + 1))" health >/dev/null 2>&1 ||
