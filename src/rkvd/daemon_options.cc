@@ -136,7 +136,8 @@ po::options_description limit_options(Options& options) {
       "calls that wait for their answer; further ones are answered BUSY");
   add("call-bytes-max",
       config::size(&limits.call_bytes_max, 1, {limits.call_bytes_max, 0, UINT64_MAX}),
-      "bytes of those calls; further calls are answered BUSY");
+      "bytes of those calls; further calls are answered BUSY. Without this option, an eighth of "
+      "--memory-mb if that is less");
   add("calls-per-connection-max", config::number(&limits.calls_per_connection_max),
       "the same for one connection; further ones are read later");
   add("idle-timeout-s", config::duration(&limits.idle_timeout, kUnitS, {600}),

@@ -84,7 +84,7 @@ po::options_description redis_options(redis::Options& options) {
       "write to a Redis that evicts keys (maxmemory-policy allkeys-*), although it loses data")(
       "redis-copies", po::value<std::uint32_t>()->value_name("N"),
       "a write waits until so many replicas of Redis have it; without that, it is partly applied "
-      "after --answer-timeout-ms. Without this option 1, or 0 with a single server");
+      "after --answer-timeout-ms. Without this option 1; 0 with one server that is no cluster");
   return group;
 }
 

@@ -195,11 +195,9 @@ class InputLoad {
     if (refusal_.ok()) form->finish();
     // A failed export leaves an empty file. A dump without keys says so itself.
     if (refusal_.ok() && is_empty_ && has_ended_ && choice != LoadChoice::kDump) {
-      const std::string text = fmt::format(
-          "{} {}", name(),
-          beginning_.empty() ? "is empty; has the program that wrote it failed?" : "has no keys");
-      if (beginning_.empty() && rules_.refuses_empty) return Status::invalid(text);
-      sink_.note(text);
+      const std::string is_empty = "is empty, as after a failed export";
+      if (beginning_.empty() && rules_.refuses_empty) return Status::invalid("it " + is_empty);
+      sink_.note(fmt::format("{} {}", name(), beginning_.empty() ? is_empty : "has no keys"));
     }
     return refusal_;
   }
