@@ -249,6 +249,8 @@ parse_start_options() {   # how many replicas get them, argument...
 # restart from another directory.
 find_dump() {
   local i
+  [[ " ${rkvd_options[*]} " != *' --restore'[\ =]'- '* ]] ||
+    fail '--restore needs a file here, because each replica reads it: save the dump first' 2
   for i in "${!rkvd_options[@]}"; do
     if [[ ${rkvd_options[i]} == --restore=* ]]; then
       dump=$(realpath -ms -- "${rkvd_options[i]#*=}")

@@ -55,6 +55,8 @@ expect_status 0 kv_r restart 1
 remove_cluster
 
 step 'a start that has failed is repeated: a damaged dump, then a port that is in use'
+expect_status 2 kv_r start --restore - <first.dump
+expect_match 'stderr' "$error" 'needs a file'
 head -n -1 first.dump >cut.dump
 expect_status 1 kv_r start --restore cut.dump
 expect_match 'stderr' "$error" 'the dump has no end'
