@@ -11,7 +11,7 @@ write_file() {   # name
   done >"$1.tsv"
 }
 
-start_cluster 5
+start_cluster 5 --election-ms $((150 * ${TIMEOUT_FACTOR:-1}))
 write_file left
 write_file right
 for round in 1 2 3; do
@@ -23,7 +23,7 @@ for round in 1 2 3; do
   right=$!
   wait "$left" || fail "the load through replica 1: $(<left.out)"
   wait "$right" || fail "the load through replica 2: $(<right.out)"
-  ((SECONDS - began <= 15)) || fail "it took $((SECONDS - began)) s"
+  ((SECONDS - began < deadline)) || fail "it took $((SECONDS - began)) s"
 done
 
 step 'all of them are there, at another replica'

@@ -12,12 +12,14 @@
 # participants, and both.
 #
 # CHAOS_ROUNDS (1): rounds over all roles. ROLE_SECONDS (4): duration of the load for each role.
+# TIMEOUT_FACTOR stretches that default, and the times of the failures.
 # timeout: 240
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/chaos/lib.sh"
 
-seconds=${ROLE_SECONDS:-4}
-up_seconds=1 down_seconds=0.1   # on average
+seconds=${ROLE_SECONDS:-$((4 * ${TIMEOUT_FACTOR:-1}))}
+up_seconds=${TIMEOUT_FACTOR:-1}   # on average
+down_seconds=$((up_seconds / 10)).$((up_seconds % 10))
 ((seconds >= 60)) && up_seconds=10 down_seconds=1
 
 field() {   # name

@@ -11,7 +11,7 @@ WITH_TLS=1
 . "$(dirname "$0")/coordination.sh"
 
 declare -A was_run=()
-ttl_s=4
+ttl_s=$((4 * ${TIMEOUT_FACTOR:-1}))
 
 # Prints each command on a line. A command whose first argument is one of several fixed words, as in
 # "lease grant|renew", has a line for each word.

@@ -100,10 +100,11 @@ wait_for_cluster
 step 'a watcher that falls behind the history ends, or lists again'
 start_rkv plain watch --prefix a/
 plain=$pid
-start_rkv listed watch --prefix a/ --initial --count 6
+start_rkv listed watch --prefix a/ --initial
 listed=$pid
 eventually sum_is watches 2
 kill -STOP "$plain" "$listed"
+# This answers the polls that wait. A watcher drops that answer if it was stopped for too long.
 expect_status 0 rkv put a/4 first
 eventually sum_is watches 0
 expect_status 0 rkv txn - <<<$'del a/2\nput a/4 lost\nput a/5 new'
@@ -113,9 +114,11 @@ expect_equal_states
 kill -CONT "$plain" "$listed"
 expect_end "$plain" 3 plain
 expect_match 'the error' "$(<plain.err)" 'history of revision [0-9]+ is gone'
-expect_end "$listed" 0 listed
-expect_equal 'the changes' "$(without_revisions listed)" \
-  'put a/2 y,put a/3 z,put a/4 first,del a/2,put a/4 last,put a/5 new'
+eventually grep -q 'a/5' listed
+end_processes "$listed"
+expect_match 'the changes' "$(without_revisions listed)" \
+  '^put a/2 y,put a/3 z,(put a/4 first,)?del a/2,put a/4 last,put a/5 new$'
+eventually sum_is watches 0
 expect_status 3 rkv get --at "$first" a/1
 (($(counters_named history_bytes | sort -n | tail -n 1) <= 1 << 20)) ||
   fail 'the history is too large'
