@@ -1,7 +1,8 @@
 # rkv: `make` builds build/rkvd and build/rkv.
 #   make etcd             build/rkv-etcd, after sh scripts/deps.sh build etcd
 #   make check            the include rules and all tests; warnings are errors.
-#                         TESTS="unit cluster_test" runs only these
+#                         TESTS="unit cluster_test" runs only these; PASSED=FILE notes the passes
+#                         there, and leaves out those of earlier runs
 #   make lint             the format, scripts, and all warnings and clang-tidy for the sources that
 #                         differ from the last release (tests/lint.py). ONLY="src/rkv src/net" looks
 #                         only at these paths
@@ -306,7 +307,7 @@ headers: $(BUILD)/src.h.gch $(BUILD)/tests.h.gch $(TEST_HEADERS)
 check: $(RELEASED_PROGRAMS) $(if $(UNITY),$(UNITS_BY_SIZE:%=$(BUILD)/unity/%.o)) \
        all etcd $(CHECK_PROGRAMS)
 	BUILD=$(BUILD) TIMEOUT_FACTOR=$(TIMEOUT_FACTOR) RELEASED=$(RELEASED) \
-	  python3 tests/run.py $(TESTS)
+	  python3 tests/run.py $(PASSED:%=--passed %) $(TESTS)
 
 lint: $(TEST_HEADERS)
 	CXX='$(CXX)' CLANG_FORMAT='$(CLANG_FORMAT)' CLANG_TIDY='$(CLANG_TIDY)' \

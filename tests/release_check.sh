@@ -6,7 +6,8 @@
 # repeats what has failed. With names it runs those checks, also if they have passed.
 #
 # build/release-check/VERSION has NAME.log with a check's output, and NAME.passed with its line. The
-# line names the commit that was checked; a + follows it if the tree had changes.
+# line names the commit that was checked; a + follows it if the tree had changes. Until a suite has
+# passed, NAME.tests lists its tests that have. Its next run leaves them out.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 
@@ -53,7 +54,7 @@ skips_nothing() {   # expected reason as a pattern, command...
 # The last line that one prints is its summary.
 
 suite_with() {   # sanitizers
-  needs_root && skips_nothing '^$' sh scripts/check.sh "SAN=$1"
+  needs_root && skips_nothing '^$' sh scripts/check.sh "PASSED=$passed_tests" "SAN=$1"
 }
 check_address() { suite_with address,undefined; }
 check_thread() { suite_with thread; }
@@ -63,7 +64,8 @@ check_dist() {
   local folder
   needs_root && run_make dist && folder=$(mktemp -d "${TMPDIR:-/tmp}/rkv-dist.XXXXXX") &&
     tar -xzf "build/rkv-$version.tar.gz" -C "$folder" &&
-    skips_nothing 'needs the commit' sh "$folder/rkv-$version/scripts/check.sh" &&
+    skips_nothing 'needs the commit' sh "$folder/rkv-$version/scripts/check.sh" \
+      "PASSED=$passed_tests" &&
     rm -rf "$folder"
 }
 
@@ -109,10 +111,13 @@ last_lines() {   # count, log
 
 run_check() {   # name
   local log=$results/$1.log commit began=$SECONDS result=ok summary line
+  local passed_tests=$PWD/$results/$1.tests resumed=''
   commit=$(present_commit)
+  [[ ! -s $passed_tests ]] || resumed=", after an earlier run of $(wc -l <"$passed_tests") tests"
   rm -f "$results/$1.passed"
   if ("check_${1//-/_}") >"$log" 2>&1 </dev/null; then
-    summary=$(last_lines 1 "$log")
+    summary=$(last_lines 1 "$log")$resumed
+    rm -f "$passed_tests"
   else
     result=FAILED summary="see $log"
   fi

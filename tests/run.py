@@ -26,8 +26,11 @@ The first lines of a test say what it is about:
 A test that leaves a step out prints "SKIPPED: " and the reason. Each such step counts as skipped. A
 test that has run no step ends with status 77, and does not count as passed.
 
-TIMEOUT_FACTOR=4 gives every test four times as long: for sanitizers and slow machines. A test fails
-when the sanitizer of any program that it ran has something to report.
+TIMEOUT_FACTOR=4 gives every test four times as long, and runs fewer at once: for sanitizers and
+slow machines. A test fails when the sanitizer of any program that it ran has something to report.
+
+--passed FILE notes each test that passes with all its steps. A later run with that file counts
+those tests as passed, and runs only the others.
 """
 
 import argparse
@@ -217,10 +220,28 @@ def excerpt(lines):
     return [line.rstrip()[:EXCERPT_COLUMNS] for line in lines[first:first + EXCERPT_LINES]]
 
 
+class Passes:
+    """The file of --passed, if there is one. A line has a test's name, a tab, and its counts."""
+
+    def __init__(self, path):
+        self.path = path
+        self.earlier = {}
+        if path and os.path.exists(path):
+            with open(path, encoding='utf-8') as file:
+                self.earlier = dict(line.rstrip('\n').split('\t') for line in file if '\t' in line)
+
+    def note(self, test, counts):
+        """Adds a line."""
+        if self.path:
+            with open(self.path, 'a', encoding='utf-8') as file:
+                file.write(f'{test.name}\t{counts[0] if counts else ""}\n')
+
+
 class Runner:
     """Runs each test in a temporary directory, on disk or in memory."""
 
-    def __init__(self):
+    def __init__(self, passes):
+        self.passes = passes
         self.disk, self.memory = (os.path.realpath(tempfile.mkdtemp(prefix='rkv-tests.', dir=place))
                                   for place in (None, memory_folder()))
         self.lock = threading.Lock()
@@ -285,15 +306,21 @@ class Runner:
         """Runs a test and prints how it ended."""
         if self.is_interrupted:
             return
+        if test.name in self.passes.earlier:
+            counts = COUNTS.fullmatch(self.passes.earlier[test.name])
+            self.report(test, 'ok', 'in an earlier run', [], counts)
+            return
         began = time.monotonic()
         if missing := test.missing():
             need, is_failure = missing
             self.report(test, 'FAILED' if is_failure else 'skipped', f'needs {need}', [])
             return
         result, lines, counts = self.execute(test)
-        for line in lines:
-            if line.startswith(SKIPPED_STEP):
-                self.report(test, 'skipped', line.removeprefix(SKIPPED_STEP).strip(), [])
+        skipped_steps = [line for line in lines if line.startswith(SKIPPED_STEP)]
+        for line in skipped_steps:
+            self.report(test, 'skipped', line.removeprefix(SKIPPED_STEP).strip(), [])
+        if result == 'ok' and not skipped_steps and not self.is_interrupted:
+            self.passes.note(test, counts)
         more = f'{time.monotonic() - began:.0f} s' + (f', {counts[0]}' if counts else '')
         directory = self.directory(test)
         if result != 'FAILED':
@@ -366,15 +393,19 @@ def main():
     cores = os.cpu_count() or 1
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('-j', '--jobs', type=int, default=2 * cores + 1,
-                        help='tests at once; by default one more than twice the cores')
+    parser.add_argument('-j', '--jobs', type=int,
+                        help='tests at once; by default one more than twice the cores, or with a '
+                        'TIMEOUT_FACTOR than the cores')
+    parser.add_argument('--passed', metavar='FILE', help='goes on where an earlier run has ended')
     parser.add_argument('names', nargs='*')
     arguments = parser.parse_args()
     prepare_environment()
     tests = choose(all_tests(2 * cores), arguments.names)
-    runner = Runner()
+    runner = Runner(Passes(arguments.passed))
+    # Slow programs on a crowded machine miss the timeouts of their elections.
+    jobs = arguments.jobs or (2 if os.environ['TIMEOUT_FACTOR'] == '1' else 1) * cores + 1
     # Without networks of their own, tests would take one another's ports.
-    jobs = arguments.jobs if runner.has_networks else 1
+    jobs = jobs if runner.has_networks else 1
 
     def interrupted(*_):
         runner.interrupt()

@@ -33,7 +33,7 @@ expect_status 1 release_check 'case $call in
   *mutants) echo "a bug is NOT FOUND"; echo "make: *** [mutants] Error 1"; exit 2 ;;
   deps.sh*monitoring) echo "could not install chromium"; exit 1 ;;
   *SAN=thread) echo "skipped  power_cut_test  needs a loop device" ;;
-  "check.sh ") echo "skipped  upgrade_test  needs the commit 1234" ;;
+  check.sh*dist.tests) echo "skipped  upgrade_test  needs the commit 1234" ;;
 esac'
 expect_equal 'the failures' "$(awk '/^FAILED/ { print $2 }' <<<"$output" | xargs)" \
   'thread mutants monitoring'
@@ -54,9 +54,18 @@ expect_status 1 release_check 'kill -TERM $$' attacks
 expect_status 0 release_check :
 expect_equal 'the calls' "$(grep -v '^deps.sh' calls | awk '{ print $NF }')" attacks
 
+step 'a suite goes on with the tests that have not passed'
+printf 'unit_1_of_%s\t7 passed, 0 failed\n' $((2 * $(getconf _NPROCESSORS_ONLN))) >passed
+suite=(python3 -B "$repository/tests/run.py" --passed passed "$(cut -f 1 passed)" include_rules)
+expect_status 0 "${suite[@]}"
+expect_equal 'the earlier passes' "$(grep -c 'in an earlier run' <<<"$output")" 1
+expect_status 0 "${suite[@]}"
+expect_equal 'the earlier passes' "$(grep -c 'in an earlier run' <<<"$output")" 3
+expect_equal 'the sum' "$(tail -n 1 <<<"$output")" '9 passed, 0 failed'
+
 step 'the manual lists each check, and an unknown name is refused'
 while read -r _ name _; do
   grep -q "^    $name  " "$repository/docs/developing.txt" || fail "the manual lacks $name"
-done < <(grep '^ok ' <<<"$output")
+done < <(cat tree/build/release-check/9.9.9/*.passed)
 expect_status 2 release_check : nothing
 expect_match 'the refusal' "$error" "no check 'nothing', only: address"
