@@ -157,7 +157,8 @@ $(BUILD)/rkv: $(filter %/rkv/main.o,$(MAINS)) $(BUILD)/src.a
 ETCD_OWN_OBJECTS := $(call objects,$(ETCD_SOURCES))
 ETCD_MAIN := $(call objects,src/etcd/main.cc)
 ETCD_OBJECTS := $(ETCD_OWN_OBJECTS) $(GEN)/etcd.pb.o
-ETCD_LIBS := -lprotobuf -lnghttp2 -lcrypt
+# A sanitizer wraps crypt_r. So the linker would drop libcrypt, which that wrapper calls.
+ETCD_LIBS := -lprotobuf -lnghttp2 -Wl,--push-state,--no-as-needed -lcrypt -Wl,--pop-state
 etcd: $(BUILD)/rkv-etcd $(BUILD)/rkv-etcd.8
 $(BUILD)/rkv-etcd: $(ETCD_MAIN) $(ETCD_OBJECTS) $(BUILD)/src.a
 	$(call SAY,link)
