@@ -5,6 +5,11 @@
 # only computes
 set -uo pipefail
 
+cmp <("$BUILD/tests" gateway-sim 7 5 --trace) <("$BUILD/tests" gateway-sim 7 5 --trace) || exit 1
+
+# The simulator has one thread, so many seeds would show the thread sanitizer nothing.
+! grep -q __tsan_init "$BUILD/tests" || exit 0
+
 "$BUILD/tests" gateway-sim 1 1500 | tee summary || exit 1
 for counter in 'answers checked' 'errors checked' 'compactions repeated' 'events checked' \
   'progress checked' 'watches compacted' 'watches of a former cluster' 'revisions too large' \
@@ -14,4 +19,3 @@ for counter in 'answers checked' 'errors checked' 'compactions repeated' 'events
   echo "the counter \"$counter\" is missing, so its check has had no work"
   exit 1
 done
-cmp <("$BUILD/tests" gateway-sim 7 5 --trace) <("$BUILD/tests" gateway-sim 7 5 --trace)

@@ -5,6 +5,11 @@
 # only computes
 set -uo pipefail
 
+cmp <("$BUILD/tests" restore-sim 7 5 --trace) <("$BUILD/tests" restore-sim 7 5 --trace) || exit 1
+
+# The simulator has one thread, so many seeds would show the thread sanitizer nothing.
+! grep -q __tsan_init "$BUILD/tests" || exit 0
+
 "$BUILD/tests" restore-sim 1 1000 | tee summary || exit 1
 for counter in restores asks 'goes back' 'starts with a mark' 'disks lost in a hold' \
   'calls replayed' 'reported as done' 'reported as dropped'; do
@@ -12,4 +17,3 @@ for counter in restores asks 'goes back' 'starts with a mark' 'disks lost in a h
   echo "the counter \"$counter\" is missing, so its check has had no work"
   exit 1
 done
-cmp <("$BUILD/tests" restore-sim 7 5 --trace) <("$BUILD/tests" restore-sim 7 5 --trace)

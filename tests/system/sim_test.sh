@@ -14,6 +14,18 @@ if ! bash "$repository/tests/sim/mutants/plant.sh" planted; then
   exit 1
 fi
 
+for protocol in paxos 2pc; do
+  first=$("$BUILD/tests" sim --seed 7 --replication $protocol | tail -n 1)
+  again=$("$BUILD/tests" sim --seed 7 --replication $protocol | tail -n 1)
+  if [[ $first != *passed* || $first != "$again" ]]; then
+    echo "seed 7 of $protocol is not repeated: $first; $again"
+    exit 1
+  fi
+done
+
+# The simulator has one thread, so many seeds would show the thread sanitizer nothing.
+! grep -q __tsan_init "$BUILD/tests" || exit 0
+
 # Each worker has a fixed share of the seeds. With more workers than cores, no core waits for long.
 # --workers takes 64 at most.
 workers=$(($(nproc) > 16 ? 64 : 4 * $(nproc)))
@@ -40,13 +52,4 @@ for replicas in 3 5; do
   run paxos $replicas 50 --log disk
   expect_work 'values read back'
   run 2pc $replicas 50 --log disk
-done
-
-for protocol in paxos 2pc; do
-  first=$("$BUILD/tests" sim --seed 7 --replication $protocol | tail -n 1)
-  again=$("$BUILD/tests" sim --seed 7 --replication $protocol | tail -n 1)
-  if [[ $first != *passed* || $first != "$again" ]]; then
-    echo "seed 7 of $protocol is not repeated: $first; $again"
-    exit 1
-  fi
 done
