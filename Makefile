@@ -301,6 +301,9 @@ include tests/tests.mk
 
 # How many times as long as they say the tests may take.
 TIMEOUT_FACTOR ?= $(if $(SAN),4,1)
+# Only the command line may narrow make check, and not the environment.
+TESTS :=
+PASSED :=
 # After `make headers`, make starts the long jobs in this order. So no core is idle at the end.
 UNITS_BY_SIZE := src/daemon tests/programs tests/core tests/simulator src/common src/protocols \
                  tests/sim/gateways src/etcd src/rkv src/kv src/posix

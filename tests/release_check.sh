@@ -19,8 +19,9 @@ reason_lines=12
 seeds=10000
 long_fuzzers=(etcd_session etcd_snapshot history_files)
 
-# The options of an outer make would change what is checked.
+# The options of an outer make, and these variables, would change what is checked.
 unset MAKEFLAGS MFLAGS MAKELEVEL MAKEOVERRIDES
+unset BUGS CHAOS_TESTS CLIENTS LIGHT RUNS SAN SEEDS TARGETS
 
 # ---- what the checks use ------------------------------------------------------------------------
 
