@@ -31,8 +31,9 @@ usage: kv_r.sh [-f REPLICAS.CONF] [-d DIR] [--ssh] COMMAND
                      those of DIR/replicas.conf, also where -f names an older file with the earlier
                      ones. With --ssh, HOST may be any host
   kill ID            kill -9
-  restart ID         stop the replica if it runs, and start it with the options it had. Those in
-                     $RKVD_... and $RKV_ETCD_... hold too, except passwords, unless they are set now
+  restart ID         stop the replica if it runs, and start it with the options it had. That
+                     includes the variables $RKVD_... and $RKV_ETCD_... of its start, except
+                     passwords. A variable that is set now wins, for this restart alone
   pause ID           hold the replica (SIGSTOP)
   resume ID          let it go on
   promote ID         under redis, with all replicas stopped: make the copy of this replica the

@@ -394,8 +394,8 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument('-j', '--jobs', type=int,
-                        help='tests at once; by default one more than twice the cores, or with a '
-                        'TIMEOUT_FACTOR than the cores')
+                        help='tests at once. The default is 2 * cores + 1, and cores + 1 with a '
+                        'TIMEOUT_FACTOR')
     parser.add_argument('--passed', metavar='FILE', help='goes on where an earlier run has ended')
     parser.add_argument('names', nargs='*')
     arguments = parser.parse_args()
