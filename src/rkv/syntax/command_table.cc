@@ -196,8 +196,7 @@ when it is complete; without FILE it goes to standard output. --resume works for
 about a minute. Only its owner may read a new FILE; an old one keeps its mode.
 A FILE that ends in .gz or .zst is packed. With --keep N, FILE is a folder: the
 backup goes to rkv-YYYYMMDD-HHMMSS.dump.zst there, by UTC. After a success, all
-but the newest N files with such names are removed. --keep chooses the
-consistency itself.
+but the newest N such files are removed. --keep needs no --consistency.
 )",
                 R"(rkv backup monday.dump
 rkv backup --keep 7 .
