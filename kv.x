@@ -954,8 +954,9 @@ default:
 /* ---- RANGE: the keys of a range, page by page ----------------------------------------------
  *
  * A page has as many entries as fit into its limits, and a token when there may be more. It may
- * have fewer entries, or none, where many keys were created after the first page: only an empty
- * token marks the end. To get the next page, send the same arguments with that token.
+ * have fewer entries, or none: where many keys were created after the first page, and with keys in
+ * a Redis Cluster. Only an empty token marks the end. To get the next page, send the same arguments
+ * with that token.
  *
  * Under paxos all pages show the state at the revision of the first one, even if keys are written
  * meanwhile. For this, the replica that made the token keeps that state on its disk, as long

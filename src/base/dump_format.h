@@ -25,7 +25,8 @@ constexpr std::size_t kDumpLineMax = 6 * (kLargeBounds.key_size + kLargeBounds.v
 // The most fields and elements in the JSON of one line.
 constexpr std::size_t kDumpLineItemsMax = 256;
 
-// A dump has this version if a key has a lease, so that release 0.1.0 refuses it. Else it has 1.
+// A dump has this version if a key has a lease, so that release 0.1.0 refuses it. A dump with --at
+// has it even without one. Other dumps have 1.
 constexpr std::uint64_t kDumpVersionWithLeases = 2;
 // A dump has this version if its cluster has the level kFeatureLarge. It may have leases too.
 constexpr std::uint64_t kDumpVersionLarge = 3;

@@ -14,9 +14,9 @@
 namespace rkv::client {
 
 // Writes the operations of clients to a file. Each operation is a line of JSON, written when the
-// operation has ended, in the format of docs/developing.txt. Operations that had not ended when the
-// program was killed have no line. Clients on several threads may share a recorder, and several
-// programs may append to one file: each line is written at once, in one piece.
+// operation has ended, in the format of tests/sim/history/history_file.h. Operations that had not
+// ended when the program was killed have no line. Clients on several threads may share a recorder,
+// and several programs may append to one file: each line is written at once, in one piece.
 class HistoryRecorder {
  public:
   // The fields that every line has.

@@ -37,9 +37,10 @@ struct CountPlan {
   std::vector<Range> edges;  // the rest, which must be read; two at most
 };
 
-// The keys and bytes of a state, by stretches: ranges of about 2 MiB that cover all keys without a
-// gap. The tallies are always exact. The owner reads and splits a stretch that has grown too large.
-// A state without counts is one such stretch, so the same steps build them. For one thread.
+// The keys and bytes of a state, by stretches: ranges that cover all keys without a gap. Their
+// usual size is in base/thresholds.h. The tallies are always exact. The owner reads and splits a
+// stretch that has grown too large. A state without counts is one such stretch, so the same steps
+// build them. For one thread.
 class KeyCounts {
  public:
   // One stretch has all keys.
