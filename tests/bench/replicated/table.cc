@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 #include <fstream>
+#include <regex>
 #include <thread>
 #include <utility>
 
@@ -18,10 +19,13 @@ std::string number(double value) {
                       : fmt::format("{:.3g}", value);
 }
 
+// Without trademarks and filler words, so that the caption fits a line.
 std::string processor_name() {
+  const std::regex filler(R"(\((R|TM)\)| (CPU|Processor|@))");
   std::ifstream file("/proc/cpuinfo");
   for (std::string line; std::getline(file, line);) {
-    if (line.starts_with("model name")) return line.substr(line.find(':') + 2);
+    if (!line.starts_with("model name")) continue;
+    return std::regex_replace(line.substr(line.find(':') + 2), filler, "");
   }
   return "an unknown processor";
 }
