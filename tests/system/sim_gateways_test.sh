@@ -9,8 +9,11 @@ cmp <("$BUILD/tests" gateway-sim 7 5 --trace) <("$BUILD/tests" gateway-sim 7 5 -
 
 # The simulator has one thread, so many seeds would show the thread sanitizer nothing.
 ! grep -q __tsan_init "$BUILD/tests" || exit 0
+# With the address sanitizer a seed takes ten times as long or more, so a fifth of them runs.
+divisor=1
+! grep -q __asan_init "$BUILD/tests" || divisor=5
 
-"$BUILD/tests" gateway-sim 1 1500 | tee summary || exit 1
+"$BUILD/tests" gateway-sim 1 $((1500 / divisor)) | tee summary || exit 1
 for counter in 'answers checked' 'errors checked' 'compactions repeated' 'events checked' \
   'progress checked' 'watches compacted' 'watches of a former cluster' 'revisions too large' \
   renewals 'locks won by a repeated call' 'leaders observed' snapshots logins 'stalled calls' \

@@ -25,16 +25,20 @@ done
 
 # The simulator has one thread, so many seeds would show the thread sanitizer nothing.
 ! grep -q __tsan_init "$BUILD/tests" || exit 0
+# With the address sanitizer a seed takes ten times as long or more, so a fifth of them runs.
+divisor=1
+! grep -q __asan_init "$BUILD/tests" || divisor=5
 
 # Each worker has a fixed share of the seeds. With more workers than cores, no core waits for long.
 # --workers takes 64 at most.
 workers=$(($(nproc) > 16 ? 64 : 4 * $(nproc)))
 run() {   # protocol, replicas, seeds, further options
-  "$BUILD/tests" sim --from 1 --count "$3" --replication "$1" --replicas "$2" --workers $workers \
-    "${@:4}" | tee summary || exit 1
+  "$BUILD/tests" sim --from 1 --count $(($3 / divisor)) --replication "$1" --replicas "$2" \
+    --workers $workers "${@:4}" | tee summary || exit 1
 }
 expect_work() {   # the counters of the last run that must not be 0
   local counter
+  ((divisor == 1)) || return 0   # few seeds miss the rarest cases
   for counter; do
     grep -qE "[:,] $counter [1-9]" summary && continue
     echo "the counter \"$counter\" is 0 or missing, so its check has had no work"
