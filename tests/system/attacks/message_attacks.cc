@@ -314,7 +314,7 @@ std::vector<Attack> message_attacks() {
        .what = "lengths of up to 4 GiB, a union's arm that is not there",
        .run = false_arguments},
       {.name = "false-transactions",
-       .what = "transactions of kinds that are not there, with a step too many",
+       .what = "transactions of unknown kinds, or with a step too many",
        .run = false_transactions,
        .rkvd_only = true},
       {.name = "false-tokens",
