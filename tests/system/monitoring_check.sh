@@ -46,4 +46,5 @@ for name; do
     status=1
   fi
 done
+((status != 0)) || echo 'passed: promtool, Prometheus and the status page'
 exit "$status"

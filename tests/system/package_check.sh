@@ -53,3 +53,4 @@ for part; do
   rm -rf --one-file-system "$scratch/part"
 done
 ((${#failed[@]} == 0)) || { echo "FAILED: ${failed[*]}"; exit 1; }
+echo "passed: $*"

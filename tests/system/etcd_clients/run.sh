@@ -103,3 +103,4 @@ trap 'exit 130' INT
 failed=()
 for name; do run_check "$name" || failed+=("$name"); done
 ((${#failed[@]} == 0)) || { echo "FAILED: ${failed[*]}"; exit 1; }
+echo "passed: $*"
