@@ -11,6 +11,9 @@
 export ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}detect_leaks=0
 calls=(fdatasync:EIO pwrite64:ENOSPC fdatasync:ENOSPC pwrite64:EIO fsync:EIO)
 call_max=60   # the highest n
+# A start has few calls of fsync, and these first ones are for the state. The next are for RocksDB's
+# OPTIONS files. Nobody reads those, so RocksDB ignores their errors.
+fsync_max=4
 
 others_take_puts() {
   local id
@@ -26,7 +29,7 @@ start_load record --record record --clients 12 --pause-ms 10
 for ((round = 1; round <= rounds; ++round)); do
   for call in "${calls[@]}"; do
     victim=$(($(random_below 3) + 1)) n=$(($(random_below $call_max) + 1))
-    ((round > 1)) || [[ $call != fsync:* ]] || n=1   # there are few of these calls
+    [[ $call != fsync:* ]] || n=$(((round - 1) % fsync_max + 1))
     step "round $round of $rounds: ${call#*:} from call $n of ${call%:*} at replica $victim"
     kill_replicas "$victim"
     log=replicas/$victim/log
