@@ -34,8 +34,8 @@ for ((round = 1; round <= rounds; ++round)); do
     kill_replicas "$victim"
     log=replicas/$victim/log
     : >"$log"
-    # Each thread counts its own calls.
-    rkvd_prefix=(strace -f -qq -o /dev/null -e "trace=${call%:*}"
+    # Each thread counts its own calls. With -D rkvd is the test's child, so a failure ends it too.
+    rkvd_prefix=(strace -D -f -qq -o /dev/null -e "trace=${call%:*}"
       -e "inject=${call%:*}:error=${call#*:}:when=$n")
     launch "$victim"
     rkvd_prefix=()
