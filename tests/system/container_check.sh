@@ -274,4 +274,4 @@ expect_match 'the metrics' "$(fetch http://127.0.0.1:8379/metrics)" rkv_etcd_
 gateway_is_healthy() { [[ -n $(docker ps --quiet -f name=etcd -f health=healthy) ]]; }
 wait_until "$deadline" gateway_is_healthy || fail 'the health check of the gateway fails'
 compose --profile etcd down --volumes >compose.log 2>&1 || fail "docker-compose: $(<compose.log)"
-echo 'ok'
+echo 'passed: deploy.sh, run_client.sh and compose.yaml'

@@ -18,3 +18,4 @@ for name; do
   fi
   rm -rf "${directory:?}"
 done
+echo "passed: $*"
