@@ -148,15 +148,23 @@ dist:
 
 # ---- Debian packages -----------------------------------------------------------------------------
 
+# A hash of the sources that go into the packages.
+HASH_SOURCES = $(SOURCE_FILES) | grep -v '^tests/' | xargs -d '\n' sha256sum | sha256sum
+
 # From a copy of the sources, in which the packaging is where dpkg wants it. With flags of its own,
 # so nothing of another build is used. The variables of this make are not for that one.
-.PHONY: deb
+.PHONY: deb current-deb
 deb:
 	rm -rf build/deb
 	mkdir -p build/deb/$(RELEASE)
+	$(HASH_SOURCES) >build/deb/sources.now
 	$(SOURCE_FILES) | tar -cf - -T - | tar -xf - -C build/deb/$(RELEASE)
 	cp -r scripts/debian build/deb/$(RELEASE)/debian
 	cd build/deb/$(RELEASE) && env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL -u MAKEOVERRIDES \
 	  dpkg-buildpackage --build=binary --no-sign --jobs=auto
 	rm -rf build/deb/$(RELEASE)
+	mv build/deb/sources.now build/deb/sources
 	ls -l build/deb/*.deb
+# Runs make deb, unless its last run has built the same sources.
+current-deb:
+	$(HASH_SOURCES) | cmp -s - build/deb/sources || $(MAKE) deb

@@ -222,9 +222,9 @@ check-clients: all etcd
 	BUILD=$(BUILD) bash tests/system/etcd_clients/run.sh $(CLIENTS)
 check-monitoring: all etcd
 	BUILD=$(BUILD) bash tests/system/monitoring_check.sh
-check-packages: deb
+check-packages: current-deb
 	bash tests/system/package_check.sh
-check-containers: deb
+check-containers: current-deb
 	bash tests/system/container_check.sh
 
 # ---- libFuzzer -----------------------------------------------------------------------------------
