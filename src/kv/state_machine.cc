@@ -23,6 +23,9 @@ namespace {
 constexpr std::size_t kChangeOverhead = 32;
 constexpr std::size_t kWorkOfKey = 512;
 
+// A turn begins with a long read. The longest one must leave work for commands and short reads.
+static_assert(Thresholds{}.work_per_turn >= 2 * kTxnValuesSizeMax);
+
 // Those whose values the transaction needs come first.
 Store::Wanted wanted_by(const Transaction& transaction, bool is_write, CallerProbe caller) {
   const std::set<std::string, std::less<>> with_value = keys_of_values(transaction);
@@ -275,7 +278,7 @@ bool StateMachine::read_from_memory(const Transaction& transaction, ReadSet& rea
     }
     costs_.work += read_set.entries.size() * kWorkOfKey;
   }
-  costs_.work += read_set.values_size;
+  costs_.work += std::min(read_set.values_size, kTxnValuesSizeMax);
   return true;
 }
 

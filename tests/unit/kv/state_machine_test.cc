@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "base/thresholds.h"
 #include "contract/deferring_store.h"
 #include "kv/transaction.h"
 #include "sim/memory_store.h"
@@ -54,6 +55,7 @@ class StateMachineTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(reads_behind_applies_wait);
   CPPUNIT_TEST(reads_do_not_hold_up_applies);
   CPPUNIT_TEST(commands_and_short_reads_pass_long_reads);
+  CPPUNIT_TEST(commands_pass_reads_that_are_over_the_limit);
   CPPUNIT_TEST(values_that_are_not_needed_are_not_read);
   CPPUNIT_TEST(look_ups_behind_applies_wait);
   CPPUNIT_TEST(look_ups_need_no_store);
@@ -127,6 +129,28 @@ class StateMachineTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(std::string("pgGTpG"), order);
     allow(1);
     CPPUNIT_ASSERT(order == "pgGTpGT" && machine.waiting() == 0);
+  }
+
+  void commands_pass_reads_that_are_over_the_limit() {
+    const std::size_t turn = Thresholds{}.work_per_turn;
+    MemoryStore store;
+    StateMachine machine(store, {});
+    std::vector<Step> gets;
+    while (gets.size() * kValueSizeMax <= turn) {
+      gets.push_back(step(Step::Kind::kGet, std::to_string(gets.size())));
+      machine.apply(gets.size(), put_of(gets.back().key, std::string(kValueSizeMax, 'v')), nullptr);
+    }
+    machine.allow({machine.costs().work, UINT64_MAX});
+    for (int i = 0; i < 10; ++i) {
+      machine.read(transaction_of(gets), [](const Applied& applied) {
+        CPPUNIT_ASSERT(applied.outcome == Applied::Outcome::kOverLimit);
+      });
+    }
+    machine.allow({machine.costs().work + turn, UINT64_MAX});
+    machine.apply(gets.size() + 1, put_of("short", "v"), nullptr);
+    machine.allow({machine.costs().work + turn, UINT64_MAX});
+    CPPUNIT_ASSERT_EQUAL(machine.last_position(), store.applied());
+    CPPUNIT_ASSERT(machine.waiting() > 0);
   }
 
   void values_that_are_not_needed_are_not_read() {
