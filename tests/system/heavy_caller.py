@@ -152,6 +152,7 @@ class HeavyCaller(harness.Case):
         self.bursts = [each for each in heavy_calls.BURSTS
                        if each.__name__ in (options.only or [each.__name__])]
         self.replicas, self.contexts = [], {}
+        self.summary = 'the run has not ended'
 
     def spawn(self, command, log, env=None):
         cap = self.options.cap_mb * 1024 or 'unlimited'
@@ -212,15 +213,15 @@ class HeavyCaller(harness.Case):
     def report(self, answers, plain, elections_before):
         for name, group in itertools.groupby(sorted(answers), lambda pair: pair[0]):
             print(f'{name:15}', ', '.join(f'{answers[pair]} {pair[1]}' for pair in group))
-        print(f'plain client: {plain.calls} calls, {plain.busy} times busy, '
-              f'longest wait {plain.longest_wait_s:.2f} s')
         for failure, count in plain.failures.most_common():
-            print(f'  {count} times {failure}')
+            print(f'plain client: {count} times {failure}')
         for number, each in enumerate(self.replicas, 1):
             each.check_alive()
             peak = re.search(rb'VmHWM:\s*(\d+)', harness.read(f'/proc/{each.process.pid}/status'))
             print(f'replica {number}: peak memory {int(peak[1]) // 1024} MiB')
-        print(f'elections: {self.elections() - elections_before}', flush=True)
+        self.summary = (f'{self.elections() - elections_before} elections; plain client: '
+                        f'{plain.calls} calls, {plain.busy} times busy, '
+                        f'longest wait {plain.longest_wait_s:.2f} s')
 
     def restart(self):
         for each in self.replicas:
@@ -275,7 +276,9 @@ def main():
     parser.add_argument('--only', action='append', metavar='BURST', help='repeatable',
                         choices=[each.__name__ for each in heavy_calls.BURSTS])
     parser.add_argument('rkvd_options', nargs='*', help='after --')
-    result = unittest.TextTestRunner().run(HeavyCaller(parser.parse_args()))
+    case = HeavyCaller(parser.parse_args())
+    result = unittest.TextTestRunner().run(case)
+    print(case.summary)
     return 0 if result.wasSuccessful() else 1
 
 
