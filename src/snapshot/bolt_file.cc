@@ -97,7 +97,7 @@ Status BoltFile::take_meta(std::uint64_t offset) {
   std::string bytes(sizeof(PageHead) + sizeof(Meta), '\0');
   if (Status status = source_.read(offset, bytes); !status.ok()) return status;
   const auto meta = struct_at<Meta>(bytes, sizeof(PageHead));
-  const bool is_good = is_snapshot(bytes) && meta.version == Meta().version &&
+  const bool is_good = meta.magic == Meta().magic && meta.version == Meta().version &&
                        meta.checksum == meta.own_checksum() &&
                        std::has_single_bit(meta.page_size) && meta.page_size >= kSectorSize &&
                        meta.page_size <= kBoltPageSizeMax &&

@@ -78,8 +78,10 @@ std::uint64_t Meta::own_checksum() const {
   return hash;
 }
 
+// Text may have the four bytes of the magic, but it does not begin with the number of page 0.
 bool is_snapshot(std::string_view beginning) {
   return beginning.size() >= kMarkedSize &&
+         beginning.find_first_not_of('\0') >= sizeof(PageHead::number) &&
          beginning.substr(sizeof(PageHead)).starts_with("\xED\xDA\x0C\xED");
 }
 

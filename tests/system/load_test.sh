@@ -56,6 +56,12 @@ expect_status 2 "$RKV" load - <packed.xz
 expect_match 'stdout' "$output" '^loaded 0 keys, 1 error, 0 bytes'
 expect_equal 'the number of keys' "$(keys)" 3000
 
+step "a line with the magic of etcd's snapshot at its place"
+printf 'sixteen/bytes/a\t\355\332\014\355\n' >magic.tsv
+expect_status 0 "$RKV" load magic.tsv
+expect_value sixteen/bytes/a $'\355\332\014\355'
+expect_status 0 "$RKV" del sixteen/bytes/a
+
 step 'lines as Windows and spreadsheets save them'
 printf '\357\273\277floor\t3\r\nname\tK\303\274che\r\n\r\n\t\t\r\n' >crlf.tsv
 expect_loaded '2 keys, 0 errors, 7 bytes' '' crlf.tsv

@@ -10,6 +10,7 @@
 #include "base/dump_format.h"
 #include "base/plain_text.h"
 #include "rkv/bulk/load_text_form.h"
+#include "snapshot/format.h"
 
 namespace rkv::cli {
 namespace {
@@ -52,7 +53,7 @@ Status check_other_formats(std::string_view text) {
     std::string_view bytes;
     std::string_view what;
   };
-  constexpr std::array<Mark, 11> kMarks = {{
+  constexpr std::array<Mark, 10> kMarks = {{
       {0, "\xfd\x37zXZ\0"sv, "packed with xz: unpack it first"},
       {0, "BZh91AY&SY", "packed with bzip2: unpack it first"},
       {0, "\x04\x22\x4d\x18", "packed with lz4: unpack it first"},
@@ -61,10 +62,12 @@ Status check_other_formats(std::string_view text) {
       {0, "\x28\xb5\x2f\xfd", "packed twice: unpack it first"},
       {0, "PK\x03\x04", "a zip archive or a spreadsheet: unpack it, or save it as CSV"},
       {0, "SQLite format 3\0"sv, "a database of SQLite: export two columns as CSV"},
-      {16, "\xed\xda\x0c\xed", "a snapshot of etcd: unpack it, and name it as a regular file"},
       {257, "ustar\0"sv, "a tar archive: unpack it, and load the directory"},
       {257, "ustar  \0"sv, "a tar archive: unpack it, and load the directory"},
   }};
+  if (snapshot::is_snapshot(text)) {
+    return Status::invalid("this is a snapshot of etcd: unpack it, and name it as a regular file");
+  }
   for (const Mark& mark : kMarks) {
     if (text.size() > mark.place && text.substr(mark.place).starts_with(mark.bytes)) {
       return Status::invalid(fmt::format("this is {}", mark.what));
