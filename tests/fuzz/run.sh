@@ -1,7 +1,6 @@
 #!/bin/bash
-# Runs libFuzzer targets one after the other, on their seeds, on tests/fuzz/corpus and on what
-# earlier runs have found, and prints a line for each and one for all. Stops with status 1 at the
-# first that finds something.
+# Runs libFuzzer targets, one on each core, and prints a line for each. They begin with their seeds,
+# tests/fuzz/corpus and what earlier runs have found. The status is 1 if a target finds something.
 #
 #   run.sh SECONDS RUNS TARGET...     how long, or how many executions, for each; '' is no limit
 #
@@ -32,31 +31,35 @@ longest() {   # target
   esac
 }
 
-row='%-16s %13s %9s %11s %7s %7s\n'
-# shellcheck disable=SC2059
-printf "$row" target executions seconds per-second edges new
-executions_in_all=0 started_all=$SECONDS
-for target; do
-  log=build/fuzz/$target.log started=$SECONDS
-  found=build/fuzz/corpus/$target kept=build/fuzz/kept/$target
+print_row() {
+  printf '%-16s %13s %9s %11s %7s %7s\n' "$@"
+}
+
+run_target() {   # target
+  local log=build/fuzz/$1.log found=build/fuzz/corpus/$1 kept=build/fuzz/kept/$1 started=$SECONDS
   rm -rf "$kept"
   mkdir -p "$found"
-  build/tests fuzz unpack "$target" "tests/fuzz/corpus/$target" "$kept" || exit 1
-  if ! "build/fuzz/$target" "${limits[@]}" -print_final_stats=1 -timeout=10 -rss_limit_mb=3000 \
-    -max_len="$(longest "$target")" -dict=tests/fuzz/dictionary.txt \
-    -artifact_prefix="build/fuzz/$target-" "$found" "$kept" >"$log" 2>&1; then
-    tail -n 40 "$log"
-    echo "FAILED: $target; see $log"
-    exit 1
-  fi
-  executions=$(statistic number_of_executed_units)
-  edges=$(sed -n 's/^#[0-9]*\tDONE *cov: \([0-9]*\) .*/\1/p' "$log")
-  # shellcheck disable=SC2059
-  printf "$row" "$target" "$executions" $((SECONDS - started)) \
-    "$(statistic average_exec_per_sec)" "$edges" "$(statistic new_units_added)"
-  ((executions_in_all += executions))
+  build/tests fuzz unpack "$1" "tests/fuzz/corpus/$1" "$kept" >"$log" 2>&1 &&
+    "build/fuzz/$1" "${limits[@]}" -print_final_stats=1 -timeout=10 -rss_limit_mb=3000 \
+      -max_len="$(longest "$1")" -dict=tests/fuzz/dictionary.txt \
+      -artifact_prefix="build/fuzz/$1-" "$found" "$kept" >"$log" 2>&1 || return
+  print_row "$1" "$(statistic number_of_executed_units)" $((SECONDS - started)) \
+    "$(statistic average_exec_per_sec)" \
+    "$(sed -n 's/^#[0-9]*\tDONE *cov: \([0-9]*\) .*/\1/p' "$log")" "$(statistic new_units_added)"
+}
+
+print_row target executions seconds per-second edges new
+declare -A process_of=()
+for target; do
+  (($(jobs -pr | wc -l) < $(nproc))) || wait -n
+  run_target "$target" &
+  process_of[$target]=$!
 done
-seconds=$((SECONDS - started_all))
-# shellcheck disable=SC2059
-printf "$row" all "$executions_in_all" "$seconds" \
-  $((executions_in_all / (seconds > 0 ? seconds : 1))) '' ''
+failed=()
+for target; do
+  wait "${process_of[$target]}" || failed+=("build/fuzz/$target.log")
+done
+((${#failed[@]} > 0)) || exit 0
+tail -v -n 40 "${failed[@]}"
+printf 'FAILED: see %s\n' "${failed[@]}"
+exit 1
