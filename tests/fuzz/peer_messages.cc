@@ -193,17 +193,20 @@ void check_result(std::string_view bytes) {
   if (is_taken) check_commands(*answer.message);
 }
 
-// What rpcgen's routine says of a command: whole, with no empty caller, and with a key where it has
-// one. Of a transaction it knows less than rkv.
+// Whether rpcgen's routine takes a command whole, and its caller and key have the lengths that kv.x
+// allows. rkv has further rules for transactions, member lists and leases.
 bool stock_takes(std::string_view bytes, rpc::Decoded<kv_command_body>* body) {
   if (!rpc::decode_all(bytes, xdr_kv_command_body, body->get())) return false;
   const kv_command_extension& extension = (*body)->extension;
-  if (extension.revision != 0 && extension.kv_command_extension_u.caller.caller_len == 0) {
+  if (extension.revision == 1 && extension.kv_command_extension_u.caller.caller_len == 0) {
     return false;
   }
   const kv_command_change& change = (*body)->change;
-  if (change.kind == KV_COMMAND_PUT) return change.kv_command_change_u.put.key.kv_key_len > 0;
-  if (change.kind == KV_COMMAND_DEL) return change.kv_command_change_u.del.key.kv_key_len > 0;
+  const auto fits = [is_large = extension.revision == 2](const kv_key& key) {
+    return key.kv_key_len > 0 && (is_large || key.kv_key_len <= KV_KEY_MAX);
+  };
+  if (change.kind == KV_COMMAND_PUT) return fits(change.kv_command_change_u.put.key);
+  if (change.kind == KV_COMMAND_DEL) return fits(change.kv_command_change_u.del.key);
   return true;
 }
 
@@ -266,8 +269,9 @@ void check_command(std::string_view bytes) {
   RKV_CHECK(stock_ok || !status.ok(), "what is taken, rpcgen's routine takes too");
   RKV_CHECK(command.ok() == status.ok(), "what is valid can be decoded");
   if (!command.ok()) {
-    const bool has_rules =
-        stock_ok && (body->change.kind == KV_COMMAND_TXN || body->change.kind >= KV_COMMAND_GRANT);
+    const bool has_rules = stock_ok && (body->change.kind == KV_COMMAND_TXN ||
+                                        body->change.kind == KV_COMMAND_MEMBERS ||
+                                        body->change.kind >= KV_COMMAND_GRANT);
     RKV_CHECK(!stock_ok || has_rules, "rpcgen's routine takes the same puts and dels");
     RKV_CHECK(!status.reason().empty() && is_text(status.reason()), "a refusal has a reason");
     return;
