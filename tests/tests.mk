@@ -73,7 +73,7 @@ TEST_HEADERS := $(GEN)/kv.h $(GEN)/ledger.h $(GEN)/kv_types.inc $(GEN)/etcd.pb.h
                 $(GEN)/status_page.inc
 # Most run for a few seconds, so what counts is the time to compile them.
 # GCC 12 takes std::string's + for an overflow when its header is precompiled.
-TEST_CXXFLAGS := $(if $(SAN),,-Og) $(call gcc_only,-Wno-array-bounds -Wno-stringop-overflow)
+TEST_CXXFLAGS := -Og $(call gcc_only,-Wno-array-bounds -Wno-stringop-overflow)
 # Several suites in one unit may be registered in lines of the same number.
 TEST_CXXFLAGS += -DCPPUNIT_UNIQUE_COUNTER=__COUNTER__
 $(BUILD)/tests.h $(BUILD)/tests.h.gch: FLAGS := $(TEST_CXXFLAGS)
