@@ -21,7 +21,8 @@ check_packages='libcppunit-dev pkg-config rpcbind strace python3 tshark openssh-
   openssh-server iproute2 patch e2fsprogs mount zsh fish redis-server etcd-server etcd-client
   openssl gnutls-bin stunnel4 curl procps'
 lint_packages='clang-format clang-tidy git python3 shellcheck flake8 mypy'
-fuzz_packages='clang libclang-rt-dev'
+# llvm has the symbolizer, which names the functions in a sanitizer's report.
+fuzz_packages='clang libclang-rt-dev llvm'
 bench_packages='etcd-server libzookeeper-java default-jre-headless redis-server openssl
   python3 strace iproute2'
 monitoring_packages='prometheus chromium chromium-driver fonts-dejavu-core'

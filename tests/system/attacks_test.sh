@@ -11,7 +11,7 @@ if sanitized; then
   echo '  memory and CPU are not judged, and calls may take longer: that is the sanitizer'
   choice=(--unbounded)
 fi
-if grep -q __ubsan_handle_dynamic_type "$RKVD"; then
+if [[ ${BUILD##*/} == *undefined* ]]; then
   echo '  descriptors is left out: without any, the sanitizer takes every object for a broken one'
   mapfile -t -O "${#choice[@]}" choice < <(
     "$BUILD/tests" attacks --list | awk '$1 != "descriptors" { print "--attack"; print $1 }')
