@@ -42,7 +42,8 @@ namespace {
 
 constexpr int kUsage = 2;
 constexpr int kInterrupted = 130;
-constexpr int kMorePatience = 5;  // factor for --patient and --unbounded
+constexpr int kMorePatience = 5;        // factor for --patient
+constexpr int kUnboundedPatience = 20;  // factor for --unbounded
 
 struct Options {
   std::vector<Kind> targets;
@@ -106,7 +107,8 @@ std::vector<Attack> chosen(const Options& options) {
     return !options.attacks.empty() && std::find(options.attacks.begin(), options.attacks.end(),
                                                  attack.name) == options.attacks.end();
   });
-  if (options.retry_until_deadline || options.unbounded) multiply_patience(kMorePatience);
+  if (options.retry_until_deadline) multiply_patience(kMorePatience);
+  if (options.unbounded) multiply_patience(kUnboundedPatience);
   for (Attack& attack : all) {
     if (options.retry_until_deadline) attack.bounds.others_wait_max *= kMorePatience;
     if (options.unbounded) attack.bounds = {.memory_growth_max = SIZE_MAX, .cpu_max = 0};
