@@ -31,7 +31,7 @@ namespace {
 // Under a low `ulimit -d` or `-v`, jemalloc unmaps what it gives back. Usually it keeps those
 // addresses, and these limits count them: they grow to twice the memory in use. A larger heap could
 // need more mappings than Linux allows.
-[[gnu::no_sanitize("address", "thread")]] void unmap_under_ulimit() {
+[[gnu::no_sanitize_address, gnu::no_sanitize_thread]] void unmap_under_ulimit() {
   constexpr rlim_t kLowLimitBytes = rlim_t{4} << 30;
   rlimit data{};
   rlimit addresses{};
