@@ -4,8 +4,8 @@
 # timeout: 900
 . "$(dirname "$0")/lib.sh"
 
-cap_mb=1024
+cap_mb=1024 factor=${TIMEOUT_FACTOR:-1}
 if sanitized; then cap_mb=0; fi
 # Other tests load the machine, and must not cause elections here.
 exec python3 -B "$repository/tests/system/heavy_caller.py" --minutes 0.15 --seed 1 --tls --patient \
-  --cap-mb "$cap_mb" -- --election-ms $((2000 * ${TIMEOUT_FACTOR:-1}))
+  --cap-mb "$cap_mb" -- --election-ms $((2000 * factor)) --request-timeout-ms $((5000 * factor))
