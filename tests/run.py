@@ -382,9 +382,8 @@ def prepare_environment():
     # The Python that runs this one, first: what stands in its place may be a slow wrapper.
     path = [os.path.dirname(sys.executable), os.environ['PATH'], '/usr/sbin', '/sbin']
     os.environ.update(BUILD=build, RKVD=f'{build}/rkvd', RKV=f'{build}/rkv', PATH=':'.join(path))
-    # Below the threshold, shadow memory is cleared in place. That saves page faults.
-    os.environ.setdefault('TSAN_OPTIONS', f'suppressions={TOP}/tests/tsan.supp die_after_fork=0 '
-                          f'clear_shadow_mmap_threshold={8 << 20}')
+    os.environ.setdefault('TSAN_OPTIONS',
+                          f'suppressions={TOP}/tests/tsan.supp die_after_fork=0')
     if not re.fullmatch('[1-9][0-9]{0,2}', os.environ.setdefault('TIMEOUT_FACTOR', '1')):
         sys.exit('run.py: TIMEOUT_FACTOR must be a number from 1 to 999')
 
