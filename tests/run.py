@@ -202,10 +202,12 @@ def processes_of(directory):
 
 
 def end_processes(directory):
-    """Kills them and returns a line for each."""
+    """Kills them and returns a line for each that the test should have ended."""
     lines = []
     for pid, command in processes_of(directory):
-        lines.append(f'left behind: {pid} {command}\n')
+        # A sanitizer of clang starts this helper. It outlives its program for a moment.
+        if 'llvm-symbolizer' not in command:
+            lines.append(f'left behind: {pid} {command}\n')
         try:
             os.kill(pid, signal.SIGKILL)
         except OSError:
