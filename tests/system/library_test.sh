@@ -37,7 +37,8 @@ client=$repository/tests/system/library_client.cc
 compile "$cxx" -std=c++17 "${strict[@]}" -o library_client "$client" "${flags[@]}"
 read -ra static < <(pkg-config --cflags --libs --static librkv)
 compile "$cxx" -std=c++20 -o static_client "$client" "${static[@]/#-lrkv/$prefix/lib/librkv.a}"
-names=(features process coordination)
+names=(features coordination)
+sanitized || names+=(process)
 ! with_tls || names+=(tls)
 for name in "${names[@]}"; do
   compile "$cxx" -std=c++17 "${strict[@]}" -o "$name" "${client/_client/_$name}" "${flags[@]}"
