@@ -6,6 +6,7 @@
 # timeout: 300
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+stretch_elections
 
 keys=200000
 

@@ -4,6 +4,7 @@
 # timeout: 300
 # shellcheck disable=SC2154 # variables of the libraries
 . "$(dirname "$0")/lib.sh"
+stretch_elections
 . "$(dirname "$0")/coordination.sh"
 
 needs_release 0.2.0 'a cluster of 0.2.0' || skip_test

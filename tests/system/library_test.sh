@@ -6,6 +6,7 @@
 # also with TLS
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+stretch_elections
 
 prefix=$test_directory/prefix
 make_there() {   # target; what has been built is installed as it is

@@ -4,6 +4,7 @@
 # timeout: 120
 # also made small
 . "$(dirname "$0")/lib.sh"
+stretch_elections
 
 start_cluster 3
 value_max=$((3 * 1024 * 1024))
