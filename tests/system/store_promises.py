@@ -129,6 +129,9 @@ class Space(Case):
         first, _, full = replicas = self.make(3, '--election-ms', 2000)
         self.mount_disk(full, 130)
         self.start(replicas)
+        # The puts go to the leader. A follower that lags would restart with another's state.
+        wait_until(lambda: first.rkv('member', 'move-leader', 1).returncode == 0,
+                   'replica 1 does not take the lead')
         first.run(puts(names('gone/', 1600), 100_000))
         # By now the others may have dropped the writes that it lacks.
         no_room = re.compile('no room to catch up|cannot fetch the state.*its disk has room for')
