@@ -7,6 +7,7 @@
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 stretch_elections
+export RKV_TIMEOUT=$deadline
 
 keys=200000
 
