@@ -37,8 +37,11 @@ eventually way_back_is 'open to 0.2.0'
 
 step 'the first long value needs all members'
 kill_replicas 3
-expect_status 3 rkv --timeout 2 put value @longest
+error=$(rkv --timeout $((2 * ${TIMEOUT_FACTOR:-1})) put value @longest 2>&1)
+# The outcome is unknown if the timeout cuts the last attempt short.
+expect_match 'the status' "$? $error" '^(3 |4 .*no answer within)'
 expect_match 'the refusal' "$error" 'the value has 3145728 bytes.*needs all members.*replica 3'
+expect_status 1 rkv get value
 start_replicas 3
 eventually all_connected
 
