@@ -2,6 +2,7 @@
 # A client that uses only kv.x, rpcgen's own stubs and stock libtirpc, against every replica, over
 # TCP and UDP.
 . "$(dirname "$0")/lib.sh"
+stretch_elections
 
 start_cluster 3
 for id in 1 2 3; do
