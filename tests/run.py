@@ -56,6 +56,7 @@ MEMORY_FREE_MIN = 8 << 30  # bytes
 COUNTS = re.compile(r'(\d+) passed, (\d+) failed')
 # The first line of a failure: of lib.sh, of Python, of CppUnit, of a sanitizer, of this program.
 FAILURE = re.compile(r'FAIL|^ERROR: |^Traceback|sanitizer of|did not end within|^left behind')
+HELPER = re.compile(r'\S*llvm-symbolizer|strace -D ')
 SKIPPED_STEP = 'SKIPPED: '
 SKIPPED_STATUS = 77
 EXCERPT_LINES = 16
@@ -201,13 +202,19 @@ def processes_of(directory):
             pass
 
 
+def wait_for_helpers(directory):
+    """Lets the processes end that outlive their program: a sanitizer's symbolizer, or a tracer."""
+    end = time.monotonic() + GRACE
+    while time.monotonic() < end and any(HELPER.match(command)
+                                         for _, command in processes_of(directory)):
+        time.sleep(0.05)
+
+
 def end_processes(directory):
-    """Kills them and returns a line for each that the test should have ended."""
+    """Kills them and returns a line for each."""
     lines = []
     for pid, command in processes_of(directory):
-        # A sanitizer of clang starts this helper. It outlives its program for a moment.
-        if 'llvm-symbolizer' not in command:
-            lines.append(f'left behind: {pid} {command}\n')
+        lines.append(f'left behind: {pid} {command}\n')
         try:
             os.kill(pid, signal.SIGKILL)
         except OSError:
@@ -295,6 +302,7 @@ class Runner:
                 self.running.discard(process)
             output.seek(0)
             lines = output.readlines()
+        wait_for_helpers(directory)
         left = end_processes(directory)
         reports = []
         for report in glob.glob(f'{directory}.sanitizer.*'):
