@@ -5,6 +5,7 @@
 [[ -n ${SLOW_NETWORK_INSIDE:-} ]] ||
   SLOW_NETWORK_INSIDE=1 exec unshare --net --pid --fork --kill-child --mount-proc bash "$0"
 . "$(dirname "$0")/lib.sh"
+stretch_elections
 
 ip link set lo mtu 1500 up || fail 'there is no loopback'
 tc qdisc add dev lo root tbf rate 50mbit burst 32k latency 50ms || fail 'the network is not slow'
