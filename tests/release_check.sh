@@ -58,7 +58,7 @@ suite_with() {   # variables of make
   needs_root && skips_nothing '^$' sh scripts/check.sh "PASSED=$passed_tests" "$@"
 }
 check_address() { suite_with SAN=address,undefined; }
-# The thread sanitizer of clang 14 is more than twice as fast as that of GCC 12.
+# The thread sanitizer of clang 14 is twice as fast as that of GCC 12.
 check_thread() { needs_packages fuzz && suite_with CXX=clang++ CC=clang SAN=thread; }
 
 # Outside of the repository, so that git finds no history. A failure leaves the tree there.
