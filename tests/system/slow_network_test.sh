@@ -26,6 +26,8 @@ for ((i = 0; i < 20; ++i)); do
 done
 expect_status 0 "$RKV" -f replicas.conf load values
 expect_match 'the result' "$output$error" 'loaded 20 keys, 0 errors'
+# A sanitizer can stall a replica for seconds, whatever the network does.
+! sanitized || exit 0
 expect_equal 'the number of elections' "$(elections)" "$elections"
 if grep -E 'is down: .*no answer within' replicas/*/log; then
   fail 'a replica was taken for dead'
