@@ -13,7 +13,9 @@ make_there() {   # target; what has been built is installed as it is
   make -s -C "$repository" -o all BUILD="$BUILD" DESTDIR= PREFIX="$prefix" "$1" || fail "make $1"
 }
 # Programs that use a library with a sanitizer need it too, from the same compiler.
-cxx=${CXX:-g++} sanitizer=()
+read -ra cxx <<<"${CXX:-g++}"
+read -ra cc <<<"${CC:-gcc}"
+sanitizer=()
 ! sanitized || sanitizer=("-fsanitize=$(basename "$BUILD")")
 compile() {
   "$@" "${sanitizer[@]}" >compiler.log 2>&1 || fail "$*: $(<compiler.log)"
@@ -33,20 +35,21 @@ step 'programs are compiled outside of the source tree'
 examples=$prefix/share/doc/rkv/docs/examples
 read -ra flags < <(pkg-config --cflags --libs librkv)
 strict=(-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror)
-compile "$cxx" -std=c++17 "${strict[@]}" -o visits "$examples/visits.cc" "${flags[@]}"
+compile "${cxx[@]}" -std=c++17 "${strict[@]}" -o visits "$examples/visits.cc" "${flags[@]}"
 client=$repository/tests/system/library_client.cc
-compile "$cxx" -std=c++17 "${strict[@]}" -o library_client "$client" "${flags[@]}"
+compile "${cxx[@]}" -std=c++17 "${strict[@]}" -o library_client "$client" "${flags[@]}"
 read -ra static < <(pkg-config --cflags --libs --static librkv)
-compile "$cxx" -std=c++20 -o static_client "$client" "${static[@]/#-lrkv/$prefix/lib/librkv.a}"
+compile "${cxx[@]}" -std=c++20 -o static_client "$client" \
+  "${static[@]/#-lrkv/$prefix/lib/librkv.a}"
 names=(features coordination)
 sanitized || names+=(process)
 ! with_tls || names+=(tls)
 for name in "${names[@]}"; do
-  compile "$cxx" -std=c++17 "${strict[@]}" -o "$name" "${client/_client/_$name}" "${flags[@]}"
+  compile "${cxx[@]}" -std=c++17 "${strict[@]}" -o "$name" "${client/_client/_$name}" "${flags[@]}"
 done
 cp "$examples/hello.c" "$prefix/include/rpcsvc/kv.x" .
 rpcgen -M kv.x || fail 'rpcgen'
-compile "${CC:-gcc}" -I/usr/include/tirpc -o hello hello.c kv_clnt.c kv_xdr.c -ltirpc
+compile "${cc[@]}" -I/usr/include/tirpc -o hello hello.c kv_clnt.c kv_xdr.c -ltirpc
 
 step 'the library has no names but those of its header'
 exported=$(nm -DC --defined-only "$prefix/lib/librkv.so" | cut -d' ' -f3- |
@@ -69,7 +72,7 @@ mkdir released
 if needs_release 0.1.0 'a program that was compiled with the header of release 0.1.0'; then
   git -C "$repository" show "$released_commit:src/librkv/librkv.h" >released/librkv.h
   sed -i "s/\"0.1.0\"/\"$(pkg-config --modversion librkv)\"/" released/librkv.h
-  compile "$cxx" -std=c++17 -Ireleased -o released_client "$client" "${flags[@]}"
+  compile "${cxx[@]}" -std=c++17 -Ireleased -o released_client "$client" "${flags[@]}"
   ! nm -C released_client | grep -q 'librkv::.*v2' || fail 'it has the present header'
   "$RKV" -s "$servers" del --all >/dev/null || fail 'the keys cannot be removed'
   expect_status 0 ./released_client "$servers"
@@ -82,7 +85,7 @@ for release in 0.2.0 0.3.0; do
     git -C "$repository" show "$released_commit:src/librkv/$header" >"released/$header"
   done
   for name in features coordination; do
-    compile "$cxx" -std=c++17 -Ireleased -DRELEASED_HEADERS -o "released_$name" \
+    compile "${cxx[@]}" -std=c++17 -Ireleased -DRELEASED_HEADERS -o "released_$name" \
       "${client/_client/_$name}" "${flags[@]}"
   done
   "$RKV" -s "$servers" del --all >/dev/null || fail 'the keys cannot be removed'
