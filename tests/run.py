@@ -203,7 +203,7 @@ def processes_of(directory):
 
 
 def wait_for_helpers(directory):
-    """Lets the processes end that outlive their program: a sanitizer's symbolizer, or a tracer."""
+    """Waits until symbolizers and detached tracers have ended. They outlive their program."""
     end = time.monotonic() + GRACE
     while time.monotonic() < end and any(HELPER.match(command)
                                          for _, command in processes_of(directory)):

@@ -22,8 +22,8 @@ sanitized() {
   grep -qE '__[at]san_init' "$RKVD"
 }
 
-# For a test that writes megabytes at once. A slow leader needs longer for them than the default of
-# --election-ms, and would be replaced again and again.
+# Raises --election-ms on a slow machine, for a test that writes megabytes at once. With the
+# default, a slow leader would be replaced again and again.
 stretch_elections() {
   ((${TIMEOUT_FACTOR:-1} == 1)) || export RKVD_ELECTION_MS=1000
 }
