@@ -90,8 +90,14 @@ class OnCall(Case):
         self.view_when(last, has_failures)
         leader.start()
         second.start()
-        view = self.view_when(second, lambda view: view['reads'] == 'work' and any(
-            each['text'].endswith(f'({second.host}) is back') for each in view['events']))
+
+        # A view lacks the events of a replica that was not connected when its survey began.
+        def has_recovered(view):
+            events = json.dumps(view['events'])
+            return (view['reads'] == 'work' and f'replica {leader.id} has started' in events and
+                    f'({second.host}) is back' in events)
+
+        view = self.view_when(second, has_recovered)
         texts = [each['text'] for each in view['events']]
         self.assertLess(texts.index(f'replica {leader.id} ({leader.host}) is down'),
                         texts.index(f'replica {leader.id} has started, with version ' +
