@@ -133,12 +133,16 @@ void MemberOperator::sending(ReplicaId from, const protocol::Message& message) {
 }
 
 // If it can, at the worst moment: the others are in doubt about one of its transactions.
+// The loss waits until another member knows that the cluster is founded. An earlier loss leaves a
+// cluster that never serves, and so takes no command (admission/admission.h).
 void MemberOperator::lose(ReplicaId replica, TimePoint latest) {
   const bool is_in_doubt = std::all_of(voters_.begin(), voters_.end(), [&](ReplicaId id) {
     return id == replica ||
            (at(id).running() && !at(id).manager().protocol().in_doubt_of(replica).empty());
   });
-  if (!is_in_doubt && world_.scheduler.now() < latest) {
+  const bool is_founded = std::ranges::any_of(
+      voters_, [&](ReplicaId id) { return id != replica && at(id).record().is_founded; });
+  if (!is_founded || (!is_in_doubt && world_.scheduler.now() < latest)) {
     return tasks_.after(microseconds(300), [this, replica, latest] { lose(replica, latest); });
   }
   world_.scheduler.trace("replica {} is lost", replica.value);

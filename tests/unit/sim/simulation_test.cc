@@ -29,6 +29,7 @@ class SimulationTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(any_protocol_can_be_run);
   CPPUNIT_TEST(members_change_under_two_phase_commit);
   CPPUNIT_TEST(a_decision_reaches_members_that_were_away);
+  CPPUNIT_TEST(no_member_is_lost_before_the_cluster_is_founded);
   CPPUNIT_TEST(a_schedule_has_operations_and_faults);
   CPPUNIT_TEST(a_schedule_is_shrunk_to_what_it_takes);
   CPPUNIT_TEST(slow_disks_cost_no_leader_its_role);
@@ -76,6 +77,16 @@ class SimulationTest : public CppUnit::TestFixture {
     const Counters joined = change_members({MemberChange::kJoins, MemberChange::kLeaves});
     CPPUNIT_ASSERT_EQUAL(std::uint64_t{1}, joined.members_joined);
     CPPUNIT_ASSERT_EQUAL(std::uint64_t{1}, joined.members_left);
+  }
+
+  // Replica 1 misses the first 5 s. The loss of replica 2 is due in that time.
+  void no_member_is_lost_before_the_cluster_is_founded() {
+    const Schedule schedule = {
+        {TimePoint{}, StepKind::kCrash, 0, 5000},
+        {TimePoint{}, StepKind::kMembers, 1, static_cast<std::uint32_t>(MemberChange::kIsLost)}};
+    const Outcome outcome = Simulation(options_of(1, "2pc"), schedule).run();
+    CPPUNIT_ASSERT_EQUAL(std::string(), outcome.what);
+    CPPUNIT_ASSERT_EQUAL(std::uint64_t{1}, outcome.counters.members_left);
   }
 
   void a_schedule_has_operations_and_faults() {
