@@ -116,10 +116,11 @@ $(GEN)/kv_refusals.c: $(GEN)/kv.h
 CHECK_PROGRAMS := $(addprefix $(BUILD)/,tests failpoints/rkvd stock_client stock_threads \
                   stock_server service_launcher attacks_stock_server simulator fuzz_targets.so)
 # Programs of releases; a tree without history does without them. The tests of upgrades begin at the
-# last release, or at another one with make check RELEASED=COMMIT. Those of levels need 0.2.0.
+# last release, or at another one with make check RELEASED=COMMIT. Those of levels need 0.2.0,
+# and those of restores, traces and undo beside an older replica need 0.3.0.
 LAST_RELEASE := $(lastword $(file <tests/releases.txt))
 RELEASED := $(LAST_RELEASE)
-TESTED_RELEASES := $(sort $(RELEASED) $(shell sed -n 's/^0\.2\.0 //p' tests/releases.txt))
+TESTED_RELEASES := $(sort $(RELEASED) $(shell sed -n 's/^0\.[23]\.0 //p' tests/releases.txt))
 RELEASED_PROGRAMS := $(foreach commit,$(TESTED_RELEASES),\
   $(if $(shell git cat-file -e $(commit) 2>&1 || echo none),,build/released/$(commit)/rkv))
 CHECK_PROGRAMS += $(RELEASED_PROGRAMS)

@@ -50,6 +50,7 @@ check_directories() {   # commit, replication
     expect_large "${address_of_replica[1]}"
     expect_history_and_limit "${address_of_replica[1]}"
   fi
+  ! has_restore "$1" "$2" || expect_restore_counts_and_times "${address_of_replica[1]}"
   kill_replicas "${!pid_of_replica[@]}"
 }
 

@@ -27,6 +27,35 @@ has_large() {   # commit, kind
   [[ $2 == paxos && $(commits_since 0.3.0) == *$1* ]]
 }
 
+# Whether it began with `rkv restore`, and has counts of its keys and times in its history.
+has_restore() {   # commit, kind
+  [[ $2 == paxos && $(commits_since 0.4.0) == *$1* ]]
+}
+
+# A replica keeps files of counts only for so many keys, and only after a count.
+restored_keys=5000
+
+restore_keys() {   # address
+  local rkv=(expect_status 0 "$RKV" -s "$1")
+  seq -f 'restored/%g,v' "$restored_keys" >sample.csv
+  "${rkv[@]}" load sample.csv
+  "${rkv[@]}" dump sample.dump
+  "${rkv[@]}" put restored/later v
+  "${rkv[@]}" restore --yes --no-backup sample.dump
+  "${rkv[@]}" get --prefix restored/ --count-only
+}
+
+# For the replica that has run restore_keys and write_keys.
+expect_restore_counts_and_times() {   # address
+  local rkv=(expect_status 0 "$RKV" -s "$1")
+  "${rkv[@]}" status
+  expect_match 'the status' "$output$error" '[Rr]estored .*sample.dump'
+  "${rkv[@]}" get --prefix restored/ --count-only
+  expect_equal 'the number of restored keys' "$output" "$restored_keys"
+  "${rkv[@]}" -w json log --prefix kept/txn
+  expect_match 'the history' "$output" '"time_is_exact": *true.*kept/txn'
+}
+
 sample_long_key=long/$(printf 'k%.0s' {1..4000})
 
 write_large() {   # address

@@ -6,7 +6,8 @@
 #                               state, and its hash. The members have changed, and large values
 #                               have files of their own. Under paxos, a log has a reused file.
 #                               From 0.2.0 on it has leases: one in the state, one only in the log.
-#                               From 0.3.0 on it has a history, a long key and value, and a limit
+#                               From 0.3.0 on it has a history, a long key and value, and a limit.
+#                               From 0.4.0 on it was restored, and has counts and times
 #   COMMIT-redis.rdb            the data of a Redis server that a gateway has written to
 #
 #   write_directories.sh COMMIT DIRECTORY     DIRECTORY as given to build.sh
@@ -74,6 +75,7 @@ for replication in paxos 2pc forward; do
   make_replicas 1 --replication "$replication"
   [[ $replication != paxos ]] || rkvd_options+=(--log-keep-mb 1)
   launch_all
+  ! has_restore "$commit" "$replication" || restore_keys "${address_of_replica[1]}"
   [[ $replication != paxos ]] || fill_log
   write_keys "$replication" "${address_of_replica[1]}"
   ! has_leases "$commit" "$replication" || write_leases state "${address_of_replica[1]}"
@@ -94,6 +96,9 @@ for replication in paxos 2pc forward; do
   expect_status 0 rkv_at 1 --consistency "$consistency" dump replicas/dump
   kill_replicas 1 3 4
   [[ $replication != paxos ]] || writes_to_reused_file || fail 'the log has left its reused file'
+  if has_restore "$commit" "$replication"; then
+    compgen -G 'replicas/1/data/store/counts/*.counts' >/dev/null || fail 'there are no counts'
+  fi
   rm -r replicas/2 replicas/[134]/log replicas/[134]/data/store/LOG*
   cp replicas.conf replicas
   tar cJf "$here/$commit-$replication.tar.xz" --sparse --owner=0 --group=0 --sort=name -C replicas .
