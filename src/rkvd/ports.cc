@@ -33,6 +33,7 @@ rpc::ServerLimits peer_limits() {
   limits.output_per_connection_max = 64 << 20;
   limits.record_size_max = peers::kPeerRecordSizeMax;
   limits.idle_timeout = seconds(60);
+  limits.renews_record_timeout = true;
   return limits;
 }
 

@@ -48,6 +48,12 @@ void Channel::reconnect() { connection_->reconnect(); }
 
 bool Channel::connected() const { return connection_->connected(); }
 
+bool Channel::is_in_handshake() const { return connection_->is_in_handshake(); }
+
+void Channel::set_silence_timeout(Duration timeout) { connection_->set_silence_timeout(timeout); }
+
+std::uint64_t Channel::bytes_received() const { return connection_->bytes_received(); }
+
 std::size_t Channel::calls_outstanding() const { return connection_->calls_outstanding(); }
 
 std::uint32_t Channel::last_xid() const { return connection_->last_xid(); }

@@ -41,7 +41,8 @@ struct Traffic {
 };
 
 struct ChannelOptions {
-  Duration connect_timeout = seconds(5);  // for one attempt with its look-up; again for TLS
+  Duration connect_timeout = seconds(5);      // for one attempt with its look-up
+  std::optional<Duration> handshake_timeout;  // of TLS; none: connect_timeout again
   // A connection counts as lost when the other machine's TCP has acknowledged neither data nor
   // probes for this long. A slow program on that machine does not end the connection.
   Duration silence_timeout = seconds(10);
@@ -53,7 +54,10 @@ struct ChannelOptions {
   std::size_t fragments_max = 1024;         // fragments of a reply
   bool stay_connected = false;              // connect and reconnect without waiting for a call
   bool keeps_unsent_calls = true;           // for the next connection; else see missed_connection()
-  SourceChoice source;                      // empty: the system's choice
+  // The time of a call begins again while the other machine takes its bytes or those before it, and
+  // while a long reply arrives. So its deadline limits a stall, and not a slow transfer.
+  bool renews_deadlines = false;
+  SourceChoice source;  // empty: the system's choice
   // If either side refuses TLS, that is a failed attempt with the error RPC_AUTHERROR.
   ChannelTls tls;
   std::shared_ptr<Traffic> traffic = nullptr;  // is added to, unless it is null
@@ -99,6 +103,12 @@ class Channel : public CallChannel {
   // a callback of this channel.
   void reconnect();
   bool connected() const;
+  // Whether TCP has connected, and TLS is not ready yet.
+  bool is_in_handshake() const;
+  // Replaces ChannelOptions::silence_timeout, for data that is on its way.
+  void set_silence_timeout(Duration timeout);
+  // Of replies, whole or not, over all connections.
+  std::uint64_t bytes_received() const;
   std::size_t calls_outstanding() const override;
   std::uint32_t last_xid() const override;
   std::uint64_t connections_lost() const override;

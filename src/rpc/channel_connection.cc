@@ -1,10 +1,12 @@
 #include "rpc/channel_connection.h"
 
 #include <fmt/core.h>
+#include <linux/sockios.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -53,6 +55,13 @@ bool is_silent(int descriptor, Duration limit) {
   constexpr int kTriesMin = 2;
   return (about.tcpi_retransmits >= kTriesMin || about.tcpi_probes >= kTriesMin) &&
          about.tcpi_last_ack_recv >= limit.ms();
+}
+
+// The bytes that were written, and that the other machine has not acknowledged yet.
+std::uint64_t unacknowledged_bytes(const net::ByteStream& stream) {
+  int bytes = 0;
+  if (ioctl(stream.descriptor(), SIOCOUTQ, &bytes) != 0) bytes = 0;
+  return static_cast<std::uint64_t>(bytes) + stream.buffered_output();
 }
 
 // True if the server has closed the connection, even if some of its replies are still unread.
@@ -115,8 +124,8 @@ void Channel::Connection::connect_ended(const Connector::Outcome& outcome) {
   std::unique_ptr<net::ByteStream> stream = net::make_tcp_stream(outcome.descriptor);
   if (options_.tls.mode == net::TlsMode::kOff) return begin_calls(std::move(stream));
   tls_starter_ = std::make_unique<TlsStarter>(
-      loop_, std::move(stream), connector_.host(), options_.tls, options_.connect_timeout,
-      &scratch_,
+      loop_, std::move(stream), connector_.host(), options_.tls,
+      options_.handshake_timeout.value_or(options_.connect_timeout), &scratch_,
       [this](Result<std::unique_ptr<net::ByteStream>> secured) { tls_ended(std::move(secured)); });
 }
 
@@ -150,6 +159,7 @@ void Channel::Connection::watch_for_silence() {
     } else if (const std::string distrust = stream_->distrust(); !distrust.empty()) {
       lose(distrust, 0);
     } else {
+      renew_deadlines();
       watch_for_silence();
     }
   });
@@ -341,9 +351,11 @@ void Channel::Connection::read() {
     switch (result.kind) {
       case net::IoResult::Kind::kBytes:
         if (options_.traffic != nullptr) options_.traffic->received += result.bytes;
+        bytes_received_ += result.bytes;
         reader_->received(result.bytes);
         if (!take_replies()) return;
         reader_->keep_rest();
+        has_read_part_ |= reader_->in_record();
         if (result.bytes < space.size() && !stream_->has_buffered_input()) return;
         break;
       case net::IoResult::Kind::kWouldBlock:
@@ -408,6 +420,19 @@ void Channel::Connection::arm_deadline() {
   loop_.cancel_timer(deadline_timer_);
   deadline_timer_at_ = first;
   deadline_timer_ = loop_.add_timer(first, [this] { end_due(); });
+}
+
+// Any reply may wait behind the one that is arriving.
+void Channel::Connection::renew_deadlines() {
+  if (!options_.renews_deadlines || calls_.size() == 0) return;
+  const std::uint64_t before = acknowledged_;
+  const std::uint64_t written = output_.written();
+  acknowledged_ = std::max(before, written - std::min(written, unacknowledged_bytes(*stream_)));
+  if (std::exchange(has_read_part_, false)) {
+    calls_.renew_beyond(0, loop_.now());
+  } else if (acknowledged_ > before) {
+    calls_.renew_beyond(before, loop_.now());
+  }
 }
 
 void Channel::Connection::end_due() {

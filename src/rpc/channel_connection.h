@@ -44,6 +44,9 @@ class Channel::Connection final : public net::EventLoop::Handler {
   std::uint64_t connections_lost() const { return connections_lost_; }
   void set_state_listener(StateListener listener) { listener_ = std::move(listener); }
   bool connected() const { return state_ == State::kConnected; }
+  bool is_in_handshake() const { return tls_starter_ != nullptr; }
+  void set_silence_timeout(Duration timeout) { options_.silence_timeout = timeout; }
+  std::uint64_t bytes_received() const { return bytes_received_; }
   std::size_t calls_outstanding() const { return calls_.size() + ended_.size(); }
   const std::string& name() const { return connector_.name(); }
 
@@ -82,6 +85,7 @@ class Channel::Connection final : public net::EventLoop::Handler {
 
   // Ending calls.
   void arm_deadline();
+  void renew_deadlines();
   void end_due();
   void end_unsent(const CallOutcome& outcome);
   void end_later(RawDone done, CallOutcome outcome);
@@ -91,11 +95,12 @@ class Channel::Connection final : public net::EventLoop::Handler {
 
   net::EventLoop& loop_;
   Logger& logger_;
-  const ChannelOptions options_;
+  ChannelOptions options_;
   Connector connector_;
   Random random_;
   StateListener listener_;
   std::uint64_t connections_lost_ = 0;
+  std::uint64_t bytes_received_ = 0;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // posted tasks hold it weakly
 
   State state_ = State::kIdle;
@@ -114,6 +119,9 @@ class Channel::Connection final : public net::EventLoop::Handler {
   bool watches_output_ = false;
   int write_error_ = 0;  // errno of a failed write, until it is handled
   net::EventLoop::TimerId silence_timer_ = 0;
+  // For renew_deadlines(), since it last ran.
+  std::uint64_t acknowledged_ = 0;  // the position of the output that had reached the other machine
+  bool has_read_part_ = false;      // a read has ended within a reply
 
   PendingCalls calls_;
   CallOutput output_;

@@ -118,6 +118,8 @@ void Connection::read_once() {
         return take_client_hello({space.data(), result.bytes});
       }
       server_.counters_.bytes_received += result.bytes;
+      if (byte_counter_ != nullptr) *byte_counter_ += result.bytes;
+      if (server_.limits_.renews_record_timeout) record_started_ = kNever;
       reader_.received(result.bytes);
       take_records();
       if (!closed_ && !paused_ && stream_->has_buffered_input()) go_on_next_turn();
@@ -203,7 +205,7 @@ void Connection::keep_rest() {
   close();
 }
 
-// Starts the timeout of an incomplete record. Further bytes of the record do not restart it.
+// Starts the timeout of an incomplete record, unless it is running.
 void Connection::note_record_progress() {
   if (!reader_.in_record()) {
     record_started_ = kNever;

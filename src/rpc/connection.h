@@ -64,6 +64,9 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   // The same, and calls that wait for room get SYSTEM_ERR.
   void end_waiting();
 
+  // See ReplyToken::count_bytes_in().
+  void count_bytes_in(const std::shared_ptr<std::uint64_t>& counter) { byte_counter_ = counter; }
+
   // Null without TLS.
   const net::TlsPeer* tls_peer() const { return tls_peer_; }
   // A plain connection ends when its client begins TLS. This returns its stream and the start of
@@ -114,6 +117,7 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   const std::uint64_t arrival_;
   Crowd* crowd_ =
       nullptr;  // the server's newcomers or strangers; null: it has a right, or is closed
+  std::shared_ptr<std::uint64_t> byte_counter_;  // may be null
   RecordReader reader_;
   OutputBuffer output_;
   std::list<UniqueFunction<void()>> waiting_for_room_;      // a deque takes memory even when empty

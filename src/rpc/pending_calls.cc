@@ -52,4 +52,14 @@ std::vector<PendingCall> PendingCalls::take_before(std::uint64_t position) {
   return taken;
 }
 
+void PendingCalls::renew_beyond(std::uint64_t position, TimePoint now) {
+  for (auto& [xid, call] : calls_) {
+    if (call.extent.end <= position || call.deadline == kNever || now <= call.started) continue;
+    deadlines_.erase({call.deadline, xid});
+    call.deadline = now + (call.deadline - call.started);
+    call.started = now;
+    deadlines_.emplace(call.deadline, xid);
+  }
+}
+
 }  // namespace rkv::rpc

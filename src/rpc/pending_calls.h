@@ -41,6 +41,8 @@ class PendingCalls {
   std::vector<PendingCall> take_due(TimePoint now);
   // Takes the calls whose record begins before `position` of the output, in the order of sending.
   std::vector<PendingCall> take_before(std::uint64_t position);
+  // Gives the calls whose record ends beyond `position` their whole time again.
+  void renew_beyond(std::uint64_t position, TimePoint now);
 
   TimePoint first_deadline() const {
     return deadlines_.empty() ? kNever : deadlines_.begin()->first;

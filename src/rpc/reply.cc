@@ -68,6 +68,10 @@ const net::TlsPeer* ReplyToken::tls_peer() const {
   return connection == nullptr ? nullptr : connection->tls_peer();
 }
 
+void ReplyToken::count_bytes_in(const std::shared_ptr<std::uint64_t>& counter) {
+  if (Connection* connection = server_->connection_at(handle_)) connection->count_bytes_in(counter);
+}
+
 bool ReplyToken::is_wanted() const {
   return handle_.transport == net::Transport::kUdp || server_->connection_at(handle_) != nullptr;
 }

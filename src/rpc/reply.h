@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <utility>
 
 #include "base/caller_probe.h"
@@ -48,6 +49,8 @@ class ReplyToken {
   // What the client has proved; valid in this turn. Null without TLS, and once the connection is
   // lost.
   const net::TlsPeer* tls_peer() const;
+  // From now on, the connection of this call adds each byte that it receives to `counter`.
+  void count_bytes_in(const std::shared_ptr<std::uint64_t>& counter);
 
   // True if a reply can still reach the client: false once its connection is lost.
   bool is_wanted() const;
@@ -96,6 +99,9 @@ class Reply {
   std::uint32_t version() const { return token_.version(); }
   net::Address sender() const { return token_.sender(); }
   const net::TlsPeer* tls_peer() const { return token_.tls_peer(); }
+  void count_bytes_in(const std::shared_ptr<std::uint64_t>& counter) {
+    token_.count_bytes_in(counter);
+  }
   bool is_wanted() const { return token_.is_wanted(); }
   std::uint32_t xid() const { return token_.xid(); }
   CallerProbe probe() const { return token_.probe(); }

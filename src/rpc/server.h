@@ -80,6 +80,7 @@ struct ServerLimits {
   Duration idle_timeout = seconds(600);      // without a call under way: closed
   Duration record_timeout = seconds(30);     // from the first byte of a record to its last: closed
   Duration write_timeout = seconds(30);      // the client reads no replies for this long: closed
+  bool renews_record_timeout = false;        // with each byte, for callers that are trusted
 };
 
 // Counters of a server. The first six show the present state; the others only grow.
