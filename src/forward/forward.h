@@ -73,6 +73,7 @@ class Forward final : public protocol::Protocol {
   void on(const protocol::SetMembers& members, protocol::Effects& /*effects*/) {
     set_members(members.replicas);
   }
+  void on(const protocol::PeerSuspected& /*suspected*/, protocol::Effects& /*effects*/) {}
   void on(const protocol::PeerRoom& room, protocol::Effects& /*effects*/) {
     peers_[room.peer].has_room = room.has_room;
   }

@@ -15,6 +15,11 @@ namespace {
 
 constexpr Metric::Shown kNotInStatus = Metric::Shown::kNowhere;
 
+std::optional<double> as_seconds(std::optional<Duration> time) {
+  if (!time) return std::nullopt;
+  return static_cast<double>(time->ns) / 1e9;
+}
+
 }  // namespace
 
 void add_disk_metrics(const datadir::ReplicaFiles& files, const replica::Manager& manager,
@@ -86,15 +91,27 @@ void add_peer_metrics(const peers::Peers& peers, const rpc::Server& peer_port, M
   metrics.add_histogram("rkv_peer_round_trip_duration_seconds",
                         "time of a short call to another replica, twice a second",
                         [&peers] { return peers.round_trips(); });
-  metrics.add_family({"rkv_peer_up",
-                      Metric::Kind::kGauge,
-                      "1 if this replica is connected with the other one",
-                      {"peer"},
-                      [&peers](MetricFamily::Add add) {
-                        for (const env::PeerState& peer : peers.states()) {
-                          add({std::to_string(peer.id.value)}, peer.up ? 1 : 0);
-                        }
-                      }});
+  // `read(const env::PeerState&)` returns the number of a peer, or nothing.
+  const auto add_for_each = [&peers, &metrics](const char* name, const char* help, auto read) {
+    metrics.add_family(
+        {name, Metric::Kind::kGauge, help, {"peer"}, [&peers, read](MetricFamily::Add add) {
+           for (const env::PeerState& peer : peers.states()) {
+             const std::optional<double> number = read(peer);
+             if (number) add({std::to_string(peer.id.value)}, *number);
+           }
+         }});
+  };
+  add_for_each("rkv_peer_up", "1 if this replica is connected with the other one",
+               [](const env::PeerState& peer) { return peer.up ? 1.0 : 0.0; });
+  add_for_each("rkv_peer_round_trip_seconds", "time of the last short call to the other replica",
+               [&peers](const env::PeerState& peer) {
+                 return as_seconds(peers.detector().round_trip(peer.id));
+               });
+  add_for_each("rkv_peer_timeout_seconds",
+               "the silence after which the other replica counts as down",
+               [&peers](const env::PeerState& peer) {
+                 return as_seconds(peers.detector().timeout(peer.id));
+               });
 }
 
 void add_paxos_metrics(const paxos::Paxos& paxos, const peers::Peers& peers, Metrics& metrics) {

@@ -81,6 +81,7 @@ class Paxos final : public protocol::Protocol {
   void on(const protocol::SendFailed& failed);
   void on(const protocol::PeerUp& up);
   void on(const protocol::PeerDown& down);
+  void on(const protocol::PeerSuspected& /*suspected*/) {}
   void on(const protocol::Persisted& persisted);
   void on(const protocol::StateSaved& saved);
   void on(const protocol::PeerRoom& room);

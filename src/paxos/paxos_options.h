@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/election_times.h"
 #include "base/ids.h"
 #include "base/limits.h"
 #include "base/member_list.h"
@@ -28,16 +29,16 @@ struct Options {
   std::uint64_t seed = 0;  // for the random election timeouts
 
   // A leader sends each follower a message at least this often.
-  Duration heartbeat = milliseconds(20);
+  Duration heartbeat = milliseconds(kDefaultHeartbeatMs);
   // A leader reports chosen slots at once only to followers whose clients wait. The others get the
   // report with the next values, or after this time.
   Duration news_delay = milliseconds(5);
   // A replica campaigns when it has not heard from a leader for a random time between these two.
-  Duration election_min = milliseconds(100);
-  Duration election_max = milliseconds(200);
+  Duration election_min = milliseconds(kDefaultElectionMs);
+  Duration election_max = election_min * 2;
   // After a vote or a heartbeat an acceptor promises nothing to other replicas for this long. At
   // most election_min.
-  Duration lease = milliseconds(100);
+  Duration lease = election_min;
   // The lease that this replica may have granted before it was restarted.
   Duration earlier_lease;
   // A leader steps down if its own votes are not on disk after this time plus half a second for
@@ -54,7 +55,7 @@ struct Options {
   Duration unreachable_max = seconds(1);
 
   // A client's write or read fails when it is this old.
-  Duration request_timeout = seconds(5);
+  Duration request_timeout = milliseconds(kDefaultRequestTimeoutMs);
   // When there has been no leader for this time and for the time of two elections, new requests are
   // refused at once. Clients turn to another replica after 2 s without an answer.
   Duration leaderless_max = milliseconds(1500);

@@ -11,11 +11,6 @@
 #include "wire/wire.h"
 
 namespace rkv::peers {
-namespace {
-
-bool_t encode_nothing(XDR* /*stream*/, char* /*none*/) { return TRUE; }
-
-}  // namespace
 
 template <typename Wanted, typename Answer>
 void PeerService::add_without_owner(const wire::PeerProcedure<Wanted, Answer>& procedure) {
@@ -48,7 +43,8 @@ PeerService::PeerService(const Cluster& cluster, Meetings& meetings, replica::Ma
 
 void PeerService::dispatch(svc_req* request, SVCXPRT* transport) {
   if (request->rq_proc == NULLPROC) {
-    svc_sendreply(transport, rpc::untyped<char>(encode_nothing), nullptr);
+    wire::Nothing nothing;
+    svc_sendreply(transport, rpc::untyped(wire::kPeerNull.decode), &nothing);
     return;
   }
   const auto& procedures = rpc::context_of<PeerService>(request).procedures_;

@@ -84,6 +84,8 @@ class PeerService {
       rpc::Reply reply(request, procedure.decode);
       const std::string wrong = check_certificate(args.envelope.sender, reply.tls_peer());
       if (!wrong.empty()) return reply.send(refusal<Answer>(KV_DENIED, wrong));
+      if (is_from_peer(args.envelope))
+        reply.count_bytes_in(peers_.byte_counter(args.envelope.sender));
       handler(args, std::move(reply));
     };
   }
@@ -102,6 +104,11 @@ class PeerService {
   static void dispatch(svc_req* request, SVCXPRT* transport);
   // Why this certificate is not that of the sender's host; empty: it is, or there is no TLS.
   std::string check_certificate(ReplicaId sender, const net::TlsPeer* tls);
+  // Whether the call is from the start of a peer that this replica works with.
+  bool is_from_peer(const wire::Envelope& envelope) const {
+    return envelope.cluster == cluster_.id &&
+           meetings_.admission().takes(envelope.sender, envelope.incarnation);
+  }
   EnvelopeCheck check_sender(const wire::Envelope& envelope) const;
   // Answers a hello itself, and hands every other message to the replica manager.
   void rput(const wire::RputArgs& args, rpc::Reply<wire::RputResult> reply);

@@ -15,6 +15,8 @@ namespace {
 
 constexpr std::size_t kProbesMax = 8;
 constexpr Duration kPassing = seconds(1);  // then a reason that may pass by itself is logged
+// TCP asks twice in this time. Its later pauses would delay a cluster whose network works again.
+constexpr Duration kPeerConnectTimeout = seconds(2);
 
 // If nothing comes through on a connection, it is closed as soon as the peer counts as down, and
 // opened again without a pause. TCP itself would wait longer and longer, and a cluster whose
@@ -24,9 +26,11 @@ rpc::ChannelOptions channel_options(const Peers::Options& peers,
   rpc::ChannelOptions options;
   options.traffic = std::move(traffic);
   options.stay_connected = true;
-  options.connect_timeout = peers.meeting_timeout;
-  options.silence_timeout = peers.meeting_timeout;
-  options.backoff_max = peers.meeting_interval;
+  options.connect_timeout = kPeerConnectTimeout;
+  options.handshake_timeout = kCallStallMax;
+  options.silence_timeout = FailureDetector::kTimeoutMin;
+  options.backoff_max = kMeetingInterval;
+  options.renews_deadlines = true;
   options.record_size_max = kPeerRecordSizeMax;
   options.source = peers.source;
   options.tls = peers.tls;
@@ -63,6 +67,7 @@ Peers::~Peers() {
   alive_.reset();
   listener_ = nullptr;
   meetings_.set_listener(nullptr);
+  loop_.cancel_timer(check_timer_);
   for (auto& [id, peer] : peers_) end_connections(peer);
 }
 
@@ -72,12 +77,14 @@ void Peers::end_connections(Peer& peer) {
   peer.channel.reset();
   peer.large_channel.reset();
   loop_.cancel_timer(peer.meeting_timer);
+  detector_.forget(peer.state.id);
 }
 
 void Peers::start(Listener* listener) {
   listener_ = listener;
   meetings_.set_listener([this] { meet_all(); });
   for (auto& [id, peer] : peers_) connect(peer);
+  check();
 }
 
 void Peers::connect(Peer& peer) {
@@ -112,6 +119,7 @@ void Peers::connect_new() {
     add(address);
     connect(peers_.at(address.id));
   }
+  if (check_timer_ == 0) check();
 }
 
 void Peers::connection_changed(Peer& peer, bool connected, const std::string& reason) {
@@ -121,11 +129,65 @@ void Peers::connection_changed(Peer& peer, bool connected, const std::string& re
   peer.features.reset();
   peer.is_wrong_party = false;
   if (connected) {
-    meet(peer);
-  } else if (!peer.is_hanging_up) {  // else the refusal stays the reason
-    meetings_.lost(peer.state.id, reason);
-    set_down(peer, reason);
+    detector_.connected(peer.state.id);
+    return meet(peer);
   }
+  detector_.disconnected(peer.state.id);
+  if (peer.is_hanging_up) return;  // the refusal stays the reason
+  meetings_.lost(peer.state.id, reason);
+  set_down(peer, reason);
+}
+
+// ---- the failure detector -----------------------------------------------------------------------
+
+void Peers::check() {
+  check_timer_ = 0;
+  if (peers_.empty()) return;
+  const TimePoint now = net::EventLoop::read_clock();
+  detector_.check(now);
+  for (auto& [id, peer] : peers_) {
+    peer.channel->set_silence_timeout(detector_.timeout(id));
+    peer.large_channel->set_silence_timeout(detector_.timeout(id));
+  }
+  check_timer_ = loop_.add_timer(now + FailureDetector::kCheckInterval, [this] { check(); });
+}
+
+std::shared_ptr<std::uint64_t> Peers::byte_counter(ReplicaId peer) const {
+  const auto found = peers_.find(peer);
+  return found == peers_.end() ? nullptr : found->second.called_bytes;
+}
+
+std::uint64_t Peers::bytes_from(ReplicaId id) {
+  const Peer& peer = peers_.at(id);
+  return *peer.called_bytes + peer.channel->bytes_received() + peer.large_channel->bytes_received();
+}
+
+// Every release answers procedure 0.
+void Peers::send_probe(ReplicaId id) {
+  Peer& peer = peers_.at(id);
+  if (std::exchange(peer.is_probing, true)) return;
+  const TimePoint now = net::EventLoop::read_clock();
+  peer.channel->call<wire::Nothing, wire::Nothing>(
+      wire::kPeerNull, {}, now + kCallStallMax,
+      [this, &peer, sent_at = detector_.running_time(now)](const rpc::CallOutcome& outcome,
+                                                           wire::Nothing& /*result*/) {
+        peer.is_probing = false;
+        if (!outcome.answered()) return;
+        detector_.answered(peer.state.id, sent_at, net::EventLoop::read_clock());
+      });
+}
+
+void Peers::suspect(ReplicaId id, bool is_suspected) {
+  if (is_up(id) && listener_ != nullptr) listener_->peer_suspected(id, is_suspected);
+}
+
+// The connections stay open, and the answer to a meeting brings the peer back.
+void Peers::time_out(ReplicaId id, Duration timeout) {
+  Peer& peer = peers_.at(id);
+  const std::string reason =
+      fmt::format("{}: no answer within {} ms", peer.channel->name(), timeout.ms());
+  meetings_.lost(id, reason);
+  set_down(peer, reason);
 }
 
 // ---- meetings -----------------------------------------------------------------------------------
@@ -153,9 +215,15 @@ void Peers::meet(Peer& peer) {
   const wire::MeetArgs args{make_envelope(cluster_, peer.state.id),
                             meetings_.meeting_for(peer.state.id)};
   peer.channel->call<wire::MeetArgs, wire::MeetResult>(
-      wire::kMeet, args, loop_.now() + options_.meeting_timeout,
-      [this, &peer, sent = loop_.now()](const rpc::CallOutcome& outcome, wire::MeetResult& result) {
-        if (outcome.answered()) round_trips_.add(net::EventLoop::read_clock() - sent);
+      wire::kMeet, args, loop_.now() + kCallStallMax,
+      [this, &peer, sent = loop_.now(),
+       sent_at = detector_.running_time(net::EventLoop::read_clock())](
+          const rpc::CallOutcome& outcome, wire::MeetResult& result) {
+        if (outcome.answered()) {
+          const TimePoint now = net::EventLoop::read_clock();
+          round_trips_.add(now - sent);
+          detector_.answered(peer.state.id, sent_at, now);
+        }
         met(peer, outcome, result);
       });
 }
@@ -171,7 +239,7 @@ void Peers::meet_again(Peer& peer) {
 }
 
 void Peers::meet_older_release(Peer& peer) {
-  peer.channel->ask(wire::kRput, {}, loop_.now() + options_.meeting_timeout,
+  peer.channel->ask(wire::kRput, {}, loop_.now() + kCallStallMax,
                     [this, &peer](const auto& hello) { meeting_ended(peer, hello.status); });
 }
 
@@ -215,14 +283,14 @@ void Peers::meeting_ended(Peer& peer, const Status& status) {
   // Without a connection, the next meeting comes with the next connection.
   if (peer.channel == nullptr || !peer.channel->connected()) return;
   loop_.cancel_timer(peer.meeting_timer);
-  const Duration pause = peer.has_news ? Duration{} : options_.meeting_interval;
+  const Duration pause = peer.has_news ? Duration{} : kMeetingInterval;
   peer.meeting_timer = loop_.add_timer(loop_.now() + pause, [this, &peer] { meet_again(peer); });
 }
 
 // After a failure, the next meeting asks again.
 void Peers::ask_features(Peer& peer) {
   if (peer.channel == nullptr) return;
-  peer.channel->ask(wire::kFeatures, {kOwnFeatures}, loop_.now() + options_.meeting_timeout,
+  peer.channel->ask(wire::kFeatures, {kOwnFeatures}, loop_.now() + kCallStallMax,
                     [&peer](const auto& called) {
                       if (called.status.ok()) peer.features = called.answer.features;
                       if (called.is_older_release) peer.features = 0;
@@ -285,7 +353,7 @@ void Peers::send(ReplicaId to, std::shared_ptr<const protocol::Message> message,
       message->urgency() == protocol::Urgency::kUrgent ? *peer.channel : *peer.large_channel;
   const wire::RputArgs args{make_envelope(cluster_, to), {phase, std::move(message)}};
   channel.call<wire::RputArgs, wire::RputResult>(
-      wire::kRput, args, loop_.now() + options_.call_timeout,
+      wire::kRput, args, loop_.now() + kCallStallMax,
       [this, to, phase, done = std::move(done)](const rpc::CallOutcome& outcome,
                                                 wire::RputResult& result) {
         answered(to, phase, outcome, result, done);
@@ -328,6 +396,7 @@ std::unique_ptr<PeerChannel> Peers::open_channel(ReplicaId to) const {
   rpc::ChannelOptions options;
   options.record_size_max = kPeerRecordSizeMax;
   options.traffic = traffic_;
+  options.renews_deadlines = true;
   options.source = options_.source;
   options.tls = options_.tls;
   return std::make_unique<PeerChannel>(cluster_, *address, loop_, resolver_, logger_, options);

@@ -20,6 +20,7 @@
 #include "net/event_loop.h"
 #include "net/resolver.h"
 #include "peers/address_probe.h"
+#include "peers/failure_detector.h"
 #include "peers/meetings.h"
 #include "peers/peer_channel.h"
 #include "protocol/message.h"
@@ -34,21 +35,18 @@ constexpr std::size_t kPeerRecordSizeMax = std::size_t{16} << 20;
 
 // The connections to the other replicas: two to each, over which KV_PEER_PROG is called. One
 // carries meetings and urgent messages, the other one all other messages. So large values on a slow
-// network delay neither heartbeats nor elections.
+// network delay no heartbeat. A call lasts while its bytes move, and kCallStallMax beyond that.
 //
 // Watches the peers. A peer is up when the two replicas have met and accept each other
-// (admission.h). It is down when the first connection is lost, when a meeting is not answered in
-// time, or when the two do not belong together. If the wrong party answers, the next meeting has
-// new connections, for which the name is looked up again. For the loop's thread.
-class Peers final : public env::Transport<protocol::Message> {
+// (admission.h). It is down when the first connection is lost, when the failure detector says so,
+// when a meeting fails, or when the two do not belong together. If the wrong party answers, the
+// next meeting has new connections, for which the name is looked up again. For the loop's thread.
+class Peers final : public env::Transport<protocol::Message>, private FailureDetector::Links {
  public:
   struct Options {
-    Duration meeting_interval = milliseconds(500);
-    Duration meeting_timeout = milliseconds(1000);  // without an answer for this long: down
-    Duration call_timeout = seconds(10);  // the longest that a message waits for its answer
-    rpc::SourceChoice source;             // of the connections to peers
-    rpc::ChannelTls tls;                  // of the same
-    rpc::ChannelTls client_port_tls;      // of those to their client ports
+    rpc::SourceChoice source;         // of the connections to peers
+    rpc::ChannelTls tls;              // of the same
+    rpc::ChannelTls client_port_tls;  // of those to their client ports
   };
   // Gets each change. `reason` is a line that names the replica.
   class Listener {
@@ -56,6 +54,7 @@ class Peers final : public env::Transport<protocol::Message> {
     virtual ~Listener() = default;
     virtual void peer_up(ReplicaId peer) = 0;
     virtual void peer_down(ReplicaId peer, const std::string& reason) = 0;
+    virtual void peer_suspected(ReplicaId peer, bool is_suspected) = 0;
     virtual void peer_room(ReplicaId peer, bool has_room) = 0;
   };
 
@@ -94,7 +93,7 @@ class Peers final : public env::Transport<protocol::Message> {
       return;
     }
     peers_.at(to).large_channel->ask(
-        procedure, wanted, loop_.now() + options_.call_timeout,
+        procedure, wanted, loop_.now() + kCallStallMax,
         [alive, to, done = std::move(done)](env::Called<Answer> called) {
           const Status status = called.status;
           if (!status.ok()) called.status = {status.code(), name_of(to) + ": " + status.reason()};
@@ -110,11 +109,14 @@ class Peers final : public env::Transport<protocol::Message> {
   // A peer has called this replica, so it is running: connects to it at once if there is no
   // connection.
   void heard_from(ReplicaId peer);
+  // The counter for the bytes on connections that this peer has opened; null if it is no member.
+  std::shared_ptr<std::uint64_t> byte_counter(ReplicaId peer) const;
 
   std::vector<env::PeerState> states() const;
   bool is_up(ReplicaId peer) const;
   // Of the connections that this replica has opened.
   const rpc::Traffic& traffic() const { return *traffic_; }
+  const FailureDetector& detector() const { return detector_; }
   const LatencyCounts& round_trips() const { return round_trips_; }
   // The features that this replica and all its peers have. A peer that is down has none.
   Features common_features() const;
@@ -133,7 +135,9 @@ class Peers final : public env::Transport<protocol::Message> {
     ReplicaAddress address;
     std::unique_ptr<PeerChannel> channel;        // for meetings and urgent messages
     std::unique_ptr<PeerChannel> large_channel;  // for all others
+    std::shared_ptr<std::uint64_t> called_bytes = std::make_shared<std::uint64_t>();
     net::EventLoop::TimerId meeting_timer = 0;
+    bool is_probing = false;      // a probe has no answer yet
     bool is_meeting = false;      // a meeting has no answer yet
     bool is_noted_down = false;   // the last event about it says so
     bool is_wrong_party = false;  // another replica or cluster has answered on `channel`
@@ -145,6 +149,12 @@ class Peers final : public env::Transport<protocol::Message> {
     std::optional<bool> has_room;      // for writes, as it has reported since it was last down
     TimePoint log_at = kNever;         // when to log why it is down, if it still is
   };
+
+  void check();
+  std::uint64_t bytes_from(ReplicaId id) override;
+  void send_probe(ReplicaId id) override;
+  void suspect(ReplicaId id, bool is_suspected) override;
+  void time_out(ReplicaId id, Duration timeout) override;
 
   Status why_down(ReplicaId peer) const;
   void note(const Peer& peer, Logger::Tone tone, std::string_view what);
@@ -173,6 +183,8 @@ class Peers final : public env::Transport<protocol::Message> {
   LatencyCounts round_trips_;  // of meetings
   const Options options_;
   Listener* listener_ = nullptr;
+  FailureDetector detector_{*this};
+  net::EventLoop::TimerId check_timer_ = 0;
   std::map<ReplicaId, Peer> peers_;
   env::MessageId last_id_ = 0;
   std::vector<std::unique_ptr<AddressProbe>> probes_;

@@ -84,6 +84,12 @@ struct PeerDown {
   ReplicaId peer;
   std::string reason;
 };
+// A peer that is up has been silent for unusually long, or is heard again. PeerUp and PeerDown end
+// a suspicion too.
+struct PeerSuspected {
+  ReplicaId peer;
+  bool is_suspected = true;
+};
 
 // Another replica has reported whether it has room for writes. At the start none has reported.
 struct PeerRoom {
@@ -143,6 +149,7 @@ struct SetMembers {
 };
 
 using Event = std::variant<Propose, Read, Checked, Request, Answer, SendFailed, PeerUp, PeerDown,
-                           PeerRoom, LogRead, Persisted, StateSaved, LogRoom, Pause, SetMembers>;
+                           PeerSuspected, PeerRoom, LogRead, Persisted, StateSaved, LogRoom, Pause,
+                           SetMembers>;
 
 }  // namespace rkv::protocol

@@ -9,7 +9,8 @@
 namespace rkv::replica {
 
 // Judges whether a replica learns of writes as they happen, for the times in its history. After a
-// start, an election or a pause of the process, its connections may still deliver old messages.
+// start, an election, a silence of the leader or a pause of the process, its connections may still
+// deliver old messages.
 class Freshness {
  public:
   static constexpr Duration kDoubt = seconds(1);
@@ -19,7 +20,8 @@ class Freshness {
   void begin_turn(TimePoint now, const protocol::Role& role) {
     is_leader_ = role.leader == self_;
     is_late_ = due_ != kNever && now > due_ + kDoubt;
-    if (is_late_ || role.leader == ReplicaId{}) doubts_until_ = now + kDoubt;
+    if (is_late_ || role.leader == ReplicaId{} || role.is_out_of_touch(now))
+      doubts_until_ = now + kDoubt;
   }
   // A write of its own client is chosen. At the leader that ends a doubt; returns whether it has.
   bool confirm() {

@@ -31,12 +31,13 @@ LeaseTimer::LeaseTimer(ReplicaId self, const kv::Store& store, WriteQueue& write
   for (const auto& [id, row] : store.coordination().leases().rows()) set_deadline(id, row.lease);
 }
 
-void LeaseTimer::begin_turn(TimePoint now, ReplicaId leader) {
-  const bool runs = leader != ReplicaId{} && last_turn_ != kLongAgo;
+void LeaseTimer::begin_turn(TimePoint now, const protocol::Role& role) {
+  const bool runs =
+      role.leader != ReplicaId{} && !role.is_out_of_touch(now) && last_turn_ != kLongAgo;
   const Duration step = runs ? std::min(now - last_turn_, kStepMax) : Duration();
   last_turn_ = now;
   time_ = time_ + step;
-  led_for_ = leader == self_ ? led_for_ + step : Duration();
+  led_for_ = role.leader == self_ ? led_for_ + step : Duration();
   if (deadlines_.empty()) return;
   save_if_due();
   if (led_for_ >= kNewLeaderPause) expire_due();

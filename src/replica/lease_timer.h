@@ -13,6 +13,7 @@
 #include "base/time.h"
 #include "kv/lease.h"
 #include "kv/store.h"
+#include "protocol/protocol.h"
 #include "replica/timeline.h"
 #include "replica/write_queue.h"
 
@@ -25,7 +26,7 @@ namespace rkv::replica {
 // is chosen first. So it does not matter who leads, or how late the expiry arrives.
 //
 // All other rules only delay an expiry, so that an outage does not cost the holders their leases.
-// Lease time runs only while the replica knows a leader, and a pause of the process does not count.
+// Lease time runs only while the replica hears a leader, and a pause of the process does not count.
 // A new leader waits until clients have found it.
 class LeaseTimer {
  public:
@@ -44,8 +45,8 @@ class LeaseTimer {
   // `store` and `writes` must outlive the object.
   LeaseTimer(ReplicaId self, const kv::Store& store, WriteQueue& writes, Memory memory);
 
-  // To be called before the turn applies anything. `leader`: the one known since the last turn.
-  void begin_turn(TimePoint now, ReplicaId leader);
+  // To be called before the turn applies anything. `role`: as it was since the last turn.
+  void begin_turn(TimePoint now, const protocol::Role& role);
   TimePoint next_turn() const { return deadlines_.empty() ? kNever : last_turn_ + kTick; }
   // To be called with the changes of each position.
   void changed(const std::vector<kv::LeaseChange>& changes);

@@ -265,7 +265,7 @@ void Manager::turn(TimePoint now) {
   if (log_ != nullptr) log_->keep_old(old_log_.limits(now, store_.bytes(), role.needs_state));
   const ReplicaId leader = role.leader;
   writes_.keep_epoch(leader, now);
-  lease_timer_.begin_turn(now, leader);
+  lease_timer_.begin_turn(now, role);
   freshness_.begin_turn(now, role);
   protocol::Effects effects;
   role_switch_.turn(state_machine_.last_position(), now, effects, observers_);

@@ -160,6 +160,9 @@ class Manager {
 
   // Whether another replica can be reached, and has room for writes.
   void peer_up(ReplicaId peer) { queue_.add(protocol::PeerUp{peer}); }
+  void peer_suspected(ReplicaId peer, bool is_suspected) {
+    queue_.add(protocol::PeerSuspected{peer, is_suspected});
+  }
   void peer_room(ReplicaId peer, bool has_room) { queue_.add(protocol::PeerRoom{peer, has_room}); }
   void peer_down(ReplicaId peer, std::string reason) {
     queue_.add(protocol::PeerDown{peer, std::move(reason)});

@@ -54,6 +54,9 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
 
  private:
   void peer_up(ReplicaId peer) override { manager_.peer_up(peer); }
+  void peer_suspected(ReplicaId peer, bool is_suspected) override {
+    manager_.peer_suspected(peer, is_suspected);
+  }
   void peer_room(ReplicaId peer, bool has_room) override { manager_.peer_room(peer, has_room); }
   void peer_down(ReplicaId peer, const std::string& reason) override {
     manager_.peer_down(peer, reason);

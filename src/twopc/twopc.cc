@@ -41,6 +41,7 @@ class TwoPc::Parts {
   void on(const protocol::PeerDown& down);
   void on(const protocol::Persisted& persisted);
   void on(const protocol::StateSaved& saved) { context.ledger.saved(saved.position); }
+  void on(const protocol::PeerSuspected& /*suspected*/) {}
   void on(const protocol::PeerRoom& /*room*/) {}
   void on(const protocol::LogRead& /*read*/) {}
   void on(const protocol::Pause& pause) { context.is_paused = pause.is_paused; }

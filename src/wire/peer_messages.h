@@ -124,6 +124,12 @@ constexpr PeerProcedure<Wanted, Answer> peer_procedure(std::uint32_t number) {
           rpc::xdr_fields<PeerResultOf<Answer>>};
 }
 
+struct Nothing {  // void
+  static void fields(auto& /*io*/, auto& /*it*/) {}
+};
+inline constexpr rpc::Procedure<Nothing, Nothing> kPeerNull = {
+    KV_PEER_PROG, KV_PEER_V1, NULLPROC, rpc::xdr_fields<Nothing>, rpc::xdr_fields<Nothing>};
+
 using MeetArgs = PeerCall<admission::Meeting>;
 using MeetResult = PeerResultOf<admission::Meeting>;
 
