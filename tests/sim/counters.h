@@ -81,6 +81,18 @@ struct Counters {
   std::uint64_t expired_despite_moves = 0;     // runs in which leases ended while the lead moved
   std::uint64_t expired_despite_restarts = 0;  // the same while all replicas restarted
 
+  // Checks of progress, and what they count.
+  std::uint64_t slow_terrains = 0;
+  std::uint64_t recoveries = 0;
+  std::uint64_t steady_trials = 0;
+  std::uint64_t onsets = 0;
+  std::uint64_t failovers = 0;
+  std::uint64_t pause_trials = 0;
+  std::uint64_t copy_trials = 0;
+  std::uint64_t leaders = 0;  // ballots at which a majority has followed a leader
+  std::uint64_t suspicions = 0;
+  std::uint64_t peer_timeouts = 0;
+
   // Number of faults that a schedule caused.
   std::uint64_t faults() const {
     std::uint64_t sum = crashes + pauses + link_clogs + network_changes + wrong_hints +

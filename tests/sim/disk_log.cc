@@ -14,7 +14,7 @@ DiskLog::DiskLog(Scheduler& scheduler, Host& host, std::uint64_t seed, Counters&
       tasks_(scheduler, &host),
       disk_(random_, [this](Duration delay, std::function<void()> task) {
         const Duration stall = stalled_until_ - scheduler_.now();
-        tasks_.after(std::max(delay, stall), std::move(task));
+        tasks_.after(std::max(least_sync_ + delay, stall), std::move(task));
       }) {}
 
 Result<std::unique_ptr<env::LogDevice>> DiskLog::open() {

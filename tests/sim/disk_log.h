@@ -23,6 +23,7 @@ class DiskLog final : public LogMedium {
   Result<std::unique_ptr<env::LogDevice>> open() override;
   void crash() override;
   void stall(Duration time) override { stalled_until_ = scheduler_.now() + time; }
+  void set_least_sync_time(Duration time) override { least_sync_ = time; }
   void set_sync_time(Duration mean) override;
   void fail_next_sync() override;
   void set_full(bool full) override;
@@ -47,6 +48,7 @@ class DiskLog final : public LogMedium {
   Tasks tasks_;
   SimDisk disk_;
   const storage::SegmentedLog* log_ = nullptr;  // the log that was opened last
+  Duration least_sync_;
   TimePoint stalled_until_;
 };
 

@@ -8,13 +8,6 @@
 #include "sim/draw.h"
 
 namespace rkv::sim {
-namespace {
-
-// As in peers::Peers.
-constexpr Duration kMeetingInterval = milliseconds(500);
-constexpr Duration kMeetingTimeout = milliseconds(1000);
-
-}  // namespace
 
 Gate::Gate(const admission::Admission::Options& options, const admission::Record& record,
            Environment environment)
@@ -25,6 +18,53 @@ Gate::Gate(const admission::Admission::Options& options, const admission::Record
     if (id != options.self) peers_[id];
   }
   settle();
+  check();
+}
+
+void Gate::check() {
+  detector_.check(environment_.now());
+  after(peers::FailureDetector::kCheckInterval, [this] { check(); });
+}
+
+std::uint64_t Gate::bytes_from(ReplicaId id) {
+  return environment_.network.bytes_arrived(id, self_);
+}
+
+void Gate::send_probe(ReplicaId id) {
+  if (std::exchange(peers_.at(id).is_probing, true)) return;
+  call(id, std::make_shared<ProbeMessage>(ProbeFields(), protocol::Urgency::kUrgent),
+       [this, id](const protocol::MessagePtr& /*answer*/) { peers_.at(id).is_probing = false; });
+}
+
+void Gate::suspect(ReplicaId id, bool is_suspected) {
+  if (is_suspected) ++environment_.counters.suspicions;
+  if (peers_.at(id).is_up) environment_.told_suspicion(id, is_suspected);
+}
+
+void Gate::time_out(ReplicaId id, Duration /*timeout*/) {
+  ++environment_.counters.peer_timeouts;
+  peers_.at(id).is_timed_out = true;
+  admission_.lost(id, "it is silent", environment_.now());
+  settle();
+}
+
+Duration Gate::longest_timeout() const {
+  Duration longest;
+  for (const auto& [id, peer] : peers_) longest = std::max(longest, detector_.timeout(id));
+  return longest;
+}
+
+void Gate::call(ReplicaId id, protocol::MessagePtr message,
+                const std::function<void(const protocol::MessagePtr& answer)>& ended) {
+  const auto end =
+      [this, id, ended, alive = std::weak_ptr(alive_),
+       sent_at = detector_.running_time(environment_.now())](const protocol::MessagePtr& answer) {
+        if (alive.expired() || !peers_.contains(id)) return;
+        if (answer != nullptr) detector_.answered(id, sent_at, environment_.now());
+        ended(answer);
+      };
+  environment_.transport.send(id, std::move(message),
+                              {end, [end](env::SendFailure, const std::string&) { end(nullptr); }});
 }
 
 void Gate::after(Duration delay, std::function<void()> task) {
@@ -45,10 +85,12 @@ void Gate::set_members(const MembersAt& newest, const admission::Admission::Disk
   std::erase_if(peers_, [&](const auto& each) {
     if (accepted.contains(each.first)) return false;
     if (each.second.is_up) environment_.told(each.first, "it is not a member any more");
+    detector_.forget(each.first);
     return true;
   });
   for (const auto& [id, disk] : accepted) {
-    if (id != self_) peers_[id];
+    if (id != self_ && peers_.try_emplace(id).second && connected_.contains(id))
+      detector_.connected(id);
   }
   admission_.set_members(newest, accepted, on_disk, environment_.now());
   settle();
@@ -62,6 +104,7 @@ void Gate::removed(const std::string& reason) {
 void Gate::connected(ReplicaId id) {
   connected_.insert(id);
   if (!peers_.contains(id)) return;
+  detector_.connected(id);
   // A known peer is connected again at once, also after a wrong hint.
   settle();
   meet(id);
@@ -71,6 +114,7 @@ void Gate::disconnected(ReplicaId id, const std::string& reason) {
   connected_.erase(id);
   const auto found = peers_.find(id);
   if (found == peers_.end()) return;
+  detector_.disconnected(id);
   found->second.is_meeting = false;
   admission_.lost(id, reason, environment_.now());
   settle();
@@ -106,22 +150,17 @@ void Gate::meet(ReplicaId id) {
   peer.is_meeting = true;
   peer.has_news = false;
   const std::uint64_t number = peer.meetings = ++meetings_;
-  const std::weak_ptr<bool> alive = alive_;
-  environment_.transport.send(
-      id, std::make_shared<MeetingMessage>(MeetingFields{meeting_for(id, 0)}),
-      {[this, alive, id, number](const protocol::MessagePtr& answer) {
-         if (alive.expired()) return;
-         answered(id, protocol::as<MeetingMessage>(*answer));
+  call(id,
+       std::make_shared<MeetingMessage>(MeetingFields{meeting_for(id, 0)},
+                                        protocol::Urgency::kUrgent),
+       [this, id, number](const protocol::MessagePtr& answer) {
+         if (answer != nullptr) answered(id, protocol::as<MeetingMessage>(*answer));
          ended(id, number);
-       },
-       [this, alive, id, number](env::SendFailure /*failure*/, const std::string& /*reason*/) {
-         if (!alive.expired()) ended(id, number);
-       }});
-  after(kMeetingTimeout, [this, id, number] { ended(id, number); });
+       });
 }
 
 void Gate::answered(ReplicaId id, const MeetingFields& answer) {
-  if (!peers_.contains(id)) return;
+  peers_.at(id).is_timed_out = false;
   if (answer.is_removed) {
     const std::string reason = name_of(self_) + " was removed from this cluster";
     environment_.save_removal(reason);
@@ -142,7 +181,7 @@ void Gate::ended(ReplicaId id, std::uint64_t number) {
   if (!peers_.contains(id)) return;
   Peer& peer = peers_.at(id);
   if (peer.meetings != number || !std::exchange(peer.is_meeting, false)) return;
-  after(peer.has_news ? Duration{} : kMeetingInterval, [this, id, number] {
+  after(peer.has_news ? Duration{} : peers::kMeetingInterval, [this, id, number] {
     if (peers_.contains(id) && peers_.at(id).meetings == number) meet(id);
   });
 }
@@ -151,8 +190,9 @@ void Gate::settle() {
   save();
   set_timer();
   for (auto& [id, peer] : peers_) {
-    const std::string why_down =
-        connected_.contains(id) ? admission_.why_down(id) : "it is not connected";
+    const std::string why_down = connected_.contains(id) && !peer.is_timed_out
+                                     ? admission_.why_down(id)
+                                     : "it is not connected";
     if (peer.is_up == why_down.empty()) continue;
     peer.is_up = why_down.empty();
     environment_.told(id, why_down);

@@ -14,6 +14,7 @@
 #include "base/random.h"
 #include "base/time.h"
 #include "env/peer_state.h"
+#include "peers/failure_detector.h"
 #include "protocol/message.h"
 #include "sim/network.h"
 #include "sim/tasks.h"
@@ -26,13 +27,19 @@ struct MeetingFields {
 };
 constexpr int kMeetingTag = 1000;  // higher than the tags of all protocols
 using MeetingMessage = protocol::MessageOf<kMeetingTag, MeetingFields>;
+struct ProbeFields {};
+constexpr int kProbeTag = kMeetingTag + 10;
+using ProbeMessage = protocol::MessageOf<kProbeTag, ProbeFields>;  // and its answer
 
-// The admission of one start of a replica. It meets the other replicas, saves its record, and
-// decides which of them this replica works with, as peers::Meetings and peers::Peers do.
-class Gate {
+// Runs the admission and the failure detector of one start of a replica. It meets the other
+// replicas, saves its record, and reports which of them this replica works with, as peers::Meetings
+// and peers::Peers do.
+class Gate final : private peers::FailureDetector::Links {
  public:
   struct Environment {
     Tasks& tasks;
+    Network& network;
+    Counters& counters;
     Network::Transport& transport;
     Random& random;
     std::function<TimePoint()> now;  // on the replica's clock
@@ -42,6 +49,7 @@ class Gate {
                                                                 // returns
     // From now on the replica works with a peer, or stops to work with it for this reason.
     std::function<void(ReplicaId peer, const std::string& why_down)> told;
+    std::function<void(ReplicaId peer, bool is_suspected)> told_suspicion;
     std::function<void(ReplicaId peer, bool has_room)> told_room;
     std::function<bool(ReplicaId peer)> was_removed;
     std::function<void(const std::string& reason)> save_removal;
@@ -59,6 +67,7 @@ class Gate {
 
   const admission::Admission& admission() const { return admission_; }
   std::vector<env::PeerState> states() const;
+  Duration longest_timeout() const;
 
   // See Admission.
   void set_members(const MembersAt& newest, const admission::Admission::Disks& accepted,
@@ -74,10 +83,21 @@ class Gate {
   struct Peer {
     bool is_up = false;
     bool has_room = false;
+    bool is_probing = false;
+    bool is_timed_out = false;   // and no meeting was answered since
     bool is_meeting = false;     // a meeting is not answered yet
     bool has_news = false;       // and another one is to follow at once
     std::uint64_t meetings = 0;  // the number of the last one
   };
+  void check();
+  std::uint64_t bytes_from(ReplicaId peer) override;
+  void send_probe(ReplicaId peer) override;
+  void suspect(ReplicaId peer, bool is_suspected) override;
+  void time_out(ReplicaId peer, Duration timeout) override;
+  // Makes an urgent call, whose round trip the detector sees. `ended` gets null after a failure.
+  void call(ReplicaId peer, protocol::MessagePtr message,
+            const std::function<void(const protocol::MessagePtr& answer)>& ended);
+
   admission::Meeting meeting_for(ReplicaId peer, Start present) const;
   void meet(ReplicaId peer);
   void answered(ReplicaId peer, const MeetingFields& answer);
@@ -89,6 +109,7 @@ class Gate {
 
   const Environment environment_;
   admission::Admission admission_;
+  peers::FailureDetector detector_{*this};
   std::map<ReplicaId, Peer> peers_;
   std::set<ReplicaId> connected_;  // also replicas that are no peers
   std::uint64_t meetings_ = 0;

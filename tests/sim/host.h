@@ -14,8 +14,8 @@ namespace rkv::sim {
 // The machine that a replica runs on, as its disk and the network see it.
 class Host {
  public:
-  // Returns true while the process is paused. Then the event happens again when the process
-  // resumes, after events that were put off earlier.
+  // Returns true while the process is paused, or busy with a turn. Then the event happens again
+  // when the process goes on, after events that were put off earlier.
   virtual bool put_off(EventHandler& handler, EventKind kind, std::uint64_t argument) = 0;
   // The disk has failed, so the process ends.
   virtual void fatal(const Status& status) = 0;

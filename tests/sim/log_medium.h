@@ -27,7 +27,9 @@ class LogMedium {
 
   // Syncs nothing until this much time has passed.
   virtual void stall(Duration time) = 0;
-  // Sets the mean time of a sync from now on.
+  // Each sync takes this long from now on, and a random time more.
+  virtual void set_least_sync_time(Duration time) = 0;
+  // Sets the mean of that random time.
   virtual void set_sync_time(Duration mean) = 0;
   // Makes the next sync fail, which ends the process (Host::fatal).
   virtual void fail_next_sync() = 0;

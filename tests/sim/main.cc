@@ -209,6 +209,11 @@ void print_counters(const Counters& it) {
              it.succeeded, it.failed, it.unknown, it.attempts);
   fmt::print("sessions {}: epochs {}, expired {}, full {}; pages {}\n", it.sessions, it.epochs,
              it.expired_answers, it.full_answers, it.pages);
+  fmt::print(
+      "progress: slow terrains {}, recoveries {}, steady trials {}, onsets {}, failovers {}, pause "
+      "trials {}, copy trials {}, suspicions {}, timeouts {}\n",
+      it.slow_terrains, it.recoveries, it.steady_trials, it.onsets, it.failovers, it.pause_trials,
+      it.copy_trials, it.suspicions, it.peer_timeouts);
   if (it.watch_events + it.past_pages + it.grants == 0) return;
   fmt::print(
       "history: events checked {}, revisions split {}, watches gone {}, pages checked {}, pages "

@@ -6,11 +6,16 @@
 #include "base/check.h"
 #include "paxos/paxos_messages.h"
 #include "sim/draw.h"
+#include "sim/message_size.h"
 
 namespace rkv::sim {
 namespace {
 
 std::string name_of(std::size_t index) { return "replica " + std::to_string(index + 1); }
+
+bool is_urgent(const protocol::Message& request) {
+  return request.urgency() == protocol::Urgency::kUrgent;
+}
 
 }  // namespace
 
@@ -64,19 +69,18 @@ void Network::send(std::size_t from, std::size_t to, protocol::MessagePtr messag
     end_call(call, env::SendFailure::kNotDelivered, Duration{0});
     return;
   }
-  way.waiting.push_back({scheduler_.now() + options_.call_timeout, call});
-  if (!way.timer_set) {
-    way.timer_set = true;
-    scheduler_.after(options_.call_timeout, *this, EventKind::kLateCalls, pair(from, to));
-  }
-  transmit({from, to, call, false, std::move(message), replicas_[from].start});
+  way.waiting.push_back(call);
+  watch_deadlines(from, to);
+  const bool urgent = is_urgent(*message);
+  transmit({from, to, call, false, std::move(message), replicas_[from].start, urgent});
 }
 
 void Network::answer(std::size_t from, std::size_t to, CallId call,
                      const protocol::Message& request, protocol::MessagePtr answer) {
   if (answer == nullptr) {
     if (calls_.find(call) != nullptr) {
-      end_call(call, env::SendFailure::kNotDelivered, options_.delay_min);
+      end_call(call, env::SendFailure::kNotDelivered,
+               options_.delay_min + terrain_.round_trips[from][to] / 2);
     }
     return;
   }
@@ -85,15 +89,14 @@ void Network::answer(std::size_t from, std::size_t to, CallId call,
     watcher_->answering(ReplicaId{static_cast<std::uint32_t>(from + 1)},
                         ReplicaId{static_cast<std::uint32_t>(to + 1)}, request, *answer);
   }
-  transmit({from, to, call, true, std::move(answer), replicas_[from].start});
+  transmit({from, to, call, true, std::move(answer), replicas_[from].start, is_urgent(request)});
 }
 
 void Network::transmit(Packet packet) {
   scheduler_.note(static_cast<std::uint64_t>(packet.message->tag()));
-  if (draw_chance(random_, weather_.loss)) {
-    ++counters_.messages_lost;
-    return;
-  }
+  packet.bytes = message_size(*packet.message);
+  replicas_[packet.from].bytes_handled += packet.bytes;
+  if (draw_chance(random_, weather_.loss)) return lose(packet);
   if (draw_chance(random_, weather_.duplicates) && packet.message->tag() != paxos::kSubmit) {
     ++counters_.messages_duplicated;
     schedule_arrival(packet);
@@ -101,20 +104,64 @@ void Network::transmit(Packet packet) {
   schedule_arrival(std::move(packet));
 }
 
+void Network::lose(const Packet& packet) {
+  ++counters_.messages_lost;
+  if (Call* const call = calls_.find(packet.call)) {
+    call->deadline = scheduler_.now() + draw_between(random_, Duration(), options_.notice_max);
+  }
+}
+
+// Returns the time until the last byte of the packet has left.
+Duration Network::queue(const Packet& packet) {
+  Link& way = link(packet.from, packet.to);
+  const TimePoint now = scheduler_.now();
+  if (way.busy_until < now) way.busy_from = way.busy_until = now;
+  const Duration wait = way.busy_until - now;
+  const Duration own = terrain_.transfer_time(packet.bytes);
+  way.busy_until = way.busy_until + own;
+  return (packet.is_urgent ? std::min(wait, terrain_.queue_max) : wait) + own;
+}
+
+std::uint64_t Network::bytes_arrived(ReplicaId from, ReplicaId to) {
+  Link& way = link(from.value - 1, to.value - 1);
+  const Duration delay = terrain_.round_trips[from.value - 1][to.value - 1] / 2;
+  const TimePoint now = scheduler_.now();
+  if (!way.blocked && way.busy_from + delay < now && now < way.busy_until + delay) ++way.arrived;
+  return way.arrived;
+}
+
+std::size_t Network::take_bytes_handled(ReplicaId replica) {
+  return std::exchange(replicas_[replica.value - 1].bytes_handled, 0);
+}
+
+Duration Network::time_to_drain() const {
+  TimePoint last = scheduler_.now();
+  for (const Replica& replica : replicas_) {
+    for (const Link& way : replica.links) {
+      last = std::max(
+          {last, way.last_arrival[0], way.last_arrival[1], way.clogged_until + way.clog_delay});
+    }
+  }
+  return last - scheduler_.now() + options_.notice_max;
+}
+
 void Network::schedule_arrival(Packet packet) {
   Link& way = link(packet.from, packet.to);
-  Duration delay = options_.delay_min + draw_exponential(random_, weather_.delay_mean);
+  TimePoint& last_arrival = way.last_arrival[packet.is_urgent ? 1 : 0];
+  Duration delay = queue(packet) + terrain_.round_trips[packet.from][packet.to] / 2 +
+                   options_.delay_min + draw_exponential(random_, weather_.delay_mean);
   if (scheduler_.now() < way.clogged_until) delay = delay + way.clog_delay;
   TimePoint arrival = scheduler_.now() + delay;
-  if (arrival < way.last_arrival) {
+  if (arrival < last_arrival) {
     // It would overtake earlier messages. That happens only if reordering is switched on.
     if (draw_chance(random_, weather_.reordering)) {
       ++counters_.messages_reordered;
     } else {
-      arrival = way.last_arrival;
+      arrival = last_arrival;
     }
   }
-  way.last_arrival = std::max(arrival, way.last_arrival);
+  last_arrival = std::max(arrival, last_arrival);
+  if (Call* const call = calls_.find(packet.call)) call->deadline = arrival + options_.call_timeout;
   scheduler_.at(arrival, *this, EventKind::kDeliver, packets_.put(std::move(packet)));
 }
 
@@ -127,9 +174,10 @@ void Network::deliver(std::uint64_t packet_id) {
   }
   Packet packet = packets_.take(packet_id);
   if (link(packet.from, to).blocked || (!packet.is_answer && !takes_calls(packet.from, to))) {
-    ++counters_.messages_lost;
-    return;
+    return lose(packet);
   }
+  link(packet.from, to).arrived += packet.bytes;
+  if (replicas_[to].running) replicas_[to].bytes_handled += packet.bytes;
   scheduler_.trace("deliver {} -> {}: {}{}", packet.from + 1, to + 1, packet.message->tag(),
                    packet.is_answer ? " (answer)" : "");
   if (packet.is_answer) {
@@ -175,27 +223,26 @@ void Network::tell_end(CallId id) {
 }
 
 void Network::end_all_calls(Link& way) {
-  for (const Waiting& waiting : std::exchange(way.waiting, {})) {
-    if (calls_.find(waiting.call) != nullptr) {
-      end_call(waiting.call, env::SendFailure::kUnknown, Duration{0});
-    }
+  for (const CallId call : std::exchange(way.waiting, {})) {
+    if (calls_.find(call) != nullptr) end_call(call, env::SendFailure::kUnknown, Duration{0});
   }
+}
+
+void Network::watch_deadlines(std::size_t from, std::size_t to) {
+  constexpr Duration kLookEvery = milliseconds(250);
+  if (std::exchange(link(from, to).timer_set, true)) return;
+  scheduler_.after(kLookEvery, *this, EventKind::kLateCalls, pair(from, to));
 }
 
 void Network::expire_calls(std::size_t from, std::size_t to) {
   Link& way = link(from, to);
   way.timer_set = false;
-  while (!way.waiting.empty()) {
-    const Waiting first = way.waiting.front();
-    const bool is_open = calls_.find(first.call) != nullptr;
-    if (is_open && first.deadline > scheduler_.now()) {
-      way.timer_set = true;
-      scheduler_.at(first.deadline, *this, EventKind::kLateCalls, pair(from, to));
-      return;
-    }
-    if (is_open) end_call(first.call, env::SendFailure::kUnknown, Duration{0});
-    way.waiting.pop_front();
+  std::erase_if(way.waiting, [this](CallId call) { return calls_.find(call) == nullptr; });
+  for (const CallId call : way.waiting) {
+    if (calls_.find(call)->deadline <= scheduler_.now())
+      end_call(call, env::SendFailure::kUnknown, Duration{0});
   }
+  if (!way.waiting.empty()) watch_deadlines(from, to);
 }
 
 // ---- Reachable replicas ----
@@ -221,8 +268,8 @@ void Network::stopped(ReplicaId replica) {
   replicas_[index].running = false;
   for (Link& way : replicas_[index].links) {
     // Its messages still arrive, but it does not wait for the answers any more.
-    for (const Waiting& waiting : std::exchange(way.waiting, {})) {
-      if (calls_.find(waiting.call) != nullptr) calls_.take(waiting.call);
+    for (const CallId call : std::exchange(way.waiting, {})) {
+      if (calls_.find(call) != nullptr) calls_.take(call);
     }
     way.up = false;
   }
@@ -269,11 +316,16 @@ void Network::look_again_everywhere(std::size_t changed) {
   }
 }
 
-// A replica notices a change after a while.
+// A replica notices a change after a while, and a closed connection as soon as the link allows.
 void Network::look_again(std::size_t replica, std::size_t peer) {
-  const Duration latest = reachable(replica, peer) ? options_.connect_max : options_.notice_max;
-  scheduler_.after(draw_between(random_, options_.delay_min, latest), *this, EventKind::kHint,
-                   pair(replica, peer));
+  const Duration round_trip = terrain_.round_trips[replica][peer];
+  Duration delay = options_.delay_min + round_trip / 2;
+  if (reachable(replica, peer)) {
+    delay = round_trip + draw_between(random_, options_.delay_min, options_.connect_max);
+  } else if (replicas_[peer].running || link(peer, replica).blocked) {
+    delay = draw_between(random_, options_.delay_min, options_.notice_max);
+  }
+  scheduler_.after(delay, *this, EventKind::kHint, pair(replica, peer));
 }
 
 void Network::check_hint(std::size_t replica, std::size_t peer) {

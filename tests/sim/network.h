@@ -1,8 +1,8 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
@@ -11,12 +11,14 @@
 #include "base/random.h"
 #include "base/time.h"
 #include "env/transport.h"
+#include "peers/failure_detector.h"
 #include "protocol/message.h"
 #include "sim/counters.h"
 #include "sim/host.h"
 #include "sim/partition.h"
 #include "sim/scheduler.h"
 #include "sim/slab.h"
+#include "sim/terrain.h"
 
 namespace rkv::sim {
 
@@ -31,19 +33,19 @@ class MessageWatcher {
   ~MessageWatcher() = default;
 };
 
-// The network between the replicas. Messages that need an answer use one connection for each
-// direction between two replicas, as in peers::Peers. A lost message is not sent again, and its
-// sender learns of the loss late. When a connection is found to be broken, all calls on it end. A
-// message and its answer still arrive if their sender has ended.
+// The network between the replicas. As in peers::Peers, urgent messages and their answers have a
+// connection of their own. Both connections share the delay and the rate of their link. A lost
+// message is not sent again, and its sender learns of the loss late. When a link is found to be
+// broken, all calls on it end. A message and its answer still arrive if their sender has ended.
 class Network final : public EventHandler {
  public:
   using Transport = env::Transport<protocol::Message>;
 
   struct Options {
-    Duration delay_min = microseconds(100);  // one way
-    Duration call_timeout = seconds(10);     // the longest time that a message waits for its answer
-    Duration notice_max = milliseconds(1500);  // until a broken connection is noticed
-    Duration connect_max = milliseconds(500);  // until a healed connection is noticed
+    Duration delay_min = microseconds(100);        // one way
+    Duration call_timeout = peers::kCallStallMax;  // from the arrival until the answer leaves
+    Duration notice_max = milliseconds(1500);      // until a loss or a cut link is noticed
+    Duration connect_max = milliseconds(500);      // until a healed connection is noticed
   };
   // Faults of every link; the probabilities are for each message and each answer.
   struct Weather {
@@ -62,11 +64,21 @@ class Network final : public EventHandler {
 
   // Adds a replica; ids start from 1. Returns its transport, which lives as long as the network.
   Transport& add(Host& host, Endpoint& endpoint);
-  // The process of the replica has started, or has ended. Not for pauses, which the network does
-  // not notice.
+  // The process of the replica has started, or has ended, which closes its connections. A pause
+  // keeps them open.
   void started(ReplicaId replica, Start start);
   void stopped(ReplicaId replica);
 
+  // A number that grows while bytes of one replica arrive at the other.
+  std::uint64_t bytes_arrived(ReplicaId from, ReplicaId to);
+  // The bytes that a replica has sent and received since the last call.
+  std::size_t take_bytes_handled(ReplicaId replica);
+  // The time until all that is on its way has arrived, or is known to be lost.
+  Duration time_to_drain() const;
+
+  const Terrain& terrain() const { return terrain_; }
+  void set_terrain(const Terrain& terrain) { terrain_ = terrain; }
+  void set_call_timeout(Duration timeout) { options_.call_timeout = timeout; }
   void set_weather(const Weather& weather) { weather_ = weather; }
   // Cuts and heals links until they match `blocked`.
   void set_blocked(const LinkMatrix& blocked);
@@ -89,6 +101,7 @@ class Network final : public EventHandler {
     env::SendFailure failure = env::SendFailure::kUnknown;  // if a failure has ended it
     bool ending = false;
     Transport::Done done;
+    TimePoint deadline = kNever;
   };
   using CallId = Slab<Call>::Id;
   struct Packet {
@@ -98,21 +111,23 @@ class Network final : public EventHandler {
     bool is_answer = false;
     protocol::MessagePtr message;
     Start start = 0;  // of the sender
-  };
-  struct Waiting {
-    TimePoint deadline;
-    CallId call = 0;
+    bool is_urgent = false;
+    std::size_t bytes = 0;
   };
   // The link from one replica to another.
   struct Link {
     bool blocked = false;
     bool has_wrong_address = false;
-    bool up = false;  // as reported to the replica at this end
-    Start start = 0;  // of the replica at the other end, if it is up
-    TimePoint last_arrival;
+    bool up = false;                        // as reported to the replica at this end
+    Start start = 0;                        // of the replica at the other end, if it is up
+    std::array<TimePoint, 2> last_arrival;  // by Packet::is_urgent
+    // In this span the link sends without a pause.
+    TimePoint busy_from;
+    TimePoint busy_until;
+    std::uint64_t arrived = 0;  // see bytes_arrived()
     TimePoint clogged_until;
     Duration clog_delay;
-    std::deque<Waiting> waiting;  // calls, in the order of sending, including ended ones
+    std::vector<CallId> waiting;  // calls, in the order of sending, including ended ones
     bool timer_set = false;
   };
   struct Replica {
@@ -121,6 +136,7 @@ class Network final : public EventHandler {
     bool running = false;
     bool is_unreachable = false;
     Start start = 0;
+    std::size_t bytes_handled = 0;
     std::unique_ptr<Port> port;
     std::vector<Link> links;  // to each other replica
   };
@@ -129,12 +145,15 @@ class Network final : public EventHandler {
   void answer(std::size_t from, std::size_t to, CallId call, const protocol::Message& request,
               protocol::MessagePtr answer);
   void transmit(Packet packet);
+  void lose(const Packet& packet);
+  Duration queue(const Packet& packet);
   void schedule_arrival(Packet packet);
   void deliver(std::uint64_t packet);
   void end_call(CallId call, env::SendFailure failure, Duration delay);
   void tell_end(CallId call);
   void end_all_calls(Link& link);
   void expire_calls(std::size_t from, std::size_t to);
+  void watch_deadlines(std::size_t from, std::size_t to);
   void check_hint(std::size_t replica, std::size_t peer);
   void look_again(std::size_t replica, std::size_t peer);
   void look_again_everywhere(std::size_t changed);
@@ -147,7 +166,8 @@ class Network final : public EventHandler {
   Random random_;
   Counters& counters_;
   MessageWatcher* const watcher_;
-  const Options options_;
+  Options options_;
+  Terrain terrain_;
   Weather weather_;
   std::vector<Replica> replicas_;
   Slab<Call> calls_;

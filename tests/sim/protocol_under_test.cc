@@ -20,6 +20,8 @@ std::unique_ptr<protocol::Protocol> make_paxos(const ProtocolUnderTest::Start& s
   options.members = start.members;
   options.members_in = kv::members_in;
   options.seed = random.next();
+  if (start.kept_slots != 0) options.kept_slots = start.kept_slots;
+  if (start.has_defaults) return std::make_unique<paxos::Paxos>(options);
   options.window_slots_max = draw_between(random, 4, 200);
   options.message_values_max = draw_between(random, 1, 64);
   options.fetched_values_max = draw_between(random, 1, 128);
@@ -28,13 +30,13 @@ std::unique_ptr<protocol::Protocol> make_paxos(const ProtocolUnderTest::Start& s
   if (draw_chance(random, 0.5)) options.always_kept_bytes = draw_between(random, 0, 2000);
   options.census_interval =
       milliseconds(static_cast<std::int64_t>(draw_between(random, 100, 2000)));
-  if (start.kept_slots != 0) options.kept_slots = start.kept_slots;
   return std::make_unique<paxos::Paxos>(options);
 }
 
 View view_paxos(const protocol::Protocol& protocol) {
   const paxos::Paxos::View view = static_cast<const paxos::Paxos&>(protocol).view();
-  return {view.leading, view.applied, view.truncated, view.lease_until, 0, view.needs_state};
+  return {view.leading,     view.applied,     view.truncated, view.lease_until, 0,
+          view.needs_state, view.ballot.round};
 }
 
 // The same for two-phase commit, with timeouts short enough and long enough that runs reach each of
@@ -45,6 +47,7 @@ twopc::Options draw_two_pc(const ProtocolUnderTest::Start& start) {
   options.frees_space = kv::frees_space;
   options.self = start.self;
   options.replicas = start.replicas;
+  if (start.has_defaults) return options;
   options.request_timeout = draw_between(random, milliseconds(500), seconds(5));
   options.vote_timeout = draw_between(random, kVoteTimeoutMin, seconds(2));
   options.retry_max = draw_between(random, milliseconds(1), milliseconds(50));

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -25,6 +26,7 @@ struct View {
   TimePoint lease_until;     // on its own clock
   std::uint64_t open = 0;    // transactions that have not ended at this replica
   bool needs_state = false;  // it has missed writes that no log has any more
+  std::uint64_t round = 0;   // of the leader's ballot
 };
 
 // A replication protocol as simulations see it.
@@ -35,6 +37,8 @@ struct ProtocolUnderTest {
     std::uint64_t seed = 0;           // different at each start
     std::uint64_t kept_slots = 0;     // chosen slots kept for lagging replicas; 0: the default
     MembersAt members = {};           // of the state
+    // It has rkvd's limits and times. Otherwise they are drawn, and too small for a slow terrain.
+    bool has_defaults = false;
   };
 
   std::string_view name;
@@ -46,6 +50,9 @@ struct ProtocolUnderTest {
 
 // The protocol to simulate by default.
 constexpr const char* kDefaultProtocol = "paxos";
+
+// The index of the proposer among the roles of paxos.
+constexpr std::size_t kProposerRole = 1;
 
 // The shortest time that replicas of two-phase commit wait before they abort a write.
 constexpr Duration kVoteTimeoutMin = milliseconds(200);

@@ -151,13 +151,16 @@ void Replica::make_gate(bool has_log, std::vector<ReplicaId> replicas) {
   gate_ = std::make_unique<Gate>(
       options, record_,
       Gate::Environment{
-          tasks_, *transport_, random_, [this] { return local_now(); },
-          [this] { return manager_->role().has_room; },
+          tasks_, world_.network, world_.counters, *transport_, random_,
+          [this] { return local_now(); }, [this] { return manager_->role().has_room; },
           [this, has_log] { return batches(has_log); },
           [this](const admission::Record& record) { record_ = record; },
           [this](ReplicaId peer, const std::string& why_down) {
             if (why_down.empty()) return manager_->peer_up(peer);
             manager_->peer_down(peer, why_down);
+          },
+          [this](ReplicaId peer, bool is_suspected) {
+            manager_->peer_suspected(peer, is_suspected);
           },
           [this](ReplicaId peer, bool has_room) { manager_->peer_room(peer, has_room); },
           [this](ReplicaId peer) { return lists_ != nullptr && lists_->was_removed(peer); },
@@ -310,8 +313,12 @@ void Replica::start_role(std::uint64_t argument) {
 }
 
 bool Replica::put_off(EventHandler& handler, EventKind kind, std::uint64_t argument) {
-  if (!paused_) return false;
-  put_off_.push_back({&handler, kind, argument});
+  if (paused_) {
+    put_off_.push_back({&handler, kind, argument});
+    return true;
+  }
+  if (world_.scheduler.now() >= busy_until_) return false;
+  world_.scheduler.at(busy_until_, handler, kind, argument);
   return true;
 }
 
@@ -394,11 +401,15 @@ void Replica::want_turn() {
   turn_wanted_ = true;
   // Input that arrives until then belongs to the same turn.
   constexpr Duration kTurnTime = microseconds(10);
-  world_.scheduler.after(kTurnTime, *this, EventKind::kTurn, incarnation_);
+  world_.scheduler.at(std::max(world_.scheduler.now(), busy_until_) + kTurnTime, *this,
+                      EventKind::kTurn, incarnation_);
 }
 
 void Replica::turn() {
   turn_wanted_ = false;
+  // Its messages leave at once, and further input waits.
+  busy_until_ = world_.scheduler.now() +
+                world_.network.terrain().turn_time(world_.network.take_bytes_handled(id()));
   manager_->turn(local_now());
   if (lists_ != nullptr) lists_->after_turn();
   set_wake();
@@ -455,6 +466,11 @@ void Replica::look_at_view() {
   const TimePoint now = world_.scheduler.now();
   // A wrong replicas file may lack a member. The replica then keeps no values for that member.
   if (replicas_file_ == options_.start.replicas) invariants().keeps_behind(id(), it.truncated);
+  const bool is_followed = it.leading && it.lease_until > TimePoint();
+  if (is_followed && std::exchange(led_round_, it.round) != it.round) {
+    ++world_.counters.leaders;
+    world_.scheduler.trace("replica {} leads in round {}", id().value, it.round);
+  }
   const bool holds = it.leading && it.lease_until > local_now();
   invariants().believes(id(), holds ? clock_.true_time(it.lease_until, now) : TimePoint{}, now);
 }
@@ -469,7 +485,7 @@ void Replica::handle(EventKind kind, std::uint64_t argument) {
       // An early event has no effect: its reason is gone, or is due later.
       if (world_.scheduler.now() >= wake_at_) wake_at_ = kNever;
       if (manager_->next_turn() > local_now()) return set_wake();
-      return turn();
+      return want_turn();
     case EventKind::kRestart:
       if (!kept_down_) start();
       return;
@@ -495,6 +511,7 @@ void Replica::handle(EventKind kind, std::uint64_t argument) {
 
 void Replica::peer_request(ReplicaId from, Start start, protocol::MessagePtr message,
                            Answer answer) {
+  if (message->tag() == kProbeTag) return answer(std::move(message));
   if (lists_ != nullptr) want_turn();
   if (message->tag() == kMeetingTag) {
     return answer(gate_->answer(from, protocol::as<MeetingMessage>(*message).meeting));

@@ -77,7 +77,8 @@ class Replica final : public Host, public Endpoint, public EventHandler {
   bool is_judged() const { return !is_replaced_ || gate_->is_remembered(); }
   // Whether it takes calls of clients. The process must run.
   bool serves_clients() const;
-  View view() const;  // of a running protocol that has a view
+  View view() const;                           // of a running protocol that has a view
+  const Gate& gate() const { return *gate_; }  // while it runs
   LogMedium& log() { return *log_medium_; }
   const kv::Store& store() const { return *store_; }  // while it runs
   kv::Store& store() { return *store_; }              // while it runs
@@ -231,7 +232,9 @@ class Replica final : public Host, public Endpoint, public EventHandler {
   std::unique_ptr<ListProcess> lists_;
   const protocol::Protocol* protocol_ = nullptr;
   bool turn_wanted_ = false;
-  TimePoint wake_at_ = kNever;  // true time
+  TimePoint wake_at_ = kNever;   // true time
+  TimePoint busy_until_;         // the end of the last turn, in true time
+  std::uint64_t led_round_ = 0;  // the last one in Counters::leaders
   bool paused_ = false;
   std::uint64_t pauses_ = 0;
   std::vector<PutOff> put_off_;

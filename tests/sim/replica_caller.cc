@@ -7,8 +7,11 @@
 namespace rkv::sim {
 
 ReplicaCaller::ReplicaCaller(Scheduler& scheduler, std::vector<Replica*> replicas,
-                             std::uint64_t seed)
-    : replicas_(std::move(replicas)), random_(seed), at_client_(scheduler, nullptr) {
+                             std::uint64_t seed, Duration slowness)
+    : replicas_(std::move(replicas)),
+      slowness_(slowness),
+      random_(seed),
+      at_client_(scheduler, nullptr) {
   for (Replica* const replica : replicas_) {
     at_replica_.push_back(std::make_unique<Tasks>(scheduler, replica));
   }
@@ -25,7 +28,7 @@ void ReplicaCaller::call(Duration patience, Serve serve, const Task& failed) {
       if (!std::exchange(*has_ended, true)) then();
     });
   };
-  end_after(patience, failed);
+  end_after(patience + slowness_, failed);
   const std::size_t index = random_.below(replicas_.size());
   at_replica_[index]->after(
       draw_delay(), [this, index, end_after, failed, serve = std::move(serve)] {

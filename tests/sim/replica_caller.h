@@ -24,8 +24,9 @@ class ReplicaCaller {
   // Runs at a replica that serves clients.
   using Serve = std::function<void(Replica& replica, const Reply& reply)>;
 
-  // The scheduler and the replicas must outlive the object.
-  ReplicaCaller(Scheduler& scheduler, std::vector<Replica*> replicas, std::uint64_t seed);
+  // The scheduler and the replicas must outlive the object. Each patience is longer by `slowness`.
+  ReplicaCaller(Scheduler& scheduler, std::vector<Replica*> replicas, std::uint64_t seed,
+                Duration slowness);
 
   // Either the task of the reply runs, or `failed`: after `patience` at the latest.
   void call(Duration patience, Serve serve, const Task& failed);
@@ -37,6 +38,7 @@ class ReplicaCaller {
   Duration draw_delay();
 
   const std::vector<Replica*> replicas_;
+  const Duration slowness_;
   Random random_;
   Tasks at_client_;
   std::vector<std::unique_ptr<Tasks>> at_replica_;

@@ -83,8 +83,8 @@ void SimLog::append(LogBatch batch) {
 void SimLog::begin_sync() {
   syncing_ = unsynced_.size();
   constexpr Duration kSyncMin = microseconds(50);
-  const TimePoint done =
-      scheduler_.now() + kSyncMin + draw_exponential(random_, sync_mean_) + time_to_write();
+  const TimePoint done = scheduler_.now() + kSyncMin + least_sync_ +
+                         draw_exponential(random_, sync_mean_) + time_to_write();
   scheduler_.at(std::max(done, stalled_until_), *this, EventKind::kSynced, process_);
 }
 

@@ -31,6 +31,7 @@ class SimLog final : public LogMedium, public EventHandler {
   Result<std::unique_ptr<env::LogDevice>> open() override;
   void crash() override;
   void stall(Duration time) override;
+  void set_least_sync_time(Duration time) override { least_sync_ = time; }
   void set_sync_time(Duration mean) override { sync_mean_ = mean; }
   void fail_next_sync() override { fails_ = true; }
   void set_full(bool full) override { full_ = full; }
@@ -69,6 +70,7 @@ class SimLog final : public LogMedium, public EventHandler {
   Host& host_;
   Random random_;
   Counters& counters_;
+  Duration least_sync_;
   Duration sync_mean_ = kSyncMean;
   TimePoint stalled_until_;
   bool fails_ = false;

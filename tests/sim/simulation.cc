@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/limits.h"
 #include "sim/draw.h"
 #include "sim/history/checker.h"
 #include "sim/history/sequential.h"
@@ -26,6 +27,20 @@ Network::Options draw_network(Random& random) {
   // In half of the runs replicas reconnect at once, within a lease.
   if (draw_chance(random, 0.5)) options.connect_max = milliseconds(5);
   return options;
+}
+
+// Under 2pc a vote must come within its timeout. The segmented log has small segments here, and
+// needs several syncs to begin one.
+Terrain::Limits terrain_limits(const Options& options) {
+  if (options.protocol.replication != Replication::kPaxos || options.log == LogKind::kDisk)
+    return {milliseconds(100), 0};
+  return {seconds(1), kValueSizeMax};
+}
+
+Terrain draw_terrain(const Options& options) {
+  Random random(options.seed ^ 0x7E44A1);
+  const bool is_slow = options.schedule.faults && random.below(3) == 0;
+  return is_slow ? Terrain::draw_slow(random, terrain_limits(options)) : Terrain::draw_fast(random);
 }
 
 // In most runs so small that many epochs pass and tables get full. In runs with plain puts, gets
@@ -104,7 +119,13 @@ Simulation::Simulation(const Options& options, Schedule schedule)
   scheduler_.set_transcript(options_.transcript);
   network_ = std::make_unique<Network>(scheduler_, random_.next(), counters_, watcher_.get(),
                                        draw_network(random_));
-  add_replicas();
+  const Terrain terrain = draw_terrain(options_);
+  scheduler_.trace("the terrain has {}", terrain.to_string());
+  counters_.slow_terrains = terrain.is_slow ? 1 : 0;
+  if (terrain.is_slow) network_->set_call_timeout(peers::kCallStallMax);
+  add_replicas(terrain.is_slow);
+  set_terrain(terrain);
+  add_progress();
   add_clients();
   if (!is(Replication::kPaxos) && have_members_changed()) add_operator();
   if (is(Replication::kPaxos) && options_.schedule.faults && options_.schedule.has_transactions) {
@@ -112,13 +133,40 @@ Simulation::Simulation(const Options& options, Schedule schedule)
   }
 }
 
+std::vector<Replica*> Simulation::all_replicas() const {
+  std::vector<Replica*> replicas;
+  replicas.reserve(replicas_.size());
+  for (const auto& replica : replicas_) replicas.push_back(replica.get());
+  return replicas;
+}
+
+void Simulation::set_terrain(const Terrain& terrain) {
+  network_->set_terrain(terrain);
+  for (std::size_t i = 0; i < replicas_.size(); ++i)
+    replicas_[i]->log().set_least_sync_time(terrain.syncs[i]);
+}
+
+// The time that the terrain adds to a call.
+Duration Simulation::slowness() const { return network_->terrain().time_for(4, 4, 0); }
+
+void Simulation::add_progress() {
+  const auto abandon_lease = [this] {
+    if (holders_ != nullptr) holders_->abandon_one(seconds(3), [] {});
+  };
+  progress_ = std::make_unique<Progress>(
+      Progress::World{
+          scheduler_, counters_, violation_, all_replicas(), options_.protocol.replication,
+          network_->terrain(), terrain_limits(options_),
+          [this](const Terrain& terrain) { set_terrain(terrain); }, abandon_lease,
+          [this] { return holders_ != nullptr && !states().leases().present().empty(); }},
+      options_.seed ^ 0x9406'4E55);
+}
+
 States& Simulation::states() { return static_cast<PaxosInvariants&>(*invariants_).states; }
 
 // The model of the sessions does not count the bytes of refusals, which holders often get.
 void Simulation::add_readers_and_holders() {
-  std::vector<Replica*> replicas;
-  for (const auto& replica : replicas_) replicas.push_back(replica.get());
-  caller_ = std::make_unique<ReplicaCaller>(scheduler_, std::move(replicas), random_.next());
+  caller_ = std::make_unique<ReplicaCaller>(scheduler_, all_replicas(), random_.next(), slowness());
   readers_ =
       std::make_unique<HistoryReaders>(*caller_, random_.next(), states(), counters_, violation_);
   readers_->start();
@@ -132,15 +180,15 @@ void Simulation::add_readers_and_holders() {
   Random own(options_.seed ^ 0x1a26e);
   if (!draw_chance(own, 0.4)) return;
   const int long_values = options_.log == LogKind::kDisk || !draw_chance(own, 0.25) ? 0 : 2;
+  long_bytes_ = static_cast<std::size_t>(long_values) * kLargeBounds.value_size;
   large_writer_ = std::make_unique<LargeWriter>(*caller_, own.next(), states(), long_values);
   large_writer_->start();
 }
 
 void Simulation::add_clients() {
-  std::vector<Replica*> replicas;
-  for (const auto& replica : replicas_) replicas.push_back(replica.get());
   Clients::Options options;
   options.clients = options_.schedule.clients;
+  options.attempt_timeout = options.attempt_timeout + slowness();
   options.workload.value_size = options_.value_size;
   options.has_total_order = options.workload.has_total_order = is(Replication::kPaxos);
   options.workload.has_refusals =
@@ -150,16 +198,14 @@ void Simulation::add_clients() {
     if (draw_chance(random_, 0.3)) options.anonymous = 0.2 * draw_unit(random_);
   }
   clients_ = std::make_unique<Clients>(scheduler_, random_.next(), counters_, *invariants_,
-                                       violation_, std::move(replicas), options);
+                                       violation_, all_replicas(), options);
 }
 
 void Simulation::add_operator() {
-  std::vector<Replica*> replicas;
-  for (const auto& replica : replicas_) replicas.push_back(replica.get());
   // The other parts draw the same numbers with it as without it.
   constexpr std::uint64_t kSeed = 0x11575'0F'ABCDEF;
   operator_ = std::make_unique<MemberOperator>(
-      MemberOperator::World{scheduler_, counters_, *invariants_, std::move(replicas)},
+      MemberOperator::World{scheduler_, counters_, *invariants_, all_replicas()},
       founders() < replicas_.size(), options_.seed ^ kSeed);
   if (options_.schedule.loses_retries) operator_->lose_retries();
 }
@@ -207,14 +253,14 @@ std::vector<admission::Record> Simulation::make_records() {
   return records;
 }
 
-void Simulation::add_replicas() {
+void Simulation::add_replicas(bool has_defaults) {
   std::vector<ReplicaId> ids;
   for (std::uint32_t i = 1; i <= options_.schedule.replicas; ++i) ids.push_back(ReplicaId{i});
   const std::vector<admission::Record> records = make_records();
   const std::vector<ReplicaId> file(ids.begin(),
                                     ids.begin() + static_cast<std::ptrdiff_t>(founders()));
   for (const ReplicaId id : ids) {
-    Replica::Options options{{id, file, random_.next(), kept_slots_},
+    Replica::Options options{{id, file, random_.next(), kept_slots_, {}, has_defaults},
                              options_.protocol,
                              limits_,
                              options_.log,

@@ -20,6 +20,7 @@
 #include "sim/lease_holders.h"
 #include "sim/member_operator.h"
 #include "sim/network.h"
+#include "sim/progress.h"
 #include "sim/protocol_under_test.h"
 #include "sim/replica.h"
 #include "sim/replica_caller.h"
@@ -61,6 +62,9 @@ struct Outcome {
 // many disks are lost for that, only the first phase is checked. Some runs go on to see that
 // leases end although the lead moves or all replicas restart, again and again.
 //
+// Each seed has a terrain, and a third of them a slow one. progress.h checks how soon the healed
+// replicas serve, and puts the healthy cluster to one more trial.
+//
 // Half of the seeds have small thresholds. Reads of the state can fail, and lagging replicas catch
 // up from old logs. Under paxos, the lines "history" and "leases" of the summary count the checks
 // of history_readers.h and lease_holders.h.
@@ -83,6 +87,7 @@ class Simulation final : public EventHandler {
     kLiveness,
     kConvergence,
     kHealth,
+    kTrial,
     kLastGrant,
     kLastExpiry,
     kFullLeader,
@@ -97,7 +102,11 @@ class Simulation final : public EventHandler {
   Facts facts() const;
   std::size_t founders() const;
   std::vector<admission::Record> make_records();
-  void add_replicas();
+  void add_replicas(bool has_defaults);
+  std::vector<Replica*> all_replicas() const;
+  void set_terrain(const Terrain& terrain);
+  Duration slowness() const;
+  void add_progress();
   void add_clients();
   void add_readers_and_holders();
   void add_operator();
@@ -114,9 +123,13 @@ class Simulation final : public EventHandler {
   void next_phase();
   void calm_down();
   void end_faults();
+  void begin_phase(Phase phase, Duration time);
+  Duration rest_of_faults() const;
   void begin_liveness();
   void begin_convergence();
   bool have_members_changed() const;
+  bool are_all_whole() const;
+  void end_trial();
   bool begin_last_lease();
   void check_last_lease();
   void disturb_lease_times();
@@ -168,13 +181,15 @@ class Simulation final : public EventHandler {
   std::unique_ptr<HistoryReaders> readers_;
   std::unique_ptr<LeaseHolders> holders_;
   std::unique_ptr<LargeWriter> large_writer_;  // null in most runs
-  bool restarts_all_ = false;                  // in Phase::kLastExpiry; otherwise the lead moves
+  std::size_t long_bytes_ = 0;                 // of its long values together
+  std::unique_ptr<Progress> progress_;
+  bool restarts_all_ = false;  // in Phase::kLastExpiry; otherwise the lead moves
   TimePoint next_disturbance_;
   Network::Weather weather_;
   std::size_t next_step_ = 0;
   std::optional<std::size_t> wrong_file_;  // the replica that has a wrong replicas file
-  std::vector<bool> is_well_;              // for each replica, after the time of faults
   Phase phase_ = Phase::kSafety;
+  Duration phase_time_;
   TimePoint phase_end_;
 };
 

@@ -17,8 +17,8 @@
 namespace rkv::sim {
 namespace {
 
-// When enough replicas work, every operation must end within this time: an election, and the
-// timeouts of calls that were lost before.
+// When enough replicas work, every operation must end within this time. Clients have several of
+// them, and may rest long between attempts. Progress has the bound for the replicas themselves.
 constexpr Duration kLivenessMax = seconds(40);
 // When all replicas work, all must have the same state within this time.
 constexpr Duration kConvergenceMax = seconds(40);
@@ -44,11 +44,17 @@ bool Simulation::takes_part(const Replica& replica) const {
   return replica.running() && !replica.is_replaced() && !has_left(replica);
 }
 
+// A slow terrain gets the time of some calls more, and that of its long values.
+void Simulation::begin_phase(Phase phase, Duration time) {
+  phase_ = phase;
+  phase_time_ = time + slowness() * 40 + network_->terrain().transfer_time(4 * long_bytes_);
+  phase_end_ = scheduler_.now() + phase_time_;
+}
+
 void Simulation::next_phase() {
   if (phase_ == Phase::kSafety && operator_ != nullptr) {
     operator_->close();
-    phase_ = Phase::kMembers;
-    phase_end_ = scheduler_.now() + kMembersMax;
+    begin_phase(Phase::kMembers, kMembersMax);
     calm_down();
   } else if (phase_ == Phase::kSafety) {
     end_faults();
@@ -63,12 +69,10 @@ void Simulation::end_faults() {
   if (holders_ != nullptr) holders_->stop();
   if (large_writer_ != nullptr) large_writer_->stop();
   if (can_go_on()) {
-    phase_ = Phase::kLiveness;
-    phase_end_ = scheduler_.now() + kLivenessMax;
+    begin_phase(Phase::kLiveness, kLivenessMax);
     begin_liveness();
   } else {
-    phase_ = Phase::kRefusals;
-    phase_end_ = scheduler_.now() + kConvergenceMax;
+    begin_phase(Phase::kRefusals, kConvergenceMax);
     begin_convergence();
   }
 }
@@ -104,6 +108,7 @@ void Simulation::calm_down() {
   weather_ = {};
   network_->set_weather(weather_);
   network_->set_blocked({});
+  network_->set_call_timeout(peers::kCallStallMax);
   clients_->set_reply_loss(0);
   for (const auto& replica : replicas_) {
     replica->log().set_full(false);
@@ -112,6 +117,17 @@ void Simulation::calm_down() {
     network_->set_unreachable(replica->id(), false);
   }
   if (wrong_file_) change_replicas_file(*wrong_file_, *wrong_file_);
+}
+
+// The time until the faults have ended that calm_down() does not end.
+Duration Simulation::rest_of_faults() const {
+  TimePoint end = scheduler_.now() + network_->time_to_drain();
+  for (std::size_t i = 0; i < next_step_; ++i) {
+    const Step& step = schedule_[i];
+    if (step.kind == StepKind::kStopRole) end = std::max(end, step.at + milliseconds(step.c));
+    if (step.kind == StepKind::kSyncStall) end = std::max(end, step.at + milliseconds(step.b));
+  }
+  return end - scheduler_.now();
 }
 
 void Simulation::begin_liveness() {
@@ -136,11 +152,11 @@ void Simulation::begin_liveness() {
   // Or the others can call and cannot be called: one of them may lead, and must make way.
   const bool is_one_way = !dead && draw_chance(random_, 0.5);
   LinkMatrix blocked{};
-  is_well_.assign(replicas_.size(), false);
+  std::vector<Replica*> survivors;
   for (std::size_t i = 0; i < order.size(); ++i) {
     Replica& replica = *replicas_[order[i]];
-    is_well_[order[i]] = i < well;
     if (i < well) {
+      survivors.push_back(&replica);
       replica.resume();
       replica.start();
     } else if (is_one_way) {
@@ -155,6 +171,7 @@ void Simulation::begin_liveness() {
     }
   }
   network_->set_blocked(blocked);
+  progress_->await_recovery(survivors, rest_of_faults(), long_bytes_);
   begin_operations();
 }
 
@@ -170,27 +187,36 @@ void Simulation::begin_operations() {
 void Simulation::begin_convergence() {
   scheduler_.trace("all are well from now on");
   calm_down();
-  is_well_.clear();
   for (const auto& replica : replicas_) {
-    is_well_.push_back(!replica->is_replaced());
     replica->keep_down(false);
     replica->resume();
     replica->start();
   }
 }
 
-// In some runs a lease is granted that nobody renews.
+bool Simulation::are_all_whole() const {
+  return std::all_of(replicas_.begin(), replicas_.end(), [this](const auto& replica) {
+    return takes_part(*replica) && !replica->is_damaged();
+  });
+}
+
+void Simulation::end_trial() {
+  if (counters_.copy_trials > 0) {  // it leaves no majority
+    phase_ = Phase::kEnd;
+  } else if (!begin_last_lease()) {
+    begin_last_faults();
+  }
+}
+
+// In some runs a lease is granted that nobody renews. On a slow terrain, the elections would take
+// all the time between the disturbances.
 bool Simulation::begin_last_lease() {
-  const bool are_all_whole = std::all_of(
-      replicas_.begin(), replicas_.end(),
-      [this](const auto& replica) { return takes_part(*replica) && !replica->is_damaged(); });
-  if (holders_ == nullptr || !are_all_whole || !draw_chance(random_, 0.4)) return false;
+  if (holders_ == nullptr || !are_all_whole() || network_->terrain().is_slow) return false;
+  if (!draw_chance(random_, 0.4)) return false;
   restarts_all_ = draw_chance(random_, 0.5);
-  phase_ = Phase::kLastGrant;
-  phase_end_ = scheduler_.now() + kLivenessMax;
+  begin_phase(Phase::kLastGrant, kLivenessMax);
   holders_->abandon_one(kLastTtl, [this] {
-    phase_ = Phase::kLastExpiry;
-    phase_end_ = scheduler_.now() + kLastExpiryMax;
+    begin_phase(Phase::kLastExpiry, kLastExpiryMax);
     next_disturbance_ = scheduler_.now() + draw_between(random_, Duration(), kDisturbanceInterval);
   });
   return true;
@@ -216,20 +242,21 @@ void Simulation::check_last_lease() {
   }
 }
 
-// A leader that pauses for longer than an election takes loses the lead.
 void Simulation::disturb_lease_times() {
   for (const auto& replica : replicas_) {
     if (restarts_all_) {
       replica->crash(draw_between(random_, milliseconds(1), milliseconds(100)));
     } else if (replica->running() && replica->view().leading) {
-      replica->pause(milliseconds(500));
+      replica->stop_role(kProposerRole, milliseconds(500));
     }
   }
 }
 
 void Simulation::begin_last_faults() {
-  phase_ = begin_full_leader() ? Phase::kFullLeader : begin_need() ? Phase::kNeed : Phase::kEnd;
-  phase_end_ = scheduler_.now() + kLivenessMax;
+  begin_phase(begin_full_leader() ? Phase::kFullLeader
+              : begin_need()      ? Phase::kNeed
+                                  : Phase::kEnd,
+              kLivenessMax);
   if (phase_ == Phase::kFullLeader) phase_end_ = phase_end_ + kMakesWayAgainAfter;
 }
 
@@ -280,6 +307,7 @@ void Simulation::check_progress() {
       if (scheduler_.now() < phase_end_) return;
       return violation_.report("every change of members ends", operator_->open_goals());
     case Phase::kLiveness:
+      if (progress_->is_busy()) return;
       check_operations(is(Replication::kPaxos) ? "with a majority every operation ends"
                                                : "with all replicas every operation ends",
                        Phase::kConvergence);
@@ -289,6 +317,9 @@ void Simulation::check_progress() {
       return check_convergence();
     case Phase::kHealth:
       return check_health();
+    case Phase::kTrial:
+      if (!progress_->is_busy()) end_trial();
+      return;
     case Phase::kLastGrant:
     case Phase::kLastExpiry:
       return check_last_lease();
@@ -306,11 +337,10 @@ void Simulation::check_progress() {
 // Starts the next phase when all operations have ended.
 void Simulation::check_operations(std::string_view invariant, Phase next) {
   if (clients_->open() == 0) {
-    phase_ = next;
-    phase_end_ = scheduler_.now() + kConvergenceMax;
+    begin_phase(next, kConvergenceMax);
   } else if (scheduler_.now() >= phase_end_) {
     violation_.report(invariant, fmt::format("{} have not within {} s; {}; applied:{}",
-                                             clients_->open(), kLivenessMax.ms() / 1000,
+                                             clients_->open(), phase_time_.ms() / 1000,
                                              clients_->describe_open(), describe_positions()));
   }
 }
@@ -319,13 +349,11 @@ void Simulation::check_convergence() {
   if (is(Replication::kForward)) {  // it promises no more
     phase_ = Phase::kEnd;
   } else if (converged()) {
-    phase_ = Phase::kHealth;
-    phase_end_ = scheduler_.now() + kLivenessMax;
+    begin_phase(Phase::kHealth, kLivenessMax);
   } else if (scheduler_.now() >= phase_end_) {
-    violation_.report(
-        "healed replicas come to the same state",
-        fmt::format("they have not within {} s; they have applied{}{}", kConvergenceMax.ms() / 1000,
-                    describe_positions(), describe_lacks()));
+    violation_.report("healed replicas come to the same state",
+                      fmt::format("they have not within {} s; they have applied{}{}",
+                                  phase_time_.ms() / 1000, describe_positions(), describe_lacks()));
   }
 }
 
@@ -341,11 +369,14 @@ void Simulation::check_health() {
   }
   problem += describe_unrefused();
   if (clients_->open() == 0 && problem.empty()) {
-    if (!begin_last_lease()) begin_last_faults();
+    phase_ = Phase::kTrial;
+    const bool has_all =
+        std::ranges::all_of(replicas_, [this](const auto& each) { return takes_part(*each); });
+    if (options_.schedule.faults && has_all) progress_->begin_trial();
   } else if (scheduler_.now() >= phase_end_) {
     violation_.report("healed replicas are well",
                       fmt::format("they are not within {} s: {} operations are open;{}",
-                                  kLivenessMax.ms() / 1000, clients_->open(), problem));
+                                  phase_time_.ms() / 1000, clients_->open(), problem));
   } else if (clients_->open() == 0) {
     begin_operations();
   }

@@ -1,8 +1,8 @@
 #!/bin/bash
 # Simulates 500 clusters of paxos and 500 of two-phase commit, with three and five replicas, some of
 # both with the real log on a simulated disk, and some of each other protocol. Also checks that the
-# checks of watches and leases have had work, that a seed repeats exactly, and that the bugs of
-# tests/sim/mutants can still be planted.
+# checks of watches, leases and progress have had work, that a seed repeats exactly, and that the
+# bugs of tests/sim/mutants can still be planted.
 # needs: patch
 # timeout: 1200
 # only computes
@@ -49,7 +49,8 @@ for replicas in 3 5; do
   run paxos $replicas 250
   expect_work 'events checked' 'revisions split' 'watches gone' 'pages checked' 'pages gone' \
     renewals expiries 'void expiries' 'ended while the lead moved' 'while replicas restarted' \
-    'values read back' 'reads failed'
+    'values read back' 'reads failed' 'slow terrains' recoveries 'steady trials' onsets failovers \
+    'pause trials' 'copy trials' suspicions timeouts
   run 2pc $replicas 250
   run 2pc-coordinator $replicas 25
   run forward $replicas 50
