@@ -1886,7 +1886,8 @@ struct kv_paxos_fetch {
     unsigned hyper first;
 };
 
-/* To the leader: propose these values, which clients of the sender wait for. */
+/* To the leader: propose these values, which clients of the sender wait for. Without values it is
+   an inquiry, to a leader or a candidate: which ballot do you hold? */
 struct kv_paxos_submit {
     kv_paxos_value values<KV_BATCH_MAX>;
 };
@@ -2106,7 +2107,8 @@ struct kv_paxos_fetched {
 struct kv_paxos_submitted {
     unsigned int taken;             /* number of values that were taken, from the first on; the
                                        others are not proposed */
-    kv_ballot ballot;               /* of the leader that took them, or the highest ballot known */
+    kv_ballot ballot;               /* of the leader that took them, or that is known. An inquiry
+                                       gets the ballot that this replica holds, or round 0 */
     kv_reason reason;               /* why not all were taken */
 };
 

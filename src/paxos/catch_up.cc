@@ -11,25 +11,47 @@ constexpr Duration kRefusalPatience = seconds(1);  // enough to ask every replic
 
 }  // namespace
 
+void CatchUp::leader_has_changed(ReplicaId old_leader, ReplicaId new_leader) {
+  if (asked_ == old_leader && old_leader != new_leader) in_flight_ = 0;
+  source_ = new_leader;
+  asked_in_vain_.clear();
+  has_asked_all_ = false;
+}
+
+bool CatchUp::has_room() const {
+  return context_.log_has_room_to_catch_up && !context_.is_unwritten_full() &&
+         !context_.is_unsaved_full();
+}
+
+// A replica that is down may hang, and keep a Fetch for long. It is asked only if all are down.
+bool CatchUp::is_passed_over(ReplicaId replica) const {
+  return !context_.is_up(replica) &&
+         std::ranges::any_of(context_.quorum.members(),
+                             [this](ReplicaId each) { return context_.is_up(each); });
+}
+
 void CatchUp::flush() {
+  if (in_flight_ != 0 && is_passed_over(asked_)) in_flight_ = 0;
   const Learner& learner = context_.learner;
   // Nobody is asked during a pause, and a replica that is being asked may be reading its disk.
   // Neither shows that nobody has the values.
   const bool pauses = context_.has_backlog() || !context_.log_has_room_to_catch_up;
   if (pauses) refused_since_ = context_.now;
-  if (!in_flight_ && context_.now >= refused_since_ + kRefusalPatience)
+  if (in_flight_ == 0 && context_.now >= refused_since_ + kRefusalPatience)
     hopeless_slot_ = refused_slot_;
-  if (in_flight_ || context_.now < ask_again_at_) return;
+  if (in_flight_ != 0 || context_.now < ask_again_at_) return;
   if (learner.learned() >= learner.known_chosen() || has_no_source()) return;
-  if (context_.is_unwritten_full() || context_.is_unsaved_full() || pauses) return;
-  if (source_ == ReplicaId{} || source_ == context_.options.self) try_next();
-  in_flight_ = true;
+  if (!has_room() || pauses) return;
+  if (source_ == ReplicaId{} || source_ == context_.options.self || is_passed_over(source_))
+    try_next();
+  asked_ = source_;
   const Slot first = learner.learned() + 1;
-  context_.send(std::make_shared<Fetch>(FetchFields{first}),
-                {kFetch, source_, {}, context_.now, first, 0, {}, {}});
+  in_flight_ = context_.send(std::make_shared<Fetch>(FetchFields{first}),
+                             {kFetch, source_, {}, context_.now, first});
 }
 
 void CatchUp::answered(const Outgoing& outgoing, const FetchedFields& answer) {
+  if (outgoing.call != in_flight_) return;
   Learner& learner = context_.learner;
   if (!learner.is_running()) {
     failed(outgoing);
@@ -48,7 +70,8 @@ void CatchUp::answered(const Outgoing& outgoing, const FetchedFields& answer) {
     failed(outgoing);
     return;
   }
-  in_flight_ = false;
+  in_flight_ = 0;
+  has_asked_all_ = false;
   asked_in_vain_ = {};
   refused_ = {};
   Slot slot = answer.first;
@@ -60,7 +83,8 @@ void CatchUp::answered(const Outgoing& outgoing, const FetchedFields& answer) {
 }
 
 void CatchUp::failed(const Outgoing& outgoing) {
-  in_flight_ = false;
+  if (outgoing.call != in_flight_) return;
+  in_flight_ = 0;
   asked_in_vain_.insert(outgoing.to);
   if (source_ == outgoing.to) try_next();
   ask_again_at_ = context_.now + context_.options.heartbeat;
@@ -69,10 +93,15 @@ void CatchUp::failed(const Outgoing& outgoing) {
 // The next replica that was not asked in vain. When all were, it begins again.
 void CatchUp::try_next() {
   std::vector<ReplicaId> others = context_.quorum.members();
-  std::erase(others, context_.options.self);
+  std::erase_if(others, [this](ReplicaId each) {
+    return each == context_.options.self || is_passed_over(each);
+  });
   if (others.empty()) return;
   const auto is_vain = [this](ReplicaId each) { return asked_in_vain_.contains(each); };
-  if (std::all_of(others.begin(), others.end(), is_vain)) asked_in_vain_.clear();
+  if (std::all_of(others.begin(), others.end(), is_vain)) {
+    asked_in_vain_.clear();
+    has_asked_all_ = true;
+  }
   do {
     const auto next = std::upper_bound(others.begin(), others.end(), source_);
     source_ = next == others.end() ? others.front() : *next;
@@ -81,7 +110,7 @@ void CatchUp::try_next() {
 
 TimePoint CatchUp::next_tick() const {
   const bool wants = context_.learner.learned() < context_.learner.known_chosen();
-  return wants && !in_flight_ && ask_again_at_ > context_.now ? ask_again_at_ : kNever;
+  return wants && in_flight_ == 0 && ask_again_at_ > context_.now ? ask_again_at_ : kNever;
 }
 
 FetchedFields CatchUp::values_from(Slot first) const {

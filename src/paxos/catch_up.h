@@ -11,7 +11,7 @@ namespace rkv::paxos {
 
 // Fetches chosen values that this replica has missed: it knows that the slots are chosen, but its
 // own votes do not show the values. It asks one replica at a time, first the one that last seemed
-// to have them. If that one does not answer, or has truncated the values, it asks the next.
+// to have them. If that one is down, or has truncated the values, it asks the next.
 class CatchUp {
  public:
   explicit CatchUp(Context& context) : context_(context) {}
@@ -21,6 +21,12 @@ class CatchUp {
   void ask_from_now_on(ReplicaId replica) {
     if (!asked_in_vain_.contains(replica)) source_ = replica;
   }
+
+  // The new leader is asked next, and at once if a Fetch waits for the old one.
+  void leader_has_changed(ReplicaId old_leader, ReplicaId new_leader);
+  // Whether missing values may still come: there is room for them, and some replica has not been
+  // asked in vain since the last value or the last change of leader.
+  bool has_hope() const { return !has_asked_all_ && has_room(); }
 
   // Asks if a value is missing.
   void flush();
@@ -45,12 +51,16 @@ class CatchUp {
 
  private:
   void try_next();
+  bool has_room() const;
+  bool is_passed_over(ReplicaId replica) const;
   // Whether this replica is the only one that votes.
   bool has_no_source() const { return context_.quorum.size() == 1 && context_.is_voter(); }
 
   Context& context_;
   ReplicaId source_;
-  bool in_flight_ = false;
+  protocol::CallId in_flight_ = 0;  // the Fetch whose answer is awaited; 0: none
+  ReplicaId asked_;                 // with that Fetch
+  bool has_asked_all_ = false;
   TimePoint ask_again_at_;
   std::set<ReplicaId> asked_in_vain_;  // replicas asked in vain for the next value
   std::set<ReplicaId> refused_;        // those of them that have truncated it

@@ -27,7 +27,7 @@ void Census::begin_round() {
   context_.for_each_follower([this](ReplicaId member) {
     ++unanswered_;
     context_.send(std::make_shared<Fetch>(FetchFields{kSlotMax}),
-                  {kFetch, member, {}, context_.now, kSlotMax, 0, {}, {}});
+                  {kFetch, member, {}, context_.now, kSlotMax});
   });
 }
 

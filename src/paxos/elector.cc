@@ -3,11 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/check.h"
+#include "base/cluster.h"
 
 namespace rkv::paxos {
 
 void Elector::start() {
+  reason_ = "it has heard of no leader since its start";
   is_stopped_ = false;
   highest_ = context_.acceptor.promised();
   leader_ballot_ = Ballot{};
@@ -38,8 +39,8 @@ void Elector::wait_again() {
   if (context_.is_full()) campaign_at_ = campaign_at_ + options.election_max;
 }
 
-// Promises wait for the disks, behind earlier writes. A new campaign would wait there too, and make
-// the promises of the first one worthless.
+// Phase 1 gets this time in any case, because a candidate of release 0.4.0 does not name its ballot
+// to an inquiry.
 void Elector::wait_for_promises() {
   wait_again();
   campaign_at_ = campaign_at_ + context_.options.election_max;
@@ -48,6 +49,7 @@ void Elector::wait_for_promises() {
 void Elector::has_promised(const Ballot& ballot) {
   saw(ballot);
   if (is_campaigning()) abandon_campaign();
+  incumbent_.heard(ballot);
   wait_for_promises();
 }
 
@@ -55,13 +57,38 @@ void Elector::heard_from_leader(const Ballot& ballot) {
   saw(ballot);
   if (is_campaigning()) abandon_campaign();
   if (ballot.replica != wanted_after_) wanted_ = {};
+  would_fail_again_ = false;
   leader_ballot_ = ballot;
-  may_wait_after_pause_ = true;
+  incumbent_.heard(ballot);
   wait_again();
 }
 
-void Elector::leader_is_gone() {
-  leader_ballot_ = Ballot{};
+void Elector::peer_is_down(ReplicaId peer, const std::string& reason) {
+  pre_votes_.erase(peer);
+  if (peer == leader()) leader_ballot_ = Ballot{};
+  if (peer != incumbent_.replica()) return;
+  leave_incumbent(reason);
+  campaign_soon();
+}
+
+void Elector::peer_is_suspected(ReplicaId peer) {
+  if (peer == incumbent_.replica()) campaign_soon();
+}
+
+void Elector::inquiry_ended(const Outgoing& outgoing, const Ballot& held) {
+  if (!incumbent_.end_inquiry(outgoing)) return;
+  const bool is_unheard = outgoing.ballot == leader_ballot_ &&
+                          outgoing.sent_at - incumbent_.heard_at() > context_.options.unheard_max;
+  if (held == outgoing.ballot && !is_unheard) return;
+  leave_incumbent(name_of(outgoing.to) + " has given up its ballot, or cannot call this replica");
+}
+
+void Elector::leave_incumbent(std::string reason) {
+  incumbent_.forget();
+  if (!is_campaigning()) reason_ = std::move(reason);
+}
+
+void Elector::campaign_soon() {
   const Options& options = context_.options;
   const auto spread = static_cast<std::uint64_t>((options.election_max - options.election_min).ns);
   const Duration extra{static_cast<std::int64_t>(random_.below(spread / 2 + 1))};
@@ -69,8 +96,10 @@ void Elector::leader_is_gone() {
   campaign_at_ = std::min(campaign_at_, free_at + extra);
 }
 
-void Elector::has_stepped_down(Campaign next) {
+void Elector::has_stepped_down(Campaign next, const std::string& reason) {
   constexpr std::int64_t kElectionsOfOthers = 5;
+  would_fail_again_ = next == Campaign::kAfterTheOthers;
+  reason_ = "it has stepped down: " + reason;
   abandon_campaign();
   leader_ballot_ = Ballot{};
   if (next == Campaign::kAtOnce) campaign_at_ = context_.now;
@@ -83,7 +112,51 @@ void Elector::members_have_changed(ReplicaId wanted) {
   if (is_campaigning()) abandon_campaign();
   wanted_ = wanted;
   wanted_after_ = leader();
-  if (leader() != ReplicaId{} && !context_.quorum.contains(leader())) leader_is_gone();
+  if (leader() != ReplicaId{} && !context_.quorum.contains(leader())) {
+    peer_is_down(leader(), name_of(leader()) + " has no vote any more");
+  }
+}
+
+bool Elector::is_rival(ReplicaId candidate) const {
+  return (incumbent_.is_trusted() && candidate != incumbent_.replica()) ||
+         hopeful_ballot() != Ballot{};
+}
+
+// Whether another replica would be the better leader.
+bool Elector::makes_way() const {
+  const bool wants_other = wanted_ != ReplicaId{} && wanted_ != context_.options.self;
+  return wants_other || context_.is_full() || would_fail_again_;
+}
+
+// For a replica that makes way. Its later timer gives the others no head start if links or disks
+// are slow. So each voter that is up gets some of its round trips to begin phase 1. A voter that
+// has begun it becomes the incumbent.
+bool Elector::may_go_ahead(const Outgoing& outgoing, const PreVoteAnswerFields& answer) {
+  constexpr std::int64_t kRoundTrips = 3;  // for an inquiry and two pre-votes
+  if (!answer.granted && answer.promised.replica == outgoing.to &&
+      answer.promised > std::max(context_.acceptor.promised(), made_way_for_)) {
+    made_way_for_ = answer.promised;
+    incumbent_.heard(answer.promised);
+    abandon_campaign();
+    return false;
+  }
+  const Duration head_start = context_.options.election_min + (outgoing.sent_at - asking_since_);
+  if (head_start >= (context_.now - outgoing.sent_at) * kRoundTrips)
+    had_their_turn_.insert(outgoing.to);
+  return std::ranges::all_of(context_.quorum.members(), [this](ReplicaId voter) {
+    return had_their_turn_.contains(voter) || context_.health_of(voter) != Health::kUp;
+  });
+}
+
+Ballot Elector::hopeful_ballot() const {
+  if (stage_ != Stage::kPreparing) return {};
+  std::size_t possible = 1;
+  for (const auto& [voter, response] : responses_) {
+    if (response == Response::kPromised ||
+        (response == Response::kAwaited && context_.is_up(voter)))
+      ++possible;
+  }
+  return possible >= context_.quorum.majority() ? ballot_ : Ballot{};
 }
 
 void Elector::saw(const Ballot& ballot) { highest_ = std::max(highest_, ballot); }
@@ -96,52 +169,61 @@ void Elector::abandon_campaign() {
 }
 
 void Elector::tick() {
+  incumbent_.tick();
   if (context_.now < campaign_at_) return;
-  // The leader may have been paused together with this replica, as on a shared host.
-  const bool was_paused = context_.now - campaign_at_ > context_.options.late_max;
-  if (std::exchange(may_wait_after_pause_, false) && was_paused && leader() != ReplicaId{}) {
-    wait_again();
-    return;
+  if (hopeful_ballot() != Ballot{}) return prepare_again();
+  if (stage_ == Stage::kPreparing) reason_ = "its last ballot has found no majority";
+  if (const ReplicaId incumbent = incumbent_.replica(); incumbent != ReplicaId{}) {
+    if (!context_.is_up(incumbent)) {
+      leave_incumbent(name_of(incumbent) + " is silent, and cannot be called");
+    } else if (!incumbent_.is_trusted()) {
+      reason_ = name_of(incumbent) + " is silent, although all answers were quick before";
+    }
+  }
+  // A suspected leader stays the leader until a majority agrees.
+  if (leader_ballot_ != incumbent_.ballot()) leader_ballot_ = Ballot{};
+  // An answer counts however late it comes, so the question is only repeated.
+  if (stage_ != Stage::kAsking) {
+    asking_since_ = context_.now;
+    pre_votes_.clear();
+    had_their_turn_.clear();
+    best_chosen_ = context_.learner.learned();
+    best_truncated_ = 0;
   }
   abandon_campaign();
-  leader_ballot_ = Ballot{};
-  if (may_ask()) ask();
+  if (may_ask() && !incumbent_.is_trusted()) ask();
 }
 
 // A replica without a vote asks too, because the answers tell what is chosen. There may be a member
 // list that gives it a vote, and the leader that made this change may have none any more.
 void Elector::ask() {
   ballot_ = {highest_.round + 1, context_.options.self};
-  pre_votes_ = {};
-  best_chosen_ = context_.learner.learned();
-  best_truncated_ = 0;
   if (context_.is_voter()) {
     std::string why;
     if (!context_.acceptor.would_promise(ballot_, context_.now, &why)) return;
     stage_ = Stage::kAsking;
-    pre_votes_.add(context_.quorum.index_of(context_.options.self));
-    if (pre_votes_.count() >= context_.quorum.majority()) {
-      prepare();
-      return;
-    }
+    if (context_.quorum.majority() == 1) return prepare();
   }
   const auto message =
       std::make_shared<PreVote>(PreVoteFields{ballot_}, protocol::Urgency::kUrgent);
   context_.for_each_peer([this, &message](ReplicaId peer) {
-    context_.send(message, {kPreVote, peer, ballot_, context_.now, 0, 0, {}, {}});
+    context_.send(message, {kPreVote, peer, ballot_, context_.now});
   });
 }
 
 void Elector::answered(const Outgoing& outgoing, const PreVoteAnswerFields& answer) {
   saw(answer.promised);
-  if (stage_ != Stage::kAsking || outgoing.ballot != ballot_ || !answer.granted) return;
-  if (!context_.quorum.contains(outgoing.to)) return;  // not any more
-  pre_votes_.add(context_.quorum.index_of(outgoing.to));
-  if (answer.chosen > best_chosen_) {
+  if (stage_ != Stage::kAsking || outgoing.sent_at < asking_since_) return;
+  if (incumbent_.is_trusted()) return abandon_campaign();  // the suspicion has ended
+  if (!context_.quorum.contains(outgoing.to)) return;      // not any more
+  pre_votes_.erase(outgoing.to);
+  if (answer.granted) pre_votes_.insert(outgoing.to);
+  if (answer.granted && answer.chosen > best_chosen_) {
     best_chosen_ = answer.chosen;
     best_truncated_ = answer.truncated;
   }
-  if (pre_votes_.count() < context_.quorum.majority()) return;
+  if (makes_way() && !may_go_ahead(outgoing, answer)) return;
+  if (pre_votes_.size() + 1 < context_.quorum.majority()) return;
   // A replica that cannot fetch the chosen values must not lead: it could never serve them.
   is_behind_ = best_truncated_ > context_.learner.learned();
   if (is_behind_) {
@@ -159,21 +241,46 @@ void Elector::prepare() {
   }
   saw(ballot_);
   stage_ = Stage::kPreparing;
+  prepared_at_ = context_.now;
+  incumbent_.forget();
+  leader_ballot_ = Ballot{};
   wait_for_promises();
   proposer_ = std::make_unique<Proposer>(context_.options, context_.quorum, ballot_);
   // This ballot may be sent when the replica's own promise of it is durable. Only then is it
   // certain that the replica will not make the same ballot again after a crash.
   own_promise_sync_ = context_.acceptor_sync();
-  const auto message = std::make_shared<Prepare>(PrepareFields{ballot_});
-  context_.for_each_peer([this, &message](ReplicaId peer) {
-    context_.send(message, {kPrepare, peer, ballot_, context_.now, 0, 0, {}, {}},
-                  *own_promise_sync_);
+  responses_.clear();
+  context_.for_each_peer([this](ReplicaId voter) {
+    responses_[voter] = Response::kAwaited;
+    send_prepare(voter);
   });
+}
+
+void Elector::send_prepare(ReplicaId voter) {
+  context_.send(std::make_shared<Prepare>(PrepareFields{ballot_}),
+                {kPrepare, voter, ballot_, context_.now}, own_promise_sync_.value_or(0));
+}
+
+// A voter may have refused only for the rest of a lease, while the awaited one has a stalled disk.
+// A second Prepare gives no hope: otherwise refusals would keep the campaign alive.
+void Elector::prepare_again() {
+  wait_again();
+  for (auto& [voter, response] : responses_) {
+    if (response != Response::kRefused || !context_.is_up(voter)) continue;
+    response = Response::kAskedAgain;
+    send_prepare(voter);
+  }
+}
+
+void Elector::prepare_failed(const Outgoing& outgoing) {
+  if (stage_ == Stage::kPreparing && outgoing.ballot == ballot_)
+    responses_[outgoing.to] = Response::kRefused;
 }
 
 void Elector::answered(const Outgoing& outgoing, const PromiseFields& answer) {
   saw(answer.promised);
   if (stage_ != Stage::kPreparing || outgoing.ballot != ballot_) return;
+  responses_[outgoing.to] = answer.granted ? Response::kPromised : Response::kRefused;
   if (answer.granted) {
     if (!proposer_->has_majority()) {
       proposer_->add_promise(outgoing.to, answer.chosen, answer.accepted);

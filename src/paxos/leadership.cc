@@ -15,6 +15,7 @@ Leadership::Leadership(Context& context, std::unique_ptr<Proposer> proposer,
       reads_(reads),
       lease_(context.options, context.quorum.size(), context.quorum.majority()),
       began_at_(context.now),
+      followed_at_(context.now),
       pace_(context.options),
       progress_at_(context.now) {
   context_.for_each_follower([this](ReplicaId peer) {
@@ -100,11 +101,12 @@ SubmittedFields Leadership::take(const SubmitFields& fields) {
   return answer;
 }
 
+void Leadership::refuse_read_index(protocol::CallId call) {
+  context_.respond(call, std::make_shared<ReadIndexAnswer>(ReadIndexAnswerFields{false, 0}));
+}
+
 void Leadership::ask_read_index(protocol::CallId call) {
-  if (!is_serving()) {
-    context_.respond(call, std::make_shared<ReadIndexAnswer>(ReadIndexAnswerFields{false, 0}));
-    return;
-  }
+  if (!is_serving()) return refuse_read_index(call);
   reads_waiting_.push_back({context_.now, read_index(), call, {}});
 }
 
@@ -138,23 +140,35 @@ void Leadership::answered(const Outgoing& outgoing, const AcceptedFields& answer
     from.values_again_at = context_.now + context_.options.heartbeat;
     return;
   }
-  if (context_.quorum.contains(outgoing.to)) {
-    lease_.heard_from(context_.quorum.index_of(outgoing.to), outgoing.sent_at);
-  }
+  if (context_.quorum.contains(outgoing.to)) heard_from(outgoing.to, outgoing.sent_at);
   const std::size_t taken = std::min<std::size_t>(answer.taken, outgoing.count);
   proposer_->add_votes(outgoing.to, outgoing.first, taken);
+  if (outgoing.count > 0) from.takes_values = taken == outgoing.count;
   if (taken == outgoing.count) return;
   // It accepts no more for now: its log is full, or it lags.
   from.next = std::min(from.next, outgoing.first + taken);
   from.values_again_at = context_.now + context_.options.heartbeat;
 }
 
+void Leadership::heard_from(ReplicaId voter, TimePoint sent_at) {
+  const TimePoint before = lease_.majority_heard_at();
+  lease_.heard_from(context_.quorum.index_of(voter), sent_at);
+  if (lease_.majority_heard_at() > before) followed_at_ = context_.now;
+}
+
 void Leadership::failed(const Outgoing& outgoing) {
   if (outgoing.ballot != ballot()) return;
   Follower& to = follower(outgoing.to);
   --to.in_flight(outgoing);
-  if (outgoing.count > 0) to.next = std::min(to.next, outgoing.first);
-  if (!outgoing.is_heartbeat) to.reported_chosen = 0;
+  if (outgoing.count > 0) {
+    to.next = std::min(to.next, outgoing.first);
+    to.takes_values = false;
+  }
+  if (outgoing.is_heartbeat) {
+    to.follows = false;
+  } else {
+    to.reported_chosen = 0;
+  }
   to.values_again_at = context_.now + context_.options.heartbeat;
   to.heartbeat_at = std::max(to.heartbeat_at, context_.now + context_.options.heartbeat / 2);
 }
@@ -204,7 +218,7 @@ void Leadership::learn() {
 
 bool Leadership::follow_self() {
   if (!context_.acceptor.follow(ballot(), context_.now)) return false;
-  lease_.heard_from(context_.quorum.index_of(context_.options.self), context_.now);
+  heard_from(context_.options.self, context_.now);
   return true;
 }
 
@@ -216,12 +230,6 @@ void Leadership::flush() {
   find_read_indexes();
   for (Follower& each : followers_) send_to(each);
   note_progress();
-  due_at_ = next_tick();
-}
-
-void Leadership::note_pause() {
-  const bool is_late = context_.now > due_at_ && context_.now - due_at_ > context_.options.late_max;
-  if (is_late && !was_paused()) woke_at_ = context_.now;
 }
 
 // Whether a slow replica that still learns needs the values that will be truncated next.
@@ -305,8 +313,11 @@ void Leadership::find_read_indexes() {
   const TimePoint heard_at = lease_.majority_heard_at();
   while (!reads_waiting_.empty()) {
     const ReadWaiting& first = reads_waiting_.front();
-    if (!has_lease && heard_at < first.came_at) break;
-    if (first.call == 0) {
+    if (!has_lease && heard_at < first.came_at) {
+      if (context_.now - first.came_at < context_.options.request_timeout) break;
+      first.call == 0 ? reads_.refuse(first.read, kNoMajorityInTime)
+                      : refuse_read_index(first.call);
+    } else if (first.call == 0) {
       reads_.set_index(first.read, first.index);
     } else {
       context_.respond(first.call,
@@ -374,7 +385,7 @@ void Leadership::send_accept(Follower& to, Slot first, std::size_t count) {
   to.reported_chosen = chosen();
   to.news_at = kNever;
   to.sent_at = context_.now;
-  Outgoing outgoing{kAccept, to.id, ballot(), context_.now, first, count, {}, {}, false};
+  Outgoing outgoing{kAccept, to.id, ballot(), context_.now, first, count};
   ++to.in_flight(outgoing);
   context_.send(accept_message(first, count), std::move(outgoing));
 }
@@ -385,7 +396,7 @@ void Leadership::send_heartbeat(Follower& to) {
   to.sent_at = context_.now;
   to.heartbeat_at = context_.now + context_.options.heartbeat;
   const Slot known = std::min(chosen(), to.learned);
-  Outgoing outgoing{kAccept, to.id, ballot(), context_.now, known + 1, 0, {}, {}, true};
+  Outgoing outgoing{kAccept, to.id, ballot(), context_.now, known + 1, 0, {}, true};
   ++to.in_flight(outgoing);
   context_.send(std::make_shared<Accept>(AcceptFields{ballot(), known + 1, {}, known},
                                          protocol::Urgency::kUrgent),
@@ -414,6 +425,12 @@ void Leadership::note_progress() {
     progress_ = progress;
     progress_at_ = context_.now;
   }
+}
+
+// The present turn counts too, although note_progress() comes only at its end.
+Duration Leadership::time_without_progress() const {
+  return chosen() + context_.learner.learned() == progress_ ? context_.now - progress_at_
+                                                            : Duration();
 }
 
 TimePoint Leadership::next_tick() const {
@@ -448,29 +465,41 @@ bool Leadership::may_hand_over() const {
 }
 
 // A follower learns without its disk. So one with a slow or full disk has caught up all the same.
+// One behind a slow link hears what is chosen only with the values that are on their way.
 bool Leadership::gets_nothing_chosen() const {
   const Duration patience = context_.options.unchosen_max;
-  if (context_.now - progress_at_ <= patience) return false;
+  if (!proposer_->is_leading() || time_without_progress() <= patience) return false;
   std::size_t others = 0;
   std::size_t able = 1;
   for (const Follower& each : followers_) {
     if (!each.up || !context_.quorum.contains(each.id)) continue;
     ++others;
     const bool learns = each.learned >= chosen() || context_.now - each.learned_at <= patience;
-    if (each.follows && learns) ++able;
+    const bool receives = each.takes_values && each.values_in_flight > 0;
+    if (each.follows && (learns || receives)) ++able;
   }
   // To step down is of no use if the others cannot elect a leader.
   return able < context_.quorum.majority() && others >= context_.quorum.majority();
 }
 
-std::string Leadership::must_step_down() const {
+// Whether the voters that are up, and have not refused this leader, are a majority.
+bool Leadership::may_have_majority() const {
+  std::size_t willing = context_.acceptor.is_running() ? 1 : 0;
+  for (const Follower& each : followers_) {
+    if (each.follows && context_.is_up(each.id) && context_.quorum.contains(each.id)) ++willing;
+  }
+  return willing >= context_.quorum.majority();
+}
+
+std::string Leadership::must_step_down(bool may_catch_up) const {
   const Options& options = context_.options;
   if (is_preempted_ || context_.acceptor.promised() > ballot())
     return "a higher ballot was promised";
   if (is_over()) return kMembersHaveChanged;
   if (may_hand_over()) return kLeaderMoves;
-  const TimePoint waits_since = std::max({lease_.majority_heard_at(), began_at_, woke_at_});
-  if (context_.now - waits_since > options.election_max) return "no majority answers";
+  if (context_.now - followed_at_ > options.election_max && !may_have_majority()) {
+    return "no majority answers";
+  }
   // The only voter stays: no other replica could lead.
   if (!own_votes_.empty() && context_.quorum.size() > 1 &&
       context_.now - own_votes_.front().since > time_to_write(own_votes_.front().bytes)) {
@@ -484,7 +513,8 @@ std::string Leadership::must_step_down() const {
       })) {
     return context_.overload_reason() + ", and another replica has room";
   }
-  if (!is_serving() && context_.now - progress_at_ > options.election_max * 2) {
+  if (!proposer_->is_leading() && !may_catch_up &&
+      time_without_progress() > options.election_max * 2) {
     return "it cannot learn the values chosen before";
   }
   if (gets_nothing_chosen()) {
@@ -498,8 +528,7 @@ void Leadership::step_down() {
     if (waiting.call == 0) {
       reads_.give_back(waiting.read);
     } else {
-      context_.respond(waiting.call,
-                       std::make_shared<ReadIndexAnswer>(ReadIndexAnswerFields{false, 0}));
+      refuse_read_index(waiting.call);
     }
   }
   reads_waiting_.clear();

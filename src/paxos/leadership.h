@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <deque>
 #include <memory>
@@ -21,6 +22,8 @@ namespace rkv::paxos {
 // View::stepped_down_because.
 inline constexpr const char* kMembersHaveChanged = "the members have changed";
 inline constexpr const char* kLeaderMoves = "another replica shall lead";
+// Why a request ends at a leader that serves.
+inline constexpr const char* kNoMajorityInTime = "no majority of the replicas has answered in time";
 
 // The work of a replica while it leads: phase 2 for all slots, pipelined; heartbeats; the lease;
 // read indexes. Created when phase 1 is done, for one ballot.
@@ -71,13 +74,16 @@ class Leadership {
   // This replica's acceptor follows its own leader and grants it a lease, like the others. False if
   // it has promised a higher ballot, or is stopped.
   bool follow_self();
-  // Call before must_step_down(). After a pause of this replica, the followers get the whole time
-  // to answer again, but only once until a majority has answered. The lease does not grow.
-  void note_pause();
-  // Whether no majority has answered since such a pause.
-  bool was_paused() const { return lease_.majority_heard_at() < woke_at_; }
-  // Why this replica must step down; empty: it may go on leading.
-  std::string must_step_down() const;
+  // When the answers of a majority last arrived, or this leadership began.
+  TimePoint followed_at() const { return followed_at_; }
+  // Whether a majority has answered a message of the last election timeout.
+  bool is_followed_closely() const {
+    return context_.now - std::max(lease_.majority_heard_at(), began_at_) <=
+           context_.options.election_max;
+  }
+  // Why this replica must step down; empty: it may go on leading. `may_catch_up`: the chosen values
+  // that it lacks may still come.
+  std::string must_step_down(bool may_catch_up) const;
   // Whether an acceptor has promised another replica a higher ballot, and will not follow this one.
   bool is_preempted() const { return is_preempted_; }
   // Whether proposals wait in vain, because too many followers cannot catch up. Another leader may
@@ -93,7 +99,8 @@ class Leadership {
   struct Follower {
     ReplicaId id;
     bool up = true;
-    bool follows = true;       // its last answer has granted a lease
+    bool follows = true;       // its last answer has granted a lease, and no heartbeat has failed
+    bool takes_values = true;  // it has taken all of the last ones
     Slot next = 0;             // the first slot not sent yet
     Slot reported_chosen = 0;  // the highest chosen slot reported to it
     // The unanswered messages: those with values, those that only report chosen slots, and
@@ -130,6 +137,8 @@ class Leadership {
     Reads::Waiting read;
   };
 
+  void heard_from(ReplicaId voter, TimePoint sent_at);
+  bool may_have_majority() const;
   bool may_hand_over() const;
   void begin_phase_two();
   bool may_propose_next(const Value& value);
@@ -141,6 +150,7 @@ class Leadership {
   Duration time_to_write(std::size_t bytes) const;
   void propose_waiting();
   void find_read_indexes();
+  void refuse_read_index(protocol::CallId call);
   void send_to(Follower& follower);
   void send_news(Follower& follower);
   void send_accept(Follower& follower, Slot first, std::size_t count);
@@ -148,6 +158,7 @@ class Leadership {
   std::size_t values_to_send(const Follower& follower, Slot* first) const;
   protocol::MessagePtr accept_message(Slot first, std::size_t count);
   void note_progress();
+  Duration time_without_progress() const;
 
   Context& context_;
   const std::unique_ptr<Proposer> proposer_;
@@ -155,8 +166,7 @@ class Leadership {
   Reads& reads_;
   LeaderLease lease_;
   const TimePoint began_at_;
-  TimePoint due_at_ = kNever;     // next_tick() after the last flush
-  TimePoint woke_at_ = kLongAgo;  // the end of the last pause that has counted
+  TimePoint followed_at_;
 
   std::vector<Follower> followers_;
   std::deque<OwnVotes> own_votes_;

@@ -6,7 +6,6 @@
 #include <variant>
 
 #include "base/check.h"
-#include "base/reasons.h"
 #include "paxos/paxos_recovery.h"
 
 namespace rkv::paxos {
@@ -16,11 +15,6 @@ namespace {
 // one, a restarted replica has less to ask others.
 constexpr Duration kHardStateDelay = seconds(1);
 constexpr Duration kMakeWayInterval = seconds(60);  // Context::may_make_way_at
-constexpr const char* kBehindEveryLog =
-    "this replica has missed writes that no other one keeps in its log any more";
-constexpr const char* kStateIsLost = "the state of this replica was damaged and is gone";
-constexpr const char* kTooFullToCatchUp =
-    "this replica has no room to catch up, so deletes do not reach it: see docs/operating.txt";
 
 }  // namespace
 
@@ -129,12 +123,12 @@ void Paxos::begin_to_lead() {
 
 void Paxos::step_down_if_must() {
   if (leadership_ == nullptr) return;
-  leadership_->note_pause();
-  std::string reason = leadership_->must_step_down();
+  std::string reason = leadership_->must_step_down(catch_up_.has_hope());
   if (reason.empty()) return;
   Elector::Campaign next = Elector::Campaign::kAsUsual;
-  // The ballot that has preempted a paused leader is that of an election, which must not be upset.
-  if ((leadership_->is_preempted() && !leadership_->was_paused()) || leadership_->is_over()) {
+  // After a silence, the higher ballot is that of an election, which must not be upset.
+  if ((leadership_->is_preempted() && leadership_->is_followed_closely()) ||
+      leadership_->is_over()) {
     next = Elector::Campaign::kAtOnce;
   } else if (leadership_->gets_nothing_chosen()) {
     next = Elector::Campaign::kAfterTheOthers;
@@ -148,7 +142,7 @@ void Paxos::step_down(std::string reason, Elector::Campaign next) {
   leadership_->step_down();
   leadership_.reset();
   submissions_.requeue_unless_sent_to(Ballot{});
-  elector_.has_stepped_down(next);
+  elector_.has_stepped_down(next, stepped_down_because_);
   reach_.saw_leader();
 }
 
@@ -195,6 +189,8 @@ void Paxos::flush(TimePoint now, protocol::Effects& effects) {
 
 void Paxos::note_leader(const Ballot& ballot) {
   if (ballot == last_leader_) return;
+  reads_.leader_has_changed();
+  catch_up_.leader_has_changed(last_leader_.replica, ballot.replica);
   last_leader_ = ballot;
   ++elections_;
   elected_at_ = context_.now;
@@ -260,17 +256,25 @@ void Paxos::on(const protocol::Read& read) {
 }
 
 void Paxos::on(const protocol::PeerUp& up) {
+  context_.peer_health[up.peer] = Health::kUp;
   reach_.peer_is_up(up.peer, true);
   if (leadership_ != nullptr) leadership_->peer_is_up(up.peer, true);
 }
 
 void Paxos::on(const protocol::PeerDown& down) {
+  context_.peer_health.erase(down.peer);
   reach_.peer_is_up(down.peer, false);
   if (leadership_ != nullptr) {
     leadership_->peer_is_up(down.peer, false);
-  } else if (elector_.leader() == down.peer) {
-    elector_.leader_is_gone();
+  } else {
+    elector_.peer_is_down(down.peer, down.reason);
   }
+}
+
+void Paxos::on(const protocol::PeerSuspected& suspected) {
+  if (!context_.is_up(suspected.peer)) return;
+  context_.peer_health[suspected.peer] = suspected.is_suspected ? Health::kSuspected : Health::kUp;
+  if (suspected.is_suspected) elector_.peer_is_suspected(suspected.peer);
 }
 
 void Paxos::on(const protocol::Persisted& persisted) {
@@ -326,7 +330,7 @@ void Paxos::on(const protocol::Request& request) {
 }
 
 void Paxos::on(const protocol::Answer& answer) {
-  Outgoing outgoing = context_.take_outgoing(answer.call);
+  const Outgoing outgoing = context_.take_outgoing(answer.call);
   const protocol::Message& message = *answer.message;
   switch (outgoing.tag) {
     case kPreVote:
@@ -345,10 +349,13 @@ void Paxos::on(const protocol::Answer& answer) {
       catch_up_.answered(outgoing, as<Fetched>(message));
       break;
     case kSubmit:
+      if (Incumbent::is_inquiry(outgoing)) {
+        return elector_.inquiry_ended(outgoing, as<Submitted>(message).ballot);
+      }
       submissions_.submitted(outgoing, as<Submitted>(message));
       break;
     case kReadIndex:
-      reads_.answered(std::move(outgoing), as<ReadIndexAnswer>(message));
+      reads_.answered(outgoing, as<ReadIndexAnswer>(message));
       break;
     default:
       RKV_CHECK(false, "every message that is sent is of this protocol");
@@ -356,8 +363,11 @@ void Paxos::on(const protocol::Answer& answer) {
 }
 
 void Paxos::on(const protocol::SendFailed& failed) {
-  Outgoing outgoing = context_.take_outgoing(failed.call);
+  const Outgoing outgoing = context_.take_outgoing(failed.call);
   switch (outgoing.tag) {
+    case kPrepare:
+      elector_.prepare_failed(outgoing);
+      break;
     case kAccept:
       if (leadership_ != nullptr) leadership_->failed(outgoing);
       break;
@@ -366,13 +376,14 @@ void Paxos::on(const protocol::SendFailed& failed) {
       catch_up_.failed(outgoing);
       break;
     case kSubmit:
+      if (Incumbent::is_inquiry(outgoing)) return elector_.inquiry_ended(outgoing, Ballot{});
       submissions_.submit_failed(outgoing, failed.delivered_possible);
       break;
     case kReadIndex:
-      reads_.ask_failed(std::move(outgoing));
+      reads_.ask_failed(outgoing);
       break;
     default:
-      break;  // an election goes on without this answer, or starts again after its timeout
+      break;  // a PreVote is repeated in any case
   }
 }
 
@@ -382,6 +393,7 @@ void Paxos::on_pre_vote(ReplicaId from, protocol::CallId call, const PreVote& me
   std::string why;
   PreVoteAnswerFields answer;
   answer.granted = acceptor_.would_promise(message.ballot, context_.now, &why) &&
+                   leadership_ == nullptr && !elector_.is_rival(from) &&
                    !reach_.refuses_candidate(from);
   answer.promised = acceptor_.promised();
   answer.chosen = learner_.learned();
@@ -473,12 +485,20 @@ void Paxos::on_fetch(protocol::CallId call, const Fetch& message) {
 }
 
 void Paxos::on_submit(ReplicaId from, protocol::CallId call, const Submit& message) {
+  if (message.values.empty()) return on_inquiry(from, call);
   SubmittedFields answer{0, elector_.leader_ballot(), "this replica does not lead"};
   if (leadership_ != nullptr) {
     leadership_->has_clients(from);
     answer = leadership_->take(message);
   }
   context_.respond(call, std::make_shared<Submitted>(std::move(answer)));
+}
+
+// A replica that gets no Accepts must not wait for this leader. It learns from pre-votes instead.
+void Paxos::on_inquiry(ReplicaId from, protocol::CallId call) {
+  Ballot held = elector_.is_stalled() ? Ballot{} : elector_.hopeful_ballot();
+  if (context_.is_up(from) && learned_by(from).has_value()) held = leadership_->ballot();
+  context_.respond(call, std::make_shared<Submitted>(SubmittedFields{0, held, {}}));
 }
 
 void Paxos::on_read_index(ReplicaId from, protocol::CallId call) {
@@ -488,92 +508,6 @@ void Paxos::on_read_index(ReplicaId from, protocol::CallId call) {
   } else {
     context_.respond(call, std::make_shared<ReadIndexAnswer>(ReadIndexAnswerFields{false, 0}));
   }
-}
-
-// ---- the status of this replica -----------------------------------------------------------------
-
-TimePoint Paxos::hope_ends_at() const {
-  return leaderless_since_ + std::max(options_.leaderless_max, options_.election_max * 2);
-}
-
-bool Paxos::has_no_hope() const {
-  return leaderless_since_ != kNever && context_.now >= hope_ends_at();
-}
-
-// Whether a client's request would wait here in vain.
-bool Paxos::is_useless() const {
-  return is_state_lost_ || catch_up_.is_behind_every_log() || context_.is_too_full_to_catch_up() ||
-         has_no_hope();
-}
-
-std::string Paxos::why_waiting() const {
-  if (is_state_lost_) return kStateIsLost;
-  if (catch_up_.is_behind_every_log()) return kBehindEveryLog;
-  if (context_.is_too_full_to_catch_up()) return kTooFullToCatchUp;
-  if (leadership_ != nullptr) {
-    return leadership_->is_serving()
-               ? "no majority of the replicas has answered in time"
-               : "the new leader has not learned yet all values chosen before it";
-  }
-  if (const ReplicaId refused = reach_.refused_leader(); refused != ReplicaId{}) {
-    return "the leader, replica " + std::to_string(refused.value) +
-           ", cannot be called from here: check its address and the firewall";
-  }
-  if (elector_.leader() == ReplicaId{}) {
-    return "there is no leader: a majority of the replicas must be reachable to elect one";
-  }
-  return "the leader, replica " + std::to_string(elector_.leader().value) +
-         ", has not answered in time";
-}
-
-// Whether there is no leader, and this replica cannot be one because it lacks chosen values that no
-// log within reach has.
-bool Paxos::could_not_lead() const {
-  return elector_.leader() == ReplicaId{} && elector_.is_behind() && catch_up_.needs_state();
-}
-
-protocol::Role Paxos::role() const {
-  protocol::Role role{"follower", elector_.leader(), {}, !context_.is_full()};
-  if (leadership_ != nullptr) {
-    role.name = "leader";
-    role.leader = options_.self;
-  }
-  if (elector_.is_campaigning()) role.name = "candidate";
-  role.needs_state = needs_state();
-  role.lags = !learner_.is_running() || learner_.known_chosen() > learner_.learned();
-  // What is truncated comes with the new state, and the log has the rest.
-  role.state_above = learner_.learned();
-  if (is_state_lost_) role.state_above = std::max<Slot>(learner_.truncated(), 1) - 1;
-  if (is_state_lost_) {
-    role.problem = kStateIsLost;
-  } else if (catch_up_.is_behind_every_log() || could_not_lead()) {
-    role.problem = kBehindEveryLog;
-  } else if (acceptor_.lost_up_to()) {
-    role.problem =
-        "the log is damaged; this replica does not vote until it has fetched what it lost";
-  } else if (!context_.log_has_room) {
-    role.problem = full_disk_problem();
-    if (context_.is_too_full_to_catch_up()) role.problem.append("; ").append(kTooFullToCatchUp);
-  }
-  return role;
-}
-
-Paxos::View Paxos::view() const {
-  View view;
-  view.leading = leadership_ != nullptr;
-  view.serving = view.leading && leadership_->is_serving();
-  view.ballot = view.leading ? leadership_->ballot() : elector_.leader_ballot();
-  view.promised = acceptor_.promised();
-  view.chosen = learner_.known_chosen();
-  view.applied = learner_.learned();
-  view.synced = synced_;
-  view.truncated = learner_.truncated();
-  view.elections = elections_;
-  view.stepped_down_because = stepped_down_because_;
-  view.elected_at = elected_at_;
-  view.needs_state = needs_state();
-  if (view.serving) view.lease_until = leadership_->lease_until();
-  return view;
 }
 
 }  // namespace rkv::paxos

@@ -67,6 +67,8 @@ class Paxos final : public protocol::Protocol {
     bool needs_state = false;          // see protocol::Role
   };
   View view() const;
+  const protocol::Quorum& quorum() const { return context_.quorum; }
+  bool is_voter() const { return context_.is_voter(); }
   // Of a leader: the last slot that another replica has learned; nothing if it cannot be reached.
   std::optional<Slot> learned_by(ReplicaId replica) const {
     return leadership_ == nullptr ? std::nullopt : leadership_->learned_by(replica);
@@ -81,7 +83,7 @@ class Paxos final : public protocol::Protocol {
   void on(const protocol::SendFailed& failed);
   void on(const protocol::PeerUp& up);
   void on(const protocol::PeerDown& down);
-  void on(const protocol::PeerSuspected& /*suspected*/) {}
+  void on(const protocol::PeerSuspected& suspected);
   void on(const protocol::Persisted& persisted);
   void on(const protocol::StateSaved& saved);
   void on(const protocol::PeerRoom& room);
@@ -96,6 +98,7 @@ class Paxos final : public protocol::Protocol {
   void on_accept(ReplicaId from, protocol::CallId call, const Accept& message);
   void on_fetch(protocol::CallId call, const Fetch& message);
   void on_submit(ReplicaId from, protocol::CallId call, const Submit& message);
+  void on_inquiry(ReplicaId from, protocol::CallId call);
   void on_read_index(ReplicaId from, protocol::CallId call);
 
   bool follow(const Ballot& ballot);

@@ -28,10 +28,13 @@ struct Outgoing {
   TimePoint sent_at;
   Slot first = 0;  // of an Accept: the slots of its values
   std::size_t count = 0;
-  std::vector<protocol::ProposalId> proposals;  // of a Submit: the writes that it carries
-  std::vector<std::pair<protocol::ReadId, TimePoint>> reads;  // of a ReadIndex: the waiting reads
-  bool is_heartbeat = false;                                  // of an Accept
+  std::vector<protocol::ProposalId> proposals = {};  // of a Submit: the writes that it carries
+  bool is_heartbeat = false;                         // of an Accept
+  protocol::CallId call = 0;                         // Context::send() sets it
 };
+
+// Another replica, as the failure detector has reported it.
+enum class Health { kDown, kSuspected, kUp };
 
 // Shared by the parts of one replica's Paxos: the acceptor and the learner, the time of the current
 // event, and the way to emit effects.
@@ -56,6 +59,7 @@ class Context {
   Learner& learner;
   TimePoint now;
   protocol::Effects* effects = nullptr;
+  std::map<ReplicaId, Health> peer_health;  // a peer that is missing is down
   bool log_has_room = true;
   bool log_has_room_to_free = true;
   bool log_has_room_to_catch_up = true;
@@ -68,6 +72,13 @@ class Context {
   // or the learner is stopped they wait: the log stays as the acceptor left it, and the learner,
   // which may have read the log already, finds here the values that it has learned since.
   std::vector<LogRecord> chosen_records;
+
+  Health health_of(ReplicaId peer) const {
+    const auto found = peer_health.find(peer);
+    return found == peer_health.end() ? Health::kDown : found->second;
+  }
+  // A suspected peer is up.
+  bool is_up(ReplicaId peer) const { return health_of(peer) != Health::kDown; }
 
   // The number of the Persist that ends this turn, if anything must be made durable.
   protocol::SyncPoint this_sync() const { return syncs_ + 1; }
@@ -156,10 +167,12 @@ class Context {
     if (promise_changed) promise_synced_by_ = syncs_;
   }
 
-  void send(protocol::MessagePtr message, Outgoing outgoing, protocol::SyncPoint after = 0) {
-    const protocol::CallId call = next_call_++;
+  protocol::CallId send(protocol::MessagePtr message, Outgoing outgoing,
+                        protocol::SyncPoint after = 0) {
+    const protocol::CallId call = outgoing.call = next_call_++;
     effects->emplace_back(protocol::Send{outgoing.to, call, std::move(message), after});
     outgoing_.emplace(call, std::move(outgoing));
+    return call;
   }
   void respond(protocol::CallId call, protocol::MessagePtr message, protocol::SyncPoint after = 0) {
     effects->emplace_back(protocol::Respond{call, std::move(message), after});

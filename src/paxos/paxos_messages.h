@@ -110,15 +110,18 @@ struct FetchedFields {
   }
 };
 
-// To the leader: propose these values, which come from clients of the sender.
+// To the leader: propose these values, which come from clients of the sender. Without values it is
+// an inquiry (incumbent.h).
 struct SubmitFields {
   std::vector<Value> values;
   static void fields(auto& io, auto& it) { io(xdr::list(it.values, kBatchCommandsMax)); }
 };
 struct SubmittedFields {
   std::uint32_t taken = 0;  // this many of the first values; the others were not proposed
-  Ballot ballot;            // of the leader that took them, or the highest ballot known
-  std::string reason;       // why not all values were taken
+  // Of the leader that took them, or that is known. For an inquiry: the ballot at which this
+  // replica leads the sender, or campaigns; else no ballot.
+  Ballot ballot;
+  std::string reason;  // why not all values were taken
   static void fields(auto& io, auto& it) {
     io(it.taken, it.ballot, xdr::text(it.reason, kReasonSizeMax));
   }

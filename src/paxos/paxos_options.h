@@ -33,7 +33,8 @@ struct Options {
   // A leader reports chosen slots at once only to followers whose clients wait. The others get the
   // report with the next values, or after this time.
   Duration news_delay = milliseconds(5);
-  // A replica campaigns when it has not heard from a leader for a random time between these two.
+  // A replica campaigns when it has not heard from a leader for a random time between these two,
+  // unless it still trusts that leader or a candidate (incumbent.h).
   Duration election_min = milliseconds(kDefaultElectionMs);
   Duration election_max = election_min * 2;
   // After a vote or a heartbeat an acceptor promises nothing to other replicas for this long. At
@@ -44,9 +45,8 @@ struct Options {
   // A leader steps down if its own votes are not on disk after this time plus half a second for
   // each MiB. Meanwhile the votes of the followers get values chosen, if they are a majority.
   Duration disk_stall_max = seconds(5);
-  // A replica whose timer is later than this was paused. It could not hear the others meanwhile, so
-  // it waits for them once more before it campaigns or steps down.
-  Duration late_max = milliseconds(40);
+  // A follower leaves a leader that answers its inquiries, but sends no Accept for this long.
+  Duration unheard_max = seconds(5);
   // A leader steps down if a proposal has waited this long for followers that cannot catch up, and
   // no slot was chosen meanwhile.
   Duration unchosen_max = seconds(5);

@@ -60,8 +60,7 @@ bool Reach::reaches_majority() const {
   if (!context_.is_voter()) return false;
   std::size_t reached = 1;
   context_.for_each_peer([this, &reached](ReplicaId peer) {
-    const auto found = down_since_.find(peer);
-    if (found != down_since_.end() && found->second == kNever) ++reached;
+    if (context_.is_up(peer)) ++reached;
   });
   return reached >= context_.quorum.majority();
 }

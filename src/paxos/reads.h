@@ -24,8 +24,10 @@ class Reads {
 
   // Asks this leader for the read index of all reads that have none yet.
   void ask(ReplicaId leader);
-  void answered(Outgoing&& outgoing, const ReadIndexAnswerFields& answer);
-  void ask_failed(Outgoing&& outgoing);
+  void answered(const Outgoing& outgoing, const ReadIndexAnswerFields& answer);
+  void ask_failed(const Outgoing& outgoing);
+  // The next leader is asked at once, also for the reads that wait for an earlier one.
+  void leader_has_changed();
 
   // Takes all reads that have no index: this replica leads, and finds the index itself.
   using Waiting = std::pair<protocol::ReadId, TimePoint>;  // and when it came
@@ -36,6 +38,7 @@ class Reads {
 
   // Allows the reads that may be answered now.
   void allow(Slot applied);
+  void refuse(const Waiting& read, const std::string& reason);
   // Refuses the reads for which no leader was asked.
   void refuse_fresh(const std::string& reason);
   // Ends the reads that are too old. `reason` tells why they had to wait.
@@ -46,8 +49,8 @@ class Reads {
   Context& context_;
   std::deque<Waiting> fresh_;
   std::multimap<Slot, Waiting> indexed_;
-  std::size_t in_flight_ = 0;  // requests to leaders
-  TimePoint ask_again_at_;     // not before this time: the last request failed
+  std::map<protocol::CallId, std::vector<Waiting>> asked_;  // by their request to the leader
+  TimePoint ask_again_at_;  // not before this time: the last request failed
 };
 
 }  // namespace rkv::paxos

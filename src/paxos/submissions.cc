@@ -30,10 +30,10 @@ Value Submissions::give_next(const Ballot& ballot) {
 
 void Submissions::submit(ReplicaId leader, const Ballot& ballot) {
   const Options& options = context_.options;
-  while (!waiting_.empty() && in_flight_ < options.messages_in_flight_max &&
+  while (!waiting_.empty() && in_flight_.size() < options.messages_in_flight_max &&
          context_.now >= submit_again_at_) {
     SubmitFields fields;
-    Outgoing outgoing{kSubmit, leader, ballot, context_.now, 0, 0, {}, {}};
+    Outgoing outgoing{kSubmit, leader, ballot, context_.now};
     std::size_t bytes = 0;
     while (!waiting_.empty() && fields.values.size() < options.message_values_max &&
            (bytes == 0 || bytes + next_waiting().size() <= options.message_bytes_max)) {
@@ -45,13 +45,13 @@ void Submissions::submit(ReplicaId leader, const Ballot& ballot) {
       fields.values.push_back(pending.value);
       outgoing.proposals.push_back(proposal);
     }
-    ++in_flight_;
-    context_.send(std::make_shared<Submit>(std::move(fields)), std::move(outgoing));
+    in_flight_.emplace(
+        context_.send(std::make_shared<Submit>(std::move(fields)), std::move(outgoing)), ballot);
   }
 }
 
 void Submissions::submitted(const Outgoing& outgoing, const SubmittedFields& answer) {
-  --in_flight_;
+  if (in_flight_.erase(outgoing.call) == 0) return;
   for (std::size_t i = 0; i < outgoing.proposals.size(); ++i) {
     const auto found = pending_.find(outgoing.proposals[i]);
     if (found == pending_.end()) continue;
@@ -78,7 +78,7 @@ void Submissions::submitted(const Outgoing& outgoing, const SubmittedFields& ans
 }
 
 void Submissions::submit_failed(const Outgoing& outgoing, bool may_have_arrived) {
-  --in_flight_;
+  if (in_flight_.erase(outgoing.call) == 0) return;
   for (const protocol::ProposalId proposal : outgoing.proposals) {
     const auto found = pending_.find(proposal);
     if (found == pending_.end()) continue;
@@ -97,6 +97,8 @@ void Submissions::wait_again(protocol::ProposalId proposal, bool may_have_run) {
 }
 
 void Submissions::requeue_unless_sent_to(const Ballot& ballot) {
+  std::erase_if(in_flight_, [&ballot](const auto& each) { return each.second != ballot; });
+  submit_again_at_ = context_.now;
   for (const auto& [proposal, pending] : pending_) {
     if (pending.given_to == Ballot{} || pending.given_to == ballot) continue;
     // It is on its way to the old leader, or there already, and that leader may have proposed it.

@@ -45,7 +45,7 @@ class Submissions {
   void submit_failed(const Outgoing& outgoing, bool may_have_arrived);
 
   // From now on only the leader of this ballot has writes. Writes that other leaders had wait
-  // again.
+  // again, and the messages to those leaders hold no later ones back.
   void requeue_unless_sent_to(const Ballot& ballot);
 
   // A value is being applied. Returns the proposal of this replica that it belongs to, or 0 if no
@@ -77,7 +77,7 @@ class Submissions {
   std::map<protocol::ProposalId, Pending> pending_;  // in order of arrival, and so of deadlines
   std::size_t pending_bytes_ = 0;
   std::set<protocol::ProposalId> waiting_;
-  std::size_t in_flight_ = 0;         // messages to leaders
+  std::map<protocol::CallId, Ballot> in_flight_;  // messages to the leader, with its ballot
   TimePoint submit_again_at_;         // not before this time: the last message was refused
   std::string refusal_;               // the reason that the leader gave
   TimePoint refused_since_ = kNever;  // kNever: the leader took all of the last message

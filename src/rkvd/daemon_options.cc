@@ -157,8 +157,9 @@ po::options_description replication_options(Options& options) {
   add("heartbeat-ms", config::duration(&options.paxos.heartbeat, kUnitMs, {kDefaultHeartbeatMs}),
       "paxos: the leader sends a message at least this often; at most a third of --election-ms");
   add("election-ms", config::duration(&options.paxos.election_min, kUnitMs, {kDefaultElectionMs}),
-      "paxos: a replica that hears of no leader campaigns after a random time between this and "
-      "twice this; a leader's lease is this long. The same at all replicas");
+      "paxos: a leader's lease is this long. A replica whose leader is gone campaigns after a "
+      "random "
+      "time between this and twice this. Slow links need no longer time. The same at all replicas");
   add("request-timeout-ms",
       config::duration(&options.paxos.request_timeout, kUnitMs, {kDefaultRequestTimeoutMs, 1}),
       "paxos: the longest time that a call waits for a leader or a majority; 2pc: that a write "

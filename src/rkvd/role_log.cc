@@ -12,6 +12,15 @@ void RoleLog::log_problem(const protocol::Role& role) {
   problem_ = role.problem;
 }
 
+void RoleLog::log_campaign(const protocol::Role& role) {
+  // Without a leader, one attempt may follow the other for the same reason.
+  if (role.campaign_reason.empty() && role.leader == ReplicaId{}) return;
+  if (role.campaign_reason == campaign_reason_) return;
+  campaign_reason_ = role.campaign_reason;
+  if (campaign_reason_.empty()) return;
+  logger_.info("this replica asks for an election: {}", campaign_reason_);
+}
+
 void RoleLog::log_leader(const protocol::Role& role, const paxos::Paxos& paxos, ReplicaId self) {
   const paxos::Paxos::View view = paxos.view();
   const bool led = leader_ == self;

@@ -16,6 +16,8 @@ class RoleLog {
 
   // A problem that needs an operator, and its end.
   void log_problem(const protocol::Role& role);
+  // Why this replica has begun an election.
+  void log_campaign(const protocol::Role& role);
   // A new leader, and why `self` does not lead any more. `role` is the present role of `paxos`.
   void log_leader(const protocol::Role& role, const paxos::Paxos& paxos, ReplicaId self);
   // The one that was logged last.
@@ -23,8 +25,9 @@ class RoleLog {
 
  private:
   Logger& logger_;
-  std::string problem_;  // the one logged last, or empty after its end
-  ReplicaId leader_;     // the one logged last
+  std::string problem_;          // the one logged last, or empty after its end
+  std::string campaign_reason_;  // the one logged last, or empty after the election
+  ReplicaId leader_;             // the one logged last
 };
 
 }  // namespace rkv::daemon

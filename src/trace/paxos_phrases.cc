@@ -56,6 +56,7 @@ Phrases of_paxos_request(const protocol::Message& request) {
       return {{.name = "fetch", .slot = first}};
     }
     case paxos::kSubmit: {
+      if (as<paxos::Submit>(request).values.empty()) return {{"inquiry", Topic::kRoutine}};
       Phrases phrases;
       for (const paxos::Value& value : as<paxos::Submit>(request).values) {
         phrases.push_back(of_value("submit", {}, 0, value));
@@ -72,7 +73,7 @@ Phrase of_refused_ballot(const Phrase& asked, const paxos::Ballot& promised) {
   if (promised >= asked.ballot)
     return asked.failed("reject", "it has promised " + name_of(promised));
   if (promised.round == 0) return asked.failed("reject", "its acceptor is stopped, or not ready");
-  return asked.failed("reject", "the lease of " + name_of(promised) + " holds, or it cannot vote");
+  return asked.failed("reject", "it still supports " + name_of(promised) + ", or cannot vote");
 }
 
 Phrases of_pre_vote_answer(const Phrase& asked, const paxos::PreVoteAnswer& answer) {
@@ -134,6 +135,10 @@ Phrases of_paxos_answer(const protocol::Message& request, const protocol::Messag
       return of_fetched(asked.front(), as<paxos::Fetched>(answer));
     case paxos::kSubmitted: {
       const auto& submitted = as<paxos::Submitted>(answer);
+      if (as<paxos::Submit>(request).values.empty()) {
+        return {{submitted.ballot.round == 0 ? "no-ballot" : "holds", Topic::kRoutine,
+                 submitted.ballot}};
+      }
       return acknowledge(asked, submitted.taken, submitted.reason);
     }
     default:

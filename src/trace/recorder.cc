@@ -139,10 +139,21 @@ void Recorder::on_event(const protocol::Event& event) {
     add_event("peer-up", fmt::format("replica {} is up", up->peer.value));
   } else if (const auto* down = std::get_if<protocol::PeerDown>(&event)) {
     add_event("peer-down", down->reason);
+  } else if (const auto* suspected = std::get_if<protocol::PeerSuspected>(&event)) {
+    const bool is_silent = suspected->is_suspected;
+    add_event(is_silent ? "silent" : "heard",
+              fmt::format("replica {} {}", suspected->peer.value,
+                          is_silent ? "is suspected" : "answers again"));
   }
 }
 
 void Recorder::on_role(const protocol::Role& role) {
+  const bool is_campaigning = !role.campaign_reason.empty();
+  if (!std::exchange(is_campaigning_, is_campaigning) && is_campaigning) {
+    add(Kind::kLocal, {.name = "campaign",
+                       .topic = Phrase::Topic::kElection,
+                       .note = std::string(role.campaign_reason)});
+  }
   if (std::exchange(leader_, role.leader) == role.leader) return;
   Phrase phrase{"no-leader", Phrase::Topic::kElection};
   if (leader_ == start_.self) {

@@ -94,6 +94,7 @@ class Recorder final : public replica::Observer {
   const Start start_;
   Sink& sink_;
   Filter filter_;
+  bool is_campaigning_ = false;
   ReplicaId leader_;
   paxos::Ballot promised_;         // the latest promise in this trace
   std::set<std::uint64_t> calls_;  // of clients, without a reply

@@ -138,6 +138,8 @@ class Paxos(Case):
         self.expect_order(trace, ('peer-down', new), ('pre-vote', new, voter), ('sync', new),
                           ('prepare', new, voter), ('sync', voter), ('promise', voter, new),
                           ('elected', new), ('accept', new, voter), ('chosen', new))
+        self.expect_order(trace, ('campaign', new), ('pre-vote', new, voter))
+        self.assertIn(f'replica {old.id} is down', named(trace, 'campaign')[0]['text'])
         self.assertRegex(notes_of(trace)[0], f'^replica {old.id} is only partly in the trace: ')
         self.assertRegex(self.rkv(0, rest, 'trace', 'put', 'k', 'v'),
                          f'\nreplica {old.id} is not in the trace: .*refused\ntook .*\n$')

@@ -37,7 +37,6 @@ class LeadershipTest : public CppUnit::TestFixture {
     persists_ = 0;
     unanswered_.clear();
     options_ = Options();
-    options_.late_max = seconds(3600);  // a jump of the clock is no pause
     options_.self = kSelf;
     options_.replicas = {kSelf, kSecond, kThird};
     start();

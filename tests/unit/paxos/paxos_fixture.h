@@ -31,7 +31,6 @@ class PaxosFixture : public CppUnit::TestFixture {
  public:
   void setUp() override {
     options_ = Options();
-    options_.late_max = seconds(3600);  // a jump of the clock is no pause
     options_.self = kSelf;
     options_.replicas = {kSelf, kSecond, kThird};
     now_ = TimePoint{1'000'000'000};
@@ -72,6 +71,16 @@ class PaxosFixture : public CppUnit::TestFixture {
     paxos_->tick(now_, effects);
     end_turn(effects);
   }
+  void pass(Duration time) {
+    for (const TimePoint end = now_ + time; now_ < end;) {
+      now_ = std::min(end, std::max(paxos_->next_tick(), now_ + milliseconds(1)));
+      if (now_ >= paxos_->next_tick()) tick();
+    }
+  }
+  void connect() {
+    step(protocol::PeerUp{kSecond});
+    step(protocol::PeerUp{kThird});
+  }
   void sync() { step(protocol::Persisted{persisted_}); }
   void end_turn(protocol::Effects& effects) {
     paxos_->flush(now_, effects);
@@ -93,6 +102,10 @@ class PaxosFixture : public CppUnit::TestFixture {
         finished_.push_back(finish->status);
       } else if (const auto* read = std::get_if<protocol::ReadLog>(&effect)) {
         log_reads_.push_back(read->wanted);
+      } else if (std::holds_alternative<protocol::AllowRead>(effect)) {
+        reads_.emplace_back();
+      } else if (const auto* refused = std::get_if<protocol::RefuseRead>(&effect)) {
+        reads_.push_back(refused->status);
       }
     }
   }
@@ -108,6 +121,9 @@ class PaxosFixture : public CppUnit::TestFixture {
     AcceptFields fields{ballot, first, {}, chosen};
     for (const std::string& command : commands) fields.values.push_back(value_of(command));
     return ask<Accepted>(ballot.replica, std::make_shared<Accept>(std::move(fields)));
+  }
+  bool grants(const Ballot& ballot) {
+    return ask<PreVoteAnswer>(ballot.replica, make<PreVote>({ballot})).granted;
   }
   // The oldest question of this kind to a replica is answered so.
   void answer(Tag question, ReplicaId from, protocol::MessagePtr message) {
@@ -163,6 +179,7 @@ class PaxosFixture : public CppUnit::TestFixture {
   std::vector<protocol::Send> sent_;
   std::vector<std::string> applied_;
   std::vector<Status> finished_;
+  std::vector<Status> reads_;  // that have ended
   std::vector<SettledWanted> log_reads_;
 };
 

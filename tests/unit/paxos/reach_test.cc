@@ -12,6 +12,7 @@ class ReachTest : public PaxosFixture {
   CPPUNIT_TEST(a_refused_leader_hears_of_a_higher_ballot);
   CPPUNIT_TEST(a_candidate_is_refused_while_another_one_may_win);
   CPPUNIT_TEST(a_leader_whose_followers_cannot_catch_up_makes_way);
+  CPPUNIT_TEST(values_on_a_slow_link_cause_no_election);
   CPPUNIT_TEST(slow_disks_cause_no_election);
   CPPUNIT_TEST(followers_that_catch_up_slowly_cause_no_election);
   CPPUNIT_TEST(a_leader_stays_if_the_others_could_elect_none);
@@ -58,14 +59,16 @@ class ReachTest : public PaxosFixture {
     lose_second();
     now_ = now_ + seconds(60);
     accept(Ballot{1, kThird}, 1, {});
-    now_ = now_ + options_.lease;
+    pass(options_.lease);
+    answer(kSubmit, kThird, make<Submitted>({0, kNone, {}}));  // it has stepped down
     CPPUNIT_ASSERT(!grants(kTheirs));
     CPPUNIT_ASSERT(grants(kHigher));
-    now_ = now_ + options_.leaderless_max;  // nobody has won
+    const Duration six_elections = options_.election_max * 6;
+    now_ = now_ + six_elections;  // nobody has won
     CPPUNIT_ASSERT(grants(kTheirs));
-    now_ = now_ + options_.leaderless_max * 4;
+    now_ = now_ + six_elections * 4;
     CPPUNIT_ASSERT(accept(kTheirs, 1, {}).promised == kTheirs);
-    now_ = now_ + options_.leaderless_max;
+    now_ = now_ + six_elections;
     CPPUNIT_ASSERT(accept(kTheirs, 1, {}).promised == kNone);
   }
 
@@ -74,11 +77,24 @@ class ReachTest : public PaxosFixture {
     answer_heartbeats(options_.unchosen_max * 2, 0);  // no proposal waits
     propose("waits");
     sync();
+    refuse_values({kSecond, kThird});
     answer_heartbeats(options_.unchosen_max, 0);
     CPPUNIT_ASSERT(paxos_->view().leading);
     answer_heartbeats(options_.heartbeat, 0);
     CPPUNIT_ASSERT(paxos_->view().stepped_down_because.starts_with("nothing gets chosen"));
-    CPPUNIT_ASSERT(paxos_->next_tick() > now_ + options_.election_max * 5);
+    pass(options_.election_max * 5);
+    CPPUNIT_ASSERT_EQUAL(std::size_t{0}, count(kPreVote));
+  }
+
+  void values_on_a_slow_link_cause_no_election() {
+    choose(1);
+    propose("is on its way");
+    sync();
+    const protocol::Send slow = sent_.back();
+    answer_heartbeats(options_.unchosen_max * 3, 0);
+    step(protocol::Answer{slow.to, slow.call, make<Accepted>({1, paxos_->view().ballot, 0})});
+    CPPUNIT_ASSERT_EQUAL(Slot{2}, paxos_->view().chosen);
+    CPPUNIT_ASSERT(paxos_->view().leading);
   }
 
   void slow_disks_cause_no_election() {
@@ -93,6 +109,7 @@ class ReachTest : public PaxosFixture {
     choose(4);
     propose("waits");
     sync();
+    refuse_values({kSecond, kThird});
     for (Slot learned = 1; learned <= 3; ++learned) {
       answer_heartbeats(options_.unchosen_max / 2, learned);
     }
@@ -104,18 +121,15 @@ class ReachTest : public PaxosFixture {
     step(protocol::PeerDown{kThird, "down"});
     propose("waits");
     sync();
+    refuse_values({kSecond});
     answer_heartbeats(options_.unchosen_max * 2, 0, {kSecond});
     CPPUNIT_ASSERT(paxos_->view().leading);
   }
 
  private:
   void lose_second() {
-    step(protocol::PeerUp{kSecond});
-    step(protocol::PeerUp{kThird});
+    connect();
     step(protocol::PeerDown{kSecond, "down"});
-  }
-  bool grants(const Ballot& ballot) {
-    return ask<PreVoteAnswer>(ballot.replica, make<PreVote>({ballot})).granted;
   }
 
   // Leads, and has this many slots chosen. No follower has learned them.
@@ -128,6 +142,14 @@ class ReachTest : public PaxosFixture {
       answer(kAccept, kSecond, make<Accepted>({1, paxos_->view().ballot, 0}));
     }
     CPPUNIT_ASSERT_EQUAL(slots, paxos_->view().chosen);
+  }
+
+  void refuse_values(const std::vector<ReplicaId>& followers) {
+    std::erase_if(sent_, [](const protocol::Send& send) {
+      return send.message->tag() != kAccept || as<Accept>(*send.message).values.empty();
+    });
+    for (const ReplicaId follower : followers)
+      answer(kAccept, follower, make<Accepted>({0, paxos_->view().ballot, 0}));
   }
 
   // Lets time pass. These followers answer heartbeats, and nothing else.

@@ -15,19 +15,14 @@ class StallsTest : public PaxosFixture {
   CPPUNIT_TEST_SUITE(StallsTest);
   CPPUNIT_TEST(a_leader_serves_through_a_stall_of_its_disk_and_leaves_after_a_long_one);
   CPPUNIT_TEST(a_paused_leader_leads_on_without_a_lease_until_a_majority_answers);
-  CPPUNIT_TEST(a_leader_that_is_always_late_steps_down_without_a_majority);
-  CPPUNIT_TEST(a_leader_that_runs_steps_down_in_the_usual_time);
   CPPUNIT_TEST(a_paused_leader_does_not_upset_the_election_of_another);
-  CPPUNIT_TEST(a_paused_follower_waits_once_more_for_each_silence);
-  CPPUNIT_TEST(a_follower_that_runs_campaigns_in_the_usual_time);
   CPPUNIT_TEST(a_paused_follower_does_not_wait_for_a_leader_that_is_gone);
   CPPUNIT_TEST_SUITE_END();
 
  public:
   void setUp() override {
     PaxosFixture::setUp();
-    options_.late_max = Options().late_max;
-    start({});
+    connect();
   }
 
   void a_leader_serves_through_a_stall_of_its_disk_and_leaves_after_a_long_one() {
@@ -54,48 +49,12 @@ class StallsTest : public PaxosFixture {
     }
   }
 
-  void a_leader_that_is_always_late_steps_down_without_a_majority() {
-    lead();
-    pause();
-    pause();
-    CPPUNIT_ASSERT_EQUAL(std::string("no majority answers"), paxos_->view().stepped_down_because);
-  }
-
-  void a_leader_that_runs_steps_down_in_the_usual_time() {
-    lead();
-    const TimePoint end = now_ + options_.election_max;
-    while (now_ <= end) {
-      now_ = now_ + options_.heartbeat;
-      tick();
-    }
-    CPPUNIT_ASSERT_EQUAL(std::string("no majority answers"), paxos_->view().stepped_down_because);
-  }
-
   void a_paused_leader_does_not_upset_the_election_of_another() {
     lead();
     pause();
     answer(kAccept, kSecond, make<Accepted>({0, kHigher, 0}));
     CPPUNIT_ASSERT(!paxos_->view().leading);
     CPPUNIT_ASSERT(paxos_->next_tick() >= now_ + options_.election_min);
-  }
-
-  void a_paused_follower_waits_once_more_for_each_silence() {
-    for (int round = 0; round < 2; ++round) {
-      accept(kTheirs, 1, {});
-      pause();
-      CPPUNIT_ASSERT_EQUAL(std::size_t{0}, count(kPreVote));
-      CPPUNIT_ASSERT(paxos_->role().leader == kSecond);
-    }
-    pause();
-    CPPUNIT_ASSERT_EQUAL(std::size_t{2}, count(kPreVote));
-  }
-
-  void a_follower_that_runs_campaigns_in_the_usual_time() {
-    accept(kTheirs, 1, {});
-    CPPUNIT_ASSERT(paxos_->next_tick() <= now_ + options_.election_max);
-    now_ = paxos_->next_tick() + options_.late_max;
-    tick();
-    CPPUNIT_ASSERT_EQUAL(std::size_t{2}, count(kPreVote));
   }
 
   void a_paused_follower_does_not_wait_for_a_leader_that_is_gone() {
