@@ -25,6 +25,7 @@ std::string removal(const std::string& reason) {
 Admission::Admission(const Options& options, Record record, TimePoint now)
     : options_(options),
       began_(now),
+      patience_(std::max(kPatience, record.lease)),
       record_(std::move(record)),
       durable_(record_),
       saved_at_(now) {
@@ -150,12 +151,19 @@ void Admission::hold(const std::string& reason, TimePoint now) {
   settle(now);
 }
 
+void Admission::has_asked_for(Duration time, const std::set<ReplicaId>& connected, TimePoint now) {
+  const bool may_get_answer = std::any_of(peers_.begin(), peers_.end(), [&](const auto& each) {
+    return !each.second.has_answered && connected.contains(each.first);
+  });
+  if (time < patience_ || (may_get_answer && time < kConnectedPatience)) return;
+  is_asking_ = false;
+  settle(now);
+}
+
 void Admission::tick(TimePoint now) { settle(now); }
 
 TimePoint Admission::next_tick() const {
   TimePoint next = kNever;
-  const TimePoint patience_ends = began_ + options_.patience;
-  if (!is_ready_ && settled_at_ < patience_ends) next = patience_ends;
   if (record_.lease != options_.lease) next = std::min(next, began_ + record_.lease);
   if (!saving_ && record_ != durable_) next = std::min(next, saved_at_ + kBatchesSavedEvery);
   return next;
@@ -180,12 +188,14 @@ void Admission::saved(TimePoint now) {
 // ---- decisions ----------------------------------------------------------------------------------
 
 void Admission::settle(TimePoint now) {
-  settled_at_ = now;
+  is_asking_ = is_asking_ && std::any_of(peers_.begin(), peers_.end(), [](const auto& each) {
+                 return !each.second.has_answered;
+               });
   if (now >= began_ + record_.lease) record_.lease = options_.lease;
   for (auto& [id, peer] : peers_) peer.refusal = judge(id, peer);
   found();
   remember();
-  is_ready_ = is_ready(now);
+  is_ready_ = is_ready();
   problem_ = why_held_.empty() ? find_problem() : why_held_;
   for (auto& [id, peer] : peers_) peer.is_accepted = accepts(id, peer);
   Summary summary{meeting_for_all(0), {}};
@@ -275,14 +285,12 @@ void Admission::remember() {
   }
 }
 
-bool Admission::is_ready(TimePoint now) const {
-  if (!record_.refused.empty()) return false;
-  const bool is_over = now >= began_ + options_.patience;
-  return std::all_of(peers_.begin(), peers_.end(), [&](const auto& each) {
+bool Admission::is_ready() const {
+  if (is_asking_ || !record_.refused.empty()) return false;
+  return std::none_of(peers_.begin(), peers_.end(), [](const auto& each) {
     const Peer& peer = each.second;
-    const bool speaks_against = peer.is_met && !peer.is_lost &&
-                                (peer.meeting.has_other_start || !peer.meeting.refusal.empty());
-    return (is_over || peer.has_answered) && !speaks_against;
+    return peer.is_met && !peer.is_lost &&
+           (peer.meeting.has_other_start || !peer.meeting.refusal.empty());
   });
 }
 

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,13 +33,16 @@ namespace rkv::admission {
 // everything that its reachable peers were told.
 class Admission {
  public:
+  // A start waits until all peers have said what they remember of it. A peer may be down for good,
+  // so the wait ends after the first time, or after the lease if that is longer. A peer that is
+  // connected gets the second time. Later answers count too.
+  static constexpr Duration kPatience = seconds(1);
+  static constexpr Duration kConnectedPatience = seconds(5);
+
   struct Options {
     ReplicaId self;
     std::vector<ReplicaId> replicas;  // of the replicas file, including this one, in order
-    // A start waits this long for the others to answer what they remember of it. Later answers
-    // count too.
-    Duration patience;
-    Duration lease;  // of this start
+    Duration lease;                   // of this start
   };
   // `record` must be durable, and its last start must be the present one.
   Admission(const Options& options, Record record, TimePoint now);
@@ -60,6 +64,11 @@ class Admission {
   void removed(const std::string& reason, TimePoint now);
   // This replica takes no part, for this reason, until a call with an empty one.
   void hold(const std::string& reason, TimePoint now);
+  // Whether the start still waits for answers. Once over, the wait never begins again.
+  bool is_asking() const { return is_asking_; }
+  // To be called often meanwhile. The start has tried to reach its peers for `time`. It has a
+  // connection to those in `connected`, and may get their answers there.
+  void has_asked_for(Duration time, const std::set<ReplicaId>& connected, TimePoint now);
   void tick(TimePoint now);
   TimePoint next_tick() const;
 
@@ -133,7 +142,7 @@ class Admission {
   std::string judge(ReplicaId id, const Peer& peer) const;
   void found();
   void remember();
-  bool is_ready(TimePoint now) const;
+  bool is_ready() const;
   std::string find_problem() const;
   std::string why_waiting() const;
   std::string why_not_founded() const;
@@ -144,6 +153,7 @@ class Admission {
 
   const Options options_;
   const TimePoint began_;
+  const Duration patience_;
   Record record_;   // the newest state
   Record durable_;  // the state on disk
   std::optional<Record> saving_;
@@ -157,7 +167,7 @@ class Admission {
   Disks accepted_;                // only if they changed
   MembersAt newest_members_;      // that any replica has told
   bool is_ready_ = false;
-  TimePoint settled_at_;
+  bool is_asking_ = true;
   std::string problem_;  // why it works with no peers either; empty: it does
   Summary summary_;      // as of the last settle()
   std::uint64_t news_ = 0;

@@ -50,6 +50,11 @@ void Meetings::lost(ReplicaId peer, const std::string& reason) {
   settle();
 }
 
+void Meetings::has_asked_for(Duration time, const std::set<ReplicaId>& connected) {
+  admission_.has_asked_for(time, connected, net::EventLoop::read_clock());
+  settle();
+}
+
 void Meetings::removed(const std::string& reason) {
   if (environment_.save_removal) environment_.save_removal(reason);
   admission_.removed(reason, net::EventLoop::read_clock());

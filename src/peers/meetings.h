@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "admission/admission.h"
@@ -43,6 +44,7 @@ class Meetings {
   void answered(ReplicaId peer, const admission::Meeting& meeting);
   void met_older_release(ReplicaId peer);
   void lost(ReplicaId peer, const std::string& reason);
+  void has_asked_for(Duration time, const std::set<ReplicaId>& connected);
   void removed(const std::string& reason);
   void hold(const std::string& reason);
   void set_members(const MembersAt& newest, const admission::Admission::Disks& accepted,

@@ -4,6 +4,7 @@
 
 #include <kv.h>
 
+#include <set>
 #include <utility>
 
 #include "base/check.h"
@@ -148,6 +149,13 @@ void Peers::check() {
   for (auto& [id, peer] : peers_) {
     peer.channel->set_silence_timeout(detector_.timeout(id));
     peer.large_channel->set_silence_timeout(detector_.timeout(id));
+  }
+  if (meetings_.admission().is_asking()) {
+    std::set<ReplicaId> connected;
+    for (const auto& [id, peer] : peers_) {
+      if (peer.is_meeting || peer.channel->is_in_handshake()) connected.insert(id);
+    }
+    meetings_.has_asked_for(detector_.running_time(now), connected);
   }
   check_timer_ = loop_.add_timer(now + FailureDetector::kCheckInterval, [this] { check(); });
 }

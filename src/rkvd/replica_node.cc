@@ -17,8 +17,6 @@
 namespace rkv::daemon {
 namespace {
 
-constexpr Duration kPatienceWithoutLease = seconds(1);  // Admission::Options::patience
-
 // Below 2^61, and not 0: protocol::Recovery requires it.
 std::uint64_t draw_first_number() {
   std::uint64_t number = 0;
@@ -116,8 +114,6 @@ peers::Meetings ReplicaNode::make_meetings() {
   for (const ReplicaAddress& replica : environment_.cluster.replicas)
     options.replicas.push_back(replica.id);
   std::sort(options.replicas.begin(), options.replicas.end());
-  const bool has_lease = environment_.cluster.replication == Replication::kPaxos;
-  options.patience = has_lease ? data_->record.lease : kPatienceWithoutLease;
   options.lease = environment_.options.paxos.lease;
   return peers::Meetings(
       options, data_->record,
@@ -345,6 +341,7 @@ void ReplicaNode::turn() {
     role_log_.log_leader(role, *protocol_.paxos, environment_.cluster.self);
     if (role.leader != ReplicaId{}) requests_.note_new_leader();
   }
+  role_log_.log_campaign(role);
   if (state_transfer_ != nullptr) state_transfer_->role_changed(role);
   const TimePoint next = manager_.next_turn();
   if (next != turn_timer_at_) {

@@ -22,7 +22,12 @@ Gate::Gate(const admission::Admission::Options& options, const admission::Record
 }
 
 void Gate::check() {
-  detector_.check(environment_.now());
+  const TimePoint now = environment_.now();
+  detector_.check(now);
+  if (admission_.is_asking()) {
+    admission_.has_asked_for(detector_.running_time(now), connected_, now);
+    settle();
+  }
   after(peers::FailureDetector::kCheckInterval, [this] { check(); });
 }
 

@@ -147,7 +147,7 @@ std::uint64_t Replica::batches(bool has_log) const {
 void Replica::make_gate(bool has_log, std::vector<ReplicaId> replicas) {
   record_.begin(random_.next() | 1, batches(has_log));
   record_.lease = std::max(record_.lease, kLease);
-  const admission::Admission::Options options{id(), std::move(replicas), record_.lease, kLease};
+  const admission::Admission::Options options{id(), std::move(replicas), kLease};
   gate_ = std::make_unique<Gate>(
       options, record_,
       Gate::Environment{

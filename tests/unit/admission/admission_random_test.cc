@@ -14,8 +14,6 @@
 namespace rkv::admission {
 namespace {
 
-constexpr Duration kReplicaPatience = milliseconds(150);
-
 // A machine's data directory: its record, and the writes that its log has.
 struct Directory {
   Record record;
@@ -27,6 +25,7 @@ struct Machine {
   Directory directory;
   std::optional<Directory> copy;
   std::optional<Admission> process;
+  TimePoint started_at;
   bool is_lost = false;  // its disk, or the end of it, was lost once
 };
 
@@ -80,7 +79,7 @@ class AdmissionRandomTest : public CppUnit::TestFixture {
       case 2:
         return start(id);
       case 3:
-        return pass(milliseconds(static_cast<std::int64_t>(random_.below(300))));
+        return pass(milliseconds(static_cast<std::int64_t>(random_.below(2000))));
       case 4:
       case 5:
         return write(id);
@@ -138,14 +137,16 @@ class AdmissionRandomTest : public CppUnit::TestFixture {
       if (each.process && other != id) each.process->lost(id, "gone", now_);
     }
     machine.directory.record.begin(random_.next() | 1, machine.directory.batches);
-    machine.process.emplace(Admission::Options{id, ids_, kReplicaPatience, {}},
-                            machine.directory.record, now_);
+    machine.started_at = now_;
+    machine.process.emplace(Admission::Options{id, ids_, {}}, machine.directory.record, now_);
     save();
   }
   void pass(Duration time) {
     now_ = now_ + time;
     for (auto& [id, machine] : machines_) {
-      if (machine.process) machine.process->tick(now_);
+      if (!machine.process) continue;
+      machine.process->has_asked_for(now_ - machine.started_at, {}, now_);
+      machine.process->tick(now_);
     }
     save();
   }

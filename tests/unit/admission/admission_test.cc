@@ -13,7 +13,7 @@ namespace {
 constexpr ReplicaId kA{1};
 constexpr ReplicaId kB{2};
 constexpr ReplicaId kC{3};
-constexpr Duration kPatience = milliseconds(150);
+constexpr Duration kPatience = Admission::kPatience;
 
 DiskId disk(std::uint8_t number) {
   DiskId disk;
@@ -35,6 +35,8 @@ class AdmissionTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(an_old_copy_is_noticed_though_an_answer_was_lost);
   CPPUNIT_TEST(of_two_processes_the_second_one_waits);
   CPPUNIT_TEST(a_healthy_restart_serves_after_a_moment);
+  CPPUNIT_TEST(a_start_waits_for_a_second_a_lease_or_a_connected_peer);
+  CPPUNIT_TEST(a_new_member_does_not_renew_the_wait);
   CPPUNIT_TEST(an_upgraded_cluster_works_all_the_time);
   CPPUNIT_TEST(an_upgraded_cluster_refuses_a_new_disk);
   CPPUNIT_TEST(different_replicas_files_keep_an_upgraded_replica_from_serving);
@@ -196,14 +198,14 @@ class AdmissionTest : public CppUnit::TestFixture {
     // Another process with a copy that is as new: its start is not known to anybody.
     Record copy = disks_.at(kC);
     copy.begin(next_start_++, batches_[kC]);
-    Admission second({kC, {kA, kB, kC}, kPatience, {}}, copy, now_);
+    Admission second({kC, {kA, kB, kC}, {}}, copy, now_);
     Admission& first = *running_.at(kA);
     const StartId start = copy.starts.back().id;
     first.met(kC, second.meeting_for(kA, 0, 0), now_);
     const Meeting answer = first.meeting_for(kC, start, 0);
     CPPUNIT_ASSERT(answer.has_other_start && !answer.accepts);
     second.answered(kA, answer, now_);
-    second.tick(now_ + kPatience);
+    second.has_asked_for(kPatience, {}, now_ + kPatience);
     CPPUNIT_ASSERT(second.problem().find("another process") != std::string::npos);
     CPPUNIT_ASSERT(!first.takes(kC, start));
     // The first one has ended.
@@ -243,6 +245,35 @@ class AdmissionTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(!running_.at(kA)->takes(kC, 17));
   }
 
+  void a_start_waits_for_a_second_a_lease_or_a_connected_peer() {
+    found();
+    const auto expect_wait = [this](Duration time, const std::set<ReplicaId>& connected) {
+      restart(kA);
+      meet(kA, kB);
+      running_.at(kA)->has_asked_for(time - milliseconds(1), connected, now_);
+      CPPUNIT_ASSERT(!serves(kA));
+      running_.at(kA)->has_asked_for(time, connected, now_);
+      CPPUNIT_ASSERT(serves(kA));
+    };
+    expect_wait(seconds(1), {kB});
+    expect_wait(seconds(5), {kB, kC});
+    disks_.at(kA).lease = seconds(7);
+    expect_wait(seconds(7), {kC});
+  }
+
+  void a_new_member_does_not_renew_the_wait() {
+    found();
+    restart(kA);
+    meet_all();
+    Admission::Disks disks = disks_.at(kA).disks;
+    disks[ReplicaId{4}] = disk(4);
+    MembersAt members{7, {}};
+    for (const auto& [id, its_disk] : disks)
+      members.list.members.push_back({{id, "host"}, its_disk, true, {}});
+    running_.at(kA)->set_members(members, disks, std::nullopt, now_);
+    CPPUNIT_ASSERT(serves(kA));
+  }
+
   void an_upgraded_cluster_refuses_a_new_disk() {
     upgrade(kA);
     make(kC);
@@ -270,7 +301,7 @@ class AdmissionTest : public CppUnit::TestFixture {
   void a_replicas_file_with_missing_lines_never_completes_an_upgraded_replica() {
     upgrade(kA);
     upgrade(kB);
-    running_[kA].emplace(Admission::Options{kA, {kA, kB}, kPatience, {}}, disks_.at(kA), now_);
+    running_[kA].emplace(Admission::Options{kA, {kA, kB}, {}}, disks_.at(kA), now_);
     pass(kPatience);
     for (int round = 0; round < 3; ++round) {
       meet(kA, kB);
@@ -296,7 +327,7 @@ class AdmissionTest : public CppUnit::TestFixture {
       meet(kC, kB);
     }
     CPPUNIT_ASSERT_EQUAL(std::size_t{3}, disks_.at(kB).disks.size());
-    running_[kA].emplace(Admission::Options{kA, {kA, kB}, kPatience, {}}, disks_.at(kA), now_);
+    running_[kA].emplace(Admission::Options{kA, {kA, kB}, {}}, disks_.at(kA), now_);
     pass(kPatience);
     for (int round = 0; round < 3; ++round) {
       meet(kA, kB);
@@ -362,11 +393,11 @@ class AdmissionTest : public CppUnit::TestFixture {
     stop(id);
     Record& record = disks_.at(id);
     record.begin(next_start_++, batches_[id]);
-    running_[id].emplace(Admission::Options{id, {kA, kB, kC}, kPatience, {}}, record, now_);
+    running_[id].emplace(Admission::Options{id, {kA, kB, kC}, {}}, record, now_);
   }
   void pass(Duration time) {
     now_ = now_ + time;
-    for (auto& [id, admission] : running_) admission->tick(now_);
+    for (auto& [id, admission] : running_) admission->has_asked_for(time, {}, now_);
     save();
   }
   void save() {

@@ -105,7 +105,7 @@ class ServedReplica::State {
       : cluster_(cluster_of_one(replication)),
         resolver_(loop_),
         server_(loop_, logger_, "clients", {}),
-        meetings_({cluster_.self, {cluster_.self}, {}, {}}, record_of_one(),
+        meetings_({cluster_.self, {cluster_.self}, {}}, record_of_one(),
                   {[](const admission::Record&, const std::function<void()>&) {}, [] { return 0; },
                    [] { return true; }},
                   loop_, logger_),
