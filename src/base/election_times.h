@@ -13,5 +13,7 @@ constexpr std::uint32_t kHeartbeatsPerElection = 3;       // at least
 
 // The counter of STATUS that has --election-ms; under paxos only.
 constexpr const char* kElectionCounter = "election_ms";
+// The one that has the round trip to the nearest quorum, rounded up; 0: it is not known.
+constexpr const char* kQuorumRoundTripCounter = "quorum_round_trip_ms";
 
 }  // namespace rkv

@@ -4,8 +4,10 @@
 #include <cmath>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/byte_size.h"
+#include "base/election_times.h"
 #include "base/features.h"
 #include "base/limits.h"
 #include "base/roles.h"
@@ -18,6 +20,19 @@ constexpr Metric::Shown kNotInStatus = Metric::Shown::kNowhere;
 std::optional<double> as_seconds(std::optional<Duration> time) {
   if (!time) return std::nullopt;
   return static_cast<double>(time->ns) / 1e9;
+}
+
+// 0 unless this replica votes, and has measured enough other voters that are up.
+std::uint64_t quorum_round_trip_ms(const paxos::Paxos& paxos, const peers::Peers& peers) {
+  std::vector<Duration> times = {Duration()};
+  for (const ReplicaId voter : paxos.quorum().members()) {
+    const std::optional<Duration> time = peers.detector().round_trip(voter);
+    if (time && peers.is_up(voter)) times.push_back(*time);
+  }
+  const std::size_t needed = paxos.quorum().majority();
+  if (!paxos.is_voter() || times.size() < needed) return 0;
+  std::sort(times.begin(), times.end());
+  return static_cast<std::uint64_t>((times[needed - 1] + microseconds(999)).ms());
 }
 
 }  // namespace
@@ -103,7 +118,7 @@ void add_peer_metrics(const peers::Peers& peers, const rpc::Server& peer_port, M
   };
   add_for_each("rkv_peer_up", "1 if this replica is connected with the other one",
                [](const env::PeerState& peer) { return peer.up ? 1.0 : 0.0; });
-  add_for_each("rkv_peer_round_trip_seconds", "time of the last short call to the other replica",
+  add_for_each("rkv_peer_round_trip_seconds", "usual time of a short call to the other replica",
                [&peers](const env::PeerState& peer) {
                  return as_seconds(peers.detector().round_trip(peer.id));
                });
@@ -124,6 +139,9 @@ void add_paxos_metrics(const paxos::Paxos& paxos, const peers::Peers& peers, Met
   metrics.add_counter(
       "elections", "leaders that this replica has seen",
       [&paxos] { return paxos.view().elections; }, kNotInStatus);
+  metrics.add_gauge(
+      kQuorumRoundTripCounter, "the round trip to the nearest quorum, or 0",
+      [&paxos, &peers] { return quorum_round_trip_ms(paxos, peers); }, Metric::Shown::kOverTcp);
   metrics.add_gauge(
       "chosen_revision", "the last write that this replica knows to be chosen",
       [&paxos] { return paxos.view().chosen; }, kNotInStatus);

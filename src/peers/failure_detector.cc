@@ -10,6 +10,8 @@ namespace {
 constexpr Duration kCountedStepMax = FailureDetector::kCheckInterval * 3 / 2;
 // A longer delay was an outage. It says little about the next answer.
 constexpr Duration kLearnedDelayMax = FailureDetector::kTimeoutMax / 2;
+// One answer may double the reported round trip, and add this.
+constexpr Duration kRoundTripStep = milliseconds(5);
 
 }  // namespace
 
@@ -64,7 +66,8 @@ void FailureDetector::answered(ReplicaId id, Duration sent_at, TimePoint now) {
   if (!connection.first_answer_at) connection.first_answer_at = answered_at;
   if (sent_at < *connection.first_answer_at) return;
   const Duration round_trip = answered_at - sent_at;
-  connection.round_trip = round_trip;
+  connection.round_trip =
+      std::min(round_trip, connection.round_trip.value_or(round_trip) * 2 + kRoundTripStep);
   if (round_trip >= kQuickAnswer) quick_from_ = answered_at + kMemory;
   if (round_trip <= kLearnedDelayMax) raise_timeout(peer, round_trip);
 }

@@ -64,7 +64,8 @@ class FailureDetector {
   void answered(ReplicaId peer, Duration sent_at, TimePoint now);
 
   Duration timeout(ReplicaId peer) const;
-  // Of the last answer; nothing if none has been measured on the present connection.
+  // It falls with one quick answer, and rises only with several slow ones. Nothing if none has been
+  // measured on the present connection.
   std::optional<Duration> round_trip(ReplicaId peer) const;
 
  private:

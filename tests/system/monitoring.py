@@ -170,6 +170,10 @@ class Faults(Case):
         self.assertGreater(metrics['rkv_elections_total'], elections)
         self.assertEqual([metrics[f'rkv_peer_up{{peer="{each.id}"}}'] for each in (leader, second)],
                          [0, 1])
+        self.assertNotIn(f'rkv_peer_round_trip_seconds{{peer="{leader.id}"}}', metrics)
+        self.assertGreaterEqual(metrics[f'rkv_peer_timeout_seconds{{peer="{second.id}"}}'], 1)
+        wait_until(lambda: last.http.metrics().get(
+            f'rkv_peer_round_trip_seconds{{peer="{second.id}"}}'), 'there is no round trip')
         for field in fields | set(view['replicas'][leader.id - 1]):
             self.assertRegex(tls.read(MANUAL).decode(), rf'\n    (\w+, )*{field}[, ]')
 

@@ -14,6 +14,7 @@
 #include "base/byte_size.h"
 #include "base/bytes.h"
 #include "base/counted.h"
+#include "base/election_times.h"
 #include "base/features.h"
 #include "rkv/admin/paxos_progress.h"
 #include "rkv/io/output.h"
@@ -291,9 +292,29 @@ std::string describe_caches(const std::vector<StatusRow>& rows) {
          "way back to 0.2.0\n";
 }
 
+// A leader stays however slow its links are. Empty unless another voter is much nearer to a quorum.
+std::string describe_far_leader(const std::vector<StatusRow>& rows) {
+  constexpr std::uint64_t kFarMs = 100;
+  std::uint64_t leader_ms = 0;
+  std::map<std::uint64_t, std::uint32_t> ids_by_ms;
+  for (const StatusRow& row : rows) {
+    if (!row.status.ok()) continue;
+    const client::ReplicaStatus& status = row.status.value();
+    const std::uint64_t time_ms = counter_of(status, kQuorumRoundTripCounter).value_or(0);
+    if (status.leader == status.replica) leader_ms = time_ms;
+    if (time_ms != 0) ids_by_ms.emplace(time_ms, status.replica.value);
+  }
+  if (leader_ms < kFarMs || ids_by_ms.begin()->first * 2 > leader_ms) return {};
+  const auto [nearest_ms, id] = *ids_by_ms.begin();
+  return fmt::format(
+      "the leader reaches a quorum in {0} ms, and replica {1} in {2} ms: consider 'rkv member "
+      "move-leader {1}'\n",
+      leader_ms, id, nearest_ms);
+}
+
 std::string describe_below(const std::vector<StatusRow>& rows) {
   return describe_in_doubt(rows) + describe_down_peers(rows) + describe_problems(rows) +
-         describe_size(rows) + describe_caches(rows);
+         describe_size(rows) + describe_caches(rows) + describe_far_leader(rows);
 }
 
 // A server without the counter is 0.1.0.

@@ -141,9 +141,23 @@ class StatusReportTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(writes_all_of_2pc_in_json);
   CPPUNIT_TEST(writes_null_in_json_where_there_is_nothing);
   CPPUNIT_TEST(names_the_features_of_each_release);
+  CPPUNIT_TEST(a_far_leader_is_named_if_another_voter_is_near);
   CPPUNIT_TEST_SUITE_END();
 
  public:
+  void a_far_leader_is_named_if_another_voter_is_near() {
+    const auto advises = [](std::uint64_t leader_ms, std::uint64_t other_ms) {
+      client::ReplicaStatus first = leader();
+      client::ReplicaStatus second = candidate();
+      first.counters = {{"quorum_round_trip_ms", leader_ms}};
+      second.counters = {{"quorum_round_trip_ms", other_ms}};
+      return short_status_table({row_of(1, first), row_of(2, second)}, {}, false)
+          .ends_with("'rkv member move-leader 2'\n");
+    };
+    CPPUNIT_ASSERT(advises(100, 50));
+    CPPUNIT_ASSERT(!advises(99, 1) && !advises(100, 51) && !advises(300, 0) && !advises(0, 0));
+  }
+
   void shows_replicas_of_paxos() {
     CPPUNIT_ASSERT_EQUAL(
         std::string(
