@@ -154,6 +154,7 @@ void Progress::draw_trial(bool was_quiet) {
   if (which < 0.3) return try_steady(was_quiet);
   if (which < 0.45) return try_pauses();
   if (which < 0.55) return try_old_copy();
+  if (which < 0.6) return try_long_pauses();
   try_failover(was_quiet);
 }
 
@@ -242,6 +243,18 @@ void Progress::try_pauses() {
   const Duration time = seconds(14) + failover_time(0) * 2;
   repeat(static_cast<int>(time.ms() / 2000) * count, seconds(2) / count, pause_one,
          limiting_elections("repeated pauses cause two elections at most", 2, check_leases));
+}
+
+void Progress::try_long_pauses() {
+  ++world_.counters.pause_trials;
+  world_.scheduler.trace("trial: long pauses");
+  const auto pause = [&victim = any_replica()](int /*left*/) { victim.pause(milliseconds(1500)); };
+  repeat(4, seconds(3), pause, [this, before = world_.counters.peer_timeouts] {
+    const std::uint64_t alarms = world_.counters.peer_timeouts - before;
+    if (alarms < world_.replicas.size()) return await_health([this] { end(); });
+    world_.violation.report("a timeout grows after a false alarm",
+                            fmt::format("there were {}; {}", alarms, world_.terrain.to_string()));
+  });
 }
 
 void Progress::try_old_copy() {

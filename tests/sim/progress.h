@@ -29,6 +29,7 @@ namespace rkv::sim {
 //                 slow, which may cause one election
 //     failover    the leader is killed, hangs, or loses its proposer, with a long value open
 //     pauses      each replica pauses again and again: two elections at most, and a lease ends
+//     long pauses one replica pauses beyond its timeout again and again: one false alarm at most
 //     old copy    a replica starts from an old copy, and must wait for the one peer that is up
 class Progress {
  public:
@@ -75,6 +76,7 @@ class Progress {
   void try_failover(bool was_quiet);
   void fail(Replica& victim, bool was_quiet);
   void try_pauses();
+  void try_long_pauses();
   void try_old_copy();
   void start_old_copy(Replica& copied, const Replica& peer);
 

@@ -8,16 +8,18 @@ namespace {
 class FreshnessTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(FreshnessTest);
   CPPUNIT_TEST(it_doubts_for_a_second_after_a_start_an_election_and_a_pause);
+  CPPUNIT_TEST(it_doubts_after_a_silence_of_the_leader);
   CPPUNIT_TEST(only_a_leader_that_has_not_just_paused_ends_a_doubt_by_a_write);
   CPPUNIT_TEST_SUITE_END();
 
   static constexpr ReplicaId kSelf{1};
   static constexpr ReplicaId kOther{2};
 
-  bool is_current_after(int passed_ms, ReplicaId leader) {
+  bool is_current_after(int passed_ms, ReplicaId leader, TimePoint heard_at = kNever) {
     now_ = now_ + milliseconds(passed_ms);
     protocol::Role role;
     role.leader = leader;
+    role.heard_at = heard_at;
     freshness_.begin_turn(now_, role);
     freshness_.end_turn(now_, now_ + milliseconds(500));
     return freshness_.is_current(now_);
@@ -33,6 +35,14 @@ class FreshnessTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(!is_current_after(1, {}));
     expect_a_second_of_doubt();
     CPPUNIT_ASSERT(!is_current_after(2000, kOther));
+    expect_a_second_of_doubt();
+  }
+
+  void it_doubts_after_a_silence_of_the_leader() {
+    CPPUNIT_ASSERT(!is_current_after(10'000, kOther));
+    const TimePoint heard_at = now_;
+    CPPUNIT_ASSERT(is_current_after(1000, kOther, heard_at));
+    CPPUNIT_ASSERT(!is_current_after(1, kOther, heard_at));
     expect_a_second_of_doubt();
   }
 

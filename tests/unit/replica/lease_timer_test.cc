@@ -18,6 +18,7 @@ class LeaseTimerTest : public ScriptedManagerFixture {
   CPPUNIT_TEST(a_new_leader_goes_on_with_its_own_count);
   CPPUNIT_TEST(a_new_leader_lets_clients_find_it);
   CPPUNIT_TEST(time_without_a_leader_and_a_pause_do_not_count);
+  CPPUNIT_TEST(only_the_first_second_without_a_majority_counts);
   CPPUNIT_TEST(short_runs_add_up);
   CPPUNIT_TEST(damaged_times_give_each_lease_its_whole_ttl);
   CPPUNIT_TEST(a_failed_expiry_is_proposed_again);
@@ -55,6 +56,14 @@ class LeaseTimerTest : public ScriptedManagerFixture {
     now_ = now_ + seconds(60);
     turn();
     expect_expiry_after(kTtl - LeaseTimer::kStepMax);
+  }
+
+  void only_the_first_second_without_a_majority_counts() {
+    grant(1);
+    protocol_->heard_at = now_;
+    pass(kSelf, seconds(8));
+    protocol_->heard_at = kNever;
+    expect_expiry_after(kTtl - seconds(1));
   }
 
   void short_runs_add_up() {

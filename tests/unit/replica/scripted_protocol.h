@@ -38,12 +38,15 @@ class ScriptedProtocol final : public protocol::Protocol {
   void flush(TimePoint, protocol::Effects& effects) override {
     for (protocol::Effect& effect : std::exchange(next, {})) effects.push_back(std::move(effect));
   }
-  protocol::Role role() const override { return {"replica", leader, {}}; }
+  protocol::Role role() const override {
+    return {.name = "replica", .leader = leader, .problem = {}, .heard_at = heard_at};
+  }
 
   protocol::Effects next;
   std::vector<protocol::Propose> proposed;
   std::vector<protocol::ReadId> reads;  // that it was asked about
   ReplicaId leader;
+  TimePoint heard_at = kNever;
 
  private:
   const bool has_total_order_;

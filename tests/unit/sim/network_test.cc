@@ -8,14 +8,18 @@
 #include <utility>
 #include <vector>
 
+#include "sim/message_size.h"
 #include "sim/tasks.h"
 
 namespace rkv::sim {
 namespace {
 
+// A negative one is urgent.
 class Number final : public protocol::Message {
  public:
-  explicit Number(int number) : Message(1), value(number) {}
+  explicit Number(int number)
+      : Message(999, number < 0 ? protocol::Urgency::kUrgent : protocol::Urgency::kInOrder),
+        value(number) {}
   const int value;
 };
 
@@ -67,6 +71,7 @@ class NetworkTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_dead_replica_ends_calls_and_is_seen_to_be_down);
   CPPUNIT_TEST(a_message_outlives_its_sender);
   CPPUNIT_TEST(a_paused_replica_gets_everything_later);
+  CPPUNIT_TEST(a_slow_link_ends_no_call_and_lets_urgent_ones_pass);
   CPPUNIT_TEST(a_wrong_hint_is_put_right);
   CPPUNIT_TEST_SUITE_END();
 
@@ -123,9 +128,9 @@ class NetworkTest : public CppUnit::TestFixture {
   void a_lost_message_fails_as_unknown_when_its_time_is_over() {
     network_->set_weather({1, 0, 0, microseconds(100)});
     send(7);
-    run_for(options_.call_timeout + milliseconds(-1));
+    run_for(milliseconds(1));
     CPPUNIT_ASSERT(failures_.empty());
-    run_for(milliseconds(2));
+    run_for(options_.notice_max + seconds(1));
     CPPUNIT_ASSERT((std::vector<env::SendFailure>{env::SendFailure::kUnknown}) == failures_);
     CPPUNIT_ASSERT(answers_.empty());
   }
@@ -189,6 +194,22 @@ class NetworkTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT((std::vector<int>{7, 8}) == machines_[1].requests);
     run_for(seconds(1));
     CPPUNIT_ASSERT((std::vector<int>{8, 9}) == answers_);
+  }
+
+  void a_slow_link_ends_no_call_and_lets_urgent_ones_pass() {
+    Terrain terrain;
+    terrain.bytes_per_second = message_size(Number(0));
+    network_->set_terrain(terrain);
+    for (int i = 0; i < 20; ++i) send(i);
+    send(-1);
+    run_for(milliseconds(500));
+    CPPUNIT_ASSERT(machines_[1].requests.empty());
+    CPPUNIT_ASSERT(network_->bytes_arrived(ReplicaId{1}, ReplicaId{2}) > 0);
+    run_for(seconds(1));
+    CPPUNIT_ASSERT_EQUAL(std::size_t{2}, machines_[1].requests.size());
+    CPPUNIT_ASSERT_EQUAL(-1, std::ranges::min(machines_[1].requests));
+    run_for(seconds(30));
+    CPPUNIT_ASSERT_EQUAL(std::size_t{21}, answers_.size());
   }
 
   void a_wrong_hint_is_put_right() {

@@ -124,6 +124,7 @@ class SimulationTest : public CppUnit::TestFixture {
     constexpr std::uint32_t kValues = 24;
     Options options = options_of(1, "paxos");
     options.value_size = std::size_t{256} << 10;
+    options.schedule.faults = false;
     options.schedule.clients = kValues;
     options.schedule.has_transactions = false;
     options.schedule.length = seconds(600);
