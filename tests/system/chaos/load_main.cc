@@ -39,8 +39,9 @@ bool write_gaps(const std::string& path, const chaos::Summary& summary) {
   const std::int64_t boot_ns =
       std::chrono::nanoseconds(since_1970).count() - net::EventLoop::read_clock().ns;
   std::ofstream file(path, std::ios::trunc);
-  for (const auto& [begin, end] : summary.gaps()) {
-    file << (begin.ns + boot_ns) / 1000 << ' ' << (end.ns + boot_ns) / 1000 << '\n';
+  for (const auto& [begin, end, reads_at] : summary.gaps()) {
+    file << (begin.ns + boot_ns) / 1000 << ' ' << (end.ns + boot_ns) / 1000 << ' ' << reads_at
+         << '\n';
   }
   file.close();
   return file.good();

@@ -70,9 +70,9 @@ std::optional<Options> read_options(int argc, char** argv) {
                                                         "record, verify: required")(
       "gaps", po::value(&options.gaps_file),
       "begin and end, in microseconds since 1970, of each time of 10 ms and more without an "
-      "acknowledged write")("ready", po::value(&options.ready_file),
-                            "a file that is made when the first operation is acknowledged")(
-      "help", "this text");
+      "acknowledged write, and 0; or without a read at one server, and its number from 1")(
+      "ready", po::value(&options.ready_file),
+      "a file that is made when the first operation is acknowledged")("help", "this text");
   po::options_description all;
   all.add(known).add_options()("mode", po::value(&mode));
   po::positional_options_description positions;

@@ -18,7 +18,7 @@ double ms_of(std::int64_t ns) { return std::round(static_cast<double>(ns) / 1e3)
 Summary::Summary(std::vector<std::string> servers, TimePoint start)
     : start_(start), last_write_(start) {
   servers_.reserve(servers.size());
-  for (std::string& name : servers) servers_.push_back({std::move(name), 0, 0, 0, {}});
+  for (std::string& name : servers) servers_.push_back({std::move(name), 0, 0, 0, {}, start});
 }
 
 void Summary::add(const history::Operation& operation, std::size_t server,
@@ -33,6 +33,8 @@ void Summary::add(const history::Operation& operation, std::size_t server,
       if (operation.kind == Kind::kPut) {
         note_gap(now);
         last_write_ = now;
+      } else {
+        note_read_gap(server, now);
       }
       return;
     case Outcome::kRefused:
@@ -48,11 +50,17 @@ void Summary::add(const history::Operation& operation, std::size_t server,
 void Summary::note_gap(TimePoint until) {
   const Duration gap = until - last_write_;
   longest_gap_ = std::max(longest_gap_, gap);
-  if (gap >= kGapMin) gaps_.emplace_back(last_write_, until);
+  if (gap >= kGapMin) gaps_.push_back({last_write_, until});
+}
+
+void Summary::note_read_gap(std::size_t server, TimePoint until) {
+  const TimePoint begin = std::exchange(servers_[server].last_read, until);
+  if (until - begin >= kGapMin) gaps_.push_back({begin, until, server + 1});
 }
 
 void Summary::end(TimePoint now) {
   note_gap(now);
+  for (std::size_t server = 0; server < servers_.size(); ++server) note_read_gap(server, now);
   std::sort(latencies_ns_.begin(), latencies_ns_.end());
 }
 

@@ -13,7 +13,13 @@ namespace rkv::chaos {
 // Statistics of a load. All times are of one clock.
 class Summary {
  public:
-  // Gaps without an acknowledged write are recorded if they are at least this long.
+  // A time without an acknowledged write at any server, or without an answered read at one.
+  struct Gap {
+    TimePoint begin;
+    TimePoint end;
+    std::size_t reads_at = 0;  // the server's place in the list, from 1; 0: it is a gap of writes
+  };
+  // Shorter gaps are not recorded.
   static constexpr Duration kGapMin = milliseconds(10);
 
   Summary(std::vector<std::string> servers, TimePoint start);
@@ -24,8 +30,7 @@ class Summary {
   // The load has ended.
   void end(TimePoint now);
 
-  // Begin and end of each gap without an acknowledged write.
-  const std::vector<std::pair<TimePoint, TimePoint>>& gaps() const { return gaps_; }
+  const std::vector<Gap>& gaps() const { return gaps_; }
 
   // All statistics in one line of JSON. Latencies are of acknowledged operations, in milliseconds.
   std::string to_json() const;
@@ -37,9 +42,11 @@ class Summary {
     std::uint64_t refused = 0;
     std::uint64_t unknown = 0;
     std::string reason;  // of the last failure
+    TimePoint last_read;
   };
 
   void note_gap(TimePoint until);
+  void note_read_gap(std::size_t server, TimePoint until);
 
   std::vector<Server> servers_;
   const TimePoint start_;
@@ -47,7 +54,7 @@ class Summary {
   Duration longest_gap_;
   Duration longest_operation_;
   std::vector<std::int64_t> latencies_ns_;  // of acknowledged operations
-  std::vector<std::pair<TimePoint, TimePoint>> gaps_;
+  std::vector<Gap> gaps_;
 };
 
 }  // namespace rkv::chaos
