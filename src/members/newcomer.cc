@@ -12,7 +12,8 @@ namespace {
 
 constexpr Duration kAskMemberEvery = milliseconds(50);
 constexpr Duration kAskInPauseEvery = milliseconds(5);
-// After a start, for the member whose state is here. With another member it would begin anew.
+// For the member whose state is here, from when the first member is up. Before that, the start may
+// still wait for the same member. With another one it would begin anew.
 constexpr Duration kOriginPatience = seconds(5);
 constexpr std::size_t kFailuresMax = 3;  // of a fetch; then it asks another member
 
@@ -28,7 +29,6 @@ auto Newcomer::in_this_stage(Callback callback) {
 Newcomer::Newcomer(const ListEnvironment& environment, ListKeeper& keeper)
     : environment_(environment),
       keeper_(keeper),
-      started_(environment.timers.now()),
       source_(environment.origin.replica),
       has_origin_(source_ != ReplicaId{}) {
   timer_ = environment_.timers.after(kAskMemberEvery, [this] { go_on(); });
@@ -78,18 +78,19 @@ void Newcomer::go_on() {
 
 // The member whose state is here. Else the next one after the last that has failed, and the one
 // that this replica replaces only if there is no other. None: it waits for a member.
-ReplicaId Newcomer::choose_member() const {
+ReplicaId Newcomer::choose_member() {
   const MemberList& list = keeper_.members().list;
   const Member* const self = list.find(environment_.cluster.self);
   if (self == nullptr) return {};
   std::vector<ReplicaId> voters = list.voters();
-  if (std::find(voters.begin(), voters.end(), source_) != voters.end()) {
-    if (environment_.peers.is_up(source_)) return source_;
-    if (environment_.timers.now() < started_ + kOriginPatience) return {};
-  }
+  const bool has_source = std::find(voters.begin(), voters.end(), source_) != voters.end();
   std::erase_if(voters, [this](ReplicaId id) { return !environment_.peers.is_up(id); });
-  if (voters.size() > 1) std::erase(voters, self->replaces);
   if (voters.empty()) return {};
+  const TimePoint now = environment_.timers.now();
+  patience_ends_ = std::min(patience_ends_, now + kOriginPatience);
+  if (has_source && environment_.peers.is_up(source_)) return source_;
+  if (has_source && now < patience_ends_) return {};
+  if (voters.size() > 1) std::erase(voters, self->replaces);
   const auto next = std::upper_bound(voters.begin(), voters.end(), failed_);
   return next == voters.end() ? voters.front() : *next;
 }

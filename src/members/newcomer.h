@@ -43,7 +43,7 @@ class Newcomer {
   void go_on();
   void enter(Stage stage);
   void leave_member(const std::string& why);
-  ReplicaId choose_member() const;
+  ReplicaId choose_member();
   bool has_vote() const;
   std::string why_no_vote() const;
   void ask_member();
@@ -61,7 +61,7 @@ class Newcomer {
 
   const ListEnvironment& environment_;
   ListKeeper& keeper_;
-  const TimePoint started_;
+  TimePoint patience_ends_ = kNever;  // for the member whose state is here
   Stage stage_ = Stage::kLooking;
   std::string problem_;  // why the last attempt has failed
   env::Timers::Id timer_ = 0;
