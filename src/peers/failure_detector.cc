@@ -8,8 +8,6 @@ namespace {
 
 // The rest of a longer time between two checks was a pause of this replica.
 constexpr Duration kCountedStepMax = FailureDetector::kCheckInterval * 3 / 2;
-// A longer delay was an outage. It says little about the next answer.
-constexpr Duration kLearnedDelayMax = FailureDetector::kTimeoutMax / 2;
 // One answer may double the reported round trip, and add this.
 constexpr Duration kRoundTripStep = milliseconds(5);
 
@@ -55,7 +53,7 @@ void FailureDetector::end_silence(ReplicaId id, Peer& peer) {
   if (std::exchange(connection.is_suspected, false)) links_.suspect(id, false);
   if (!connection.first_answer_at || began_at < *connection.first_answer_at) return;
   if (silence >= kSuspicion) quick_from_ = running_ + kMemory;
-  raise_timeout(peer, silence <= kLearnedDelayMax ? silence : peer.timeout);
+  raise_timeout(peer, silence);
 }
 
 void FailureDetector::answered(ReplicaId id, Duration sent_at, TimePoint now) {
@@ -69,7 +67,7 @@ void FailureDetector::answered(ReplicaId id, Duration sent_at, TimePoint now) {
   connection.round_trip =
       std::min(round_trip, connection.round_trip.value_or(round_trip) * 2 + kRoundTripStep);
   if (round_trip >= kQuickAnswer) quick_from_ = answered_at + kMemory;
-  if (round_trip <= kLearnedDelayMax) raise_timeout(peer, round_trip);
+  raise_timeout(peer, round_trip);
 }
 
 void FailureDetector::raise_timeout(Peer& peer, Duration delay) {

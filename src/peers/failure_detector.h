@@ -18,7 +18,7 @@ constexpr Duration kMeetingInterval = milliseconds(500);
 // peer is a sign of life, and a peer that sends none gets a probe.
 //
 //   - A peer is down when its silence reaches its timeout. The timeout is twice the longest delay
-//     that the peer has shown lately, and at least kTimeoutMin. So it grows after a false alarm. It
+//     that the peer has shown lately, within the two bounds. So it grows after a false alarm. It
 //     halves with each whole minute without such a delay.
 //   - A peer is suspected after kSuspicion, if all peers have answered quickly for a minute. A
 //     wrong suspicion is a slow answer, so the next one is a minute away at least.
@@ -30,7 +30,8 @@ class FailureDetector {
   static constexpr Duration kQuickAnswer = milliseconds(100);
   static constexpr Duration kSuspicion = milliseconds(250);  // outlasts one retransmission of TCP
   static constexpr Duration kTimeoutMin = seconds(1);
-  static constexpr Duration kTimeoutMax = seconds(8);
+  // A call must outlast the replacement of a hung leader. It has 5 s by default.
+  static constexpr Duration kTimeoutMax = seconds(3);
   static constexpr Duration kMemory = seconds(60);
 
   // The owner of the connections. Only check() calls it, and it must not call the detector then.

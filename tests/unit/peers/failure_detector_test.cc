@@ -15,7 +15,7 @@ class FailureDetectorTest : public CppUnit::TestFixture, private FailureDetector
   CPPUNIT_TEST(a_wrong_suspicion_is_the_last_one_for_a_minute);
   CPPUNIT_TEST(a_slow_answer_of_any_peer_rules_suspicions_out);
   CPPUNIT_TEST(the_timeout_grows_after_a_false_alarm_and_falls_again);
-  CPPUNIT_TEST(an_outage_only_doubles_the_timeout);
+  CPPUNIT_TEST(the_timeout_stays_below_that_of_requests);
   CPPUNIT_TEST(the_timeout_follows_the_round_trip);
   CPPUNIT_TEST(a_pause_of_this_replica_does_not_count);
   CPPUNIT_TEST(a_death_and_a_slow_start_teach_nothing);
@@ -64,24 +64,22 @@ class FailureDetectorTest : public CppUnit::TestFixture, private FailureDetector
 
   void the_timeout_grows_after_a_false_alarm_and_falls_again() {
     for (int pause = 0; pause < 10; ++pause) {
-      pass(milliseconds(1950));
+      pass(milliseconds(1200));
       hear(seconds(28));
     }
     CPPUNIT_ASSERT_EQUAL(1, timeouts_);
-    CPPUNIT_ASSERT(detector_.timeout(kWatched) == seconds(4) &&
+    CPPUNIT_ASSERT(detector_.timeout(kWatched) == milliseconds(2500) &&
                    detector_.timeout(kTalker) == seconds(1));
-    hear(seconds(61));
-    CPPUNIT_ASSERT(detector_.timeout(kWatched) == seconds(2));
+    hear(seconds(70));
+    CPPUNIT_ASSERT(detector_.timeout(kWatched) == milliseconds(1250));
     hear(seconds(600));
     CPPUNIT_ASSERT(detector_.timeout(kWatched) == seconds(1));
   }
 
-  void an_outage_only_doubles_the_timeout() {
-    for (const int timeout_s : {2, 4, 8, 8}) {
-      pass(seconds(10));
-      hear(seconds(1));
-      CPPUNIT_ASSERT(detector_.timeout(kWatched) == seconds(timeout_s));
-    }
+  void the_timeout_stays_below_that_of_requests() {
+    pass(seconds(10));
+    hear(seconds(1));
+    CPPUNIT_ASSERT(detector_.timeout(kWatched) == seconds(3));
   }
 
   void the_timeout_follows_the_round_trip() {
