@@ -9,6 +9,7 @@
 namespace rkv::paxos {
 namespace {
 
+constexpr Duration kInTouchMin = seconds(1);  // protocol::Role::in_touch_until
 constexpr const char* kBehindEveryLog =
     "this replica has missed writes that no other one keeps in its log any more";
 constexpr const char* kStateIsLost = "the state of this replica was damaged and is gone";
@@ -59,12 +60,13 @@ bool Paxos::could_not_lead() const {
 
 protocol::Role Paxos::role() const {
   protocol::Role role{"follower", elector_.leader(), {}, !context_.is_full()};
+  const Duration silence_max = std::max(kInTouchMin, options_.election_min);
   if (leadership_ != nullptr) {
     role.name = "leader";
     role.leader = options_.self;
-    if (context_.quorum.size() > 1) role.heard_at = leadership_->followed_at();
+    if (context_.quorum.size() > 1) role.in_touch_until = leadership_->followed_at() + silence_max;
   } else {
-    role.heard_at = elector_.leader_heard_at();
+    role.in_touch_until = elector_.leader_heard_at() + silence_max;
   }
   if (elector_.is_campaigning()) {
     role.name = "candidate";

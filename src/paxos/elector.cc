@@ -141,8 +141,9 @@ bool Elector::may_go_ahead(const Outgoing& outgoing, const PreVoteAnswerFields& 
     return false;
   }
   const Duration head_start = context_.options.election_min + (outgoing.sent_at - asking_since_);
-  if (head_start >= (context_.now - outgoing.sent_at) * kRoundTrips)
+  if (head_start >= (context_.now - outgoing.sent_at) * kRoundTrips) {
     had_their_turn_.insert(outgoing.to);
+  }
   return std::ranges::all_of(context_.quorum.members(), [this](ReplicaId voter) {
     return had_their_turn_.contains(voter) || context_.health_of(voter) != Health::kUp;
   });
@@ -152,9 +153,8 @@ Ballot Elector::hopeful_ballot() const {
   if (stage_ != Stage::kPreparing) return {};
   std::size_t possible = 1;
   for (const auto& [voter, response] : responses_) {
-    if (response == Response::kPromised ||
-        (response == Response::kAwaited && context_.is_up(voter)))
-      ++possible;
+    const bool may_come = response == Response::kAwaited && context_.is_up(voter);
+    if (may_come || response == Response::kPromised) ++possible;
   }
   return possible >= context_.quorum.majority() ? ballot_ : Ballot{};
 }

@@ -453,6 +453,12 @@ Duration Leadership::time_to_write(std::size_t bytes) const {
          microseconds(static_cast<std::int64_t>(bytes) / kBytesPerMicrosecond);
 }
 
+// The only voter stays: no other replica could lead.
+bool Leadership::has_stalled_disk() const {
+  return !own_votes_.empty() && context_.quorum.size() > 1 &&
+         context_.now - own_votes_.front().since > time_to_write(own_votes_.front().bytes);
+}
+
 // Whether the member list wants another leader, which is ready. Only the first leader after the
 // list makes way, so that the list has no effect later.
 bool Leadership::may_hand_over() const {
@@ -500,11 +506,7 @@ std::string Leadership::must_step_down(bool may_catch_up) const {
   if (context_.now - followed_at_ > options.election_max && !may_have_majority()) {
     return "no majority answers";
   }
-  // The only voter stays: no other replica could lead.
-  if (!own_votes_.empty() && context_.quorum.size() > 1 &&
-      context_.now - own_votes_.front().since > time_to_write(own_votes_.front().bytes)) {
-    return "its own disk stalls";
-  }
+  if (has_stalled_disk()) return "its own disk stalls";
   if (context_.is_full() && context_.now >= context_.may_make_way_at &&
       std::any_of(followers_.begin(), followers_.end(), [this](const Follower& each) {
         const auto reported = context_.peer_has_room.find(each.id);

@@ -89,6 +89,8 @@ class Leadership {
   // Whether proposals wait in vain, because too many followers cannot catch up. Another leader may
   // be able to help them. Proposals that wait for disks do not count.
   bool gets_nothing_chosen() const;
+  // Whether its own votes have waited too long for its disk.
+  bool has_stalled_disk() const;
   // Whether a member list is chosen and learned here, which ends every ballot.
   bool is_over() const { return proposer_->is_over() && context_.learner.learned() >= chosen(); }
   // Ends the leadership: answers every replica that waits for a read index.

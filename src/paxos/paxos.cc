@@ -130,7 +130,7 @@ void Paxos::step_down_if_must() {
   if ((leadership_->is_preempted() && leadership_->is_followed_closely()) ||
       leadership_->is_over()) {
     next = Elector::Campaign::kAtOnce;
-  } else if (leadership_->gets_nothing_chosen()) {
+  } else if (leadership_->gets_nothing_chosen() || leadership_->has_stalled_disk()) {
     next = Elector::Campaign::kAfterTheOthers;
   }
   step_down(std::move(reason), next);

@@ -25,15 +25,11 @@ struct Role {
   bool needs_state = false;
   Position state_above = 0;
   bool lags = false;  // it knows of chosen writes that it has not learned
-  // When it last heard from its leader, or as a leader from a majority; kNever: it needs nobody.
-  TimePoint heard_at = kNever;
+  // From then on it may be cut off, unless it hears from its leader, or as a leader from a
+  // majority. The failure detector may take longer to tell.
+  TimePoint in_touch_until = kNever;
   // Why it has begun an election; empty unless it campaigns. Valid until the protocol's next turn.
   std::string_view campaign_reason = {};
-
-  // Whether it has a leader, but may be cut off. The failure detector may take longer to tell.
-  bool is_out_of_touch(TimePoint now) const {
-    return heard_at < now && now - heard_at > seconds(1);
-  }
 };
 
 // The data with which a replica starts, or one of its roles.

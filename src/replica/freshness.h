@@ -20,7 +20,7 @@ class Freshness {
   void begin_turn(TimePoint now, const protocol::Role& role) {
     is_leader_ = role.leader == self_;
     is_late_ = due_ != kNever && now > due_ + kDoubt;
-    if (is_late_ || role.leader == ReplicaId{} || role.is_out_of_touch(now))
+    if (is_late_ || role.leader == ReplicaId{} || now > role.in_touch_until)
       doubts_until_ = now + kDoubt;
   }
   // A write of its own client is chosen. At the leader that ends a doubt; returns whether it has.

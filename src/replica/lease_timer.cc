@@ -33,7 +33,7 @@ LeaseTimer::LeaseTimer(ReplicaId self, const kv::Store& store, WriteQueue& write
 
 void LeaseTimer::begin_turn(TimePoint now, const protocol::Role& role) {
   const bool runs =
-      role.leader != ReplicaId{} && !role.is_out_of_touch(now) && last_turn_ != kLongAgo;
+      role.leader != ReplicaId{} && now <= role.in_touch_until && last_turn_ != kLongAgo;
   const Duration step = runs ? std::min(now - last_turn_, kStepMax) : Duration();
   last_turn_ = now;
   time_ = time_ + step;

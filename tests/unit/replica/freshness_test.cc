@@ -15,11 +15,11 @@ class FreshnessTest : public CppUnit::TestFixture {
   static constexpr ReplicaId kSelf{1};
   static constexpr ReplicaId kOther{2};
 
-  bool is_current_after(int passed_ms, ReplicaId leader, TimePoint heard_at = kNever) {
+  bool is_current_after(int passed_ms, ReplicaId leader, TimePoint in_touch_until = kNever) {
     now_ = now_ + milliseconds(passed_ms);
     protocol::Role role;
     role.leader = leader;
-    role.heard_at = heard_at;
+    role.in_touch_until = in_touch_until;
     freshness_.begin_turn(now_, role);
     freshness_.end_turn(now_, now_ + milliseconds(500));
     return freshness_.is_current(now_);
@@ -40,9 +40,9 @@ class FreshnessTest : public CppUnit::TestFixture {
 
   void it_doubts_after_a_silence_of_the_leader() {
     CPPUNIT_ASSERT(!is_current_after(10'000, kOther));
-    const TimePoint heard_at = now_;
-    CPPUNIT_ASSERT(is_current_after(1000, kOther, heard_at));
-    CPPUNIT_ASSERT(!is_current_after(1, kOther, heard_at));
+    const TimePoint in_touch_until = now_ + seconds(1);
+    CPPUNIT_ASSERT(is_current_after(1000, kOther, in_touch_until));
+    CPPUNIT_ASSERT(!is_current_after(1, kOther, in_touch_until));
     expect_a_second_of_doubt();
   }
 

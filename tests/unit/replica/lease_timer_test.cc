@@ -60,9 +60,9 @@ class LeaseTimerTest : public ScriptedManagerFixture {
 
   void only_the_first_second_without_a_majority_counts() {
     grant(1);
-    protocol_->heard_at = now_;
+    protocol_->in_touch_until = now_ + seconds(1);
     pass(kSelf, seconds(8));
-    protocol_->heard_at = kNever;
+    protocol_->in_touch_until = kNever;
     expect_expiry_after(kTtl - seconds(1));
   }
 

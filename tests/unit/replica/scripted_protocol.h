@@ -39,14 +39,14 @@ class ScriptedProtocol final : public protocol::Protocol {
     for (protocol::Effect& effect : std::exchange(next, {})) effects.push_back(std::move(effect));
   }
   protocol::Role role() const override {
-    return {.name = "replica", .leader = leader, .problem = {}, .heard_at = heard_at};
+    return {.name = "replica", .leader = leader, .problem = {}, .in_touch_until = in_touch_until};
   }
 
   protocol::Effects next;
   std::vector<protocol::Propose> proposed;
   std::vector<protocol::ReadId> reads;  // that it was asked about
   ReplicaId leader;
-  TimePoint heard_at = kNever;
+  TimePoint in_touch_until = kNever;
 
  private:
   const bool has_total_order_;
