@@ -20,7 +20,9 @@
 #                         sh scripts/deps.sh monitoring; screenshots go to SHOTS=build/shots
 #   make check-packages   make deb, and the packages on bare hosts with systemd, as root
 #   make check-containers make deb, and scripts/docker with a real engine, as root
-#   make failover         how long nobody can write after the leader is gone: KILLS=100
+#   make failover         how long writes and reads stop after the leader is gone: KILLS=100
+#   make check-network    far, narrow, lossy and cut links, slow disks and pauses, beside etcd and
+#                         the last release, as root; ROWS=PATTERN SYSTEMS="rkv etcd" for some
 #   make attacks          attacks rkvd and libtirpc's svc_run(): tests/system/attacks/results.txt
 #   make heavy-caller     legal calls with the largest effects, beside a plain client: MINUTES=10
 #                         SEED=n TLS=1
@@ -114,7 +116,8 @@ $(GEN)/kv_refusals.c: $(GEN)/kv.h
 	  'caddr_t result) { return kv_prog_1_freeresult(transport, routine, result); }' >>$@
 
 CHECK_PROGRAMS := $(addprefix $(BUILD)/,tests failpoints/rkvd stock_client stock_threads \
-                  stock_server service_launcher attacks_stock_server simulator fuzz_targets.so)
+                  stock_server service_launcher attacks_stock_server simulator fuzz_targets.so \
+                  network_relay)
 # Programs of releases; a tree without history does without them. The tests of upgrades begin at the
 # last release, or at another one with make check RELEASED=COMMIT. Those of levels need 0.2.0,
 # and those of restores, traces and undo beside an older replica need 0.3.0.
@@ -132,7 +135,7 @@ include-rules:
 	python3 tests/include_rules.py
 
 .PHONY: unit scenarios sim sim-many mutants chaos failover redis-nemesis attacks heavy-caller
-.PHONY: sim-gateways sim-restores release-check
+.PHONY: sim-gateways sim-restores release-check check-network
 .PHONY: large-store fuzz fuzz-run fuzz-merge bench bench-disks bench-rpc bench-replicated
 
 release-check:
@@ -151,6 +154,10 @@ $(BUILD)/stock_%: tests/system/stock_%.c $(GEN)/kv_xdr.o $(GEN)/kv_clnt.o
 	$(COMPILE_C) $(LDFLAGS) -o $@ $(filter %.c %.o,$^) -ltirpc $(KEEP_WARNINGS)
 
 $(BUILD)/service_launcher: tests/system/service_launcher.c | $(BUILD)/packages
+	$(call SAY,C)
+	$(COMPILE_C) $(LDFLAGS) -o $@ $< $(KEEP_WARNINGS)
+
+$(BUILD)/network_relay: tests/system/network/relay.c | $(BUILD)/packages
 	$(call SAY,C)
 	$(COMPILE_C) $(LDFLAGS) -o $@ $< $(KEEP_WARNINGS)
 
@@ -195,6 +202,10 @@ chaos: all $(CHECK_PROGRAMS)
 	BUILD=$(BUILD) CHAOS_ROUNDS=$(or $(ROUNDS),10) bash tests/system/chaos/run.sh $(CHAOS_TESTS)
 failover: all $(CHECK_PROGRAMS)
 	BUILD=$(BUILD) CHAOS_KILLS=$(or $(KILLS),100) bash tests/system/chaos/run.sh failover
+check-network: all $(BUILD)/tests $(BUILD)/network_relay \
+               $(filter %/$(RELEASED)/rkv,$(RELEASED_PROGRAMS))
+	python3 -B tests/system/network/main.py --build $(BUILD) --released build/released/$(RELEASED) \
+	  --rows '$(ROWS)' $(SYSTEMS)
 redis-nemesis: all $(BUILD)/tests
 	BUILD=$(BUILD) python3 -B tests/system/redis_nemesis/main.py $(MINUTES:%=--minutes %) \
 	  $(REDIS:%=--redis %) $(SEED:%=--seed %)

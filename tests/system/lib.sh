@@ -23,7 +23,7 @@ sanitized() {
 }
 
 # Raises --election-ms on a slow machine, for a test that writes megabytes at once. With the
-# default, a slow leader would be replaced again and again.
+# default, the first long turn of a leader may cause an election.
 stretch_elections() {
   ((${TIMEOUT_FACTOR:-1} == 1)) || export RKVD_ELECTION_MS=1000
 }
