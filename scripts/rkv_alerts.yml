@@ -201,8 +201,8 @@ groups:
           summary: >-
             {{ $labels.instance }} has seen {{ $value | printf "%.0f" }} elections in 15 minutes
           description: >-
-            Look for replicas that restart, for busy hosts, and for a network that loses packets. If
-            the network is just slow, raise --election-ms at all replicas.
+            Look for replicas that restart, for busy hosts, and for a network that loses packets.
+            The log of each new leader says why it has asked for an election.
 
       # A replica that differs from an equal majority repairs itself.
       - alert: RkvStatesDiffer
