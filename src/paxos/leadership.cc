@@ -56,7 +56,10 @@ std::optional<Slot> Leadership::learned_by(ReplicaId id) const {
 void Leadership::vote_for_own(Slot slot, const Value& value) {
   Acceptor& acceptor = context_.acceptor;
   if (!acceptor.is_running()) return;
-  if (!acceptor.accept(ballot(), slot, value, context_.learner.learned())) return;
+  if (!acceptor.accept(ballot(), slot, value, context_.learner.learned())) {
+    owes_votes_ = true;
+    return;
+  }
   const protocol::SyncPoint sync = context_.this_sync();
   if (!own_votes_.empty() && own_votes_.back().sync == sync &&
       own_votes_.back().first + own_votes_.back().count == slot) {
@@ -67,11 +70,12 @@ void Leadership::vote_for_own(Slot slot, const Value& value) {
   }
 }
 
-void Leadership::acceptor_is_back() {
+void Leadership::vote_for_open_slots() {
+  owes_votes_ = false;
   if (!follow_self()) return;
   const Slot first = std::max(chosen(), context_.learner.learned()) + 1;
   for (Slot slot = first; slot < proposer_->next(); ++slot) {
-    // Votes from before the stop are counted already, or will be when their sync is done.
+    // Earlier votes are counted already, or will be when their sync is done.
     const Acceptor::Vote* own = context_.acceptor.vote(slot);
     if (own == nullptr || own->ballot != ballot()) vote_for_own(slot, proposer_->value(slot));
   }
@@ -225,6 +229,7 @@ bool Leadership::follow_self() {
 void Leadership::flush() {
   last_message_.reset();
   const bool may_propose = follow_self() || !context_.acceptor.is_running();
+  if (owes_votes_) vote_for_open_slots();
   pace_.chosen(chosen(), context_.now);
   if (is_serving() && may_propose) propose_waiting();
   find_read_indexes();

@@ -61,9 +61,9 @@ class Leadership {
 
   // Another replica leads at a higher ballot.
   void preempted() { is_preempted_ = true; }
-  // This replica's acceptor runs again: let it vote for the open slots. While it was stopped, the
-  // majority and the lease came from the other replicas alone.
-  void acceptor_is_back();
+  // Lets this replica's acceptor cast the votes that it has missed, because it was stopped or had
+  // no room. Meanwhile the majority came from the other replicas alone.
+  void vote_for_open_slots();
 
   // Hands the chosen values to the learner.
   void learn();
@@ -172,6 +172,7 @@ class Leadership {
 
   std::vector<Follower> followers_;
   std::deque<OwnVotes> own_votes_;
+  bool owes_votes_ = false;  // its own acceptor had no room for one
   Pace pace_;
   std::deque<Value> taken_;  // from other replicas, not proposed yet
   std::size_t taken_bytes_ = 0;

@@ -61,7 +61,7 @@ void Paxos::start_acceptor(protocol::Recovery recovery) {
   acceptor_.recover(roles.hard_state.promised, std::move(roles.votes), roles.lost_up_to,
                     context_.now);
   elector_.saw(acceptor_.promised());
-  if (leadership_ != nullptr) leadership_->acceptor_is_back();
+  if (leadership_ != nullptr) leadership_->vote_for_open_slots();
 }
 
 // The values that the learner kept are in the log, or wait in chosen_records. Up to the last value

@@ -20,6 +20,7 @@ class ElectionsTest : public PaxosFixture {
   CPPUNIT_TEST(a_replica_without_room_waits_for_a_slow_candidate);
   CPPUNIT_TEST(a_leader_stays_while_a_majority_is_up);
   CPPUNIT_TEST(a_new_leader_fetches_until_all_were_asked_in_vain);
+  CPPUNIT_TEST(a_new_leader_casts_the_votes_that_did_not_fit_at_first);
   CPPUNIT_TEST(calls_to_the_old_leader_go_to_the_new_one_at_once);
   CPPUNIT_TEST(a_fetch_leaves_a_source_that_is_down);
   CPPUNIT_TEST(a_read_ends_in_time_at_a_follower);
@@ -151,6 +152,20 @@ class ElectionsTest : public PaxosFixture {
       answer(kFetch, source, make<Fetched>({1, {}, 0, 0}));
     }
     CPPUNIT_ASSERT(paxos_->view().stepped_down_because.starts_with("it cannot learn"));
+  }
+
+  void a_new_leader_casts_the_votes_that_did_not_fit_at_first() {
+    options_.window_slots_max = 1;
+    start({});
+    connect();
+    campaign();
+    const Ballot ballot = paxos_->view().promised;
+    answer(kPrepare, kSecond, make<Promise>({true, ballot, 0, 0, {{3, kTheirs, value_of("c")}}}));
+    answer(kAccept, kSecond, make<Accepted>({3, ballot, 0}));
+    sync();
+    CPPUNIT_ASSERT_EQUAL(Slot{2}, paxos_->view().applied);
+    sync();
+    CPPUNIT_ASSERT(paxos_->view().serving);
   }
 
   void calls_to_the_old_leader_go_to_the_new_one_at_once() {
