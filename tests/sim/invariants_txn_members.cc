@@ -30,6 +30,7 @@ void Transactions::commits_without_coordinator(const TxnId& id) {
 void Transactions::state_copied(ReplicaId to, ReplicaId from, Position position) {
   const std::map<Position, TxnId>& source = of(from).positions;
   of(to).positions = std::map<Position, TxnId>(source.begin(), source.upper_bound(position));
+  of(to).unapplied.clear();  // of an earlier copy, whose vote was taken back
   for (const auto& [where, id] : of(to).positions) {
     Copy& mine = copy(at(id), to);
     mine.written = mine.durable = Has::kCommitted;

@@ -85,7 +85,19 @@ void SimLog::begin_sync() {
   constexpr Duration kSyncMin = microseconds(50);
   const TimePoint done = scheduler_.now() + kSyncMin + least_sync_ +
                          draw_exponential(random_, sync_mean_) + time_to_write();
-  scheduler_.at(std::max(done, stalled_until_), *this, EventKind::kSynced, process_);
+  end_sync_at(std::max(done, stalled_until_));
+}
+
+void SimLog::end_sync_at(TimePoint time) {
+  sync_ends_at_ = time;
+  scheduler_.at(time, *this, EventKind::kSynced, process_);
+}
+
+// The end of a limit also holds for the write that is under way. That one may be minutes long.
+void SimLog::set_rate(std::uint64_t bytes_per_second) {
+  if (std::exchange(rate_, bytes_per_second) != 0 && rate_ == 0 && syncing_ > 0) {
+    end_sync_at(std::min(sync_ends_at_, scheduler_.now() + least_sync_));
+  }
 }
 
 Duration SimLog::time_to_write() const {
@@ -100,10 +112,8 @@ Duration SimLog::time_to_write() const {
 }
 
 void SimLog::synced() {
-  if (scheduler_.now() < stalled_until_) {
-    scheduler_.at(stalled_until_, *this, EventKind::kSynced, process_);
-    return;
-  }
+  if (syncing_ == 0 || scheduler_.now() != sync_ends_at_) return;  // it has ended earlier
+  if (scheduler_.now() < stalled_until_) return end_sync_at(stalled_until_);
   if (std::exchange(fails_, false)) {
     ++counters_.disk_errors;
     host_.fatal(Status::internal("a sync of the log failed"));

@@ -35,7 +35,7 @@ class SimLog final : public LogMedium, public EventHandler {
   void set_sync_time(Duration mean) override { sync_mean_ = mean; }
   void fail_next_sync() override { fails_ = true; }
   void set_full(bool full) override { full_ = full; }
-  void set_rate(std::uint64_t bytes_per_second) override { rate_ = bytes_per_second; }
+  void set_rate(std::uint64_t bytes_per_second) override;
   // Loses a few consecutive records, but not the hard state.
   bool rot() override;
   std::uint64_t batches() const override { return kept_.batches; }
@@ -60,6 +60,7 @@ class SimLog final : public LogMedium, public EventHandler {
 
   void append(LogBatch batch);
   void begin_sync();
+  void end_sync_at(TimePoint time);
   Duration time_to_write() const;
   void synced();
   void keep(LogBatch batch);
@@ -85,6 +86,7 @@ class SimLog final : public LogMedium, public EventHandler {
   Device* device_ = nullptr;
   std::deque<LogBatch> unsynced_;
   std::size_t syncing_ = 0;  // number of the first batches that are being synced
+  TimePoint sync_ends_at_;
   BatchNumber synced_ = 0;
 };
 
