@@ -6,6 +6,11 @@
 #include "base/cluster.h"
 
 namespace rkv::paxos {
+namespace {
+
+constexpr std::int64_t kElectionsOfOthers = 5;  // for which a leader that has failed stands back
+
+}  // namespace
 
 void Elector::start() {
   reason_ = "it has heard of no leader since its start";
@@ -49,6 +54,7 @@ void Elector::wait_for_promises() {
 void Elector::has_promised(const Ballot& ballot) {
   saw(ballot);
   if (is_campaigning()) abandon_campaign();
+  last_leader_ = {};
   incumbent_.heard(ballot);
   wait_for_promises();
 }
@@ -59,6 +65,7 @@ void Elector::heard_from_leader(const Ballot& ballot) {
   if (ballot.replica != wanted_after_) wanted_ = {};
   would_fail_again_ = false;
   leader_ballot_ = ballot;
+  last_leader_ = ballot.replica;
   incumbent_.heard(ballot);
   wait_again();
 }
@@ -97,7 +104,6 @@ void Elector::campaign_soon() {
 }
 
 void Elector::has_stepped_down(Campaign next, const std::string& reason) {
-  constexpr std::int64_t kElectionsOfOthers = 5;
   would_fail_again_ = next == Campaign::kAfterTheOthers;
   reason_ = "it has stepped down: " + reason;
   abandon_campaign();
@@ -119,7 +125,18 @@ void Elector::members_have_changed(ReplicaId wanted) {
 
 bool Elector::is_rival(ReplicaId candidate) const {
   return (incumbent_.is_trusted() && candidate != incumbent_.replica()) ||
-         hopeful_ballot() != Ballot{};
+         hopeful_ballot() != Ballot{} || would_replace(candidate);
+}
+
+// Whether the candidate is the last leader, has let its lease end, and this replica could lead.
+// A leader of 0.4.0 steps down again and again on a far link. It knows of that first, and would
+// win each election.
+bool Elector::would_replace(ReplicaId candidate) const {
+  const Options& options = context_.options;
+  const Duration silence = context_.now - incumbent_.heard_at();
+  return candidate == last_leader_ && silence > options.lease &&
+         silence < options.election_max * kElectionsOfOthers && may_ask() && context_.is_voter() &&
+         !is_behind_ && !makes_way();
 }
 
 // Whether another replica would be the better leader.

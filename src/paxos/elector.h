@@ -71,7 +71,8 @@ class Elector {
     return own_promise_sync_ && context_.now - prepared_at_ > context_.options.disk_stall_max;
   }
   void abandon_campaign();
-  // Whether a pre-vote for this candidate would upset the incumbent, or this replica's campaign.
+  // Whether a pre-vote for this candidate would upset the incumbent or this replica's campaign, or
+  // would bring back a leader that has just given up.
   bool is_rival(ReplicaId candidate) const;
 
   // Begins an election when its time has come.
@@ -102,6 +103,7 @@ class Elector {
   void wait_for_promises();
   void campaign_soon();
   void leave_incumbent(std::string reason);
+  bool would_replace(ReplicaId candidate) const;
   bool makes_way() const;
   bool may_go_ahead(const Outgoing& outgoing, const PreVoteAnswerFields& answer);
   void ask();
@@ -115,8 +117,9 @@ class Elector {
   Incumbent incumbent_;
   std::string reason_;  // for the next or the present election
   Stage stage_ = Stage::kFollowing;
-  Ballot leader_ballot_;  // of the leader last heard of; none: no leader is known
-  Ballot highest_;        // the highest ballot seen
+  Ballot leader_ballot_;   // of the leader last heard of; none: no leader is known
+  Ballot highest_;         // the highest ballot seen
+  ReplicaId last_leader_;  // also after it was left; none after a promise
   TimePoint campaign_at_ = kNever;
   // The replica that shall lead after the second one; none when any other replica leads.
   ReplicaId wanted_;

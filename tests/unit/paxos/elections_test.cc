@@ -11,6 +11,7 @@ class ElectionsTest : public PaxosFixture {
   CPPUNIT_TEST_SUITE(ElectionsTest);
   CPPUNIT_TEST(a_silent_leader_gets_one_inquiry_and_keeps_its_follower);
   CPPUNIT_TEST(a_leader_that_has_stepped_down_is_replaced_in_the_usual_time);
+  CPPUNIT_TEST(a_leader_that_has_given_up_is_elected_last);
   CPPUNIT_TEST(a_leader_that_answers_only_inquiries_is_left);
   CPPUNIT_TEST(a_suspicion_permits_a_pre_vote_and_nothing_else);
   CPPUNIT_TEST(late_pre_votes_and_promises_count);
@@ -49,6 +50,16 @@ class ElectionsTest : public PaxosFixture {
     answer_inquiry(kNone);
     pass(options_.election_max - options_.election_min / 2);
     CPPUNIT_ASSERT(paxos_->role().campaign_reason.starts_with("replica 2 has given up"));
+  }
+
+  void a_leader_that_has_given_up_is_elected_last() {
+    const Ballot again{kHigher.round, kSecond};
+    accept(kTheirs, 1, {});
+    CPPUNIT_ASSERT(grants(again));  // as after a change of members
+    pass(options_.election_max);
+    CPPUNIT_ASSERT(!grants(again));
+    pass(options_.election_max * 4);
+    CPPUNIT_ASSERT(grants(again));
   }
 
   void a_leader_that_answers_only_inquiries_is_left() {
