@@ -192,18 +192,35 @@ void Progress::try_failover(bool was_quiet) {
   if (members.slot != 0 && members.list.voters().size() < 3) return try_steady(was_quiet);
   ++world_.counters.failovers;
   const std::size_t bytes = world_.terrain.long_value_bytes;
+  if (has_leaders() && world_.terrain.is_slow && draw_chance(random_, 0.25)) {
+    return hang_during_fetch(*victim);
+  }
+  Failure failure = draw_chance(random_, 0.5) ? Failure::kKill : Failure::kHang;
+  if (has_leaders() && draw_chance(random_, 0.15)) failure = Failure::kLostProposer;
   witnesses_.put_long(*victim, bytes);
   tasks_.after(draw_between(random_, Duration(), world_.terrain.time_for(1, 1, bytes)),
-               [=, this] { fail(*victim, was_quiet); });
+               [=, this] { fail(*victim, failure, was_quiet); });
 }
 
-void Progress::fail(Replica& victim, bool was_quiet) {
+void Progress::hang_during_fetch(Replica& victim) {
+  Replica& follower = *world_.replicas[victim.id().value % world_.replicas.size()];
+  follower.crash(milliseconds(200) + world_.terrain.time_for(2, 2, 0));
+  const auto find_lack = [&follower] {
+    const bool follows = follower.running() && follower.view().round != 0;
+    return follows ? std::string() : name_of(follower.id()) + " has no leader";
+  };
+  await("a restarted replica finds its leader", recovery_time(0), find_lack, [this, &victim] {
+    tasks_.after(draw_between(random_, Duration(), world_.terrain.time_for(1, 0, 0)),
+                 [this, &victim] { fail(victim, Failure::kHang, false); });
+  });
+}
+
+void Progress::fail(Replica& victim, Failure failure, bool was_quiet) {
   Duration bound = failover_time(world_.terrain.long_value_bytes);
-  const double which = draw_unit(random_);
   world_.scheduler.trace("trial: failover");
-  if (which < 0.4) {
+  if (failure == Failure::kKill) {
     victim.crash();
-  } else if (which < 0.85 || !has_leaders()) {
+  } else if (failure == Failure::kHang) {
     // After a quiet minute, the suspicion takes the place of the lease.
     if (!was_quiet) bound = bound + longest_timeout();
     victim.pause(bound * 2);

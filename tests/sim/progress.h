@@ -27,7 +27,8 @@ namespace rkv::sim {
 //
 //     steady      nothing fails, and nobody is elected. After a quiet minute the terrain becomes
 //                 slow, which may cause one election
-//     failover    the leader is killed, hangs, or loses its proposer, with a long value open
+//     failover    the leader is killed, hangs, or loses its proposer, with a long value open, or
+//                 while a follower fetches what it has missed
 //     pauses      each replica pauses again and again: two elections at most, and a lease ends
 //     long pauses one replica pauses beyond its timeout again and again: one false alarm at most
 //     old copy    a replica starts from an old copy, and must wait for the one peer that is up
@@ -61,6 +62,7 @@ class Progress {
  private:
   // Returns what is still missing; empty: nothing.
   using Lack = std::function<std::string()>;
+  enum class Failure { kKill, kHang, kLostProposer };
 
   void await(std::string_view rule, Duration bound, const Lack& lack, const Then& then,
              Duration waited = {});
@@ -74,7 +76,8 @@ class Progress {
   void draw_trial(bool was_quiet);
   void try_steady(bool with_onset);
   void try_failover(bool was_quiet);
-  void fail(Replica& victim, bool was_quiet);
+  void hang_during_fetch(Replica& victim);
+  void fail(Replica& victim, Failure failure, bool was_quiet);
   void try_pauses();
   void try_long_pauses();
   void try_old_copy();

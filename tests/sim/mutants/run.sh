@@ -11,9 +11,10 @@
 # that are not compared. The unit tests of the log, of recovery, of the acceptor, of the session
 # table and of the admission find these.
 #
-# Two bugs are too rare for these seeds. A new leader proposes a list of members before an entry of
-# its own ballot is chosen; the unit test MembersTest finds that. Under 2pc, a member that has
-# prepared its own removal goes on serving reads; no test finds that.
+# Three bugs are too rare for these seeds. A new leader proposes a list of members before an entry
+# of its own ballot is chosen; the unit test MembersTest finds that. A replica without room does not
+# wait for a slow candidate; ElectionsTest finds that. Under 2pc, a member that has prepared its own
+# removal goes on serving reads; no test finds that.
 #
 #   run.sh SIMULATOR [BUG...]
 set -u
@@ -37,6 +38,7 @@ log_of() {
 # Bugs of the admission need replicas that lose their disks. One bug needs a lost retry.
 faults_of() {
   [[ $1 != members_retry_committed_twice ]] || echo --lost-retries
+  [[ $1 != timer_* ]] || return 0   # a trial of progress needs all replicas
   if grep -A200 '^+++ b/admission/' "$here/planted.patch" | grep -m1 -B200 '^+++ b/kv/' |
     grep -q "planted(\"$1\")"; then
     echo --lost-disks
