@@ -8,7 +8,8 @@ that can reach a quorum, and the failed calls. "no" means that the row's own che
                                 limits, or do no worse than a cluster of that release
     old, etcd                   for comparison
 
-A failure has a "!", and its files are kept. The calls of rkv's clients must be linearizable.
+A failure has a "!", and its files are kept. The calls of rkv's clients must be linearizable,
+except in the column "old": 0.4.0 may serve stale reads from an old copy of a data directory.
 """
 
 import argparse
@@ -25,7 +26,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent))
 from hosts import Hosts  # noqa: E402
 from launcher import Violation  # noqa: E402
 from rows import ROWS  # noqa: E402
-from stores import CALL_ERRORS, Etcd, Rkv  # noqa: E402
+from stores import CALL_ERRORS, WRONG_HISTORY, Etcd, Rkv  # noqa: E402
 from trial import Trial  # noqa: E402
 
 SYSTEMS = ['rkv', 'tls', 'old-leader', 'old-follower', 'old', 'etcd']
@@ -69,7 +70,7 @@ def run_apart(options, row, system):
 def passes(row, system, results):
     result, old = results[system], results.get('old')
     if 'is_wrong' in result:  # its history, or the trial itself
-        return False
+        return system == 'old' and result['problem'] == WRONG_HISTORY
     if system in ('old', 'etcd') or ('problem' not in result and row.allows(result)):
         return True
     if system in ('rkv', 'tls') or old is None:

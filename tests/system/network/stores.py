@@ -13,6 +13,7 @@ import tls_harness as tls
 from hosts import address
 from launcher import Violation, wait_until
 
+WRONG_HISTORY = 'the history is not linearizable'
 CALL_ERRORS = (OSError, http.client.HTTPException, kv_client.KvError, kv_client.RpcError,
                kv_client.WireError)
 
@@ -106,7 +107,7 @@ class Rkv(Store):
         verdict = subprocess.run([self.build / 'tests', 'check-history', 'history'], text=True,
                                  capture_output=True)
         if verdict.returncode != 0:
-            raise AssertionError(verdict.stdout + verdict.stderr)
+            raise AssertionError(verdict.stdout + verdict.stderr + WRONG_HISTORY)
 
 
 class EtcdClient(http.client.HTTPConnection):
