@@ -167,12 +167,9 @@ void Progress::try_steady(bool with_onset) {
   const auto put_long = [this, bytes](int /*left*/) { witnesses_.put_long(any_replica(), bytes); };
   const Duration interval = seconds(2) + world_.terrain.transfer_time(2 * bytes);
   const Then finish = [=, this] {
-    // Under 2pc, the timeouts of votes were drawn for the terrain before.
-    if (!has_leaders()) world_.set_terrain(before);
-    await_health([=, this] {
-      world_.set_terrain(before);
-      end();
-    });
+    // An onset ends first, because the replicas' limits and times were drawn for a fast terrain.
+    world_.set_terrain(before);
+    await_health([this] { end(); });
   };
   const Then go_on = [=, this] {
     repeat(3, interval, put_long,
