@@ -267,10 +267,28 @@ void Elector::prepare() {
   // certain that the replica will not make the same ballot again after a crash.
   own_promise_sync_ = context_.acceptor_sync();
   responses_.clear();
+  reserve_ = choose_reserve();
   context_.for_each_peer([this](ReplicaId voter) {
     responses_[voter] = Response::kAwaited;
-    send_prepare(voter);
+    if (voter != reserve_) send_prepare(voter);
   });
+}
+
+// The promise of a leader that has given up carries all its open values. They may fill its link
+// already, and the promise would hold up its other answers.
+ReplicaId Elector::choose_reserve() const {
+  if (context_.health_of(last_leader_) != Health::kUp || wanted_ != ReplicaId{}) return {};
+  std::size_t others = 1;
+  context_.for_each_peer([this, &others](ReplicaId voter) {
+    if (voter != last_leader_ && context_.health_of(voter) == Health::kUp) ++others;
+  });
+  const bool is_spare =
+      context_.quorum.contains(last_leader_) && others >= context_.quorum.majority();
+  return is_spare ? last_leader_ : ReplicaId{};
+}
+
+void Elector::ask_reserve() {
+  if (reserve_ != ReplicaId{}) send_prepare(std::exchange(reserve_, {}));
 }
 
 void Elector::send_prepare(ReplicaId voter) {
@@ -282,6 +300,7 @@ void Elector::send_prepare(ReplicaId voter) {
 // A second Prepare gives no hope: otherwise refusals would keep the campaign alive.
 void Elector::prepare_again() {
   wait_again();
+  ask_reserve();
   for (auto& [voter, response] : responses_) {
     if (response != Response::kRefused || !context_.is_up(voter)) continue;
     response = Response::kAskedAgain;
@@ -290,8 +309,9 @@ void Elector::prepare_again() {
 }
 
 void Elector::prepare_failed(const Outgoing& outgoing) {
-  if (stage_ == Stage::kPreparing && outgoing.ballot == ballot_)
-    responses_[outgoing.to] = Response::kRefused;
+  if (stage_ != Stage::kPreparing || outgoing.ballot != ballot_) return;
+  responses_[outgoing.to] = Response::kRefused;
+  ask_reserve();
 }
 
 void Elector::answered(const Outgoing& outgoing, const PromiseFields& answer) {
@@ -304,6 +324,8 @@ void Elector::answered(const Outgoing& outgoing, const PromiseFields& answer) {
     }
   } else if (answer.promised > ballot_) {
     abandon_campaign();
+  } else {
+    ask_reserve();
   }
 }
 
@@ -329,6 +351,7 @@ std::unique_ptr<Proposer> Elector::take_won() {
   stage_ = Stage::kFollowing;
   campaign_at_ = kNever;
   leader_ballot_ = ballot_;
+  last_leader_ = {};
   if (wanted_ == context_.options.self) wanted_ = {};
   return won;
 }

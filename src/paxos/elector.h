@@ -108,6 +108,8 @@ class Elector {
   bool may_go_ahead(const Outgoing& outgoing, const PreVoteAnswerFields& answer);
   void ask();
   void prepare();
+  ReplicaId choose_reserve() const;
+  void ask_reserve();
   void send_prepare(ReplicaId voter);
   void prepare_again();
   void add_own_promise();
@@ -119,7 +121,7 @@ class Elector {
   Stage stage_ = Stage::kFollowing;
   Ballot leader_ballot_;   // of the leader last heard of; none: no leader is known
   Ballot highest_;         // the highest ballot seen
-  ReplicaId last_leader_;  // also after it was left; none after a promise
+  ReplicaId last_leader_;  // also after it was left; none after a promise or a won election
   TimePoint campaign_at_ = kNever;
   // The replica that shall lead after the second one; none when any other replica leads.
   ReplicaId wanted_;
@@ -135,6 +137,7 @@ class Elector {
   std::set<ReplicaId> had_their_turn_;  // see may_go_ahead()
   TimePoint prepared_at_;
   std::map<ReplicaId, Response> responses_;
+  ReplicaId reserve_;        // gets its Prepare only when another voter refuses or is slow
   Slot best_chosen_ = 0;     // the most that a replica which would promise has learned
   Slot best_truncated_ = 0;  // up to where that replica has truncated its values
   std::unique_ptr<Proposer> proposer_;

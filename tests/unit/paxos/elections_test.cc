@@ -12,6 +12,9 @@ class ElectionsTest : public PaxosFixture {
   CPPUNIT_TEST(a_silent_leader_gets_one_inquiry_and_keeps_its_follower);
   CPPUNIT_TEST(a_leader_that_has_stepped_down_is_replaced_in_the_usual_time);
   CPPUNIT_TEST(a_leader_that_has_given_up_is_elected_last);
+  CPPUNIT_TEST(the_last_leader_is_asked_to_promise_after_a_refusal);
+  CPPUNIT_TEST(the_last_leader_is_asked_to_promise_if_the_others_are_slow);
+  CPPUNIT_TEST(the_last_leader_is_asked_at_once_if_the_others_are_too_few);
   CPPUNIT_TEST(a_leader_that_answers_only_inquiries_is_left);
   CPPUNIT_TEST(a_suspicion_permits_a_pre_vote_and_nothing_else);
   CPPUNIT_TEST(late_pre_votes_and_promises_count);
@@ -60,6 +63,28 @@ class ElectionsTest : public PaxosFixture {
     CPPUNIT_ASSERT(!grants(again));
     pass(options_.election_max * 4);
     CPPUNIT_ASSERT(grants(again));
+  }
+
+  void the_last_leader_is_asked_to_promise_after_a_refusal() {
+    campaign_after_leader_gave_up();
+    CPPUNIT_ASSERT_EQUAL(std::size_t{1}, count(kPrepare));
+    answer(kPrepare, kThird, make<Promise>({false, kTheirs, 0, 0, {}}));
+    grant(kSecond);
+    CPPUNIT_ASSERT(paxos_->view().serving);
+  }
+
+  void the_last_leader_is_asked_to_promise_if_the_others_are_slow() {
+    campaign_after_leader_gave_up();
+    pass(options_.election_max * 2);
+    grant(kSecond);
+    CPPUNIT_ASSERT(paxos_->view().serving);
+  }
+
+  void the_last_leader_is_asked_at_once_if_the_others_are_too_few() {
+    step(protocol::PeerSuspected{kThird, true});
+    campaign_after_leader_gave_up();
+    grant(kSecond);
+    CPPUNIT_ASSERT(paxos_->view().serving);
   }
 
   void a_leader_that_answers_only_inquiries_is_left() {
@@ -215,6 +240,14 @@ class ElectionsTest : public PaxosFixture {
   void agree(ReplicaId voter) { answer(kPreVote, voter, make<PreVoteAnswer>({true, kNone, 0, 0})); }
   void answer_inquiry(const Ballot& held) {
     answer(kSubmit, kSecond, make<Submitted>({0, held, {}}));
+  }
+  void campaign_after_leader_gave_up() {
+    accept(kTheirs, 1, {});
+    pass(options_.election_min / 2);
+    answer_inquiry(kNone);
+    pass(options_.election_max);
+    agree(kSecond);
+    sync();
   }
   Ballot inquire(ReplicaId from = kSecond) { return ask<Submitted>(from, make<Submit>({})).ballot; }
   void expect_read_to_time_out() {
