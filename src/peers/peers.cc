@@ -18,6 +18,9 @@ constexpr std::size_t kProbesMax = 8;
 constexpr Duration kPassing = seconds(1);  // then a reason that may pass by itself is logged
 // TCP asks twice in this time. Its later pauses would delay a cluster whose network works again.
 constexpr Duration kPeerConnectTimeout = seconds(2);
+// A full link may drop several retransmissions of one connection, while the peer is heard on
+// another one. So a connection to a peer that is up may be silent for this many of its timeouts.
+constexpr std::int64_t kStalledTimeouts = 3;
 
 // If nothing comes through on a connection, it is closed as soon as the peer counts as down, and
 // opened again without a pause. TCP itself would wait longer and longer, and a cluster whose
@@ -30,6 +33,7 @@ rpc::ChannelOptions channel_options(const Peers::Options& peers,
   options.connect_timeout = kPeerConnectTimeout;
   options.handshake_timeout = kCallStallMax;
   options.silence_timeout = FailureDetector::kTimeoutMin;
+  options.silence_timeout_max = FailureDetector::kTimeoutMax * kStalledTimeouts;
   options.backoff_max = kMeetingInterval;
   options.renews_deadlines = true;
   options.record_size_max = kPeerRecordSizeMax;
@@ -147,8 +151,9 @@ void Peers::check() {
   const TimePoint now = net::EventLoop::read_clock();
   detector_.check(now);
   for (auto& [id, peer] : peers_) {
-    peer.channel->set_silence_timeout(detector_.timeout(id));
-    peer.large_channel->set_silence_timeout(detector_.timeout(id));
+    const Duration silence = detector_.timeout(id) * (peer.state.up ? kStalledTimeouts : 1);
+    peer.channel->set_silence_timeout(silence);
+    peer.large_channel->set_silence_timeout(silence);
   }
   if (meetings_.admission().is_asking()) {
     std::set<ReplicaId> connected;

@@ -46,6 +46,7 @@ struct ChannelOptions {
   // A connection counts as lost when the other machine's TCP has acknowledged neither data nor
   // probes for this long. A slow program on that machine does not end the connection.
   Duration silence_timeout = seconds(10);
+  Duration silence_timeout_max = {};        // the most that set_silence_timeout() will ask for
   Duration backoff_min = milliseconds(20);  // pause after the first failed attempt, then doubled
   Duration backoff_max = seconds(1);        // up to this; each randomly shortened by up to half
   std::size_t calls_max = 65536;            // calls outstanding
@@ -105,7 +106,7 @@ class Channel : public CallChannel {
   bool connected() const;
   // Whether TCP has connected, and TLS is not ready yet.
   bool is_in_handshake() const;
-  // Replaces ChannelOptions::silence_timeout, for data that is on its way.
+  // Replaces ChannelOptions::silence_timeout. Checks and probes stay as frequent.
   void set_silence_timeout(Duration timeout);
   // Of replies, whole or not, over all connections.
   std::uint64_t bytes_received() const;

@@ -35,12 +35,14 @@ void set_option(int descriptor, int level, int name, std::int64_t value) {
 
 // A machine that is cut off or without power does not refuse a connection, it is silent. TCP's
 // probes detect that while no data is on its way to the machine. is_silent() detects it otherwise.
-void probe_when_idle(int descriptor, Duration limit) {
-  constexpr int kProbes = 2;
-  const std::int64_t probe_after = limit.ms() / 1'000 / (kProbes + 1);
+void probe_when_idle(int descriptor, const ChannelOptions& options) {
+  constexpr std::int64_t kProbes = 2;
+  const std::int64_t probe_after =
+      std::max<std::int64_t>(options.silence_timeout.ms() / 1'000 / (kProbes + 1), 1);
+  const std::int64_t probes_max = options.silence_timeout_max.ms() / 1'000 / probe_after;
   set_option(descriptor, IPPROTO_TCP, TCP_KEEPIDLE, probe_after);
   set_option(descriptor, IPPROTO_TCP, TCP_KEEPINTVL, probe_after);
-  set_option(descriptor, IPPROTO_TCP, TCP_KEEPCNT, kProbes);
+  set_option(descriptor, IPPROTO_TCP, TCP_KEEPCNT, std::max(kProbes, probes_max));
   set_option(descriptor, SOL_SOCKET, SO_KEEPALIVE, 1);
 }
 
@@ -120,7 +122,7 @@ void Channel::Connection::connect_ended(const Connector::Outcome& outcome) {
     attempt_failed(outcome.reason, outcome.error);
     return;
   }
-  probe_when_idle(outcome.descriptor, options_.silence_timeout);
+  probe_when_idle(outcome.descriptor, options_);
   std::unique_ptr<net::ByteStream> stream = net::make_tcp_stream(outcome.descriptor);
   if (options_.tls.mode == net::TlsMode::kOff) return begin_calls(std::move(stream));
   tls_starter_ = std::make_unique<TlsStarter>(
@@ -154,7 +156,7 @@ void Channel::Connection::begin_calls(std::unique_ptr<net::ByteStream> stream) {
 void Channel::Connection::watch_for_silence() {
   const Duration interval = options_.silence_timeout / kSilenceChecks;
   silence_timer_ = loop_.add_timer(net::EventLoop::read_clock() + interval, [this] {
-    if (is_silent(stream_->descriptor(), options_.silence_timeout)) {
+    if (is_silent(stream_->descriptor(), silence_timeout_)) {
       lose(describe_errno(ETIMEDOUT), ETIMEDOUT);
     } else if (const std::string distrust = stream_->distrust(); !distrust.empty()) {
       lose(distrust, 0);

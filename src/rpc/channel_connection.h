@@ -45,7 +45,7 @@ class Channel::Connection final : public net::EventLoop::Handler {
   void set_state_listener(StateListener listener) { listener_ = std::move(listener); }
   bool connected() const { return state_ == State::kConnected; }
   bool is_in_handshake() const { return tls_starter_ != nullptr; }
-  void set_silence_timeout(Duration timeout) { options_.silence_timeout = timeout; }
+  void set_silence_timeout(Duration timeout) { silence_timeout_ = timeout; }
   std::uint64_t bytes_received() const { return bytes_received_; }
   std::size_t calls_outstanding() const { return calls_.size() + ended_.size(); }
   const std::string& name() const { return connector_.name(); }
@@ -95,7 +95,8 @@ class Channel::Connection final : public net::EventLoop::Handler {
 
   net::EventLoop& loop_;
   Logger& logger_;
-  ChannelOptions options_;
+  const ChannelOptions options_;
+  Duration silence_timeout_ = options_.silence_timeout;
   Connector connector_;
   Random random_;
   StateListener listener_;

@@ -6,6 +6,7 @@ import os
 import re
 import shutil
 
+from hosts import address
 from launcher import Violation, wait_until
 
 ROWS = {}
@@ -130,10 +131,11 @@ def move_far_leader(trial):
 TWO_PC = {'is_rkv_only': True, 'options': ('--replication', '2pc')}
 
 
+# With 5 % loss, TCP may need four retransmissions of a segment. They take 3.5 s at 30 ms.
 @Row('2pc, round trips of 300 ms', 0, 1.5, settings=far(300), **TWO_PC)
 @Row('2pc, round trips of 150 ms', 0, 1, settings=far(150), **TWO_PC)
 @Row('150 ms and 5 % loss', 0, 5, settings=far(150, loss_percent=5))
-@Row('30 ms and 5 % loss', 0, 2, settings=far(30, loss_percent=5))
+@Row('30 ms and 5 % loss', 0, 4, settings=far(30, loss_percent=5))
 @Row('30 ms and 1 % loss', 0, 1.5, settings=far(30, loss_percent=1))
 @Row('round trips of 300 ms', 0, 1.5, settings=far(300))
 @Row('round trips of 240 ms', 0, 1.5, settings=far(240))
@@ -271,6 +273,18 @@ def cut_links(trial, cut, served):
     for source, target in cut:
         trial.hosts.one_way(source, target, loss_percent=100)
     trial.last(12)
+
+
+@Row("the leader's connections die", 1, 5, True, is_rkv_only=True, settings={'stall_s': 8})
+@Row("the leader's connections stall", 0, 2.5, is_rkv_only=True, settings={'stall_s': 1.3})
+def stall_connections(trial, stall_s):
+    """A full link may drop several retransmissions of one connection, while others work."""
+    trial.watch(2, 3)
+    for action, seconds in ('add', stall_s), ('delete', 4):
+        for follower in 2, 3:
+            rule = f'ip rule {action} to {address(1)} sport {trial.store.PORT + 1} blackhole'
+            expect(trial.hosts.spawn(follower, rule.split(), 'ip.log').wait() == 0, 'ip fails')
+        trial.last(seconds)
 
 
 @Row("the leader's links flap", 2, 2)
