@@ -31,6 +31,9 @@ from trial import Trial  # noqa: E402
 
 SYSTEMS = ['rkv', 'tls', 'old-leader', 'old-follower', 'old', 'etcd']
 NOISE = 1.3  # between two runs of a cluster that is in trouble
+# A leader of 0.4.0 steps down when some answers in a row are lost. One run may see that, and the
+# next may not, whatever release its followers have.
+ELECTIONS_BY_CHANCE = 2
 
 
 def run_here(options, row, system):
@@ -79,6 +82,8 @@ def passes(row, system, results):
         return 'problem' in old
     limits = {'elections': row.elections, 'gap_s': row.gap_s,
               'failures': result['failures'] if row.may_fail else 0}
+    if system == 'old-leader' and 'loss_percent' in row.settings:
+        limits['elections'] += ELECTIONS_BY_CHANCE
     return all(result[name] <= max(limit, old[name] * NOISE) for name, limit in limits.items())
 
 
