@@ -1,6 +1,7 @@
 #!/bin/bash
 # A firewall in one direction: the leader can call the others, but they cannot call it. They must
 # elect another leader without any write at the old one, and the old one must not win again.
+# A connection that stalls in one direction must not end as soon as one to a silent host.
 # needs: root unshare nsenter ip
 # timeout: 120
 # shellcheck disable=SC2154 # variables of lib.sh
@@ -53,12 +54,37 @@ times_elected() {   # id
   grep -c "the leader is replica $1," "replicas/$1/log"
 }
 
+# Drops what a replica sends on the connections that another one has opened to it.
+stall() {   # add|del, caller, callee
+  at_replica "$3" ip rule "$1" to "$network.$2" sport 7412 blackhole || fail 'ip rule'
+}
+
+times_down() {   # id, peer
+  grep -c "replica $2 is down" "replicas/$1/log"
+}
+
 make_hosts 5
 for id in $(all_ids); do
   at_replica "$id" ip neighbor add "$network.254" lladdr 02:00:00:00:ff:ff dev eth0 nud permanent
   at_replica "$id" ip route add default via "$network.254" table 7 || fail 'ip route'
 done
 launch_all
+
+step 'a stalled connection gets several timeouts while its peer is heard on another one'
+choose_leader
+wait_until "$deadline" serve "${rest[0]}" || fail "replica ${rest[0]} does not serve: $(statuses)"
+downs=$(times_down "$walled" "${rest[0]}")
+has_closed() {
+  (($(times_down "$walled" "${rest[0]}") > downs))
+}
+began_us=${EPOCHREALTIME/./}
+stall add "$walled" "${rest[0]}"
+wait_until "$deadline" has_closed || fail 'a dead connection stays open'
+# One timeout is 1 s, and three are due. A slow machine only adds to this time.
+open_ms=$(((${EPOCHREALTIME/./} - began_us) / 1000))
+((open_ms > 2000)) || fail "the connection was closed after $open_ms ms"
+stall del "$walled" "${rest[0]}"
+wait_for_cluster
 
 step 'the firewall refuses connections'
 wall_in_leader prohibit
