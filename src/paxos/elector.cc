@@ -9,6 +9,7 @@ namespace rkv::paxos {
 namespace {
 
 constexpr std::int64_t kElectionsOfOthers = 5;  // for which a leader that has failed stands back
+constexpr std::int64_t kElectionsForLease = 3;  // for which a candidate awaits the end of a lease
 
 }  // namespace
 
@@ -108,7 +109,11 @@ void Elector::has_stepped_down(Campaign next, const std::string& reason) {
   reason_ = "it has stepped down: " + reason;
   abandon_campaign();
   leader_ballot_ = Ballot{};
-  if (next == Campaign::kAtOnce) campaign_at_ = context_.now;
+  if (next == Campaign::kAtOnce) {
+    campaign_at_ = context_.now;
+    // The leader before this one may have made a ballot that came to nothing. It stays the reserve.
+    if (highest_.replica == reserve_) last_leader_ = reserve_;
+  }
   if (next == Campaign::kAfterTheOthers) {
     campaign_at_ = campaign_at_ + context_.options.election_max * kElectionsOfOthers;
   }
@@ -268,6 +273,7 @@ void Elector::prepare() {
   own_promise_sync_ = context_.acceptor_sync();
   responses_.clear();
   reserve_ = choose_reserve();
+  waits_for_lease_ = false;
   context_.for_each_peer([this](ReplicaId voter) {
     responses_[voter] = Response::kAwaited;
     if (voter != reserve_) send_prepare(voter);
@@ -300,7 +306,7 @@ void Elector::send_prepare(ReplicaId voter) {
 // A second Prepare gives no hope: otherwise refusals would keep the campaign alive.
 void Elector::prepare_again() {
   wait_again();
-  ask_reserve();
+  if (!std::exchange(waits_for_lease_, false)) ask_reserve();
   for (auto& [voter, response] : responses_) {
     if (response != Response::kRefused || !context_.is_up(voter)) continue;
     response = Response::kAskedAgain;
@@ -324,6 +330,11 @@ void Elector::answered(const Outgoing& outgoing, const PromiseFields& answer) {
     }
   } else if (answer.promised > ballot_) {
     abandon_campaign();
+  } else if (reserve_ != ReplicaId{} && answer.promised.replica == reserve_ &&
+             context_.now - prepared_at_ < context_.options.election_max * kElectionsForLease) {
+    // A full link has delayed the last heartbeats to this voter, so its lease ends later.
+    waits_for_lease_ = true;
+    wait_again();
   } else {
     ask_reserve();
   }

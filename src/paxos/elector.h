@@ -137,9 +137,10 @@ class Elector {
   std::set<ReplicaId> had_their_turn_;  // see may_go_ahead()
   TimePoint prepared_at_;
   std::map<ReplicaId, Response> responses_;
-  ReplicaId reserve_;        // gets its Prepare only when another voter refuses or is slow
-  Slot best_chosen_ = 0;     // the most that a replica which would promise has learned
-  Slot best_truncated_ = 0;  // up to where that replica has truncated its values
+  ReplicaId reserve_;             // gets its Prepare only when another voter refuses or is slow
+  bool waits_for_lease_ = false;  // the next round of Prepares leaves the reserve out
+  Slot best_chosen_ = 0;          // the most that a replica which would promise has learned
+  Slot best_truncated_ = 0;       // up to where that replica has truncated its values
   std::unique_ptr<Proposer> proposer_;
   std::optional<protocol::SyncPoint> own_promise_sync_;
   bool is_behind_ = false;

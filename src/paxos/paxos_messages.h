@@ -52,7 +52,7 @@ struct PreVoteFields {
 struct PreVoteAnswerFields {
   bool granted = false;
   Ballot promised;     // the highest ballot that the answering replica has heard of
-  Slot chosen = 0;     // the last slot that it has learned
+  Slot chosen = 0;     // the last slot that it has learned; a refusal may name an earlier one
   Slot truncated = 0;  // it has no chosen values up to this slot any more
   static void fields(auto& io, auto& it) { io(it.granted, it.promised, it.chosen, it.truncated); }
 };

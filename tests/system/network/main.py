@@ -32,7 +32,8 @@ from trial import Trial  # noqa: E402
 SYSTEMS = ['rkv', 'tls', 'old-leader', 'old-follower', 'old', 'etcd']
 NOISE = 1.3  # between two runs of a cluster that is in trouble
 # A leader of 0.4.0 steps down when some answers in a row are lost. One run may see that, and the
-# next may not, whatever release its followers have.
+# next may not, whatever release its followers have. Behind a full link it may also make a ballot
+# whose Prepare does not arrive. The next leader must then be elected a second time.
 ELECTIONS_BY_CHANCE = 2
 
 
@@ -82,7 +83,7 @@ def passes(row, system, results):
         return 'problem' in old
     limits = {'elections': row.elections, 'gap_s': row.gap_s,
               'failures': result['failures'] if row.may_fail else 0}
-    if system == 'old-leader' and 'loss_percent' in row.settings:
+    if system == 'old-leader' and ('loss_percent' in row.settings or row.fills_links):
         limits['elections'] += ELECTIONS_BY_CHANCE
     return all(result[name] <= max(limit, old[name] * NOISE) for name, limit in limits.items())
 

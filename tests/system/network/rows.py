@@ -23,6 +23,7 @@ class Row:
     may_fail: bool = False  # calls, for example after 1.5 s without a leader
     replicas: int = 3
     is_rkv_only: bool = False
+    fills_links: bool = False  # for many seconds
     options: tuple = ()
     settings: dict = dataclasses.field(default_factory=dict)
 
@@ -167,13 +168,13 @@ def three_continents(trial):
     trial.last(15)
 
 
-@Row('a value of 1 MiB at 0.7 Mbit/s', 1, 25, True)
+@Row('a value of 1 MiB at 0.7 Mbit/s', 1, 20, True, fills_links=True)
 def slowest_value(trial):
-    """Its Accept takes longer than every timer of a replica."""
+    """Its Accept takes longer than every timer of a replica. Two copies would take 25 s."""
     set_links(trial, round_trip_ms=10, mbit=0.7)
     trial.watch()
     trial.put_long(1024)
-    trial.last(25)
+    trial.last(28)
 
 
 @Row('values of 1 MiB at 10 Mbit/s', 1, 4, settings={'mbit': 10, 'kib': 1024, 'count': 10})

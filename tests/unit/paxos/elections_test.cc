@@ -13,6 +13,8 @@ class ElectionsTest : public PaxosFixture {
   CPPUNIT_TEST(a_leader_that_has_stepped_down_is_replaced_in_the_usual_time);
   CPPUNIT_TEST(a_leader_that_has_given_up_is_elected_last);
   CPPUNIT_TEST(the_last_leader_is_asked_to_promise_after_a_refusal);
+  CPPUNIT_TEST(a_voter_with_a_lease_is_asked_again_before_the_last_leader);
+  CPPUNIT_TEST(the_last_leader_is_asked_last_although_it_has_preempted_the_next);
   CPPUNIT_TEST(the_last_leader_is_asked_to_promise_if_the_others_are_slow);
   CPPUNIT_TEST(the_last_leader_is_asked_at_once_if_the_others_are_too_few);
   CPPUNIT_TEST(a_leader_that_answers_only_inquiries_is_left);
@@ -27,6 +29,8 @@ class ElectionsTest : public PaxosFixture {
   CPPUNIT_TEST(a_new_leader_casts_the_votes_that_did_not_fit_at_first);
   CPPUNIT_TEST(calls_to_the_old_leader_go_to_the_new_one_at_once);
   CPPUNIT_TEST(a_fetch_leaves_a_source_that_is_down);
+  CPPUNIT_TEST(a_refused_pre_vote_reports_a_long_value_late);
+  CPPUNIT_TEST(a_granted_pre_vote_reports_a_long_value_at_once);
   CPPUNIT_TEST(a_read_ends_in_time_at_a_follower);
   CPPUNIT_TEST(a_read_ends_in_time_at_a_leader_without_a_lease);
   CPPUNIT_TEST_SUITE_END();
@@ -68,8 +72,36 @@ class ElectionsTest : public PaxosFixture {
   void the_last_leader_is_asked_to_promise_after_a_refusal() {
     campaign_after_leader_gave_up();
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, count(kPrepare));
+    answer(kPrepare, kThird, make<Promise>({false, kNone, 0, 0, {}}));  // its acceptor is stopped
+    grant(kSecond);
+    CPPUNIT_ASSERT(paxos_->view().serving);
+  }
+
+  void a_voter_with_a_lease_is_asked_again_before_the_last_leader() {
+    campaign_after_leader_gave_up();
+    answer(kPrepare, kThird, make<Promise>({false, kTheirs, 0, 0, {}}));
+    CPPUNIT_ASSERT_EQUAL(std::size_t{0}, count(kPrepare));
+    pass(options_.election_max);
+    answer(kPrepare, kThird, make<Promise>({false, kTheirs, 0, 0, {}}));
+    CPPUNIT_ASSERT_EQUAL(std::size_t{0}, count(kPrepare));
+    now_ = now_ + options_.election_max * 2;
+    tick();
+    CPPUNIT_ASSERT_EQUAL(std::size_t{1}, count(kPrepare));
     answer(kPrepare, kThird, make<Promise>({false, kTheirs, 0, 0, {}}));
     grant(kSecond);
+    CPPUNIT_ASSERT(paxos_->view().serving);
+  }
+
+  void the_last_leader_is_asked_last_although_it_has_preempted_the_next() {
+    campaign_after_leader_gave_up();
+    grant(kThird);
+    agree(kThird);  // the late answer to the first pre-vote
+    answer(kAccept, kSecond, make<Accepted>({0, {kHigher.round, kSecond}, 0}));
+    tick();
+    agree(kThird);
+    sync();
+    CPPUNIT_ASSERT_EQUAL(std::size_t{1}, count(kPrepare));
+    grant(kThird);
     CPPUNIT_ASSERT(paxos_->view().serving);
   }
 
@@ -225,6 +257,21 @@ class ElectionsTest : public PaxosFixture {
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, applied_.size());
   }
 
+  void a_refused_pre_vote_reports_a_long_value_late() {
+    accept(kTheirs, 1, {"short", std::string(1 << 20, 'v'), "short"}, 3);
+    CPPUNIT_ASSERT_EQUAL(Slot{1}, reported_chosen());
+    pass(seconds(3));
+    CPPUNIT_ASSERT(!grants(kHigher));
+    CPPUNIT_ASSERT_EQUAL(Slot{3}, reported_chosen());
+  }
+
+  void a_granted_pre_vote_reports_a_long_value_at_once() {
+    accept(kTheirs, 1, {std::string(1 << 20, 'v')}, 1);
+    step(protocol::PeerSuspected{kSecond, true});
+    pass(options_.election_max);
+    CPPUNIT_ASSERT_EQUAL(Slot{1}, reported_chosen());
+  }
+
   void a_read_ends_in_time_at_a_follower() {
     accept(kTheirs, 1, {});
     expect_read_to_time_out();
@@ -238,6 +285,7 @@ class ElectionsTest : public PaxosFixture {
 
  private:
   void agree(ReplicaId voter) { answer(kPreVote, voter, make<PreVoteAnswer>({true, kNone, 0, 0})); }
+  Slot reported_chosen() { return ask<PreVoteAnswer>(kThird, make<PreVote>({kHigher})).chosen; }
   void answer_inquiry(const Ballot& held) {
     answer(kSubmit, kSecond, make<Submitted>({0, held, {}}));
   }
