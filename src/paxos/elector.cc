@@ -63,6 +63,9 @@ void Elector::has_promised(const Ballot& ballot) {
 void Elector::heard_from_leader(const Ballot& ballot) {
   saw(ballot);
   if (is_campaigning()) abandon_campaign();
+  // The first leader after a member list hands over. That need not be the one that made the list.
+  const bool may_be_first = context_.learner.learned() == context_.members.slot;
+  if (may_be_first && ballot.replica != wanted_) wanted_after_ = ballot.replica;
   if (ballot.replica != wanted_after_) wanted_ = {};
   would_fail_again_ = false;
   leader_ballot_ = ballot;

@@ -17,6 +17,7 @@ class MembersTest : public PaxosFixture {
   CPPUNIT_TEST(two_granted_leases_are_kept);
   CPPUNIT_TEST(a_leader_makes_way_for_the_one_that_the_list_wants);
   CPPUNIT_TEST(the_wanted_leader_campaigns_when_the_lease_is_over);
+  CPPUNIT_TEST(a_move_goes_on_if_a_third_replica_leads_first);
   CPPUNIT_TEST_SUITE_END();
 
  public:
@@ -125,6 +126,18 @@ class MembersTest : public PaxosFixture {
     sent_.clear();
     now_ = now_ + options_.lease + options_.heartbeat;
     tick();
+    CPPUNIT_ASSERT_EQUAL(std::size_t{2}, count(kPreVote));
+  }
+
+  void a_move_goes_on_if_a_third_replica_leads_first() {
+    learn({list_of({1, 2, 3}, 0, kSelf)});
+    accept(kHigher, 2, {"above"}, 2);
+    accept(kHigher, 3, {}, 2);
+    sent_.clear();
+    // Without the move, its time would be random.
+    pass(options_.lease + options_.heartbeat - milliseconds(1));
+    CPPUNIT_ASSERT_EQUAL(std::size_t{0}, count(kPreVote));
+    pass(milliseconds(1));
     CPPUNIT_ASSERT_EQUAL(std::size_t{2}, count(kPreVote));
   }
 
