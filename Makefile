@@ -3,9 +3,9 @@
 #   make check            the include rules and all tests; warnings are errors.
 #                         TESTS="unit cluster_test" runs only these; PASSED=FILE notes the passes
 #                         there, and leaves out those of earlier runs
-#   make lint             the format, scripts, and all warnings and clang-tidy for the sources that
-#                         differ from the last release (tests/lint.py). ONLY="src/rkv src/net" looks
-#                         only at these paths
+#   make lint             the format, scripts, and clang-tidy on all units (tests/lint.py).
+#                         ONLY="src/rkv src/rpc" looks only at these paths
+#   make analyze          each source alone: all warnings, and clang's analyzer; also ONLY=
 #   make format           rewrites the sources as clang-format wants them
 #   make clean
 #   make help             these targets, those of scripts/install.mk (install, packages), and those
@@ -133,7 +133,7 @@ SAY = :
 endif
 
 .DEFAULT_GOAL := all
-.PHONY: all etcd check headers lint format install clean help include-rules FORCE
+.PHONY: all etcd check headers lint analyze format install clean help include-rules FORCE
 .DELETE_ON_ERROR:
 # Rules of one kind for several files name the files: what is met in pattern rules only is
 # "intermediate" to make, which removes it and does not miss it.
@@ -313,11 +313,10 @@ check: $(RELEASED_PROGRAMS) $(if $(UNITY),$(UNITS_BY_SIZE:%=$(BUILD)/unity/%.o))
 	BUILD=$(BUILD) TIMEOUT_FACTOR=$(TIMEOUT_FACTOR) RELEASED=$(RELEASED) \
 	  python3 tests/run.py $(PASSED:%=--passed %) $(TESTS)
 
-lint: $(TEST_HEADERS)
+lint analyze: $(TEST_HEADERS)
 	CXX='$(CXX)' CLANG_FORMAT='$(CLANG_FORMAT)' CLANG_TIDY='$(CLANG_TIDY)' \
-	  python3 -B tests/lint.py --base=$(LAST_RELEASE) --only='$(ONLY)' \
-	  --includes='$(INCLUDE) -isystem src/librkv' --warnings='$(WARNINGS) -pthread' \
-	  --precompile='$(PRECOMPILED)'
+	  python3 -B tests/lint.py $(if $(filter analyze,$@),--alone) --only='$(ONLY)' \
+	  --includes='$(INCLUDE) -isystem src/librkv' --warnings='$(WARNINGS) -pthread'
 format:
 	$(CLANG_FORMAT) -i $(shell git ls-files '*.h' '*.cc')
 

@@ -15,6 +15,8 @@ RULES = ('.clang-tidy', '.clang-format', '.shellcheckrc', '.flake8', '.mypy.ini'
 QUICK = {'CXX': 'true', 'CLANG_TIDY': 'true'}
 
 GOOD = 'int answer() {\n  int value = 1;\n  return value;\n}\n'
+BAD_NAME = 'int BadName() { return 1; }\n'
+UNUSED_ALIAS = 'namespace one {}\nnamespace other = one;\n'
 NULL_DEREFERENCE = 'int answer() {\n  int* value = nullptr;\n  return *value;\n}\n'
 SHADOW = ('int answer(int value) {\n  if (value > 0) {\n    int value = 2;\n    return value;\n'
           '  }\n  return value;\n}\n')
@@ -22,7 +24,7 @@ SHADOW = ('int answer(int value) {\n  if (value > 0) {\n    int value = 2;\n    
 
 @unittest.skipIf(MISSING, f'needs {" ".join(MISSING)}: sh scripts/deps.sh lint')
 class LintTest(unittest.TestCase):
-    """Each test has a cache and a repository of its own. Its release has one good source."""
+    """Each test has a cache and a repository of its own, with one good source."""
 
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
@@ -31,11 +33,12 @@ class LintTest(unittest.TestCase):
         self.home = folder.name
         os.makedirs(f'{self.home}/tree/tests')
         os.chdir(f'{self.home}/tree')
-        for name in (*RULES, 'tests/lint.py'):
+        os.makedirs('scripts/make')
+        for name in (*RULES, 'tests/lint.py', 'scripts/make/units.sh'):
             shutil.copy(f'{TOP}/{name}', name)
         self.write('tests/lint_older_scripts.txt', 'tests/lint.py\nolder.sh\n')
         self.git('init', '-q')
-        self.base = self.commit('src/one.cc', GOOD)
+        self.commit('src/one.cc', GOOD)
 
     @staticmethod
     def write(path, text):
@@ -53,80 +56,70 @@ class LintTest(unittest.TestCase):
         self.write(path, text)
         self.git('add', '.')
         self.git('commit', '-q', '-m', path)
-        return self.git('rev-parse', 'HEAD')
 
     def lint(self, status, expected, *arguments, **tools):
         """Runs the lint, which must end with this status and print this text."""
         run = subprocess.run([sys.executable, '-B', 'tests/lint.py', '--warnings=-Wall -Wshadow',
-                              f'--base={self.base}', *arguments], text=True,
+                              *arguments], text=True,
                              env={'PATH': os.environ['PATH'], 'HOME': self.home, **tools},
                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         self.assertIn(expected, run.stdout)
         self.assertEqual(run.returncode, status, run.stdout)
         return run.stdout
 
-    def release_with_40_sources(self):
-        for number in range(39):
-            self.write(f'src/more_{number}.cc', '#include "two.h"\n' * (number > 30))
-        self.write('src/two.cc', '#include "two.h"\n\n#include "three.h"\n')
-        self.write('src/three.h', '')
-        self.git('rm', '-q', 'src/one.cc')
-        self.base = self.commit('src/two.h', '')
+    def test_a_unit_shows_the_faults_of_its_sources_and_headers_and_of_tests(self):
+        self.write('src/layer/a/source.cc', BAD_NAME)
+        self.write('src/layer/b/header.h', 'int OtherName();\n')
+        self.write('src/layer/b/reader.cc', '#include "header.h"\n')
+        self.write('tests/unit/compact_cppunit.h', '')
+        self.commit('tests/unit/layer/a_test.cc', BAD_NAME)
+        said = self.lint(1, '4 sources in 3 units')
+        for name in 'source.cc', 'header.h', 'a_test.cc':
+            self.assertRegex(said, f'{name}:1.*identifier-naming')
 
-    def test_what_differs_from_the_release_is_checked_and_a_twentieth_of_the_rest(self):
-        self.release_with_40_sources()
-        self.lint(0, '0 sources for what has changed, and 2 of 40 others', **QUICK)
-        self.commit('src/more_1.cc', NULL_DEREFERENCE)
-        self.write('src/more_2.cc', SHADOW)
-        self.write('src/new.cc', SHADOW)
-        said = self.lint(1, '3 failed')
-        self.assertRegex(said, 'more_1.cc.*NullDereference')
-        self.assertRegex(said, 'new.cc.*shadow')
-
-    def test_a_changed_header_is_checked_through_one_source(self):
-        self.release_with_40_sources()
-        self.write('src/two.h', f'inline {SHADOW}')
-        self.assertIn('shadow', self.lint(1, 'FAILED src/two.cc', '--only=src/two.h'))
-        self.write('src/more_1.cc', '#include "two.h"\n')
-        self.lint(0, '1 sources for what has changed', **QUICK)
-
-    def test_without_history_a_twentieth_and_what_is_not_committed_are_checked(self):
-        self.commit('src/one.cc', SHADOW)
-        self.git('clone', '-q', '--depth', '1', f'file://{os.getcwd()}', '../shallow')
-        os.chdir('../shallow')
-        self.write('src/new.cc', SHADOW)
-        self.assertIn('2 failed', self.lint(1, 'does not have the commit'))
+    def test_sources_outside_of_units_and_of_git_are_checked(self):
+        self.write('src/main.cc', f'{BAD_NAME}int main() {{}}\n')
         shutil.rmtree('.git')
-        self.assertIn('1 failed', self.lint(1, 'does not have the commit'))
+        self.lint(1, 'FAILED src/main.cc')
+
+    def test_each_source_alone_shows_what_a_unit_hides(self):
+        self.write('src/one.cc', NULL_DEREFERENCE)
+        self.write('src/shadow.cc', SHADOW)
+        self.write('src/alias.cc', UNUSED_ALIAS)
+        self.write('src/user.cc', 'int user() { return answer(); }\n')
+        self.lint(0, '1 units checked')
+        said = self.lint(1, '4 failed', '--alone')
+        for fault in 'one.cc.*NullDereference', '=shadow', 'unused-alias', 'user.cc.*not declared':
+            self.assertRegex(said, fault)
 
     def test_a_pass_is_cached_for_other_clones_and_a_failure_is_not(self):
-        self.commit('src/bad.cc', SHADOW)
-        self.lint(1, '2 sources checked, 1 failed')
+        self.commit('src/layer/bad.cc', BAD_NAME)
+        self.lint(1, '2 units checked, 1 failed')
         self.git('clone', '-q', '.', '../other')
         os.chdir('../other')
-        self.lint(1, '1 sources checked, 1 failed')
-        self.lint(1, '2 sources checked', XDG_CACHE_HOME=f'{self.home}/elsewhere')
+        self.lint(1, '1 units checked, 1 failed')
+        self.lint(1, '2 units checked', XDG_CACHE_HOME=f'{self.home}/elsewhere')
 
     def test_a_pass_holds_only_for_the_same_tools_flags_rules_and_headers(self):
-        self.write('src/one.cc', NULL_DEREFERENCE)
-        self.lint(0, '1 sources checked', CLANG_TIDY='true')
-        self.lint(1, 'NullDereference')
+        self.write('src/one.cc', BAD_NAME)
+        self.lint(0, '1 units checked', CLANG_TIDY='true')
+        self.lint(1, 'identifier-naming')
         self.write('src/one.cc', SHADOW)
-        self.lint(0, '1 sources checked', '--warnings=-Wall')
-        self.lint(1, 'shadow')
+        self.lint(0, '1 units checked', '--alone', '--warnings=-Wall')
+        self.lint(1, 'shadow', '--alone')
         self.write('src/one.cc', '#include "one.h"\n')
         for path in 'src/one.h', 'src/one.h', '.clang-tidy':
             self.write(path, '' if os.path.exists(path) else '#pragma once\n')
-            self.lint(0, '1 sources checked', **QUICK)
-            self.lint(0, '0 sources checked', **QUICK)
+            self.lint(0, '1 units checked', **QUICK)
+            self.lint(0, '0 units checked', **QUICK)
 
     def test_a_source_that_is_edited_during_its_check_is_not_cached(self):
         self.write('build/edit', '[ "$1" = --version ] || touch src/one.cc\n')
         for _ in range(2):
             self.lint(0, 'edited meanwhile', CLANG_TIDY='sh build/edit')
 
-    def test_the_format_of_released_files_is_checked(self):
-        self.base = self.commit('src/one.h', 'int   answer( );\n')
+    def test_the_format_is_checked(self):
+        self.commit('src/one.h', 'int   answer( );\n')
         self.lint(1, 'make format', **QUICK)
 
     def test_only_new_shell_scripts_are_checked(self):

@@ -11,8 +11,8 @@
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 
-checks=(address thread dist seeds mutants chaos heavy-caller attacks redis-nemesis fuzzers upgrade
-  clients monitoring packages containers)
+checks=(address thread analyzer dist seeds mutants chaos heavy-caller attacks redis-nemesis fuzzers
+  upgrade clients monitoring packages containers)
 version=$(sed -n 's/.*kSoftwareVersion = "\(.*\)".*/\1/p' src/base/version.h)
 results=build/release-check/$version
 reason_lines=12
@@ -21,7 +21,7 @@ long_fuzzers=(etcd_session etcd_snapshot history_files)
 
 # The options of an outer make, and these variables, would change what is checked.
 unset MAKEFLAGS MFLAGS MAKELEVEL MAKEOVERRIDES
-unset BUGS CHAOS_TESTS CLIENTS LIGHT RUNS SAN SEEDS TARGETS
+unset BUGS CHAOS_TESTS CLIENTS LIGHT ONLY RUNS SAN SEEDS TARGETS
 
 # ---- what the checks use ------------------------------------------------------------------------
 
@@ -79,6 +79,7 @@ check_seeds() {
     echo "$seeds seeds each of paxos, 2pc, gateways and restores"
 }
 
+check_analyzer() { needs_packages lint && run_make analyze; }
 check_mutants() { needs_packages && run_make mutants; }
 check_chaos() { needs_root && needs_packages && run_make chaos ROUNDS=10; }
 check_heavy_caller() { needs_packages && run_make heavy-caller MINUTES=10; }
