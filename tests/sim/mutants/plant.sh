@@ -13,6 +13,7 @@ mkdir "$folder/next"
 cp -r "${parts[@]}" "$folder/next"
 cd "$folder/next"
 cat tests/sim/mutants/*.patch | patch --silent --batch --no-backup-if-mismatch -p1 -d src
+grep -rl 'planted("' src | xargs sed -i '1i #include "sim/mutants/planted.h"'
 find . -type f | while read -r file; do
   ! cmp -s "$file" "../$file" || touch -r "../$file" "$file"
 done

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <bit>  // for the patches
 #include <cstdlib>
 #include <string_view>
 
