@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/thresholds.h"
 #include "kv/event_finder.h"
+#include "kv/row_memory.h"
 
 namespace rkv::kv {
 
@@ -56,7 +57,7 @@ MemoryUse CachedStore::memory_use() const {
 }
 
 bool CachedStore::keys_fit(std::size_t eighths) const {
-  return Table::memory_for(summary_.keys, summary_.key_bytes) <=
+  return memory_of_rows(summary_.keys, summary_.key_bytes) <=
          eighths_of(table_bytes_max(), eighths);
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "kv/row_memory.h"
 
 namespace rkv::kv {
 
@@ -68,13 +69,13 @@ void Table::append(const EntryInRange& entry) {
 // The allocator rounds a value up by an eighth on average.
 void Table::count(const EntryInRange& entry) {
   const std::size_t dropped = Row::droppable_bytes(entry);
-  head_bytes_ += memory_for(1, entry.key.size() + entry.value.size() - dropped);
+  head_bytes_ += memory_of_rows(1, entry.key.size() + entry.value.size() - dropped);
   value_bytes_ += dropped + dropped / 8;
 }
 
 void Table::uncount(const EntryInRange& entry) {
   const std::size_t dropped = Row::droppable_bytes(entry);
-  head_bytes_ -= memory_for(1, entry.key.size() + entry.value.size() - dropped);
+  head_bytes_ -= memory_of_rows(1, entry.key.size() + entry.value.size() - dropped);
   value_bytes_ -= dropped + dropped / 8;
 }
 

@@ -44,11 +44,6 @@ class Table {
   // About the bytes that it has allocated: now, and if it had only heads.
   std::size_t memory() const { return head_bytes_ + value_bytes_; }
   std::size_t memory_of_heads() const { return head_bytes_; }
-  // The same for heads with keys of this many bytes in all.
-  static std::size_t memory_for(std::size_t keys, std::size_t key_bytes) {
-    constexpr std::size_t kRowOverhead = 72;  // its numbers, and its places in tree and shard
-    return keys * kRowOverhead + key_bytes;
-  }
 
   // A clock: visits the next rows in a circle, until memory() is at most `bytes_max`. A row that
   // is marked as used only loses the mark. `judge` decides about the others.

@@ -6,7 +6,7 @@
 
 #include "base/byte_size.h"
 #include "base/cluster.h"
-#include "kv/table.h"
+#include "kv/row_memory.h"
 
 namespace rkv::restore {
 namespace {
@@ -43,9 +43,8 @@ Status check_room(const Contents& contents, const MemberState& member) {
                         "data and its reserve",
                         size_text(size), name_of(member.id), size_text(room))};
   }
-  const std::uint64_t memory = member.is_paxos
-                                   ? contents.lease_memory_bytes
-                                   : kv::Table::memory_for(contents.keys, contents.bytes);
+  const std::uint64_t memory = member.is_paxos ? contents.lease_memory_bytes
+                                               : kv::memory_of_rows(contents.keys, contents.bytes);
   if (memory - memory / kPartOverMemory <= member.memory_bytes) return {};
   return {StatusCode::kOverLimit,
           fmt::format("the {} need {} of memory, and {} has {} for them: raise its --memory-mb",

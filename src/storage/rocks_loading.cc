@@ -10,6 +10,7 @@
 #include "base/thresholds.h"
 #include "base/xdr.h"
 #include "kv/command.h"
+#include "kv/row_memory.h"
 #include "storage/format.h"
 #include "storage/rocks_database.h"
 
@@ -27,7 +28,7 @@ bool may_skip_entries(const RocksDatabase::Content& content, const kv::Summary& 
   const bool knows_leased_keys =
       content.leases.rows().empty() || (content.marks.level & kFeatureLarge) != 0;
   return summary.position == content.summary.position && knows_leased_keys &&
-         kv::Table::memory_for(summary.keys, summary.key_bytes) + summary.value_bytes >
+         kv::memory_of_rows(summary.keys, summary.key_bytes) + summary.value_bytes >
              thresholds().small_state_bytes;
 }
 

@@ -12,6 +12,7 @@
 
 #include "base/limits.h"
 #include "base/random.h"
+#include "kv/row_memory.h"
 #include "kv/scan.h"
 
 namespace rkv::kv {
@@ -131,7 +132,7 @@ class TableTest : public CppUnit::TestFixture {
     }
     std::size_t bytes = 0;
     for (const auto& [key, value] : expected) bytes += key.size() + value.size();
-    const std::size_t least = Table::memory_for(expected.size(), bytes);
+    const std::size_t least = memory_of_rows(expected.size(), bytes);
     CPPUNIT_ASSERT(table.memory() >= least && table.memory() <= least + bytes / 8);
     const auto content = content_of(table);
     CPPUNIT_ASSERT(std::equal(
