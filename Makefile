@@ -8,19 +8,19 @@
 #   make analyze          each source alone: all warnings, and clang's analyzer; also ONLY=
 #   make format           rewrites the sources as clang-format wants them
 #   make clean
-#   make help             these targets, those of scripts/install.mk (install, packages), and those
-#                         of tests/tests.mk: tools for tests
+#   make help             these targets, those of scripts/make/install.mk (install, packages), and
+#                         those of tests/tests.mk: tools for tests
 #
 #   CXXFLAGS, CFLAGS, LDFLAGS, CXX, CC     as usual: make CXXFLAGS="-O0 -g" for a debugger, or
 #                                          make CXX=clang++
 #   SAN=address,undefined or SAN=thread    with sanitizers, in a folder of its own
-#   UNITY=1                                compiles related sources as one unit: a whole build
-#                                          takes a third less time, the next one after a change more
+#   UNITY=0                                compiles each source alone, not in units (units.sh in
+#                                          scripts/make): slow at first, quicker after an edit
 #   WERROR=1                               warnings are errors, as in make check
 #   V=1                                    shows the commands
 #   FAILPOINTS=1                           also build/failpoints/rkvd, in which RKVD_FAILPOINTS has
 #                                          something go wrong at named places; RKVD_FAILPOINTS=list
-#                                          prints them (src/posix/failpoints.h).
+#                                          prints them (src/os/posix/failpoints.h).
 #                                          RKVD_THRESHOLD_DIVISOR=n scales src/base/thresholds.h
 
 SAN ?=
@@ -35,8 +35,8 @@ CLANG_FORMAT ?= clang-format
 CLANG_TIDY ?= clang-tidy
 
 BUILD := build$(if $(SAN),/$(SAN))
-# The kind of build that is there goes on, so that make install compiles nothing anew.
-UNITY ?= $(if $(wildcard $(BUILD)/unity/src),1)
+UNITY ?= 1
+IN_UNITS := $(filter-out 0,$(UNITY))
 GEN := $(BUILD)/gen
 
 # -g1: functions and lines, for a backtrace.
@@ -60,7 +60,7 @@ WARN := $(WARNINGS) $(AS_ERRORS)
 WARN += $(if $(SAN),$(call gcc_only,-Wno-maybe-uninitialized))
 INCLUDE := -iquote src -iquote tests -isystem $(GEN) -isystem /usr/include/tirpc
 # A unit with several sources includes them: none is the main file, and their names are neighbours.
-WARN += $(if $(UNITY),$(call gcc_only,-Wno-subobject-linkage) -Wno-shadow)
+WARN += $(if $(IN_UNITS),$(call gcc_only,-Wno-subobject-linkage) -Wno-shadow)
 COMPILE_CXX = $(CXX) -std=c++20 $(WARN) $(INCLUDE) $(SANITIZE) $(PIC) -pthread $(CPPFLAGS) \
               $(CXXFLAGS)
 # What rpcgen makes is C, and is compiled as it comes; it warns of unused things.
@@ -75,50 +75,35 @@ LIBS := -lrocksdb -ltirpc -lhiredis -labsl_throw_delegate -lspdlog -lfmt -lboost
 # With a sanitizer, Abseil's B-tree checks its iterators and reports errors through this library.
 LIBS += $(if $(SAN),-labsl_raw_logging_internal)
 
-# $(call objects,SOURCES): the objects of C++ sources. With UNITY=1 a folder makes one object, or
-# shares one with others. The entry points of src, and the log, are compiled alone.
-SEPARATE := src/%/main.cc src/librkv/% src/posix/log_sink.cc
-united = $(if $(UNITY),$(filter-out $(SEPARATE),$(1)))
-# $(call share_unit,NAME,PATHS): these folders and sources make one object together. The linker
-# takes an object whole, so a unit must not bring needless libraries into rkv or librkv.
-share_unit = $(foreach path,$(2),$(eval UNIT_$(path)/ := $(1)))
-$(call share_unit,src/protocols,$(addprefix src/,admission forward paxos replica trace twopc))
-$(call share_unit,src/daemon,$(addprefix src/,api datadir members monitor peers redis rkvd \
-  service storage transfer wire))
-$(call share_unit,src/backup,src/input src/restore)
-$(call share_unit,src/rkv,$(patsubst %/,%,$(wildcard src/rkv/*/)))
-$(call share_unit,src/common,\
-  $(addprefix src/,base client net rpc rpc/rpcbind kv/command.cc kv/lease.cc \
-    kv/range.cc kv/transaction.cc))
-$(call share_unit,src/kv,src/base/dump_format.cc)
-$(call share_unit,src/etcd,$(patsubst %/,%,$(wildcard src/etcd/*/)))
-unit = $(or $(UNIT_$(1)/),$(UNIT_$(dir $(1))),$(patsubst %/,%,$(dir $(1))))
-object = $(BUILD)/$(if $(call united,$(1)),unity/$(call unit,$(1)),obj/$(1:.cc=)).o
-objects = $(sort $(foreach source,$(1),$(call object,$(source))\
-                                       $(eval $(call object,$(source)): $(source))))
+# $(call sources_in,FOLDERS): the C++ sources in and below these folders.
+sources_in = $(filter $(addsuffix /%,$(1)),$(SOURCES))
+SOURCES := $(sort $(shell find src tests -name '*.cc'))
+
+# Sets UNIT_OF_path for each source in a unit. With units of this size, no compiler takes 1.5 GB.
+UNIT_KIB := 200
+$(foreach pair,$(if $(IN_UNITS),$(shell sh scripts/make/units.sh $(UNIT_KIB) $(SOURCES))),\
+  $(eval UNIT_OF_$(pair)))
+# $(call objects,SOURCES): the objects that hold these sources.
+objects = $(sort $(foreach source,$(1),\
+  $(BUILD)/$(if $(UNIT_OF_$(source)),unity/$(UNIT_OF_$(source)),obj/$(source:.cc=)).o))
+UNIT_FILES := $(patsubst %.o,%.cc,$(filter $(BUILD)/unity/%,$(call objects,$(SOURCES))))
 
 # Their recipe. HEADER is the precompiled header, and FLAGS come after those of all objects.
+# -MD, not -MMD: what rpcgen makes is among the system's headers, and changes.
 HEADER := $(BUILD)/src.h
 FLAGS :=
 define COMPILE
 @mkdir -p $(@D)
 $(call SAY,C++)
-$(if $(findstring /unity/,$@),\
-  bash scripts/compile_as_one.sh $@ $(UNIT_SOURCES) -- \
-    $(COMPILE_UNIT),\
-  $(COMPILE_UNIT) -c -o $@ $<) $(KEEP_WARNINGS)
+$(COMPILE_CXX) $(FLAGS) -include $(HEADER) -iquote . -MD -MP -c -o $@ $< $(KEEP_WARNINGS)
 endef
-# The .d file of an older build may name sources that are gone, or are now in another unit.
-UNIT_SOURCES = $(foreach source,$(wildcard $(filter src/%.cc tests/%.cc,$^)),\
-                 $(if $(filter $@,$(call object,$(source))),$(source)))
-COMPILE_UNIT = $(COMPILE_CXX) $(FLAGS) -include $(HEADER) -MD -MP
+# Ends a recipe that has written $@.now. The file keeps its time if it is the same.
+KEEP_IF_SAME = if cmp -s $@.now $@; then rm $@.now; else mv $@.now $@; fi
 
-# All sources but those with a main() are in build/src.a, of which the programs take what they need.
-LIBRARY_SOURCES := $(sort $(wildcard src/*/*.cc src/*/*/*.cc))
-LIBRARY_SOURCES := $(filter-out src/%/main.cc,$(LIBRARY_SOURCES))
-# Only rkv-etcd needs protobuf and nghttp2, so its sources stay out of that archive.
-ETCD_SOURCES := $(filter src/etcd/%,$(LIBRARY_SOURCES))
-LIBRARY_SOURCES := $(filter-out $(ETCD_SOURCES),$(LIBRARY_SOURCES))
+# The programs take what they need from build/src.a. It lacks librkv, which none of them needs, and
+# the gateway, which alone needs protobuf and nghttp2.
+LIBRARY_SOURCES := $(filter-out %/main.cc src/etcd/% src/librkv/%,$(call sources_in,src))
+ETCD_SOURCES := $(filter-out %/main.cc,$(call sources_in,src/etcd))
 STUBS := $(GEN)/kv_xdr.c $(GEN)/kv_svc.c $(GEN)/kv_clnt.c
 SOURCE_OBJECTS := $(call objects,$(LIBRARY_SOURCES))
 LIBRARY_OBJECTS := $(SOURCE_OBJECTS) $(STUBS:%.c=%.o)
@@ -133,7 +118,7 @@ SAY = :
 endif
 
 .DEFAULT_GOAL := all
-.PHONY: all etcd check headers lint analyze format install clean help include-rules FORCE
+.PHONY: all etcd check lint analyze format install clean help include-rules FORCE
 .DELETE_ON_ERROR:
 # Rules of one kind for several files name the files: what is met in pattern rules only is
 # "intermediate" to make, which removes it and does not miss it.
@@ -163,9 +148,7 @@ etcd: $(BUILD)/rkv-etcd $(BUILD)/rkv-etcd.8
 $(BUILD)/rkv-etcd: $(ETCD_MAIN) $(ETCD_OBJECTS) $(BUILD)/src.a
 	$(call SAY,link)
 	$(LINK) -Wl,--as-needed -o $@ $^ $(LIBS) $(ETCD_LIBS) $(ALLOCATOR)
-$(ETCD_OWN_OBJECTS) $(ETCD_MAIN): | $(BUILD)/src.h.gch $(GEN)/etcd.pb.h
-	$(COMPILE)
-$(ETCD_OWN_OBJECTS) $(ETCD_MAIN): $(BUILD)/src.h
+$(ETCD_OWN_OBJECTS) $(ETCD_MAIN): | $(GEN)/etcd.pb.h
 $(GEN)/etcd.pb.h $(GEN)/etcd.pb.cc &: src/etcd/proto/etcd.proto | $(BUILD)/packages
 	@mkdir -p $(GEN)
 	@command -v protoc >/dev/null || { echo 'make: protoc is missing;' \
@@ -183,15 +166,15 @@ $(BUILD)/rkv.1: docs/rkv.1.in $(BUILD)/rkv
 	sed -e '/^@COMMANDS AND OPTIONS@$$/{r $@.tables' -e 'd}' $< >$@
 
 # Their options are those of --help.
-$(BUILD)/rkvd.8 $(BUILD)/rkv-etcd.8: $(BUILD)/%.8: docs/%.8 scripts/help_to_man.awk $(BUILD)/%
+$(BUILD)/rkvd.8 $(BUILD)/rkv-etcd.8: $(BUILD)/%.8: docs/%.8 scripts/make/help_to_man.awk $(BUILD)/%
 	$(call SAY,man)
-	$(BUILD)/$* --help | awk -f scripts/help_to_man.awk >$@.options
+	$(BUILD)/$* --help | awk -f scripts/make/help_to_man.awk >$@.options
 	sed '/^\.\\" the options of $* --help$$/r $@.options' $< >$@
 	rm $@.options
 
 # The man pages of scripts are what --help prints.
 $(BUILD)/kv_r.sh.1: scripts/kv_r.sh
-$(BUILD)/rkvd-join.8: scripts/rkvd_join.sh
+$(BUILD)/rkvd-join.8: scripts/systemd/rkvd_join.sh
 $(BUILD)/kv_r.sh.1: ABOUT := starts and drives the replicas of an rkv cluster
 $(BUILD)/rkvd-join.8: ABOUT := makes this host a replica of a running rkv cluster
 $(BUILD)/kv_r.sh.1 $(BUILD)/rkvd-join.8:
@@ -208,27 +191,33 @@ $(BUILD)/src.a: $(LIBRARY_OBJECTS) $(BUILD)/sources
 # Every build has the failpoints; only this program can arm them.
 FAILPOINT_MAIN := $(BUILD)/failpoints/obj/src/rkvd/main.o
 $(FAILPOINT_MAIN): src/rkvd/main.cc
+	$(COMPILE)
 $(FAILPOINT_MAIN): FLAGS := -DRKV_FAILPOINTS
 $(BUILD)/failpoints/rkvd: $(FAILPOINT_MAIN) $(BUILD)/src.a
 	@mkdir -p $(@D)
 	$(call SAY,link)
 	$(LINK) -o $@ $^ $(LIBS) $(ALLOCATOR)
 
-# Newer than what is made of all sources of a folder when one has come or gone: the times of the
-# files themselves do not tell that.
+# This file changes when an object has come or gone. The times of the objects do not tell that.
 $(BUILD)/sources: FORCE
 	@mkdir -p $(@D)
-	@printf '%s\n' 'UNITY=$(UNITY)' $(LIBRARY_SOURCES) $(ETCD_SOURCES) $(TEST_SOURCES) >$@.now
-	@if cmp -s $@.now $@; then rm $@.now; else mv $@.now $@; fi
+	@printf '%s\n' $(call objects,$(SOURCES)) >$@.now
+	@$(KEEP_IF_SAME)
 
-# -MD, not -MMD: what rpcgen makes is among the system's headers, and changes.
-$(SOURCE_OBJECTS) $(MAINS) $(FAILPOINT_MAIN): | $(BUILD)/src.h.gch $(GEN)/kv.h \
-                                             $(GEN)/status_page.inc
+$(UNIT_FILES): $(BUILD)/unity/%.cc: FORCE
+	@mkdir -p $(@D)
+	@printf '#include "%s"\n' \
+	  $(strip $(foreach source,$(SOURCES),$(if $(filter $*,$(UNIT_OF_$(source))),$(source)))) >$@.now
+	@$(KEEP_IF_SAME)
+$(UNIT_FILES:.cc=.o): %.o: %.cc
 	$(COMPILE)
-$(SOURCE_OBJECTS) $(MAINS) $(FAILPOINT_MAIN): $(BUILD)/src.h
+$(SOURCES:%.cc=$(BUILD)/obj/%.o): $(BUILD)/obj/%.o: %.cc
+	$(COMPILE)
+$(call objects,$(call sources_in,src)) $(FAILPOINT_MAIN): $(BUILD)/src.h | $(BUILD)/src.h.gch \
+                                                          $(GEN)/kv.h $(GEN)/status_page.inc
 
 # Headers of libraries that many sources read, compiled once. Each source includes what it needs all
-# the same: clang-tidy reads it without this.
+# the same: make analyze reads it without this.
 PRECOMPILED := algorithm array charconv chrono cstddef cstdint cstring deque filesystem \
                fmt/format.h functional map memory mutex optional set string string_view thread \
                utility variant vector
@@ -240,7 +229,7 @@ $(BUILD)/src.h $(BUILD)/tests.h: FORCE | $(BUILD)/packages
 	@echo '// $(subst ','\'',$(CXX) $(INCLUDE) $(SANITIZE) $(PIC) $(CPPFLAGS) $(CXXFLAGS))' \
 	  $(FLAGS) >$@.now
 	@printf '#include "%s"\n' $(INCLUDED) >>$@.now
-	@if cmp -s $@.now $@; then rm $@.now; else mv $@.now $@; fi
+	@$(KEEP_IF_SAME)
 $(BUILD)/src.h.gch $(BUILD)/tests.h.gch: %.gch: %
 	$(call SAY,C++)
 	$(COMPILE_CXX) $(FLAGS) -x c++-header -MD -MP -o $@ $< $(KEEP_WARNINGS)
@@ -255,7 +244,7 @@ $(STUBS:%.c=%.o): %.o: %.c
 	$(COMPILE_C) -MD -MP -c -o $@ $< $(KEEP_WARNINGS)
 
 # The status page as a literal of C++.
-$(GEN)/status_page.inc: src/monitor/status_page.html
+$(GEN)/status_page.inc: src/server/monitor/status_page.html
 	@mkdir -p $(@D)
 	{ printf 'R"page('; cat $<; echo ')page"'; } >$@
 
@@ -270,7 +259,7 @@ $(GEN)/%_xdr.c: $(GEN)/%.x $(GEN)/%.h
 	rm -f $@ && cd $(GEN) && $(RPCGEN) -M -c -o $(@F) $(<F)
 $(GEN)/%_svc.c: $(GEN)/%.x $(GEN)/%.h
 	rm -f $@ && cd $(GEN) && $(RPCGEN) -M -m -o $(@F) $(<F)
-# Without KV_PEER_PROG, whose messages rkvd reads itself (src/peers/peer_service.h).
+# Without KV_PEER_PROG, whose messages rkvd reads itself (src/server/peers/peer_service.h).
 $(GEN)/kv_svc.c: $(GEN)/kv.x $(GEN)/kv.h
 	mkdir -p $(GEN)/svc && sed '/^program KV_PEER_PROG/,$$d' $< >$(GEN)/svc/kv.x
 	rm -f $@ && cd $(GEN)/svc && $(RPCGEN) -M -m -o ../kv_svc.c kv.x
@@ -296,7 +285,7 @@ $(BUILD)/packages:
 	fi
 	@touch $@
 
-include scripts/install.mk
+include scripts/make/install.mk
 include tests/tests.mk
 
 # How many times as long as they say the tests may take.
@@ -304,12 +293,7 @@ TIMEOUT_FACTOR ?= $(if $(SAN),4,1)
 # Only the command line may narrow make check, and not the environment.
 TESTS :=
 PASSED :=
-# After `make headers`, make starts the long jobs in this order. So no core is idle at the end.
-UNITS_BY_SIZE := src/daemon tests/programs tests/core tests/simulator src/common src/protocols \
-                 tests/sim/gateways src/etcd src/rkv src/kv src/posix
-headers: $(BUILD)/src.h.gch $(BUILD)/tests.h.gch $(TEST_HEADERS)
-check: $(RELEASED_PROGRAMS) $(if $(UNITY),$(UNITS_BY_SIZE:%=$(BUILD)/unity/%.o)) \
-       all etcd $(CHECK_PROGRAMS)
+check: $(RELEASED_PROGRAMS) all etcd $(CHECK_PROGRAMS)
 	BUILD=$(BUILD) TIMEOUT_FACTOR=$(TIMEOUT_FACTOR) RELEASED=$(RELEASED) \
 	  python3 tests/run.py $(PASSED:%=--passed %) $(TESTS)
 
@@ -323,7 +307,7 @@ format:
 help:
 	@sed -n '/^# \{0,3\}/!q; s/^# \{0,1\}//p' Makefile
 	@echo
-	@sed -n '/^# \{0,3\}/!q; s/^# \{0,1\}//p' scripts/install.mk
+	@sed -n '/^# \{0,3\}/!q; s/^# \{0,1\}//p' scripts/make/install.mk
 	@echo
 	@sed -n '/^# \{0,3\}/!q; s/^# \{0,1\}//p' tests/tests.mk
 

@@ -180,7 +180,7 @@ typedef unsigned hyper kv_lease_id; /* 0: no lease */
  *
  * When there is no room left at all, a write is KV_BUSY under 2pc. Under paxos it is KV_UNKNOWN,
  * because another copy of it may still find room; a retry with the same id is applied once at most.
- * (src/kv/session_table.h says why this is right.)
+ * (src/store/machine/session_table.h says why this is right.)
  */
 struct kv_operation_id {
     unsigned hyper client;
@@ -1545,7 +1545,7 @@ default:
  *
  * Replaces all data of a running cluster, which gets a new id. It needs TCP, the right admin, and
  * replication paxos, 2pc or forward. The caller takes the steps at each member, and each answer is
- * a report of that member. No call waits. src/restore/PROTOCOL.txt has the rules.
+ * a report of that member. No call waits. src/replication/restore/PROTOCOL.txt has the rules.
  */
 
 const KV_RESTORE_SOURCE_MAX = 300;
@@ -1837,13 +1837,13 @@ typedef opaque kv_command<KV_LARGE_COMMAND_MAX>;
 enum kv_phase {
     KV_PHASE_HELLO = 0,             /* in the place of MEET, for a peer of the first 0.1.0 */
     KV_PHASE_FORWARD = 1,           /* replication forward: apply these writes */
-    KV_PHASE_PAXOS_PRE_VOTE = 10,   /* replication paxos; src/paxos/PROTOCOL.txt has the rules */
+    KV_PHASE_PAXOS_PRE_VOTE = 10,   /* paxos: see src/replication/paxos/PROTOCOL.txt */
     KV_PHASE_PAXOS_PREPARE = 11,
     KV_PHASE_PAXOS_ACCEPT = 12,
     KV_PHASE_PAXOS_FETCH = 13,
     KV_PHASE_PAXOS_SUBMIT = 14,
     KV_PHASE_PAXOS_READ_INDEX = 15,
-    KV_PHASE_TXN_PREPARE = 20,      /* replication 2pc; src/twopc/PROTOCOL.txt has the rules */
+    KV_PHASE_TXN_PREPARE = 20,      /* 2pc: see src/replication/twopc/PROTOCOL.txt */
     KV_PHASE_TXN_VOTES = 21,
     KV_PHASE_TXN_DECIDE = 22,
     KV_PHASE_TXN_QUERY = 23,
@@ -2206,7 +2206,7 @@ default:
  * MEET: replicas tell one another which disk they have, and what they remember of the disks of the
  * others. They do so when they connect, twice a second, and when something changes. Until then they
  * take no RPUT from one another. The first 0.1.0 does not have this procedure.
- * src/admission/PROTOCOL.txt has the rules.
+ * src/replication/admission/PROTOCOL.txt has the rules.
  */
 
 struct kv_member_disk {
@@ -2264,7 +2264,7 @@ default:
  * that do not change. STATE_PART reads a part of one of them. The answering replica keeps one copy
  * at a time, and drops it when no part of it was asked for in a minute; then KV_UNAVAILABLE says
  * so, and the caller asks for a new copy. A file with the same hash need not be sent again. The
- * first 0.1.0 does not have these procedures. src/env/state_files.h has the rules.
+ * first 0.1.0 does not have these procedures. src/base/env/state_files.h has the rules.
  */
 
 const KV_STATE_FILES_MAX = 65536;
@@ -2371,7 +2371,7 @@ default:
 /*
  * CHANGE_LIST: under replication 2pc and forward, the members agree on a new member list. Releases
  * without this procedure keep the members that they were created with.
- * src/members/PROTOCOL.txt has the rules.
+ * src/server/members/PROTOCOL.txt has the rules.
  */
 
 const KV_LIST_IN_DOUBT_MAX = 65536;
@@ -2444,7 +2444,7 @@ default:
 /*
  * STATE_CHANGES (KV_FEATURE_STATE_CHANGES): under replication 2pc and forward, a new replica that
  * has loaded a copy of a member's state asks that member what has changed since. The answer is an
- * encoded kv_state_changes, in parts. src/members/PROTOCOL.txt has the rules.
+ * encoded kv_state_changes, in parts. src/server/members/PROTOCOL.txt has the rules.
  */
 
 const KV_CHANGES_PART_MAX = 1048576;    /* bytes */
@@ -2458,7 +2458,7 @@ struct kv_key_change {
 struct kv_reply_change {
     unsigned hyper client;
     unsigned hyper sequence;
-    unsigned int outcome;           /* as in src/storage/FORMAT.txt; 0: the reply is dropped */
+    unsigned int outcome;           /* as in src/store/FORMAT.txt; 0: the reply is dropped */
     unsigned hyper key_version;
     unsigned hyper position;
     unsigned hyper first_outstanding;

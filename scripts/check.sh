@@ -4,7 +4,4 @@
 set -eu
 cd "$(dirname "$0")/.."
 sh scripts/deps.sh build check
-# A first build is shorter this way (make help).
-if [ ! -d build/obj ] || [ -d build/unity ]; then set -- UNITY=1 "$@"; fi
-make "-j$(nproc)" headers WERROR=1 "$@"
 exec make "-j$(nproc)" check "$@"

@@ -146,32 +146,33 @@ seconds_of() {   # text
   ((seconds > 0 && seconds < 1000000)) && echo "$seconds"
 }
 
-# The other files are beside this one, or where make install puts them.
+# The other files are in the source tree, beside this one, or where make install puts them.
 script=$(readlink -f "$0")
 here=${script%/*}
-parts=$here
-[[ -f $parts/kv_r_host.sh ]] || parts=$here/../share/rkv
+for parts in "$here/launcher" "$here" "$here/../share/rkv"; do
+  [[ ! -f $parts/kv_r_host.sh ]] || break
+done
 for part in host ssh etcd http redis redis_primary certificates tls; do
   [[ -r $parts/kv_r_$part.sh ]] ||
     fail "kv_r_$part.sh and others are neither in $here nor in $parts: install rkv again"
 done
-# shellcheck source=scripts/kv_r_host.sh
+# shellcheck source=scripts/launcher/kv_r_host.sh
 . "$parts/kv_r_host.sh"
-# shellcheck source=scripts/kv_r_ssh.sh
+# shellcheck source=scripts/launcher/kv_r_ssh.sh
 . "$parts/kv_r_ssh.sh"
-# shellcheck source=scripts/kv_r_etcd.sh
+# shellcheck source=scripts/launcher/kv_r_etcd.sh
 . "$parts/kv_r_etcd.sh"
-# shellcheck source=scripts/kv_r_options.sh
+# shellcheck source=scripts/launcher/kv_r_options.sh
 . "$parts/kv_r_options.sh"
-# shellcheck source=scripts/kv_r_http.sh
+# shellcheck source=scripts/launcher/kv_r_http.sh
 . "$parts/kv_r_http.sh"
-# shellcheck source=scripts/kv_r_redis.sh
+# shellcheck source=scripts/launcher/kv_r_redis.sh
 . "$parts/kv_r_redis.sh"
-# shellcheck source=scripts/kv_r_redis_primary.sh
+# shellcheck source=scripts/launcher/kv_r_redis_primary.sh
 . "$parts/kv_r_redis_primary.sh"
-# shellcheck source=scripts/kv_r_certificates.sh
+# shellcheck source=scripts/launcher/kv_r_certificates.sh
 . "$parts/kv_r_certificates.sh"
-# shellcheck source=scripts/kv_r_tls.sh
+# shellcheck source=scripts/launcher/kv_r_tls.sh
 . "$parts/kv_r_tls.sh"
 
 # ---- commands ----------------------------------------------------------------------------------
@@ -487,9 +488,9 @@ command_clean() {
 
 command_demo() {
   [[ ${*,,} =~ ^(paxos|2pc|acceptors)?$ ]] || usage_error 'the demos are paxos, 2pc and acceptors'
-  [[ -f $here/demo.sh && -f $here/../kv.x ]] ||
+  [[ -f $parts/demo.sh && -f $here/../kv.x ]] ||
     fail 'the demo builds rkv first: run scripts/kv_r.sh in the source tree'
-  exec bash "$here/demo.sh" "${@,,}"
+  exec bash "$parts/demo.sh" "${@,,}"
 }
 
 # ---- main --------------------------------------------------------------------------------------

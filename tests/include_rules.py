@@ -10,57 +10,74 @@ import os
 import re
 import sys
 
+# The layers of src/, from the lowest. A layer may include only those before it.
+LAYERS = 'base os rpc model replication store formats client server rkvd rkv librkv etcd'.split()
+
 # Who may include whom: the folder of src/, then what it may see directly. Arrows are transitive,
-# and every folder sees itself.
+# and every folder sees itself. A folder that is not named belongs to the one above it.
 HOUSE = {
     'base': '',
-    'env': 'base',
-    'kv': 'base',
-    'protocol': 'base',
-    'admission': 'base',
-    'paxos': 'protocol',
-    'twopc': 'protocol',
-    'forward': 'protocol',
-    'storage': 'kv posix',
-    'snapshot': 'kv posix',
-    'input': 'base',
-    'restore': 'env kv',
-    'backup': 'input restore snapshot',
-    'replica': 'env kv protocol',
-    'trace': 'replica paxos twopc forward',
-    'net': 'env',
-    'rpc': 'net',
-    'access': 'kv net',
-    'api': 'replica access',
-    'redis': 'api',
-    'wire': 'rpc restore admission paxos twopc forward',
-    'peers': 'wire replica',
-    'datadir': 'peers storage backup',
-    'transfer': 'datadir',
-    'members': 'transfer api',
-    'service': 'members trace',
-    'client': 'rpc restore',
-    'librkv': 'client',
-    'posix': 'env',
-    'monitor': 'service client http',
-    'config': 'net posix',
-    'rkvd': 'monitor redis config',
-    'rkv': 'client backup',
-    'http': 'net',
-    'etcd/proto': 'access',
-    'etcd/transport': 'etcd/proto http',
-    'etcd/upstream': 'etcd/proto client',
+    'base/env': 'base',
+    'os/net': 'base/env',
+    'os/posix': 'base/env',
+    'os/http': 'os/net',
+    'os/config': 'os/net os/posix',
+    'rpc': 'os/net',
+    'model/cluster': 'base',
+    'model/kv': 'model/cluster',
+    'model/access': 'model/kv os/net',
+    'model/restore': 'model/kv',
+    'replication/protocol': 'model/cluster',
+    'replication/admission': 'model/cluster',
+    'replication/paxos': 'replication/protocol',
+    'replication/twopc': 'replication/protocol',
+    'replication/forward': 'replication/protocol',
+    'replication/restore': 'model/restore base/env',
+    'store/log': 'base/env',
+    'store/history': 'model/kv',
+    'store/cache': 'store/history',
+    'store/machine': 'store/cache',
+    'store/files': 'store/cache base/env',
+    'store/reclaim': 'store/files os/posix',
+    'store/rocks': 'store/reclaim',
+    'formats/dump': 'base',
+    'formats/input': 'base',
+    'formats/etcd_snapshot': 'model/kv os/posix',
+    'formats/backup': 'formats/dump formats/input formats/etcd_snapshot model/restore',
+    'client/core': 'rpc model/restore',
+    'client/recipes': 'client/core',
+    'client/status': 'client/core',
+    'server/replica': 'store/machine replication/protocol base/env',
+    'server/trace': 'server/replica replication/paxos replication/twopc replication/forward',
+    'server/api': 'server/replica model/access',
+    'server/redis': 'server/api',
+    'server/wire': 'rpc model/restore replication/admission replication/paxos replication/twopc '
+                   'replication/forward',
+    'server/peers': 'server/wire server/replica',
+    'server/datadir': 'server/peers store/log store/rocks replication/restore formats/backup',
+    'server/transfer': 'server/datadir',
+    'server/members': 'server/transfer server/api',
+    'server/service': 'server/members server/trace',
+    'server/monitor': 'server/datadir client/status os/http',
+    'rkvd': 'server/service server/monitor server/redis os/config',
+    'rkv': 'client/recipes client/status formats/backup',
+    'librkv': 'client/recipes',
+    'etcd/proto': 'model/access',
+    'etcd/transport': 'etcd/proto os/http',
+    'etcd/upstream': 'etcd/proto client/recipes client/status',
     'etcd/auth': 'etcd/upstream',
     'etcd/keys': 'etcd/upstream',
     'etcd/watch': 'etcd/auth',
-    'etcd/services': 'etcd/keys etcd/auth snapshot',
-    'etcd': 'etcd/services etcd/watch etcd/transport config',
+    'etcd/services': 'etcd/keys etcd/auth formats/etcd_snapshot',
+    'etcd': 'etcd/services etcd/watch etcd/transport os/config',
 }
 
 # These know no operating system, no time, no chance and no threads.
-PURE = {'base', 'kv', 'protocol', 'admission', 'paxos', 'twopc', 'forward', 'trace', 'restore'}
+PURE = {'base', 'model/cluster', 'model/kv', 'model/restore', 'store/history', 'store/cache',
+        'store/machine', 'formats/dump', 'server/trace',
+        *(folder for folder in HOUSE if folder.startswith('replication/'))}
 # Neither does this one, but it names what the others bring.
-OS_FREE = PURE | {'env'}
+OS_FREE = PURE | {'base/env'}
 
 # Headers that a folder of OS_FREE must not include.
 OS_HEADERS = re.compile(
@@ -70,7 +87,8 @@ OS_HEADERS = re.compile(
     r'|unistd\.h|fcntl\.h|poll\.h|dirent\.h|netdb\.h|signal\.h|pthread\.h|dlfcn\.h')
 
 # The generated header defines macros named PUT and GET.
-KV_HEADER_USERS = {'service', 'client', 'wire', 'peers', 'monitor'}
+KV_HEADER_USERS = {'server/service', 'server/wire', 'server/peers', 'server/monitor', 'client/core',
+                   'client/status'}
 
 # The simulator runs these layers of the gateway.
 SIMULATED = {'etcd/upstream', 'etcd/auth', 'etcd/keys', 'etcd/watch', 'etcd/services'}
@@ -80,7 +98,7 @@ FORBIDDEN = [
     (PURE, re.compile(r'unordered_(map|set|multimap|multiset)'),
      'no unordered container here, as its order would make replicas differ: take a LookupTable',
      'lookup_table.h'),
-    ({'rpc', 'net'}, re.compile(r'\bkv\.h|\bKV_[A-Z]'), 'src/rpc knows nothing of kv.x', None),
+    ({'rpc', 'os/net'}, re.compile(r'\bkv\.h|\bKV_[A-Z]'), 'src/rpc knows nothing of kv.x', None),
     (SIMULATED, re.compile(r'event_loop\.h|async_client\.h|task_thread\.h|<(chrono|thread)>'),
      'the simulator runs this layer: use etcd/upstream/environment.h', None),
 ]
@@ -108,9 +126,10 @@ def closure(house):
 
 
 def folder_of(path):
-    """The folder of HOUSE for a path below src/. The gateway's layers are folders of their own."""
-    parts = path.split('/')
-    return '/'.join(parts[:-1]) if parts[0] == 'etcd' else parts[0]
+    """The folder of HOUSE for a path below src/."""
+    layer = path.split('/')[0]
+    folder = os.path.dirname(path)
+    return layer if folder not in HOUSE and layer in HOUSE else folder
 
 
 def wrong_include(folder, quote, header, sees):
@@ -130,7 +149,8 @@ def wrong_include(folder, quote, header, sees):
     target = folder_of(header)
     if target not in sees:
         return f'"{header}": src/{target} is not in the house'
-    if target not in sees[folder]:
+    layer, target_layer = (LAYERS.index(each.split('/')[0]) for each in (folder, target))
+    if target not in sees[folder] or target_layer > layer:
         return f'src/{folder} must not see src/{target}'
     if not os.path.isfile(f'src/{header}'):
         return f'"{header}": there is no such file'
@@ -199,6 +219,13 @@ def files():
     return sorted(path for path in found if MEASURED.match(path))
 
 
+def stray_unit_tests():
+    """The folders of tests/unit that mirror no folder of src/ or of the simulator."""
+    return [folder for folder, _, _ in os.walk('tests/unit')
+            if not any(os.path.isdir(folder.replace('tests/unit', tested, 1))
+                       for tested in ('src', 'tests', 'tests/sim'))]
+
+
 def violations():
     """Lines "file:line: what is wrong" for the tree in the working directory."""
     sees = closure(HOUSE)
@@ -214,6 +241,7 @@ def violations():
             found += check_source(path, lines, sees)
             sources[path] = lines
         reports += [f'{path}:{number}: {reason}' for number, reason in sorted(found)]
+    reports += [f'{folder}:1: src/ has no such folder' for folder in stray_unit_tests()]
     return reports + [f'{path}:1: no program uses it: code for tests belongs in tests/'
                       for path in unused_headers(sources)]
 

@@ -8,8 +8,6 @@ import unittest
 
 import include_rules
 
-FOLDERS = 'api base env kv protocol paxos twopc replica rpc service client storage rkvd rkv'.split()
-
 
 class IncludeRulesTest(unittest.TestCase):
     """Each test has a tree of its own, with a header in every folder of src/."""
@@ -19,9 +17,9 @@ class IncludeRulesTest(unittest.TestCase):
         self.addCleanup(self.tree.cleanup)
         self.addCleanup(os.chdir, os.getcwd())
         os.chdir(self.tree.name)
-        for folder in ['scripts', 'tests'] + [f'src/{folder}' for folder in FOLDERS]:
-            os.makedirs(folder)
-        for folder in FOLDERS:
+        for folder in ['scripts', 'tests'] + [f'src/{folder}' for folder in include_rules.HOUSE]:
+            os.makedirs(folder, exist_ok=True)
+        for folder in include_rules.HOUSE:
             self.write(f'src/{folder}/thing.h', '#pragma once\n')
 
     @staticmethod
@@ -51,69 +49,81 @@ class IncludeRulesTest(unittest.TestCase):
             self.assertEqual(self.reports(path, line + '\n'), [])
 
     def test_arrows(self):
-        self.refuses('src/paxos/a.cc', '#include "twopc/thing.h"', 'must not see src/twopc')
-        self.refuses('src/twopc/a.h', '#include "paxos/thing.h"', 'must not see src/paxos')
-        self.refuses('src/base/a.cc', '#include "kv/thing.h"', 'src/base must not see src/kv')
-        self.refuses('src/rpc/a.cc', '#  include "service/thing.h"', 'must not see src/service')
-        self.refuses('src/client/a.cc', '#include "replica/thing.h"', 'must not see src/replica')
-        self.refuses('src/storage/a.cc', '#include "protocol/thing.h"', 'must not see src/protocol')
-        self.refuses('src/rkv/a.cc', '#include "storage/thing.h"', 'must not see src/storage')
+        self.refuses('src/replication/paxos/a.cc', '#include "replication/twopc/thing.h"',
+                     'must not see src/replication/twopc')
+        self.refuses('src/replication/twopc/a.h', '#include "replication/paxos/thing.h"',
+                     'must not see src/replication/paxos')
+        self.refuses('src/base/a.cc', '#include "model/kv/thing.h"',
+                     'src/base must not see src/model/kv')
+        self.refuses('src/rpc/a.cc', '#  include "server/service/thing.h"',
+                     'must not see src/server/service')
+        self.refuses('src/client/core/a.cc', '#include "server/replica/thing.h"',
+                     'must not see src/server/replica')
+        self.refuses('src/store/rocks/a.cc', '#include "replication/protocol/thing.h"',
+                     'must not see src/replication/protocol')
+        self.refuses('src/rkv/a.cc', '#include "store/rocks/thing.h"',
+                     'must not see src/store/rocks')
         self.refuses('src/rkvd/a.cc', '#include "nowhere/thing.h"', 'is not in the house')
-        self.refuses('src/kv/a.cc', '#include "base/missing.h"', 'there is no such file')
-        self.refuses('src/kv/a.cc', '#include "thing.h"', 'does not say its folder')
+        self.refuses('src/model/kv/a.cc', '#include "base/missing.h"', 'there is no such file')
+        self.refuses('src/model/kv/a.cc', '#include "thing.h"', 'does not say its folder')
         self.refuses('src/a.cc', '#include <map>', 'src/ itself')
-        self.refuses('src/api/a.cc', '#include "rpc/thing.h"', 'must not see src/rpc')
-        self.refuses('src/replica/a.cc', '#include "paxos/thing.h"', 'must not see src/paxos')
-        self.allows('src/paxos/a.cc', '#include "base/thing.h"')
-        self.allows('src/rkvd/a.cc', '#include "paxos/thing.h"')  # through service and wire
-        self.allows('src/kv/a.cc', '#include "kv/thing.h"')
+        self.refuses('src/server/api/a.cc', '#include "rpc/thing.h"', 'must not see src/rpc')
+        self.refuses('src/server/replica/a.cc', '#include "replication/paxos/thing.h"',
+                     'must not see src/replication/paxos')
+        self.allows('src/replication/paxos/a.cc', '#include "base/thing.h"')
+        self.allows('src/rkvd/a.cc', '#include "replication/paxos/thing.h"')  # transitive
+        self.allows('src/model/kv/a.cc', '#include "model/kv/thing.h"')
 
     def test_layers_of_the_gateway(self):
-        for layer in 'proto', 'keys', 'transport':
-            os.makedirs(f'src/etcd/{layer}', exist_ok=True)
-            self.write(f'src/etcd/{layer}/thing.h', '#pragma once\n')
         self.refuses('src/etcd/proto/a.cc', '#include "etcd/keys/thing.h"', 'must not see')
         self.refuses('src/etcd/keys/a.cc', '#include "etcd/transport/thing.h"', 'must not see')
-        self.refuses('src/etcd/a.cc', '#include "replica/thing.h"', 'must not see src/replica')
+        self.refuses('src/etcd/a.cc', '#include "server/replica/thing.h"',
+                     'must not see src/server/replica')
         self.refuses('src/etcd/keys/a.cc', '#include <thread>', 'the simulator runs this layer')
         self.allows('src/etcd/keys/a.cc', '#include "etcd/proto/thing.h"')
 
     def test_code_that_no_program_uses(self):
-        own = '#include "kv/thing.h"\n'
-        reports = self.reports('src/kv/thing.cc', own)
-        self.assertIn('src/kv/thing.h:1: no program uses it', reports[0])
+        own = '#include "model/kv/thing.h"\n'
+        reports = self.reports('src/model/kv/thing.cc', own)
+        self.assertIn('src/model/kv/thing.h:1: no program uses it', reports[0])
         self.write('src/rkvd/a.cc', own)
-        self.assertEqual(self.reports('src/kv/thing.cc', own), [])
+        self.assertEqual(self.reports('src/model/kv/thing.cc', own), [])
+
+    def test_unit_tests_mirror_src(self):
+        os.makedirs('tests/unit/store/log')
+        os.makedirs('tests/unit/log')
+        self.assertEqual(include_rules.violations(), ['tests/unit/log:1: src/ has no such folder'])
 
     def test_the_generated_header(self):
-        self.refuses('src/replica/a.cc', '#include "kv.h"', 'kv.h belongs to')
+        self.refuses('src/server/replica/a.cc', '#include "kv.h"', 'kv.h belongs to')
         self.refuses('src/rkvd/a.cc', '#include <kv.h>', 'kv.h belongs to')
         self.refuses('src/rpc/a.cc', '// as in kv.h', 'src/rpc knows nothing of kv.x')
         self.refuses('src/rpc/a.cc', 'int program = KV_PROG;', 'src/rpc knows nothing of kv.x')
-        self.allows('src/service/a.cc', '#include <kv.h>')
-        self.allows('src/client/a.cc', '#include "kv.h"')
+        self.allows('src/server/service/a.cc', '#include <kv.h>')
+        self.allows('src/client/core/a.cc', '#include "kv.h"')
 
     def test_the_operating_system(self):
         for header in ('thread', 'mutex', 'chrono', 'random', 'fstream', 'sys/socket.h',
                        'netinet/in.h', 'rocksdb/db.h', 'rpc/rpc.h', 'unistd.h'):
-            self.refuses('src/protocol/a.cc', f'#include <{header}>',
+            self.refuses('src/replication/protocol/a.cc', f'#include <{header}>',
                          f'free of the operating system: no <{header}>')
-        self.refuses('src/env/a.h', '#include <sys/uio.h>', 'free of the operating system')
+        self.refuses('src/base/env/a.h', '#include <sys/uio.h>', 'free of the operating system')
         self.allows('src/base/a.cc', '#include <cstring>')
-        self.allows('src/storage/a.cc', '#include <rocksdb/db.h>')
+        self.allows('src/store/rocks/a.cc', '#include <rocksdb/db.h>')
 
     def test_containers(self):
         line = 'std::unordered_map<int, int> map;'
-        self.refuses('src/kv/a.cc', line, 'no unordered container')
+        self.refuses('src/model/kv/a.cc', line, 'no unordered container')
         self.allows('src/rpc/a.cc', line)
 
     def test_sizes(self):
-        self.refuses('src/kv/a.cc', '//' + 99 * 'x', 'longer than 100 characters')
+        self.refuses('src/model/kv/a.cc', '//' + 99 * 'x', 'longer than 100 characters')
         self.refuses('tests/a.sh', '#' + 100 * 'x', 'longer than 100 characters')
-        self.allows('src/kv/a.cc', '//' + 98 * 'x')
-        self.allows('src/kv/a.cc', '\n'.join(600 * ['// A line.']))
-        self.assertEqual(self.reports('src/kv/a.cc', 601 * '// A line.\n'),
-                         ['src/kv/a.cc:601: longer than 600 lines: it does more than one thing'])
+        self.allows('src/model/kv/a.cc', '//' + 98 * 'x')
+        self.allows('src/model/kv/a.cc', '\n'.join(600 * ['// A line.']))
+        self.assertEqual(self.reports('src/model/kv/a.cc', 601 * '// A line.\n'),
+                         ['src/model/kv/a.cc:601: longer than 600 lines: '
+                          'it does more than one thing'])
 
     def test_the_interface(self):
         program = 'program A {\n};\n'

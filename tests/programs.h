@@ -10,12 +10,12 @@ int run_simulator(int argc, char** argv);          // sim/main.cc
 int run_gateway_simulator(int argc, char** argv);  // sim/gateways/main.cc
 int run_restore_simulator(int argc, char** argv);  // sim/restores/main.cc
 int run_scenarios(int argc, char** argv);          // sim/scenario/main.cc
-int check_history(int argc, char** argv);          // sim/history/check_history.cc
-int run_load(int argc, char** argv);               // system/chaos/load_main.cc
-int run_exactly_once(int argc, char** argv);       // system/exactly_once/main.cc
-int run_attacks(int argc, char** argv);            // system/attacks/main.cc
-int write_log(int argc, char** argv);              // system/failpoints/log_writer.cc
+int check_history(int argc, char** argv);          // sim/linearizability/check_history.cc
+int run_load(int argc, char** argv);               // system/lib/chaos/load_main.cc
+int run_exactly_once(int argc, char** argv);       // system/replication/exactly_once/main.cc
+int run_attacks(int argc, char** argv);            // system/security/attacks/main.cc
+int write_log(int argc, char** argv);              // system/replication/failpoints/log_writer.cc
 int run_fuzz(int argc, char** argv);               // fuzz/main.cc
-int measure_speed(int argc, char** argv);          // system/redis_speed/speed.cc
+int measure_speed(int argc, char** argv);          // bench/redis_speed/speed.cc
 
 }  // namespace rkv::tests

@@ -39,7 +39,7 @@ needs_packages() {   # sets of scripts/deps.sh, besides those of the suite
 }
 
 run_make() {   # arguments
-  make "-j$(nproc)" UNITY=1 WERROR=1 "$@"
+  make "-j$(nproc)" WERROR=1 "$@"
 }
 
 # Prints a command's output. Fails if the command fails, or if it has skipped a test for another

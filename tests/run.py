@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the include rules, lint_test, the unit tests and tests/system/*_test.sh, a line for each.
+"""Runs the include rules, lint_test, the unit tests and tests/system/*/*_test.sh.
 
     run.py [-j JOBS] [NAME...]      all, or those of these names: unit, include_rules, cluster_test
 
@@ -19,9 +19,9 @@ The first lines of a test say what it is about:
     # on disk                 its directory is on a disk. Other tests get one in memory, unless
                               TMPDIR is set or /dev/shm is too small.
     # also with TLS           it runs a second time, as NAME_test+tls, with WITH_TLS=1. Its replicas
-                              then require TLS and have access rules (tests/system/lib.sh).
+                              then require TLS and have access rules (tests/system/lib/lib.sh).
     # also made small         it runs a second time, as NAME_test+small, with MADE_SMALL=1: on a
-                              large cluster made small (tests/system/made_small.sh).
+                              large cluster made small (tests/system/lib/made_small.sh).
 
 A test that leaves a step out prints "SKIPPED: " and the reason. Each such step counts as skipped. A
 test that has run no step ends with status 77, and does not count as passed.
@@ -159,7 +159,7 @@ def read_tests(path):
 
 def all_tests(unit_parts):
     """Every test, those that may take longest first."""
-    tests = [test for path in glob.glob(f'{TOP}/tests/system/*_test.sh')
+    tests = [test for path in glob.glob(f'{TOP}/tests/system/*/*_test.sh')
              for test in read_tests(path)]
     for part in range(1, unit_parts + 1):
         tests.append(Test(f'unit_{part}_of_{unit_parts}',
@@ -384,7 +384,7 @@ class Runner:
 
 
 def prepare_environment():
-    """Sets the variables of tests/system/lib.sh. Removes the user's locale and rkv options."""
+    """Sets the variables of tests/system/lib/lib.sh. Removes the user's locale and rkv options."""
     build = os.path.abspath(os.path.join(TOP, os.environ.get('BUILD') or 'build'))
     for name in list(os.environ):
         if name.startswith(('RKV_', 'RKVD_', 'KV_R_', 'LANG', 'LC_')):

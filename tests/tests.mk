@@ -23,7 +23,8 @@
 #   make failover         how long writes and reads stop after the leader is gone: KILLS=100
 #   make check-network    far, narrow, lossy and cut links, slow disks and pauses, beside etcd and
 #                         the last release, as root; ROWS=PATTERN SYSTEMS="rkv etcd" for some
-#   make attacks          attacks rkvd and libtirpc's svc_run(): tests/system/attacks/results.txt
+#   make attacks          attacks rkvd and libtirpc's svc_run():
+#                         tests/system/security/attacks/results.txt
 #   make heavy-caller     legal calls with the largest effects, beside a plain client: MINUTES=10
 #                         SEED=n TLS=1
 #   make large-store      three replicas with GB=4 each in 512 MiB, through damage, a full disk and
@@ -42,24 +43,13 @@
 
 # ---- build/tests: all tests and test tools of C++, linked once (tests/programs.h) ----------------
 
-# The folders whose sources belong to it. The benches are programs of their own, and so are servers
-# and clients in C, on rpcgen's stubs alone.
-TEST_FOLDERS := tests tests/unit tests/unit/* tests/contract tests/sim tests/sim/* tests/fuzz \
-                tests/system/*
-TEST_SOURCES := $(sort $(wildcard $(TEST_FOLDERS:%=%/*.cc) tests/unit/*/*.c) tests/bench/page.cc)
-TEST_SOURCES := $(filter-out %/attacks/stock_server.cc %/mutants/main.cc,$(TEST_SOURCES))
+# The benches are programs of their own, and so is each other source with a main().
+OWN_PROGRAMS := $(shell grep -l '^int main\b' $(filter-out tests/main.cc,$(call sources_in,tests)))
+BENCH_SOURCES := $(filter-out tests/bench/page.cc tests/bench/redis_speed/%,\
+                              $(call sources_in,tests/bench))
+TEST_SOURCES := $(filter-out $(OWN_PROGRAMS) $(BENCH_SOURCES),$(call sources_in,tests)) \
+                $(shell find tests/unit -name '*.c')
 TEST_STUBS := $(GEN)/ledger_xdr.c $(GEN)/ledger_svc.c $(GEN)/ledger_clnt.c
-# A source that is named alone defines the same names as another source of the other unit.
-$(call share_unit,tests/core,tests/contract tests/system/exactly_once/main.cc \
-  $(addprefix tests/unit/,admission forward history kv paxos posix replica sim storage trace \
-    twopc wire/twopc_messages_test.cc))
-$(call share_unit,tests/programs,tests tests/sim/scenario $(wildcard tests/system/*) \
-  tests/bench \
-  tests/unit $(addprefix tests/unit/,access api base client config datadir http members monitor \
-    net peers redis rkv rkvd rpc service transfer wire sim/invariants_txn_test.cc))
-$(call share_unit,tests/fuzz,tests/unit/rpc/ledger_service.cc)
-$(call share_unit,tests/fuzz_etcd,tests/fuzz/etcd_session.cc)
-$(call share_unit,tests/simulator,tests/sim tests/sim/history)
 SIM_SOURCES := $(filter-out tests/sim/scenario/%,$(filter tests/sim/%.cc,$(TEST_SOURCES)))
 SIM_OBJECTS := $(call objects,$(SIM_SOURCES))
 OTHER_TEST_OBJECTS := $(call objects,$(filter-out $(SIM_SOURCES) %.c,$(TEST_SOURCES)))
@@ -82,18 +72,15 @@ $(BUILD)/tests.h $(BUILD)/tests.h.gch: FLAGS := $(TEST_CXXFLAGS)
 $(BUILD)/tests.h: INCLUDED = $(PRECOMPILED) unit/compact_cppunit.h
 $(OTHER_TEST_OBJECTS): HEADER := $(BUILD)/tests.h
 $(OTHER_TEST_OBJECTS): FLAGS := $(TEST_CXXFLAGS)
-$(OTHER_TEST_OBJECTS): | $(BUILD)/tests.h.gch $(TEST_HEADERS)
-	$(COMPILE)
-$(OTHER_TEST_OBJECTS): $(BUILD)/tests.h tests/unit/compact_cppunit.h
+$(OTHER_TEST_OBJECTS): $(BUILD)/tests.h tests/unit/compact_cppunit.h | $(BUILD)/tests.h.gch \
+                       $(TEST_HEADERS)
 # With -O1 the simulator compiles in two thirds of the time, and runs 1.5 % more instructions.
 # GCC 14 then does without the precompiled header.
 $(SIM_OBJECTS): FLAGS := $(if $(filter -O2,$(CXXFLAGS)),-O1 -Wno-invalid-pch)
-$(SIM_OBJECTS): | $(BUILD)/src.h.gch $(TEST_HEADERS)
-	$(COMPILE)
-$(SIM_OBJECTS): $(BUILD)/src.h
-# The benches are optimized as the programs are.
-$(BUILD)/obj/tests/%.o: tests/%.cc $(BUILD)/src.h | $(BUILD)/src.h.gch $(GEN)/kv.h
-	$(COMPILE)
+$(SIM_OBJECTS): $(BUILD)/src.h | $(BUILD)/src.h.gch $(TEST_HEADERS)
+# The benches and the other programs are optimized as the product is.
+$(filter-out $(TEST_OBJECTS),$(patsubst %.cc,$(BUILD)/obj/%.o,$(call sources_in,tests))): \
+  $(BUILD)/src.h | $(BUILD)/src.h.gch $(GEN)/kv.h
 
 $(TEST_STUBS:%.c=%.o) $(GEN)/kv_refusals.o: %.o: %.c
 	$(call SAY,C)
@@ -127,7 +114,8 @@ TESTED_RELEASES := $(sort $(RELEASED) $(shell sed -n 's/^0\.[23]\.0 //p' tests/r
 RELEASED_PROGRAMS := $(foreach commit,$(TESTED_RELEASES),\
   $(if $(shell git cat-file -e $(commit) 2>&1 || echo none),,build/released/$(commit)/rkv))
 CHECK_PROGRAMS += $(RELEASED_PROGRAMS)
-build/released/%/rkv: tests/system/released/build.sh $(wildcard tests/system/released/*.names)
+build/released/%/rkv: tests/system/upgrade/released/build.sh \
+                      $(wildcard tests/system/upgrade/released/*.names)
 	$(call SAY,old)
 	bash $< $* $(@D)
 
@@ -149,19 +137,19 @@ scenarios: $(BUILD)/tests
 
 # ---- programs in C, on rpcgen's stubs and libtirpc alone, as a user of kv.x would write them -----
 
-$(BUILD)/stock_%: tests/system/stock_%.c $(GEN)/kv_xdr.o $(GEN)/kv_clnt.o
+$(BUILD)/stock_%: tests/system/clients/stock_%.c $(GEN)/kv_xdr.o $(GEN)/kv_clnt.o
 	$(call SAY,C)
 	$(COMPILE_C) $(LDFLAGS) -o $@ $(filter %.c %.o,$^) -ltirpc $(KEEP_WARNINGS)
 
-$(BUILD)/service_launcher: tests/system/service_launcher.c | $(BUILD)/packages
+$(BUILD)/service_launcher: tests/system/install/service_launcher.c | $(BUILD)/packages
 	$(call SAY,C)
 	$(COMPILE_C) $(LDFLAGS) -o $@ $< $(KEEP_WARNINGS)
 
-$(BUILD)/network_relay: tests/system/network/relay.c | $(BUILD)/packages
+$(BUILD)/network_relay: tests/system/replication/network/relay.c | $(BUILD)/packages
 	$(call SAY,C)
 	$(COMPILE_C) $(LDFLAGS) -o $@ $< $(KEEP_WARNINGS)
 
-$(BUILD)/attacks_stock_server: $(BUILD)/obj/tests/system/attacks/stock_server.o \
+$(BUILD)/attacks_stock_server: $(BUILD)/obj/tests/system/security/attacks/stock_server.o \
                                $(GEN)/kv_refusals.o $(GEN)/kv_svc.o $(GEN)/kv_xdr.o
 	$(call SAY,link)
 	$(LINK) -o $@ $^ -ltirpc
@@ -191,7 +179,7 @@ $(BUILD)/simulator: $(BUILD)/obj/tests/sim/mutants/main.o $(SIM_OBJECTS) $(ETCD_
 MUTANTS := build/mutants
 mutants:
 	bash tests/sim/mutants/plant.sh $(MUTANTS)
-	$(MAKE) -C $(MUTANTS) BUILD=planted UNITY=1 planted/simulator
+	$(MAKE) -C $(MUTANTS) BUILD=planted planted/simulator
 	bash tests/sim/mutants/run.sh $(MUTANTS)/planted/simulator $(BUGS)
 
 # ---- real clusters under stress ------------------------------------------------------------------
@@ -199,45 +187,48 @@ mutants:
 CHAOS_TESTS ?= crash two_phase_commit_crash pause partition power_cut disk_error role_failure \
                failpoints
 chaos: all $(CHECK_PROGRAMS)
-	BUILD=$(BUILD) CHAOS_ROUNDS=$(or $(ROUNDS),10) bash tests/system/chaos/run.sh $(CHAOS_TESTS)
+	BUILD=$(BUILD) CHAOS_ROUNDS=$(or $(ROUNDS),10) bash tests/system/lib/chaos/run.sh $(CHAOS_TESTS)
 failover: all $(CHECK_PROGRAMS)
-	BUILD=$(BUILD) CHAOS_KILLS=$(or $(KILLS),100) bash tests/system/chaos/run.sh failover
+	BUILD=$(BUILD) CHAOS_KILLS=$(or $(KILLS),100) bash tests/system/lib/chaos/run.sh failover
 check-network: all $(BUILD)/tests $(BUILD)/network_relay \
                $(filter %/$(RELEASED)/rkv,$(RELEASED_PROGRAMS))
-	python3 -B tests/system/network/main.py --build $(BUILD) --released build/released/$(RELEASED) \
-	  --rows '$(ROWS)' $(SYSTEMS)
+	python3 -B tests/system/replication/network/main.py --build $(BUILD) \
+	  --released build/released/$(RELEASED) --rows '$(ROWS)' $(SYSTEMS)
 redis-nemesis: all $(BUILD)/tests
-	BUILD=$(BUILD) python3 -B tests/system/redis_nemesis/main.py $(MINUTES:%=--minutes %) \
+	BUILD=$(BUILD) python3 -B tests/system/redis/redis_nemesis/main.py $(MINUTES:%=--minutes %) \
 	  $(REDIS:%=--redis %) $(SEED:%=--seed %)
 
 attacks: all $(CHECK_PROGRAMS)
-	$(BUILD)/tests attacks --target rkvd --target stock --table tests/system/attacks/results.txt
+	$(BUILD)/tests attacks --target rkvd --target stock \
+	  --table tests/system/security/attacks/results.txt
 
+WITH_LIB := PYTHONPATH=$(CURDIR)/tests/system/lib
 # The logs and the data of the replicas stay in $(BUILD)/heavy-caller until the next run.
 heavy-caller: all
 	rm -rf $(BUILD)/heavy-caller && mkdir $(BUILD)/heavy-caller
 	cd $(BUILD)/heavy-caller && RKVD=$(abspath $(BUILD))/rkvd RKV=$(abspath $(BUILD))/rkv \
-	  python3 -B $(CURDIR)/tests/system/heavy_caller.py $(MINUTES:%=--minutes %) \
-	  $(SEED:%=--seed %) $(if $(TLS),--tls)
+	  $(WITH_LIB) python3 -B $(CURDIR)/tests/system/security/heavy_caller.py \
+	  $(MINUTES:%=--minutes %) $(SEED:%=--seed %) $(if $(TLS),--tls)
 
 # After a failure, the logs and the data stay in $(BUILD)/large-store until the next run.
 large-store: all
 	rm -rf $(BUILD)/large-store && mkdir $(BUILD)/large-store
 	cd $(BUILD)/large-store && RKVD=$(abspath $(BUILD))/rkvd RKV=$(abspath $(BUILD))/rkv \
-	  unshare --mount python3 -B $(CURDIR)/tests/system/large_store.py $(GB:%=--gb %)
+	  $(WITH_LIB) unshare --mount python3 -B $(CURDIR)/tests/system/store/large_store.py \
+	  $(GB:%=--gb %)
 	rm -r $(BUILD)/large-store
 
 # ---- etcd's clients; monitoring; packages and containers, after sh scripts/deps.sh build deb -----
 
 .PHONY: check-clients check-monitoring check-packages check-containers
 check-clients: all etcd
-	BUILD=$(BUILD) bash tests/system/etcd_clients/run.sh $(CLIENTS)
+	BUILD=$(BUILD) bash tests/system/etcd/etcd_clients/run.sh $(CLIENTS)
 check-monitoring: all etcd
-	BUILD=$(BUILD) bash tests/system/monitoring_check.sh
+	BUILD=$(BUILD) bash tests/system/monitoring/monitoring_check.sh
 check-packages: current-deb
-	bash tests/system/package_check.sh
+	bash tests/system/install/package_check.sh
 check-containers: current-deb
-	bash tests/system/container_check.sh
+	bash tests/system/install/container_check.sh
 
 # ---- libFuzzer -----------------------------------------------------------------------------------
 
@@ -270,7 +261,7 @@ FUZZ_CC ?= clang
 FUZZ_FLAGS := -O1 -g1 -fsanitize=fuzzer-no-link -fno-sanitize=function
 TARGETS ?= $(FUZZ_TARGETS)
 fuzz:
-	$(MAKE) BUILD=build/fuzz UNITY=1 SAN=address,undefined CXX=$(FUZZ_CXX) CC=$(FUZZ_CC) \
+	$(MAKE) BUILD=build/fuzz SAN=address,undefined CXX=$(FUZZ_CXX) CC=$(FUZZ_CC) \
 	  CXXFLAGS='$(FUZZ_FLAGS) -DRKV_LIBFUZZER' CFLAGS='$(FUZZ_FLAGS)' $(TARGETS:%=build/fuzz/%)
 fuzz-run: fuzz $(BUILD)/tests
 	bash tests/fuzz/run.sh "$(SECONDS)" "$(RUNS)" $(TARGETS)
@@ -284,8 +275,8 @@ BENCH := $(BUILD)/bench
 BENCH_OBJ := $(BUILD)/obj/tests/bench
 BENCH_SERVER_OBJECTS := $(BENCH_OBJ)/workload.o $(addprefix $(GEN)/,kv_refusals.o kv_svc.o kv_xdr.o)
 BENCH_CLIENT_OBJECTS := $(addprefix $(BENCH_OBJ)/,loopback.o workload.o) \
-                        $(addprefix $(BUILD)/obj/tests/system/launch/,cluster.o process.o)
-BENCH_RPC_OBJECTS := $(call objects,$(filter src/base/% src/net/% src/rpc/%,$(LIBRARY_SOURCES)))
+                        $(addprefix $(BUILD)/obj/tests/system/lib/launch/,cluster.o process.o)
+BENCH_RPC_OBJECTS := $(call objects,$(call sources_in,src/base src/os/net src/rpc))
 
 $(BENCH)/bench: $(BENCH_OBJ)/main.o $(BENCH_OBJ)/load.o $(BENCH_CLIENT_OBJECTS) $(GEN)/kv_xdr.o
 $(BENCH)/runtime_server: $(BENCH_OBJ)/runtime_server.o $(BENCH_SERVER_OBJECTS) $(BENCH_RPC_OBJECTS)

@@ -9,6 +9,9 @@
 # compiler's memory. 0 cuts nothing. No two sources of a unit may define the same name, not even in
 # an unnamed namespace.
 #
+# The linker takes an object whole, with the libraries that it needs. So the folders of src/os and
+# src/formats stay apart: each program needs only some of them.
+#
 # A source stays alone if it has a main(), or a line "// Compiled alone: REASON".
 set -eu
 export LC_ALL=C
@@ -16,9 +19,9 @@ kib=$1
 shift
 grep -LE '^(int main\(|// Compiled alone: )' "$@" </dev/null | sort | xargs -r wc -c |
   awk -v bytes_max=$((kib * 1024)) '
-  # Each folder of src/os is a unit. The linker takes an object whole, and librkv needs only one.
   function unit_of(path) {
-    if (path ~ /^src\/os\// || !match(path, /^(src\/[^\/]+|tests\/unit\/[^\/]+|tests\/system)\//))
+    if (path ~ /^src\/(os|formats)\// ||
+        !match(path, /^(src\/[^\/]+|tests\/unit\/[^\/]+|tests\/system)\//))
       match(path, /.*\//)
     return substr(path, 1, RLENGTH - 1)
   }

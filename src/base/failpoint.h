@@ -7,7 +7,7 @@ namespace rkv {
 // A named place in the code where a test can cause a failure. The macros below place failpoints in
 // the code. They are static objects that form a list before main(). A failpoint that is not armed
 // costs one comparison. Only build/failpoints/rkvd and unit tests can arm them; the actions are
-// defined elsewhere (src/posix/failpoints.h).
+// defined elsewhere (src/os/posix/failpoints.h).
 class Failpoint {
  public:
   // The action at an armed failpoint.

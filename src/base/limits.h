@@ -5,8 +5,9 @@
 
 namespace rkv {
 
-// The limits of the data model. kv.x has the same numbers; src/wire asserts that they are equal.
-// These hold in every release and under every replication. kLargeBounds below has higher ones.
+// The limits of the data model. kv.x has the same numbers; src/server/wire asserts that they are
+// equal. These hold in every release and under every replication. kLargeBounds below has higher
+// ones.
 constexpr std::size_t kKeySizeMax = 1024;                           // bytes; a key has at least one
 constexpr std::size_t kValueSizeMax = 1024 * 1024;                  // bytes
 constexpr std::size_t kCommandSizeMax = kValueSizeMax + 64 * 1024;  // bytes, encoded

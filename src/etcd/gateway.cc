@@ -14,7 +14,7 @@
 #include "etcd/transport/request_parser.h"
 #include "etcd/watch/refused_watch.h"
 #include "etcd/watch/watch_stream.h"
-#include "http/prometheus_text.h"
+#include "os/http/prometheus_text.h"
 
 namespace rkv::etcd {
 

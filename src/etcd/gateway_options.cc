@@ -19,12 +19,12 @@
 #include "base/duration_text.h"
 #include "base/parse_number.h"
 #include "base/plain_text.h"
-#include "config/reader.h"
-#include "http/probes.h"
-#include "net/descriptor_budget.h"
-#include "net/files.h"
-#include "net/own_name.h"
-#include "posix/memory_allowed.h"
+#include "os/config/reader.h"
+#include "os/http/probes.h"
+#include "os/net/descriptor_budget.h"
+#include "os/net/files.h"
+#include "os/net/own_name.h"
+#include "os/posix/memory_allowed.h"
 
 namespace rkv::etcd {
 namespace {

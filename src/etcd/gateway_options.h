@@ -6,14 +6,14 @@
 
 #include "base/log.h"
 #include "base/status.h"
-#include "client/server.h"
+#include "client/core/server.h"
 #include "etcd/auth/auth_config.h"
 #include "etcd/proto/api_options.h"
 #include "etcd/services/cluster_calls.h"
 #include "etcd/transport/server.h"
-#include "http/server.h"
-#include "net/listen_address.h"
-#include "net/tls_contexts.h"
+#include "os/http/server.h"
+#include "os/net/listen_address.h"
+#include "os/net/tls_contexts.h"
 
 namespace rkv::etcd {
 

@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "client/async_client.h"
+#include "client/core/async_client.h"
 #include "etcd/failure_window.h"
 #include "etcd/gateway.h"
-#include "net/address.h"
+#include "os/net/address.h"
 
 namespace rkv::etcd {
 

@@ -14,17 +14,17 @@
 
 #include "base/metrics.h"
 #include "base/security_counters.h"
-#include "config/certificate_watch.h"
 #include "etcd/gateway.h"
 #include "etcd/gateway_options.h"
 #include "etcd/heartbeat.h"
 #include "etcd/posix_environment.h"
 #include "etcd/transport/server.h"
-#include "http/probes.h"
-#include "posix/log_sink.h"
-#include "posix/memory_allowed.h"
-#include "posix/service_manager.h"
-#include "posix/system.h"
+#include "os/config/certificate_watch.h"
+#include "os/http/probes.h"
+#include "os/posix/log_sink.h"
+#include "os/posix/memory_allowed.h"
+#include "os/posix/service_manager.h"
+#include "os/posix/system.h"
 
 namespace rkv::etcd {
 namespace {

@@ -9,11 +9,11 @@
 #include <cstring>
 #include <deque>
 
-#include "client/async_client.h"
+#include "client/core/async_client.h"
 #include "etcd/auth/users.h"
-#include "posix/first_revision.h"
-#include "posix/system.h"
-#include "posix/task_thread.h"
+#include "os/posix/first_revision.h"
+#include "os/posix/system.h"
+#include "os/posix/task_thread.h"
 
 namespace rkv::etcd {
 namespace {

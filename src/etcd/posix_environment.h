@@ -4,10 +4,10 @@
 #include <string>
 #include <utility>
 
-#include "client/target.h"
+#include "client/core/target.h"
 #include "etcd/upstream/environment.h"
-#include "net/event_loop.h"
-#include "net/loop_timers.h"
+#include "os/net/event_loop.h"
+#include "os/net/loop_timers.h"
 
 namespace rkv::etcd {
 

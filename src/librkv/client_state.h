@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/status.h"
-#include "client/client.h"
+#include "client/core/client.h"
 #include "librkv/connection.h"
 #include "librkv/convert.h"
 #include "librkv/librkv.h"

@@ -7,7 +7,7 @@
 
 #include "base/function_ref.h"
 #include "base/status.h"
-#include "client/client.h"
+#include "client/core/client.h"
 
 namespace rkv::library {
 

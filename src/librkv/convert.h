@@ -7,8 +7,8 @@
 
 #include "base/status.h"
 #include "base/time.h"
-#include "client/client.h"
-#include "client/listing.h"
+#include "client/core/client.h"
+#include "client/recipes/listing.h"
 #include "librkv/librkv.h"
 
 // Between the types that librkv.h promises to programs and those of src/client, which may change

@@ -8,13 +8,13 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "base/version.h"
-#include "client/client.h"
-#include "client/health.h"
-#include "client/listing.h"
-#include "client/target.h"
+#include "client/core/client.h"
+#include "client/core/target.h"
+#include "client/recipes/health.h"
+#include "client/recipes/listing.h"
 #include "librkv/client_state.h"
 #include "librkv/convert.h"
-#include "net/files.h"
+#include "os/net/files.h"
 
 namespace librkv {
 namespace {

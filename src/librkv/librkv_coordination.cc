@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/lease_holder.h"
-#include "client/lock.h"
-#include "client/watcher.h"
-#include "kv/lease.h"
+#include "client/recipes/lease_holder.h"
+#include "client/recipes/lock.h"
+#include "client/recipes/watcher.h"
 #include "librkv/client_state.h"
-#include "net/event_loop.h"
+#include "model/kv/lease.h"
+#include "os/net/event_loop.h"
 
 namespace librkv {
 namespace {

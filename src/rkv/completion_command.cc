@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "client/client.h"
-#include "client/listing.h"
+#include "client/core/client.h"
+#include "client/recipes/listing.h"
 #include "rkv/handlers.h"
 #include "rkv/io/output.h"
 #include "rkv/syntax/completion.h"

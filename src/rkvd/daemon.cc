@@ -9,13 +9,13 @@
 
 #include "base/failpoint.h"
 #include "base/security_counters.h"
-#include "datadir/open.h"
-#include "posix/memory_allowed.h"
-#include "posix/system.h"
+#include "os/posix/memory_allowed.h"
+#include "os/posix/system.h"
 #include "rkvd/daemon_redis_options.h"
 #include "rkvd/gateway_node.h"
 #include "rkvd/replica_node.h"
 #include "rkvd/setup.h"
+#include "server/datadir/open.h"
 
 namespace rkv::daemon {
 namespace {

@@ -5,14 +5,14 @@
 #include <optional>
 #include <vector>
 
-#include "base/cluster.h"
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/status.h"
-#include "config/certificate_watch.h"
-#include "net/event_loop.h"
-#include "net/resolver.h"
-#include "posix/service_manager.h"
+#include "model/cluster/cluster.h"
+#include "os/config/certificate_watch.h"
+#include "os/net/event_loop.h"
+#include "os/net/resolver.h"
+#include "os/posix/service_manager.h"
 #include "rkvd/daemon_options.h"
 #include "rkvd/event_log.h"
 #include "rkvd/http_port.h"

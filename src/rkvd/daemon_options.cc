@@ -6,18 +6,18 @@
 #include <algorithm>
 #include <boost/program_options.hpp>
 
-#include "base/election_times.h"
 #include "base/plain_text.h"
 #include "base/replicas_config.h"
-#include "config/reader.h"
-#include "config/values.h"
-#include "datadir/first_revision.h"
-#include "datadir/join.h"
-#include "http/probes.h"
-#include "net/listen_address.h"
-#include "posix/memory_allowed.h"
+#include "model/cluster/election_times.h"
+#include "os/config/reader.h"
+#include "os/config/values.h"
+#include "os/http/probes.h"
+#include "os/net/listen_address.h"
+#include "os/posix/memory_allowed.h"
 #include "rkvd/daemon_redis_options.h"
 #include "rkvd/memory_shares.h"
+#include "server/datadir/first_revision.h"
+#include "server/datadir/join.h"
 
 namespace po = boost::program_options;
 

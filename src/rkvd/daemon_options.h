@@ -9,14 +9,14 @@
 #include "base/log.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "datadir/data_options.h"
-#include "http/server.h"
-#include "redis/options.h"
-#include "replica/manager_limits.h"
+#include "os/http/server.h"
+#include "replication/twopc/twopc_options.h"
 #include "rkvd/role_failures.h"
 #include "rkvd/security_options.h"
 #include "rpc/server.h"
-#include "twopc/twopc_options.h"
+#include "server/datadir/data_options.h"
+#include "server/redis/options.h"
+#include "server/replica/manager_limits.h"
 
 namespace rkv::daemon {
 

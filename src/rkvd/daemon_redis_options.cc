@@ -3,8 +3,8 @@
 #include <string_view>
 #include <utility>
 
-#include "config/values.h"
-#include "net/address.h"
+#include "os/config/values.h"
+#include "os/net/address.h"
 
 namespace po = boost::program_options;
 

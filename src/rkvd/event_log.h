@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/recent.h"
-#include "net/event_loop.h"
+#include "os/net/event_loop.h"
 
 namespace rkv::daemon {
 

@@ -3,10 +3,10 @@
 #include <string>
 #include <string_view>
 
-#include "datadir/identity.h"
-#include "posix/system.h"
-#include "redis/cluster_gateway.h"
-#include "redis/gateway.h"
+#include "os/posix/system.h"
+#include "server/datadir/identity.h"
+#include "server/redis/cluster_gateway.h"
+#include "server/redis/gateway.h"
 
 namespace rkv::daemon {
 namespace {

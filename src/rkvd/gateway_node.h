@@ -2,11 +2,11 @@
 
 #include <memory>
 
-#include "api/requests.h"
-#include "redis/store_gateway.h"
 #include "rkvd/node.h"
 #include "rkvd/role_log.h"
-#include "service/client_service.h"
+#include "server/api/requests.h"
+#include "server/redis/store_gateway.h"
+#include "server/service/client_service.h"
 
 namespace rkv::daemon {
 

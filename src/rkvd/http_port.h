@@ -4,10 +4,10 @@
 #include <memory>
 
 #include "base/status.h"
-#include "http/probes.h"
-#include "http/server.h"
-#include "monitor/status_page.h"
+#include "os/http/probes.h"
+#include "os/http/server.h"
 #include "rkvd/node.h"
+#include "server/monitor/status_page.h"
 
 namespace rkv::daemon {
 

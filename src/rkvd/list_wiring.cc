@@ -4,9 +4,9 @@
 #include <string>
 #include <utility>
 
-#include "net/poster.h"
-#include "posix/system.h"
-#include "transfer/rpc_calls.h"
+#include "os/net/poster.h"
+#include "os/posix/system.h"
+#include "server/transfer/rpc_calls.h"
 
 namespace rkv::daemon {
 namespace {

@@ -2,20 +2,20 @@
 
 #include <functional>
 
-#include "base/cluster.h"
 #include "base/log.h"
 #include "base/metrics.h"
-#include "datadir/replica_data.h"
-#include "members/list_changes.h"
-#include "net/event_loop.h"
-#include "net/loop_timers.h"
-#include "peers/meetings.h"
-#include "peers/peer_service.h"
-#include "peers/peers.h"
-#include "replica/manager.h"
-#include "storage/state_export.h"
-#include "storage/state_import.h"
-#include "transfer/peer_calls.h"
+#include "model/cluster/cluster.h"
+#include "os/net/event_loop.h"
+#include "os/net/loop_timers.h"
+#include "server/datadir/replica_data.h"
+#include "server/members/list_changes.h"
+#include "server/peers/meetings.h"
+#include "server/peers/peer_service.h"
+#include "server/peers/peers.h"
+#include "server/replica/manager.h"
+#include "server/transfer/peer_calls.h"
+#include "store/rocks/state_export.h"
+#include "store/rocks/state_import.h"
 
 namespace rkv::daemon {
 

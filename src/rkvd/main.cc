@@ -12,7 +12,7 @@
 #include "base/parse_number.h"
 #include "base/status.h"
 #include "base/thresholds.h"
-#include "posix/failpoints.h"
+#include "os/posix/failpoints.h"
 #include "rkvd/program.h"
 
 extern char** environ;

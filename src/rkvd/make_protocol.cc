@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "forward/forward.h"
-#include "kv/command.h"
-#include "posix/system.h"
+#include "model/kv/command.h"
+#include "os/posix/system.h"
+#include "replication/forward/forward.h"
 
 namespace rkv::daemon {
 namespace {

@@ -3,13 +3,13 @@
 #include <memory>
 #include <vector>
 
-#include "base/cluster.h"
-#include "base/member_list.h"
-#include "datadir/replica_data.h"
-#include "paxos/paxos.h"
-#include "protocol/protocol.h"
+#include "model/cluster/cluster.h"
+#include "model/cluster/member_list.h"
+#include "replication/paxos/paxos.h"
+#include "replication/protocol/protocol.h"
+#include "replication/twopc/twopc.h"
 #include "rkvd/daemon_options.h"
-#include "twopc/twopc.h"
+#include "server/datadir/replica_data.h"
 
 namespace rkv::daemon {
 

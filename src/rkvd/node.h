@@ -3,20 +3,20 @@
 #include <functional>
 #include <string>
 
-#include "base/cluster.h"
-#include "base/features.h"
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/status.h"
-#include "net/event_loop.h"
-#include "net/resolver.h"
-#include "peers/peers.h"
+#include "model/cluster/cluster.h"
+#include "model/cluster/features.h"
+#include "os/net/event_loop.h"
+#include "os/net/resolver.h"
 #include "rkvd/daemon_options.h"
 #include "rkvd/ports.h"
 #include "rkvd/security.h"
 #include "rpc/server.h"
-#include "service/client_service.h"
-#include "wire/peer_messages.h"
+#include "server/peers/peers.h"
+#include "server/service/client_service.h"
+#include "server/wire/peer_messages.h"
 
 namespace rkv::daemon {
 

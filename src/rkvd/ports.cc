@@ -7,10 +7,10 @@
 #include <string>
 #include <utility>
 
-#include "net/descriptor_budget.h"
-#include "net/listen_address.h"
-#include "peers/peers.h"
+#include "os/net/descriptor_budget.h"
+#include "os/net/listen_address.h"
 #include "rpc/rpcbind/rpcbind_address.h"
+#include "server/peers/peers.h"
 
 namespace rkv::daemon {
 namespace {

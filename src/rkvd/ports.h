@@ -6,8 +6,8 @@
 
 #include "base/replicas_config.h"
 #include "base/status.h"
-#include "net/address.h"
-#include "posix/service_manager.h"
+#include "os/net/address.h"
+#include "os/posix/service_manager.h"
 #include "rkvd/daemon_options.h"
 #include "rpc/server.h"
 

@@ -6,15 +6,15 @@
 #include <string>
 
 #include "base/log.h"
-#include "datadir/recover_alone.h"
-#include "posix/log_sink.h"
-#include "posix/service_manager.h"
-#include "posix/system.h"
+#include "os/posix/log_sink.h"
+#include "os/posix/service_manager.h"
+#include "os/posix/system.h"
 #include "rkvd/daemon.h"
 #include "rkvd/daemon_options.h"
 #include "rkvd/event_log.h"
 #include "rkvd/ports.h"
 #include "rkvd/setup.h"
+#include "server/datadir/recover_alone.h"
 
 // Of jemalloc; null with another allocator.
 extern "C" [[gnu::weak]] int mallctl(const char* name, void* old_value, std::size_t* old_size,

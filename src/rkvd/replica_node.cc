@@ -7,12 +7,12 @@
 
 #include "base/bytes.h"
 #include "base/counted.h"
-#include "base/election_times.h"
 #include "base/parse_number.h"
 #include "base/version.h"
-#include "monitor/replica_metrics.h"
-#include "posix/system.h"
-#include "service/client_metrics.h"
+#include "model/cluster/election_times.h"
+#include "os/posix/system.h"
+#include "server/monitor/replica_metrics.h"
+#include "server/service/client_metrics.h"
 
 namespace rkv::daemon {
 namespace {

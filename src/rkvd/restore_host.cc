@@ -2,9 +2,9 @@
 
 #include <cstdlib>
 
-#include "kv/size_limit.h"
-#include "posix/first_revision.h"
-#include "posix/system.h"
+#include "os/posix/first_revision.h"
+#include "os/posix/system.h"
+#include "store/machine/size_limit.h"
 
 namespace rkv::daemon {
 
@@ -113,7 +113,7 @@ void RestoreHost::call(ReplicaId to, const restore::PeerMessage& message,
   const Cluster& cluster = parts_.node.cluster;
   (*channel)->call<wire::PeerCall<restore::PeerMessage>, Answer>(
       wire::kPeerRestore, {peers::make_envelope(cluster, to), message},
-      timers_.now() + restore::Participant::kHoldTime,
+      timers_.now() + restore::kHoldTime,
       [&cluster, to, end](const rpc::CallOutcome& outcome, Answer& answer) {
         if (!outcome.answered()) return end(Status::unavailable(outcome.reason));
         answer.envelope.cluster = cluster.id;  // the participant judges the cluster

@@ -8,16 +8,16 @@
 #include <string>
 #include <utility>
 
-#include "datadir/replica_data.h"
-#include "datadir/staging.h"
-#include "members/changes.h"
-#include "net/loop_timers.h"
-#include "peers/meetings.h"
-#include "peers/peer_service.h"
-#include "peers/peers.h"
-#include "replica/manager.h"
-#include "restore/participant.h"
+#include "os/net/loop_timers.h"
+#include "replication/restore/participant.h"
 #include "rkvd/node.h"
+#include "server/datadir/replica_data.h"
+#include "server/datadir/staging.h"
+#include "server/members/changes.h"
+#include "server/peers/meetings.h"
+#include "server/peers/peer_service.h"
+#include "server/peers/peers.h"
+#include "server/replica/manager.h"
 
 namespace rkv::daemon {
 

@@ -4,8 +4,8 @@
 
 #include "base/ids.h"
 #include "base/log.h"
-#include "paxos/paxos.h"
-#include "protocol/protocol.h"
+#include "replication/paxos/paxos.h"
+#include "replication/protocol/protocol.h"
 
 namespace rkv::daemon {
 

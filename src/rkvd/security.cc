@@ -3,9 +3,9 @@
 #include <vector>
 
 #include "base/security_counters.h"
-#include "net/own_name.h"
-#include "service/client_service.h"
-#include "wire/peer_messages.h"
+#include "os/net/own_name.h"
+#include "server/service/client_service.h"
+#include "server/wire/peer_messages.h"
 
 namespace rkv::daemon {
 namespace {

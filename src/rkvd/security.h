@@ -6,18 +6,18 @@
 #include <utility>
 #include <vector>
 
-#include "access/access_rules.h"
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/replicas_config.h"
 #include "base/status.h"
-#include "net/event_loop.h"
-#include "net/listen_address.h"
-#include "net/tls_contexts.h"
+#include "model/access/access_rules.h"
+#include "os/net/event_loop.h"
+#include "os/net/listen_address.h"
+#include "os/net/tls_contexts.h"
 #include "rkvd/security_options.h"
 #include "rpc/channel.h"
 #include "rpc/server.h"
-#include "service/member_service.h"
+#include "server/service/member_service.h"
 
 namespace rkv::daemon {
 

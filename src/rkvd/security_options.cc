@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "config/values.h"
+#include "os/config/values.h"
 #include "rkvd/daemon_options.h"
 #include "rkvd/daemon_redis_options.h"
 

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "base/status.h"
-#include "net/port.h"
-#include "net/tls_context.h"
+#include "os/net/port.h"
+#include "os/net/tls_context.h"
 
 namespace boost::program_options {
 class options_description;

@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "datadir/identity.h"
-#include "net/files.h"
-#include "net/listen_address.h"
+#include "os/net/files.h"
+#include "os/net/listen_address.h"
 #include "rkvd/daemon_redis_options.h"
+#include "server/datadir/identity.h"
 
 namespace rkv::daemon {
 namespace {

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "base/log.h"
-#include "net/event_loop.h"
-#include "posix/service_manager.h"
+#include "os/net/event_loop.h"
+#include "os/posix/service_manager.h"
 
 namespace rkv::daemon {
 

@@ -5,7 +5,7 @@
 #include <deque>
 
 #include "base/function_ref.h"
-#include "net/byte_stream.h"
+#include "os/net/byte_stream.h"
 #include "rpc/record.h"
 #include "rpc/xdr_stream.h"
 

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "base/function_ref.h"
-#include "net/endpoint.h"
+#include "os/net/endpoint.h"
 #include "rpc/rpc_header.h"
 
 namespace rkv::rpc {

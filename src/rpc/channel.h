@@ -13,10 +13,10 @@
 #include "base/log.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "net/address.h"
-#include "net/event_loop.h"
-#include "net/resolver.h"
-#include "net/tls_context.h"
+#include "os/net/address.h"
+#include "os/net/event_loop.h"
+#include "os/net/resolver.h"
+#include "os/net/tls_context.h"
 #include "rpc/call_channel.h"
 
 namespace rkv::rpc {

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "base/random.h"
-#include "net/byte_stream.h"
+#include "os/net/byte_stream.h"
 #include "rpc/call_output.h"
 #include "rpc/channel.h"
 #include "rpc/connector.h"

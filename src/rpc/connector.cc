@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "net/byte_stream.h"
+#include "os/net/byte_stream.h"
 #include "rpc/call_outcome.h"
 
 namespace rkv::rpc {

@@ -9,9 +9,9 @@
 
 #include "base/status.h"
 #include "base/time.h"
-#include "net/address.h"
-#include "net/event_loop.h"
-#include "net/resolver.h"
+#include "os/net/address.h"
+#include "os/net/event_loop.h"
+#include "os/net/resolver.h"
 #include "rpc/channel.h"
 
 namespace rkv::rpc {

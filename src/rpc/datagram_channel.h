@@ -13,9 +13,9 @@
 
 #include "base/random.h"
 #include "base/time.h"
-#include "net/address.h"
-#include "net/event_loop.h"
-#include "net/resolver.h"
+#include "os/net/address.h"
+#include "os/net/event_loop.h"
+#include "os/net/resolver.h"
 #include "rpc/call_channel.h"
 #include "rpc/pending_calls.h"
 

@@ -14,8 +14,8 @@
 
 #include "base/function_ref.h"
 #include "base/status.h"
-#include "net/address.h"
-#include "net/event_loop.h"
+#include "os/net/address.h"
+#include "os/net/event_loop.h"
 #include "rpc/caller.h"
 #include "rpc/duplicate_cache.h"
 #include "rpc/record.h"

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "net/event_loop.h"
+#include "os/net/event_loop.h"
 
 namespace rkv::rpc {
 

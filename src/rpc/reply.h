@@ -10,8 +10,8 @@
 #include "base/caller_probe.h"
 #include "base/function_ref.h"
 #include "base/unique_function.h"
-#include "net/byte_stream.h"
-#include "net/endpoint.h"
+#include "os/net/byte_stream.h"
+#include "os/net/endpoint.h"
 #include "rpc/caller.h"
 #include "rpc/xdr_stream.h"
 

@@ -9,9 +9,9 @@
 
 #include "base/status.h"
 #include "base/time.h"
-#include "net/byte_stream.h"
-#include "net/event_loop.h"
-#include "net/tls_stream.h"
+#include "os/net/byte_stream.h"
+#include "os/net/event_loop.h"
+#include "os/net/tls_stream.h"
 #include "rpc/channel.h"
 #include "rpc/record.h"
 

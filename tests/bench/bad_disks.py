@@ -25,7 +25,7 @@ import time
 import urllib.request
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(TESTS / 'system'), str(TESTS / 'system/etcd')]
+sys.path[:0] = [str(TESTS / 'system/lib'), str(TESTS / 'system/etcd')]
 import grpc_client  # noqa: E402
 from launcher import LOCAL, Server, Violation, free_port, spawn, wait_until  # noqa: E402
 

@@ -11,8 +11,8 @@ set -euo pipefail
 top=$(cd "$(dirname "$0")/../.." && pwd)
 rkvd=${RKVD:-${BUILD:-$top/build}/rkvd}
 rkv=${RKV:-${BUILD:-$top/build}/rkv}
-# shellcheck source=scripts/lib.sh
-. "$top/scripts/lib.sh"
+# shellcheck source=scripts/launcher/lib.sh
+. "$top/scripts/launcher/lib.sh"
 readonly puts_before=400000   # 64 MiB hold 310,000
 readonly puts_counted=100000
 work=$(mktemp -d)

@@ -10,7 +10,7 @@ set -euo pipefail
 top=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD=$(realpath "${BUILD:-$top/build}")
 OLD_RKVD=${OLD_RKVD:+$(realpath "$OLD_RKVD")}
-export BUILD OLD_RKVD RKV=$BUILD/rkv PYTHONPATH=$top/tests/system:$top/tests/system/etcd
+export BUILD OLD_RKVD RKV=$BUILD/rkv PYTHONPATH=$top/tests/system/lib:$top/tests/system/etcd
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"

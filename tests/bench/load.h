@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/histogram.h"
 #include "record_stream.h"
+#include "rkv/bench/histogram.h"
 #include "workload.h"
 
 namespace rkv::bench {

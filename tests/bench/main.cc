@@ -26,7 +26,7 @@
 #include "fail.h"
 #include "load.h"
 #include "loopback.h"
-#include "system/launch/cluster.h"
+#include "system/lib/launch/cluster.h"
 #include "workload.h"
 
 namespace rkv::bench {

@@ -1,3 +1,5 @@
+// Compiled alone: build/tests links it without the benches.
+
 #include "page.h"
 
 #include <fmt/core.h>

@@ -11,9 +11,9 @@ if [[ -z ${IN_OWN_FOLDER:-} ]]; then
   IN_OWN_FOLDER=1 env -C "$work" bash "$top/tests/bench/range_stream.sh"
   exit
 fi
-. "$top/tests/system/lib.sh"
-. "$top/tests/system/coordination.sh"
-. "$top/tests/system/etcd_lib.sh"
+. "$top/tests/system/lib/lib.sh"
+. "$top/tests/system/lib/coordination.sh"
+. "$top/tests/system/etcd/etcd_lib.sh"
 
 begin_replicas --replication paxos --memory-mb 128
 start_gateway 1 --memory-mb 64

@@ -7,8 +7,8 @@
 set -uo pipefail
 top=$(cd "$(dirname "$0")/../.." && pwd)
 keys=${1:-1000000}
-# shellcheck source=tests/system/measured_cluster.sh
-. "$top/tests/system/measured_cluster.sh"
+# shellcheck source=tests/system/lib/measured_cluster.sh
+. "$top/tests/system/lib/measured_cluster.sh"
 kv_r start "${@:2}" || exit 1
 cd "$work" || exit 1
 export RKV_REPLICAS=$work/replicas.conf

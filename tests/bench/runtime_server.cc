@@ -9,7 +9,7 @@
 
 #include "base/log.h"
 #include "fail.h"
-#include "net/event_loop.h"
+#include "os/net/event_loop.h"
 #include "rpc/reply.h"
 #include "rpc/server.h"
 #include "store.h"

@@ -4,7 +4,7 @@
 set -euo pipefail
 top=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD=$(realpath "${BUILD:-$top/build}")
-export BUILD RKV=$BUILD/rkv PYTHONPATH=$top/tests/system
+export BUILD RKV=$BUILD/rkv PYTHONPATH=$top/tests/system/lib
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"

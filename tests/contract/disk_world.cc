@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/random.h"
-#include "posix/posix_disk.h"
+#include "os/posix/posix_disk.h"
 #include "sim/sim_disk.h"
 #include "task_loop.h"
 #include "temporary_directory.h"

@@ -3,7 +3,7 @@
 #include <functional>
 #include <memory>
 
-#include "env/disk.h"
+#include "base/env/disk.h"
 
 namespace rkv::contract {
 

@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "base/random.h"
-#include "kv/state_machine.h"
-#include "kv/transaction.h"
+#include "model/kv/transaction.h"
 #include "sim/memory_store.h"
+#include "store/machine/state_machine.h"
 #include "store_world.h"
 
 namespace rkv::contract {

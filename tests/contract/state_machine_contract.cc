@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/random.h"
-#include "kv/state_hash.h"
-#include "kv/state_machine.h"
+#include "model/kv/state_hash.h"
+#include "store/machine/state_machine.h"
 #include "store_world.h"
 
 namespace rkv::contract {

@@ -10,7 +10,7 @@
 #include "aborts.h"
 #include "base/limits.h"
 #include "base/random.h"
-#include "kv/state_hash.h"
+#include "model/kv/state_hash.h"
 
 namespace rkv::contract {
 namespace {

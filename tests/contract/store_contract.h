@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "kv/store.h"
+#include "store/cache/store.h"
 #include "store_world.h"
 
 namespace rkv::contract {

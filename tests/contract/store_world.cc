@@ -6,7 +6,7 @@
 #include "base/random.h"
 #include "deferring_store.h"
 #include "sim/memory_store.h"
-#include "storage/rocks_store.h"
+#include "store/rocks/rocks_store.h"
 #include "task_loop.h"
 #include "temporary_directory.h"
 

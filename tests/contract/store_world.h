@@ -3,7 +3,7 @@
 #include <functional>
 #include <memory>
 
-#include "kv/store.h"
+#include "store/cache/store.h"
 
 namespace rkv::contract {
 

@@ -11,7 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/limits.h"
-#include "client/procedures.h"
+#include "client/core/procedures.h"
 #include "fuzz.h"
 
 namespace rkv::fuzz {

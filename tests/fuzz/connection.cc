@@ -23,9 +23,9 @@
 
 #include "base/log.h"
 #include "fuzz.h"
-#include "net/address.h"
-#include "net/byte_stream.h"
-#include "net/event_loop.h"
+#include "os/net/address.h"
+#include "os/net/byte_stream.h"
+#include "os/net/event_loop.h"
 #include "reference_records.h"
 #include "rpc/rpc_header.h"
 #include "rpc/server.h"

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/dump_format.h"
+#include "formats/dump/dump_format.h"
 #include "fuzz.h"
 
 namespace rkv::fuzz {

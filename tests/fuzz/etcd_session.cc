@@ -1,3 +1,5 @@
+// Compiled alone: kv.h has macros with the names of etcd's constants.
+
 // A connection to rkv-etcd, with a service that plans each transaction and echoes each request.
 // Input: a byte for the size of the pieces, then what the client sends. If that byte is odd, the
 // rest is instead the message of a Txn.

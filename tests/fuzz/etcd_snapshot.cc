@@ -9,9 +9,9 @@
 #include <string>
 #include <string_view>
 
+#include "formats/etcd_snapshot/reader.h"
 #include "fuzz.h"
-#include "snapshot/reader.h"
-#include "unit/snapshot/sample.h"
+#include "unit/formats/etcd_snapshot/sample.h"
 
 namespace rkv::fuzz {
 namespace {

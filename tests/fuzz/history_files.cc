@@ -5,7 +5,7 @@
 // Input: a byte that chooses the thresholds, the limit of size, and a first file of format 1. Steps
 // follow. Each is a byte for its kind and the bytes that this kind takes.
 
-#include "storage/history_files.h"
+#include "store/files/history_files.h"
 
 #include <xxhash.h>
 
@@ -23,9 +23,9 @@
 
 #include "base/thresholds.h"
 #include "fuzz.h"
-#include "kv/event_finder.h"
-#include "kv/journal.h"
 #include "sim/memory_folder.h"
+#include "store/history/event_finder.h"
+#include "store/history/journal.h"
 
 namespace rkv::fuzz {
 namespace {

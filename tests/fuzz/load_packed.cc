@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "input/text_input.h"
+#include "formats/input/text_input.h"
 #include "load_target.h"
 #include "rkv/syntax/files.h"
 

@@ -1,5 +1,5 @@
-// What replicas take from one another: RPUT's arguments and results as src/wire reads them, and
-// single commands, beside rpcgen's own routines for them.
+// What replicas take from one another: RPUT's arguments and results as src/server/wire reads them,
+// and single commands, beside rpcgen's own routines for them.
 //
 // Input: a byte that picks what it is, then its encoding.
 
@@ -14,17 +14,17 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/cluster.h"
 #include "base/limits.h"
-#include "forward/forward_messages.h"
 #include "fuzz.h"
-#include "kv/command.h"
-#include "paxos/paxos_messages.h"
-#include "peers/peer_checks.h"
+#include "model/cluster/cluster.h"
+#include "model/kv/command.h"
+#include "replication/forward/forward_messages.h"
+#include "replication/paxos/paxos_messages.h"
+#include "replication/twopc/twopc_messages.h"
 #include "rpc/xdr_stream.h"
-#include "twopc/twopc_messages.h"
-#include "wire/transaction_codec.h"
-#include "wire/wire.h"
+#include "server/peers/peer_checks.h"
+#include "server/wire/transaction_codec.h"
+#include "server/wire/wire.h"
 
 namespace rkv::fuzz {
 namespace {

@@ -14,11 +14,11 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/dump_format.h"
 #include "corpus.h"
+#include "formats/dump/dump_format.h"
 #include "fuzz.h"
-#include "kv/command.h"
-#include "kv/transaction.h"
+#include "model/kv/command.h"
+#include "model/kv/transaction.h"
 #include "rpc/record.h"
 #include "rpc/xdr_stream.h"
 // Last: rpcgen makes macros of the procedures' names.

@@ -16,13 +16,13 @@
 #include <utility>
 #include <vector>
 
-#include "access/access_file.h"
 #include "base/bytes.h"
-#include "base/dump_format.h"
 #include "base/limits.h"
 #include "base/replicas_config.h"
+#include "formats/dump/dump_format.h"
 #include "fuzz.h"
-#include "net/address.h"
+#include "model/access/access_file.h"
+#include "os/net/address.h"
 #include "rkv/bulk/load_source.h"
 #include "rkv/shell_line.h"
 #include "rkv/syntax/files.h"

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "base/check.h"
-#include "kv/session_table.h"
-#include "kv/transaction.h"
+#include "model/kv/transaction.h"
 #include "sim/draw.h"
+#include "store/machine/session_table.h"
 
 namespace rkv::sim {
 

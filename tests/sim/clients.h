@@ -10,12 +10,11 @@
 #include "base/ids.h"
 #include "base/random.h"
 #include "base/time.h"
-#include "kv/command.h"
-#include "kv/store.h"
-#include "replica/manager.h"
+#include "model/kv/command.h"
+#include "server/replica/manager.h"
 #include "sim/counters.h"
-#include "sim/history/operation.h"
 #include "sim/invariants.h"
+#include "sim/linearizability/operation.h"
 #include "sim/read_promise.h"
 #include "sim/replica.h"
 #include "sim/schedule.h"
@@ -23,6 +22,7 @@
 #include "sim/slab.h"
 #include "sim/violation.h"
 #include "sim/workload.h"
+#include "store/cache/store.h"
 
 namespace rkv::sim {
 

@@ -10,7 +10,7 @@
 #include "sim/scheduler.h"
 #include "sim/sim_disk.h"
 #include "sim/tasks.h"
-#include "storage/segmented_log.h"
+#include "store/log/segmented_log.h"
 
 namespace rkv::sim {
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "base/cluster.h"
+#include "model/cluster/cluster.h"
 #include "sim/draw.h"
 
 namespace rkv::sim {

@@ -9,13 +9,13 @@
 #include <string>
 #include <vector>
 
-#include "admission/admission.h"
+#include "base/env/peer_state.h"
 #include "base/ids.h"
 #include "base/random.h"
 #include "base/time.h"
-#include "env/peer_state.h"
-#include "peers/failure_detector.h"
-#include "protocol/message.h"
+#include "replication/admission/admission.h"
+#include "replication/protocol/message.h"
+#include "server/peers/failure_detector.h"
 #include "sim/network.h"
 #include "sim/tasks.h"
 

@@ -2,11 +2,11 @@
 
 #include <cstdint>
 
+#include "base/env/transport.h"
 #include "base/ids.h"
 #include "base/status.h"
 #include "base/unique_function.h"
-#include "env/transport.h"
-#include "protocol/message.h"
+#include "replication/protocol/message.h"
 #include "sim/scheduler.h"
 
 namespace rkv::sim {

@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "base/check.h"
-#include "forward/forward_messages.h"
+#include "replication/forward/forward_messages.h"
 
 namespace rkv::sim {
 

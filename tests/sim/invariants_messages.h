@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "paxos/ballot.h"
-#include "paxos/paxos_messages.h"
+#include "replication/paxos/ballot.h"
+#include "replication/paxos/paxos_messages.h"
 #include "sim/invariants_votes.h"
 #include "sim/network.h"
 #include "sim/violation.h"

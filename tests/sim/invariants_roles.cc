@@ -3,7 +3,7 @@
 #include <variant>
 
 #include "base/check.h"
-#include "paxos/paxos_messages.h"
+#include "replication/paxos/paxos_messages.h"
 
 namespace rkv::sim {
 namespace {

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/ids.h"
-#include "protocol/effect.h"
+#include "replication/protocol/effect.h"
 #include "sim/violation.h"
 
 namespace rkv::sim {

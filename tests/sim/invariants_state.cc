@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "kv/transaction.h"
+#include "model/kv/transaction.h"
 #include "sim/paxos_hash.h"
 
 namespace rkv::sim {

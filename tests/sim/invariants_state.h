@@ -13,15 +13,15 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/time.h"
-#include "kv/command.h"
-#include "kv/session_table.h"
-#include "kv/store.h"
+#include "model/kv/command.h"
 #include "sim/invariants_votes.h"
 #include "sim/lease_model.h"
 #include "sim/model.h"
 #include "sim/read_promise.h"
 #include "sim/session_model.h"
 #include "sim/violation.h"
+#include "store/cache/store.h"
+#include "store/machine/session_table.h"
 
 namespace rkv::sim {
 

@@ -12,13 +12,13 @@
 
 #include "base/ids.h"
 #include "base/time.h"
-#include "protocol/effect.h"
-#include "protocol/event.h"
+#include "replication/protocol/effect.h"
+#include "replication/protocol/event.h"
+#include "replication/twopc/twopc_messages.h"
 #include "sim/counters.h"
 #include "sim/invariants_txn_records.h"
 #include "sim/invariants_txn_state.h"
 #include "sim/violation.h"
-#include "twopc/twopc_messages.h"
 
 namespace rkv::sim {
 

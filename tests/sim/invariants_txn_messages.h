@@ -3,10 +3,10 @@
 #include <string>
 
 #include "base/ids.h"
+#include "replication/twopc/twopc_messages.h"
 #include "sim/invariants_txn_records.h"
 #include "sim/network.h"
 #include "sim/violation.h"
-#include "twopc/twopc_messages.h"
 
 namespace rkv::sim {
 

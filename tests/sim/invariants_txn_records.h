@@ -15,10 +15,10 @@
 
 #include "base/ids.h"
 #include "base/log_record.h"
-#include "protocol/event.h"
+#include "replication/protocol/event.h"
+#include "replication/twopc/twopc_records.h"
+#include "replication/twopc/twopc_transaction.h"
 #include "sim/violation.h"
-#include "twopc/twopc_records.h"
-#include "twopc/twopc_transaction.h"
 
 namespace rkv::sim {
 

@@ -10,14 +10,14 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/time.h"
-#include "kv/command.h"
-#include "kv/scan.h"
-#include "kv/session_table.h"
-#include "kv/store.h"
+#include "model/kv/command.h"
+#include "model/kv/scan.h"
 #include "sim/invariants_txn_records.h"
 #include "sim/model.h"
 #include "sim/read_promise.h"
 #include "sim/violation.h"
+#include "store/cache/store.h"
+#include "store/machine/session_table.h"
 
 namespace rkv::sim {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "kv/command.h"
+#include "model/kv/command.h"
 #include "sim/paxos_hash.h"
 
 namespace rkv::sim {

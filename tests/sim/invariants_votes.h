@@ -10,8 +10,8 @@
 
 #include "base/ids.h"
 #include "base/log_record.h"
-#include "paxos/ballot.h"
-#include "paxos/paxos_records.h"
+#include "replication/paxos/ballot.h"
+#include "replication/paxos/paxos_records.h"
 #include "sim/violation.h"
 
 namespace rkv::sim {

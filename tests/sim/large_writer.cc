@@ -3,9 +3,9 @@
 #include <memory>
 #include <utility>
 
-#include "base/features.h"
 #include "base/limits.h"
-#include "kv/transaction.h"
+#include "model/cluster/features.h"
+#include "model/kv/transaction.h"
 #include "sim/draw.h"
 
 namespace rkv::sim {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/random.h"
-#include "kv/command.h"
+#include "model/kv/command.h"
 #include "sim/invariants_state.h"
 #include "sim/replica_caller.h"
 

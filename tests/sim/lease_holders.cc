@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "base/clock_error.h"
-#include "base/features.h"
-#include "kv/transaction.h"
+#include "model/cluster/clock_error.h"
+#include "model/cluster/features.h"
+#include "model/kv/transaction.h"
 #include "sim/draw.h"
 
 namespace rkv::sim {

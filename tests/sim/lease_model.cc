@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <optional>
 
-#include "kv/lease_evaluation.h"
-#include "kv/lease_table.h"
+#include "model/kv/lease_table.h"
+#include "store/machine/lease_evaluation.h"
 
 namespace rkv::sim {
 

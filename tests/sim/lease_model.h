@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "base/member_list.h"
-#include "kv/command.h"
-#include "kv/lease.h"
+#include "model/cluster/member_list.h"
+#include "model/kv/command.h"
+#include "model/kv/lease.h"
 #include "sim/model.h"
 
 namespace rkv::sim {

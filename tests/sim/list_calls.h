@@ -7,13 +7,13 @@
 #include <vector>
 
 #include "base/status.h"
-#include "members/list_changes.h"
-#include "protocol/message.h"
+#include "replication/protocol/message.h"
+#include "server/members/list_changes.h"
+#include "server/transfer/peer_calls.h"
 #include "sim/gate.h"
 #include "sim/host.h"
 #include "sim/network.h"
 #include "sim/tasks.h"
-#include "transfer/peer_calls.h"
 
 namespace rkv::sim {
 

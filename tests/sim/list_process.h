@@ -6,13 +6,13 @@
 #include <string_view>
 #include <vector>
 
-#include "base/cluster.h"
 #include "base/log.h"
-#include "members/editor.h"
-#include "members/list_changes.h"
-#include "members/membership.h"
-#include "protocol/list_change.h"
-#include "replica/manager.h"
+#include "model/cluster/cluster.h"
+#include "replication/protocol/list_change.h"
+#include "server/members/editor.h"
+#include "server/members/list_changes.h"
+#include "server/members/membership.h"
+#include "server/replica/manager.h"
 #include "sim/gate.h"
 #include "sim/list_calls.h"
 #include "sim/network.h"

@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <memory>
 
+#include "base/env/log_device.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "env/log_device.h"
 
 namespace rkv::sim {
 

@@ -3,8 +3,8 @@
 #include <memory>
 
 #include "base/ids.h"
-#include "paxos/paxos_messages.h"
-#include "replica/manager.h"
+#include "replication/paxos/paxos_messages.h"
+#include "server/replica/manager.h"
 #include "sim/counters.h"
 #include "sim/invariants.h"
 

@@ -4,8 +4,8 @@
 #include <tuple>
 #include <utility>
 
+#include "replication/twopc/twopc_messages.h"
 #include "sim/draw.h"
-#include "twopc/twopc_messages.h"
 
 namespace rkv::sim {
 namespace {
@@ -134,7 +134,7 @@ void MemberOperator::sending(ReplicaId from, const protocol::Message& message) {
 
 // If it can, at the worst moment: the others are in doubt about one of its transactions.
 // The loss waits until another member knows that the cluster is founded. An earlier loss leaves a
-// cluster that never serves, and so takes no command (admission/admission.h).
+// cluster that never serves, and so takes no command (replication/admission/admission.h).
 void MemberOperator::lose(ReplicaId replica, TimePoint latest) {
   const bool is_in_doubt = std::all_of(voters_.begin(), voters_.end(), [&](ReplicaId id) {
     return id == replica ||

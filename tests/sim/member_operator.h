@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "base/member_list.h"
 #include "base/random.h"
-#include "members/editor.h"
+#include "model/cluster/member_list.h"
+#include "server/members/editor.h"
 #include "sim/counters.h"
 #include "sim/invariants.h"
 #include "sim/list_process.h"

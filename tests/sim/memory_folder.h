@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/env/folder.h"
 #include "base/random.h"
-#include "env/folder.h"
 
 namespace rkv::sim {
 

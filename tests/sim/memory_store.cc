@@ -1,8 +1,8 @@
 #include "sim/memory_store.h"
 
 #include "base/check.h"
-#include "kv/event_finder.h"
-#include "kv/state_hash.h"
+#include "model/kv/state_hash.h"
+#include "store/history/event_finder.h"
 
 namespace rkv::kv {
 

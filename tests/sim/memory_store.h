@@ -10,10 +10,10 @@
 #include <utility>
 #include <vector>
 
-#include "kv/cached_store.h"
 #include "sim/memory_folder.h"
-#include "storage/count_files.h"
-#include "storage/history_files.h"
+#include "store/cache/cached_store.h"
+#include "store/files/count_files.h"
+#include "store/files/history_files.h"
 
 namespace rkv::kv {
 

@@ -1,9 +1,9 @@
 #include "sim/message_size.h"
 
 #include "base/xdr.h"
-#include "forward/forward_messages.h"
-#include "paxos/paxos_messages.h"
-#include "twopc/twopc_messages.h"
+#include "replication/forward/forward_messages.h"
+#include "replication/paxos/paxos_messages.h"
+#include "replication/twopc/twopc_messages.h"
 
 namespace rkv::sim {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-#include "protocol/message.h"
+#include "replication/protocol/message.h"
 
 namespace rkv::sim {
 

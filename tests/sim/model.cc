@@ -8,7 +8,7 @@
 
 #include "base/limits.h"
 #include "base/xdr.h"
-#include "kv/transaction.h"
+#include "model/kv/transaction.h"
 
 namespace rkv::sim {
 namespace {

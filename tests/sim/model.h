@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "kv/command.h"
-#include "kv/lease.h"
-#include "kv/scan.h"
-#include "kv/store.h"
-#include "kv/transaction.h"
+#include "model/kv/command.h"
+#include "model/kv/lease.h"
+#include "model/kv/scan.h"
+#include "model/kv/transaction.h"
+#include "store/cache/store.h"
 
 namespace rkv::sim {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "paxos/paxos_messages.h"
+#include "replication/paxos/paxos_messages.h"
 #include "sim/draw.h"
 #include "sim/message_size.h"
 

@@ -7,12 +7,12 @@
 #include <string>
 #include <vector>
 
+#include "base/env/transport.h"
 #include "base/ids.h"
 #include "base/random.h"
 #include "base/time.h"
-#include "env/transport.h"
-#include "peers/failure_detector.h"
-#include "protocol/message.h"
+#include "replication/protocol/message.h"
+#include "server/peers/failure_detector.h"
 #include "sim/counters.h"
 #include "sim/host.h"
 #include "sim/partition.h"

@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <string>
 
-#include "paxos/ballot.h"
-#include "paxos/value.h"
+#include "replication/paxos/ballot.h"
+#include "replication/paxos/value.h"
 #include "sim/hash.h"
 
 namespace rkv::sim {

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/cluster.h"
-#include "paxos/paxos_options.h"
+#include "model/cluster/cluster.h"
+#include "replication/paxos/paxos_options.h"
 #include "sim/draw.h"
 
 namespace rkv::sim {

@@ -1,11 +1,11 @@
 #include "sim/protocol_under_test.h"
 
 #include "base/random.h"
-#include "forward/forward.h"
-#include "kv/command.h"
-#include "paxos/paxos.h"
+#include "model/kv/command.h"
+#include "replication/forward/forward.h"
+#include "replication/paxos/paxos.h"
+#include "replication/twopc/twopc.h"
 #include "sim/draw.h"
-#include "twopc/twopc.h"
 
 namespace rkv::sim {
 namespace {

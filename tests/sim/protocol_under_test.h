@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "base/member_list.h"
 #include "base/time.h"
-#include "protocol/protocol.h"
+#include "model/cluster/member_list.h"
+#include "replication/protocol/protocol.h"
 #include "sim/schedule.h"
 
 namespace rkv::sim {

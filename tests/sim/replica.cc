@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "paxos/paxos_options.h"
+#include "replication/paxos/paxos_options.h"
 #include "sim/disk_log.h"
 #include "sim/draw.h"
 #include "sim/sim_log.h"

@@ -9,12 +9,12 @@
 #include <utility>
 #include <vector>
 
-#include "admission/disk_record.h"
+#include "base/env/log_device.h"
 #include "base/ids.h"
 #include "base/random.h"
-#include "env/log_device.h"
-#include "protocol/protocol.h"
-#include "replica/manager.h"
+#include "replication/admission/disk_record.h"
+#include "replication/protocol/protocol.h"
+#include "server/replica/manager.h"
 #include "sim/clock.h"
 #include "sim/counters.h"
 #include "sim/gate.h"

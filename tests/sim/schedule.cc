@@ -292,7 +292,7 @@ class Maker {
         // Always the same minority, so that good copies of the chosen values remain.
         return add(at, kind, draw_minority(), draw_ms(seconds(1), seconds(10)));
       case StepKind::kDrift: {
-        constexpr std::uint32_t kDriftMax = 83'333;  // a twelfth: paxos/lease.h
+        constexpr std::uint32_t kDriftMax = 83'333;  // a twelfth: replication/paxos/lease.h
         return add(at, kind, replica, kDriftBias - kDriftMax + draw(0, 2 * kDriftMax));
       }
       case StepKind::kStopRole: {

@@ -5,12 +5,12 @@
 #include <map>
 
 #include "base/ids.h"
-#include "kv/session_table.h"
+#include "store/machine/session_table.h"
 
 namespace rkv::sim {
 
-// The correct answers of a session table, by the rules in kv/session_table.h; computed from scratch
-// each time.
+// The correct answers of a session table, by the rules in store/machine/session_table.h; computed
+// from scratch each time.
 class SessionModel {
  public:
   explicit SessionModel(const kv::SessionLimits& limits) : limits_(limits) {}

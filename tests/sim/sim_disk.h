@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "base/env/disk.h"
 #include "base/random.h"
 #include "base/time.h"
-#include "env/disk.h"
 
 namespace rkv::sim {
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "base/env/state_files.h"
+#include "base/env/timers.h"
 #include "base/random.h"
-#include "env/state_files.h"
-#include "env/timers.h"
 #include "sim/memory_store.h"
 #include "sim/sim_store.h"
 

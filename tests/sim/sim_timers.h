@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "env/timers.h"
+#include "base/env/timers.h"
 #include "sim/tasks.h"
 
 namespace rkv::sim {

@@ -9,9 +9,9 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "sim/draw.h"
-#include "sim/history/checker.h"
-#include "sim/history/sequential.h"
 #include "sim/invariants_paxos.h"
+#include "sim/linearizability/checker.h"
+#include "sim/linearizability/sequential.h"
 
 namespace rkv::sim {
 namespace {

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "admission/disk_record.h"
 #include "base/random.h"
 #include "base/thresholds.h"
 #include "base/time.h"
+#include "replication/admission/disk_record.h"
 #include "sim/clients.h"
 #include "sim/counters.h"
 #include "sim/history_readers.h"

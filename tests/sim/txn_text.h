@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "twopc/twopc_transaction.h"
+#include "replication/twopc/twopc_transaction.h"
 
 namespace rkv::sim {
 

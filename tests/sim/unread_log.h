@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "env/log_device.h"
+#include "base/env/log_device.h"
 
 namespace rkv::replica {
 

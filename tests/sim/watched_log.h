@@ -5,8 +5,8 @@
 #include <memory>
 #include <utility>
 
+#include "base/env/log_device.h"
 #include "base/ids.h"
-#include "env/log_device.h"
 #include "sim/invariants.h"
 
 namespace rkv::sim {

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/protocol.h"
+#include "replication/protocol/protocol.h"
 #include "sim/invariants.h"
 
 namespace rkv::sim {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "kv/command.h"
+#include "model/kv/command.h"
 
 namespace rkv::sim {
 namespace {

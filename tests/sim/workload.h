@@ -9,11 +9,11 @@
 #include <string_view>
 
 #include "base/random.h"
-#include "kv/command.h"
-#include "kv/scan.h"
-#include "kv/transaction.h"
-#include "replica/manager.h"
-#include "sim/history/operation.h"
+#include "model/kv/command.h"
+#include "model/kv/scan.h"
+#include "model/kv/transaction.h"
+#include "server/replica/manager.h"
+#include "sim/linearizability/operation.h"
 #include "sim/schedule.h"
 
 namespace rkv::sim {

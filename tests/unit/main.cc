@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "programs.h"
-#include "storage/crash_writer.h"
+#include "unit/store/rocks/crash_writer.h"
 
 namespace {
 

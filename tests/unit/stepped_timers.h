@@ -4,7 +4,7 @@
 #include <map>
 #include <utility>
 
-#include "env/timers.h"
+#include "base/env/timers.h"
 
 namespace rkv {
 

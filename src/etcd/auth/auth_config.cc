@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "net/files.h"
+#include "os/net/files.h"
 
 namespace rkv::etcd {
 namespace {

@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
-#include "access/access_rules.h"
 #include "base/log.h"
 #include "base/status.h"
 #include "etcd/auth/users.h"
+#include "model/access/access_rules.h"
 
 namespace rkv::etcd {
 

@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "access/access_file.h"
+#include "model/access/access_file.h"
 
 namespace rkv::etcd {
 

@@ -6,12 +6,12 @@
 #include <string_view>
 #include <vector>
 
-#include "access/access_rules.h"
 #include "etcd/auth/auth_config.h"
 #include "etcd/auth/denial_log.h"
 #include "etcd/auth/required_rights.h"
 #include "etcd/proto/call.h"
 #include "etcd/upstream/upstream.h"
+#include "model/access/access_rules.h"
 
 namespace rkv::etcd {
 

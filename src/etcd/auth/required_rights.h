@@ -3,10 +3,10 @@
 #include <string>
 #include <vector>
 
-#include "access/access_rules.h"
 #include "etcd/proto/methods.h"
-#include "kv/entry.h"
-#include "kv/range.h"
+#include "model/access/access_rules.h"
+#include "model/kv/entry.h"
+#include "model/kv/range.h"
 
 namespace rkv::etcd {
 

@@ -11,10 +11,10 @@
 #include <sstream>
 #include <utility>
 
-#include "access/access_file.h"
 #include "base/bytes.h"
 #include "base/parse_number.h"
 #include "base/plain_text.h"
+#include "model/access/access_file.h"
 
 namespace rkv::etcd {
 namespace {

@@ -4,7 +4,7 @@
 #include <deque>
 #include <memory>
 
-#include "env/timer.h"
+#include "base/env/timer.h"
 #include "etcd/proto/errors.h"
 #include "etcd/proto/memory_budget.h"
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/ids.h"
-#include "kv/range.h"
+#include "model/kv/range.h"
 
 namespace rkv::etcd {
 

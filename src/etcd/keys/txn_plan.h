@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "etcd/proto/errors.h"
-#include "kv/transaction.h"
+#include "model/kv/transaction.h"
 
 namespace rkv::etcd {
 

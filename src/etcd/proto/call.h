@@ -11,8 +11,8 @@
 #include "etcd/proto/encoded_fields.h"
 #include "etcd/proto/errors.h"
 #include "etcd/proto/methods.h"
-#include "net/address.h"
-#include "net/byte_stream.h"
+#include "os/net/address.h"
+#include "os/net/byte_stream.h"
 
 namespace rkv::etcd {
 

@@ -2,8 +2,8 @@
 
 #include <string_view>
 
-#include "access/access_rules.h"
 #include "etcd/proto/errors.h"
+#include "model/access/access_rules.h"
 
 namespace google::protobuf {
 class Message;

@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "etcd/proto/errors.h"
-#include "kv/entry.h"
-#include "kv/range.h"
+#include "model/kv/entry.h"
+#include "model/kv/range.h"
 
 namespace rkv::etcd {
 

@@ -5,7 +5,7 @@
 #include <deque>
 #include <string>
 
-#include "env/timer.h"
+#include "base/env/timer.h"
 #include "etcd/keys/range_reader.h"
 
 namespace rkv::etcd {

@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "base/features.h"
-#include "client/cluster_verdict.h"
+#include "client/core/cluster_verdict.h"
 #include "etcd/upstream/purge_run.h"
-#include "net/address.h"
+#include "model/cluster/features.h"
+#include "os/net/address.h"
 
 namespace rkv::etcd {
 namespace {

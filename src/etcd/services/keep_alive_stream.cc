@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "env/timer.h"
-#include "kv/lease.h"
+#include "base/env/timer.h"
+#include "model/kv/lease.h"
 
 namespace rkv::etcd {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "kv/lease.h"
+#include "model/kv/lease.h"
 
 namespace rkv::etcd {
 namespace {

@@ -1,7 +1,7 @@
 #include "etcd/services/lock_queue.h"
 
 #include "etcd/auth/required_rights.h"
-#include "kv/range.h"
+#include "model/kv/range.h"
 
 namespace rkv::etcd {
 

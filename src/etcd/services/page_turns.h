@@ -5,7 +5,7 @@
 #include <functional>
 #include <map>
 
-#include "env/timer.h"
+#include "base/env/timer.h"
 #include "etcd/proto/memory_budget.h"
 
 namespace rkv::etcd {

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "env/timer.h"
+#include "base/env/timer.h"
 #include "etcd/proto/ranges.h"
 
 namespace rkv::etcd {

@@ -11,8 +11,8 @@
 
 #include "base/limits.h"
 #include "etcd/proto/ranges.h"
-#include "posix/first_revision.h"
-#include "snapshot/writer.h"
+#include "formats/etcd_snapshot/writer.h"
+#include "os/posix/first_revision.h"
 
 namespace rkv::etcd {
 namespace {

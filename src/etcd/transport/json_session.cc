@@ -11,7 +11,7 @@
 
 #include "etcd/transport/request_parser.h"
 #include "etcd/transport/session.h"
-#include "http/http1.h"
+#include "os/http/http1.h"
 
 namespace rkv::etcd {
 namespace {

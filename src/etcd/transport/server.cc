@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "etcd/transport/session.h"
-#include "net/byte_stream.h"
+#include "os/net/byte_stream.h"
 
 namespace rkv::etcd {
 namespace {

@@ -14,11 +14,11 @@
 #include "etcd/proto/call.h"
 #include "etcd/proto/memory_budget.h"
 #include "etcd/transport/stall_timer.h"
-#include "net/byte_stream.h"
-#include "net/event_loop.h"
-#include "net/listen_address.h"
-#include "net/port.h"
-#include "net/tls_context.h"
+#include "os/net/byte_stream.h"
+#include "os/net/event_loop.h"
+#include "os/net/listen_address.h"
+#include "os/net/port.h"
+#include "os/net/tls_context.h"
 
 namespace rkv::etcd {
 

@@ -6,8 +6,8 @@
 #include <variant>
 
 #include "base/ids.h"
-#include "client/client_options.h"
-#include "client/procedures.h"
+#include "client/core/client_options.h"
+#include "client/core/procedures.h"
 
 namespace rkv::etcd {
 

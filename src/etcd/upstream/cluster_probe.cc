@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "client/cluster_verdict.h"
+#include "client/core/cluster_verdict.h"
 
 namespace rkv::etcd {
 namespace {

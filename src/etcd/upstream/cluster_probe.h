@@ -3,7 +3,7 @@
 #include <functional>
 #include <optional>
 
-#include "env/timer.h"
+#include "base/env/timer.h"
 #include "etcd/upstream/upstream.h"
 
 namespace rkv::etcd {

@@ -6,7 +6,7 @@
 #include <cstdint>
 
 #include "base/ids.h"
-#include "client/results.h"
+#include "client/core/results.h"
 
 namespace rkv::etcd {
 

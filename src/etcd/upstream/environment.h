@@ -4,9 +4,9 @@
 #include <memory>
 #include <string>
 
+#include "base/env/timers.h"
 #include "base/log.h"
 #include "base/status.h"
-#include "env/timers.h"
 #include "etcd/upstream/cluster_client.h"
 
 namespace rkv::etcd {

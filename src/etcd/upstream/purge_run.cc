@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "base/cluster.h"
+#include "model/cluster/cluster.h"
 
 namespace rkv::etcd {
 namespace {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "etcd/upstream/unary_call.h"
-#include "kv/purge.h"
+#include "model/kv/purge.h"
 
 namespace rkv::etcd {
 

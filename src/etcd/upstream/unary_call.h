@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "client/client_options.h"
+#include "client/core/client_options.h"
 #include "etcd/proto/call.h"
 #include "etcd/proto/memory_budget.h"
 #include "etcd/upstream/upstream.h"

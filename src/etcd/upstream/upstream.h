@@ -10,10 +10,10 @@
 #include <type_traits>
 #include <utility>
 
+#include "base/env/timer.h"
 #include "base/log.h"
 #include "base/repeated_lines.h"
-#include "client/known_cluster.h"
-#include "env/timer.h"
+#include "client/core/known_cluster.h"
 #include "etcd/proto/errors.h"
 #include "etcd/upstream/cluster_view.h"
 #include "etcd/upstream/environment.h"

@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <utility>
 
-#include "client/results.h"
+#include "client/core/results.h"
 #include "etcd/proto/encoded_fields.h"
 #include "etcd/proto/memory_budget.h"
 

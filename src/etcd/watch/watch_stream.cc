@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/env/timer.h"
 #include "base/limits.h"
-#include "env/timer.h"
 #include "etcd/watch/watch_cursor.h"
 #include "etcd/watch/watch_requests.h"
 

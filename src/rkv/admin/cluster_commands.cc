@@ -4,13 +4,13 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "base/features.h"
 #include "base/json.h"
-#include "client/client.h"
-#include "client/health.h"
-#include "client/security_notes.h"
-#include "client/status_query.h"
-#include "kv/transaction.h"
+#include "client/core/client.h"
+#include "client/recipes/health.h"
+#include "client/status/security_notes.h"
+#include "client/status/status_query.h"
+#include "model/cluster/features.h"
+#include "model/kv/transaction.h"
 #include "rkv/admin/recent_report.h"
 #include "rkv/admin/replica_survey.h"
 #include "rkv/admin/status_json.h"

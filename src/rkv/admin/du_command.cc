@@ -13,7 +13,7 @@
 
 #include "base/byte_size.h"
 #include "base/json.h"
-#include "client/listing.h"
+#include "client/recipes/listing.h"
 #include "rkv/admin/largest_groups.h"
 #include "rkv/handlers.h"
 #include "rkv/history/cluster_history.h"

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/status.h"
-#include "kv/range.h"
-#include "kv/tally.h"
+#include "model/kv/range.h"
+#include "model/kv/tally.h"
 
 namespace rkv::cli {
 

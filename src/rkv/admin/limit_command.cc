@@ -8,7 +8,7 @@
 #include "base/byte_size.h"
 #include "base/bytes.h"
 #include "base/json.h"
-#include "client/client.h"
+#include "client/core/client.h"
 #include "rkv/handlers.h"
 #include "rkv/io/output.h"
 

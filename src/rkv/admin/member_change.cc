@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/parse_number.h"
-#include "net/address.h"
+#include "os/net/address.h"
 
 namespace rkv::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include "base/ids.h"
 #include "base/replicas_config.h"
 #include "base/status.h"
-#include "client/members.h"
+#include "client/core/members.h"
 
 namespace rkv::cli {
 

@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/election_times.h"
 #include "base/json.h"
 #include "base/security_counters.h"
-#include "client/client.h"
-#include "client/status_query.h"
-#include "net/event_loop.h"
+#include "client/core/client.h"
+#include "client/status/status_query.h"
+#include "model/cluster/election_times.h"
+#include "os/net/event_loop.h"
 #include "rkv/admin/member_change.h"
 #include "rkv/admin/status_report.h"
 #include "rkv/handlers.h"

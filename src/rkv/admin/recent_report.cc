@@ -7,9 +7,9 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
-#include "base/features.h"
-#include "client/procedures.h"
-#include "client/status_query.h"
+#include "client/core/procedures.h"
+#include "client/status/status_query.h"
+#include "model/cluster/features.h"
 #include "rkv/io/output.h"
 
 namespace rkv::cli {

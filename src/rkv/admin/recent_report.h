@@ -3,10 +3,10 @@
 #include <string>
 #include <vector>
 
-#include "client/cluster_verdict.h"
-#include "client/notes_view.h"
-#include "client/recent_view.h"
-#include "client/target.h"
+#include "client/core/cluster_verdict.h"
+#include "client/core/target.h"
+#include "client/status/notes_view.h"
+#include "client/status/recent_view.h"
 #include "rkv/syntax/command_options.h"
 
 namespace rkv::cli {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/status_query.h"
+#include "client/status/status_query.h"
 
 namespace rkv::cli {
 

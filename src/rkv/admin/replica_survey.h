@@ -2,8 +2,8 @@
 
 #include <vector>
 
-#include "client/cluster_verdict.h"
-#include "client/target.h"
+#include "client/core/cluster_verdict.h"
+#include "client/core/target.h"
 #include "rkv/io/session.h"
 #include "rkv/syntax/command_options.h"
 

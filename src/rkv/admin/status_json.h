@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "base/json.h"
-#include "client/cluster_verdict.h"
+#include "client/core/cluster_verdict.h"
 
 namespace rkv::cli {
 

@@ -14,8 +14,8 @@
 #include "base/byte_size.h"
 #include "base/bytes.h"
 #include "base/counted.h"
-#include "base/election_times.h"
-#include "base/features.h"
+#include "model/cluster/election_times.h"
+#include "model/cluster/features.h"
 #include "rkv/admin/paxos_progress.h"
 #include "rkv/io/output.h"
 

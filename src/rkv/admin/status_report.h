@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "client/cluster_verdict.h"
+#include "client/core/cluster_verdict.h"
 #include "rkv/syntax/command_options.h"
 
 namespace rkv::cli {

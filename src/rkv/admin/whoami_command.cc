@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/limits.h"
-#include "client/client.h"
+#include "client/core/client.h"
 #include "rkv/handlers.h"
 #include "rkv/io/output.h"
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "base/histogram.h"
 #include "base/status.h"
 #include "base/time.h"
+#include "rkv/bench/histogram.h"
 
 namespace rkv::cli {
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "client/client_id.h"
+#include "client/core/client_id.h"
 #include "rkv/io/stop_signals.h"
 
 namespace rkv::cli {

@@ -10,10 +10,10 @@
 #include "base/random.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "client/async_client.h"
-#include "client/client_options.h"
-#include "client/server.h"
-#include "net/event_loop.h"
+#include "client/core/async_client.h"
+#include "client/core/client_options.h"
+#include "client/core/server.h"
+#include "os/net/event_loop.h"
 
 namespace rkv::cli {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/status.h"
-#include "client/client.h"
+#include "client/core/client.h"
 #include "rkv/syntax/command_options.h"
 
 namespace rkv::cli {

@@ -18,7 +18,7 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
-#include "input/text_input.h"
+#include "formats/input/text_input.h"
 #include "rkv/syntax/files.h"
 
 namespace rkv::cli {

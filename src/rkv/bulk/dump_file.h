@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "base/dump_format.h"
 #include "base/status.h"
+#include "formats/dump/dump_format.h"
 #include "rkv/bulk/packing.h"
 
 namespace rkv::cli {

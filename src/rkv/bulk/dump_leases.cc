@@ -7,8 +7,8 @@
 
 #include "base/counted.h"
 #include "base/json.h"
-#include "client/listing.h"
-#include "kv/lease.h"
+#include "client/recipes/listing.h"
+#include "model/kv/lease.h"
 
 namespace rkv::cli {
 

@@ -6,10 +6,10 @@
 #include <string>
 #include <string_view>
 
-#include "base/dump_format.h"
 #include "base/status.h"
-#include "client/client.h"
-#include "client/loader.h"
+#include "client/core/client.h"
+#include "client/recipes/loader.h"
+#include "formats/dump/dump_format.h"
 
 namespace rkv::cli {
 

@@ -9,8 +9,8 @@
 #include <streambuf>
 #include <utility>
 
-#include "base/dump_format.h"
 #include "base/json.h"
+#include "formats/dump/dump_format.h"
 
 namespace rkv::cli {
 namespace {

@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
-#include "base/dump_format.h"
 #include "base/plain_text.h"
+#include "formats/dump/dump_format.h"
+#include "formats/etcd_snapshot/format.h"
 #include "rkv/bulk/load_text_form.h"
-#include "snapshot/format.h"
 
 namespace rkv::cli {
 namespace {

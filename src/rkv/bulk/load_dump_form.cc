@@ -2,7 +2,7 @@
 #include <optional>
 #include <utility>
 
-#include "base/dump_format.h"
+#include "formats/dump/dump_format.h"
 #include "rkv/bulk/load_form.h"
 #include "rkv/syntax/files.h"
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "base/dump_format.h"
 #include "base/status.h"
+#include "formats/dump/dump_format.h"
 #include "rkv/syntax/load_format.h"
 
 namespace rkv::cli {

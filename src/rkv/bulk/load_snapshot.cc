@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "kv/lease.h"
+#include "model/kv/lease.h"
 #include "rkv/io/output.h"
 
 namespace rkv::cli {

@@ -1,10 +1,10 @@
 #pragma once
 
 #include "base/status.h"
-#include "client/client.h"
-#include "client/loader.h"
+#include "client/core/client.h"
+#include "client/recipes/loader.h"
+#include "formats/etcd_snapshot/reader.h"
 #include "rkv/syntax/command_options.h"
-#include "snapshot/reader.h"
 
 namespace rkv::cli {
 

@@ -12,7 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/limits.h"
-#include "input/text_input.h"
+#include "formats/input/text_input.h"
 #include "rkv/bulk/load_choice.h"
 #include "rkv/bulk/load_json_form.h"
 

@@ -14,9 +14,9 @@
 #include "base/counted.h"
 #include "base/json.h"
 #include "base/limits.h"
+#include "formats/etcd_snapshot/reader.h"
 #include "rkv/bulk/load_source.h"
 #include "rkv/io/output.h"
-#include "snapshot/reader.h"
 
 namespace rkv::cli {
 namespace {

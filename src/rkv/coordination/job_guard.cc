@@ -17,7 +17,7 @@
 
 #include "base/limits.h"
 #include "base/time.h"
-#include "net/event_loop.h"
+#include "os/net/event_loop.h"
 #include "rkv/coordination/child.h"
 #include "rkv/coordination/processes.h"
 #include "rkv/io/output.h"

@@ -11,9 +11,9 @@
 #include "base/bytes.h"
 #include "base/counted.h"
 #include "base/json.h"
-#include "client/lease_holder.h"
-#include "kv/lease.h"
-#include "net/event_loop.h"
+#include "client/recipes/lease_holder.h"
+#include "model/kv/lease.h"
+#include "os/net/event_loop.h"
 #include "rkv/handlers.h"
 #include "rkv/io/output.h"
 

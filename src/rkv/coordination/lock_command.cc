@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "client/lease_holder.h"
-#include "client/lock.h"
-#include "net/event_loop.h"
+#include "client/recipes/lease_holder.h"
+#include "client/recipes/lock.h"
+#include "os/net/event_loop.h"
 #include "rkv/coordination/child.h"
 #include "rkv/coordination/guarded_job.h"
 #include "rkv/coordination/passed_signals.h"

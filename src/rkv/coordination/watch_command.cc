@@ -16,8 +16,8 @@
 #include <vector>
 
 #include "base/json.h"
-#include "client/watcher.h"
-#include "kv/command.h"
+#include "client/recipes/watcher.h"
+#include "model/kv/command.h"
 #include "rkv/coordination/child.h"
 #include "rkv/coordination/passed_signals.h"
 #include "rkv/handlers.h"

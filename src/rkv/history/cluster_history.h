@@ -8,7 +8,7 @@
 
 #include "base/ids.h"
 #include "base/status.h"
-#include "client/client.h"
+#include "client/core/client.h"
 #include "rkv/history/review.h"
 #include "rkv/io/session.h"
 #include "rkv/syntax/moment.h"

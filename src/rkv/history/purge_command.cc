@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/cluster.h"
 #include "base/counted.h"
 #include "base/json.h"
 #include "base/parse_number.h"
+#include "model/cluster/cluster.h"
 #include "rkv/handlers.h"
 #include "rkv/history/cluster_history.h"
 #include "rkv/io/output.h"

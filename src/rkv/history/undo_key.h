@@ -8,8 +8,8 @@
 
 #include "base/function_ref.h"
 #include "base/xdr.h"
-#include "kv/event.h"
-#include "kv/transaction.h"
+#include "model/kv/event.h"
+#include "model/kv/transaction.h"
 
 namespace rkv::cli {
 

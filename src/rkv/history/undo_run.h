@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/status.h"
-#include "client/client.h"
+#include "client/core/client.h"
 #include "rkv/history/review.h"
 #include "rkv/history/undo_key.h"
 #include "rkv/io/spool.h"

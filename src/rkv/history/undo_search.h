@@ -4,7 +4,7 @@
 
 #include "base/function_ref.h"
 #include "base/status.h"
-#include "client/client.h"
+#include "client/core/client.h"
 #include "rkv/history/review.h"
 #include "rkv/history/undo_key.h"
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/status.h"
-#include "input/text_input.h"
+#include "formats/input/text_input.h"
 #include "rkv/io/line_editor.h"
 #include "rkv/syntax/files.h"
 

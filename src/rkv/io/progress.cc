@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "base/counted.h"
-#include "net/event_loop.h"
+#include "os/net/event_loop.h"
 #include "rkv/io/output.h"
 
 namespace rkv::cli {

@@ -4,8 +4,8 @@
 #include <optional>
 
 #include "base/status.h"
-#include "client/client.h"
-#include "client/history_recorder.h"
+#include "client/core/client.h"
+#include "client/core/history_recorder.h"
 #include "rkv/io/line_source.h"
 #include "rkv/syntax/command_options.h"
 

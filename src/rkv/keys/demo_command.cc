@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/json.h"
-#include "client/client.h"
-#include "client/client_id.h"
+#include "client/core/client.h"
+#include "client/core/client_id.h"
 #include "rkv/handlers.h"
 #include "rkv/io/output.h"
 #include "rkv/io/stop_signals.h"

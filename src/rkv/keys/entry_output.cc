@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "kv/lease.h"
+#include "model/kv/lease.h"
 #include "rkv/io/output.h"
 
 namespace rkv::cli {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/json.h"
-#include "client/results.h"
+#include "client/core/results.h"
 #include "rkv/syntax/command_options.h"
 
 namespace rkv::cli {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "client/client.h"
+#include "client/core/client.h"
 #include "rkv/handlers.h"
 #include "rkv/io/line_editor.h"
 #include "rkv/io/line_source.h"

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "client/results.h"
+#include "client/core/results.h"
 #include "rkv/syntax/command_options.h"
 
 namespace rkv::cli {

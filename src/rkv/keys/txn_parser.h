@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/status.h"
-#include "client/results.h"
+#include "client/core/results.h"
 #include "rkv/syntax/words.h"
 
 namespace rkv::cli {

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "base/cluster.h"
-#include "client/restore_call.h"
+#include "client/core/restore_call.h"
+#include "model/cluster/cluster.h"
 #include "rkv/admin/replica_survey.h"
 #include "rkv/io/stop_signals.h"
 

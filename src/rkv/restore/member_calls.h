@@ -7,10 +7,10 @@
 
 #include "base/log.h"
 #include "base/status.h"
-#include "client/client.h"
-#include "net/event_loop.h"
-#include "net/resolver.h"
-#include "restore/messages.h"
+#include "client/core/client.h"
+#include "model/restore/messages.h"
+#include "os/net/event_loop.h"
+#include "os/net/resolver.h"
 #include "rpc/call_channel.h"
 
 namespace rkv::cli {

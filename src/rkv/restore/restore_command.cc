@@ -16,13 +16,13 @@
 #include <utility>
 #include <vector>
 
-#include "backup/backup_file.h"
 #include "base/byte_size.h"
 #include "base/bytes.h"
-#include "base/cluster.h"
 #include "base/counted.h"
 #include "base/json.h"
-#include "posix/first_revision.h"
+#include "formats/backup/backup_file.h"
+#include "model/cluster/cluster.h"
+#include "os/posix/first_revision.h"
 #include "rkv/bulk/backup.h"
 #include "rkv/handlers.h"
 #include "rkv/io/output.h"

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "base/cluster.h"
 #include "base/xdr.h"
-#include "client/status_query.h"
-#include "restore/participant.h"
+#include "client/status/status_query.h"
+#include "model/cluster/cluster.h"
+#include "model/restore/messages.h"
 #include "rkv/io/progress.h"
 #include "rkv/io/stop_signals.h"
 
@@ -109,7 +109,7 @@ Status RestoreRun::commit() {
   if (Status status = keep_alive(); !status.ok()) return status;
   const auto now = net::EventLoop::read_clock;
   const Result<restore::Report>& driver = calls_.all().front().report;
-  const TimePoint overdue = now() + restore::Participant::kHoldTime + kRestoreCallTime;
+  const TimePoint overdue = now() + restore::kHoldTime + kRestoreCallTime;
   while (now() < overdue + timeout_) {
     const bool is_stopped = StopSignals::count() != 0;
     if (!is_stopped && driver.ok() && driver.value().phase == restore::Phase::kStaged) {
@@ -148,7 +148,7 @@ Result<std::vector<ReplicaId>> RestoreRun::await_service() {
   const auto now = net::EventLoop::read_clock;
   const auto loading_s =
       static_cast<std::int64_t>(plan_.contents.size_bytes() / kLoadedBytesPerSecond);
-  TimePoint end = now() + restore::Participant::kHoldTime + timeout_ + seconds(loading_s);
+  TimePoint end = now() + restore::kHoldTime + timeout_ + seconds(loading_s);
   for (;; calls_.pause(kRestorePollInterval * 5)) {
     calls_.call_once(calls_.all(), {}, kRestoreCallTime);
     std::vector<ReplicaId> missing;

@@ -4,15 +4,15 @@
 #include <optional>
 #include <vector>
 
-#include "backup/backup_file.h"
 #include "base/status.h"
-#include "restore/plan.h"
+#include "formats/backup/backup_file.h"
+#include "model/restore/plan.h"
 #include "rkv/restore/member_calls.h"
 
 namespace rkv::cli {
 
-// The part of rkv in one restore, from the plan on: src/restore/PROTOCOL.txt. Every function
-// blocks, and heeds StopSignals. After any failure but kUnknown, the cluster is as it was.
+// The part of rkv in one restore, from the plan on: src/replication/restore/PROTOCOL.txt. Every
+// function blocks, and heeds StopSignals. After any failure but kUnknown, the cluster is as it was.
 class RestoreRun {
  public:
   // `calls` must outlive the object.

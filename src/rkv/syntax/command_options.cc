@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "net/files.h"
+#include "os/net/files.h"
 #include "rkv/syntax/command_table.h"
 #include "rkv/syntax/words.h"
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/status.h"
-#include "input/input_file.h"
+#include "formats/input/input_file.h"
 
 namespace rkv::cli {
 

@@ -18,8 +18,8 @@
 #include "base/limits.h"
 #include "base/parse_number.h"
 #include "base/plain_text.h"
-#include "base/trace_step.h"
-#include "client/target.h"
+#include "client/core/target.h"
+#include "model/cluster/trace_step.h"
 #include "rkv/syntax/command_options.h"
 #include "rkv/syntax/command_table.h"
 

@@ -8,7 +8,7 @@
 
 #include "base/status.h"
 #include "base/time.h"
-#include "kv/lease.h"
+#include "model/kv/lease.h"
 #include "rkv/syntax/words.h"
 
 namespace rkv::cli {

@@ -5,7 +5,7 @@
 
 #include "base/json.h"
 #include "base/status.h"
-#include "client/range_query.h"
+#include "client/core/range_query.h"
 #include "rkv/syntax/command_options.h"
 
 namespace rkv::cli {

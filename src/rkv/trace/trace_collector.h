@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "base/log.h"
-#include "client/procedures.h"
-#include "client/target.h"
-#include "net/event_loop.h"
-#include "net/resolver.h"
+#include "client/core/procedures.h"
+#include "client/core/target.h"
+#include "os/net/event_loop.h"
+#include "os/net/resolver.h"
 #include "rkv/trace/trace_order.h"
 
 namespace rkv::cli {

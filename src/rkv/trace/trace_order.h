@@ -6,7 +6,7 @@
 
 #include "base/ids.h"
 #include "base/time.h"
-#include "base/trace_step.h"
+#include "model/cluster/trace_step.h"
 
 namespace rkv::cli {
 

@@ -4,8 +4,8 @@
 #include <string_view>
 
 #include "base/status.h"
-#include "net/address.h"
-#include "net/endpoint.h"
+#include "os/net/address.h"
+#include "os/net/endpoint.h"
 
 namespace rkv::rpc {
 

@@ -13,7 +13,7 @@
 #include <optional>
 
 #include "base/bytes.h"
-#include "net/event_loop.h"
+#include "os/net/event_loop.h"
 #include "rpc/call_outcome.h"
 #include "rpc/record.h"
 #include "rpc/rpc_header.h"

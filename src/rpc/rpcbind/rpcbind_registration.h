@@ -13,7 +13,7 @@
 #include "base/log.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "net/event_loop.h"
+#include "os/net/event_loop.h"
 #include "rpc/rpcbind/rpcbind_registrar.h"
 
 namespace rkv::rpc {

@@ -4,7 +4,7 @@
 #include <ctime>
 #include <utility>
 
-#include "../fail.h"
+#include "bench/fail.h"
 
 namespace rkv::bench {
 namespace {

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "../workload.h"
-#include "base/histogram.h"
 #include "base/random.h"
-#include "net/event_loop.h"
+#include "bench/workload.h"
+#include "os/net/event_loop.h"
+#include "rkv/bench/histogram.h"
 #include "store.h"
 
 namespace rkv::bench {

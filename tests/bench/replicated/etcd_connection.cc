@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
-#include "../fail.h"
-#include "../workload.h"
+#include "bench/fail.h"
+#include "bench/workload.h"
 
 namespace rkv::bench {
 namespace {

@@ -6,15 +6,15 @@
 #include <cstdlib>
 #include <sstream>
 
-#include "../fail.h"
-#include "../loopback.h"
+#include "bench/fail.h"
+#include "bench/loopback.h"
 #include "etcd_connection.h"
 #include "etcd_fields.h"
 
 namespace rkv::bench {
 namespace {
 
-constexpr Duration kStatusTimeout = seconds(1);
+constexpr Duration kEtcdStatusTimeout = seconds(1);
 // More than a long run fills; the default of 2 GiB stops writes when it is reached.
 constexpr const char* kBackendBytes = "8589934592";
 
@@ -157,7 +157,8 @@ class LeaderQuestion final : private EtcdConnection::Sink {
   bool ask(int descriptor) {
     EtcdConnection connection(flusher_, descriptor, *this);
     connection.call(0, EtcdConnection::Method::kStatus, {});
-    loop_.run_until([this] { return is_answered_; }, net::EventLoop::read_clock() + kStatusTimeout);
+    loop_.run_until([this] { return is_answered_; },
+                    net::EventLoop::read_clock() + kEtcdStatusTimeout);
     return leads_;
   }
   const std::string& version() const { return version_; }

@@ -6,21 +6,21 @@
 
 #include <string_view>
 
-#include "../fail.h"
-#include "base/histogram.h"
 #include "base/log.h"
-#include "net/event_loop.h"
-#include "net/resolver.h"
+#include "bench/fail.h"
+#include "os/net/event_loop.h"
+#include "os/net/resolver.h"
+#include "rkv/bench/histogram.h"
 #include "rpc/channel.h"
 #include "rpc/xdr_stream.h"
 
 namespace rkv::bench {
 namespace {
 
-// A batch of the log with one small put in it: one sector (src/storage/FORMAT.txt).
+// A batch of the log with one small put in it: one sector (src/store/FORMAT.txt).
 constexpr std::size_t kSyncSize = 512;
 constexpr std::size_t kFileSize = std::size_t{16} << 20;
-constexpr Duration kPatience = seconds(10);
+constexpr Duration kFloorPatience = seconds(10);
 
 double median_us(const Histogram& times) { return static_cast<double>(times.quantile(0.5)) / 1000; }
 
@@ -36,7 +36,7 @@ class NullCalls {
   double measure(Duration span) {
     end_ = net::EventLoop::read_clock() + span;
     call();
-    if (!loop_.run_until([this] { return is_over_; }, end_ + kPatience)) {
+    if (!loop_.run_until([this] { return is_over_; }, end_ + kFloorPatience)) {
       fail("a replica does not answer");
     }
     return median_us(times_);

@@ -6,8 +6,8 @@
 #include <cstring>
 #include <utility>
 
-#include "../fail.h"
-#include "../loopback.h"
+#include "bench/fail.h"
+#include "bench/loopback.h"
 #include "etcd_fields.h"
 
 namespace rkv::bench {

@@ -17,12 +17,12 @@
 #include <list>
 #include <memory>
 
-#include "../fail.h"
-#include "../loopback.h"
+#include "bench/fail.h"
+#include "bench/loopback.h"
 #include "closed_loop.h"
 #include "etcd_store.h"
 #include "options.h"
-#include "posix/system.h"
+#include "os/posix/system.h"
 #include "report.h"
 #include "rkv_store.h"
 #include "systems.h"

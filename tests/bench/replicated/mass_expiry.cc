@@ -7,11 +7,11 @@
 #include <utility>
 #include <vector>
 
-#include "../fail.h"
-#include "../workload.h"
-#include "base/clock_error.h"
-#include "client/async_client.h"
-#include "client/status_query.h"
+#include "bench/fail.h"
+#include "bench/workload.h"
+#include "client/core/async_client.h"
+#include "client/status/status_query.h"
+#include "model/cluster/clock_error.h"
 
 namespace rkv::bench {
 namespace {
@@ -19,8 +19,8 @@ namespace {
 constexpr std::size_t kLeases = 10'000;
 constexpr std::size_t kGrantsInFlight = 256;
 constexpr Duration kTtl = seconds(5);  // all grants must fit into it
-constexpr Duration kPatience = seconds(60);
-constexpr Duration kStatusTimeout = seconds(10);
+constexpr Duration kExpiryPatience = seconds(60);
+constexpr Duration kExpiryStatusTimeout = seconds(10);
 constexpr Duration kLookPause = milliseconds(2);
 constexpr const char* kLeasedPrefix = "leased/";
 
@@ -58,7 +58,7 @@ class MassExpiry {
 
  private:
   void wait_for(const std::function<bool()>& done) {
-    if (!loop_.run_until(done, net::EventLoop::read_clock() + kPatience)) {
+    if (!loop_.run_until(done, net::EventLoop::read_clock() + kExpiryPatience)) {
       fail("the leases are not granted, or do not end, in a minute");
     }
   }
@@ -67,7 +67,7 @@ class MassExpiry {
   std::uint64_t elections() const {
     std::uint64_t most = 0;
     for (const auto& status :
-         client::ask_each(client_.target(), client::AskStatus{}, kStatusTimeout)) {
+         client::ask_each(client_.target(), client::AskStatus{}, kExpiryStatusTimeout)) {
       if (!status.ok()) fail("a replica does not tell its status");
       most = std::max(most, status.value().paxos.value_or(client::PaxosStatus()).elections);
     }

@@ -21,7 +21,7 @@ constexpr Workload kWritesAtLeader = {"write-leader", 0, true};
 constexpr Workload kReadsAtLeader = {"read-leader", 100, true};
 constexpr double kHalfIdleRate = 1000;  // writes a second
 // So many times as long as a run. A server in Java compiles its code while it works.
-constexpr double kWarmUp = 4;
+constexpr double kRatesWarmUp = 4;
 constexpr double kRest = 15;
 constexpr double kOverwrites = 225'000;  // for each second of a run
 constexpr double kMebibyte = 1 << 20;
@@ -134,7 +134,7 @@ void measure_rates(Table& table, const std::string& folder) {
   const Options& options = table.options();
   for (const std::string& system : table.columns()) {
     Store& store = table.add_cluster(system, start_store(system, options, folder, kReplicas));
-    const LoadPlan warm_up = {kMix, kInFlight, kConnections, kWarmUp * options.seconds};
+    const LoadPlan warm_up = {kMix, kInFlight, kConnections, kRatesWarmUp * options.seconds};
     ClosedLoop(store, table.data(), store.leader(), warm_up).run();
   }
   for (const Row& row : kRows) {

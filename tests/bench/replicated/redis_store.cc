@@ -9,8 +9,8 @@
 #include <filesystem>
 #include <string_view>
 
-#include "../fail.h"
-#include "../loopback.h"
+#include "bench/fail.h"
+#include "bench/loopback.h"
 
 namespace rkv::bench {
 namespace {

@@ -8,12 +8,12 @@
 #include <cstdio>
 #include <thread>
 
-#include "../fail.h"
+#include "bench/fail.h"
 
 namespace rkv::bench {
 namespace {
 
-constexpr Duration kPatience = seconds(120);
+constexpr Duration kRestartPatience = seconds(120);
 constexpr Duration kAttemptPatience = seconds(2);
 constexpr std::chrono::milliseconds kPause{2};
 
@@ -62,7 +62,8 @@ double seconds_to_restart(Store& store, const std::string& key) {
   const TimePoint started = net::EventLoop::read_clock();
   store.start_again(replica);
   while (!serves(store, replica, key)) {
-    if (net::EventLoop::read_clock() - started > kPatience) fail("a killed server does not return");
+    if (net::EventLoop::read_clock() - started > kRestartPatience)
+      fail("a killed server does not return");
     std::this_thread::sleep_for(kPause);
   }
   return static_cast<double>((net::EventLoop::read_clock() - started).ns) / 1e9;

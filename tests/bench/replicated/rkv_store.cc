@@ -8,12 +8,12 @@
 #include <random>
 #include <utility>
 
-#include "../fail.h"
-#include "../loopback.h"
-#include "../workload.h"
-#include "client/procedures.h"
-#include "client/status_query.h"
-#include "net/tls_stream.h"
+#include "bench/fail.h"
+#include "bench/loopback.h"
+#include "bench/workload.h"
+#include "client/core/procedures.h"
+#include "client/status/status_query.h"
+#include "os/net/tls_stream.h"
 
 namespace rkv::bench {
 namespace {

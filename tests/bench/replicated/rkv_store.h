@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "net/tls_context.h"
+#include "os/net/tls_context.h"
 #include "store.h"
 
 namespace rkv::bench {

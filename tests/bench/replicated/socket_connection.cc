@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "../fail.h"
+#include "bench/fail.h"
 
 namespace rkv::bench {
 namespace {

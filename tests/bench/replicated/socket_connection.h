@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "net/byte_stream.h"
-#include "net/event_loop.h"
+#include "os/net/byte_stream.h"
+#include "os/net/event_loop.h"
 
 namespace rkv::bench {
 

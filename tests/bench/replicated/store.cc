@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <thread>
 
-#include "../fail.h"
+#include "bench/fail.h"
 
 namespace rkv::bench {
 namespace {

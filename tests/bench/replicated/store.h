@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "socket_connection.h"
-#include "system/launch/cluster.h"
+#include "system/lib/launch/cluster.h"
 
 namespace rkv::bench {
 

@@ -2,7 +2,7 @@
 
 #include <cstdlib>
 
-#include "../fail.h"
+#include "bench/fail.h"
 #include "etcd_store.h"
 #include "redis_store.h"
 #include "rkv_store.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "../page.h"
+#include "bench/page.h"
 #include "closed_loop.h"
 #include "options.h"
 

@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "../fail.h"
+#include "bench/fail.h"
 #include "rkv_store.h"
 #include "table.h"
 

@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "../fail.h"
+#include "bench/fail.h"
 #include "mass_expiry.h"
 #include "systems.h"
 #include "table.h"
@@ -16,11 +16,11 @@ namespace {
 constexpr std::size_t kWatchers = 10'000;
 // So many times as long as a run. With the default of 2 s, each watcher of rkv polls once in it.
 constexpr double kRateRun = 2.5;
-constexpr Duration kPatience = seconds(30);
+constexpr Duration kWatchPatience = seconds(30);
 constexpr Duration kPauseBetweenPuts = milliseconds(1);
 
 void wait_for(net::EventLoop& loop, const std::function<bool()>& done, const char* otherwise) {
-  if (!loop.run_until(done, net::EventLoop::read_clock() + kPatience)) fail(otherwise);
+  if (!loop.run_until(done, net::EventLoop::read_clock() + kWatchPatience)) fail(otherwise);
 }
 
 // The times from puts to their events.

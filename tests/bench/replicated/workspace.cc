@@ -9,7 +9,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "../fail.h"
+#include "bench/fail.h"
 
 namespace rkv::bench {
 namespace {

@@ -10,9 +10,9 @@
 #include <fstream>
 #include <string_view>
 
-#include "../fail.h"
-#include "../loopback.h"
-#include "../workload.h"
+#include "bench/fail.h"
+#include "bench/loopback.h"
+#include "bench/workload.h"
 
 namespace rkv::bench {
 namespace {
@@ -23,13 +23,13 @@ constexpr const char* kClassPath = "/usr/share/java/zookeeper.jar:/usr/share/jav
 constexpr const char* kHeap = "-Xmx2g";  // for a million keys, and some more
 
 // The protocol of ZooKeeper's clients: messages of jute, each behind its length.
-constexpr std::size_t kWordSize = 4;
+constexpr std::size_t kJuteWordSize = 4;
 constexpr std::uint32_t kCreate = 1, kGetData = 4, kSetData = 5, kSync = 9;
 constexpr std::uint32_t kEveryRight = 31, kAnyVersion = 0xffffffff;
 constexpr std::uint32_t kNodeExists = static_cast<std::uint32_t>(-110);
 constexpr std::uint32_t kSessionTimeoutMs = 40'000;
 constexpr std::size_t kPasswordSize = 16;
-constexpr std::size_t kReplyHeadSize = 4 * kWordSize;  // xid, zxid (two words), error
+constexpr std::size_t kJuteReplyHeadSize = 4 * kJuteWordSize;  // xid, zxid (two words), error
 
 class ZookeeperConnection final : public StoreConnection, private SocketConnection {
  public:
@@ -76,11 +76,11 @@ class ZookeeperConnection final : public StoreConnection, private SocketConnecti
     add_word(0);
   }
   void end_message() {
-    const std::size_t size = output().size() - message_at_ - kWordSize;
+    const std::size_t size = output().size() - message_at_ - kJuteWordSize;
     write_word(output().data() + message_at_, static_cast<std::uint32_t>(size));
   }
   void add_word(std::uint32_t word) {
-    std::array<char, kWordSize> bytes{};
+    std::array<char, kJuteWordSize> bytes{};
     write_word(bytes.data(), word);
     output().append(bytes.data(), bytes.size());
   }
@@ -103,30 +103,31 @@ class ZookeeperConnection final : public StoreConnection, private SocketConnecti
 
   std::size_t take(std::string_view input) override {
     std::size_t taken = 0;
-    while (input.size() - taken >= kWordSize) {
+    while (input.size() - taken >= kJuteWordSize) {
       const std::size_t size = read_word(input.data() + taken);
-      if (input.size() - taken - kWordSize < size) break;
-      take_message(input.substr(taken + kWordSize, size));
-      taken += kWordSize + size;
+      if (input.size() - taken - kJuteWordSize < size) break;
+      take_message(input.substr(taken + kJuteWordSize, size));
+      taken += kJuteWordSize + size;
     }
     return taken;
   }
 
   void take_message(std::string_view message) {
-    if (message.size() < kReplyHeadSize) fail("a message of ZooKeeper is too short");
+    if (message.size() < kJuteReplyHeadSize) fail("a message of ZooKeeper is too short");
     if (!has_session_) {
       // The second word is the timeout that the server grants.
-      if (read_word(message.data() + kWordSize) == 0) fail("ZooKeeper refuses a session");
+      if (read_word(message.data() + kJuteWordSize) == 0) fail("ZooKeeper refuses a session");
       has_session_ = true;
       return;
     }
     const std::uint32_t xid = read_word(message.data());
     if (xid % 2 == 1) return;
     const std::size_t slot = xid / 2 - 1;
-    const std::uint32_t error = read_word(message.data() + kReplyHeadSize - kWordSize);
+    const std::uint32_t error = read_word(message.data() + kJuteReplyHeadSize - kJuteWordSize);
     const std::uint32_t type = types_[slot];
-    const bool has_value = type != kGetData || (message.size() > kReplyHeadSize + kWordSize &&
-                                                read_word(message.data() + kReplyHeadSize) > 0);
+    const bool has_value =
+        type != kGetData || (message.size() > kJuteReplyHeadSize + kJuteWordSize &&
+                             read_word(message.data() + kJuteReplyHeadSize) > 0);
     const bool is_there = type == kCreate && error == kNodeExists;
     sink_.operation_ended(slot, (error == 0 && has_value) || is_there);
   }

@@ -1,5 +1,5 @@
+#include "formats/etcd_snapshot/reader.h"
 #include "sim/gateways/etcd_client.h"
-#include "snapshot/reader.h"
 
 namespace rkv::sim::gateways {
 namespace {

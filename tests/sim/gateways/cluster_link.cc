@@ -5,7 +5,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "env/timer.h"
+#include "base/env/timer.h"
 #include "sim/gateways/replica_service.h"
 
 namespace rkv::sim::gateways {

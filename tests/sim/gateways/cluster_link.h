@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "env/timers.h"
+#include "base/env/timers.h"
 #include "etcd/upstream/cluster_client.h"
 #include "sim/gateways/rkv_cluster.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "kv/entry.h"
+#include "model/kv/entry.h"
 #include "sim/gateways/world.h"
 
 namespace rkv::sim::gateways {

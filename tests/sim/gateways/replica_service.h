@@ -3,13 +3,13 @@
 #include <functional>
 #include <memory>
 
-#include "client/procedures.h"
+#include "client/core/procedures.h"
 #include "sim/gateways/rkv_cluster.h"
 
 namespace rkv::sim::gateways {
 
-// Executes one copy of a call at the manager of a replica. It stands in for kv.x and src/service.
-// Each `done` runs at most once. The object may be destroyed before that.
+// Executes one copy of a call at the manager of a replica. It stands in for kv.x and
+// src/server/service. Each `done` runs at most once. The object may be destroyed before that.
 struct ReplicaService {
   template <typename Request>
   using Done = const std::function<void(typename Request::Answer)>&;

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/function_ref.h"
-#include "replica/manager.h"
+#include "server/replica/manager.h"
 #include "sim/gateways/etcd_model.h"
 #include "sim/gateways/world.h"
 

@@ -28,21 +28,21 @@ bugs=("$@")
 ((${#bugs[@]})) || mapfile -t bugs < <(grep -oE 'planted\("[a-z_]+"\)' "$here"/*.patch |
   cut -d'"' -f2 | awk '!seen[$0]++')
 
+is_planted_in() {   # bug, folder of src
+  awk -v bug="planted(\"$1\")" -v folder="b/$2/" '/^\+\+\+ / { is_in = index($2, folder) == 1 }
+    is_in && index($0, bug) { found = 1 } END { exit !found }' "$here/planted.patch"
+}
+
 # Bugs of the log need the log on a simulated disk.
 log_of() {
-  if grep -A400 '^+++ b/storage/' "$here/planted.patch" | grep -q "planted(\"$1\")"; then
-    echo --log disk
-  fi
+  if is_planted_in "$1" store/log; then echo --log disk; fi
 }
 
 # Bugs of the admission need replicas that lose their disks. One bug needs a lost retry.
 faults_of() {
   [[ $1 != members_retry_committed_twice ]] || echo --lost-retries
   [[ $1 != timer_* ]] || return 0   # a trial of progress needs all replicas
-  if grep -A200 '^+++ b/admission/' "$here/planted.patch" | grep -m1 -B200 '^+++ b/kv/' |
-    grep -q "planted(\"$1\")"; then
-    echo --lost-disks
-  fi
+  if is_planted_in "$1" replication/admission; then echo --lost-disks; fi
 }
 
 # Bugs of two-phase commit, and of its changes of members, need that protocol.
@@ -94,7 +94,7 @@ done
 
 results=$(mktemp) || exit 1
 trap 'rm -f "$results"' EXIT
-export -f log_of faults_of protocol_of first_failure found_within
+export -f is_planted_in log_of faults_of protocol_of first_failure found_within
 export sim here seeds chunk
 # shellcheck disable=SC2016 # the child expands it
 printf '%s\n' "${bugs[@]}" | xargs -n 1 -P "$(nproc)" bash -c 'found_within "$0"' | tee "$results"

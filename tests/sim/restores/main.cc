@@ -1,4 +1,5 @@
-// Simulates restores of a running cluster, with the invariants of src/restore/PROTOCOL.txt.
+// Simulates restores of a running cluster, with the invariants of
+// src/replication/restore/PROTOCOL.txt.
 //
 //   tests restore-sim FIRST_SEED COUNT [--trace]
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "kv/state_hash.h"
-#include "posix/first_revision.h"
-#include "restore/plan.h"
+#include "model/kv/state_hash.h"
+#include "model/restore/plan.h"
+#include "os/posix/first_revision.h"
 
 namespace rkv::sim::restores {
 

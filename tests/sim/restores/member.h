@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/log.h"
-#include "restore/participant.h"
+#include "replication/restore/participant.h"
 #include "sim/restores/world.h"
 #include "sim/sim_timers.h"
 

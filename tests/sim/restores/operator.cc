@@ -3,7 +3,7 @@
 #include <memory>
 #include <vector>
 
-#include "restore/plan.h"
+#include "model/restore/plan.h"
 #include "sim/restores/member.h"
 
 namespace rkv::sim::restores {

@@ -5,7 +5,7 @@
 #include <functional>
 #include <map>
 
-#include "restore/messages.h"
+#include "model/restore/messages.h"
 #include "sim/restores/world.h"
 
 namespace rkv::sim::restores {

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "base/random.h"
-#include "restore/messages.h"
+#include "model/restore/messages.h"
 #include "sim/draw.h"
 #include "sim/scheduler.h"
 #include "sim/seed_runs.h"

@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "paxos/paxos.h"
-#include "twopc/twopc.h"
+#include "replication/paxos/paxos.h"
+#include "replication/twopc/twopc.h"
 
 namespace rkv::scenario {
 namespace {

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "protocol/protocol.h"
-#include "trace/phrase.h"
+#include "replication/protocol/protocol.h"
+#include "server/trace/phrase.h"
 
 namespace rkv::scenario {
 

@@ -15,7 +15,7 @@
 #include "base/log_record.h"
 #include "base/time.h"
 #include "kind.h"
-#include "protocol/protocol.h"
+#include "replication/protocol/protocol.h"
 
 namespace rkv::scenario {
 

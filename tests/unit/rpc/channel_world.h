@@ -14,8 +14,8 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
-#include "net/event_loop.h"
-#include "net/resolver.h"
+#include "os/net/event_loop.h"
+#include "os/net/resolver.h"
 #include "rpc/channel.h"
 #include "scripted_server.h"
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "net/address.h"
+#include "os/net/address.h"
 
 namespace rkv::rpc {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 #include <thread>
 
-#include "net/address.h"
-#include "net/event_loop.h"
+#include "os/net/address.h"
+#include "os/net/event_loop.h"
 #include "raw_client.h"
 #include "rpc/server.h"
 // Last: rpcgen makes macros of the procedures' names.

@@ -1,3 +1,5 @@
+// Compiled alone: the fuzzers link it without the unit tests.
+
 #include "unit/rpc/ledger_service.h"
 
 #include <cstdlib>

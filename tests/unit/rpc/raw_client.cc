@@ -12,7 +12,7 @@
 #include <cstring>
 
 #include "base/bytes.h"
-#include "net/event_loop.h"
+#include "os/net/event_loop.h"
 
 namespace rkv::rpc {
 namespace {

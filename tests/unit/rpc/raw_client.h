@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/time.h"
-#include "net/address.h"
+#include "os/net/address.h"
 
 namespace rkv::rpc {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "net/address.h"
+#include "os/net/address.h"
 #include "raw_client.h"
 
 namespace rkv::rpc {

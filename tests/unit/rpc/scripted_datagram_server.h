@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "net/address.h"
-#include "net/event_loop.h"
+#include "os/net/address.h"
+#include "os/net/event_loop.h"
 
 namespace rkv::rpc {
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/time.h"
-#include "net/event_loop.h"
+#include "os/net/event_loop.h"
 
 namespace rkv::rpc {
 

@@ -3,7 +3,7 @@
 #include <cppunit/TestAssert.h>
 #include <rpc/rpc.h>
 
-#include "net/address.h"
+#include "os/net/address.h"
 #include "rpc/xdr_stream.h"
 
 namespace rkv::rpc {

@@ -3,8 +3,8 @@
 #include <optional>
 #include <string_view>
 
-#include "net/event_loop.h"
-#include "net/resolver.h"
+#include "os/net/event_loop.h"
+#include "os/net/resolver.h"
 #include "rpc/call_outcome.h"
 #include "rpc/datagram_channel.h"
 #include "rpc/xdr_stream.h"

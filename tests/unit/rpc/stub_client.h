@@ -8,7 +8,7 @@
 
 #include "base/log.h"
 #include "base/time.h"
-#include "net/endpoint.h"
+#include "os/net/endpoint.h"
 #include "rpc/channel.h"
 
 namespace rkv::rpc {

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "kv/command.h"
-#include "paxos/paxos_records.h"
+#include "model/kv/command.h"
+#include "replication/paxos/paxos_records.h"
 #include "sim/paxos_hash.h"
 
 namespace rkv::sim {

@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
-#include "kv/command.h"
-#include "twopc/twopc_records.h"
+#include "model/kv/command.h"
+#include "replication/twopc/twopc_records.h"
 
-namespace rkv::sim {
+namespace rkv::sim::txn_test {
 namespace {
 
 using twopc::Decision;
@@ -363,4 +363,4 @@ class InvariantsTxnTest : public CppUnit::TestFixture {
 CPPUNIT_TEST_SUITE_REGISTRATION(InvariantsTxnTest);
 
 }  // namespace
-}  // namespace rkv::sim
+}  // namespace rkv::sim::txn_test

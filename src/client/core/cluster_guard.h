@@ -1,0 +1,97 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <list>
+#include <optional>
+#include <string>
+
+#include "base/time.h"
+#include "client/core/cluster_survey.h"
+#include "client/core/known_cluster.h"
+#include "os/net/event_loop.h"
+#include "rpc/call_channel.h"
+
+namespace rkv::client {
+
+class ServerPool;
+
+// Keeps a client with one cluster. Each new connection is asked for its cluster with STATUS.
+//
+// A new client takes the cluster of its first server. If that has fewer members than the client was
+// given servers, all are asked first, and the client refuses them while two clusters serve.
+// Later, a server of another cluster is followed only if no known server still serves the old one.
+// A server that names no cluster is trusted: it is a gateway to Redis, or it refuses this client
+// anyway. For the loop's thread.
+class ClusterGuard {
+ public:
+  using Index = std::size_t;
+  // kAnswered: the connection is trusted. Otherwise kNotSent, with the reason.
+  using Checked = std::function<void(const rpc::CallOutcome& outcome)>;
+  static constexpr Duration kSurveyTimeMax = seconds(1);
+  static constexpr Duration kRefusalTime = milliseconds(200);  // then the servers are asked again
+
+  // Unless `is_on`, it trusts every server.
+  ClusterGuard(net::EventLoop& loop, ServerPool& pool, KnownCluster& known, bool is_on)
+      : loop_(loop), pool_(pool), known_(known), is_on_(is_on) {}
+  // Fails the checks under way. Must be called before the pool's channels are destroyed.
+  void close();
+
+  bool is_on() const { return is_on_; }
+  // Asks a server for its cluster, unless that is known for the present connection. A call that is
+  // sent right after this is answered after it. For TCP only.
+  void identify(Index index, TimePoint until);
+  // The cluster at the other end of the present connection; all 0: not known.
+  ClusterId cluster(Index index);
+  // Whether calls may go over the present connection, and its answers count.
+  bool trusts(Index index);
+  // Finds that out. `done` runs once, in a later turn and by `until`.
+  void check(Index index, TimePoint until, Checked done);
+  // Whether this new client has found two clusters, and so trusts no server.
+  bool is_torn() const { return known_.id == ClusterId() && !refusal_.empty(); }
+  // The pool replaces the channel of this server.
+  void forget(Index index);
+
+ private:
+  using Witness = ClusterSurvey::Witness;
+  // Connections are told apart by CallChannel::connections_lost().
+  static constexpr std::uint64_t kNoConnection = UINT64_MAX;
+  struct Waiter {
+    Checked done;
+    TimePoint until;
+    std::uint64_t connection = 0;
+    net::EventLoop::TimerId timer = 0;
+  };
+  struct Link {
+    Witness witness;
+    std::uint64_t connection = kNoConnection;  // over which the witness has answered
+    bool has_status = false;                   // false: it has refused STATUS
+    bool is_asking = false;
+    TimePoint refused_until = kLongAgo;
+    std::list<Waiter> waiters;  // one for each operation at most
+  };
+
+  Link& link_of(Index index);
+  bool has_answered(Index index);
+  void take_status(Index index, const rpc::CallOutcome& outcome,
+                   const Result<ReplicaStatus>& status);
+  void settle_soon();
+  void settle(Index index);
+  void release(Index index, const rpc::CallOutcome& outcome);
+  void begin_survey(Index index);
+  void end_survey(Index index, const Witness& candidate, const ClusterId& meant);
+
+  net::EventLoop& loop_;
+  ServerPool& pool_;
+  KnownCluster& known_;
+  const bool is_on_;
+  bool is_closed_ = false;
+  std::deque<Link> links_;  // by the index of the server
+  std::optional<ClusterSurvey> survey_;
+  std::string refusal_;  // of the latest survey that has found two clusters
+  net::EventLoop::TimerId settle_timer_ = 0;
+};
+
+}  // namespace rkv::client

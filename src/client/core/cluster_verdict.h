@@ -1,0 +1,78 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/replicas_config.h"
+#include "base/status.h"
+#include "client/core/results.h"
+
+namespace rkv::client {
+
+// One replica with its status, or the reason why it did not answer.
+struct StatusRow {
+  ReplicaAddress replica;
+  std::string address;
+  Result<ReplicaStatus> status;
+};
+
+// A counter by its name; nothing if the answer lacks it.
+std::optional<std::uint64_t> counter_of(const ReplicaStatus& status, std::string_view name);
+
+// The roles that --fail has stopped. Over UDP, and before 0.4.0, a server does not name them.
+// One entry "unknown" then stands for all.
+std::vector<std::string> stopped_roles_of(const ReplicaStatus& status);
+// "--fail has stopped the acceptor and the learner of replica 3"; empty if all roles run.
+std::string describe_stopped_roles(const ReplicaStatus& status);
+
+// The cluster that a server's data belongs to. All 0 for a gateway to Redis, which has no data.
+ClusterId binding_cluster_of(const ReplicaStatus& status);
+// A line that says that these two servers are of different clusters, with advice.
+std::string two_clusters_text(const std::string& one, const ClusterId& of_one,
+                              const std::string& other, const ClusterId& of_other);
+// That line if the rows name two clusters; else empty.
+std::string why_two_clusters(const std::vector<StatusRow>& rows);
+
+// Whether a cluster serves, as `rkv status` and the status page say it.
+struct Verdict {
+  enum class Writes {
+    kWork,  // a replica has just seen one work, and none reports anything against it
+    kWorkAtSome,
+    kFail,
+    kNotSeen,
+  };
+  Writes writes = Writes::kNotSeen;
+  std::string words;  // one line, about the reads too
+  // Not empty: the reports leave the present unclear. A write at each of these replicas would tell.
+  std::vector<ReplicaId> try_at = {};
+};
+// `read` is the result of a linearizable read. `without_vote`: the members that no write needs.
+Verdict judge_cluster(const std::vector<StatusRow>& rows, const Status& read,
+                      const std::vector<ReplicaId>& without_vote = {});
+
+// A write that was tried at a replica of Verdict::try_at.
+struct WriteTrial {
+  ReplicaId replica;
+  Result<HealthTrial> result;
+};
+// The verdict after these trials. It stays as it was if an older release or the access rules have
+// prevented one.
+Verdict judge_trials(const Verdict& before, const std::vector<WriteTrial>& trials);
+
+// Why puts are refused for a full disk, as the replicas report it; empty if they do not.
+std::string why_no_room(const std::vector<StatusRow>& rows);
+
+// The size of the data and its limit, as the replica that has applied most reports them.
+struct SizeReport {
+  std::uint64_t bytes = 0;
+  std::uint64_t limit_bytes = 0;  // 0: none
+  // One line from kSizeWarningPercent of the limit on; else empty.
+  std::string warning() const;
+};
+// Nothing if no replica reports a size.
+std::optional<SizeReport> size_report_of(const std::vector<StatusRow>& rows);
+
+}  // namespace rkv::client

@@ -1,0 +1,154 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/status.h"
+#include "base/time.h"
+#include "client/core/client_options.h"
+#include "client/core/history_recorder.h"
+#include "client/core/outcome.h"
+#include "client/core/procedures.h"
+#include "client/core/server_pool.h"
+#include "os/net/event_loop.h"
+#include "rpc/call_channel.h"
+
+namespace rkv::client {
+
+// How an operation is sent. The description of its procedure derives this from the request.
+struct Traits {
+  Effect effect = Effect::kReads;
+  std::size_t size = 0;         // bytes of keys and values
+  bool is_slow = false;         // it takes long even if nothing is wrong
+  bool reads_keys = false;      // a get or a transaction, which the leader answers fastest
+  bool reads_history = false;   // of which each server has another amount
+  bool needs_features = false;  // release 0.1.0 cannot execute it
+  // It can be sent without its extension to a server that does not know it. Release 0.1.0 lacks the
+  // one that asks for leases, and 0.3.0 the one that asks for a lease's TTL alone.
+  bool can_forgo_extension = false;
+  // It changes something, but a second copy succeeds and changes nothing. So it is sent as a read
+  // is, without an operation id. Without a clear answer its outcome is unknown.
+  bool is_repeatable_change = false;
+  Duration wait = {};               // for which a server may hold it back on purpose
+  std::uint64_t tag = 0;            // not 0: it can be canceled
+  bool is_of_first_server = false;  // no other server can execute it, even if that one is busy
+  std::string first_server = {};    // the server to try first; empty: any
+  bool needs_undo = false;          // releases before 0.4.0 cannot execute it
+  bool is_for_one_replica = false;  // the others answer kNotFound
+};
+
+// One operation of an AsyncClient: the request, the latest answer, and its progress. Each copy of
+// it that is sent is a separate call; no two copies are under way at once.
+class Operation : public Traits {
+ public:
+  // Why a copy did not end the operation.
+  struct Reason {
+    ServerPool::Index server = 0;
+    std::string text;
+    bool was_answered = false;
+    bool is_of_tls = false;  // one side has refused the other's TLS, or the lack of it
+    Cause cause = Cause::kOther;
+    bool lacks_undo = false;
+  };
+  // The answer to a copy.
+  struct Answer {
+    Status status;
+    Position position = 0;
+  };
+  struct SentCopy {
+    ServerPool::Index server = 0;
+    std::uint32_t xid = 0;
+  };
+  // `answer` is set if the outcome is kAnswered.
+  using CopyDone = std::function<void(const rpc::CallOutcome& outcome, const Answer& answer)>;
+  // The server whose answer ends the operation; all fields are empty if there was no answer.
+  struct Answerer {
+    std::string server;
+    ReplicaId replica;
+    ClusterId cluster = {};
+  };
+
+  Operation(Traits traits, const CallOptions& how) : Traits(std::move(traits)), options(how) {}
+  virtual ~Operation() = default;
+  Operation(const Operation&) = delete;
+  Operation& operator=(const Operation&) = delete;
+
+  // Sends a copy. Writes use `id`. `seen` is 0 if the call does not need it. Keeps the answer.
+  virtual void send(rpc::CallChannel& channel, const OperationId& id, Position seen,
+                    TimePoint until, CopyDone done) = 0;
+  // Runs the callback with `status`. If `answerer` is not empty, the callback also gets the latest
+  // answer.
+  virtual void end(const Status& status, const Answerer& answerer) = 0;
+  // Records how it ended, before end().
+  virtual void record(HistoryRecorder&, const HistoryRecorder::Call&) const {}
+
+  // True if a copy without an answer makes the outcome unknown.
+  bool can_end_in_doubt() const { return effect == Effect::kWrites || is_repeatable_change; }
+
+  // True if any other replica would have to ask the leader.
+  bool wants_leader() const {
+    return effect == Effect::kWrites ||
+           (reads_keys && options.consistency == Consistency::kLinearizable);
+  }
+
+  // True if trying again is of no use: the reason of every server is TLS.
+  bool is_refused_by_tls() const {
+    return !reasons.empty() && std::ranges::all_of(reasons, &Reason::is_of_tls);
+  }
+
+  // The same if every server is too old.
+  bool is_too_new() const {
+    return !reasons.empty() && std::ranges::all_of(reasons, &Reason::lacks_undo);
+  }
+
+  const CallOptions options;
+
+  // State that the AsyncClient keeps for it.
+  TimePoint begun;
+  TimePoint deadline;
+  net::EventLoop::TimerId timer = 0;     // while it waits for anything but an answer
+  std::uint64_t sequence = 0;            // of its operation id; 0: it has none
+  std::uint64_t session = 0;             // number of the session that the sequence belongs to
+  bool may_have_run = false;             // a copy of a write that ended without a clear answer
+  bool is_counted = false;               // a program began it, not the client itself
+  bool is_at_leader = false;             // its copy under way, for the LeaderFinder
+  bool was_busy = false;                 // the latest failure was kBusy
+  int busy_in_a_row = 0;                 // at the same server
+  int missed_connections = 0;            // copies that were not sent because a connection had ended
+  int pauses = 0;                        // number of pauses so far before it was sent again
+  int rounds = 0;                        // number of times that all servers have been tried
+  Answerer answerer;                     // server of the latest answer
+  std::vector<ServerPool::Index> tried;  // in this round
+  std::optional<SentCopy> sent;          // its copy under way, if it has a tag
+  bool is_canceled = false;
+  bool is_for_older_server = false;  // the next copy forgoes that extension
+  bool is_large = false;             // the next or the latest copy is a call of version 2
+  Status over_plain_bounds;          // why version 1 cannot carry it
+  Status gone;                       // a server has not kept the history that it reads
+  bool was_unavailable = false;  // in this round, a server that may have kept it could not serve
+  // The latest reason of each server why the operation did not end there.
+  std::vector<Reason> reasons;
+
+ protected:
+  Copy next_copy(const OperationId& id, Position seen) const {
+    const Duration wait_left =
+        wait == Duration() ? wait : begun + wait - net::EventLoop::read_clock();
+    return {id,
+            {options.consistency, seen, options.max_staleness},
+            options.wants_revisions || options.wants_leases,
+            options.wants_leases && !is_for_older_server,
+            std::max(wait_left, Duration()),
+            is_large,
+            is_for_older_server,
+            options.reads_compacted};
+  }
+};
+
+}  // namespace rkv::client

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstdint>
+#include <list>
+#include <optional>
+
+#include "base/status.h"
+#include "base/time.h"
+#include "client/core/client_options.h"
+#include "client/core/delivery.h"
+#include "client/core/operation.h"
+#include "client/core/operation_table.h"
+#include "client/core/write_ids.h"
+#include "os/net/event_loop.h"
+
+namespace rkv::client {
+
+// Gives each write of an AsyncClient its operation id, without which it cannot be sent. A write
+// waits here while there is no session, for which the cluster is asked with SESSION, and while
+// WriteIds has no room. Writes get their ids in the order in which they came. For the loop's
+// thread.
+class WriteSession {
+ public:
+  // `listener` learns of writes that end while they wait here.
+  WriteSession(net::EventLoop& loop, const ClientOptions& options, OperationTable& operations,
+               WriteIds& ids, Delivery& delivery, Delivery::Listener& listener);
+  WriteSession(const WriteSession&) = delete;
+  WriteSession& operator=(const WriteSession&) = delete;
+
+  // Sends the write as soon as it has an id.
+  void send(Operation& write);
+  // The same for a write whose id has expired.
+  void send_again(Operation& write);
+  // Sends the writes that need not wait any more. Must be called when any operation has ended.
+  void go_on();
+
+  // Asks for a session, unless that question is under way.
+  void ask();
+  // The question that is under way; null if there is none.
+  const Operation* question() const { return question_; }
+  // What the latest session says about the cluster; nothing before the first one.
+  const std::optional<Session>& cluster() const { return cluster_; }
+
+ private:
+  bool is_open() const;
+  void send_with_id(Operation& write);
+  void take(const Result<Session>& session);
+  void fail_waiting(const Status& status);
+
+  net::EventLoop& loop_;
+  const bool retry_until_deadline_;
+  OperationTable& operations_;
+  WriteIds& ids_;
+  Delivery& delivery_;
+  Delivery::Listener& listener_;
+
+  std::list<Operation*> waiting_;
+  Operation* question_ = nullptr;
+  std::optional<Session> cluster_;
+  std::uint64_t number_ = 0;  // number of sessions so far; 0: none yet
+  bool is_over_ = false;
+  TimePoint opened_at_;
+};
+
+}  // namespace rkv::client

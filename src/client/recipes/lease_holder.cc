@@ -1,0 +1,196 @@
+#include "client/recipes/lease_holder.h"
+
+#include <pthread.h>
+
+#include <algorithm>
+#include <csignal>
+#include <exception>
+#include <new>
+#include <utility>
+
+#include "client/recipes/watcher.h"
+#include "model/cluster/clock_error.h"
+#include "model/kv/lease.h"
+
+namespace rkv::client {
+namespace {
+
+constexpr std::int64_t kRenewalsPerTtl = 4;
+constexpr Duration kRenewalTimeoutMax = seconds(10);
+constexpr Duration kHolderPause = milliseconds(100);  // after a failure
+
+// With the other replicas, which a short-lived client has not learnt yet. A watch needs TCP.
+Target target_for_holder(Client& client) {
+  const Result<ReplicaList> list = client.call(AskReplicas());
+  const Target target = client.target().over_tcp();
+  return list.ok() ? target.with_replicas(list.value().replicas) : target;
+}
+
+}  // namespace
+
+LeaseHolder::LeaseHolder(LeaseId id, Duration ttl, TimePoint sent, const Outcome& first)
+    : id_(id),
+      ttl_(ttl),
+      state_{sent + by_slow_clock(ttl), {}, {}},
+      cluster_(first.cluster),
+      renewed_at_(first.position) {}
+
+Result<std::unique_ptr<LeaseHolder>> LeaseHolder::grant(Client& client, Duration ttl,
+                                                        const CallOptions& options) {
+  const TimePoint sent = net::EventLoop::read_clock();
+  const NumberOutcome granted =
+      client.call(Grant{ttl}, {.timeout = options.timeout, .wants_cluster = true});
+  if (!granted.status.ok()) return granted.status;
+  return start(client, granted.number, milliseconds(ttl.ms()), sent, granted);
+}
+
+Result<std::unique_ptr<LeaseHolder>> LeaseHolder::take_over(Client& client, LeaseId id,
+                                                            const CallOptions& options) {
+  const TimePoint sent = net::EventLoop::read_clock();
+  const RenewOutcome renewed =
+      client.renew(id, {.timeout = options.timeout, .wants_cluster = true});
+  if (!renewed.status.ok()) return renewed.status;
+  return start(client, id, renewed.ttls.front(), sent, renewed);
+}
+
+Result<std::unique_ptr<LeaseHolder>> LeaseHolder::start(Client& client, LeaseId id, Duration ttl,
+                                                        TimePoint sent, const Outcome& first) {
+  std::unique_ptr<LeaseHolder> holder(new LeaseHolder(id, ttl, sent, first));
+  Status status = holder->loop_.status();
+  if (!status.ok()) return status;
+  Target target = target_for_holder(client);
+  holder->renew_at(sent + ttl / kRenewalsPerTtl);
+  // The thread inherits this mask, so the program's signals go to its own threads.
+  sigset_t all;
+  sigset_t before;
+  sigfillset(&all);
+  pthread_sigmask(SIG_SETMASK, &all, &before);
+  try {
+    holder->thread_ = std::thread(&LeaseHolder::run, holder.get(), std::move(target));
+  } catch (const std::exception&) {
+    // Reported below.
+  }
+  pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  if (holder->thread_.joinable()) return holder;
+  return Status::unavailable("this process cannot start the thread that renews a lease");
+}
+
+LeaseHolder::~LeaseHolder() {
+  if (!thread_.joinable()) return;
+  loop_.stop();
+  thread_.join();
+}
+
+void LeaseHolder::run(const Target& target) {
+  try {
+    client_.emplace(loop_, target);
+    loop_.run();
+  } catch (const std::bad_alloc&) {
+    end(Status::internal("out of memory"));
+    loop_.run_until([] { return true; }, kNever);  // gives the loop back to the destructor
+  }
+  is_stopping_ = true;
+  client_.reset();
+}
+
+LeaseHolder::State LeaseHolder::state() const {
+  const std::lock_guard lock(mutex_);
+  return state_;
+}
+
+Duration LeaseHolder::safe_for() const {
+  const std::lock_guard lock(mutex_);
+  return state_.ended.ok() ? std::max(state_.safe_until - net::EventLoop::read_clock(), Duration())
+                           : Duration();
+}
+
+bool LeaseHolder::has_ended() const {
+  const std::lock_guard lock(mutex_);
+  return !state_.ended.ok();
+}
+
+bool LeaseHolder::is_of_gone_cluster() const {
+  const std::lock_guard lock(mutex_);
+  return state_.ended.cause() == Cause::kOtherCluster;
+}
+
+void LeaseHolder::end(Status why) {
+  is_stopping_ = true;
+  const std::lock_guard lock(mutex_);
+  if (state_.ended.ok()) state_.ended = std::move(why);
+}
+
+// A short timeout leaves a replica that hangs soon. It grows, in case that all are slow.
+void LeaseHolder::renew_at(TimePoint when) {
+  loop_.add_timer(when, [this] {
+    if (is_stopping_) return;
+    const Duration timeout =
+        ttl_ / kRenewalsPerTtl * std::min<std::int64_t>(failures_ + 1, kRenewalsPerTtl);
+    client_->call(Renew{{id_}},
+                  [this, sent = net::EventLoop::read_clock()](const RenewOutcome& outcome) {
+                    if (!is_stopping_) renewed(sent, outcome);
+                  },
+                  {.timeout = std::min(timeout, kRenewalTimeoutMax), .wants_cluster = true});
+  });
+}
+
+bool LeaseHolder::notices_other_cluster(const Outcome& outcome, bool is_current) {
+  if (cluster_ == ClusterId()) cluster_ = outcome.cluster;
+  if (!outcome.is_of_other_cluster(cluster_) && (!is_current || outcome.position >= renewed_at_))
+    return false;
+  end({StatusCode::kNotFound, "another cluster answers now", Cause::kOtherCluster});
+  return true;
+}
+
+void LeaseHolder::renewed(TimePoint sent, const RenewOutcome& outcome) {
+  const bool has_worked = outcome.status.ok();
+  if (notices_other_cluster(outcome, has_worked)) return;
+  if (has_worked) renewed_at_ = outcome.position;
+  // With another TTL it is another lease, to which a client has given the same id.
+  if (has_worked && outcome.ttls.front() != ttl_) return end(kv::no_such_lease(id_));
+  failures_ = has_worked ? 0 : std::min<int>(failures_ + 1, kRenewalsPerTtl);
+  renew_at(has_worked ? sent + ttl_ / kRenewalsPerTtl : loop_.now() + kHolderPause);
+  const std::lock_guard lock(mutex_);
+  state_.failure = outcome.status;
+  if (has_worked) state_.safe_until = sent + by_slow_clock(ttl_);
+}
+
+void LeaseHolder::guard(std::string key, Position created, Position since) {
+  loop_.post([this, key = std::move(key), created, since] {
+    key_ = key;
+    created_ = created;
+    watch_key(since + 1);
+  });
+}
+
+void LeaseHolder::watch_key(Position from) {
+  if (is_stopping_) return;
+  client_->call(Watch{{Range::of_key(key_), from}, Watcher::kPollMax},
+                [this](const EventsOutcome& outcome) {
+                  if (is_stopping_ || notices_other_cluster(outcome, false)) return;
+                  if (outcome.status.ok() && outcome.events.empty()) return watch_key(outcome.next);
+                  const bool is_removed = std::ranges::any_of(
+                      outcome.events, [](const Event& each) { return !each.entry; });
+                  if (is_removed) return end({StatusCode::kNotFound, "its key was removed"});
+                  loop_.add_timer(loop_.now() + kHolderPause, [this] { read_key(); });
+                },
+                {.wants_cluster = true});
+}
+
+// After a put or a failure, the key itself tells.
+void LeaseHolder::read_key() {
+  if (is_stopping_) return;
+  client_->call(Get{key_},
+                [this](const ReadOutcome& read) {
+                  if (is_stopping_) return;
+                  if (read.status.ok() && read.entry.lease == id_ && read.entry.created == created_)
+                    return watch_key(read.position + 1);
+                  if (read.status.ok() || read.status.code() == StatusCode::kNotFound) {
+                    return end({StatusCode::kNotFound, "its key was removed or replaced"});
+                  }
+                  loop_.add_timer(loop_.now() + kHolderPause, [this] { read_key(); });
+                },
+                {.wants_leases = true});
+}
+
+}  // namespace rkv::client

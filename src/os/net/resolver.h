@@ -1,0 +1,59 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/status.h"
+#include "os/net/address.h"
+#include "os/net/event_loop.h"
+
+namespace rkv::net {
+
+// Looks host names up without blocking a loop. Each getaddrinfo() runs on a thread of its own,
+// because it may take long: a name whose name server does not answer holds up no other name. All
+// callers that wait for a name get the same answer. For the loop's thread.
+class Resolver {
+ public:
+  static constexpr std::size_t kLookupsMax = 1024;  // most callers that wait; more are refused
+  // Most threads. Two ports of each replica of the largest cluster may be looked up at once.
+  static constexpr std::size_t kThreadsMax = 32;
+
+  // The addresses are in the order of getaddrinfo(), and never an empty list.
+  using Done = std::function<void(Result<std::vector<Address>>)>;
+
+  explicit Resolver(EventLoop& loop);
+  // Does not wait for look-ups in progress. Callbacks that were not run are dropped.
+  ~Resolver();
+  Resolver(const Resolver&) = delete;
+  Resolver& operator=(const Resolver&) = delete;
+
+  // `done` runs on the loop's thread, always in a later turn, even for a numeric address.
+  void resolve(std::string host, std::uint16_t port, Done done);
+
+ private:
+  using Place = std::pair<std::string, std::uint16_t>;  // host and port
+  class Mailbox;
+
+  void look_up_next();
+  void finish(const Place& place, const Result<std::vector<Address>>& result);
+  void answer_later(Done done, Result<std::vector<Address>> result);
+
+  EventLoop& loop_;
+  std::shared_ptr<Mailbox> mailbox_;  // of the threads, which may outlive the resolver
+  std::map<Place, std::vector<Done>> callers_;
+  std::size_t callers_count_ = 0;
+  std::deque<Place> queue_;  // places that no thread looks up yet
+  std::size_t threads_ = 0;
+};
+
+// Looks up the addresses of a host on the calling thread, and blocks it.
+Result<std::vector<Address>> resolve_now(const std::string& host, std::uint16_t port);
+
+}  // namespace rkv::net

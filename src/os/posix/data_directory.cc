@@ -1,0 +1,244 @@
+#include "os/posix/data_directory.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "os/posix/system.h"
+
+namespace rkv::posix {
+namespace {
+
+constexpr std::uint64_t kRoomForStartMin = std::uint64_t{4} << 20;   // bytes
+constexpr std::uint64_t kRoomForStartMax = std::uint64_t{24} << 20;  // bytes
+constexpr const char* kLockName = "lock";
+constexpr const char* kStoreName = "store";
+constexpr const char* kNextStoreName = "store.next";
+constexpr const char* kDecidedName = "restore.decided";
+// This file exists while a replica is being created: no other replica has relied on the directory
+// yet. It is empty unless the replica is restored.
+constexpr const char* kUnfinishedName = "unfinished";
+
+Status directory_failure(const std::string& path, const std::string& what) {
+  return Status::unavailable("data directory " + path + ": " + what);
+}
+
+// The process id that the owner wrote into the lock file.
+std::string owner_of(int lock) {
+  std::array<char, 32> text{};
+  const ssize_t size = pread(lock, text.data(), text.size() - 1, 0);
+  return size > 0 ? std::string(text.data()) : std::string("unknown");
+}
+
+Status take_lock(const std::string& path, int lock) {
+  if (flock(lock, LOCK_EX | LOCK_NB) != 0) {
+    if (errno == EWOULDBLOCK) {
+      return directory_failure(path, "in use by process " + owner_of(lock) +
+                                         "; each replica needs a directory of its own");
+    }
+    return directory_failure(path, std::string("cannot be locked: ") + std::strerror(errno));
+  }
+  const std::string owner = std::to_string(getpid());
+  if (ftruncate(lock, 0) != 0 ||
+      pwrite(lock, owner.data(), owner.size(), 0) != static_cast<ssize_t>(owner.size())) {
+    return directory_failure(path, std::string("cannot be written: ") + std::strerror(errno));
+  }
+  return {};
+}
+
+// Makes the entries of a directory durable. Some file systems do not support fsync() for
+// directories; then there is nothing to wait for (fsync(2), EINVAL).
+Status sync_directory(const std::string& path) {
+  const int directory = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  const bool synced = directory >= 0 && (fsync(directory) == 0 || errno == EINVAL);
+  const int error = errno;
+  if (directory >= 0) close(directory);
+  if (synced) return {};
+  return directory_failure(path, std::string("cannot be synced: ") + std::strerror(error));
+}
+
+// Creates a directory and its missing parents. The name of each is durable once its parent is
+// synced. Directories that existed before are not synced.
+Status make_directory(const std::string& path) {
+  std::error_code error;
+  const std::filesystem::path whole = std::filesystem::absolute(path, error).lexically_normal();
+  if (error) return directory_failure(path, error.message());
+  std::vector<std::filesystem::path> missing;
+  for (std::filesystem::path each = whole;
+       each.has_relative_path() && !std::filesystem::exists(each, error);
+       each = each.parent_path()) {
+    missing.push_back(each);
+  }
+  std::filesystem::create_directories(whole, error);
+  if (error) return directory_failure(path, "cannot be made: " + error.message());
+  for (const std::filesystem::path& made : missing) {
+    const Status synced = sync_directory(made.parent_path().string());
+    if (!synced.ok()) return synced;
+  }
+  return {};
+}
+
+// A new replica creates a segment of its log. Any other start lets RocksDB rewrite its list of
+// tables, and turn its write-ahead log into a table.
+std::uint64_t room_for_start(const std::string& path, DataDirectory::Content content) {
+  if (content != DataDirectory::Content::kReplica) return kRoomForStartMax;
+  std::uint64_t bytes = kRoomForStartMin;
+  std::error_code error;
+  for (const auto& file : std::filesystem::directory_iterator(path + "/" + kStoreName, error)) {
+    if (file.path().extension() != ".log") continue;
+    const std::uintmax_t size = file.file_size(error);
+    if (!error) bytes += size;
+  }
+  return std::min(bytes, kRoomForStartMax);
+}
+
+// Without this room, a start would fail halfway and use up the remaining space.
+Status check_room(const std::string& path, std::uint64_t needed_bytes) {
+  struct statvfs about {};
+  if (statvfs(path.c_str(), &about) != 0) return {};
+  const std::uint64_t free_mib = (std::uint64_t{about.f_bavail} * about.f_frsize) >> 20;
+  const std::uint64_t needed_mib = needed_bytes >> 20;
+  if (free_mib >= needed_mib) return {};
+  return directory_failure(path, "its disk is full: " + std::to_string(free_mib) +
+                                     " MiB are free, and a start needs " +
+                                     std::to_string(needed_mib));
+}
+
+Result<DataDirectory::Content> look_at(const std::string& path) {
+  std::error_code error;
+  std::filesystem::directory_iterator entries(path, error);
+  if (error) return directory_failure(path, error.message());
+  bool others = false;
+  bool has_store = false;
+  for (const std::filesystem::directory_entry& entry : entries) {
+    const std::string name = entry.path().filename().string();
+    if (name == kUnfinishedName) {
+      return entry.file_size(error) == 0 ? DataDirectory::Content::kUnfinished
+                                         : DataDirectory::Content::kUnfinishedRestore;
+    }
+    has_store = has_store || name == kStoreName || name == kNextStoreName || name == kDecidedName;
+    // Hidden files such as .keep do not belong to a replica, and do no harm.
+    others = others || (name != kLockName && name != "lost+found" && !name.starts_with('.'));
+  }
+  if (has_store) return DataDirectory::Content::kReplica;
+  if (others) return directory_failure(path, "holds files, but not those of a replica");
+  return DataDirectory::Content::kEmpty;
+}
+
+}  // namespace
+
+Result<DataDirectory> DataDirectory::open(const std::string& path, bool may_create) {
+  struct stat about {};
+  if (stat(path.c_str(), &about) != 0) {
+    if (errno != ENOENT) return directory_failure(path, std::strerror(errno));
+    if (!may_create) {
+      return directory_failure(
+          path, "does not exist; the replicas of a new cluster are made with --create");
+    }
+    const Status made = make_directory(path);
+    if (!made.ok()) return made;
+    // For its owner alone. Some file systems have no modes, so a failure is no reason to stop.
+    chmod(path.c_str(), S_IRWXU);
+  } else if (!S_ISDIR(about.st_mode)) {
+    return directory_failure(path, "is not a directory");
+  }
+  Result<Content> content = look_at(path);
+  if (!content.ok()) return content.status();
+  const Status room = check_room(path, room_for_start(path, content.value()));
+  if (!room.ok()) return room;
+  const std::string lock_path = path + "/" + kLockName;
+  const int lock = ::open(lock_path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+  if (lock < 0) {
+    return directory_failure(path, std::string("cannot be written: ") + std::strerror(errno));
+  }
+  const Status locked = take_lock(path, lock);
+  // Look again: the last owner may have changed the directory meanwhile.
+  if (locked.ok()) content = look_at(path);
+  if (!locked.ok() || !content.ok()) {
+    close(lock);
+    return locked.ok() ? content.status() : locked;
+  }
+  return DataDirectory(path, lock, content.value());
+}
+
+Status DataDirectory::forget_cached_store() const {
+  std::error_code error;
+  std::filesystem::directory_iterator files(store_path(), error);
+  if (error) return directory_failure(path_, store_path() + ": " + error.message());
+  for (const std::filesystem::directory_entry& each : files) {
+    const std::string name = each.path().filename().string();
+    const bool is_wanted =
+        name == "CURRENT" || name.starts_with("MANIFEST-") || each.path().extension() == ".log";
+    if (!is_wanted) continue;
+    const int file = ::open(each.path().c_str(), O_RDWR | O_CLOEXEC);
+    const bool forgotten = file >= 0 && forget_cached(file);
+    const int failure = errno;
+    if (file >= 0) close(file);
+    if (!forgotten) {
+      return directory_failure(path_, each.path().string() + ": " + std::strerror(failure));
+    }
+  }
+  return {};
+}
+
+bool DataDirectory::has_store() const {
+  std::error_code error;
+  return std::filesystem::exists(store_path() + "/CURRENT", error);
+}
+
+bool DataDirectory::has_log_folder() const {
+  std::error_code error;
+  return std::filesystem::is_directory(log_path(), error);
+}
+
+Status DataDirectory::make_log_folder() const { return make_directory(log_path()); }
+
+Status DataDirectory::begin_replica(bool is_restore) const {
+  const std::string mark = path_ + "/" + kUnfinishedName;
+  const int file = ::open(mark.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+  const bool is_written =
+      file >= 0 && (!is_restore || (ftruncate(file, 1) == 0 && fsync(file) == 0));
+  const int failure = errno;
+  if (file >= 0) close(file);
+  if (!is_written) {
+    return directory_failure(path_, std::string("cannot be written: ") + std::strerror(failure));
+  }
+  const Status marked = sync_directory(path_);
+  if (!marked.ok()) return marked;
+  for (const std::string& left : {path_ + "/" + kStoreName, log_path()}) {
+    std::error_code error;
+    std::filesystem::remove_all(left, error);
+    if (error) return directory_failure(path_, left + " cannot be removed: " + error.message());
+  }
+  return {};
+}
+
+Status DataDirectory::finish_replica() const {
+  const std::string mark = path_ + "/" + kUnfinishedName;
+  if (unlink(mark.c_str()) != 0 && errno != ENOENT) {
+    return directory_failure(path_, std::string("cannot be written: ") + std::strerror(errno));
+  }
+  return sync_directory(path_);
+}
+
+DataDirectory::DataDirectory(DataDirectory&& other) noexcept
+    : path_(std::move(other.path_)),
+      lock_(std::exchange(other.lock_, -1)),
+      content_(other.content_) {}
+
+DataDirectory::~DataDirectory() {
+  if (lock_ >= 0) close(lock_);
+}
+
+}  // namespace rkv::posix

@@ -1,0 +1,88 @@
+#include "server/datadir/swap.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <filesystem>
+#include <string>
+#include <system_error>
+#include <vector>
+
+#include "base/failpoint.h"
+#include "server/datadir/replica_files.h"
+#include "store/files/state_folder.h"
+#include "store/rocks/damaged_state.h"
+
+namespace rkv::datadir {
+namespace {
+
+Result<bool> path_exists(const std::string& path) {
+  std::error_code error;
+  const bool exists = std::filesystem::exists(path, error);
+  if (error) return Status::unavailable(path + ": " + error.message());
+  return exists;
+}
+
+// Does nothing if `path` is missing.
+Status move_into(const std::filesystem::path& path, const std::filesystem::path& folder) {
+  const Result<bool> exists = path_exists(path);
+  if (!exists.ok() || !exists.value()) return exists.status();
+  Status status = storage::rename_path(path, folder / path.filename());
+  if (status.ok()) status = storage::sync_folder(folder);
+  if (status.ok()) status = storage::sync_folder(path.parent_path());
+  RKV_FAILPOINT(restore_after_move);
+  return status;
+}
+
+}  // namespace
+
+Status check_can_swap(const posix::DataDirectory& directory) {
+  for (const std::string& path : {directory.store_path(), directory.log_path()}) {
+    struct statx about {};
+    if (statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &about) != 0) continue;
+    if (S_ISLNK(about.stx_mode) || (about.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) {
+      return Status::invalid(path + " is a link or a mount point, which a restore cannot replace");
+    }
+  }
+  return {};
+}
+
+Status decide_restore(const posix::DataDirectory& directory) {
+  const Status renamed = storage::rename_path(directory.staged_path(), directory.decided_path());
+  return renamed.ok() ? storage::sync_folder(directory.path()) : renamed;
+}
+
+// The old store has the mark, and the new one comes last. So 0.3.0 refuses each state in between.
+Result<bool> swap_in_restored(const posix::DataDirectory& directory) {
+  const std::string decided = directory.decided_path();
+  Result<bool> is_due = path_exists(decided + "/store");
+  if (!is_due.ok() || !is_due.value()) return is_due;
+  const Result<bool> is_log_due = path_exists(decided + "/log");
+  if (!is_log_due.ok()) return is_log_due.status();
+  std::vector<std::string> old_paths = {own_copy_path_of(directory),
+                                        directory.received_state_path(),
+                                        directory.sent_state_path(),
+                                        directory.next_store_path(),
+                                        storage::damaged_path(state_folders_of(directory)),
+                                        directory.store_path()};
+  if (is_log_due.value()) old_paths.push_back(directory.log_path());
+  // The last start may have ended before it has synced the decision.
+  Status status = storage::sync_folder(directory.path());
+  if (status.ok()) status = storage::make_folder(decided + "/old");
+  for (const std::string& path : old_paths) {
+    if (status.ok()) status = move_into(path, decided + "/old");
+  }
+  if (status.ok()) status = move_into(decided + "/log", directory.path());
+  if (status.ok()) status = move_into(decided + "/store", directory.path());
+  if (!status.ok()) return status.with_reason("cannot finish the restore: " + status.reason());
+  return true;
+}
+
+Status remove_restore_folders(const posix::DataDirectory& directory) {
+  const Result<bool> is_due = path_exists(directory.decided_path() + "/store");
+  if (!is_due.ok() || is_due.value()) return is_due.status();
+  const Status removed = storage::remove_all(directory.decided_path());
+  return removed.ok() ? storage::remove_all(directory.staged_path()) : removed;
+}
+
+}  // namespace rkv::datadir

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/log.h"
+#include "base/status.h"
+#include "base/time.h"
+#include "model/cluster/cluster.h"
+#include "model/cluster/features.h"
+#include "model/cluster/member_list.h"
+#include "os/net/address.h"
+#include "os/net/event_loop.h"
+#include "rpc/channel.h"
+
+namespace rkv::peers {
+
+// What a cluster tells a new replica.
+struct Joined {
+  ClusterId cluster;
+  ReplicaId id;
+  Replication replication = Replication::kPaxos;
+  std::uint32_t lease_ms = 0;  // the new replica must have the same
+  MembersAt members;
+  Features level = 0;  // the features that the cluster uses
+};
+
+// Asks members, at their client ports and one after the other, to let a replica with this disk
+// join. All 0: only asks for the number and the cluster. `id`: the number of the replica; none: the
+// only one that is to join. May be repeated. Runs turns of the loop, for at most `time_max`, and
+// logs why it waits. Fails with a reason for people: kInvalid if a member refuses and no other one
+// agrees.
+Result<Joined> join(const std::vector<net::HostPort>& members, ReplicaId id, const DiskId& disk,
+                    Duration time_max, const rpc::ChannelTls& tls, net::EventLoop& loop,
+                    Logger& logger);
+
+}  // namespace rkv::peers

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+
+#include "base/ids.h"
+#include "base/metrics.h"
+#include "base/status.h"
+#include "server/api/backend.h"
+
+namespace rkv::redis {
+
+// A gateway to Redis as the daemon uses it, with the parts that all gateways share.
+class StoreGateway : public api::Backend {
+ public:
+  // Sends what has come since the last turn.
+  virtual void turn() = 0;
+  // Whether all calls have ended.
+  virtual bool quiet() const = 0;
+  // Adds the numbers that only this kind of gateway has.
+  virtual void add_metrics(Metrics& metrics) const = 0;
+
+  bool keeps_states() const final { return false; }
+  void last_page_sent(const kv::Scan& /*scan*/) final {}
+  Status hash(HashDone /*done*/, CallerProbe /*caller*/) final {
+    return Status::invalid(
+        "needs paxos, 2pc or forward: a state hash; Redis compares its replicas itself");
+  }
+  // The time, at which a session begins. The scripts count its duration from there.
+  std::uint64_t epoch() const final {
+    const auto since = std::chrono::system_clock::now().time_since_epoch();
+    return static_cast<std::uint64_t>(
+        std::chrono::duration_cast<std::chrono::seconds>(since).count());
+  }
+};
+
+}  // namespace rkv::redis

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <cstddef>
+#include <deque>
+
+#include "base/status.h"
+#include "base/time.h"
+#include "base/unique_function.h"
+#include "model/kv/scan.h"
+#include "server/replica/listings.h"
+#include "server/replica/manager_limits.h"
+#include "server/replica/sync_gate.h"
+#include "server/replica/turn_queue.h"
+#include "store/cache/store.h"
+#include "store/machine/state_machine.h"
+
+namespace rkv::replica {
+
+// The pages of listings whose state has been reached. They wait for one another
+// (Limits::pages_at_once). For one thread.
+class PageQueue {
+ public:
+  using Done = UniqueFunction<void(const Status& status, kv::ScanPage&& page)>;
+  // Whether the caller still waits. Empty: it does.
+  using Wanted = UniqueFunction<bool()>;
+  struct Page {
+    kv::Scan scan;
+    bool pins = false;  // more pages of this listing may follow: keep their state
+    Done done;
+    Wanted is_wanted;
+  };
+
+  // All arguments must outlive the object. `waits_for_disk`: there is no log, so a result must be
+  // durable in the store before it is sent.
+  PageQueue(kv::StateMachine& state_machine, kv::Store& store, SyncGate& gate, TurnQueue& queue,
+            const Limits& limits, bool waits_for_disk);
+
+  void add(Page page);
+  // The last page of a listing, with this Scan::at, has gone to the client.
+  void last_page_sent(const kv::Scan& scan);
+
+  std::size_t size() const { return pages_.size(); }
+  bool has_work() const { return !pages_.empty() && under_way_ < at_once_; }
+  void end_turn(TimePoint now);
+  TimePoint next_turn() const { return listings_.next_tick(); }
+
+ private:
+  void read(Page&& page);
+  Status was_read(const kv::Scan& scan, kv::ScanPage& page);
+
+  kv::StateMachine& state_machine_;
+  kv::Store& store_;
+  SyncGate& gate_;
+  TurnQueue& queue_;
+  const std::size_t at_once_;
+  const bool waits_for_disk_;
+  Listings listings_;
+  std::deque<Page> pages_;     // in the order in which they are read
+  std::size_t under_way_ = 0;  // being read, or waiting for their answer
+  TimePoint now_;              // of the last turn
+};
+
+}  // namespace rkv::replica

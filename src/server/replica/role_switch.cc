@@ -1,0 +1,64 @@
+#include "server/replica/role_switch.h"
+
+#include <utility>
+
+#include "base/check.h"
+
+namespace rkv::replica {
+
+RoleSwitch::RoleSwitch(protocol::Protocol& protocol, env::LogDevice* log, Incarnation incarnation,
+                       TurnQueue& queue)
+    : protocol_(protocol), log_(log), incarnation_(incarnation), queue_(queue) {
+  for (const std::string_view role : protocol_.roles()) {
+    RKV_CHECK(log_ != nullptr, "a role needs a log to start again");
+    states_.emplace(role, State::kRunning);
+  }
+}
+
+bool RoleSwitch::stop(std::string_view role) {
+  const auto found = states_.find(role);
+  if (found == states_.end() || found->second != State::kRunning) return false;
+  found->second = State::kStopped;
+  ++failures_;
+  ++stopped_;
+  add({found->first, std::nullopt});
+  return true;
+}
+
+bool RoleSwitch::start(std::string_view role) {
+  const auto found = states_.find(role);
+  if (found == states_.end() || found->second != State::kStopped) return false;
+  found->second = State::kStarting;
+  const std::weak_ptr<bool> alive = alive_;
+  log_->read_again([this, alive, name = found->first](env::LogDevice::Recovered log) {
+    if (!alive.expired()) add({name, std::move(log)});
+  });
+  return true;
+}
+
+bool RoleSwitch::is_stopped(std::string_view role) const {
+  const auto found = states_.find(role);
+  return found != states_.end() && found->second != State::kRunning;
+}
+
+void RoleSwitch::add(Change change) {
+  queue_.want_turn();
+  changes_.push_back(std::move(change));
+}
+
+void RoleSwitch::turn(Position applied, TimePoint now, protocol::Effects& effects,
+                      const std::vector<Observer*>& observers) {
+  for (Change& change : std::exchange(changes_, {})) {
+    for (Observer* each : observers) each->on_role_switch(change.role, change.log.has_value());
+    if (!change.log) {
+      protocol_.stop_role(change.role, now, effects);
+      continue;
+    }
+    states_.at(change.role) = State::kRunning;
+    --stopped_;
+    protocol_.start_role(change.role, {applied, incarnation_, std::move(*change.log)}, now,
+                         effects);
+  }
+}
+
+}  // namespace rkv::replica

@@ -1,0 +1,61 @@
+#pragma once
+
+#include <kv.h>
+
+#include <string>
+#include <vector>
+
+#include "base/env/log_device.h"
+#include "base/function_ref.h"
+#include "base/metrics.h"
+#include "base/time.h"
+#include "replication/paxos/paxos.h"
+#include "replication/protocol/protocol.h"
+#include "replication/twopc/twopc.h"
+#include "rpc/reply.h"
+#include "server/peers/peers.h"
+#include "server/service/client_call.h"
+#include "store/cache/store.h"
+
+namespace rkv::service {
+
+// REPLICAS and STATUS: information about a replica. For the loop's thread.
+class StatusService {
+ public:
+  // Everything passed by reference must outlive the service, here and below.
+  StatusService(const api::Requests& requests, const Metrics& metrics, net::EventLoop& loop);
+
+  // STATUS also reports the other replicas.
+  void show_peers(const peers::Peers& peers) { peers_ = &peers; }
+  // STATUS also reports the state of the replication protocol, and of its log.
+  void show_paxos(const paxos::Paxos& paxos, const env::LogDevice& log);
+  void show_twopc(const twopc::TwoPc& twopc, const env::LogDevice& log);
+
+  void replicas(const kv_replicas_args& args, rpc::Reply<kv_replicas_result> reply);
+  void status(const kv_status_args& args, rpc::Reply<kv_status_result> reply);
+  // An encoded kv_status_result, as a caller over TCP without any right on keys would get it.
+  std::string encoded_status() const;
+
+ private:
+  std::vector<kv_counter> counters(net::Transport transport) const;
+  std::vector<env::PeerState> peer_states() const;
+  kv_paxos_status paxos_status() const;
+  kv_twopc_status twopc_status(const twopc::View& view, bool shows_keys,
+                               std::vector<kv_txn_in_doubt>* parts) const;
+  void make_status(net::Transport transport, bool shows_keys, const kv::StateHash* hash,
+                   FunctionRef<void(const kv_status_result& result)> use) const;
+  void send_status(rpc::Reply<kv_status_result> reply, const kv::StateHash* hash) const;
+
+  const api::Requests& requests_;
+  const Cluster& cluster_;
+  api::Backend& backend_;
+  const Metrics& metrics_;
+  net::EventLoop& loop_;
+  const TimePoint started_;              // when this replica started
+  const paxos::Paxos* paxos_ = nullptr;  // at most one of the two
+  const twopc::TwoPc* twopc_ = nullptr;
+  const env::LogDevice* log_ = nullptr;
+  const peers::Peers* peers_ = nullptr;
+};
+
+}  // namespace rkv::service

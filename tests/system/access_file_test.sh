@@ -1,7 +1,0 @@
-#!/bin/bash
-# The file of access rules, SIGHUP, the log of refusals, and rkv with few rights.
-# needs: python3 openssl
-# timeout: 180
-. "$(dirname "$0")/lib.sh"
-
-exec python3 -B "$repository/tests/system/access_file.py" "$@"

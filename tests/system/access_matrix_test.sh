@@ -1,7 +1,0 @@
-#!/bin/bash
-# Every procedure of kv.x with every kind of caller, under every replication.
-# needs: python3 openssl redis-server
-# timeout: 180
-. "$(dirname "$0")/lib.sh"
-
-exec python3 -B "$repository/tests/system/access_matrix.py" "$@"

@@ -1,7 +1,0 @@
-#!/bin/bash
-# One caller takes nothing from the others: neither the memory for retries nor their listings.
-# needs: python3 openssl
-# timeout: 240
-. "$(dirname "$0")/lib.sh"
-
-exec python3 -B "$repository/tests/system/access_shares.py" "$@"

@@ -1,7 +1,0 @@
-#!/bin/bash
-# The largest and the busiest prefixes: see du.py.
-# timeout: 600
-# shellcheck source=tests/system/lib.sh
-. "$(dirname "$0")/lib.sh"
-
-python3 -B "$repository/tests/system/du.py"

@@ -1,0 +1,12 @@
+#!/bin/bash
+# The progress messages of rkv-etcd's watches.
+# needs: python3
+# shellcheck disable=SC2154 # variables of the libraries
+. "$(dirname "$0")/../lib/lib.sh"
+. "$(dirname "$0")/../lib/coordination.sh"
+. "$(dirname "$0")/etcd_lib.sh"
+
+begin_replicas --replication paxos
+start_gateway 1
+check progress "$gateway"
+stop_gateway 1

@@ -1,8 +1,0 @@
-#!/bin/bash
-# rkvd-join, and the recipes of docs/install.txt for rkvd.service.
-# needs: root ip pgrep python3
-# timeout: 600
-# shellcheck source=tests/system/hosts/light.sh
-. "$(dirname "$0")/hosts/light.sh"
-# shellcheck source=tests/system/hosts/check_join.sh
-. "$repository/tests/system/hosts/check_join.sh"

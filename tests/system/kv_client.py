@@ -1,1 +1,0 @@
-../../docs/examples/kv_client.py

@@ -1,8 +1,0 @@
-#!/bin/bash
-# rkv restore replaces all data of a running cluster.
-# needs: python3
-# timeout: 700
-. "$(dirname "$0")/lib.sh"
-
-! sanitized || export IS_SANITIZED=1
-RKV_TIMEOUT=$deadline exec python3 -B "$repository/tests/system/live_restore.py" "$@"

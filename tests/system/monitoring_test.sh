@@ -1,8 +1,0 @@
-#!/bin/bash
-# What /metrics, /readyz and /status.json say of real clusters and gateways, and the table of
-# metrics in docs/monitoring.txt. UPDATE=1 rewrites that table.
-# needs: python3 openssl redis-server
-# timeout: 180
-. "$(dirname "$0")/lib.sh"
-
-exec python3 -B "$repository/tests/system/monitoring.py" "$@"

@@ -1,7 +1,0 @@
-#!/bin/bash
-# Runs the scenarios of the protocols and compares each step with their transcripts.
-# shellcheck source=tests/system/lib.sh
-. "$(dirname "$0")/lib.sh"
-
-"$BUILD/tests" scenario "$repository"/tests/sim/scenario/*.script ||
-  fail 'a transcript differs; make scenarios writes them anew, for review with git diff'

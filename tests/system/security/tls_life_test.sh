@@ -1,0 +1,7 @@
+#!/bin/bash
+# New certificates, the move from off to require under load, and the limits of handshakes.
+# needs: python3 openssl
+# timeout: 300
+. "$(dirname "$0")/../lib/lib.sh"
+
+exec python3 -B "$(dirname "$0")/tls_life.py" "$@"

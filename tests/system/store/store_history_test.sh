@@ -1,0 +1,7 @@
+#!/bin/bash
+# What the history keeps, and what its readers read: see store_promises.py.
+# timeout: 600
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+
+python3 -B "$repository/tests/system/store/store_promises.py" History

@@ -1,8 +1,0 @@
-#!/bin/bash
-# Budgets of memory and reads, for slow replicas and callers that leave: see store_promises.py.
-# timeout: 600
-# shellcheck source=tests/system/lib.sh
-. "$(dirname "$0")/lib.sh"
-
-! sanitized || export SANITIZED=1
-python3 -B "$repository/tests/system/store_promises.py" Work

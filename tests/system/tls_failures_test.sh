@@ -1,7 +1,0 @@
-#!/bin/bash
-# Each failure of TLS names its cause at both ends. PEM files as people have them.
-# needs: python3 openssl
-# timeout: 180
-. "$(dirname "$0")/lib.sh"
-
-exec python3 -B "$repository/tests/system/tls_failures.py" "$@"

@@ -1,7 +1,0 @@
-#!/bin/bash
-# New certificates, the move from off to require under load, and the limits of handshakes.
-# needs: python3 openssl
-# timeout: 300
-. "$(dirname "$0")/lib.sh"
-
-exec python3 -B "$repository/tests/system/tls_life.py" "$@"

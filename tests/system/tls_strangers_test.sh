@@ -1,7 +1,0 @@
-#!/bin/bash
-# Callers without a right, and few descriptors, shut nobody out and end no replica.
-# needs: python3 openssl
-# timeout: 300
-. "$(dirname "$0")/lib.sh"
-
-exec python3 -B "$repository/tests/system/tls_strangers.py" "$@"

@@ -1,7 +1,0 @@
-#!/bin/bash
-# Intermediates as anchors, revocation lists, failed reloads, and the causes in messages.
-# needs: python3 openssl
-# timeout: 300
-. "$(dirname "$0")/lib.sh"
-
-exec python3 -B "$repository/tests/system/tls_trust.py" "$@"

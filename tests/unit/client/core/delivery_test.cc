@@ -1,0 +1,176 @@
+#include "client/core/delivery.h"
+
+#include <cppunit/extensions/HelperMacros.h>
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "client/core/procedures.h"
+#include "dead_server.h"
+#include "fake_operation.h"
+#include "fake_replica.h"
+#include "os/net/event_loop.h"
+
+namespace rkv::client {
+namespace {
+
+using CallKind = rpc::CallOutcome::Kind;
+using Names = std::vector<std::string>;
+
+constexpr Duration kTimeout = seconds(60);
+
+Status failing(StatusCode code) { return {code, "for the test"}; }
+
+}  // namespace
+
+// The servers are never called, as a FakeOperation calls none.
+class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
+  CPPUNIT_TEST_SUITE(DeliveryTest);
+  CPPUNIT_TEST(goes_to_the_next_server_without_an_answer);
+  CPPUNIT_TEST(awaits_the_answer_of_a_single_server_to_the_end);
+  CPPUNIT_TEST(keeps_time_for_the_other_servers);
+  CPPUNIT_TEST(asks_a_busy_server_three_times);
+  CPPUNIT_TEST(repeats_a_write_in_doubt_only_if_its_id_protects);
+  CPPUNIT_TEST(an_expired_write_needs_a_new_id_unless_a_copy_may_have_run);
+  CPPUNIT_TEST(an_expired_write_over_udp_has_ended);
+  CPPUNIT_TEST(does_not_retry_a_refused_change_just_before_its_deadline);
+  CPPUNIT_TEST_SUITE_END();
+
+ public:
+  void goes_to_the_next_server_without_an_answer() {
+    Delivery delivery(loop_, both(), options(), ids_, *this);
+    FakeOperation read(Effect::kReads);
+    send(delivery, read);
+    read.fail(CallKind::kUnknown);
+    CPPUNIT_ASSERT(servers_of(read) == (Names{first_name_, second_name_}));
+    CPPUNIT_ASSERT(events_.empty());
+    read.answer(Status());
+    CPPUNIT_ASSERT_EQUAL(std::string("ended: ok"), events_.at(0));
+    CPPUNIT_ASSERT_EQUAL(second_name_, read.answerer.server);
+  }
+
+  void awaits_the_answer_of_a_single_server_to_the_end() {
+    Delivery delivery(loop_, over_tcp({first_.address()}), options(), ids_, *this);
+    FakeOperation read(Effect::kReads);
+    send(delivery, read);
+    CPPUNIT_ASSERT(read.copies().at(0).until == read.deadline);
+  }
+
+  void keeps_time_for_the_other_servers() {
+    Delivery delivery(loop_, both(), options(), ids_, *this);
+    FakeOperation slow(Effect::kReads);
+    slow.is_slow = true;
+    send(delivery, slow);
+    CPPUNIT_ASSERT(slow.copies().at(0).until >= slow.begun + kTimeout / 2);
+    CPPUNIT_ASSERT(slow.copies().at(0).until < slow.deadline);
+    FakeOperation read(Effect::kReads);
+    send(delivery, read);
+    CPPUNIT_ASSERT(read.copies().at(0).until < read.begun + kTimeout / 2);
+  }
+
+  void asks_a_busy_server_three_times() {
+    Delivery delivery(loop_, both(), options(), ids_, *this);
+    FakeOperation read(Effect::kReads);
+    send(delivery, read);
+    for (std::size_t copies = 2; copies <= 4; ++copies) {
+      read.answer(failing(StatusCode::kBusy));
+      CPPUNIT_ASSERT_EQUAL(copies - 1, read.copies().size());  // after a pause only
+      loop_.run_until([&] { return read.copies().size() == copies; }, kNever);
+    }
+    CPPUNIT_ASSERT(servers_of(read) ==
+                   (Names{first_name_, first_name_, first_name_, second_name_}));
+  }
+
+  void repeats_a_write_in_doubt_only_if_its_id_protects() {
+    Delivery delivery(loop_, both(), options(), ids_, *this);
+    for (const bool protects : {false, true}) {
+      ids_.open({1, protects});
+      FakeOperation write(Effect::kWrites);
+      send(delivery, write);
+      write.fail(CallKind::kUnknown);
+      CPPUNIT_ASSERT(write.may_have_run);
+      CPPUNIT_ASSERT_EQUAL(std::size_t{protects ? 2U : 1U}, write.copies().size());
+      CPPUNIT_ASSERT(write.copies().front().id == write.copies().back().id);
+    }
+    CPPUNIT_ASSERT(events_ == std::vector<std::string>{"gave up"});
+  }
+
+  void an_expired_write_needs_a_new_id_unless_a_copy_may_have_run() {
+    ids_.open({1, true});
+    Delivery delivery(loop_, over_tcp({first_.address()}), options(), ids_, *this);
+    FakeOperation single(Effect::kWrites);
+    send(delivery, single);
+    single.answer(failing(StatusCode::kExpired));
+    FakeOperation repeated(Effect::kWrites);
+    send(delivery, repeated);
+    repeated.fail(CallKind::kUnknown);
+    loop_.run_until([&] { return repeated.copies().size() == 2; }, kNever);
+    repeated.answer(failing(StatusCode::kExpired));
+    CPPUNIT_ASSERT_EQUAL(std::size_t{2}, events_.size());
+    CPPUNIT_ASSERT_EQUAL(std::string("expired"), events_[0]);
+    CPPUNIT_ASSERT_EQUAL(ended_as_expired_, events_[1]);
+  }
+
+  void an_expired_write_over_udp_has_ended() {
+    Delivery delivery(loop_, both(), options(), ids_, *this);
+    FakeOperation write(Effect::kWrites);
+    send(delivery, write);
+    write.answer(failing(StatusCode::kExpired));
+    CPPUNIT_ASSERT(events_ == std::vector<std::string>{ended_as_expired_});
+  }
+
+  void does_not_retry_a_refused_change_just_before_its_deadline() {
+    FakeOperation write(Effect::kWrites);
+    write.sequence = ids_.begin();
+    const std::unique_ptr<Operation> change = Call<ChangeMembers>::make({}, {}, {});
+    Delivery delivery(loop_, both(), options(), ids_, *this);
+    for (Operation* operation : std::vector<Operation*>{&write, change.get()}) {
+      operation->deadline = net::EventLoop::read_clock() + seconds(1);
+      operation->begun = TimePoint{operation->deadline.ns - kTimeout.ns};
+      operation->rounds = 1;
+      delivery.send(*operation);
+      CPPUNIT_ASSERT(operation->tried.empty());
+    }
+    CPPUNIT_ASSERT(events_ == (std::vector<std::string>{"gave up", "gave up"}));
+  }
+
+ private:
+  void ended(Operation&, const Status& status) override {
+    events_.push_back("ended: " + status.to_string());
+  }
+  void gave_up(Operation&) override { events_.emplace_back("gave up"); }
+  void expired(Operation&) override { events_.emplace_back("expired"); }
+
+  static ClientOptions options() {
+    ClientOptions options;
+    options.discover = false;
+    return options;
+  }
+  void send(Delivery& delivery, FakeOperation& operation) {
+    operation.begun = net::EventLoop::read_clock();
+    operation.deadline = operation.begun + kTimeout;
+    if (operation.effect == Effect::kWrites) operation.sequence = ids_.begin();
+    delivery.send(operation);
+  }
+  // Over TCP, each of several servers would have to name its cluster.
+  Target both() const { return over_udp({first_.address(), second_.address()}); }
+  static Names servers_of(const FakeOperation& operation) {
+    Names servers;
+    servers.reserve(operation.copies().size());
+    for (const FakeOperation::Copy& each : operation.copies()) servers.push_back(each.server);
+    return servers;
+  }
+
+  const std::string ended_as_expired_ = "ended: " + failing(StatusCode::kExpired).to_string();
+  DeadServer first_;
+  DeadServer second_;
+  const std::string first_name_ = first_.address().name();
+  const std::string second_name_ = second_.address().name();
+  net::EventLoop loop_;
+  WriteIds ids_{1};
+  std::vector<std::string> events_;
+};
+CPPUNIT_TEST_SUITE_REGISTRATION(DeliveryTest);
+
+}  // namespace rkv::client
