@@ -20,7 +20,7 @@ constexpr std::array kPrograms = {
     Program{"gateway-sim", rkv::tests::run_gateway_simulator, "simulates rkv-etcd, by seed"},
     Program{"restore-sim", rkv::tests::run_restore_simulator, "simulates restores, by seed"},
     Program{"scenario", rkv::tests::run_scenarios, "compares scenarios with their transcripts"},
-    Program{"check-history", rkv::tests::check_history, "whether a history is linearizable"},
+    Program{"check-history", rkv::tests::check_recording, "whether a history is linearizable"},
     Program{"load", rkv::tests::run_load, "a load for a cluster to which things happen"},
     Program{"exactly-once", rkv::tests::run_exactly_once, "counters and a bank, with retries"},
     Program{"attacks", rkv::tests::run_attacks, "hostile clients"},

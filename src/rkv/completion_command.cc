@@ -111,7 +111,7 @@ std::vector<Choices::Word> key_choices(const std::vector<std::string>& words) {
   const Result<Options> typed = parse_options(static_cast<int>(arguments.size()), arguments.data());
   if (!typed.ok()) return {};
   Options options = typed.value();
-  options.history_file.reset();
+  options.recording_file.reset();
   Session session(std::move(options));
   const Result<client::Client*> client = session.client();
   if (!client.ok()) return {};

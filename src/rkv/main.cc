@@ -17,7 +17,7 @@ ExitStatus run(int argc, const char* const* argv) {
   }
   Session session(options.value());
   const ExitStatus status = run_command(options.value(), session);
-  if (const Status recorded = session.history_status(); !recorded.ok()) {
+  if (const Status recorded = session.recording_status(); !recorded.ok()) {
     return worse_of(status, report("history", recorded));
   }
   return status;

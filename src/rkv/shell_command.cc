@@ -14,10 +14,10 @@
 #include "rkv/commands.h"
 #include "rkv/handlers.h"
 #include "rkv/io/command_log.h"
-#include "rkv/io/history_file.h"
 #include "rkv/io/line_editor.h"
 #include "rkv/io/line_source.h"
 #include "rkv/io/output.h"
+#include "rkv/io/typed_lines.h"
 #include "rkv/keys/txn_command.h"
 #include "rkv/shell_line.h"
 #include "rkv/syntax/files.h"
@@ -107,9 +107,9 @@ ExitStatus run_input(Session& session) {
   return run_script(InputFile::standard_input(), session).worst;
 }
 
-// The history of the shell. After the first failure to read or write it, the failure is reported
-// and the history is not used any more.
-class ShellHistory {
+// The lines that were typed. After the first failure to read or write their file, the failure is
+// reported and the file is not used any more.
+class ShellLines {
  public:
   std::vector<std::string> load() {
     if (path_.empty()) return {};
@@ -130,14 +130,14 @@ class ShellHistory {
     write_error(fmt::format("shell: the history is not kept: {}", status.reason()));
   }
 
-  const std::string path_ = HistoryFile::default_path();
-  HistoryFile file_{path_};
+  const std::string path_ = TypedLines::default_path();
+  TypedLines file_{path_};
   bool is_disabled_ = false;
 };
 
 ExitStatus run_interactive(Session& session) {
-  ShellHistory history;
-  LineEditor editor(kPrompt, history.load());
+  ShellLines typed;
+  LineEditor editor(kPrompt, typed.load());
   if (!editor.ok()) return run_input(session);
   TypedLines lines(editor);
   const LinesOfShell in_use(session, lines);
@@ -155,11 +155,11 @@ ExitStatus run_interactive(Session& session) {
       if (output_is_terminal()) write_output("\n");
       return kExitOk;
     }
-    if (HistoryFile::keeps(*line)) {
+    if (TypedLines::keeps(*line)) {
       std::istringstream lines_of_it(*line);
       for (std::string each; std::getline(lines_of_it, each);) {
-        editor.add_to_history(each);
-        history.add(each);
+        editor.remember(each);
+        typed.add(each);
       }
     }
     const std::optional<ExitStatus> status = run_line(*line, session);
@@ -184,7 +184,7 @@ ExitStatus run_all(Session& session) {
 ExitStatus run_shell(const Options& options, Session&) {
   Session shell(options, Session::Kind::kShell);
   const ExitStatus status = run_all(shell);
-  if (const Status recorded = shell.history_status(); !recorded.ok()) {
+  if (const Status recorded = shell.recording_status(); !recorded.ok()) {
     return worse_of(status, report("history", recorded));
   }
   return status;

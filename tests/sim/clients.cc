@@ -12,8 +12,8 @@
 
 namespace rkv::sim {
 
-using history::Kind;
-using history::Operation;
+using linearizability::Kind;
+using linearizability::Operation;
 using What = Request::What;
 using kv::Consistency;
 
@@ -76,16 +76,17 @@ void Clients::next_operation(std::size_t index, const Step& step) {
   operation.process = client.process;
   operation.key = command.key;
   operation.argument = command.value;
-  operation.consistency = static_cast<history::Consistency>(client.request.options.consistency);
+  operation.consistency =
+      static_cast<linearizability::Consistency>(client.request.options.consistency);
   if (command.transaction != nullptr) {
     operation.kind = Kind::kTransact;
-    if (client.request.is_recorded) operation.transaction = to_history(*command.transaction);
+    if (client.request.is_recorded) operation.transaction = to_recording(*command.transaction);
   } else if (!is_write(client)) {
     operation.kind = Kind::kGet;
   } else {
     operation.kind = command.kind == kv::Command::Kind::kPut ? Kind::kPut : Kind::kDel;
   }
-  operation.invoked = static_cast<history::Time>(scheduler_.now().ns);
+  operation.invoked = static_cast<linearizability::Time>(scheduler_.now().ns);
   if (is_write(client) && client.has_session && !client.is_anonymous) name_operation(client);
   scheduler_.after(options_.operation_timeout, *this, EventKind::kGiveUp, token(index, client));
   try_once(index);
@@ -267,7 +268,8 @@ void Clients::reply_arrives(CallId id) {
   }
   // A page of a listing may be answered late, when later pages have arrived.
   if (call.request.what == What::kList && !is_awaited) return;
-  if (call.status == StatusCode::kRevisionGone) return end(client, history::Outcome::kRefused);
+  if (call.status == StatusCode::kRevisionGone)
+    return end(client, linearizability::Outcome::kRefused);
   if (call.status == StatusCode::kOk) {
     if (is_write(client)) return write_reply_arrives(call.client, call);
     return succeed(client, call);
@@ -295,12 +297,12 @@ void Clients::write_reply_arrives(std::size_t index, const Call& call) {
       client.has_session = false;
       // A client that has sent it only once knows that nothing has happened.
       if (!client.maybe_done && is_awaited) return refuse(client);
-      return end(client, history::Outcome::kUnknown);
+      return end(client, linearizability::Outcome::kUnknown);
     case Outcome::kDenied:
     case Outcome::kInvalid:
     case Outcome::kOverLimit:
     case Outcome::kOverSize:
-      return end(client, history::Outcome::kRefused);
+      return end(client, linearizability::Outcome::kRefused);
     case Outcome::kApplied:
     case Outcome::kNotFound:
       return succeed(client, call);
@@ -317,7 +319,7 @@ void Clients::attempt_failed(std::size_t index, bool maybe_done) {
   constexpr int kPageAttemptsMax = 3;
   const bool is_pinned = client.request.scan.at != 0;
   if (is_pinned && ++client.pages_failed >= kPageAttemptsMax) {
-    return end(client, history::Outcome::kRefused);
+    return end(client, linearizability::Outcome::kRefused);
   }
   if (!is_pinned) {
     client.replica =
@@ -357,7 +359,7 @@ void Clients::succeed(Client& client, const Call& call) {
   if (found && client.operation.kind != Kind::kTransact) {
     client.operation.version = call.applied.version;
   }
-  end(client, found ? history::Outcome::kOk : history::Outcome::kNotFound);
+  end(client, found ? linearizability::Outcome::kOk : linearizability::Outcome::kNotFound);
 }
 
 void Clients::write_succeeds(Client& client, const Call& call) {
@@ -368,7 +370,7 @@ void Clients::write_succeeds(Client& client, const Call& call) {
   if (call.applied.result == nullptr) return;
   const Result<kv::StepsResult> result = kv::decode_result(*call.applied.result);
   RKV_CHECK(result.ok(), "what a replica tells can be read");
-  client.operation.transacted = to_history(result.value());
+  client.operation.transacted = to_recording(result.value());
 }
 
 void Clients::read_succeeds(Client& client, const Call& call) {
@@ -379,13 +381,14 @@ void Clients::read_succeeds(Client& client, const Call& call) {
       operation.version = call.entry->version;
       operation.value = call.entry->value;
     }
-    return end(client, call.entry ? history::Outcome::kOk : history::Outcome::kNotFound);
+    return end(client,
+               call.entry ? linearizability::Outcome::kOk : linearizability::Outcome::kNotFound);
   }
   const Result<kv::StepsResult> result = kv::decode_result(*call.applied.result);
   RKV_CHECK(result.ok(), "what a replica tells can be read");
   if (call.request.is_bank) check_bank(result.value());
-  operation.transacted = to_history(result.value());
-  end(client, history::Outcome::kOk);
+  operation.transacted = to_recording(result.value());
+  end(client, linearizability::Outcome::kOk);
 }
 
 // At every consistency level, a read of all accounts must be of one state.
@@ -403,7 +406,7 @@ void Clients::page_succeeds(std::size_t index, const Call& call) {
   Client& client = clients_[index];
   ++counters_.pages;
   client.pages_failed = 0;
-  if (!call.page.more) return end(client, history::Outcome::kOk);
+  if (!call.page.more) return end(client, linearizability::Outcome::kOk);
   client.request.scan = kv::rest_of(client.request.scan, call.page);
   if (options_.has_total_order) {
     client.request.scan.at = call.position;
@@ -437,19 +440,19 @@ void Clients::saw(const Client& client, const Call& call) {
 void Clients::refuse(Client& client) {
   const OperationId& operation = client.request.command.operation;
   if (operation.client != 0) invariants_.refused(operation);
-  end(client, history::Outcome::kRefused);
+  end(client, linearizability::Outcome::kRefused);
 }
 
 void Clients::give_up(Client& client) {
   const bool may_be_done = client.maybe_done || (client.waiting && !lacks_name(client));
-  if (is_write(client) && may_be_done) return end(client, history::Outcome::kUnknown);
+  if (is_write(client) && may_be_done) return end(client, linearizability::Outcome::kUnknown);
   refuse(client);
 }
 
-void Clients::end(Client& client, history::Outcome outcome) {
+void Clients::end(Client& client, linearizability::Outcome outcome) {
   Operation& operation = client.operation;
   operation.outcome = outcome;
-  if (outcome == history::Outcome::kUnknown) {
+  if (outcome == linearizability::Outcome::kUnknown) {
     ++counters_.unknown;
     workload_.unknown(client.request.group);
     // The client goes on as before, or as a new client.
@@ -460,12 +463,12 @@ void Clients::end(Client& client, history::Outcome outcome) {
       client.seen = 0;
     }
   } else {
-    operation.returned = static_cast<history::Time>(scheduler_.now().ns);
-    ++(outcome == history::Outcome::kRefused ? counters_.failed : counters_.succeeded);
+    operation.returned = static_cast<linearizability::Time>(scheduler_.now().ns);
+    ++(outcome == linearizability::Outcome::kRefused ? counters_.failed : counters_.succeeded);
   }
-  if (scheduler_.has_transcript()) scheduler_.trace("{}", history::to_text(operation));
+  if (scheduler_.has_transcript()) scheduler_.trace("{}", linearizability::to_text(operation));
   scheduler_.note(operation.version.value_or(0));
-  if (client.request.is_recorded) history_.push_back(std::move(operation));
+  if (client.request.is_recorded) recording_.push_back(std::move(operation));
   client.busy = false;
   client.waiting = false;
   if (client.backlog.empty()) return;
@@ -474,8 +477,8 @@ void Clients::end(Client& client, history::Outcome outcome) {
   next_operation(static_cast<std::size_t>(&client - clients_.data()), next);
 }
 
-history::History Clients::history() const {
-  history::History all = history_;
+linearizability::Recording Clients::recording() const {
+  linearizability::Recording all = recording_;
   for (const Client& client : clients_) {
     // Its outcome is not known yet.
     if (client.busy && client.request.is_recorded) all.push_back(client.operation);

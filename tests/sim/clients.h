@@ -64,7 +64,7 @@ class Clients final : public EventHandler {
   // Describes the first of them.
   std::string describe_open() const;
   // The results of all operations. Operations that are still open have an unknown outcome.
-  history::History history() const;
+  linearizability::Recording recording() const;
   // Every operation id that was sent.
   const std::vector<OperationId>& issued() const { return issued_; }
 
@@ -106,7 +106,7 @@ class Clients final : public EventHandler {
     int pages_failed = 0;       // failures of the present page of a listing
     Request request;            // has its operation id as soon as there is one
     Position seen_before = 0;
-    history::Operation operation;
+    linearizability::Operation operation;
   };
 
   void next_operation(std::size_t client, const Step& step);
@@ -129,7 +129,7 @@ class Clients final : public EventHandler {
   void check_bank(const kv::StepsResult& result);
   void refuse(Client& client);
   void give_up(Client& client);
-  void end(Client& client, history::Outcome outcome);
+  void end(Client& client, linearizability::Outcome outcome);
   Duration draw_delay();
   Duration draw_late_delay();
   static bool is_write(const Client& it) { return it.request.what == Request::What::kWrite; }
@@ -147,7 +147,7 @@ class Clients final : public EventHandler {
   Workload workload_;
   std::vector<Client> clients_;
   Slab<Call> calls_;
-  history::History history_;
+  linearizability::Recording recording_;
   std::vector<OperationId> issued_;
   std::uint64_t next_process_ = 1;
   std::uint64_t writes_ = 0;

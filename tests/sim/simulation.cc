@@ -304,19 +304,19 @@ Outcome Simulation::run() {
                         fmt::format("{} messages were sent", counters_.messages));
     }
   }
-  if (!violation_.found() && !is(Replication::kForward)) check_history();
+  if (!violation_.found() && !is(Replication::kForward)) check_recording();
   return outcome();
 }
 
 // Checks the results that clients got, without any knowledge of the replicas.
-void Simulation::check_history() {
+void Simulation::check_recording() {
   if (!invariants_->are_refusals_true()) return;
-  const history::History seen = clients_->history();
-  const history::Report report = history::check(seen);
-  if (report.verdict != history::Verdict::kLinearizable) {
+  const linearizability::Recording seen = clients_->recording();
+  const linearizability::Report report = linearizability::check(seen);
+  if (report.verdict != linearizability::Verdict::kLinearizable) {
     violation_.report("linearizability", report.explanation);
   }
-  const history::SequentialReport sequential = history::check_sequential(seen);
+  const linearizability::SequentialReport sequential = linearizability::check_sequential(seen);
   if (!sequential.holds) violation_.report("sequential consistency", sequential.explanation);
 }
 

@@ -156,7 +156,7 @@ class Simulation final : public EventHandler {
   std::string describe_positions() const;
   std::string describe_lacks() const;
   SharedState send_state(Position above);
-  void check_history();
+  void check_recording();
   Outcome outcome();
 
   const ScaledThresholds thresholds_;  // first: the parts read them when they are made

@@ -302,33 +302,34 @@ Request Workload::make(const Step& step, const std::string& name) {
   return request;
 }
 
-// ---- Histories ----
+// ---- Recordings ----
 
 namespace {
 
-history::Compare to_history(const Compare& compare) {
-  history::Compare it;
+linearizability::Compare to_recording(const Compare& compare) {
+  linearizability::Compare it;
   it.key = compare.key;
-  it.target = compare.target == Target::kExists    ? history::Compare::Target::kExists
-              : compare.target == Target::kVersion ? history::Compare::Target::kVersion
-                                                   : history::Compare::Target::kValue;
-  it.relation = static_cast<history::Compare::Relation>(static_cast<int>(compare.relation) - 1);
+  it.target = compare.target == Target::kExists    ? linearizability::Compare::Target::kExists
+              : compare.target == Target::kVersion ? linearizability::Compare::Target::kVersion
+                                                   : linearizability::Compare::Target::kValue;
+  it.relation =
+      static_cast<linearizability::Compare::Relation>(static_cast<int>(compare.relation) - 1);
   it.number = compare.number;
   it.value = compare.value;
   return it;
 }
 
-history::Step to_history(const kv::Step& step) {
-  history::Step it;
-  it.kind = static_cast<history::Step::Kind>(static_cast<int>(step.kind) - 1);
+linearizability::Step to_recording(const kv::Step& step) {
+  linearizability::Step it;
+  it.kind = static_cast<linearizability::Step::Kind>(static_cast<int>(step.kind) - 1);
   it.key = step.key;
   it.value = step.value;
   it.amount = step.amount;
   return it;
 }
 
-history::StepResult to_history(const kv::StepResult& result) {
-  history::StepResult it;
+linearizability::StepResult to_recording(const kv::StepResult& result) {
+  linearizability::StepResult it;
   switch (result.kind) {
     case kv::Step::Kind::kGet:
       it.found = result.entry.has_value();
@@ -353,18 +354,18 @@ history::StepResult to_history(const kv::StepResult& result) {
 
 }  // namespace
 
-history::Transaction to_history(const Transaction& transaction) {
-  history::Transaction it;
-  for (const Compare& compare : transaction.compares) it.compares.push_back(to_history(compare));
-  for (const kv::Step& step : transaction.then) it.then.push_back(to_history(step));
-  for (const kv::Step& step : transaction.otherwise) it.otherwise.push_back(to_history(step));
+linearizability::Transaction to_recording(const Transaction& transaction) {
+  linearizability::Transaction it;
+  for (const Compare& compare : transaction.compares) it.compares.push_back(to_recording(compare));
+  for (const kv::Step& step : transaction.then) it.then.push_back(to_recording(step));
+  for (const kv::Step& step : transaction.otherwise) it.otherwise.push_back(to_recording(step));
   return it;
 }
 
-history::TransactionResult to_history(const kv::StepsResult& result) {
-  history::TransactionResult it;
+linearizability::TransactionResult to_recording(const kv::StepsResult& result) {
+  linearizability::TransactionResult it;
   it.succeeded = result.succeeded;
-  for (const kv::StepResult& each : result.results) it.results.push_back(to_history(each));
+  for (const kv::StepResult& each : result.results) it.results.push_back(to_recording(each));
   return it;
 }
 

@@ -29,17 +29,17 @@ struct Request {
   kv::Scan scan;        // for a listing: its next page
   kv::ReadOptions options;
   Duration staleness_checked;  // with max_staleness; checked by true time, which no replica knows
-  bool is_recorded = true;     // whether histories can represent it
+  bool is_recorded = true;     // whether recordings can represent it
   bool is_bank = false;        // it reads all accounts
 };
 
 // Turns the steps of a schedule into requests of clients. Keys are divided into groups, and a
-// request uses the keys of one group, so that the search through the history of a group stays
+// request uses the keys of one group, so that the search through the recording of a group stays
 // small:
 // - single keys, with text in them, and counters;
 // - accounts, between which amounts are moved: their sum is always zero;
 // - a few keys for transactions of any kind;
-// - more keys, whose ranges are removed and whose revisions are compared: not in the history.
+// - more keys, whose ranges are removed and whose revisions are compared: not in the recording.
 class Workload {
  public:
   struct Options {
@@ -95,9 +95,9 @@ class Workload {
   std::map<std::string, Seen> seen_;
 };
 
-// ---- Conversions for histories ----
+// ---- Conversions for recordings ----
 
-history::Transaction to_history(const kv::Transaction& transaction);
-history::TransactionResult to_history(const kv::StepsResult& result);
+linearizability::Transaction to_recording(const kv::Transaction& transaction);
+linearizability::TransactionResult to_recording(const kv::StepsResult& result);
 
 }  // namespace rkv::sim

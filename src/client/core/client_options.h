@@ -8,7 +8,7 @@
 
 namespace rkv::client {
 
-class HistoryRecorder;
+class CallRecorder;
 struct KnownCluster;
 
 // kSequential: the read sees every write that this client has seen so far, in any answer of any
@@ -50,8 +50,8 @@ struct ClientOptions {
   std::size_t operations_max = 16'384;       // under way at once; one more is kBusy
   std::size_t bytes_max = 64 * 1024 * 1024;  // of their keys and values together; the same
   // Gets a line for every operation; not owned. Null: nothing is recorded.
-  HistoryRecorder* recorder = nullptr;
-  std::uint64_t process = 0;  // number of this client in the history
+  CallRecorder* recorder = nullptr;
+  std::uint64_t process = 0;  // number of this client in the recording
   // For clients that must mean the same cluster; not owned. Null: the client has its own.
   KnownCluster* known = nullptr;
 };

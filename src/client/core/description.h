@@ -36,7 +36,7 @@ namespace rkv::client {
 //                                              to a server without version 2
 //   traits(request, options)                   how it is sent; by default as a small read
 //   fits(request, outcome)                     whether a success is an answer to this request
-//   record(request, outcome, options, ...)     writes its line of the history
+//   record(request, outcome, options, ...)     writes its line of the recording
 //   of_older_server(server)                    the answer of a server that lacks the procedure
 template <typename Request>
 struct Description;
@@ -160,9 +160,9 @@ class DescribedOperation final : public Operation {
     done_(std::move(answer_));
   }
 
-  void record(HistoryRecorder& recorder, const HistoryRecorder::Call& call) const override {
+  void record(CallRecorder& recorder, const CallRecorder::Call& call) const override {
     if constexpr (requires { Described::record(request_, answer_, options, recorder, call); }) {
-      // The format of a history has neither leases nor past revisions.
+      // The format of a recording has neither leases nor past revisions.
       if (!needs_features) Described::record(request_, answer_, options, recorder, call);
     }
   }

@@ -109,7 +109,7 @@ struct Description<Put> {
     outcome.position = ok.position;
   }
   static void record(const Put& put, const WriteOutcome& outcome, const CallOptions& /*options*/,
-                     HistoryRecorder& recorder, const HistoryRecorder::Call& call) {
+                     CallRecorder& recorder, const CallRecorder::Call& call) {
     recorder.put(call, put.key, put.value, outcome);
   }
 };
@@ -134,7 +134,7 @@ struct Description<Del> {
     outcome.position = ok.position;
   }
   static void record(const Del& del, const WriteOutcome& outcome, const CallOptions& /*options*/,
-                     HistoryRecorder& recorder, const HistoryRecorder::Call& call) {
+                     CallRecorder& recorder, const CallRecorder::Call& call) {
     recorder.del(call, del.key, outcome);
   }
 };
@@ -171,7 +171,7 @@ struct Description<Get> {
     outcome.position = ok.position;
   }
   static void record(const Get& get, const ReadOutcome& outcome, const CallOptions& options,
-                     HistoryRecorder& recorder, const HistoryRecorder::Call& call) {
+                     CallRecorder& recorder, const CallRecorder::Call& call) {
     recorder.get(call, get.key, options.consistency, outcome);
   }
 };
@@ -220,8 +220,8 @@ struct Description<Transact> {
                               &StepResult::kind, &Step::kind);
   }
   static void record(const Transact& request, const TransactOutcome& outcome,
-                     const CallOptions& options, HistoryRecorder& recorder,
-                     const HistoryRecorder::Call& call) {
+                     const CallOptions& options, CallRecorder& recorder,
+                     const CallRecorder::Call& call) {
     recorder.transact(call, request.transaction, options.consistency, outcome);
   }
 };
@@ -305,8 +305,8 @@ struct Description<ReadPage> {
     outcome.next = bytes_of(ok.next);
   }
   static void record(const ReadPage& request, const PageOutcome& outcome,
-                     const CallOptions& options, HistoryRecorder& recorder,
-                     const HistoryRecorder::Call& call) {
+                     const CallOptions& options, CallRecorder& recorder,
+                     const CallRecorder::Call& call) {
     recorder.list(call, request.query, options.consistency, outcome);
   }
 };

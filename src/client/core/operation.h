@@ -12,8 +12,8 @@
 #include "base/ids.h"
 #include "base/status.h"
 #include "base/time.h"
+#include "client/core/call_recorder.h"
 #include "client/core/client_options.h"
-#include "client/core/history_recorder.h"
 #include "client/core/outcome.h"
 #include "client/core/procedures.h"
 #include "client/core/server_pool.h"
@@ -87,7 +87,7 @@ class Operation : public Traits {
   // answer.
   virtual void end(const Status& status, const Answerer& answerer) = 0;
   // Records how it ended, before end().
-  virtual void record(HistoryRecorder&, const HistoryRecorder::Call&) const {}
+  virtual void record(CallRecorder&, const CallRecorder::Call&) const {}
 
   // True if a copy without an answer makes the outcome unknown.
   bool can_end_in_doubt() const { return effect == Effect::kWrites || is_repeatable_change; }

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "client/core/history_recorder.h"
+#include "client/core/call_recorder.h"
 
 namespace rkv::client {
 namespace {

@@ -30,7 +30,7 @@ class OperationTable {
   // Hands an operation over that is to end, and stops its timer. Each one is removed once.
   std::unique_ptr<Operation> remove(Operation& operation);
   // Records how an operation ended, and runs its callback. The reason of a write then says whether
-  // it happened. `has_slots`: see HistoryRecorder::Call.
+  // it happened. `has_slots`: see CallRecorder::Call.
   void end(Operation& operation, const Status& ending, bool has_slots) const;
 
   // From now on every operation is refused, and ends in end_refused() only.

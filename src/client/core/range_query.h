@@ -28,7 +28,7 @@ struct RangeQuery {
   // answer is not a token: it only tells whether there are more entries.
   bool one_page = false;
   Position revision = 0;  // not 0: read the state at this revision, at any server that has it
-  // For the history: the last key of the pages before; empty: not known.
+  // For the recording: the last key of the pages before; empty: not known.
   std::string behind;
 
   // A forward count without a limit covers the whole range, if the server can do that.

@@ -10,8 +10,8 @@
 #include <string_view>
 #include <utility>
 
-#include "rkv/io/history_file.h"
 #include "rkv/io/output.h"
+#include "rkv/io/typed_lines.h"
 #include "rkv/syntax/completion.h"
 
 namespace rkv::cli {
@@ -58,17 +58,17 @@ unsigned char suspend(EditLine*, int) {
 
 class LineEditor::State {
  public:
-  State(std::string prompt, const std::vector<std::string>& history)
-      : prompt_(std::move(prompt)), history_(history_init()) {
+  State(std::string prompt, const std::vector<std::string>& typed)
+      : prompt_(std::move(prompt)), typed_(history_init()) {
     std::setlocale(LC_CTYPE, "");
     // libedit drops characters that the locale does not have.
     if (MB_CUR_MAX == 1) std::setlocale(LC_CTYPE, "C.UTF-8");
     editor_.reset(el_init("rkv", stdin, editor_output(), stderr));
     if (!ok()) return;
     HistEvent event;
-    ::history(history_.get(), &event, H_SETSIZE, static_cast<int>(HistoryFile::kLinesMax));
-    ::history(history_.get(), &event, H_SETUNIQUE, 1);
-    for (const std::string& line : history) add_to_history(line);
+    ::history(typed_.get(), &event, H_SETSIZE, static_cast<int>(TypedLines::kLinesMax));
+    ::history(typed_.get(), &event, H_SETUNIQUE, 1);
+    for (const std::string& line : typed) remember(line);
     set_up();
   }
   ~State() {
@@ -78,7 +78,7 @@ class LineEditor::State {
   State(const State&) = delete;
   State& operator=(const State&) = delete;
 
-  bool ok() const { return editor_ != nullptr && history_ != nullptr; }
+  bool ok() const { return editor_ != nullptr && typed_ != nullptr; }
 
   void set_prompt(std::string prompt) { prompt_ = std::move(prompt); }
 
@@ -94,9 +94,9 @@ class LineEditor::State {
 
   bool is_dropped() const { return is_dropped_; }
 
-  void add_to_history(const std::string& line) {
+  void remember(const std::string& line) {
     HistEvent event;
-    ::history(history_.get(), &event, H_ENTER, line.c_str());
+    ::history(typed_.get(), &event, H_ENTER, line.c_str());
   }
 
  private:
@@ -107,7 +107,7 @@ class LineEditor::State {
     el_set(editor, EL_EDITOR, "emacs");
     // Restores the terminal before a signal ends or stops the process.
     el_set(editor, EL_SIGNAL, 1);
-    el_set(editor, EL_HIST, ::history, history_.get());
+    el_set(editor, EL_HIST, ::history, typed_.get());
     // The wide-character function, because the other one makes copies that libedit never frees.
     el_wset(editor, EL_ADDFN, L"rkv-complete", L"Complete a command", complete_line);
     el_set(editor, EL_BIND, "^I", "rkv-complete", nullptr);
@@ -139,12 +139,12 @@ class LineEditor::State {
 
   std::string prompt_;
   bool is_dropped_ = false;
-  std::unique_ptr<History, HistoryEnd> history_;
+  std::unique_ptr<History, HistoryEnd> typed_;
   std::unique_ptr<EditLine, EditLineEnd> editor_;
 };
 
-LineEditor::LineEditor(std::string prompt, const std::vector<std::string>& history)
-    : state_(std::make_unique<State>(std::move(prompt), history)) {}
+LineEditor::LineEditor(std::string prompt, const std::vector<std::string>& typed)
+    : state_(std::make_unique<State>(std::move(prompt), typed)) {}
 
 LineEditor::~LineEditor() = default;
 
@@ -152,6 +152,6 @@ bool LineEditor::ok() const { return state_->ok(); }
 void LineEditor::set_prompt(std::string prompt) { state_->set_prompt(std::move(prompt)); }
 std::optional<std::string> LineEditor::next() { return state_->next(); }
 bool LineEditor::is_dropped() const { return state_->is_dropped(); }
-void LineEditor::add_to_history(const std::string& line) { state_->add_to_history(line); }
+void LineEditor::remember(const std::string& line) { state_->remember(line); }
 
 }  // namespace rkv::cli

@@ -9,12 +9,12 @@
 
 namespace rkv::cli {
 
-// Reads lines from a terminal, with a prompt, editing, history, and completion of the shell's
+// Reads lines from a terminal, with a prompt, editing, earlier lines, and completion of the shell's
 // commands. Only one may exist in a process at a time. While it exists, LC_CTYPE is the user's.
 class LineEditor {
  public:
-  // `history`: earlier lines, oldest first.
-  LineEditor(std::string prompt, const std::vector<std::string>& history);
+  // `typed`: earlier lines, oldest first.
+  LineEditor(std::string prompt, const std::vector<std::string>& typed);
   ~LineEditor();
   LineEditor(const LineEditor&) = delete;
   LineEditor& operator=(const LineEditor&) = delete;
@@ -30,8 +30,8 @@ class LineEditor {
   // Whether ^C has dropped that line, which is empty then.
   bool is_dropped() const;
 
-  // Adds a line to the history of the editor.
-  void add_to_history(const std::string& line);
+  // Adds a line to those that the arrow keys recall.
+  void remember(const std::string& line);
 
  private:
   class State;

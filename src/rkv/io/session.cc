@@ -21,7 +21,7 @@ Result<client::Client*> Session::client() {
   if (!client_) {
     const Result<const Cluster*> found = cluster();
     if (!found.ok()) return found.status();
-    const Result<client::HistoryRecorder*> recorder = this->recorder();
+    const Result<client::CallRecorder*> recorder = this->recorder();
     if (!recorder.ok()) return recorder.status();
     client_ = std::make_unique<client::Client>(
         found.value()->target,
@@ -48,17 +48,17 @@ Result<std::unique_ptr<client::Client>> Session::lasting_client(std::optional<Du
       client::ClientOptions{.timeout = timeout.value_or(options_.timeout)});
 }
 
-Result<client::HistoryRecorder*> Session::recorder() {
-  if (options_.history_file && recorder_ == nullptr) {
-    Result<std::unique_ptr<client::HistoryRecorder>> opened =
-        client::HistoryRecorder::open(*options_.history_file);
+Result<client::CallRecorder*> Session::recorder() {
+  if (options_.recording_file && recorder_ == nullptr) {
+    Result<std::unique_ptr<client::CallRecorder>> opened =
+        client::CallRecorder::open(*options_.recording_file);
     if (!opened.ok()) return opened.status();
     recorder_ = std::move(opened).value();
   }
   return recorder_.get();
 }
 
-Status Session::history_status() const {
+Status Session::recording_status() const {
   return recorder_ == nullptr ? Status() : recorder_->status();
 }
 

@@ -4,8 +4,8 @@
 #include <optional>
 
 #include "base/status.h"
+#include "client/core/call_recorder.h"
 #include "client/core/client.h"
-#include "client/core/history_recorder.h"
 #include "rkv/io/line_source.h"
 #include "rkv/syntax/command_options.h"
 
@@ -38,17 +38,17 @@ class Session {
   // the shell, in place of the session's.
   Result<std::unique_ptr<client::Client>> lasting_client(std::optional<Duration> timeout = {});
   // Success, or the reason why not all calls could be recorded.
-  Status history_status() const;
+  Status recording_status() const;
 
  private:
   // Records the calls; opened at the first call. Null if calls are not recorded.
-  Result<client::HistoryRecorder*> recorder();
+  Result<client::CallRecorder*> recorder();
 
   const Options options_;
   const Kind kind_;
   LineSource* lines_ = nullptr;
   std::optional<Cluster> cluster_;
-  std::unique_ptr<client::HistoryRecorder> recorder_;
+  std::unique_ptr<client::CallRecorder> recorder_;
   std::unique_ptr<client::Client> client_;
 };
 

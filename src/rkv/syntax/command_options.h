@@ -34,7 +34,7 @@ struct CommonOptions {
   // Options::call() returns the options that apply. max_staleness: for kEventual; 0: no bound.
   client::Consistency consistency = client::Consistency::kLinearizable;
   Duration max_staleness;
-  std::optional<std::string> history_file;  // every call is recorded there
+  std::optional<std::string> recording_file;  // every call is recorded there
   net::TlsFiles tls = {{"", "--ca"}, {"", "--cert"}, {"", "--key"}};
 
   // Where servers are named: the text of -s or RKV_SERVERS, and the file of -f or RKV_REPLICAS.

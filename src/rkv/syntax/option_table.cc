@@ -178,7 +178,7 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
     {"max-staleness", '\0', "SECONDS", "RKV_MAX_STALENESS", kReadCommands, true,
      take_seconds<&Options::max_staleness, kSecondsOfDay>,
      "eventual reads miss no write older than this"},
-    {"history", '\0', "FILE", "RKV_HISTORY", "", false, take_text<&Options::history_file>,
+    {"history", '\0', "FILE", "RKV_HISTORY", "", false, take_text<&Options::recording_file>,
      "append a line to FILE for every call"},
     {"ca", '\0', "FILE", client::kCaVariable, "", false, take_tls_file<&net::TlsFiles::ca>,
      "require TLS; FILE has the roots of the servers' certificates"},

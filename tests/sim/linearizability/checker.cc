@@ -10,7 +10,7 @@
 
 #include "counterexample.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 constexpr std::uint64_t kStepsAtFirst = 10'000;
@@ -97,9 +97,9 @@ void add_branches(const Operation& operation, Made& made, std::vector<Part>& par
   }
 }
 
-std::vector<Part> parts_of(const History& history, Made& made) {
+std::vector<Part> parts_of(const Recording& recording, Made& made) {
   std::vector<Part> parts;
-  for (const Operation& operation : history) {
+  for (const Operation& operation : recording) {
     if (!tells_something(operation)) continue;
     const bool answered = operation.outcome != Outcome::kUnknown;
     if (answered || !compares_slots(operation.transaction)) {
@@ -112,9 +112,9 @@ std::vector<Part> parts_of(const History& history, Made& made) {
 }
 
 // The operations of each group of keys, in the order in which the groups first occur.
-std::vector<std::vector<Part>> by_group(const History& history, Made& made, Report& report) {
+std::vector<std::vector<Part>> by_group(const Recording& recording, Made& made, Report& report) {
   Groups groups;
-  const std::vector<Part> parts = parts_of(history, made);
+  const std::vector<Part> parts = parts_of(recording, made);
   for (const Part& part : parts) groups.add_keys_of(*part.operation);
   std::vector<std::pair<Part, std::size_t>> with_key;
   for (const Part& part : parts) {
@@ -131,10 +131,10 @@ std::vector<std::vector<Part>> by_group(const History& history, Made& made, Repo
 
 }  // namespace
 
-Report check(const History& history, const CheckOptions& options) {
+Report check(const Recording& recording, const CheckOptions& options) {
   Report report;
   Made made;
-  std::vector<std::vector<Part>> left = by_group(history, made, report);
+  std::vector<std::vector<Part>> left = by_group(recording, made, report);
   std::uint64_t steps_max = std::min(kStepsAtFirst, options.steps_max);
   while (!left.empty()) {
     std::vector<std::vector<Part>> undecided;
@@ -158,4 +158,4 @@ Report check(const History& history, const CheckOptions& options) {
   return report;
 }
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -7,7 +7,7 @@
 #include "operation.h"
 #include "search.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
 struct CheckOptions {
   // The most steps of the search for one key, or one group of keys. A step needs up to 100 bytes of
@@ -23,7 +23,7 @@ struct Report {
                                // lists, and reads that need not be linearizable
   std::size_t keys = 0;
   std::uint64_t steps = 0;
-  // If the history is not linearizable: the key, and the reason, in several lines of text without
+  // If the recording is not linearizable: the key, and the reason, in several lines of text without
   // the last newline. If the result is unknown: the key.
   std::string explanation;
 };
@@ -36,6 +36,6 @@ struct Report {
 // range that it removes: each such group of keys has one order. The groups are searched in turns,
 // with a growing number of steps, so that an obvious error is found before a group that takes long.
 // Ends at the first error.
-Report check(const History& history, const CheckOptions& options = {});
+Report check(const Recording& recording, const CheckOptions& options = {});
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 constexpr std::size_t kBucketsAtFirst = 64;  // a power of two, as later numbers of buckets are
@@ -102,4 +102,4 @@ void ConfigurationSet::clear() {
   words_.clear();
 }
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

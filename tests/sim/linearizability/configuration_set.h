@@ -6,7 +6,7 @@
 
 #include "state.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
 // A set of small numbers that fills up from below. Whole words of ones at its start and of zeros at
 // its end cost no time.
@@ -65,4 +65,4 @@ class ConfigurationSet {
   std::vector<std::uint64_t> words_;
 };
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

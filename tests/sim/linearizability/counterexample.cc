@@ -8,7 +8,7 @@
 #include "group_model.h"
 #include "search.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 constexpr std::size_t kOperationsShown = 12;  // operations of a list
@@ -97,7 +97,7 @@ std::string counterexample(const std::vector<Part>& parts, std::uint64_t steps_m
     return a.operation->returned < b.operation->returned;
   });
   // With the answers before `first_wrong` there is an order, and with more answers there is none:
-  // later operations cannot make an impossible history possible.
+  // later operations cannot make an impossible recording possible.
   std::size_t low = 0;
   std::size_t high = answers.size() - 1;
   while (low < high) {
@@ -138,4 +138,4 @@ std::string undecided_text(const std::vector<Part>& parts, std::size_t groups,
          " with " + std::to_string(parts.size()) + " operations";
 }
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -7,7 +7,7 @@
 
 #include "part.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
 // Explains why the operations of one key or group of keys have no order. The text names the first
 // answer, in order of time, after which there is no order any more; an order of everything up to
@@ -20,4 +20,4 @@ std::string counterexample(const std::vector<Part>& parts, std::uint64_t steps_m
 std::string undecided_text(const std::vector<Part>& parts, std::size_t groups,
                            std::uint64_t steps_max);
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
 FieldReader::FieldReader(const Json& object, Failure& failure)
     : object_(object), failure_(failure) {
@@ -107,4 +107,4 @@ std::optional<std::string> FieldReader::bytes_if_there(const char* name) {
   return bytes;
 }
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

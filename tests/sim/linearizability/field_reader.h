@@ -8,7 +8,7 @@
 
 #include "json_bytes.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
 // The first error in a line; empty if there is none.
 using Failure = std::string;
@@ -50,4 +50,4 @@ class FieldReader {
   Failure& failure_;
 };
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

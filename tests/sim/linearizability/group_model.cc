@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 constexpr std::size_t kCellsMax = 32'000'000;       // in all states: 512 MiB
@@ -184,7 +184,7 @@ GroupModel::Action GroupModel::action_of(const Wording& wording, bool answered) 
   Action action;
   action.answered = answered;
   action.succeeded = result.succeeded;
-  action.compares_slots = history::compares_slots(transaction);
+  action.compares_slots = linearizability::compares_slots(transaction);
   for (const Compare& compare : transaction.compares) {
     if (compares_slot(compare)) continue;
     const KeyNumber key = number_of(compare.key);
@@ -277,9 +277,9 @@ bool GroupModel::holds(const NumberedCompare& compare) const {
   const std::uint64_t number = compare.compare->number;
   switch (compare.compare->target) {
     case Compare::Target::kExists:
-      return history::holds(relation, std::uint64_t{is_there}, number);
+      return linearizability::holds(relation, std::uint64_t{is_there}, number);
     case Compare::Target::kVersion:
-      return history::holds(relation, cell.version, number);
+      return linearizability::holds(relation, cell.version, number);
     case Compare::Target::kCreated:
     case Compare::Target::kModified:
       RKV_CHECK(false, "a compare of slots has no number");
@@ -287,7 +287,7 @@ bool GroupModel::holds(const NumberedCompare& compare) const {
       break;
   }
   if (!is_there) return relation == Compare::Relation::kNotEqual;
-  return history::holds(relation, texts_.text(cell.value), compare.compare->value);
+  return linearizability::holds(relation, texts_.text(cell.value), compare.compare->value);
 }
 
 GroupModel::Done GroupModel::change(const NumberedStep& step, TextNumber value) {
@@ -426,4 +426,4 @@ std::string GroupModel::to_text(const State& state, const std::vector<std::strin
   return text;
 }
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -11,7 +11,7 @@
 #include "state.h"
 #include "text_table.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
 // The sequential specification of several keys that transactions touch together, or of one key with
 // transactions. A key either does not exist, or has a value and a version that counts its changes
@@ -59,7 +59,7 @@ class GroupModel {
   // The state of one key.
   struct Cell {
     TextNumber value = TextTable::kAbsent;
-    std::uint64_t version = 0;  // also 0 if the history has no version
+    std::uint64_t version = 0;  // also 0 if the recording has no version
     bool operator==(const Cell&) const = default;
   };
   struct NumberedCompare {
@@ -147,4 +147,4 @@ class GroupModel {
   std::vector<bool> may_vanish_;  // by key
 };
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 constexpr std::string_view kDigits =
@@ -58,4 +58,4 @@ void add_bytes(Json& object, const std::string& name, std::string_view bytes) {
   }
 }
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

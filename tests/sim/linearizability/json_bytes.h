@@ -6,7 +6,7 @@
 
 #include "base/json.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
 // Base64 of RFC 4648, section 4, with padding. from_base64() returns nothing if the text is not
 // valid.
@@ -18,4 +18,4 @@ std::optional<std::string> from_base64(std::string_view text);
 // line.
 void add_bytes(Json& object, const std::string& name, std::string_view bytes);
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 using Keys = std::map<std::string, KeyWrites>;
@@ -171,17 +171,17 @@ bool KeyWrites::may_be_unknown_at(Time time) const {
                      [time](const Elsewhere& write) { return write.since <= time; });
 }
 
-Keys writes_by_key(const History& history) {
+Keys writes_by_key(const Recording& recording) {
   Keys keys;
-  for (const Operation& operation : history) {
+  for (const Operation& operation : recording) {
     if (!is_write(operation)) continue;
     for (const std::string& key : keys_of(operation)) keys.try_emplace(key);
   }
-  for (const Operation& operation : history) {
+  for (const Operation& operation : recording) {
     if (is_write(operation)) add_write(operation, keys);
   }
   for (auto& [key, writes] : keys) find_slots(writes);
   return keys;
 }
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -9,7 +9,7 @@
 
 #include "operation.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
 // The state of a key after a write, or when it was read, as far as it is known.
 struct KeyState {
@@ -24,7 +24,7 @@ struct KeyState {
 // Whether a read that returned `seen` can have found the state `made`.
 bool fits(const KeyState& made, const KeyState& seen);
 
-// The writes of one key in a history.
+// The writes of one key in a recording.
 struct KeyWrites {
   struct Write {
     KeyState state;
@@ -49,6 +49,6 @@ struct KeyWrites {
 };
 
 // For every key that some write names. Removing a range counts as a write of those keys in it.
-std::map<std::string, KeyWrites> writes_by_key(const History& history);
+std::map<std::string, KeyWrites> writes_by_key(const Recording& recording);
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

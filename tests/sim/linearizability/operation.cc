@@ -2,7 +2,7 @@
 
 #include "base/bytes.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 std::string result_text(const ListResult& listed) {
@@ -89,4 +89,4 @@ std::string to_text(const Operation& operation) {
 
 std::string line_of(const Operation& operation) { return "\n    " + to_text(operation); }
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

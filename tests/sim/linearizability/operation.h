@@ -7,9 +7,9 @@
 
 #include "transaction.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
-// A time on a clock that all processes of a history share, in any unit.
+// A time on a clock that all processes of a recording share, in any unit.
 using Time = std::uint64_t;
 constexpr Time kNever = UINT64_MAX;
 
@@ -85,7 +85,7 @@ struct Operation {
   std::optional<std::uint64_t> position = std::nullopt;
 };
 
-using History = std::vector<Operation>;
+using Recording = std::vector<Operation>;
 
 // Every key that the operation names, each once; none for a kList.
 std::vector<std::string> keys_of(const Operation& operation);
@@ -98,4 +98,4 @@ std::string to_text(const Operation& operation);
 // The same on a line of its own, below others.
 std::string line_of(const Operation& operation);
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

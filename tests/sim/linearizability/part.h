@@ -5,9 +5,9 @@
 
 #include "operation.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
-// An operation of a history, and whether its answer is known.
+// An operation of a recording, and whether its answer is known.
 struct Part {
   const Operation* operation = nullptr;
   bool answered = false;
@@ -21,4 +21,4 @@ struct Blocked {
   bool behind_put = false;              // the last operation in the order is an unanswered put
 };
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -7,10 +7,10 @@
 #include "base/check.h"
 #include "operation.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
-// Records a history as it happens. An operation that is never finished stays unknown. For one
-// thread; several threads have one recorder each, with a common clock, and their histories are
+// Records a recording as it happens. An operation that is never finished stays unknown. For one
+// thread; several threads have one recorder each, with a common clock, and their recordings are
 // joined.
 class Recorder {
  public:
@@ -22,11 +22,11 @@ class Recorder {
     Operation& operation = add(process, kind, now);
     operation.key = std::move(key);
     operation.argument = std::move(argument);
-    return history_.size() - 1;
+    return recording_.size() - 1;
   }
   Id invoke(std::uint64_t process, Transaction transaction, Time now) {
     add(process, Kind::kTransact, now).transaction = std::move(transaction);
-    return history_.size() - 1;
+    return recording_.size() - 1;
   }
 
   // To be called once, after the answer has come. If the outcome is unknown, leave the operation
@@ -42,11 +42,11 @@ class Recorder {
     answer(id, Outcome::kOk, now).transacted = std::move(result);
   }
 
-  const History& history() const { return history_; }
+  const Recording& recording() const { return recording_; }
 
  private:
   Operation& add(std::uint64_t process, Kind kind, Time now) {
-    Operation& operation = history_.emplace_back();
+    Operation& operation = recording_.emplace_back();
     operation.process = process;
     operation.kind = kind;
     operation.invoked = now;
@@ -54,7 +54,7 @@ class Recorder {
   }
 
   Operation& answer(Id id, Outcome outcome, Time now) {
-    Operation& operation = history_.at(id);
+    Operation& operation = recording_.at(id);
     RKV_CHECK(operation.returned == kNever && outcome != Outcome::kUnknown && now != kNever,
               "an operation is finished once, with an outcome");
     RKV_CHECK(now >= operation.invoked, "no answer comes before its request");
@@ -63,7 +63,7 @@ class Recorder {
     return operation;
   }
 
-  History history_;
+  Recording recording_;
 };
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

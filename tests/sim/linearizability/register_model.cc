@@ -3,7 +3,7 @@
 #include <string_view>
 #include <unordered_map>
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 // Numbers of values.
@@ -90,4 +90,4 @@ bool RegisterModel::may_help(std::size_t part, const State& after, const Blocked
   return false;
 }
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -7,11 +7,11 @@
 #include "part.h"
 #include "state.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
 // The sequential specification of one key without transactions. The key either does not exist, or
 // has a value and a version that counts its puts since it was created. The number of a State
-// identifies the value; equal values have equal numbers. Its version is also 0 if the history has
+// identifies the value; equal values have equal numbers. Its version is also 0 if the recording has
 // no versions.
 class RegisterModel {
  public:
@@ -50,4 +50,4 @@ class RegisterModel {
   bool counts_versions_ = false;
 };
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -11,7 +11,7 @@
 #include "group_model.h"
 #include "register_model.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 // The search of Wing and Gong for an order of operations that agrees with their times and with the
@@ -334,4 +334,4 @@ SearchResult search(const std::vector<Part>& parts, std::uint64_t steps_max) {
   return Search<RegisterModel>(parts).run(steps_max);
 }
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

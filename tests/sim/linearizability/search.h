@@ -6,7 +6,7 @@
 
 #include "part.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
 enum class Verdict { kLinearizable, kNotLinearizable, kUnknown };
 
@@ -26,4 +26,4 @@ bool is_group(const std::vector<Part>& parts);
 // and every read was answered.
 SearchResult search(const std::vector<Part>& parts, std::uint64_t steps_max);
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "key_writes.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 using Keys = std::map<std::string, KeyWrites>;
@@ -60,10 +60,10 @@ std::pair<const Operation*, const Operation*> step_back_of(const Operations& ope
   return {};
 }
 
-std::string reason_of_step_back(const History& history) {
+std::string reason_of_step_back(const Recording& recording) {
   std::map<std::uint64_t, Operations> processes;
   Operations linearizable;
-  for (const Operation& operation : history) {
+  for (const Operation& operation : recording) {
     const bool goes_on = operation.kind == Kind::kList && operation.list.goes_on;
     if (!has_position(operation) || goes_on) continue;
     const bool reads = is_read(operation);
@@ -279,14 +279,14 @@ std::string reason_against_compares(const Operation& operation, const Keys& keys
 
 }  // namespace
 
-SequentialReport check_sequential(const History& history) {
+SequentialReport check_sequential(const Recording& recording) {
   SequentialReport report;
   report.positions =
-      static_cast<std::size_t>(std::count_if(history.begin(), history.end(), has_position));
+      static_cast<std::size_t>(std::count_if(recording.begin(), recording.end(), has_position));
   if (report.positions == 0) return report;
-  report.explanation = reason_of_step_back(history);
-  const Keys keys = writes_by_key(history);
-  for (const Operation& operation : history) {
+  report.explanation = reason_of_step_back(recording);
+  const Keys keys = writes_by_key(recording);
+  for (const Operation& operation : recording) {
     if (!report.explanation.empty()) break;
     if (!has_position(operation)) continue;
     if (is_read(operation)) report.explanation = reason_against_read(operation, keys, report);
@@ -299,4 +299,4 @@ SequentialReport check_sequential(const History& history) {
   return report;
 }
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

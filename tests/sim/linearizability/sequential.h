@@ -5,7 +5,7 @@
 
 #include "operation.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
 struct SequentialReport {
   bool holds = true;
@@ -15,8 +15,8 @@ struct SequentialReport {
   std::string explanation;
 };
 
-// Checks whether the slots in a history can be true. Answers without a slot are not checked, so a
-// history of a protocol without a total order always passes. The rules are:
+// Checks whether the slots in a recording can be true. Answers without a slot are not checked, so a
+// recording of a protocol without a total order always passes. The rules are:
 //
 // A process that got a slot never sees an older state. If one of its calls ended before another one
 // began, the later one does not have the lower slot. The same holds for the linearizable calls of
@@ -31,6 +31,6 @@ struct SequentialReport {
 //
 // A transaction with slot p that compares slots succeeds only if its compares held just before p.
 // (If it failed, other compares may be the reason.)
-SequentialReport check_sequential(const History& history);
+SequentialReport check_sequential(const Recording& recording);
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
 // The state of the keys at a point of a search. The model defines the meaning of both numbers;
 // before the first operation, when no key exists, both are 0.
@@ -18,4 +18,4 @@ inline std::uint64_t mix(std::uint64_t hash, std::uint64_t word) {
   return hash ^ (hash >> 32);
 }
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

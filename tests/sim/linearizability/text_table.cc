@@ -3,7 +3,7 @@
 #include <charconv>
 #include <system_error>
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
 TextNumber TextTable::number_of(std::string_view text) {
   const auto found = numbers_.find(text);
@@ -35,4 +35,4 @@ std::optional<std::int64_t> TextTable::incremented(TextNumber value, std::int64_
   return sum;
 }
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -9,7 +9,7 @@
 #include <unordered_map>
 #include <utility>
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
 using TextNumber = std::uint32_t;
 
@@ -39,4 +39,4 @@ class TextTable {
   std::uint64_t bytes_ = 0;
 };
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -4,7 +4,7 @@
 
 #include "base/bytes.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 const char* text_of(Compare::Relation relation) {
@@ -151,4 +151,4 @@ std::string to_text(const Transaction& transaction, const TransactionResult& res
 
 std::string in_quotes(const std::string& bytes) { return '"' + printable(bytes, 40) + '"'; }
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
 // The keys from `first` up to but not including `end`, bytewise.
 struct Range {
@@ -114,4 +114,4 @@ std::string to_text(const Transaction& transaction, const TransactionResult& res
 // The first 40 characters of a key or value, in quotes.
 std::string in_quotes(const std::string& bytes);
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

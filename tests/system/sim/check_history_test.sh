@@ -8,7 +8,7 @@ step 'a good history, in two files'
 begin='{"process":1,"invoked_us":'
 put='"operation":"put","arguments":{"key":"k","value":'
 cat >one <<EOF
-# as tests/sim/linearizability/history_file.h has them
+# as tests/sim/linearizability/recording_file.h has them
 ${begin}10,"returned_us":20,$put"a"},"outcome":"ok","result":{"version":1}}
 
 ${begin}30,"returned_us":40,$put"b"},"outcome":"ok","result":{"version":2},"replica":3}

@@ -10,7 +10,7 @@
 
 #include "base/check.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 // Key: value and version.
@@ -130,22 +130,22 @@ bool happen(Table& table, const Operation& operation) {
   return true;
 }
 
-bool some_order_fits(const History& history, std::vector<bool>& used, const Table& table) {
+bool some_order_fits(const Recording& recording, std::vector<bool>& used, const Table& table) {
   bool all_answered_are_used = true;
-  for (std::size_t i = 0; i < history.size(); ++i) {
-    if (!used[i] && history[i].returned != kNever) all_answered_are_used = false;
+  for (std::size_t i = 0; i < recording.size(); ++i) {
+    if (!used[i] && recording[i].returned != kNever) all_answered_are_used = false;
   }
   if (all_answered_are_used) return true;
-  for (std::size_t i = 0; i < history.size(); ++i) {
+  for (std::size_t i = 0; i < recording.size(); ++i) {
     if (used[i]) continue;
     bool is_next = true;
-    for (std::size_t j = 0; j < history.size(); ++j) {
-      if (!used[j] && history[j].returned < history[i].invoked) is_next = false;
+    for (std::size_t j = 0; j < recording.size(); ++j) {
+      if (!used[j] && recording[j].returned < recording[i].invoked) is_next = false;
     }
     Table after = table;
-    if (!is_next || !happen(after, history[i])) continue;
+    if (!is_next || !happen(after, recording[i])) continue;
     used[i] = true;
-    if (some_order_fits(history, used, after)) return true;
+    if (some_order_fits(recording, used, after)) return true;
     used[i] = false;
   }
   return false;
@@ -153,14 +153,14 @@ bool some_order_fits(const History& history, std::vector<bool>& used, const Tabl
 
 }  // namespace
 
-bool brute_force(const History& history) {
-  RKV_CHECK(history.size() <= kBruteForceMax, "few enough to try every order");
-  History happened;
-  for (const Operation& operation : history) {
+bool brute_force(const Recording& recording) {
+  RKV_CHECK(recording.size() <= kBruteForceMax, "few enough to try every order");
+  Recording happened;
+  for (const Operation& operation : recording) {
     if (operation.outcome != Outcome::kRefused) happened.push_back(operation);
   }
   std::vector<bool> used(happened.size());
   return some_order_fits(happened, used, {});
 }
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -1,4 +1,4 @@
-// The checker on histories that are made up at random.
+// The checker on recordings that are made up at random.
 
 #include <cppunit/extensions/HelperMacros.h>
 
@@ -11,14 +11,14 @@
 #include "register_simulation.h"
 #include "sim/linearizability/checker.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 class CheckerRandomTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(CheckerRandomTest);
   CPPUNIT_TEST(simulated_registers_are_linearizable);
-  CPPUNIT_TEST(small_histories_have_the_verdict_of_brute_force);
-  CPPUNIT_TEST(every_stale_read_of_a_large_history_is_found);
+  CPPUNIT_TEST(small_recordings_have_the_verdict_of_brute_force);
+  CPPUNIT_TEST(every_stale_read_of_a_large_recording_is_found);
   CPPUNIT_TEST_SUITE_END();
 
   void simulated_registers_are_linearizable() {
@@ -32,21 +32,21 @@ class CheckerRandomTest : public CppUnit::TestFixture {
       options.lost_one_in = random.below(2) * (5 + random.below(50));
       options.values = random.below(3) == 0 ? 1 + random.below(5) : 0;
       options.versions = random.below(4) != 0;
-      const History history = simulate(options, random);
-      const Report report = check(history);
+      const Recording recording = simulate(options, random);
+      const Report report = check(recording);
       CPPUNIT_ASSERT_MESSAGE("history " + std::to_string(i) + ": " + report.explanation,
                              report.verdict == Verdict::kLinearizable);
     }
   }
 
-  static Operation& any_of(History& history, Random& random) {
-    return history[random.below(history.size())];
+  static Operation& any_of(Recording& recording, Random& random) {
+    return recording[random.below(recording.size())];
   }
 
-  // Does one thing to a history that may make it wrong.
-  static void mutate(History& history, Random& random) {
-    Operation& operation = any_of(history, random);
-    Operation& other = any_of(history, random);
+  // Does one thing to a recording that may make it wrong.
+  static void mutate(Recording& recording, Random& random) {
+    Operation& operation = any_of(recording, random);
+    Operation& other = any_of(recording, random);
     const bool answered = operation.returned != kNever;
     switch (random.below(7)) {
       case 0:  // two results swapped
@@ -56,7 +56,7 @@ class CheckerRandomTest : public CppUnit::TestFixture {
         std::swap(operation.value, other.value);
         break;
       case 1:  // a write without effect: what others saw of it was never written
-        history.erase(history.begin() + (&operation - history.data()));
+        recording.erase(recording.begin() + (&operation - recording.data()));
         break;
       case 2:  // an answer that came earlier
         if (answered) {
@@ -84,13 +84,13 @@ class CheckerRandomTest : public CppUnit::TestFixture {
     }
   }
 
-  static std::string text_of(const History& history) {
+  static std::string text_of(const Recording& recording) {
     std::string text;
-    for (const Operation& operation : history) text += '\n' + to_text(operation);
+    for (const Operation& operation : recording) text += '\n' + to_text(operation);
     return text;
   }
 
-  void small_histories_have_the_verdict_of_brute_force() {
+  void small_recordings_have_the_verdict_of_brute_force() {
     Random random(2);
     int good = 0;
     int bad = 0;
@@ -103,14 +103,14 @@ class CheckerRandomTest : public CppUnit::TestFixture {
       options.lost_one_in = random.below(2) * 3;
       options.values = random.below(2) * 2;
       options.versions = random.below(3) != 0;
-      History history = simulate(options, random);
+      Recording recording = simulate(options, random);
       for (std::uint64_t mutations = random.below(6); mutations > 0; --mutations) {
-        if (!history.empty()) mutate(history, random);
+        if (!recording.empty()) mutate(recording, random);
       }
-      const bool expected = brute_force(history);
-      const Verdict verdict = check(history).verdict;
+      const bool expected = brute_force(recording);
+      const Verdict verdict = check(recording).verdict;
       CPPUNIT_ASSERT_MESSAGE(
-          std::to_string(i) + (expected ? " is linearizable" : " is not") + text_of(history),
+          std::to_string(i) + (expected ? " is linearizable" : " is not") + text_of(recording),
           verdict == (expected ? Verdict::kLinearizable : Verdict::kNotLinearizable));
       ++(expected ? good : bad);
     }
@@ -120,15 +120,15 @@ class CheckerRandomTest : public CppUnit::TestFixture {
 
   // A read that began after a second write was answered gets the value of a first one, which was
   // answered before the second began.
-  static bool make_stale(History& history, Random& random) {
+  static bool make_stale(Recording& recording, Random& random) {
     std::vector<Operation*> writes;
-    for (Operation& operation : history) {
+    for (Operation& operation : recording) {
       if (operation.kind == Kind::kPut && operation.returned != kNever) {
         writes.push_back(&operation);
       }
     }
     for (int tries = 0; tries < 1000; ++tries) {
-      Operation& read = any_of(history, random);
+      Operation& read = any_of(recording, random);
       if (read.kind != Kind::kGet || read.outcome != Outcome::kOk) continue;
       const Operation& first = *writes[random.below(writes.size())];
       const auto overwrites = [&](const Operation* second) {
@@ -143,7 +143,7 @@ class CheckerRandomTest : public CppUnit::TestFixture {
     return false;
   }
 
-  void every_stale_read_of_a_large_history_is_found() {
+  void every_stale_read_of_a_large_recording_is_found() {
     Random random(3);
     SimulationOptions options;
     options.operations = 2000;
@@ -152,9 +152,9 @@ class CheckerRandomTest : public CppUnit::TestFixture {
     options.lost_one_in = 100;
     for (int i = 0; i < 200; ++i) {
       options.versions = i % 2 == 0;
-      History history = simulate(options, random);
-      CPPUNIT_ASSERT(make_stale(history, random));
-      CPPUNIT_ASSERT(check(history).verdict == Verdict::kNotLinearizable);
+      Recording recording = simulate(options, random);
+      CPPUNIT_ASSERT(make_stale(recording, random));
+      CPPUNIT_ASSERT(check(recording).verdict == Verdict::kNotLinearizable);
     }
   }
 };
@@ -162,4 +162,4 @@ class CheckerRandomTest : public CppUnit::TestFixture {
 CPPUNIT_TEST_SUITE_REGISTRATION(CheckerRandomTest);
 
 }  // namespace
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -9,12 +9,12 @@
 
 #include "sim/linearizability/recorder.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 constexpr std::optional<std::uint64_t> kNotTold = std::nullopt;
 
-// Histories written by hand: each named for what happened.
+// Recordings written by hand: each named for what happened.
 class CheckerTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(CheckerTest);
   CPPUNIT_TEST(nothing_is_linearizable);
@@ -37,11 +37,11 @@ class CheckerTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(many_unanswered_writes);
   CPPUNIT_TEST(a_key_that_is_wrong_is_found_among_others);
   CPPUNIT_TEST(too_few_steps_decide_nothing);
-  CPPUNIT_TEST(a_long_history_of_one_key_is_decided);
+  CPPUNIT_TEST(a_long_recording_of_one_key_is_decided);
   CPPUNIT_TEST(the_counterexample_is_short);
   CPPUNIT_TEST_SUITE_END();
 
-  // Adds an operation that was answered (or, at kNever, not) to the history.
+  // Adds an operation that was answered (or, at kNever, not) to the recording.
   void put(Time invoked, Time returned, const std::string& value,
            std::optional<std::uint64_t> version = kNotTold, const std::string& key = "k") {
     add(Kind::kPut, invoked, returned, key, value, Outcome::kOk, version, "");
@@ -66,12 +66,12 @@ class CheckerTest : public CppUnit::TestFixture {
   }
 
   void assert_good() const {
-    const Report report = check(recorder_.history());
+    const Report report = check(recorder_.recording());
     CPPUNIT_ASSERT_MESSAGE(report.explanation, report.verdict == Verdict::kLinearizable);
     CPPUNIT_ASSERT(report.explanation.empty());
   }
   void assert_bad() const {
-    const Report report = check(recorder_.history());
+    const Report report = check(recorder_.recording());
     CPPUNIT_ASSERT(report.verdict == Verdict::kNotLinearizable);
     CPPUNIT_ASSERT(report.explanation.starts_with("key \"k\": no order of its operations fits\n"));
   }
@@ -93,7 +93,7 @@ class CheckerTest : public CppUnit::TestFixture {
     put(17, 18, "a", 1);
     get(19, 20, "a", 1);
     assert_good();
-    CPPUNIT_ASSERT(check(recorder_.history()).operations == 10);
+    CPPUNIT_ASSERT(check(recorder_.recording()).operations == 10);
   }
 
   void a_stale_read() {
@@ -228,7 +228,7 @@ class CheckerTest : public CppUnit::TestFixture {
     add(Kind::kGet, 10, kNever, "k", "", Outcome::kUnknown, kNotTold, "");
     get_nothing(30, 40);
     assert_good();
-    CPPUNIT_ASSERT(check(recorder_.history()).operations == 1);
+    CPPUNIT_ASSERT(check(recorder_.recording()).operations == 1);
     get(50, 60, "a");
     assert_bad();
   }
@@ -254,23 +254,23 @@ class CheckerTest : public CppUnit::TestFixture {
     put(10, 20, "a", 2);
     for (int i = 100; i < 200; ++i) put(10, 20, "a", 1, "good " + std::to_string(i));
     assert_bad();
-    CPPUNIT_ASSERT(check(recorder_.history()).keys == 201);
+    CPPUNIT_ASSERT(check(recorder_.recording()).keys == 201);
   }
 
   void too_few_steps_decide_nothing() {
     for (Time i = 0; i < 100; ++i) put(10 * i, 10 * i + 5, "a");
-    const Report report = check(recorder_.history(), {.steps_max = 50});
+    const Report report = check(recorder_.recording(), {.steps_max = 50});
     CPPUNIT_ASSERT(report.verdict == Verdict::kUnknown);
     CPPUNIT_ASSERT_EQUAL(
         std::string("50 steps did not suffice for 1 keys; one is \"k\" with 100 operations"),
         report.explanation);
     // What is wrong is told, though others are not decided.
     put(0, 1, "a", 7, "wrong");
-    CPPUNIT_ASSERT(check(recorder_.history(), {.steps_max = 50}).verdict ==
+    CPPUNIT_ASSERT(check(recorder_.recording(), {.steps_max = 50}).verdict ==
                    Verdict::kNotLinearizable);
   }
 
-  void a_long_history_of_one_key_is_decided() {
+  void a_long_recording_of_one_key_is_decided() {
     for (Time i = 0; i < 50'000; ++i) put(10 * i, 10 * i + 15, "a", i + 1);
     assert_good();
     get(600'000, 600'010, "a", 7);
@@ -294,7 +294,7 @@ class CheckerTest : public CppUnit::TestFixture {
                                      "  writes under way then, their answers yet unknown:\n"
                                      "    process 1 put \"k\" = \"d\" -> ok, version 3 [55, 90]\n"
                                      "    process 1 put \"k\" = \"c\" -> unknown [45, never]"),
-                         check(recorder_.history()).explanation);
+                         check(recorder_.recording()).explanation);
   }
 
   Recorder recorder_;
@@ -303,4 +303,4 @@ class CheckerTest : public CppUnit::TestFixture {
 CPPUNIT_TEST_SUITE_REGISTRATION(CheckerTest);
 
 }  // namespace
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 class Simulation {
@@ -14,18 +14,18 @@ class Simulation {
   Simulation(const SimulationOptions& options, Random& random)
       : options_(options), random_(random) {}
 
-  History run() {
+  Recording run() {
     std::vector<Time> free_at(options_.processes);
-    while (history_.size() < options_.operations) {
+    while (recording_.size() < options_.operations) {
       const auto next = std::min_element(free_at.begin(), free_at.end());
       const auto process = static_cast<std::uint64_t>(next - free_at.begin());
       *next = request(process, *next + random_.below(options_.delay_max + 1));
     }
     std::stable_sort(effects_.begin(), effects_.end());
-    for (const auto& [time, operation] : effects_) take_effect(history_[operation]);
-    std::stable_sort(history_.begin(), history_.end(),
+    for (const auto& [time, operation] : effects_) take_effect(recording_[operation]);
+    std::stable_sort(recording_.begin(), recording_.end(),
                      [](const Operation& a, const Operation& b) { return a.invoked < b.invoked; });
-    return std::move(history_);
+    return std::move(recording_);
   }
 
  private:
@@ -40,7 +40,7 @@ class Simulation {
     if (operation.kind == Kind::kPut) {
       operation.argument =
           "v" +
-          std::to_string(options_.values == 0 ? history_.size() : random_.below(options_.values));
+          std::to_string(options_.values == 0 ? recording_.size() : random_.below(options_.values));
     }
     const Time effect = now + random_.below(options_.delay_max + 1);
     const Time answer = effect + random_.below(options_.delay_max + 1);
@@ -49,15 +49,15 @@ class Simulation {
     if (!is_lost) {
       operation.returned = answer;
       operation.outcome = Outcome::kOk;  // take_effect() knows more
-      effects_.emplace_back(effect, history_.size());
+      effects_.emplace_back(effect, recording_.size());
     } else {
       ++lost_[key];
       if (random_.below(3) != 0) {
         effects_.emplace_back(now + random_.below(options_.delay_max * kLateFactor + 1),
-                              history_.size());
+                              recording_.size());
       }
     }
-    history_.push_back(std::move(operation));
+    recording_.push_back(std::move(operation));
     return answer;
   }
 
@@ -81,7 +81,7 @@ class Simulation {
 
   const SimulationOptions& options_;
   Random& random_;
-  History history_;
+  Recording recording_;
   std::vector<std::pair<Time, std::size_t>> effects_;  // when, and of which operation
   std::map<std::uint64_t, std::size_t> lost_;          // by key
   std::map<std::string, std::pair<std::string, std::uint64_t>> registers_;
@@ -89,8 +89,8 @@ class Simulation {
 
 }  // namespace
 
-History simulate(const SimulationOptions& options, Random& random) {
+Recording simulate(const SimulationOptions& options, Random& random) {
   return Simulation(options, random).run();
 }
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

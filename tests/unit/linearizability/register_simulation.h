@@ -6,12 +6,12 @@
 #include "base/random.h"
 #include "sim/linearizability/operation.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
 // How late the effect of an unanswered operation may be, in the longest delays.
 constexpr Time kLateFactor = 20;
 
-// What a made-up history is like.
+// What a made-up recording is like.
 struct SimulationOptions {
   std::size_t operations = 0;
   std::size_t keys = 1;
@@ -23,9 +23,9 @@ struct SimulationOptions {
   bool versions = true;               // whether answers tell them
 };
 
-// A history of processes that use atomic registers: each operation takes its effect at one moment
+// A recording of processes that use atomic registers: each operation takes its effect at one moment
 // between its request and its answer, an unanswered one then, later or never. It is linearizable,
 // and in the order of the requests.
-History simulate(const SimulationOptions& options, Random& random);
+Recording simulate(const SimulationOptions& options, Random& random);
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -6,12 +6,12 @@
 #include <string>
 #include <utility>
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 constexpr std::optional<std::uint64_t> kNoSlot = std::nullopt;
 
-// Histories whose answers name slots, written by hand.
+// Recordings whose answers name slots, written by hand.
 class SequentialTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(SequentialTest);
   CPPUNIT_TEST(without_slots_nothing_is_said);
@@ -40,7 +40,7 @@ class SequentialTest : public CppUnit::TestFixture {
 
   Operation& add(std::uint64_t process, Kind kind, Time invoked, Time returned,
                  std::optional<std::uint64_t> slot) {
-    Operation& operation = history_.emplace_back();
+    Operation& operation = recording_.emplace_back();
     operation.process = process;
     operation.kind = kind;
     operation.key = "k";
@@ -83,12 +83,12 @@ class SequentialTest : public CppUnit::TestFixture {
   }
 
   void assert_good() const {
-    const SequentialReport report = check_sequential(history_);
+    const SequentialReport report = check_sequential(recording_);
     CPPUNIT_ASSERT_MESSAGE(report.explanation, report.holds);
     CPPUNIT_ASSERT(report.explanation.empty());
   }
   void assert_bad() const {
-    const SequentialReport report = check_sequential(history_);
+    const SequentialReport report = check_sequential(recording_);
     CPPUNIT_ASSERT(!report.holds && !report.explanation.empty());
   }
 
@@ -96,7 +96,7 @@ class SequentialTest : public CppUnit::TestFixture {
     put(1, 10, "a", kNoSlot);
     get(1, 20, "never", kNoSlot);
     assert_good();
-    CPPUNIT_ASSERT(check_sequential(history_).positions == 0);
+    CPPUNIT_ASSERT(check_sequential(recording_).positions == 0);
   }
 
   void an_old_state_is_sequential() {
@@ -106,8 +106,8 @@ class SequentialTest : public CppUnit::TestFixture {
     get_nothing(3, 30, 3);
     get(2, 40, "b", 7);
     assert_good();
-    CPPUNIT_ASSERT(check_sequential(history_).positions == 5);
-    CPPUNIT_ASSERT(check_sequential(history_).values == 3);
+    CPPUNIT_ASSERT(check_sequential(recording_).positions == 5);
+    CPPUNIT_ASSERT(check_sequential(recording_).values == 3);
   }
 
   void going_backwards() {
@@ -164,7 +164,7 @@ class SequentialTest : public CppUnit::TestFixture {
     assert_good();
     get(3, 40, "a", 5).version = 2;
     assert_bad();
-    history_.pop_back();
+    recording_.pop_back();
     get(3, 40, "a", 6);
     assert_bad();
   }
@@ -195,12 +195,12 @@ class SequentialTest : public CppUnit::TestFixture {
     read.transaction.then = {{Step::Kind::kGet, "n", "", 0}, {Step::Kind::kGet, "k", "", 0}};
     read.transacted = {true, {{true, 1, "3", {}}, {true, 2, "whatever was there, and x", {}}}};
     assert_good();
-    CPPUNIT_ASSERT(check_sequential(history_).values == 2);
-    const History good = history_;
-    history_.back().transacted.results[0].value = "2";
+    CPPUNIT_ASSERT(check_sequential(recording_).values == 2);
+    const Recording good = recording_;
+    recording_.back().transacted.results[0].value = "2";
     assert_bad();
-    history_ = good;
-    history_.back().transacted.results[1].version = 1;
+    recording_ = good;
+    recording_.back().transacted.results[1].version = 1;
     assert_bad();
     // One that may have been there in between explains both.
     Operation& unknown = add(3, Kind::kTransact, 12, kNever, kNoSlot);
@@ -213,7 +213,7 @@ class SequentialTest : public CppUnit::TestFixture {
     put(2, 10, "b", 4);
     get(3, 30, "c", 4);
     assert_good();
-    CPPUNIT_ASSERT(check_sequential(history_).values == 0);
+    CPPUNIT_ASSERT(check_sequential(recording_).values == 0);
   }
 
   void linearizable_calls_of_all_do_not_go_back() {
@@ -232,17 +232,17 @@ class SequentialTest : public CppUnit::TestFixture {
     read.created = 4;
     read.modified = 6;
     assert_good();
-    history_.back().modified = 5;
+    recording_.back().modified = 5;
     assert_bad();
     // A write of which nobody knows where it was may explain it, if the value is right.
     add(3, Kind::kDel, 12, kNever, kNoSlot);
     assert_good();
-    history_.pop_back();
-    history_.back().modified = 6;
-    history_.back().created = 6;
+    recording_.pop_back();
+    recording_.back().modified = 6;
+    recording_.back().created = 6;
     assert_bad();
     // Within one write it was removed and made again.
-    history_.erase(history_.begin() + 1);
+    recording_.erase(recording_.begin() + 1);
     Operation& anew = add(1, Kind::kTransact, 20, 25, 6);
     anew.transaction.then = {{Step::Kind::kDel, "k", "", 0}, {Step::Kind::kPut, "k", "b", 0}};
     anew.transacted = {true, {{true, {}, {}, {}}, {}}};
@@ -255,65 +255,65 @@ class SequentialTest : public CppUnit::TestFixture {
     put_key("c", 3);
     list(40, 2, {{"a", "v1", 1, 1, 1}, {"b", "v2", {}, {}, {}}});
     assert_good();
-    CPPUNIT_ASSERT_EQUAL(std::size_t{3}, check_sequential(history_).values);
-    const History good = history_;
-    history_.back().listed.keys.pop_back();
+    CPPUNIT_ASSERT_EQUAL(std::size_t{3}, check_sequential(recording_).values);
+    const Recording good = recording_;
+    recording_.back().listed.keys.pop_back();
     assert_bad();
-    history_ = good;
-    history_.back().position = 3;
+    recording_ = good;
+    recording_.back().position = 3;
     assert_bad();
-    history_.back().list.range.end = "c";
+    recording_.back().list.range.end = "c";
     assert_good();
-    history_ = good;
-    history_.back().listed.keys[1].value = "v1";
+    recording_ = good;
+    recording_.back().listed.keys[1].value = "v1";
     assert_bad();
-    history_ = good;
-    history_.back().listed.keys[0].modified = 2;
+    recording_ = good;
+    recording_.back().listed.keys[0].modified = 2;
     assert_bad();
   }
 
   void a_page_covers_its_part() {
-    for (const char* key : {"a", "b", "c", "d"}) put_key(key, history_.size() + 1);
+    for (const char* key : {"a", "b", "c", "d"}) put_key(key, recording_.size() + 1);
     Operation& page = list(50, 4, {{"b", {}, {}, {}, {}}, {"c", {}, {}, {}, {}}});
     page.list.goes_on = true;
     page.listed.more = true;
     assert_good();  // where it begins is not known
-    history_.back().list.behind = "a";
+    recording_.back().list.behind = "a";
     assert_good();
-    history_.back().list.behind = "A";
+    recording_.back().list.behind = "A";
     assert_bad();
-    history_.back().list.behind = "a";
-    history_.back().listed.more = false;
+    recording_.back().list.behind = "a";
+    recording_.back().listed.more = false;
     assert_bad();
-    history_.back().list.range.end = "d";
+    recording_.back().list.range.end = "d";
     assert_good();
     // A first page begins where the range does.
-    history_.back().list = {{"", "d"}, false, false, ""};
+    recording_.back().list = {{"", "d"}, false, false, ""};
     assert_bad();
-    history_.back().list.range.first = "aa";
+    recording_.back().list.range.first = "aa";
     assert_good();
     // A page without keys covers all of its range, or nothing.
-    history_.pop_back();
+    recording_.pop_back();
     list(60, 4, {}).listed.more = true;
     assert_good();
-    history_.back().listed.more = false;
+    recording_.back().listed.more = false;
     assert_bad();
   }
 
   void a_page_in_reverse_covers_its_part() {
-    for (const char* key : {"a", "b", "c", "d"}) put_key(key, history_.size() + 1);
+    for (const char* key : {"a", "b", "c", "d"}) put_key(key, recording_.size() + 1);
     Operation& page = list(50, 4, {{"c", {}, {}, {}, {}}, {"b", {}, {}, {}, {}}});
     page.list.reverse = true;
     page.list.goes_on = true;
     page.list.behind = "d";
     page.listed.more = true;
     assert_good();
-    history_.back().list.behind = "e";
+    recording_.back().list.behind = "e";
     assert_bad();
-    history_.back().list.behind = "d";
-    history_.back().listed.more = false;
+    recording_.back().list.behind = "d";
+    recording_.back().listed.more = false;
     assert_bad();
-    history_.back().list.range.first = "b";
+    recording_.back().list.range.first = "b";
     assert_good();
   }
 
@@ -322,11 +322,11 @@ class SequentialTest : public CppUnit::TestFixture {
     put_key("b", 2);
     list(40, 2, {{"b", {}, {}, {}, {}}, {"a", {}, {}, {}, {}}});
     assert_bad();
-    history_.back().list.reverse = true;
+    recording_.back().list.reverse = true;
     assert_good();
-    history_.back().listed.keys[1].key = "b";
+    recording_.back().listed.keys[1].key = "b";
     assert_bad();
-    history_.pop_back();
+    recording_.pop_back();
     list(40, 2, {{"a", {}, {}, {}, {}}, {"b", {}, {}, {}, {}}}).list.range.end = "b";
     assert_bad();
   }
@@ -337,12 +337,12 @@ class SequentialTest : public CppUnit::TestFixture {
     Operation& count = list(40, 2, {});
     count.listed.count = 2;
     assert_good();
-    history_.back().listed.count = 1;
+    recording_.back().listed.count = 1;
     assert_bad();
-    history_.back().list.range.first = "b";
+    recording_.back().list.range.first = "b";
     assert_good();
-    history_.back().list.range.first = "";
-    history_.back().listed.more = true;
+    recording_.back().list.range.first = "";
+    recording_.back().listed.more = true;
     assert_good();
   }
 
@@ -356,16 +356,16 @@ class SequentialTest : public CppUnit::TestFixture {
     list(50, 4, {{"c", {}, {}, {}, {}}});
     list(60, 3, {{"a", {}, {}, {}, {}}, {"b", {}, {}, {}, {}}, {"c", {}, {}, {}, {}}});
     assert_good();
-    const History good = history_;
+    const Recording good = recording_;
     list(70, 4, {{"a", {}, {}, {}, {}}, {"c", {}, {}, {}, {}}});
     assert_bad();
     // Which ones were left is not told.
-    history_[3].transacted.results[0].more = true;
+    recording_[3].transacted.results[0].more = true;
     assert_good();
-    history_ = good;
-    history_[3].outcome = Outcome::kUnknown;
-    history_[3].returned = kNever;
-    history_[3].position = kNoSlot;
+    recording_ = good;
+    recording_[3].outcome = Outcome::kUnknown;
+    recording_[3].returned = kNever;
+    recording_[3].position = kNoSlot;
     assert_good();
     list(30, 3, {{"c", {}, {}, {}, {}}});
     assert_bad();
@@ -381,14 +381,14 @@ class SequentialTest : public CppUnit::TestFixture {
     write.transaction.then = {{Step::Kind::kPut, "a", "x", 0}};
     write.transacted = {true, {{}}};
     assert_good();
-    const History good = history_;
-    history_.back().transaction.compares[0].number = 4;  // its own
+    const Recording good = recording_;
+    recording_.back().transaction.compares[0].number = 4;  // its own
     assert_bad();
-    history_.back().transacted.succeeded = false;
-    history_.back().transacted.results.clear();
+    recording_.back().transacted.succeeded = false;
+    recording_.back().transacted.results.clear();
     assert_good();
-    history_ = good;
-    history_.back().transaction.compares[1].relation = Compare::Relation::kNotEqual;
+    recording_ = good;
+    recording_.back().transaction.compares[1].relation = Compare::Relation::kNotEqual;
     assert_bad();
     add(2, Kind::kDel, 20, kNever, kNoSlot).key = "a";
     assert_good();
@@ -402,20 +402,20 @@ class SequentialTest : public CppUnit::TestFixture {
                     "    process 2 sequential get \"k\" -> \"b\", slot 5 [20, 25]\n"
                     "  did not see the last write up to that slot:\n"
                     "    process 1 put \"k\" = \"a\" -> ok, slot 4 [10, 15]"),
-        check_sequential(history_).explanation);
+        check_sequential(recording_).explanation);
     get_nothing(2, 40, 3);
     CPPUNIT_ASSERT_EQUAL(
         std::string("process 2 went back: after\n"
                     "    process 2 sequential get \"k\" -> \"b\", slot 5 [20, 25]\n"
                     "  it was told\n"
                     "    process 2 sequential get \"k\" -> nothing, slot 3 [40, 45]"),
-        check_sequential(history_).explanation);
+        check_sequential(recording_).explanation);
   }
 
-  History history_;
+  Recording recording_;
 };
 
 CPPUNIT_TEST_SUITE_REGISTRATION(SequentialTest);
 
 }  // namespace
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -1,4 +1,4 @@
-// The checker on histories with transactions that are made up at random.
+// The checker on recordings with transactions that are made up at random.
 
 #include <cppunit/extensions/HelperMacros.h>
 
@@ -9,14 +9,14 @@
 #include "sim/linearizability/checker.h"
 #include "transaction_simulation.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 class TransactionRandomTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(TransactionRandomTest);
   CPPUNIT_TEST(simulated_transactions_are_linearizable);
-  CPPUNIT_TEST(small_histories_have_the_verdict_of_brute_force);
-  CPPUNIT_TEST(a_wrong_number_in_a_large_history_is_found);
+  CPPUNIT_TEST(small_recordings_have_the_verdict_of_brute_force);
+  CPPUNIT_TEST(a_wrong_number_in_a_large_recording_is_found);
   CPPUNIT_TEST_SUITE_END();
 
   void simulated_transactions_are_linearizable() {
@@ -30,16 +30,16 @@ class TransactionRandomTest : public CppUnit::TestFixture {
       options.lost_one_in = random.below(2) * (5 + random.below(50));
       options.lost_max = 10;
       options.versions = random.below(4) != 0;
-      const History history = simulate(options, random);
-      const Report report = check(history);
+      const Recording recording = simulate(options, random);
+      const Report report = check(recording);
       CPPUNIT_ASSERT_MESSAGE("history " + std::to_string(i) + ": " + report.explanation,
                              report.verdict == Verdict::kLinearizable);
     }
   }
 
-  // Does one thing to a history that may make it wrong.
-  static void mutate(History& history, Random& random) {
-    Operation& operation = history[random.below(history.size())];
+  // Does one thing to a recording that may make it wrong.
+  static void mutate(Recording& recording, Random& random) {
+    Operation& operation = recording[random.below(recording.size())];
     const bool answered = operation.returned != kNever;
     const bool is_transaction = operation.kind == Kind::kTransact &&
                                 operation.outcome == Outcome::kOk &&
@@ -71,20 +71,20 @@ class TransactionRandomTest : public CppUnit::TestFixture {
         if (result != nullptr && result->removed) result->removed = random.below(4);
         break;
       case 5:  // a write without effect: what others saw of it never happened
-        history.erase(history.begin() + (&operation - history.data()));
+        recording.erase(recording.begin() + (&operation - recording.data()));
         break;
       default:
         break;
     }
   }
 
-  static std::string text_of(const History& history) {
+  static std::string text_of(const Recording& recording) {
     std::string text;
-    for (const Operation& operation : history) text += '\n' + to_text(operation);
+    for (const Operation& operation : recording) text += '\n' + to_text(operation);
     return text;
   }
 
-  void small_histories_have_the_verdict_of_brute_force() {
+  void small_recordings_have_the_verdict_of_brute_force() {
     Random random(2);
     int good = 0;
     int bad = 0;
@@ -96,15 +96,15 @@ class TransactionRandomTest : public CppUnit::TestFixture {
       options.delay_max = 1 + random.below(8);
       options.lost_one_in = random.below(2) * 3;
       options.versions = random.below(3) != 0;
-      History history = simulate(options, random);
-      for (std::uint64_t mutations = random.below(6); mutations > 0 && !history.empty();
+      Recording recording = simulate(options, random);
+      for (std::uint64_t mutations = random.below(6); mutations > 0 && !recording.empty();
            --mutations) {
-        mutate(history, random);
+        mutate(recording, random);
       }
-      const bool expected = brute_force(history);
-      const Verdict verdict = check(history).verdict;
+      const bool expected = brute_force(recording);
+      const Verdict verdict = check(recording).verdict;
       CPPUNIT_ASSERT_MESSAGE(
-          std::to_string(i) + (expected ? " is linearizable" : " is not") + text_of(history),
+          std::to_string(i) + (expected ? " is linearizable" : " is not") + text_of(recording),
           verdict == (expected ? Verdict::kLinearizable : Verdict::kNotLinearizable));
       ++(expected ? good : bad);
     }
@@ -112,7 +112,7 @@ class TransactionRandomTest : public CppUnit::TestFixture {
                            good > 2000 && bad > 2000);
   }
 
-  void a_wrong_number_in_a_large_history_is_found() {
+  void a_wrong_number_in_a_large_recording_is_found() {
     Random random(3);
     int found = 0;
     for (int i = 0; i < 50; ++i) {
@@ -120,13 +120,13 @@ class TransactionRandomTest : public CppUnit::TestFixture {
       options.operations = 500;
       options.keys = 4;
       options.lost_one_in = 100;
-      History history = simulate(options, random);
-      for (Operation& operation : history) {
+      Recording recording = simulate(options, random);
+      for (Operation& operation : recording) {
         if (operation.outcome != Outcome::kOk || operation.transacted.results.empty()) continue;
         StepResult& result = operation.transacted.results.front();
-        if (!result.number || operation.invoked < history.back().invoked / 2) continue;
+        if (!result.number || operation.invoked < recording.back().invoked / 2) continue;
         ++*result.number;
-        CPPUNIT_ASSERT(check(history).verdict == Verdict::kNotLinearizable);
+        CPPUNIT_ASSERT(check(recording).verdict == Verdict::kNotLinearizable);
         ++found;
         break;
       }
@@ -138,4 +138,4 @@ class TransactionRandomTest : public CppUnit::TestFixture {
 CPPUNIT_TEST_SUITE_REGISTRATION(TransactionRandomTest);
 
 }  // namespace
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

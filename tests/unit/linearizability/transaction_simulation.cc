@@ -9,7 +9,7 @@
 
 #include "register_simulation.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 using Entry = std::pair<std::string, std::uint64_t>;  // value and version
@@ -20,18 +20,18 @@ class TransactionSimulation {
   TransactionSimulation(const TransactionOptions& options, Random& random)
       : options_(options), random_(random) {}
 
-  History run() {
+  Recording run() {
     std::vector<Time> free_at(options_.processes);
-    while (history_.size() < options_.operations) {
+    while (recording_.size() < options_.operations) {
       const auto next = std::min_element(free_at.begin(), free_at.end());
       const auto process = static_cast<std::uint64_t>(next - free_at.begin());
       *next = request(process, *next + random_.below(options_.delay_max + 1));
     }
     std::stable_sort(effects_.begin(), effects_.end());
-    for (const auto& [time, operation] : effects_) take_effect(history_[operation]);
-    std::stable_sort(history_.begin(), history_.end(),
+    for (const auto& [time, operation] : effects_) take_effect(recording_[operation]);
+    std::stable_sort(recording_.begin(), recording_.end(),
                      [](const Operation& a, const Operation& b) { return a.invoked < b.invoked; });
-    return std::move(history_);
+    return std::move(recording_);
   }
 
  private:
@@ -97,15 +97,15 @@ class TransactionSimulation {
                          lost_ < options_.lost_max;
     if (!is_lost) {
       operation.returned = answer;
-      effects_.emplace_back(effect, history_.size());
+      effects_.emplace_back(effect, recording_.size());
     } else {
       ++lost_;
       if (random_.below(3) != 0) {
         effects_.emplace_back(now + random_.below(options_.delay_max * kLateFactor + 1),
-                              history_.size());
+                              recording_.size());
       }
     }
-    history_.push_back(std::move(operation));
+    recording_.push_back(std::move(operation));
     return answer;
   }
 
@@ -209,7 +209,7 @@ class TransactionSimulation {
 
   const TransactionOptions& options_;
   Random& random_;
-  History history_;
+  Recording recording_;
   std::vector<std::pair<Time, std::size_t>> effects_;  // when, and of which operation
   std::size_t lost_ = 0;
   Table table_;
@@ -217,8 +217,8 @@ class TransactionSimulation {
 
 }  // namespace
 
-History simulate(const TransactionOptions& options, Random& random) {
+Recording simulate(const TransactionOptions& options, Random& random) {
   return TransactionSimulation(options, random).run();
 }
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -6,9 +6,9 @@
 #include "base/random.h"
 #include "sim/linearizability/operation.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
-// What a made-up history of transactions is like.
+// What a made-up recording of transactions is like.
 struct TransactionOptions {
   std::size_t operations = 0;
   std::size_t keys = 2;
@@ -19,10 +19,10 @@ struct TransactionOptions {
   bool versions = true;           // whether answers tell them
 };
 
-// A history of processes that use atomic keys, alone and together, with every kind of step and of
+// A recording of processes that use atomic keys, alone and together, with every kind of step and of
 // compare: each operation takes its effect at one moment between its request and its answer, an
 // unanswered one then, later or never. It is linearizable, and in the order of the requests. What
 // cannot be done is refused.
-History simulate(const TransactionOptions& options, Random& random);
+Recording simulate(const TransactionOptions& options, Random& random);
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -1,4 +1,4 @@
-// Histories with transactions, written by hand: each named for what happened.
+// Recordings with transactions, written by hand: each named for what happened.
 
 #include <cppunit/extensions/HelperMacros.h>
 
@@ -10,7 +10,7 @@
 #include "sim/linearizability/checker.h"
 #include "sim/linearizability/recorder.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 Step incr(const std::string& key, std::int64_t amount) {
@@ -77,7 +77,7 @@ class TransactionTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(many_unanswered_transfers);
   CPPUNIT_TEST(keys_that_no_transaction_joins_are_apart);
   CPPUNIT_TEST(reads_that_promise_less_are_left_out);
-  CPPUNIT_TEST(a_long_history_of_counters_is_decided);
+  CPPUNIT_TEST(a_long_recording_of_counters_is_decided);
   CPPUNIT_TEST(a_range_is_removed_at_once);
   CPPUNIT_TEST(a_range_removes_what_was_put_before_only);
   CPPUNIT_TEST(a_range_removes_so_many_keys);
@@ -113,11 +113,11 @@ class TransactionTest : public CppUnit::TestFixture {
   }
 
   void assert_good() const {
-    const Report report = check(recorder_.history());
+    const Report report = check(recorder_.recording());
     CPPUNIT_ASSERT_MESSAGE(report.explanation, report.verdict == Verdict::kLinearizable);
   }
   void assert_bad() const {
-    CPPUNIT_ASSERT(check(recorder_.history()).verdict == Verdict::kNotLinearizable);
+    CPPUNIT_ASSERT(check(recorder_.recording()).verdict == Verdict::kNotLinearizable);
   }
 
   void increments_that_are_all_there() {
@@ -330,11 +330,11 @@ class TransactionTest : public CppUnit::TestFixture {
     transact(10, 20, {put("a", "1"), put("b", "1")}, {version(1), version(1)});
     transact(10, 20, {put("b", "1"), put("c", "1")}, {version(2), version(1)});
     put_one(10, 20, "d", "1");
-    const Report report = check(recorder_.history());
+    const Report report = check(recorder_.recording());
     CPPUNIT_ASSERT(report.verdict == Verdict::kLinearizable);
     CPPUNIT_ASSERT(report.keys == 4 && report.operations == 3);
     get_one(30, 40, "d", "2");
-    const Report wrong = check(recorder_.history());
+    const Report wrong = check(recorder_.recording());
     CPPUNIT_ASSERT_MESSAGE(wrong.explanation, wrong.explanation.starts_with("key \"d\": no order"));
   }
 
@@ -342,21 +342,21 @@ class TransactionTest : public CppUnit::TestFixture {
     put_one(10, 20, "k", "a");
     put_one(30, 40, "k", "b");
     get_one(50, 60, "k", "a");
-    History history = recorder_.history();
-    CPPUNIT_ASSERT(check(history).verdict == Verdict::kNotLinearizable);
+    Recording recording = recorder_.recording();
+    CPPUNIT_ASSERT(check(recording).verdict == Verdict::kNotLinearizable);
     for (const Consistency consistency : {Consistency::kSequential, Consistency::kEventual}) {
-      history.back().consistency = consistency;
-      CPPUNIT_ASSERT(check(history).verdict == Verdict::kLinearizable);
-      CPPUNIT_ASSERT(check(history).operations == 2);
+      recording.back().consistency = consistency;
+      CPPUNIT_ASSERT(check(recording).verdict == Verdict::kLinearizable);
+      CPPUNIT_ASSERT(check(recording).operations == 2);
     }
     // A write is looked at, whatever its process wants of its reads.
-    history.pop_back();
-    history[1].consistency = Consistency::kSequential;
-    history[1].version = 3;
-    CPPUNIT_ASSERT(check(history).verdict == Verdict::kNotLinearizable);
+    recording.pop_back();
+    recording[1].consistency = Consistency::kSequential;
+    recording[1].version = 3;
+    CPPUNIT_ASSERT(check(recording).verdict == Verdict::kNotLinearizable);
   }
 
-  void a_long_history_of_counters_is_decided() {
+  void a_long_recording_of_counters_is_decided() {
     for (Time i = 0; i < 20'000; ++i) {
       transact(10 * i, 10 * i + 15, {incr("n", 1), incr("m", 2)},
                {number(static_cast<std::int64_t>(i) + 1), version(i + 1)});
@@ -411,7 +411,7 @@ class TransactionTest : public CppUnit::TestFixture {
     transact(30, 40, {del_range("b", "")}, {removed_keys(0)});
     get_one(50, 60, "a", "1");
     assert_good();
-    CPPUNIT_ASSERT_EQUAL(std::size_t{2}, check(recorder_.history()).operations);
+    CPPUNIT_ASSERT_EQUAL(std::size_t{2}, check(recorder_.recording()).operations);
   }
 
   void an_unanswered_removal_may_come_later() {
@@ -453,7 +453,7 @@ class TransactionTest : public CppUnit::TestFixture {
     put_one(10, 20, "a", "1");
     put_one(10, 20, "b", "1");
     transact(30, 40, {del_range("", "c")}, {removed_keys(1)});
-    const std::string explanation = check(recorder_.history()).explanation;
+    const std::string explanation = check(recorder_.recording()).explanation;
     const std::string first =
         "keys \"a\", \"b\": no order of what touches them fits\n"
         "  this answer, number 3 of 3, has no place any more:\n"
@@ -475,7 +475,7 @@ class TransactionTest : public CppUnit::TestFixture {
                     "  which leaves: \"a\" has a value that nobody read, version 1; "
                     "\"b\" = \"1\", version 1\n"
                     "  writes under way then, their answers yet unknown:"),
-        check(recorder_.history()).explanation);
+        check(recorder_.recording()).explanation);
   }
 
   Recorder recorder_;
@@ -484,4 +484,4 @@ class TransactionTest : public CppUnit::TestFixture {
 CPPUNIT_TEST_SUITE_REGISTRATION(TransactionTest);
 
 }  // namespace
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -12,8 +12,8 @@
 namespace rkv::chaos {
 namespace {
 
-using history::Kind;
-using history::Outcome;
+using linearizability::Kind;
+using linearizability::Outcome;
 
 // Pause of a client after a refused operation.
 constexpr Duration kPauseAfterRefusal = milliseconds(10);
@@ -24,8 +24,10 @@ constexpr Duration kLook = milliseconds(20);
 
 TimePoint now() { return net::EventLoop::read_clock(); }
 
-// The time in microseconds, as in histories.
-history::Time time_of(TimePoint at) { return static_cast<history::Time>(at.ns / 1000); }
+// The time in microseconds, as in recordings.
+linearizability::Time time_of(TimePoint at) {
+  return static_cast<linearizability::Time>(at.ns / 1000);
+}
 
 // The outcome of an operation, according to its status; see kv.x.
 Outcome outcome_of(const Status& status, Kind kind) {
@@ -163,7 +165,7 @@ void Load::attempt_ended(std::size_t index, const Status& status) {
 
 void Load::ended(std::size_t index, const Status& status) {
   Client& client = clients_[index];
-  history::Operation& operation = client.operation;
+  linearizability::Operation& operation = client.operation;
   const TimePoint at = now();
   operation.outcome = outcome_of(status, operation.kind);
   if (operation.outcome != Outcome::kUnknown) {

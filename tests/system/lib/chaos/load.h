@@ -36,7 +36,7 @@ class Load {
 
  private:
   struct Client {
-    std::uint64_t process = 0;  // its number in the history
+    std::uint64_t process = 0;  // its number in the recording
     OperationId identity;       // of its last write
     std::size_t home = 0;       // index of its usual server
     std::size_t server = 0;     // index of the server to ask
@@ -44,7 +44,7 @@ class Load {
     bool busy = false;
     bool is_in_doubt = false;  // an earlier attempt of the operation may have been applied
     TimePoint invoked;
-    history::Operation operation;
+    linearizability::Operation operation;
   };
 
   void begin(std::size_t client);

@@ -51,7 +51,7 @@ int run_workload(const chaos::Options& options) {
   const std::uint64_t seed = client::draw_client_id();
   std::unique_ptr<chaos::Workload> workload;
   if (options.mode == chaos::Mode::kRegister) {
-    workload = std::make_unique<chaos::RegisterWorkload>(options.history_file, options.keys,
+    workload = std::make_unique<chaos::RegisterWorkload>(options.recording_file, options.keys,
                                                          options.read_percent, seed);
   } else {
     workload =

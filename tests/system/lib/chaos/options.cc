@@ -16,7 +16,7 @@ constexpr std::uint64_t kMsMax = 600'000;
 
 constexpr const char* kUsage = R"(chaos_load - a load for a cluster to which things happen
 
-  chaos_load register --history FILE   puts and gets on few keys: FILE is for check_history
+  chaos_load register --history FILE   puts and gets on few keys: FILE is for check-history
   chaos_load record --record FILE      puts of new keys: "KEY VALUE" of each that was acknowledged
                                        is added to FILE
   chaos_load verify --record FILE      reads all of these at every server; status 1 if one is
@@ -65,7 +65,7 @@ std::optional<Options> read_options(int argc, char** argv) {
       "read-percent", po::value(&options.read_percent)->default_value(options.read_percent),
       "register: how many are gets")(
       "value-size", po::value(&options.value_size)->default_value(options.value_size),
-      "record: bytes of a value")("history", po::value(&options.history_file),
+      "record: bytes of a value")("history", po::value(&options.recording_file),
                                   "register: required")("record", po::value(&options.record_file),
                                                         "record, verify: required")(
       "gaps", po::value(&options.gaps_file),
@@ -100,7 +100,7 @@ std::optional<Options> read_options(int argc, char** argv) {
   options.timeout = milliseconds(static_cast<std::int64_t>(timeout_ms));
   options.pause = milliseconds(static_cast<std::int64_t>(pause_ms));
   const bool is_register = options.mode == Mode::kRegister;
-  if (is_register && options.history_file.empty()) throw po::error("register needs --history");
+  if (is_register && options.recording_file.empty()) throw po::error("register needs --history");
   if (!is_register && options.record_file.empty()) throw po::error(mode + " needs --record");
   return options;
 }

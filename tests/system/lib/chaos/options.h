@@ -12,7 +12,7 @@
 namespace rkv::chaos {
 
 enum class Mode {
-  kRegister,  // puts and gets on few keys, recorded as a history
+  kRegister,  // puts and gets on few keys, recorded as a recording
   kRecord,    // puts of new keys; acknowledged ones are recorded
   kVerify,    // reads the recorded keys at every server
 };
@@ -30,7 +30,7 @@ struct Options {
   std::size_t keys = 8;
   std::uint64_t read_percent = 50;
   std::size_t value_size = 100;  // bytes
-  std::string history_file;
+  std::string recording_file;
   std::string record_file;
   std::string gaps_file;
   std::string ready_file;

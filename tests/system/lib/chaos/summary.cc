@@ -7,8 +7,8 @@
 namespace rkv::chaos {
 namespace {
 
-using history::Kind;
-using history::Outcome;
+using linearizability::Kind;
+using linearizability::Outcome;
 
 // Milliseconds with three decimal places, which is finer than the variation between runs.
 double ms_of(std::int64_t ns) { return std::round(static_cast<double>(ns) / 1e3) / 1e3; }
@@ -21,7 +21,7 @@ Summary::Summary(std::vector<std::string> servers, TimePoint start)
   for (std::string& name : servers) servers_.push_back({std::move(name), 0, 0, 0, {}, start});
 }
 
-void Summary::add(const history::Operation& operation, std::size_t server,
+void Summary::add(const linearizability::Operation& operation, std::size_t server,
                   const std::string& reason, TimePoint invoked, TimePoint now) {
   Server& asked = servers_[server];
   longest_operation_ = std::max(longest_operation_, now - invoked);

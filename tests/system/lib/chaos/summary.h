@@ -25,8 +25,8 @@ class Summary {
   Summary(std::vector<std::string> servers, TimePoint start);
 
   // Adds an operation that was sent to `server` (an index of the list), with `reason` if it failed.
-  void add(const history::Operation& operation, std::size_t server, const std::string& reason,
-           TimePoint invoked, TimePoint now);
+  void add(const linearizability::Operation& operation, std::size_t server,
+           const std::string& reason, TimePoint invoked, TimePoint now);
   // The load has ended.
   void end(TimePoint now);
 

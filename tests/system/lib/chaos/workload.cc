@@ -4,13 +4,13 @@
 
 #include <algorithm>
 
-#include "sim/linearizability/history_file.h"
+#include "sim/linearizability/recording_file.h"
 
 namespace rkv::chaos {
 
-using history::Kind;
-using history::Operation;
-using history::Outcome;
+using linearizability::Kind;
+using linearizability::Operation;
+using linearizability::Outcome;
 
 RegisterWorkload::RegisterWorkload(const std::string& file, std::size_t keys,
                                    std::uint64_t read_percent, std::uint64_t seed)
@@ -39,7 +39,7 @@ Operation RegisterWorkload::next() {
 }
 
 void RegisterWorkload::ended(const Operation& operation, const std::string& server) {
-  file_ << history::to_line(operation, server) << '\n';
+  file_ << linearizability::to_line(operation, server) << '\n';
   if (operation.outcome != Outcome::kUnknown || operation.kind == Kind::kGet) return;
   const auto key = std::find_if(keys_.begin(), keys_.end(),
                                 [&](const Key& each) { return each.name == operation.key; });

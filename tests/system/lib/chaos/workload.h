@@ -20,9 +20,9 @@ class Workload {
   Workload& operator=(const Workload&) = delete;
 
   // A new operation: its kind, key and argument.
-  virtual history::Operation next() = 0;
+  virtual linearizability::Operation next() = 0;
   // The operation has ended; `server` was asked.
-  virtual void ended(const history::Operation& operation, const std::string& server) = 0;
+  virtual void ended(const linearizability::Operation& operation, const std::string& server) = 0;
   // Writes the rest of the file; false if that failed. To be called once, at the end.
   virtual bool save() = 0;
 };
@@ -36,8 +36,8 @@ class RegisterWorkload final : public Workload {
   RegisterWorkload(const std::string& file, std::size_t keys, std::uint64_t read_percent,
                    std::uint64_t seed);
 
-  history::Operation next() override;
-  void ended(const history::Operation& operation, const std::string& server) override;
+  linearizability::Operation next() override;
+  void ended(const linearizability::Operation& operation, const std::string& server) override;
   bool save() override;
 
  private:
@@ -67,8 +67,8 @@ class RecordWorkload final : public Workload {
   // Appends to the file. `seed` is a part of the keys: loads with different seeds share no key.
   RecordWorkload(const std::string& file, std::size_t value_size, std::uint64_t seed);
 
-  history::Operation next() override;
-  void ended(const history::Operation& operation, const std::string& server) override;
+  linearizability::Operation next() override;
+  void ended(const linearizability::Operation& operation, const std::string& server) override;
   bool save() override;
 
  private:

@@ -213,7 +213,7 @@ class RkvOptionsTest : public CppUnit::TestFixture {
     setenv("RKV_HISTORY", "calls", 1);
     const Options environment = parse_words({"get"}).value();
     CPPUNIT_ASSERT(environment.call().max_staleness == seconds(2));
-    CPPUNIT_ASSERT(environment.history_file == "calls");
+    CPPUNIT_ASSERT(environment.recording_file == "calls");
     const Options stronger = parse_words({"get", "--consistency", "sequential"}).value();
     CPPUNIT_ASSERT(stronger.call().consistency == client::Consistency::kSequential);
     CPPUNIT_ASSERT(stronger.call().max_staleness == Duration{});

@@ -1,4 +1,4 @@
-#include "history_file.h"
+#include "recording_file.h"
 
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -6,7 +6,7 @@
 
 #include "field_reader.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 // ---- writing -----------------------------------------------------------------------------------
@@ -313,8 +313,8 @@ std::string to_line(const Operation& operation, std::string_view replica) {
   return rkv::to_line(line);
 }
 
-Result<History> parse_history(std::string_view text, std::string_view name) {
-  History history;
+Result<Recording> parse_recording(std::string_view text, std::string_view name) {
+  Recording recording;
   std::size_t number = 0;
   while (!text.empty()) {
     const std::size_t end = text.find('\n');
@@ -323,12 +323,12 @@ Result<History> parse_history(std::string_view text, std::string_view name) {
     ++number;
     if (line.find_first_not_of(" \t\r") == std::string_view::npos || line.front() == '#') continue;
     Failure failure;
-    history.push_back(read_operation(parse_json(line), failure));
+    recording.push_back(read_operation(parse_json(line), failure));
     if (!failure.empty()) {
       return Status::invalid(std::string(name) + ":" + std::to_string(number) + ": " + failure);
     }
   }
-  return history;
+  return recording;
 }
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

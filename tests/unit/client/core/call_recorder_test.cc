@@ -1,4 +1,4 @@
-#include "client/core/history_recorder.h"
+#include "client/core/call_recorder.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 
@@ -13,7 +13,7 @@
 #include "client/core/client.h"
 #include "contract/temporary_directory.h"
 #include "fake_replica.h"
-#include "sim/linearizability/history_file.h"
+#include "sim/linearizability/recording_file.h"
 
 namespace rkv::client {
 namespace {
@@ -21,12 +21,12 @@ namespace {
 using Json = nlohmann::json;
 
 // A call at a moment long gone, by process 3, that replica 2 answered.
-HistoryRecorder::Call call_of(const Status& status, bool has_slots = true) {
+CallRecorder::Call call_of(const Status& status, bool has_slots = true) {
   return {TimePoint{5'000}, status, ReplicaId{2}, 3, has_slots};
 }
 
-class HistoryRecorderTest : public CppUnit::TestFixture {
-  CPPUNIT_TEST_SUITE(HistoryRecorderTest);
+class CallRecorderTest : public CppUnit::TestFixture {
+  CPPUNIT_TEST_SUITE(CallRecorderTest);
   CPPUNIT_TEST(writes_a_line_of_each_operation);
   CPPUNIT_TEST(writes_what_became_of_it);
   CPPUNIT_TEST(writes_bytes_in_base64);
@@ -43,7 +43,7 @@ class HistoryRecorderTest : public CppUnit::TestFixture {
   void setUp() override {
     directory_ = std::make_unique<contract::TemporaryDirectory>();
     path_ = (directory_->path() / "history").string();
-    recorder_ = HistoryRecorder::open(path_).value();
+    recorder_ = CallRecorder::open(path_).value();
   }
 
   void writes_a_line_of_each_operation() {
@@ -236,15 +236,15 @@ class HistoryRecorderTest : public CppUnit::TestFixture {
   void appends_to_what_is_there() {
     recorder_->del(call_of(Status()), "a", {});
     recorder_.reset();
-    recorder_ = HistoryRecorder::open(path_).value();
+    recorder_ = CallRecorder::open(path_).value();
     recorder_->del(call_of(Status()), "b", {});
     CPPUNIT_ASSERT_EQUAL(std::size_t{2}, lines().size());
   }
 
   void says_why_it_cannot_be_opened_or_written() {
-    const auto missing = HistoryRecorder::open(path_ + "/missing");
+    const auto missing = CallRecorder::open(path_ + "/missing");
     CPPUNIT_ASSERT(missing.status().reason().find(path_ + "/missing") != std::string::npos);
-    const std::unique_ptr<HistoryRecorder> full = HistoryRecorder::open("/dev/full").value();
+    const std::unique_ptr<CallRecorder> full = CallRecorder::open("/dev/full").value();
     CPPUNIT_ASSERT(full->status().ok());
     full->del(call_of(Status()), "a", {});
     CPPUNIT_ASSERT(full->status().code() == StatusCode::kInternal);
@@ -266,18 +266,18 @@ class HistoryRecorderTest : public CppUnit::TestFixture {
     line.erase("returned_us");
     return line;
   }
-  // How many operations the checker of histories reads in it.
+  // How many operations the checker of recordings reads in it.
   std::size_t parsed() const {
-    const auto history = history::parse_history(text(), path_);
-    CPPUNIT_ASSERT_MESSAGE(history.status().to_string(), history.ok());
-    return history.value().size();
+    const auto recording = linearizability::parse_recording(text(), path_);
+    CPPUNIT_ASSERT_MESSAGE(recording.status().to_string(), recording.ok());
+    return recording.value().size();
   }
 
   std::unique_ptr<contract::TemporaryDirectory> directory_;
   std::string path_;
-  std::unique_ptr<HistoryRecorder> recorder_;
+  std::unique_ptr<CallRecorder> recorder_;
 };
-CPPUNIT_TEST_SUITE_REGISTRATION(HistoryRecorderTest);
+CPPUNIT_TEST_SUITE_REGISTRATION(CallRecorderTest);
 
 }  // namespace
 }  // namespace rkv::client

@@ -6,9 +6,9 @@
 #include "base/status.h"
 #include "operation.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 
-// Histories as text. `rkv --history FILE` and the tests append each call to a file, as a JSON
+// Recordings as text. `rkv --history FILE` and the tests append each call to a file, as a JSON
 // object (RFC 8259, UTF-8) on a line of its own, in any order. Empty lines, lines that begin with #
 // and unknown fields are skipped. Each example here is one line in the file:
 //
@@ -66,6 +66,6 @@ namespace rkv::history {
 std::string to_line(const Operation& operation, std::string_view replica = {});
 
 // The operations of a text. Fails at the first wrong line, with `name` and the line's number.
-Result<History> parse_history(std::string_view text, std::string_view name);
+Result<Recording> parse_recording(std::string_view text, std::string_view name);
 
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

@@ -1,4 +1,4 @@
-#include "sim/linearizability/history_file.h"
+#include "sim/linearizability/recording_file.h"
 
 #include <cppunit/extensions/HelperMacros.h>
 
@@ -8,21 +8,21 @@
 #include "sim/linearizability/json_bytes.h"
 #include "transaction_simulation.h"
 
-namespace rkv::history {
+namespace rkv::linearizability {
 namespace {
 
 using namespace std::string_literals;
 
-class HistoryTextTest : public CppUnit::TestFixture {
-  CPPUNIT_TEST_SUITE(HistoryTextTest);
+class RecordingTextTest : public CppUnit::TestFixture {
+  CPPUNIT_TEST_SUITE(RecordingTextTest);
   CPPUNIT_TEST(lines_are_as_described);
   CPPUNIT_TEST(the_line_of_a_transaction_is_as_described);
   CPPUNIT_TEST(lines_are_read);
   CPPUNIT_TEST(a_transaction_is_read);
   CPPUNIT_TEST(every_byte_round_trips);
   CPPUNIT_TEST(base64_is_that_of_the_rfc);
-  CPPUNIT_TEST(a_history_round_trips);
-  CPPUNIT_TEST(a_history_of_transactions_round_trips);
+  CPPUNIT_TEST(a_recording_round_trips);
+  CPPUNIT_TEST(a_recording_of_transactions_round_trips);
   CPPUNIT_TEST(lists_and_slots_round_trip);
   CPPUNIT_TEST(a_list_is_read);
   CPPUNIT_TEST(bad_lines_are_refused_with_their_number);
@@ -30,10 +30,10 @@ class HistoryTextTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE_END();
 
   static Operation parse_one(const std::string& text) {
-    const Result<History> history = parse_history(text, "file");
-    CPPUNIT_ASSERT_MESSAGE(history.status().to_string(), history.ok());
-    CPPUNIT_ASSERT(history.value().size() == 1);
-    return history.value()[0];
+    const Result<Recording> recording = parse_recording(text, "file");
+    CPPUNIT_ASSERT_MESSAGE(recording.status().to_string(), recording.ok());
+    CPPUNIT_ASSERT(recording.value().size() == 1);
+    return recording.value()[0];
   }
 
   void lines_are_as_described() {
@@ -89,8 +89,8 @@ class HistoryTextTest : public CppUnit::TestFixture {
                   R"("arguments":{"key":"k","value":"v"},"outcome":"unknown"})");
     CPPUNIT_ASSERT(put.outcome == Outcome::kUnknown && put.returned == kNever);
     CPPUNIT_ASSERT(put.argument == "v" && !put.version && !put.position);
-    CPPUNIT_ASSERT(parse_history("", "file").value().empty());
-    CPPUNIT_ASSERT(parse_history("\n\n#x", "file").value().empty());
+    CPPUNIT_ASSERT(parse_recording("", "file").value().empty());
+    CPPUNIT_ASSERT(parse_recording("\n\n#x", "file").value().empty());
   }
 
   void a_transaction_is_read() {
@@ -135,18 +135,18 @@ class HistoryTextTest : public CppUnit::TestFixture {
     }
   }
 
-  static void assert_round_trip(const History& history) {
+  static void assert_round_trip(const Recording& recording) {
     std::string text;
-    for (const Operation& operation : history) text += to_line(operation) + '\n';
-    const Result<History> read = parse_history(text, "file");
+    for (const Operation& operation : recording) text += to_line(operation) + '\n';
+    const Result<Recording> read = parse_recording(text, "file");
     CPPUNIT_ASSERT_MESSAGE(read.status().to_string(), read.ok());
-    CPPUNIT_ASSERT(read.value().size() == history.size());
-    for (std::size_t i = 0; i < history.size(); ++i) {
-      CPPUNIT_ASSERT_EQUAL(to_text(history[i]), to_text(read.value()[i]));
+    CPPUNIT_ASSERT(read.value().size() == recording.size());
+    for (std::size_t i = 0; i < recording.size(); ++i) {
+      CPPUNIT_ASSERT_EQUAL(to_text(recording[i]), to_text(read.value()[i]));
     }
   }
 
-  void a_history_round_trips() {
+  void a_recording_round_trips() {
     Random random(1);
     SimulationOptions options;
     options.operations = 1000;
@@ -155,7 +155,7 @@ class HistoryTextTest : public CppUnit::TestFixture {
     assert_round_trip(simulate(options, random));
   }
 
-  void a_history_of_transactions_round_trips() {
+  void a_recording_of_transactions_round_trips() {
     Random random(2);
     TransactionOptions options;
     options.operations = 1000;
@@ -218,7 +218,7 @@ class HistoryTextTest : public CppUnit::TestFixture {
     const std::string good =
         R"({"process":1,"invoked_us":2,"returned_us":3,"operation":"get","arguments":{"key":"k"},)"
         R"("outcome":"not_found"})";
-    const Status status = parse_history("# good\n" + good + "\n" + line, "file").status();
+    const Status status = parse_recording("# good\n" + good + "\n" + line, "file").status();
     CPPUNIT_ASSERT(status.code() == StatusCode::kInvalid);
     CPPUNIT_ASSERT_EQUAL("file:3: " + reason, status.reason());
   }
@@ -274,7 +274,7 @@ class HistoryTextTest : public CppUnit::TestFixture {
   }
 };
 
-CPPUNIT_TEST_SUITE_REGISTRATION(HistoryTextTest);
+CPPUNIT_TEST_SUITE_REGISTRATION(RecordingTextTest);
 
 }  // namespace
-}  // namespace rkv::history
+}  // namespace rkv::linearizability

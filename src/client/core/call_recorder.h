@@ -14,11 +14,11 @@
 namespace rkv::client {
 
 // Writes the operations of clients to a file. Each operation is a line of JSON, written when the
-// operation has ended, in the format of tests/sim/linearizability/history_file.h. Operations that
+// operation has ended, in the format of tests/sim/linearizability/recording_file.h. Operations that
 // had not ended when the program was killed have no line. Clients on several threads may share a
 // recorder, and several programs may append to one file: each line is written at once, in one
 // piece.
-class HistoryRecorder {
+class CallRecorder {
  public:
   // The fields that every line has.
   struct Call {
@@ -30,10 +30,10 @@ class HistoryRecorder {
   };
 
   // Appends to the file, and creates it if necessary. kInternal if it cannot be opened.
-  static Result<std::unique_ptr<HistoryRecorder>> open(const std::string& path);
-  ~HistoryRecorder();
-  HistoryRecorder(const HistoryRecorder&) = delete;
-  HistoryRecorder& operator=(const HistoryRecorder&) = delete;
+  static Result<std::unique_ptr<CallRecorder>> open(const std::string& path);
+  ~CallRecorder();
+  CallRecorder(const CallRecorder&) = delete;
+  CallRecorder& operator=(const CallRecorder&) = delete;
 
   // Called by the clients when an operation ends. The outcome is used only if the status is
   // success.
@@ -53,7 +53,7 @@ class HistoryRecorder {
 
  private:
   class State;
-  explicit HistoryRecorder(std::unique_ptr<State> state);
+  explicit CallRecorder(std::unique_ptr<State> state);
   std::unique_ptr<State> state_;
 };
 

@@ -1,4 +1,4 @@
-#include "client/core/history_recorder.h"
+#include "client/core/call_recorder.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -189,7 +189,7 @@ Json json_of(RangeWhat what, const PageOutcome& page) {
 
 }  // namespace
 
-class HistoryRecorder::State {
+class CallRecorder::State {
  public:
   State(int descriptor, std::string path) : descriptor_(descriptor), path_(std::move(path)) {}
   ~State() { close(descriptor_); }
@@ -242,21 +242,20 @@ class HistoryRecorder::State {
   Status status_;  // guarded by mutex_
 };
 
-Result<std::unique_ptr<HistoryRecorder>> HistoryRecorder::open(const std::string& path) {
+Result<std::unique_ptr<CallRecorder>> CallRecorder::open(const std::string& path) {
   const int descriptor = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
   if (descriptor < 0) {
     return Status::internal(fmt::format("{}: the history cannot be opened: {}", path,
                                         std::generic_category().message(errno)));
   }
-  return std::unique_ptr<HistoryRecorder>(
-      new HistoryRecorder(std::make_unique<State>(descriptor, path)));
+  return std::unique_ptr<CallRecorder>(new CallRecorder(std::make_unique<State>(descriptor, path)));
 }
 
-HistoryRecorder::HistoryRecorder(std::unique_ptr<State> state) : state_(std::move(state)) {}
-HistoryRecorder::~HistoryRecorder() = default;
+CallRecorder::CallRecorder(std::unique_ptr<State> state) : state_(std::move(state)) {}
+CallRecorder::~CallRecorder() = default;
 
-void HistoryRecorder::put(const Call& call, const std::string& key, const std::string& value,
-                          const WriteOutcome& outcome) {
+void CallRecorder::put(const Call& call, const std::string& key, const std::string& value,
+                       const WriteOutcome& outcome) {
   Json arguments;
   add_bytes(arguments, "key", key);
   add_bytes(arguments, "value", value);
@@ -264,15 +263,15 @@ void HistoryRecorder::put(const Call& call, const std::string& key, const std::s
                 {{"version", outcome.key_version}}, outcome.position);
 }
 
-void HistoryRecorder::del(const Call& call, const std::string& key, const WriteOutcome& outcome) {
+void CallRecorder::del(const Call& call, const std::string& key, const WriteOutcome& outcome) {
   Json arguments;
   add_bytes(arguments, "key", key);
   state_->write(call, "del", std::move(arguments), Consistency::kLinearizable, false,
                 {{"version", outcome.key_version}}, outcome.position);
 }
 
-void HistoryRecorder::get(const Call& call, const std::string& key, Consistency consistency,
-                          const ReadOutcome& outcome) {
+void CallRecorder::get(const Call& call, const std::string& key, Consistency consistency,
+                       const ReadOutcome& outcome) {
   Json arguments;
   add_bytes(arguments, "key", key);
   Json result;
@@ -282,8 +281,8 @@ void HistoryRecorder::get(const Call& call, const std::string& key, Consistency 
                 outcome.position);
 }
 
-void HistoryRecorder::transact(const Call& call, const Transaction& transaction,
-                               Consistency consistency, const TransactOutcome& outcome) {
+void CallRecorder::transact(const Call& call, const Transaction& transaction,
+                            Consistency consistency, const TransactOutcome& outcome) {
   Json arguments = Json::object();
   for (const Compare& compare : transaction.compares) {
     arguments["compare"].push_back(json_of(compare));
@@ -298,8 +297,8 @@ void HistoryRecorder::transact(const Call& call, const Transaction& transaction,
                 outcome.position);
 }
 
-void HistoryRecorder::list(const Call& call, const RangeQuery& query, Consistency consistency,
-                           const PageOutcome& outcome) {
+void CallRecorder::list(const Call& call, const RangeQuery& query, Consistency consistency,
+                        const PageOutcome& outcome) {
   Json arguments = Json::object();
   add_bounds(arguments, query.range.first, query.range.end);
   if (query.reverse) arguments["reverse"] = true;
@@ -309,6 +308,6 @@ void HistoryRecorder::list(const Call& call, const RangeQuery& query, Consistenc
                 outcome.position);
 }
 
-Status HistoryRecorder::status() const { return state_->status(); }
+Status CallRecorder::status() const { return state_->status(); }
 
 }  // namespace rkv::client

@@ -1,4 +1,4 @@
-#include "rkv/io/history_file.h"
+#include "rkv/io/typed_lines.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -20,7 +20,7 @@ namespace rkv::cli {
 namespace {
 
 // Twice the size that this class writes, because another program may have written the file.
-constexpr std::size_t kFileSizeMax = 4 * HistoryFile::kLinesMax * (HistoryFile::kLineSizeMax + 1);
+constexpr std::size_t kFileSizeMax = 4 * TypedLines::kLinesMax * (TypedLines::kLineSizeMax + 1);
 constexpr mode_t kFileMode = S_IRUSR | S_IWUSR;
 
 // Writes everything in one call, so that the lines of two shells do not mix.
@@ -50,7 +50,7 @@ Result<std::vector<std::string>> read_lines(const std::string& path) {
   std::string_view rest = text.value();
   while (!rest.empty()) {
     const std::size_t end = std::min(rest.find('\n'), rest.size());
-    if (HistoryFile::keeps(rest.substr(0, end))) lines.emplace_back(rest.substr(0, end));
+    if (TypedLines::keeps(rest.substr(0, end))) lines.emplace_back(rest.substr(0, end));
     rest.remove_prefix(std::min(end + 1, rest.size()));
   }
   return lines;
@@ -58,7 +58,7 @@ Result<std::vector<std::string>> read_lines(const std::string& path) {
 
 }  // namespace
 
-std::string HistoryFile::default_path() {
+std::string TypedLines::default_path() {
   // By the XDG rules a path that is not absolute is ignored.
   const char* const state = std::getenv("XDG_STATE_HOME");
   if (state != nullptr && *state == '/') return fmt::format("{}/rkv/history", state);
@@ -67,13 +67,13 @@ std::string HistoryFile::default_path() {
   return {};
 }
 
-HistoryFile::HistoryFile(std::string path) : path_(std::move(path)) {}
+TypedLines::TypedLines(std::string path) : path_(std::move(path)) {}
 
-bool HistoryFile::keeps(std::string_view line) {
+bool TypedLines::keeps(std::string_view line) {
   return !line.empty() && line.front() != ' ' && line.size() <= kLineSizeMax;
 }
 
-Result<std::vector<std::string>> HistoryFile::load() {
+Result<std::vector<std::string>> TypedLines::load() {
   Result<std::vector<std::string>> read = read_lines(path_);
   if (!read.ok()) return read;
   std::vector<std::string>& lines = read.value();
@@ -95,7 +95,7 @@ Result<std::vector<std::string>> HistoryFile::load() {
   return read;
 }
 
-Status HistoryFile::add(std::string_view line) {
+Status TypedLines::add(std::string_view line) {
   if (!keeps(line)) return Status();
   const std::string directory = std::filesystem::path(path_).parent_path().string();
   if (Status status = make_directory(directory); !status.ok()) return status;
