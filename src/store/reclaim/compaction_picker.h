@@ -17,7 +17,7 @@ struct Compaction {
   std::vector<std::string> tables;  // RocksDB adds those of `level` that overlap them
   int level = 0;                    // of the new tables
   double copied_share = 0;          // of the files of large values, the oldest first
-  bool purges = false;              // it drops shadowed records: see ShadowFilter
+  bool prunes = false;              // it drops shadowed records: see ShadowFilter
 };
 
 // Merges a table into the next level, if it has records up to `sequence` that may shadow others.

@@ -18,32 +18,32 @@ bool ReclaimPass::must_wait() {
          oldest < snapshot().GetSequenceNumber();
 }
 
-// No merge comes between the purges: it would move records out of a table that waits for its purge.
+// No merge comes between the prunes: it would move records out of a table that waits for its prune.
 std::optional<Compaction> ReclaimPass::next(const FileLayout& files, std::uint64_t room) {
   const std::uint64_t sequence = snapshot().GetSequenceNumber();
   std::optional<Compaction> merge = pick_merge(files, sequence, room);
-  if (!unpurged_ && !merge && pick_merge(files, sequence, UINT64_MAX)) {
-    unpurged_ = tables_to_purge(files);
+  if (!unpruned_ && !merge && pick_merge(files, sequence, UINT64_MAX)) {
+    unpruned_ = tables_to_prune(files);
   }
-  std::optional<Compaction> purge = unpurged_ ? next_purge(files, room) : std::nullopt;
-  return purge ? purge : merge;
+  std::optional<Compaction> prune = unpruned_ ? next_prune(files, room) : std::nullopt;
+  return prune ? prune : merge;
 }
 
-std::optional<Compaction> ReclaimPass::next_purge(const FileLayout& files, std::uint64_t room) {
-  // A table stays the first one until it is gone, because its purge may fail.
-  for (; !unpurged_->empty(); unpurged_->pop_front()) {
-    const TableFile& table = unpurged_->front();
-    if (may_purge(files, table) && (table.bytes <= room || rest_fits(table, room))) {
-      last_purged_ = table.number;
-      return Compaction{.tables = {table.name}, .level = table.level, .purges = true};
+std::optional<Compaction> ReclaimPass::next_prune(const FileLayout& files, std::uint64_t room) {
+  // A table stays the first one until it is gone, because its prune may fail.
+  for (; !unpruned_->empty(); unpruned_->pop_front()) {
+    const TableFile& table = unpruned_->front();
+    if (may_prune(files, table) && (table.bytes <= room || rest_fits(table, room))) {
+      last_pruned_ = table.number;
+      return Compaction{.tables = {table.name}, .level = table.level, .prunes = true};
     }
-    has_skipped_ = has_skipped_ || table.number != last_purged_;
+    has_skipped_ = has_skipped_ || table.number != last_pruned_;
   }
   return std::nullopt;
 }
 
 // A table whose first and last key are deleted probably has little else, so it goes first.
-std::deque<TableFile> ReclaimPass::tables_to_purge(const FileLayout& files) {
+std::deque<TableFile> ReclaimPass::tables_to_prune(const FileLayout& files) {
   const ShadowFilter filter(database_, snapshot());
   std::vector<std::pair<int, TableFile>> rated;
   for (TableFile& table : shadowed_tables(files)) {
@@ -59,7 +59,7 @@ std::deque<TableFile> ReclaimPass::tables_to_purge(const FileLayout& files) {
 
 // The filter would take a record after the snapshot for a shadowed one. So the table must have
 // none, and no neighbour that shares a key: RocksDB would add that one to the compaction.
-bool ReclaimPass::may_purge(const FileLayout& files, const TableFile& table) {
+bool ReclaimPass::may_prune(const FileLayout& files, const TableFile& table) {
   const auto found = std::ranges::find(files.tables, table.number, &TableFile::number);
   if (found == files.tables.end() || found->level != table.level) return false;
   const auto shares_key = [&table](const TableFile& other) {
@@ -70,7 +70,7 @@ bool ReclaimPass::may_purge(const FileLayout& files, const TableFile& table) {
          (table.level == 0 || std::ranges::none_of(files.tables, shares_key));
 }
 
-// Reads this table alone, and adds up its deletes and the records that a purge would keep.
+// Reads this table alone, and adds up its deletes and the records that a prune would keep.
 bool ReclaimPass::rest_fits(const TableFile& table, std::uint64_t room) {
   rocksdb::ReadOptions options;
   options.snapshot = &snapshot();

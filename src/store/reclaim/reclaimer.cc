@@ -146,7 +146,7 @@ void Reclaimer::step_in_background() {
 // It fails if RocksDB itself is compacting one of the tables.
 bool Reclaimer::run(const Compaction& compaction) {
   std::optional<ShadowFilter> filter;
-  if (compaction.purges) filter.emplace(database_, pass_->snapshot());
+  if (compaction.prunes) filter.emplace(database_, pass_->snapshot());
   rocksdb::CompactionOptions options;
   options.compression = rocksdb::kDisableCompressionOption;  // that of the database
   if (compaction.level > 0) {

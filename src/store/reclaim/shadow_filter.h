@@ -8,7 +8,7 @@
 namespace rkv::storage {
 
 // While the object lives, the compactions that this thread runs drop shadowed entries: those that a
-// later table has deleted or overwritten. So a table can be purged by itself, with room only for
+// later table has deleted or overwritten. So a table can be pruned by itself, with room only for
 // the rest of it. RocksDB alone would have to merge it with every table on the way of the deletes.
 class ShadowFilter {
  public:

@@ -25,7 +25,7 @@ class ReclaimerTest : public StoreFixture {
   CPPUNIT_TEST(room_is_made_without_a_write_after_a_start);
   CPPUNIT_TEST(a_dead_table_goes_without_room_for_a_copy);
   CPPUNIT_TEST(scattered_deletes_make_room_where_no_merge_fits);
-  CPPUNIT_TEST(purges_beside_writes_lose_no_entry_and_bring_none_back);
+  CPPUNIT_TEST(prunes_beside_writes_lose_no_entry_and_bring_none_back);
   CPPUNIT_TEST(large_values_are_copied_in_steps_that_fit);
   CPPUNIT_TEST(deletes_right_after_a_copy_make_room_too);
   CPPUNIT_TEST(no_more_deletes_are_taken_than_can_be_written);
@@ -139,7 +139,7 @@ class ReclaimerTest : public StoreFixture {
   }
 
   // Each round begins with room for some tables, but not for a merge of level 0.
-  void purges_beside_writes_lose_no_entry_and_bring_none_back() {
+  void prunes_beside_writes_lose_no_entry_and_bring_none_back() {
     constexpr int kKeys = 5000;
     scaled_.emplace(64);
     store_ = open(env_.get());
