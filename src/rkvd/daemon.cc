@@ -12,7 +12,7 @@
 #include "os/posix/memory_allowed.h"
 #include "os/posix/system.h"
 #include "rkvd/daemon_redis_options.h"
-#include "rkvd/gateway_node.h"
+#include "rkvd/redis_node.h"
 #include "rkvd/replica_node.h"
 #include "rkvd/setup.h"
 #include "server/datadir/open.h"
@@ -113,7 +113,7 @@ Node::Environment Daemon::environment() {
 Status Daemon::make_node(const Status& fits_file) {
   if (uses_redis(options_)) {
     if (!fits_file.ok()) return fits_file;
-    node_ = std::make_unique<GatewayNode>(environment());
+    node_ = std::make_unique<RedisNode>(environment());
   } else {
     Result<std::unique_ptr<datadir::ReplicaData>> data =
         datadir::open_replica(options_, cluster_.replicas, fits_file, loop_, logger_);

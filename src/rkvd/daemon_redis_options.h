@@ -9,7 +9,7 @@ namespace rkv::daemon {
 
 boost::program_options::options_description redis_options(redis::Options& options);
 
-// Whether a gateway to Redis is wanted. `options` has the replication.
+// Whether an rkvd in front of Redis is wanted. `options` has the replication.
 inline bool uses_redis(const Options& options) { return options.replication == "redis"; }
 
 // kInvalid, with a reason, if an option has no meaning together with this replication.

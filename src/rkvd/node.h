@@ -20,8 +20,8 @@
 
 namespace rkv::daemon {
 
-// What a daemon runs behind its ports: a replica (ReplicaNode), or a gateway to Redis
-// (GatewayNode). Its constructor adds its programs to the servers. For the loop's thread.
+// What a daemon runs behind its ports: a replica (ReplicaNode), or an rkvd in front of Redis
+// (RedisNode). Its constructor adds its programs to the servers. For the loop's thread.
 class Node {
  public:
   // The parts of the daemon. All of them outlive the node.
@@ -48,7 +48,7 @@ class Node {
   virtual Features common_features() const = 0;
   // For the port of --http.
   virtual service::ClientService& service() = 0;
-  virtual peers::Peers* peers() = 0;  // null for a gateway
+  virtual peers::Peers* peers() = 0;  // null under redis
   virtual wire::Report report() {
     const api::LatencyMeter& latency = service().requests().latency();
     return {service().status().encoded_status(), latency.of(api::LatencyMeter::kRead).counts,

@@ -23,8 +23,8 @@ class ServerPool;
 // A new client takes the cluster of its first server. If that has fewer members than the client was
 // given servers, all are asked first, and the client refuses them while two clusters serve.
 // Later, a server of another cluster is followed only if no known server still serves the old one.
-// A server that names no cluster is trusted: it is a gateway to Redis, or it refuses this client
-// anyway. For the loop's thread.
+// A server that names no cluster is trusted: it is an rkvd in front of Redis, or it refuses this
+// client anyway. For the loop's thread.
 class ClusterGuard {
  public:
   using Index = std::size_t;

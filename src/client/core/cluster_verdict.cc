@@ -115,7 +115,7 @@ std::vector<ReplicaId> replicas_to_try(const Answers& answers) {
   return replicas;
 }
 
-// All gateways use the same Redis, so the report of one is enough.
+// All servers use the same Redis, so the report of one is enough.
 std::string why_not_redis(const Answers& answers) {
   for (const ReplicaStatus* status : answers) {
     if (status->problem_cause == Cause::kRedisTakesNoPuts) {

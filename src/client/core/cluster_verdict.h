@@ -28,7 +28,8 @@ std::vector<std::string> stopped_roles_of(const ReplicaStatus& status);
 // "--fail has stopped the acceptor and the learner of replica 3"; empty if all roles run.
 std::string describe_stopped_roles(const ReplicaStatus& status);
 
-// The cluster that a server's data belongs to. All 0 for a gateway to Redis, which has no data.
+// The cluster that a server's data belongs to. All 0 for an rkvd in front of Redis, which has no
+// data.
 ClusterId binding_cluster_of(const ReplicaStatus& status);
 // A line that says that these two servers are of different clusters, with advice.
 std::string two_clusters_text(const std::string& one, const ClusterId& of_one,

@@ -24,8 +24,8 @@ struct Progress {
 };
 
 // What executes the calls of clients: the replica itself (ReplicaBackend), or Redis
-// (redis::Gateway). For the loop's thread. server/replica/manager.h describes the functions that
-// have the same names there. Each `done` runs once, or is dropped with the backend.
+// (redis::RedisBackend). For the loop's thread. server/replica/manager.h describes the functions
+// that have the same names there. Each `done` runs once, or is dropped with the backend.
 class Backend {
  public:
   virtual ~Backend() = default;

@@ -128,7 +128,7 @@ Status check_message(Replication replication, const protocol::Message& message, 
       return check_message(twopc::Exchanges(), twopc::check, message, sender);
     case Replication::kRedis:
     case Replication::kRedisCluster:
-      break;  // its gateways have no messages for one another
+      break;  // its servers have no messages for one another
   }
   RKV_CHECK(false, "replication protocol out of range");
 }

@@ -8,7 +8,7 @@
 
 namespace rkv::redis {
 
-// What a gateway concludes from the text of INFO. Pure functions.
+// What rkvd concludes from the text of INFO. Pure functions.
 
 // The value in a line "name:value"; empty if there is none.
 std::string_view field_of(std::string_view info, std::string_view name);
@@ -21,7 +21,7 @@ std::string why_unfit(std::string_view info, const Options& options);
 // What the memory of a primary means for writes.
 struct Memory {
   std::string problem;          // for the operator; mostly empty
-  bool refuses_writes = false;  // the gateway must not send any
+  bool refuses_writes = false;  // rkvd must not send any
 };
 // From the section "memory".
 Memory memory_of(std::string_view info, const Options& options);

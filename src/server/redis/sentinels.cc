@@ -58,7 +58,7 @@ void Sentinels::connect() {
   resolver_.resolve(address.host, address.port, resolved);
 }
 
-// A Sentinel without a password refuses AUTH, so the gateway logs in only when it is asked to.
+// A Sentinel without a password refuses AUTH, so rkvd logs in only when it is asked to.
 void Sentinels::log_in() {
   has_logged_in_ = true;
   if (options_.sentinel_login.password.empty()) {

@@ -10,7 +10,7 @@ namespace {
 
 constexpr Duration kRefreshInterval = milliseconds(500);
 constexpr Duration kFirstLookInterval = milliseconds(50);
-// An older map is not used. The gateway has been stopped or cut off, and owners may have left.
+// An older map is not used. rkvd has been stopped or cut off, and owners may have left.
 constexpr Duration kMapAgeMax = seconds(3);
 
 bool is_up(const Server& server) { return server.role() != Server::Role::kDown; }

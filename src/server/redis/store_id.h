@@ -8,7 +8,7 @@
 
 namespace rkv::redis {
 
-// Finds the id of the store in Redis. The first gateway draws it. Tries until it succeeds. For the
+// Finds the id of the store in Redis. The first rkvd draws it. Tries until it succeeds. For the
 // loop's thread.
 class StoreId {
  public:

@@ -10,14 +10,15 @@
 
 namespace rkv::redis {
 
-// A gateway to Redis as the daemon uses it, with the parts that all gateways share.
-class StoreGateway : public api::Backend {
+// Redis as the daemon uses it, with the parts that both kinds share. Status, logs and the manual
+// call an rkvd with this backend a gateway to Redis.
+class RedisBackend : public api::Backend {
  public:
   // Sends what has come since the last turn.
   virtual void turn() = 0;
   // Whether all calls have ended.
   virtual bool quiet() const = 0;
-  // Adds the numbers that only this kind of gateway has.
+  // Adds the numbers that only this kind of backend has.
   virtual void add_metrics(Metrics& metrics) const = 0;
 
   bool keeps_states() const final { return false; }

@@ -1,4 +1,4 @@
-#include "server/redis/gateway.h"
+#include "server/redis/primary_backend.h"
 
 #include <algorithm>
 #include <optional>
@@ -9,8 +9,9 @@
 
 namespace rkv::redis {
 
-Gateway::Gateway(net::EventLoop& loop, net::Resolver& resolver, Logger& logger,
-                 const Options& options, const ClusterId& own_id, StoreId::Identified identified)
+PrimaryBackend::PrimaryBackend(net::EventLoop& loop, net::Resolver& resolver, Logger& logger,
+                               const Options& options, const ClusterId& own_id,
+                               StoreId::Identified identified)
     : loop_(loop),
       logger_(logger),
       options_(options),
@@ -24,7 +25,7 @@ Gateway::Gateway(net::EventLoop& loop, net::Resolver& resolver, Logger& logger,
       writes_(options, servers_),
       reads_(options, servers_, [this] { loop_.request_turn(); }) {}
 
-void Gateway::primary_changed() {
+void PrimaryBackend::primary_changed() {
   const Server* const primary = servers_.primary();
   if (primary == nullptr) return;
   if (std::exchange(primary_name_, primary->name()) != primary->name()) {
@@ -39,23 +40,23 @@ void Gateway::primary_changed() {
   loop_.request_turn();
 }
 
-void Gateway::ask_primary(const Arguments& command, Link::Done done) {
+void PrimaryBackend::ask_primary(const Arguments& command, Link::Done done) {
   if (servers_.primary() == nullptr) return done(Reply::kMissing);
   servers_.primary()->reads().send(command, options_.answer_timeout, std::move(done));
 }
 
-void Gateway::turn() {
+void PrimaryBackend::turn() {
   ++turns_;
   writes_.turn();
   reads_.turn();
   servers_.flush();
 }
 
-void Gateway::write(const kv::Command& command, Position seen, WriteDone done) {
+void PrimaryBackend::write(const kv::Command& command, Position seen, WriteDone done) {
   writes_.add(command, seen, std::move(done));
 }
 
-void Gateway::read(std::string key, const kv::ReadOptions& options, ReadDone done) {
+void PrimaryBackend::read(std::string key, const kv::ReadOptions& options, ReadDone done) {
   reads_.get(
       key, options,
       [done = std::move(done)](const Status& status, Position position, const Reply& data) mutable {
@@ -72,8 +73,8 @@ void Gateway::read(std::string key, const kv::ReadOptions& options, ReadDone don
       });
 }
 
-void Gateway::read(std::shared_ptr<const kv::Transaction> transaction,
-                   const kv::ReadOptions& options, TransactionDone done) {
+void PrimaryBackend::read(std::shared_ptr<const kv::Transaction> transaction,
+                          const kv::ReadOptions& options, TransactionDone done) {
   constexpr std::size_t kResult = 3;
   Arguments arguments;
   append_transaction(*transaction, &arguments);
@@ -90,8 +91,8 @@ void Gateway::read(std::shared_ptr<const kv::Transaction> transaction,
       });
 }
 
-void Gateway::scan(kv::Scan scan, bool /*may_follow*/, const kv::ReadOptions& options,
-                   ScanDone done, ScanWanted is_wanted) {
+void PrimaryBackend::scan(kv::Scan scan, bool /*may_follow*/, const kv::ReadOptions& options,
+                          ScanDone done, ScanWanted is_wanted) {
   if (is_wanted && !is_wanted()) {
     done(Status::unavailable("the page is not wanted any more"), {});
     return;
@@ -109,14 +110,14 @@ void Gateway::scan(kv::Scan scan, bool /*may_follow*/, const kv::ReadOptions& op
              });
 }
 
-protocol::Role Gateway::role() const {
+protocol::Role PrimaryBackend::role() const {
   protocol::Role role;
   role.name = "gateway";
   if (!servers_.is_starting()) role.problem = servers_.problem();
   return role;
 }
 
-replica::ManagerCounters Gateway::counters() const {
+replica::ManagerCounters PrimaryBackend::counters() const {
   replica::ManagerCounters counters;
   counters.writes_waiting = writes_.waiting();
   counters.reads_waiting = reads_.waiting();
@@ -127,7 +128,7 @@ replica::ManagerCounters Gateway::counters() const {
   return counters;
 }
 
-void Gateway::add_metrics(Metrics& metrics) const {
+void PrimaryBackend::add_metrics(Metrics& metrics) const {
   metrics.add_counter("redis_partly_applied",
                       "writes that too few replicas of Redis have confirmed in time",
                       [this] { return writes_.partly(); });
@@ -137,7 +138,7 @@ void Gateway::add_metrics(Metrics& metrics) const {
                       [this] { return reads_.at_replicas(); });
 }
 
-api::Progress Gateway::progress() const {
+api::Progress PrimaryBackend::progress() const {
   const Server* const primary = servers_.primary();
   if (primary == nullptr) return {writes_.position(), writes_.copied(), 0};
   return {std::max(primary->position(), writes_.position()), writes_.copied(), primary->keys()};

@@ -11,22 +11,23 @@
 #include "os/net/resolver.h"
 #include "server/redis/options.h"
 #include "server/redis/reads.h"
+#include "server/redis/redis_backend.h"
 #include "server/redis/servers.h"
-#include "server/redis/store_gateway.h"
 #include "server/redis/store_id.h"
 #include "server/redis/writes.h"
 
 namespace rkv::redis {
 
-// Executes the calls of clients at Redis, and keeps nothing itself. Any number of gateways may use
-// the same Redis. docs/replication.txt has the promises and their limits. For the loop's thread.
-class Gateway final : public StoreGateway {
+// Executes the calls of clients at Redis, and keeps nothing itself. Any number of rkvd processes
+// may use the same Redis. docs/replication.txt has the promises and their limits. For the loop's
+// thread.
+class PrimaryBackend final : public RedisBackend {
  public:
   // `own_id` and `identified`: see StoreId. All references must outlive the object.
-  Gateway(net::EventLoop& loop, net::Resolver& resolver, Logger& logger, const Options& options,
-          const ClusterId& own_id, StoreId::Identified identified);
-  Gateway(const Gateway&) = delete;
-  Gateway& operator=(const Gateway&) = delete;
+  PrimaryBackend(net::EventLoop& loop, net::Resolver& resolver, Logger& logger,
+                 const Options& options, const ClusterId& own_id, StoreId::Identified identified);
+  PrimaryBackend(const PrimaryBackend&) = delete;
+  PrimaryBackend& operator=(const PrimaryBackend&) = delete;
 
   void turn() override;
   bool quiet() const override { return writes_.waiting() == 0 && reads_.waiting() == 0; }

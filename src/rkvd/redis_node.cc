@@ -1,18 +1,18 @@
-#include "rkvd/gateway_node.h"
+#include "rkvd/redis_node.h"
 
 #include <string>
 #include <string_view>
 
 #include "os/posix/system.h"
 #include "server/datadir/identity.h"
-#include "server/redis/cluster_gateway.h"
-#include "server/redis/gateway.h"
+#include "server/redis/cluster_backend.h"
+#include "server/redis/primary_backend.h"
 
 namespace rkv::daemon {
 namespace {
 
-// Also names the gateway in the cluster. The id of the cluster comes when Redis has answered.
-std::unique_ptr<redis::StoreGateway> make_gateway(const Node::Environment& environment) {
+// Also names rkvd in the cluster. The id of the cluster comes when Redis has answered.
+std::unique_ptr<redis::RedisBackend> make_backend(const Node::Environment& environment) {
   const redis::Options& options = environment.options.redis;
   Cluster& cluster = environment.cluster;
   cluster.self.value = environment.options.id.value_or(1);
@@ -25,28 +25,28 @@ std::unique_ptr<redis::StoreGateway> make_gateway(const Node::Environment& envir
     logger.info("the store in Redis is {}", store.to_string());
   };
   if (options.is_cluster) {
-    return std::make_unique<redis::ClusterGateway>(environment.loop, environment.resolver, options,
+    return std::make_unique<redis::ClusterBackend>(environment.loop, environment.resolver, options,
                                                    own_id, identified);
   }
-  return std::make_unique<redis::Gateway>(environment.loop, environment.resolver,
-                                          environment.logger, options, own_id, identified);
+  return std::make_unique<redis::PrimaryBackend>(environment.loop, environment.resolver,
+                                                 environment.logger, options, own_id, identified);
 }
 
 }  // namespace
 
-GatewayNode::GatewayNode(const Environment& environment)
+RedisNode::RedisNode(const Environment& environment)
     : environment_(environment),
-      gateway_(make_gateway(environment)),
+      backend_(make_backend(environment)),
       requests_(
-          environment.cluster, *gateway_, [] { return std::string_view(); }, environment.loop,
+          environment.cluster, *backend_, [] { return std::string_view(); }, environment.loop,
           environment.logger),
       service_(requests_, environment.client_server, environment.metrics, environment.loop,
                environment.security.access()),
       role_log_(environment.logger) {
-  gateway_->add_metrics(environment.metrics);
+  backend_->add_metrics(environment.metrics);
 }
 
-Status GatewayNode::begin(const Ports& ports) {
+Status RedisNode::begin(const Ports& ports) {
   const redis::Options& options = environment_.options.redis;
   std::string servers;
   for (const net::HostPort& server : options.servers) {
@@ -60,9 +60,9 @@ Status GatewayNode::begin(const Ports& ports) {
   return {};
 }
 
-void GatewayNode::turn() {
-  gateway_->turn();
-  role_log_.log_problem(gateway_->role());
+void RedisNode::turn() {
+  backend_->turn();
+  role_log_.log_problem(backend_->role());
 }
 
 }  // namespace rkv::daemon

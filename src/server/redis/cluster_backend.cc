@@ -1,4 +1,4 @@
-#include "server/redis/cluster_gateway.h"
+#include "server/redis/cluster_backend.h"
 
 #include <algorithm>
 #include <optional>
@@ -14,8 +14,8 @@ namespace {
 // The number of slots that a listing asks at once. It asks more while they hold little.
 constexpr std::uint32_t kSlotsAtOnceMin = 16;
 constexpr std::uint32_t kSlotsAtOnceMax = 1024;
-// The gateway ends a page after this time, between two slots. The slots that it has already asked
-// may take as long again. The sum must stay below the 2 s that a client waits for one gateway.
+// rkvd ends a page after this time, between two slots. The slots that it has already asked
+// may take as long again. The sum must stay below the 2 s that a client waits for one rkvd.
 constexpr Duration kPageTimeMax = milliseconds(500);
 
 std::string data_key(std::string_view key) { return std::string(kDataPrefix).append(key); }
@@ -39,7 +39,7 @@ Status several_slots() {
 
 }  // namespace
 
-ClusterGateway::ClusterGateway(net::EventLoop& loop, net::Resolver& resolver,
+ClusterBackend::ClusterBackend(net::EventLoop& loop, net::Resolver& resolver,
                                const Options& options, const ClusterId& own_id,
                                StoreId::Identified identified)
     : loop_(loop),
@@ -55,7 +55,7 @@ ClusterGateway::ClusterGateway(net::EventLoop& loop, net::Resolver& resolver,
   store_id_.find();
 }
 
-void ClusterGateway::ask_about_store(const Arguments& command, Link::Done done) {
+void ClusterBackend::ask_about_store(const Arguments& command, Link::Done done) {
   ClusterCalls::Call call;
   call.slot = slot_of(kStoreKey);
   call.arguments = command;
@@ -65,14 +65,14 @@ void ClusterGateway::ask_about_store(const Arguments& command, Link::Done done) 
   calls_.add(std::move(call));
 }
 
-void ClusterGateway::turn() {
+void ClusterBackend::turn() {
   ++turns_;
   if (std::exchange(wants_count_, false) && !is_counting_) count_keys(0, 0);
   calls_.turn();
   shards_.flush();
 }
 
-void ClusterGateway::write(const kv::Command& command, Position /*seen*/, WriteDone done) {
+void ClusterBackend::write(const kv::Command& command, Position /*seen*/, WriteDone done) {
   ++writes_;
   const bool is_transaction = command.kind == kv::Command::Kind::kTransaction;
   const std::optional<std::uint32_t> slot = is_transaction
@@ -123,7 +123,7 @@ void ClusterGateway::write(const kv::Command& command, Position /*seen*/, WriteD
   calls_.add(std::move(call));
 }
 
-void ClusterGateway::read(std::string key, const kv::ReadOptions& /*options*/, ReadDone done) {
+void ClusterBackend::read(std::string key, const kv::ReadOptions& /*options*/, ReadDone done) {
   ++reads_;
   ClusterCalls::Call call;
   call.arguments = {"GET", data_key(key)};
@@ -142,7 +142,7 @@ void ClusterGateway::read(std::string key, const kv::ReadOptions& /*options*/, R
   calls_.add(std::move(call));
 }
 
-void ClusterGateway::read(std::shared_ptr<const kv::Transaction> transaction,
+void ClusterBackend::read(std::shared_ptr<const kv::Transaction> transaction,
                           const kv::ReadOptions& /*options*/, TransactionDone done) {
   constexpr std::size_t kResult = 3;
   ++reads_;
@@ -169,7 +169,7 @@ void ClusterGateway::read(std::shared_ptr<const kv::Transaction> transaction,
 // ---- listings -----------------------------------------------------------------------------------
 
 // A page that is being collected, slot by slot.
-struct ClusterGateway::PartialPage {
+struct ClusterBackend::PartialPage {
   kv::Scan scan;
   ScanDone done;
   kv::ScanPage page;
@@ -189,7 +189,7 @@ struct ClusterGateway::PartialPage {
   }
 };
 
-bool ClusterGateway::PartialPage::take(kv::ScanPage& answer) {
+bool ClusterBackend::PartialPage::take(kv::ScanPage& answer) {
   if (scan.what == kv::RangeWhat::kCount) {
     const bool has_limit = scan.entries_max < kEntriesMax;
     if (has_limit && page.count > 0 && page.count + answer.count > scan.entries_max) {
@@ -212,7 +212,7 @@ bool ClusterGateway::PartialPage::take(kv::ScanPage& answer) {
   return !page.more;
 }
 
-void ClusterGateway::scan(kv::Scan scan, bool /*may_follow*/, const kv::ReadOptions& /*options*/,
+void ClusterBackend::scan(kv::Scan scan, bool /*may_follow*/, const kv::ReadOptions& /*options*/,
                           ScanDone done, ScanWanted is_wanted) {
   ++reads_;
   if (is_wanted && !is_wanted()) {
@@ -232,7 +232,7 @@ void ClusterGateway::scan(kv::Scan scan, bool /*may_follow*/, const kv::ReadOpti
   gather(partial);
 }
 
-void ClusterGateway::gather(const std::shared_ptr<PartialPage>& partial) {
+void ClusterBackend::gather(const std::shared_ptr<PartialPage>& partial) {
   const kv::Scan& scan = partial->scan;
   const std::size_t count = std::min<std::size_t>(partial->answers.size(), kSlots - partial->slot);
   partial->answers.assign(count, {});
@@ -262,7 +262,7 @@ void ClusterGateway::gather(const std::shared_ptr<PartialPage>& partial) {
 }
 
 // Takes the answers in the order of their slots, until the page is full or its time is over.
-void ClusterGateway::gathered(const std::shared_ptr<PartialPage>& partial) {
+void ClusterBackend::gathered(const std::shared_ptr<PartialPage>& partial) {
   if (!partial->status.ok()) {
     partial->done(partial->status, {});
     return;
@@ -287,7 +287,7 @@ void ClusterGateway::gathered(const std::shared_ptr<PartialPage>& partial) {
 }
 
 // Counts the keys from `slot` on. The slots before it have `counted` keys.
-void ClusterGateway::count_keys(std::uint32_t slot, std::uint64_t counted) {
+void ClusterBackend::count_keys(std::uint32_t slot, std::uint64_t counted) {
   is_counting_ = true;
   kv::Scan scan;
   scan.what = kv::RangeWhat::kCount;
@@ -303,14 +303,14 @@ void ClusterGateway::count_keys(std::uint32_t slot, std::uint64_t counted) {
 
 // ---- STATUS -------------------------------------------------------------------------------------
 
-protocol::Role ClusterGateway::role() const {
+protocol::Role ClusterBackend::role() const {
   protocol::Role role;
   role.name = "gateway";
   if (!shards_.is_starting()) role.problem = shards_.problem();
   return role;
 }
 
-replica::ManagerCounters ClusterGateway::counters() const {
+replica::ManagerCounters ClusterBackend::counters() const {
   replica::ManagerCounters counters;
   counters.writes_waiting = writes_waiting_;
   counters.reads_waiting = calls_.waiting() - std::min(calls_.waiting(), writes_waiting_);
@@ -322,12 +322,12 @@ replica::ManagerCounters ClusterGateway::counters() const {
 }
 
 // Returns the last count of the keys, and starts a new count for the next call.
-api::Progress ClusterGateway::progress() const {
+api::Progress ClusterBackend::progress() const {
   wants_count_ = true;
   return {0, 0, keys_};
 }
 
-void ClusterGateway::add_metrics(Metrics& metrics) const {
+void ClusterBackend::add_metrics(Metrics& metrics) const {
   metrics.add_counter("redis_partly_applied",
                       "writes that too few replicas of Redis have confirmed in time",
                       [this] { return partly_; });

@@ -5,15 +5,15 @@
 #include "rkvd/node.h"
 #include "rkvd/role_log.h"
 #include "server/api/requests.h"
-#include "server/redis/store_gateway.h"
+#include "server/redis/redis_backend.h"
 #include "server/service/client_service.h"
 
 namespace rkv::daemon {
 
-// --replication redis: a gateway to data in Redis. It has no data directory and no peers.
-class GatewayNode final : public Node {
+// --replication redis: an rkvd in front of Redis. It has no data directory and no peers.
+class RedisNode final : public Node {
  public:
-  explicit GatewayNode(const Environment& environment);
+  explicit RedisNode(const Environment& environment);
 
   bool has_peers() const override { return false; }
   Features common_features() const override { return kOwnFeatures; }
@@ -21,11 +21,11 @@ class GatewayNode final : public Node {
   peers::Peers* peers() override { return nullptr; }
   Status begin(const Ports& ports) override;
   void turn() override;
-  bool quiet() const override { return gateway_->quiet(); }
+  bool quiet() const override { return backend_->quiet(); }
 
  private:
   const Environment environment_;
-  const std::unique_ptr<redis::StoreGateway> gateway_;
+  const std::unique_ptr<redis::RedisBackend> backend_;
   api::Requests requests_;
   service::ClientService service_;
   RoleLog role_log_;

@@ -10,8 +10,8 @@
 #include "os/net/resolver.h"
 #include "server/redis/cluster_calls.h"
 #include "server/redis/options.h"
+#include "server/redis/redis_backend.h"
 #include "server/redis/shards.h"
-#include "server/redis/store_gateway.h"
 #include "server/redis/store_id.h"
 
 namespace rkv::redis {
@@ -19,13 +19,13 @@ namespace rkv::redis {
 // Executes the calls of clients at a Redis Cluster, which spreads the keys over many primaries. So
 // there is no order of all writes, a transaction has keys of one slot, and listings have no order
 // among the slots. For the loop's thread.
-class ClusterGateway final : public StoreGateway {
+class ClusterBackend final : public RedisBackend {
  public:
-  // As for Gateway.
-  ClusterGateway(net::EventLoop& loop, net::Resolver& resolver, const Options& options,
+  // As for PrimaryBackend.
+  ClusterBackend(net::EventLoop& loop, net::Resolver& resolver, const Options& options,
                  const ClusterId& own_id, StoreId::Identified identified);
-  ClusterGateway(const ClusterGateway&) = delete;
-  ClusterGateway& operator=(const ClusterGateway&) = delete;
+  ClusterBackend(const ClusterBackend&) = delete;
+  ClusterBackend& operator=(const ClusterBackend&) = delete;
 
   void turn() override;
   bool quiet() const override { return calls_.waiting() == 0; }
