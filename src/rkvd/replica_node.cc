@@ -189,7 +189,7 @@ members::Changes& ReplicaNode::make_changes() {
 void ReplicaNode::serve_coordination() {
   level_raiser_.emplace(members::LevelRaiser::Environment{
       environment_.cluster, *data_, manager_, peers_, peer_service_, environment_.logger, timers_});
-  requests_.serve_coordination(manager_, *level_raiser_);
+  requests_.coordination().serve(manager_, *level_raiser_);
   environment_.metrics.add_gauge(
       kLevelCounter, "the features that a program needs to open this directory, as bits",
       [this] { return level_raiser_->level(); }, Metric::Shown::kOverTcp);
@@ -339,7 +339,7 @@ void ReplicaNode::turn() {
   role_log_.log_problem(role);
   if (protocol_.paxos != nullptr && role.leader != role_log_.leader()) {
     role_log_.log_leader(role, *protocol_.paxos, environment_.cluster.self);
-    if (role.leader != ReplicaId{}) requests_.note_new_leader();
+    if (role.leader != ReplicaId{}) requests_.writer().note_new_leader();
   }
   role_log_.log_campaign(role);
   if (state_transfer_ != nullptr) state_transfer_->role_changed(role);

@@ -1,12 +1,9 @@
-// The part of Requests that guards the history: reads behind a compaction, times and purges.
+#include "server/api/history_requests.h"
 
 #include <fmt/format.h>
-
 #include <algorithm>
 #include <memory>
 #include <utility>
-
-#include "server/api/requests.h"
 
 namespace rkv::api {
 namespace {
@@ -28,66 +25,69 @@ const char* files_of(kv::Purge::Scope scope) {
 
 }  // namespace
 
-Result<bool> Requests::may_read_compacted(const Caller& caller, Position revision) {
-  if (access_ == nullptr || manager_ == nullptr) return true;
-  const kv::Coordination& state = manager_->store().coordination();
-  if (revision >= state.marks().compacted || revision < state.oldest(true)) return is_admin(caller);
+Result<bool> HistoryRequests::may_read_compacted(const Caller& caller, Position revision) {
+  if (!context_.authorizer.has_rules() || manager() == nullptr) return true;
+  const kv::Coordination& state = manager()->store().coordination();
+  if (revision >= state.marks().compacted || revision < state.oldest(true)) {
+    return context_.authorizer.is_admin(caller);
+  }
   constexpr const char* kForm = "a read behind a compaction";
-  const Status status = authorize(caller, {kForm, access::Needs::Standing::kAdmin});
+  const Status status = context_.authorize(caller, {kForm, access::Needs::Standing::kAdmin});
   if (!status.ok()) return status;
-  log_admin(caller, kForm);
+  context_.audit.log_admin(caller, kForm);
   return true;
 }
 
-Status Requests::check_replica(std::string_view what, ReplicaId replica) const {
-  Status status = check_coordination(what);
-  if (!status.ok() || replica == ReplicaId() || replica == cluster_.self) return status;
+Status HistoryRequests::check_replica(std::string_view what, ReplicaId replica) const {
+  Status status = coordination_.check_served(what);
+  if (!status.ok() || replica == ReplicaId() || replica == context_.cluster.self) return status;
   return {StatusCode::kNotFound, "this is not " + name_of(replica)};
 }
 
-void Requests::find_times(const Caller& caller, ReplicaId replica, const kv::TimeQuery& query,
-                          TimesDone done) {
+void HistoryRequests::find_times(const Caller& caller, ReplicaId replica,
+                                 const kv::TimeQuery& query, TimesDone done) {
   if (const Status valid = check_replica("the history", replica); !valid.ok()) return done(valid);
   const auto shared = std::make_shared<TimesDone>(std::move(done));
-  const auto answer = [this, shared, reads_compacted = is_admin(caller)](kv::TimePage&& page) {
-    --time_queries_;
-    page.oldest = manager_->store().coordination().oldest(reads_compacted);
-    (*shared)(std::move(page));
-  };
-  manager_->when_readable({}, [this, query, shared, answer](const Status& current) {
+  const auto answer =
+      [this, shared, reads_compacted = context_.authorizer.is_admin(caller)](kv::TimePage&& page) {
+        --time_queries_;
+        page.oldest = manager()->store().coordination().oldest(reads_compacted);
+        (*shared)(std::move(page));
+      };
+  manager()->when_readable({}, [this, query, shared, answer](const Status& current) {
     if (!current.ok()) return (*shared)(current);
     if (time_queries_ >= kTimeQueriesMax) {
       return (*shared)(Status(StatusCode::kBusy, "too many calls ask this replica for times"));
     }
     ++time_queries_;
-    manager_->store().find_times(query, answer);
+    manager()->store().find_times(query, answer);
   });
 }
 
-void Requests::purge(const Caller& caller, ReplicaId replica, kv::Purge request, PurgeDone done) {
+void HistoryRequests::purge(const Caller& caller, ReplicaId replica, kv::Purge request,
+                            PurgeDone done) {
   if (const Status valid = check_replica("a purge", replica); !valid.ok()) return done(0, valid);
-  manager_->when_readable({}, [this, kept = KeptCaller(caller), request,
-                               done = std::move(done)](const Status& current) mutable {
+  manager()->when_readable({}, [this, kept = KeptCaller(caller), request,
+                                done = std::move(done)](const Status& current) mutable {
     if (!current.ok()) return done(0, current);
     if (request.scope == kv::Purge::Scope::kState) {
-      request.position = std::min(request.position, manager_->store().applied());
+      request.position = std::min(request.position, manager()->store().applied());
     }
     done(request.position, begin_purge(kept.get(), request));
   });
 }
 
-Result<bool> Requests::begin_purge(const Caller& caller, const kv::Purge& request) {
-  kv::Store& store = manager_->store();
+Result<bool> HistoryRequests::begin_purge(const Caller& caller, const kv::Purge& request) {
+  kv::Store& store = manager()->store();
   const char* const files = files_of(request.scope);
   if (files == nullptr) return Status::invalid("a purge of an unknown scope");
   if (request.of_history() > store.coordination().marks().compacted) {
     return Status::invalid(fmt::format("revision {} is not compacted", request.position));
   }
   if (request.position == 0) return true;
-  const std::string line = fmt::format("{} calls PURGE of {}, up to revision {}", describe(caller),
-                                       files, request.position);
-  if (const auto due = purge_lines_.take(line, loop_.now())) logger_.info("admin: {}", *due);
-  if (request.position > store.durable()) manager_->save_soon();
+  context_.audit.log_purge(caller,
+                           fmt::format("PURGE of {}, up to revision {}", files, request.position));
+  if (request.position > store.durable()) manager()->save_soon();
   return store.purge(request);
 }
 

@@ -29,7 +29,7 @@ class Rules {
   Status check(const Caller& caller, const Transact& transact) const;
   Status check(const ReadLeases& read) const;
   Status check(const Caller& caller, const Watch& watch) const;
-  // For Requests::coordinate(). A transaction is not looked at.
+  // For CoordinationRequests(). A transaction is not looked at.
   Status check(const kv::Command& command) const;
   // The scan is not looked at.
   Status check(const Page& page) const;

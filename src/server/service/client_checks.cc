@@ -13,8 +13,9 @@ namespace rkv::service {
 void whoami(api::Requests& requests, const kv_whoami_args& /*args*/,
             rpc::Reply<kv_whoami_result> reply) {
   const api::Caller caller = caller_of(reply);
-  const access::Rights rights = requests.access() == nullptr ? access::Rights{true, {}}
-                                                             : requests.access()->rights_of(caller);
+  const access::AccessRules* const rules = requests.authorizer().rules();
+  const access::Rights rights =
+      rules == nullptr ? access::Rights{true, {}} : rules->rights_of(caller);
   std::vector<kv_grant> grants;
   for (const auto& [prefix, grant] : rights.grants) {
     if (grants.size() == KV_WHOAMI_MAX) break;
@@ -36,7 +37,7 @@ void whoami(api::Requests& requests, const kv_whoami_args& /*args*/,
   ok.has_certificate = caller.tls != nullptr && caller.tls->has_certificate ? TRUE : FALSE;
   ok.names = {std::min<u_int>(static_cast<u_int>(names.size()), KV_WHOAMI_MAX), names.data()};
   ok.is_replica = caller.is_replica() ? TRUE : FALSE;
-  ok.has_rules = requests.access() != nullptr ? TRUE : FALSE;
+  ok.has_rules = requests.authorizer().has_rules() ? TRUE : FALSE;
   ok.is_admin = rights.is_admin ? TRUE : FALSE;
   ok.grants = {static_cast<u_int>(grants.size()), grants.data()};
   ok.more = grants.size() < rights.grants.size() ? TRUE : FALSE;

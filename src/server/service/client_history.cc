@@ -34,7 +34,8 @@ void find_times(api::Requests& requests, const kv_times_args& args,
                                    {}};
     reply.send(result);
   };
-  requests.find_times(caller, {args.replica}, {args.from, args.around_s}, std::move(answer));
+  requests.history().find_times(caller, {args.replica}, {args.from, args.around_s},
+                                std::move(answer));
 }
 
 void purge(api::Requests& requests, const kv_purge_args& args, rpc::Reply<kv_purge_result> reply) {
@@ -50,7 +51,7 @@ void purge(api::Requests& requests, const kv_purge_args& args, rpc::Reply<kv_pur
     reply.send(result);
   };
   const auto scope = static_cast<kv::Purge::Scope>(wire::number_of(args.scope));
-  requests.purge(caller, {args.replica}, {scope, args.revision}, std::move(answer));
+  requests.history().purge(caller, {args.replica}, {scope, args.revision}, std::move(answer));
 }
 
 }  // namespace rkv::service

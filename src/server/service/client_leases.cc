@@ -25,18 +25,18 @@ constexpr auto kLeaseReadArms = &kv_lease_read_result::kv_lease_read_result_u;
 void write_for_number(api::Requests& requests, kv::Command command,
                       rpc::Reply<kv_number_result> reply) {
   const api::Caller caller = caller_of(reply);
-  requests.coordinate(caller, std::move(command),
-                      [self = requests.cluster().self, reply = std::move(reply)](
-                          const Status& status, const kv::Applied& applied) mutable {
-                        if (!status.ok()) {
-                          return send_failure(reply, &kv_number_result::kv_number_result_u, status,
-                                              self);
-                        }
-                        kv_number_result result{};
-                        result.status = KV_OK;
-                        result.kv_number_result_u.ok = {applied.version, applied.position, {}};
-                        reply.send(result);
-                      });
+  requests.coordination().coordinate(
+      caller, std::move(command),
+      [self = requests.cluster().self, reply = std::move(reply)](
+          const Status& status, const kv::Applied& applied) mutable {
+        if (!status.ok()) {
+          return send_failure(reply, &kv_number_result::kv_number_result_u, status, self);
+        }
+        kv_number_result result{};
+        result.status = KV_OK;
+        result.kv_number_result_u.ok = {applied.version, applied.position, {}};
+        reply.send(result);
+      });
 }
 
 void send_leases(const kv::LeasePage& page, Position position,
@@ -64,7 +64,7 @@ void send_leases(const kv::LeasePage& page, Position position,
 void read_lease_page(api::Requests& requests, const api::ReadLeases& query,
                      rpc::Reply<kv_lease_read_result> reply) {
   const api::Caller caller = caller_of(reply);
-  requests.read_leases(
+  requests.coordination().read_leases(
       caller, query,
       [&requests, query, reply = std::move(reply)](const Status& status, const kv::LeasePage& page,
                                                    Position position) mutable {
@@ -115,7 +115,7 @@ void renew_leases(api::Requests& requests, const kv_lease_renew_args& args,
                   rpc::Reply<kv_lease_renew_result> reply) {
   const api::Caller caller = caller_of(reply);
   kv::LeaseOrder order{{args.ids.ids_val, args.ids.ids_val + args.ids.ids_len}};
-  requests.coordinate(
+  requests.coordination().coordinate(
       caller, kv::Command::of_lease(CommandKind::kRenew, std::move(order)),
       [self = requests.cluster().self, count = args.ids.ids_len, reply = std::move(reply)](
           const Status& status, const kv::Applied& applied) mutable {

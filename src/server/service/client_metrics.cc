@@ -124,7 +124,7 @@ void add_server_metrics(const api::Requests& requests, Metrics& metrics) {
       [&metrics] { return metrics.problems().empty() ? 0 : 1; }, kShown);
   metrics.add_counter(
       "writes_store_full", "writes refused at the limit of size, or of the memory for leases",
-      [&requests] { return requests.writes_store_full(); }, kShown);
+      [&requests] { return requests.writer().writes_store_full(); }, kShown);
   metrics.add_histogram("rkv_read_duration_seconds",
                         "time of gets, pages and transactions that only read, unless they fail",
                         [&requests] { return requests.latency().of(api::LatencyMeter::kRead); });
@@ -147,7 +147,7 @@ void add_client_metrics(const rpc::Server& server, const api::Requests& requests
     }
     return why.empty() ? requests.backend().role().problem : std::string(why);
   });
-  add_write_metrics(requests.writes(), metrics);
+  add_write_metrics(requests.writer().writes(), metrics);
   add_server_metrics(requests, metrics);
 }
 
@@ -155,10 +155,10 @@ void add_access_metrics(const api::Requests& requests, Metrics& metrics) {
   constexpr Metric::Shown kShown = Metric::Shown::kOverTcp;
   metrics.add_counter(
       "calls_denied", "calls that the access rules have refused",
-      [&requests] { return requests.calls_denied(); }, kShown);
+      [&requests] { return requests.audit().calls_denied(); }, kShown);
   metrics.add_gauge(
       kAccessRulesCounter, "a hash of the access rules",
-      [&requests] { return requests.access()->hash(); }, kShown);
+      [&requests] { return requests.authorizer().rules()->hash(); }, kShown);
 }
 
 void add_coordination_metrics(const replica::Manager& manager, Metrics& metrics) {

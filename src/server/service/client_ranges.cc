@@ -58,7 +58,7 @@ void read_page(api::Requests& requests, RangeCall call, rpc::Reply<kv_range_resu
   const api::Caller caller = caller_of(reply);
   api::Page request{call.listing.scan, call.options, call.is_first, call.listing.one_page};
   if (call.listing.wants_compacted) {
-    const Result<bool> may = requests.may_read_compacted(caller, request.scan.as_of);
+    const Result<bool> may = requests.history().may_read_compacted(caller, request.scan.as_of);
     if (!may.ok()) return send_failure(reply, kRangeArms, may.status(), requests.cluster().self);
     request.scan.reads_compacted = may.value();
   }

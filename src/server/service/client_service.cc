@@ -90,7 +90,7 @@ bool_t serve(const Args& args, WireResult* result, svc_req* request) {
   const Cluster& cluster = requests.cluster();
   rpc::Reply<WireResult> reply(request, Row::kRoutine);
   Status admitted;
-  if (requests.access() != nullptr) {
+  if (requests.authorizer().has_rules()) {
     access::Needs needed = Row::needs_of(args);
     if (*needed.procedure == '\0') needed.procedure = Row::kName;
     admitted = requests.authorize(caller_of(reply), needed);
@@ -102,7 +102,8 @@ bool_t serve(const Args& args, WireResult* result, svc_req* request) {
   }
   if constexpr ((Row::kTraits & kHasAdminForm) != 0) {
     const access::Needs used = Row::needs_of(args);
-    if (used.standing == Standing::kAdmin) requests.log_admin(caller_of(reply), used.procedure);
+    if (used.standing == Standing::kAdmin)
+      requests.audit().log_admin(caller_of(reply), used.procedure);
   }
   if constexpr (!std::is_member_function_pointer_v<Handler>) {
     Row::kHandler(requests, args, std::move(reply));
@@ -141,7 +142,7 @@ ClientService::ClientService(api::Requests& requests, rpc::Server& server, Metri
   RKV_PROCEDURES(RKV_ADD, RKV_ADD, RKV_ADD)
 #undef RKV_ADD
   if (access != nullptr) {
-    requests.enforce(*access);
+    requests.authorizer().enforce(*access);
     add_access_metrics(requests, metrics);
   }
 }

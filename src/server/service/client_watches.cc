@@ -106,11 +106,11 @@ void run_watch(api::Requests& requests, api::Watch request,
   const api::Caller caller = caller_of(reply);
   api::Watch copy = request;
   if (request.query.review) {
-    const Result<bool> may = requests.may_read_compacted(caller, request.query.from);
+    const Result<bool> may = requests.history().may_read_compacted(caller, request.query.from);
     if (!may.ok()) return send_failure(reply, kWatchArms, may.status(), self);
     copy.query.reads_compacted = may.value();
   }
-  parked->id = requests.watch(
+  parked->id = requests.coordination().watch(
       caller, std::move(copy),
       [&requests, self, parked, request = std::move(request), reply = std::move(reply)](
           const Status& status, kv::EventPage&& page) mutable {
@@ -143,7 +143,7 @@ void watch(api::Requests& requests, const kv_watch_args& args, rpc::Reply<kv_wat
   const auto parked = std::make_shared<ParkedWatch>();
   const bool has_room = reply.park([&requests, parked] {
     parked->must_end = true;
-    if (parked->id != 0) requests.end_watch(parked->id);
+    if (parked->id != 0) requests.coordination().end_watch(parked->id);
   });
   if (has_room) return run_watch(requests, watch_from_wire(args), parked, std::move(reply));
   send_failure(reply, kWatchArms,

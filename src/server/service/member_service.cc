@@ -135,13 +135,13 @@ void MemberService::change(const kv_change_members_args& args,
   const members::Edit edit{
       static_cast<EditKind>(rpc::number_of(args.kind)), {args.id}, address_from_wire(args.address)};
   // The change may restart or stop this replica before it has a result.
-  const std::string request =
-      fmt::format("{} asks to {}", requests_.describe(caller_of(reply)), describe_edit(edit));
-  requests_.log_members(request);
+  const std::string request = fmt::format(
+      "{} asks to {}", requests_.authorizer().describe(caller_of(reply)), describe_edit(edit));
+  requests_.audit().log_members(request);
   editor_.change(edit, [this, request, is_lost = edit.is_of_lost(), reply = std::move(reply)](
                            const Status& status, ReplicaId id,
                            const members::EndedTransactions& ended) mutable {
-    requests_.log_members(request + ": " + (status.ok() ? "accepted" : status.to_string()));
+    requests_.audit().log_members(request + ": " + (status.ok() ? "accepted" : status.to_string()));
     if (!status.ok()) {
       return send_failure(reply, &kv_change_members_result::kv_change_members_result_u, status,
                           cluster_.self);
@@ -160,7 +160,8 @@ void MemberService::change(const kv_change_members_args& args,
 void MemberService::join(const kv_join_args& args, rpc::Reply<kv_join_result> reply) {
   const bool names_features = args.extension.revision == 1;
   const Features features = names_features ? args.extension.kv_join_extension_u.features : 0;
-  const bool is_admin = requests_.access() != nullptr && requests_.is_admin(caller_of(reply));
+  const bool is_admin =
+      requests_.authorizer().has_rules() && requests_.authorizer().is_admin(caller_of(reply));
   auto joining = std::make_unique<Joining>(
       Joining{{{args.id}, {}}, {}, names_features, features, std::move(reply)});
   std::memcpy(joining->disk.bytes.data(), args.disk, joining->disk.bytes.size());
@@ -215,10 +216,12 @@ void MemberService::refuse_join(Joining& joining, const std::string& why) {
 void MemberService::deny_join(Joining& joining, const Status& cause) {
   const api::Caller caller = caller_of(joining.reply);
   const bool is_final = cause.code() == StatusCode::kDenied;
-  const std::string refused = "JOIN is refused to " + requests_.describe(caller) + ": ";
+  const std::string refused =
+      "JOIN is refused to " + requests_.authorizer().describe(caller) + ": ";
   Status status = cause;
-  if (is_final) status = requests_.denied(caller.address, {cause.code(), refused + cause.reason()});
-  if (!requests_.is_known(caller)) {
+  if (is_final)
+    status = requests_.audit().denied(caller.address, {cause.code(), refused + cause.reason()});
+  if (!requests_.authorizer().is_known(caller)) {
     const char* const reason =
         is_final ? "it is only for a host that 'rkv member add' has named, and that proves itself "
                    "by its peer certificate (--peer-cert, with --tls) or its address. The log of "
@@ -230,13 +233,13 @@ void MemberService::deny_join(Joining& joining, const Status& cause) {
 }
 
 void MemberService::let_join(Joining& joining) {
-  if (const Features lacking = requests_.level() & ~joining.features; lacking != 0) {
+  if (const Features lacking = requests_.coordination().level() & ~joining.features; lacking != 0) {
     const Status too_old(StatusCode::kDenied, "the cluster uses what this version of rkvd lacks (" +
                                                   names_of_features(lacking) +
                                                   "): upgrade it first");
     return send_failure(joining.reply, &kv_join_result::kv_join_result_u, too_old, cluster_.self);
   }
-  const std::string caller = requests_.describe(caller_of(joining.reply));
+  const std::string caller = requests_.authorizer().describe(caller_of(joining.reply));
   editor_.join(
       joining.member.id, joining.disk,
       [this, caller, names_features = joining.names_features, reply = std::move(joining.reply)](
@@ -244,7 +247,7 @@ void MemberService::let_join(Joining& joining) {
         if (!status.ok()) {
           return send_failure(reply, &kv_join_result::kv_join_result_u, status, cluster_.self);
         }
-        requests_.log_members(fmt::format("{} joins as {}", caller, name_of(id)));
+        requests_.audit().log_members(fmt::format("{} joins as {}", caller, name_of(id)));
         const MemberList list = editor_.present().value();
         const WireList wire(list);
         kv_join_result result{};
@@ -256,7 +259,7 @@ void MemberService::let_join(Joining& joining) {
         ok.lease_ms = cluster_.lease_ms;
         ok.slot = editor_.slot();
         ok.list = wire.list();
-        if (names_features) ok.extension = {1, {requests_.level()}};
+        if (names_features) ok.extension = {1, {requests_.coordination().level()}};
         reply.send(result);
       });
 }

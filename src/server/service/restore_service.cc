@@ -39,7 +39,7 @@ Result<restore::Report> RestoreService::report_after(const kv_restore_args& args
   }
   Result<restore::Request> request = request_of(args);
   if (!request.ok()) return request.status();
-  if (request.value().plan) requests_.log_admin(caller, "RESTORE");
+  if (request.value().plan) requests_.audit().log_admin(caller, "RESTORE");
   return participant_->serve(std::move(request).value());
 }
 

@@ -138,7 +138,7 @@ std::vector<env::PeerState> StatusService::peer_states() const {
 
 void StatusService::send_status(rpc::Reply<kv_status_result> reply,
                                 const kv::StateHash* hash) const {
-  make_status(reply.transport(), requests_.is_admin(caller_of(reply)), hash,
+  make_status(reply.transport(), requests_.authorizer().is_admin(caller_of(reply)), hash,
               [&reply](const kv_status_result& result) { reply.send(result); });
 }
 

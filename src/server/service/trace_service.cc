@@ -190,7 +190,7 @@ Result<TracePage> TraceService::serve(const kv_trace_args& args,
   if (traces_.size() == KV_TRACES_MAX) {
     return Status(StatusCode::kBusy, fmt::format("{} traces are running already", KV_TRACES_MAX));
   }
-  requests_.log_admin(caller_of(reply), "TRACE");
+  requests_.audit().log_admin(caller_of(reply), "TRACE");
   traces_.push_back(std::make_unique<Trace>(*manager_, start(), args, reply.probe()));
   sweep();
   TracePage first;
