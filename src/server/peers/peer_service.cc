@@ -85,6 +85,14 @@ void PeerService::meet(const wire::MeetArgs& args, rpc::Reply<wire::MeetResult> 
   peers_.heard_from(sender);
 }
 
+// The way of an RPUT, which carries one phase of Paxos or 2PC from the Peers of another replica.
+// This function checks the sender and the message. replica::Manager steps the protocol through it,
+// and releases the answer once all that it promises is on disk.
+//
+// It stands in the place of rpcgen's rput_1_svc. rpcgen's dispatcher would decode each message into
+// C structs, and every value would be copied again into the types of the protocol. dispatch() reads
+// those types directly. The bytes are those of kv.x: tests/unit/server/wire compares them with
+// rpcgen's routines.
 void PeerService::rput(const wire::RputArgs& args, rpc::Reply<wire::RputResult> reply) {
   const ReplicaId sender = args.envelope.sender;
   const auto refuse = [this, &reply](kv_status status, const std::string& reason) {

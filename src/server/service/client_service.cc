@@ -150,10 +150,18 @@ ClientService::ClientService(api::Requests& requests, rpc::Server& server, Metri
 // rpcgen's dispatcher calls these functions.
 extern "C" {
 
+// The way of a PUT (docs/put.txt). serve() checks the caller's rights, and put() in
+// client_writes.cc hands the write to api::Requests. replica::Manager gives it to Paxos or 2PC,
+// whose phases go to the peers as RPUT calls. This function returns long before that, with FALSE:
+// the dispatcher then sends nothing. The reply leaves when the write is durable and applied.
 bool_t put_1_svc(kv_put_args* args, kv_put_result* result, svc_req* request) {
   return serve<PUT>(*args, result, request);
 }
 
+// The way of a GET. serve() checks the caller's rights, and get() in client_reads.cc hands the read
+// to api::Requests. replica::Manager asks the protocol when its own state is recent enough, and
+// then reads the key there. Under paxos a follower asks the leader for that, by an RPUT. Nothing is
+// written. The reply is deferred, as that of a PUT.
 bool_t get_1_svc(kv_get_args* args, kv_get_result* result, svc_req* request) {
   return serve<GET>(*args, result, request);
 }
