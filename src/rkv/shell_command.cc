@@ -130,8 +130,8 @@ class ShellLines {
     write_error(fmt::format("shell: the history is not kept: {}", status.reason()));
   }
 
-  const std::string path_ = TypedLines::default_path();
-  TypedLines file_{path_};
+  const std::string path_ = TypedLinesFile::default_path();
+  TypedLinesFile file_{path_};
   bool is_disabled_ = false;
 };
 
@@ -155,7 +155,7 @@ ExitStatus run_interactive(Session& session) {
       if (output_is_terminal()) write_output("\n");
       return kExitOk;
     }
-    if (TypedLines::keeps(*line)) {
+    if (TypedLinesFile::keeps(*line)) {
       std::istringstream lines_of_it(*line);
       for (std::string each; std::getline(lines_of_it, each);) {
         editor.remember(each);

@@ -20,7 +20,7 @@
 
 namespace rkv::daemon {
 
-// What a daemon runs behind its ports: a replica (ReplicaNode), or an rkvd in front of Redis
+// What a daemon runs behind its ports: a replica (ReplicaNode), or the way to Redis
 // (RedisNode). Its constructor adds its programs to the servers. For the loop's thread.
 class Node {
  public:

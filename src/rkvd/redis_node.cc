@@ -11,7 +11,7 @@
 namespace rkv::daemon {
 namespace {
 
-// Also names rkvd in the cluster. The id of the cluster comes when Redis has answered.
+// Also names this server in the cluster. The id of the cluster comes when Redis has answered.
 std::unique_ptr<redis::RedisBackend> make_backend(const Node::Environment& environment) {
   const redis::Options& options = environment.options.redis;
   Cluster& cluster = environment.cluster;

@@ -66,7 +66,7 @@ class LineEditor::State {
     editor_.reset(el_init("rkv", stdin, editor_output(), stderr));
     if (!ok()) return;
     HistEvent event;
-    ::history(typed_.get(), &event, H_SETSIZE, static_cast<int>(TypedLines::kLinesMax));
+    ::history(typed_.get(), &event, H_SETSIZE, static_cast<int>(TypedLinesFile::kLinesMax));
     ::history(typed_.get(), &event, H_SETUNIQUE, 1);
     for (const std::string& line : typed) remember(line);
     set_up();

@@ -20,7 +20,8 @@ namespace rkv::cli {
 namespace {
 
 // Twice the size that this class writes, because another program may have written the file.
-constexpr std::size_t kFileSizeMax = 4 * TypedLines::kLinesMax * (TypedLines::kLineSizeMax + 1);
+constexpr std::size_t kFileSizeMax =
+    4 * TypedLinesFile::kLinesMax * (TypedLinesFile::kLineSizeMax + 1);
 constexpr mode_t kFileMode = S_IRUSR | S_IWUSR;
 
 // Writes everything in one call, so that the lines of two shells do not mix.
@@ -50,7 +51,7 @@ Result<std::vector<std::string>> read_lines(const std::string& path) {
   std::string_view rest = text.value();
   while (!rest.empty()) {
     const std::size_t end = std::min(rest.find('\n'), rest.size());
-    if (TypedLines::keeps(rest.substr(0, end))) lines.emplace_back(rest.substr(0, end));
+    if (TypedLinesFile::keeps(rest.substr(0, end))) lines.emplace_back(rest.substr(0, end));
     rest.remove_prefix(std::min(end + 1, rest.size()));
   }
   return lines;
@@ -58,7 +59,7 @@ Result<std::vector<std::string>> read_lines(const std::string& path) {
 
 }  // namespace
 
-std::string TypedLines::default_path() {
+std::string TypedLinesFile::default_path() {
   // By the XDG rules a path that is not absolute is ignored.
   const char* const state = std::getenv("XDG_STATE_HOME");
   if (state != nullptr && *state == '/') return fmt::format("{}/rkv/history", state);
@@ -67,13 +68,13 @@ std::string TypedLines::default_path() {
   return {};
 }
 
-TypedLines::TypedLines(std::string path) : path_(std::move(path)) {}
+TypedLinesFile::TypedLinesFile(std::string path) : path_(std::move(path)) {}
 
-bool TypedLines::keeps(std::string_view line) {
+bool TypedLinesFile::keeps(std::string_view line) {
   return !line.empty() && line.front() != ' ' && line.size() <= kLineSizeMax;
 }
 
-Result<std::vector<std::string>> TypedLines::load() {
+Result<std::vector<std::string>> TypedLinesFile::load() {
   Result<std::vector<std::string>> read = read_lines(path_);
   if (!read.ok()) return read;
   std::vector<std::string>& lines = read.value();
@@ -95,7 +96,7 @@ Result<std::vector<std::string>> TypedLines::load() {
   return read;
 }
 
-Status TypedLines::add(std::string_view line) {
+Status TypedLinesFile::add(std::string_view line) {
   if (!keeps(line)) return Status();
   const std::string directory = std::filesystem::path(path_).parent_path().string();
   if (Status status = make_directory(directory); !status.ok()) return status;

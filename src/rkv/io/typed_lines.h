@@ -12,7 +12,7 @@ namespace rkv::cli {
 // The lines that were typed into shells, oldest first, one in each line of a file. Several shells
 // may add lines at the same time. After load() the file has at most kLinesMax lines. Later it has
 // at most 2 * kLinesMax, not counting those that other shells add.
-class TypedLines {
+class TypedLinesFile {
  public:
   static constexpr std::size_t kLinesMax = 1000;
   static constexpr std::size_t kLineSizeMax = 4096;  // bytes; longer lines are not kept
@@ -21,7 +21,7 @@ class TypedLines {
   static std::string default_path();
 
   // Does not access the file yet.
-  explicit TypedLines(std::string path);
+  explicit TypedLinesFile(std::string path);
 
   // The latest kLinesMax lines; none if there is no file. Removes older lines from the file.
   Result<std::vector<std::string>> load();

@@ -20,8 +20,8 @@ using Lines = std::vector<std::string>;
 
 }  // namespace
 
-class TypedLinesTest : public CppUnit::TestFixture {
-  CPPUNIT_TEST_SUITE(TypedLinesTest);
+class TypedLinesFileTest : public CppUnit::TestFixture {
+  CPPUNIT_TEST_SUITE(TypedLinesFileTest);
   CPPUNIT_TEST(keeps_lines);
   CPPUNIT_TEST(leaves_lines_out);
   CPPUNIT_TEST(is_bounded);
@@ -38,55 +38,55 @@ class TypedLinesTest : public CppUnit::TestFixture {
   void tearDown() override { owned_.reset(); }
 
   void keeps_lines() {
-    TypedLines file(path_);
+    TypedLinesFile file(path_);
     CPPUNIT_ASSERT(file.load().ok() && file.load().value().empty());
     CPPUNIT_ASSERT(!std::filesystem::exists(directory_ + "/a"));
     CPPUNIT_ASSERT(file.add("put a 1").ok() && file.add("get a").ok());
-    CPPUNIT_ASSERT((TypedLines(path_).load().value() == Lines{"put a 1", "get a"}));
+    CPPUNIT_ASSERT((TypedLinesFile(path_).load().value() == Lines{"put a 1", "get a"}));
     struct stat info {};
     CPPUNIT_ASSERT(stat(path_.c_str(), &info) == 0 && (info.st_mode & 0777U) == 0600U);
   }
 
   void leaves_lines_out() {
-    TypedLines file(path_);
+    TypedLinesFile file(path_);
     CPPUNIT_ASSERT(file.add("").ok() && file.add(" put secret 1").ok());
-    CPPUNIT_ASSERT(file.add(std::string(TypedLines::kLineSizeMax + 1, 'x')).ok());
+    CPPUNIT_ASSERT(file.add(std::string(TypedLinesFile::kLineSizeMax + 1, 'x')).ok());
     CPPUNIT_ASSERT(!std::filesystem::exists(path_));
-    const std::string longest(TypedLines::kLineSizeMax, 'x');
+    const std::string longest(TypedLinesFile::kLineSizeMax, 'x');
     CPPUNIT_ASSERT(file.add(longest).ok());
     CPPUNIT_ASSERT((file.load().value() == Lines{longest}));
   }
 
   void is_bounded() {
-    TypedLines file(path_);
+    TypedLinesFile file(path_);
     std::size_t most = 0;
-    const std::size_t count = 5 * TypedLines::kLinesMax / 2;
+    const std::size_t count = 5 * TypedLinesFile::kLinesMax / 2;
     for (std::size_t i = 1; i <= count; ++i) {
       CPPUNIT_ASSERT(file.add(std::to_string(i)).ok());
       if (i % 100 == 0) most = std::max(most, lines_in_file());
     }
-    CPPUNIT_ASSERT(most > TypedLines::kLinesMax && most < 2 * TypedLines::kLinesMax);
-    const Lines lines = TypedLines(path_).load().value();
-    CPPUNIT_ASSERT_EQUAL(TypedLines::kLinesMax, lines.size());
-    CPPUNIT_ASSERT_EQUAL(TypedLines::kLinesMax, lines_in_file());
+    CPPUNIT_ASSERT(most > TypedLinesFile::kLinesMax && most < 2 * TypedLinesFile::kLinesMax);
+    const Lines lines = TypedLinesFile(path_).load().value();
+    CPPUNIT_ASSERT_EQUAL(TypedLinesFile::kLinesMax, lines.size());
+    CPPUNIT_ASSERT_EQUAL(TypedLinesFile::kLinesMax, lines_in_file());
     CPPUNIT_ASSERT_EQUAL(std::to_string(count), lines.back());
     const auto entries = std::filesystem::directory_iterator(directory_ + "/a/b");
     CPPUNIT_ASSERT_EQUAL(std::ptrdiff_t{1}, std::distance(begin(entries), end(entries)));
   }
 
   void is_shared() {
-    TypedLines one(path_);
-    TypedLines other(path_);
+    TypedLinesFile one(path_);
+    TypedLinesFile other(path_);
     CPPUNIT_ASSERT(one.add("a").ok() && other.add("b").ok() && one.add("c").ok());
     CPPUNIT_ASSERT((other.load().value() == Lines{"a", "b", "c"}));
   }
 
   void tells_why_not() {
     std::ofstream(directory_ + "/file") << "x";
-    TypedLines file(directory_ + "/file/history");
+    TypedLinesFile file(directory_ + "/file/history");
     CPPUNIT_ASSERT_EQUAL(directory_ + "/file/history: Not a directory", file.add("x").reason());
     CPPUNIT_ASSERT_EQUAL(directory_ + ": Is a directory",
-                         TypedLines(directory_).load().status().reason());
+                         TypedLinesFile(directory_).load().status().reason());
   }
 
  private:
@@ -101,6 +101,6 @@ class TypedLinesTest : public CppUnit::TestFixture {
   std::string directory_;
   std::string path_;
 };
-CPPUNIT_TEST_SUITE_REGISTRATION(TypedLinesTest);
+CPPUNIT_TEST_SUITE_REGISTRATION(TypedLinesFileTest);
 
 }  // namespace rkv::cli
