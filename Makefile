@@ -13,6 +13,7 @@
 #
 #   CXXFLAGS, CFLAGS, LDFLAGS, CXX, CC     as usual: make CXXFLAGS="-O0 -g" for a debugger, or
 #                                          make CXX=clang++
+#   CPPFLAGS, TIRPC_INCLUDE                for libraries outside of /usr
 #   SAN=address,undefined or SAN=thread    with sanitizers, in a folder of its own
 #   UNITY=0                                compiles each source alone, not in units (units.sh in
 #                                          scripts/make): slow at first, quicker after an edit
@@ -31,6 +32,7 @@ ifeq ($(origin CC),default)
 CC := gcc
 endif
 RPCGEN ?= rpcgen
+TIRPC_INCLUDE ?= /usr/include/tirpc
 CLANG_FORMAT ?= clang-format
 CLANG_TIDY ?= clang-tidy
 
@@ -58,7 +60,7 @@ AS_ERRORS := $(if $(filter-out 0,$(WERROR)),-Werror)
 WARN := $(WARNINGS) $(AS_ERRORS)
 # GCC warns of what the code of a sanitizer may leave uninitialized, not the program.
 WARN += $(if $(SAN),$(call gcc_only,-Wno-maybe-uninitialized))
-INCLUDE := -iquote src -iquote tests -isystem $(GEN) -isystem /usr/include/tirpc
+INCLUDE := -iquote src -iquote tests -isystem $(GEN) -isystem $(TIRPC_INCLUDE)
 # A unit with several sources includes them: none is the main file, and their names are neighbours.
 WARN += $(if $(IN_UNITS),$(call gcc_only,-Wno-subobject-linkage) -Wno-shadow)
 COMPILE_CXX = $(CXX) -std=c++20 $(WARN) $(INCLUDE) $(SANITIZE) $(PIC) -pthread $(CPPFLAGS) \
@@ -143,7 +145,9 @@ ETCD_OWN_OBJECTS := $(call objects,$(ETCD_SOURCES))
 ETCD_MAIN := $(call objects,src/etcd/main.cc)
 ETCD_OBJECTS := $(ETCD_OWN_OBJECTS) $(GEN)/etcd.pb.o
 # A sanitizer wraps crypt_r. So the linker would drop libcrypt, which that wrapper calls.
-ETCD_LIBS := -lprotobuf -lnghttp2 -Wl,--push-state,--no-as-needed -lcrypt -Wl,--pop-state
+ETCD_LIBS := -lnghttp2 -Wl,--push-state,--no-as-needed -lcrypt -Wl,--pop-state
+# Newer versions of protobuf need parts of Abseil.
+ETCD_LIBS += $(shell pkg-config --libs protobuf 2>/dev/null || echo -lprotobuf)
 etcd: $(BUILD)/rkv-etcd $(BUILD)/rkv-etcd.8
 $(BUILD)/rkv-etcd: $(ETCD_MAIN) $(ETCD_OBJECTS) $(BUILD)/src.a
 	$(call SAY,link)
@@ -277,7 +281,7 @@ $(BUILD)/packages:
 	    command -v $$command >/dev/null || echo $$command; done; \
 	  for header in $(NEEDED_HEADERS); do \
 	    printf '#if !__has_include(<%s>)\n%s\n#endif\n' $$header $$header; done | \
-	    $(CXX) $(INCLUDE) -x c++ -std=c++20 -E -P - 2>/dev/null); \
+	    $(CXX) $(INCLUDE) $(CPPFLAGS) -x c++ -std=c++20 -E -P - 2>/dev/null); \
 	if [ -n "$$missing" ]; then \
 	  echo "make: missing:" $$missing >&2; \
 	  echo "make: on Debian, this installs what a build needs: sh scripts/deps.sh build" >&2; \

@@ -1,6 +1,7 @@
 #include "client/status/security_notes.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cstdint>
 #include <map>

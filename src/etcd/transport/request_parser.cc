@@ -198,7 +198,7 @@ std::string form_of(const FieldDescriptor& field) {
   if (field.enum_type() == nullptr) return "must be an object";
   std::string demand = "must be one of";
   for (int i = 0; i < field.enum_type()->value_count(); ++i) {
-    demand += (i == 0 ? " " : ", ") + field.enum_type()->value(i)->name();
+    demand.append(i == 0 ? " " : ", ").append(field.enum_type()->value(i)->name());
   }
   return demand;
 }
@@ -332,7 +332,7 @@ bool JsonParser::take_value(const Place& place, Message* message) {
   const google::protobuf::Reflection& access = *message->GetReflection();
   if (const auto* const choice = field->containing_oneof()) {
     const FieldDescriptor* const chosen = access.GetOneofFieldDescriptor(*message, choice);
-    if (chosen != nullptr) return fail(place, "must not follow " + chosen->name());
+    if (chosen != nullptr) return fail(place, "must not follow " + std::string(chosen->name()));
   }
   if (is_object && field->message_type() != nullptr) {
     return take_members('}', place,
@@ -346,9 +346,9 @@ bool JsonParser::take_value(const Place& place, Message* message) {
 bool JsonParser::count_item() { return ++items_ <= kRequestItemsMax; }
 
 bool JsonParser::fail(const Place& place, std::string_view problem) {
-  std::string path = place.field->name();
+  std::string path(place.field->name());
   for (const Place* each = place.outer; each->field != nullptr; each = each->outer) {
-    path.insert(0, each->field->name() + '.');
+    path.insert(0, std::string(each->field->name()) + '.');
   }
   problem_ = fmt::format("the field {} {}", path, problem);
   return false;

@@ -1,6 +1,7 @@
 #include "formats/etcd_snapshot/reader.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <xxhash.h>
 
 #include <algorithm>

@@ -64,6 +64,8 @@ struct RequestReader::Parser final : beast::http::basic_parser<true> {
   std::size_t on_chunk_body_impl(std::uint64_t, View bytes, Error& error) override {
     return on_body_impl(bytes, error);
   }
+  // Only newer versions of Beast have this function, so it cannot say `override`.
+  void on_trailer_field_impl(beast::http::field, View, View, Error&) {}
   void on_response_impl(int, View, int, Error&) override {}
   void on_header_impl(Error&) override {}
   void on_body_init_impl(const boost::optional<std::uint64_t>&, Error&) override {}

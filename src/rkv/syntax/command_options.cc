@@ -1,6 +1,7 @@
 #include "rkv/syntax/command_options.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstdlib>

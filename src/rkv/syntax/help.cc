@@ -1,6 +1,7 @@
 #include "rkv/syntax/help.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,7 @@
 #include "server/monitor/cluster_view.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <kv.h>
 
 #include <algorithm>
