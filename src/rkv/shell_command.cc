@@ -136,8 +136,8 @@ class ShellLines {
 };
 
 ExitStatus run_interactive(Session& session) {
-  ShellLines typed;
-  LineEditor editor(kPrompt, typed.load());
+  ShellLines earlier;
+  LineEditor editor(kPrompt, earlier.load());
   if (!editor.ok()) return run_input(session);
   TypedLines lines(editor);
   const LinesOfShell in_use(session, lines);
@@ -159,7 +159,7 @@ ExitStatus run_interactive(Session& session) {
       std::istringstream lines_of_it(*line);
       for (std::string each; std::getline(lines_of_it, each);) {
         editor.remember(each);
-        typed.add(each);
+        earlier.add(each);
       }
     }
     const std::optional<ExitStatus> status = run_line(*line, session);

@@ -42,7 +42,8 @@ void TlsStarter::call_null(std::uint32_t flavor) {
   constexpr std::uint32_t kNone = 0;  // procedure 0, AUTH_NONE, and the length of an empty body
   const std::string call = xdr::encode(kStarterXid, std::uint32_t{CALL}, kRpcVersion, tls_.program,
                                        tls_.version, kNone, flavor, kNone, kNone, kNone);
-  unsent_ = xdr::encode(kLastFragment | static_cast<std::uint32_t>(call.size())) + call;
+  unsent_ = xdr::encode(kLastFragment | static_cast<std::uint32_t>(call.size()));
+  unsent_ += call;
 }
 
 void TlsStarter::on_ready(std::uint32_t /*events*/) {

@@ -1,3 +1,5 @@
+// Compiled alone: the fuzzers link it without the simulator.
+
 #include "sim/memory_folder.h"
 
 #include <algorithm>
