@@ -26,6 +26,10 @@
 #include "os/posix/service_manager.h"
 #include "os/posix/system.h"
 
+#if GOOGLE_PROTOBUF_VERSION >= 4022000  // it logs through Abseil
+#include <absl/log/globals.h>
+#endif
+
 namespace rkv::etcd {
 namespace {
 
@@ -258,8 +262,12 @@ int run_gateway(int argument_count, const char* const* arguments, const char* co
   const std::string lowered = fit_port_limits(posix::raise_descriptor_limit(), options.value());
   if (!lowered.empty())
     posix::make_stderr_logger(options.value().log_level)->warning("{}", lowered);
-  // Otherwise protobuf logs each bad request.
+    // Otherwise protobuf logs each bad request.
+#if GOOGLE_PROTOBUF_VERSION >= 4022000
+  absl::SetMinLogLevel(absl::LogSeverityAtLeast::kFatal);
+#else
   google::protobuf::SetLogHandler(nullptr);
+#endif
   net::EventLoop loop;
   if (const Status status = loop.status(); !status.ok()) return refuse(status, kExitFailure);
   return Program(options.value(), loop).run(manager.value());

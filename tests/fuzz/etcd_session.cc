@@ -79,7 +79,9 @@ class EchoService final : public etcd::Service {
 
 void run_etcd_session(std::string_view input) {
   constexpr std::size_t kOutputMax = 1 << 20;
+#if GOOGLE_PROTOBUF_VERSION < 4022000
   google::protobuf::SetLogHandler(nullptr);
+#endif
   Taker taker(input);
   const std::size_t piece = 1 + std::size_t{taker.take_byte()};
   if (piece % 2 == 0) {

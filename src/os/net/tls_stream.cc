@@ -25,6 +25,7 @@ constexpr std::size_t kWriteChunkSize = 64 * 1024;
 
 constexpr IoResult kNothingYet = {IoResult::Kind::kWouldBlock, 0, 0};
 
+constexpr std::size_t kPlainRequestBytesMax = 16 * 1024;
 // The end of the connection ends its body (RFC 9112, section 6.3).
 constexpr std::string_view kReplyToPlainHttp =
     "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\n"
@@ -204,6 +205,9 @@ Result<bool> TlsStream::handshake() {
   if (ERR_GET_REASON(ERR_peek_error()) == SSL_R_HTTP_REQUEST &&
       std::ranges::count(terms_.protocols, kHttpProtocol) > 0) {
     output_ = kReplyToPlainHttp;
+    // Newer versions of OpenSSL have read only five bytes. A close with unread input is a reset.
+    std::string rest(kPlainRequestBytesMax, '\0');
+    inner_->read(rest.data(), rest.size());
   }
   const IoResult stop = returned == 1 ? kNothingYet : stop_of(returned);
   // If this fails, the next read says why: the other side may have sent its reason.
