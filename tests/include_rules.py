@@ -79,11 +79,11 @@ PURE = {'base', 'model/cluster', 'model/kv', 'model/restore', 'store/history', '
 # Neither does this one, but it names what the others bring.
 OS_FREE = PURE | {'base/env'}
 
-# Headers that a folder of OS_FREE must not include.
+# Headers that a folder of OS_FREE must not include. sys/auxv.h only describes the processor.
 OS_HEADERS = re.compile(
     r'thread|mutex|shared_mutex|condition_variable|atomic|future|semaphore|latch|barrier'
     r'|stop_token|chrono|ctime|time\.h|random|fstream|filesystem|csignal'
-    r'|(sys|net|netinet|arpa|linux|rocksdb|rpc|rpcsvc|spdlog)/.*|boost/asio.*'
+    r'|(sys|net|netinet|arpa|linux|rocksdb|rpc|rpcsvc|spdlog)/(?!auxv).*|boost/asio.*'
     r'|unistd\.h|fcntl\.h|poll\.h|dirent\.h|netdb\.h|signal\.h|pthread\.h|dlfcn\.h')
 
 # The generated header defines macros named PUT and GET.

@@ -5,6 +5,8 @@
 
 #if defined(__x86_64__)
 #include <nmmintrin.h>
+#elif defined(__AARCH64EL__)
+#include <sys/auxv.h>
 #endif
 
 namespace rkv {
@@ -39,6 +41,20 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(std::uint32_t crc,
   for (; left > 0; ++at, --left) narrow = _mm_crc32_u8(narrow, static_cast<std::uint8_t>(*at));
   return ~narrow;
 }
+#elif defined(__AARCH64EL__)
+// This is assembly, because GCC and clang enable the intrinsics for one function in different ways.
+std::uint32_t crc32c_armv8(std::uint32_t crc, std::string_view bytes) {
+  std::uint32_t state = ~crc;
+  for (; bytes.size() >= 8; bytes.remove_prefix(8)) {
+    std::uint64_t word = 0;
+    std::memcpy(&word, bytes.data(), sizeof word);
+    asm volatile(".arch_extension crc\ncrc32cx %w0, %w0, %x1" : "+r"(state) : "r"(word));
+  }
+  for (const char byte : bytes) {
+    asm volatile(".arch_extension crc\ncrc32cb %w0, %w0, %w1" : "+r"(state) : "r"(byte));
+  }
+  return ~state;
+}
 #endif
 
 }  // namespace
@@ -55,6 +71,9 @@ std::uint32_t crc32c(std::uint32_t crc, std::string_view bytes) {
 #if defined(__x86_64__)
   static const bool kHasInstruction = __builtin_cpu_supports("sse4.2") != 0;
   if (kHasInstruction) return crc32c_sse42(crc, bytes);
+#elif defined(__AARCH64EL__)
+  static const bool kHasInstruction = (getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
+  if (kHasInstruction) return crc32c_armv8(crc, bytes);
 #endif
   return crc32c_portable(crc, bytes);
 }
