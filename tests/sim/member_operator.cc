@@ -266,6 +266,9 @@ void MemberOperator::decided(ReplicaId driver, const protocol::ListRecord& recor
   world_.scheduler.trace("replica {} decides list {}, with {} voters", driver.value, latest_.slot,
                          voters_.size());
   if (voters_ == before) return;
+  for (const ReplicaId id : before) {
+    if (!is_member(id)) check_left(id);
+  }
   const bool has_joined = is_member(newcomer_) && !has(before, newcomer_);
   const bool is_lost_removed = has(before, lost_) && !is_member(lost_);
   ++(has_joined ? world_.counters.members_joined : world_.counters.members_left);
@@ -278,6 +281,14 @@ void MemberOperator::decided(ReplicaId driver, const protocol::ListRecord& recor
       {voters_, is_lost_removed ? record.committed : protocol::Transactions()}, lost_);
   // Not at once: the caller is a part of the driver's process.
   tasks_.after({}, [=, this] { spring_trap(driver, has_joined, is_lost_removed); });
+}
+
+// From the decision on, the others may write without this replica. It may not hear of that for
+// long.
+void MemberOperator::check_left(ReplicaId replica) {
+  if (!at(replica).running() || !at(replica).serves_clients()) return;
+  world_.violation.report("a member that has left serves no reads",
+                          name_of(replica) + " serves clients when its removal is decided");
 }
 
 // A decision is made, and some members crash before they hear of it.

@@ -19,6 +19,7 @@
 #include "sim/schedule.h"
 #include "sim/scheduler.h"
 #include "sim/tasks.h"
+#include "sim/violation.h"
 
 namespace rkv::sim {
 
@@ -33,6 +34,7 @@ class MemberOperator {
     Scheduler& scheduler;
     Counters& counters;
     Invariants& invariants;
+    Violation& violation;
     std::vector<Replica*> replicas;  // all that ever run, in the order of their numbers
   };
   // With `has_newcomer`, the last replica is no member at the start. Make the object before they
@@ -80,6 +82,7 @@ class MemberOperator {
   void work_on_move();
   void work_on_leavers();
   void decided(ReplicaId driver, const protocol::ListRecord& record);
+  void check_left(ReplicaId replica);
   void spring_trap(ReplicaId driver, bool has_joined, bool is_lost_removed);
 
   const World world_;

@@ -11,10 +11,9 @@
 # that are not compared. The unit tests of the log, of recovery, of the acceptor, of the session
 # table and of the admission find these.
 #
-# Three bugs are too rare for these seeds. A new leader proposes a list of members before an entry
+# Two bugs are too rare for these seeds. A new leader proposes a list of members before an entry
 # of its own ballot is chosen; the unit test MembersTest finds that. A replica without room does not
-# wait for a slow candidate; ElectionsTest finds that. Under 2pc, a member that has prepared its own
-# removal goes on serving reads; no test finds that.
+# wait for a slow candidate; ElectionsTest finds that.
 #
 #   run.sh SIMULATOR [BUG...]
 set -u

@@ -94,6 +94,25 @@ for replication in paxos 2pc; do
   expect_equal_states
 done
 
+step '2pc: a member that has prepared its removal serves no read, also after a restart'
+new_cluster 3 --replication 2pc
+launch_all
+expect_status 0 rkv_at 3 put color old
+kill_replicas 1
+RKVD=$BUILD/failpoints/rkvd RKVD_FAILPOINTS=members_before_decision=kill launch 1
+wait_until "$deadline" takes_a_put 1 || fail 'replica 1 takes no put'
+start_process remove.log "$RKV" -s "${address_of_replica[1]}" --timeout "$deadline" member remove 3
+removal=$pid
+wait_for_end "${pid_of_replica[1]}"
+end_processes "$removal"
+refuses_as_leaving() { [[ $(rkv_at 3 --timeout 1 get color 2>&1) == *'3 leaves this cluster'* ]]; }
+refuses_as_leaving || fail 'replica 3 does not refuse the read'
+kill_replicas 3
+launch 3
+wait_until "$deadline" refuses_as_leaving || fail 'replica 3 has forgotten that it leaves'
+launch 1
+wait_until "$deadline" takes_a_put 3 || fail 'the change that was not decided is not dropped'
+
 step '2pc: two lost replicas lead to one command'
 new_cluster 4 --replication 2pc
 launch_all
