@@ -1,6 +1,7 @@
 #!/bin/sh
 # Installs the Debian packages that are missing for what is asked:
-#   build   to compile rkvd and rkv          check   to run the tests
+#   build   to compile rkvd and rkv          check   to run all tests
+#   quick   to run the quick set of tests    arm64   to run make check-arm64
 #   etcd    also to compile rkv-etcd         demo    also rpcinfo, for kv_r.sh demo
 #   lint    to run make lint                 fuzz    to run make fuzz
 #   bench   what make bench compares with    deb     to run make deb
@@ -8,18 +9,19 @@
 #   monitoring                               to run make check-monitoring
 #   all     what build, check, lint and fuzz need (the default)
 # As root, or through sudo where there is one; otherwise it says what to install and fails. When
-# nothing is missing it does nothing. No service is started by it.
+# nothing is missing it does nothing. It starts no service, and leaves none enabled that it has
+# installed. Without dpkg it names the packages, and succeeds.
 set -eu
 
 build_packages='g++ gcc cpp make libc6-dev libtirpc-dev rpcsvc-proto libboost-program-options-dev
   librocksdb-dev libsnappy-dev libspdlog-dev libfmt-dev nlohmann-json3-dev libxxhash-dev libedit-dev
   libjemalloc-dev robin-map-dev zlib1g-dev libzstd-dev libhiredis-dev libabsl-dev libcsv-dev
   libssl-dev'
-etcd_packages='libnghttp2-dev libprotobuf-dev protobuf-compiler'
-# Tests run an rpcbind and an sshd of their own, where nothing else sees them.
-check_packages='libcppunit-dev pkg-config rpcbind strace python3 tshark openssh-client
-  openssh-server iproute2 patch e2fsprogs mount zsh fish redis-server etcd-server etcd-client
-  openssl gnutls-bin stunnel4 curl procps'
+etcd_packages='libnghttp2-dev libprotobuf-dev protobuf-compiler pkg-config'
+# Tests run servers of their own, such as Redis and sshd, where nothing else sees them.
+quick_packages='libcppunit-dev python3 iproute2 procps openssl rpcbind redis-server etcd-client'
+check_packages="$quick_packages strace tshark openssh-client openssh-server patch e2fsprogs mount
+  zsh fish etcd-server gnutls-bin stunnel4 curl"
 lint_packages='clang-format clang-tidy git python3 shellcheck flake8 mypy'
 # llvm has the symbolizer, which names the functions in a sanitizer's report.
 fuzz_packages='clang libclang-rt-dev llvm'
@@ -49,6 +51,8 @@ for set_name; do
     demo) wanted="$wanted rpcbind" ;;
     etcd) wanted="$wanted $etcd_packages" ;;
     check) wanted="$wanted $etcd_packages $check_packages" ;;
+    quick) wanted="$wanted $etcd_packages $quick_packages" ;;
+    arm64) wanted="$wanted g++-aarch64-linux-gnu qemu-user" ;;
     lint) wanted="$wanted $etcd_packages $lint_packages" ;;
     fuzz) wanted="$wanted $etcd_packages $fuzz_packages" ;;
     bench) wanted="$wanted $etcd_packages $bench_packages" ;;
@@ -64,12 +68,16 @@ for set_name; do
   esac
 done
 
-command -v dpkg-query >/dev/null ||
-  fail "this is not a Debian system; install what these packages have: ${wanted# }"
+if ! command -v dpkg-query >/dev/null; then
+  # shellcheck disable=SC2086 # one line
+  echo 'deps.sh: this system has no dpkg. It needs what these Debian packages have:' $wanted >&2
+  exit 0
+fi
 
-# shellcheck disable=SC2086 # one word for each package
-installed=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n' $wanted 2>/dev/null |
-  sed -n 's/^installed //p')
+installed_packages() {   # their states, as a pattern
+  dpkg-query -W -f '${db:Status-Status} ${Package}\n' | sed -nE "s/^($1) //p"
+}
+installed=$(installed_packages installed)
 missing=
 for package in $wanted; do
   case "
@@ -96,14 +104,39 @@ fi
 
 echo "deps.sh: installing$missing" >&2
 
-# Where a package brings a service (rpcbind), installing it would start it. Debian asks this
-# program whether it may; it is there only while this script runs, and one that exists is kept.
-remove_policy() {
-  $as_root rm -f "$policy"
+# Debian enables the services of a package by links in /etc. This undoes the links to the files of
+# new packages, as `systemctl disable` would. It needs no systemd, and spares a user's own unit of
+# the same name.
+present='installed|unpacked|half-[a-z]+|triggers-[a-z]+'
+before=$(installed_packages "$present")
+disable_new_services() {
+  new=$(installed_packages "$present" | grep -vxF "$before") || return 0
+  # shellcheck disable=SC2086 # one word for each package
+  files=$(dpkg-query -L $new | sed -nE 's|^(/usr)?(/lib/systemd/)|\2|p; s|^/etc(/init.d/)|..\1|p')
+  disabled=$(find /etc/systemd /etc/rc?.d/S* -type l -printf '%l %p\n' 2>/dev/null |
+    while read -r target link; do
+      printf '%s\n' "$files" | grep -qxF "${target#/usr}" || continue
+      case $link in
+        /etc/rc*) $as_root mv "$link" "${link%/S*}/K${link##*/S}" ;;
+        *) $as_root rm "$link" ;;
+      esac
+      echo "${target##*/}"
+    done | sort -u | xargs)
+  [ -z "$disabled" ] || echo "deps.sh: these new services do not start at boot: $disabled" >&2
 }
+
+has_own_policy=
+finish() {
+  [ -z "$has_own_policy" ] || $as_root rm -f "$policy"
+  disable_new_services
+}
+trap finish EXIT
+trap 'exit 1' INT TERM HUP
+
+# Debian asks this program whether a new service may start. It is there only while this script runs,
+# and one that exists is kept.
 if [ ! -e "$policy" ]; then
-  trap remove_policy EXIT
-  trap 'exit 1' INT TERM HUP
+  has_own_policy=yes
   printf '#!/bin/sh\nexit 101\n' | $as_root tee "$policy" >/dev/null
   $as_root chmod 755 "$policy"
 fi
