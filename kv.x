@@ -564,7 +564,7 @@ struct kv_peer {
 /*
  * The counter named "features" has the bits below for what a server can do. A server without this
  * counter is release 0.1.0. Over TCP, "cluster_features" has the bits that the server and all its
- * peers have named. docs/monitoring.txt lists all counters.
+ * peers have named. rkvd(8) lists all counters.
  */
 const KV_FEATURE_FEATURES = 1;      /* since 0.2.0: it has these two counters, and FEATURES */
 const KV_FEATURE_STATE_CHANGES = 2; /* since 0.2.0: STATE_CHANGES */

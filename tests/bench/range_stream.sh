@@ -1,5 +1,5 @@
 #!/bin/bash
-# Prints the figures of "A streamed list" in docs/performance.txt. Its files go to $TMPDIR, and need
+# Prints the figures of "A streamed list" in readme.txt here. Its files go to $TMPDIR, and need
 # 10 GB.
 # shellcheck disable=SC2154 # variables of the libraries
 top=$(cd "$(dirname "$0")/../.." && pwd)

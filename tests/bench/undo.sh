@@ -1,5 +1,5 @@
 #!/bin/bash
-# Prints the figures of "Undo, du and purge" in docs/performance.txt. Its files go to $TMPDIR, and
+# Prints the figures of "Undo, du and purge" in readme.txt here. Its files go to $TMPDIR, and
 # need 20 GB.
 set -euo pipefail
 top=$(cd "$(dirname "$0")/../.." && pwd)

@@ -24,7 +24,7 @@ struct NotesView {
   static NotesView of(const std::map<ReplicaId, Notes>& by_replica);
   // Whole lines; empty if there is nothing to say.
   std::string text() const;
-  // An object; docs/monitoring.txt has its fields.
+  // An object; rkvd(8) has its fields.
   Json json() const;
 };
 

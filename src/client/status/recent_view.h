@@ -24,7 +24,7 @@ struct RecentView {
   static RecentView of(const std::map<ReplicaId, Recent>& by_replica);
   // A sentence, without its full stop, if a gateway is silent; else empty.
   std::string gateway_warning() const;
-  // Both are lists; docs/monitoring.txt has their fields.
+  // Both are lists; rkvd(8) has their fields.
   Json gateways_json() const;
   Json events_json() const;
 };

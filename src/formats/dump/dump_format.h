@@ -15,7 +15,7 @@
 
 namespace rkv {
 
-// The lines of a dump, as docs/load.txt describes them: a header, a line for each key in bytewise
+// The lines of a dump, as rkv(1) describes them: a header, a line for each key in bytewise
 // order, and an end with the number of keys, their hash, and the hash of the header.
 
 // The beginning of the first line of every dump.

@@ -36,7 +36,7 @@ struct Survey {
 
 // What the status page shows. Pure. The survey is added to `past`.
 struct ClusterView {
-  std::string json;  // docs/monitoring.txt has its fields
+  std::string json;  // rkvd(8) has its fields
   Position chosen = 0;
 };
 ClusterView view_of(const Cluster& cluster, const Survey& survey, Past& past, TimePoint now);

@@ -32,7 +32,7 @@ class Past {
 
   // Adds a point, unless the last one is younger than kStep.
   void add(Tallies tallies, TimePoint now);
-  // A list with the oldest point first; docs/monitoring.txt has its form.
+  // A list with the oldest point first; rkvd(8) has its form.
   Json json(TimePoint now) const;
   // The mean time of a replica's syncs in the last step that had some.
   std::optional<double> sync_ms(ReplicaId replica) const;

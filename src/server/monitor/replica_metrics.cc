@@ -72,14 +72,14 @@ void add_cache_metrics(const datadir::ReplicaFiles& files, Metrics& metrics) {
   };
   metrics.add_gauge(kCacheCounter, "bytes of memory for keys, values and leases",
                     of(&kv::MemoryUse::bytes), kShown);
-  metrics.add_gauge("cache_limit_bytes", "their share of --memory-mb",
+  metrics.add_gauge("cache_limit_bytes", "the cache's share of --memory-mb",
                     of(&kv::MemoryUse::bytes_max), kNotInStatus);
   metrics.add_gauge("cache_keys", "keys in memory, perhaps without their values",
                     of(&kv::MemoryUse::keys), kNotInStatus);
   metrics.add_counter(kCacheMissesCounter, "keys that were read from disk",
                       of(&kv::MemoryUse::reads), kShown);
   metrics.add_counter(
-      kCacheMissTimeCounter, "milliseconds that those reads have taken",
+      kCacheMissTimeCounter, "milliseconds spent on reading keys from disk",
       [&files] {
         return static_cast<std::uint64_t>(std::ceil(files.store().read_times().sum_s * 1e3));
       },

@@ -174,7 +174,7 @@ void add_coordination_metrics(const replica::Manager& manager, Metrics& metrics)
       kSizeCounter, "the size of the data, as rkv limit counts it",
       [&store] { return kv::size_of_data(store); }, kShown);
   metrics.add_gauge(
-      kSizeLimitCounter, "the limit of that size; 0: none",
+      kSizeLimitCounter, "the limit of rkv_size_bytes; 0: none",
       [&store] { return store.coordination().marks().size_limit; }, kShown);
   metrics.add_counter("leases_expired", "leases that this replica has ended as the leader",
                       of(&Counters::leases_expired), kShown);

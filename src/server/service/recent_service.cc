@@ -66,7 +66,7 @@ RecentService::RecentService(const api::Requests& requests, Metrics& metrics, ne
       "gateways", "gateways for etcd's clients that have called in the last hour",
       [this] { return gateways_.at(loop_.now()).size(); }, kShown);
   metrics.add_gauge(
-      "gateways_silent", "those of them that have not called for 10 s",
+      "gateways_silent", "known gateways that have not called for 10 s",
       [this] { return std::ranges::count_if(gateways_.at(loop_.now()), &SeenGateway::is_silent); },
       kShown);
   metrics.add_gauge(

@@ -87,8 +87,7 @@ class Growth {
     table.add_row(fmt::format("restart with {} keys, s", grouped(kFewKeys)), Better::kLess, few_);
     table.add_row(fmt::format("restart with {} keys, s", grouped(options_.many_keys)),
                   Better::kLess, many_);
-    table.add_row(fmt::format("bytes of a key beside its {}", kKeySize + kValueSize), Better::kLess,
-                  memory_);
+    table.add_row("overhead of a key, bytes", Better::kLess, memory_);
   }
 
  private:

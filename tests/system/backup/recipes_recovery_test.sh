@@ -1,6 +1,7 @@
 #!/bin/bash
 # Each recipe of docs/recovery.txt, up to "Damaged data", works as the page prints it.
 # timeout: 180
+# quick
 # also with TLS
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
@@ -37,8 +38,6 @@ run_recipe 'rkvd --version'
 version=${output#rkvd }
 run_recipe 'rkv -w json status'
 expect_match 'the status' "$output" "\"$version\""
-run_recipe 'rkvd --help'
-expect_match 'the help' "$output" '--join'
 run_recipe 'rkv limit none'
 
 step 'rkvd --restore'

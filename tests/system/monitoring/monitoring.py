@@ -14,6 +14,7 @@ from http_harness import PAGES, REPOSITORY, Case, families_in, fetch, https, sta
 from tls_harness import LOCAL, wait_until
 
 MANUAL = f'{REPOSITORY}/docs/monitoring.txt'
+RKVD_PAGE, GATEWAY_PAGE = (f'{REPOSITORY}/docs/{name}.8' for name in ('rkvd', 'rkv-etcd'))
 SECRET = 'Geheimnis'  # in every key and value
 SURVEY_INTERVAL_S = 3  # the status page tries a read this often, also when nobody asks
 
@@ -175,7 +176,7 @@ class Faults(Case):
         wait_until(lambda: last.http.metrics().get(
             f'rkv_peer_round_trip_seconds{{peer="{second.id}"}}'), 'there is no round trip')
         for field in fields | set(view['replicas'][leader.id - 1]):
-            self.assertRegex(tls.read(MANUAL).decode(), rf'\n    (\w+, )*{field}[, ]')
+            self.assertRegex(tls.read(RKVD_PAGE).decode(), rf'\n\.B (\w+, )*{field}[,\n]')
 
         self.kill(second)
         wait_until(lambda: last.http.metrics()['rkv_has_leader'] == 0, 'it knows no leader')
@@ -243,12 +244,12 @@ def row_of(family, labels, counters):
     meaning += f'. Labels: {", ".join(labels)}' if labels else ''
     if counter and name not in (f'rkv_{counter}', f'rkv_{counter}_total'):
         meaning += f' [{counter}]'
-    return textwrap.wrap(meaning, 100, initial_indent=f'    {name:33} {mark:1} ',
-                         subsequent_indent=' ' * 40, break_on_hyphens=False)
+    return ['.TP', f'.B {name}' + f' ({mark})' * bool(mark),
+            *textwrap.wrap(meaning.replace('-', r'\-'), 100, break_on_hyphens=False)]
 
 
-def table_of(servers):
-    """The metrics and counters, under headings that say which servers have them."""
+def tables_of(servers):
+    """For each man page: its metrics, under headings that say which servers have them."""
     counters = counters_of(servers)
     kinds, plain, labels = collections.defaultdict(set), set(), {}
     for kind, is_secure, server in servers:
@@ -262,35 +263,39 @@ def table_of(servers):
     for family in sorted(kinds):
         places = tuple(sorted(map(order.index, kinds[family])))
         groups[places[0], -len(places), places, family not in plain].append(family)
-    lines = []
+    tables = {RKVD_PAGE: [], GATEWAY_PAGE: []}
     for (_, _, places, needs_options), families in sorted(groups.items()):
         heading = ', '.join(order[place] for place in places)
         heading = heading.replace(', '.join(order[:5]), 'Every rkvd')
         if needs_options:
-            heading += '; with TLS or --access'
-        lines += ['', f'  {heading}']
-        for family in families:
-            lines += row_of(family, labels[family], counters)
+            heading += '; with TLS or access rules'
+        lines = [line for family in families for line in row_of(family, labels[family], counters)]
+        for page in {GATEWAY_PAGE if order[place] == 'rkv-etcd' else RKVD_PAGE for place in places}:
+            tables[page] += [f'.SS {heading}', *lines]
     assert not counters, f'these counters of STATUS are no metrics: {counters}'
-    return '\n'.join(lines) + '\n'
+    return {page: '\n'.join(lines) + '\n' for page, lines in tables.items()}
 
 
 class Manual(Case):
     maxDiff = None
 
     def test_it_has_the_metrics_and_alerts(self):
-        table = table_of(self.servers_of_all_kinds())
-        text, head, old = tls.read(MANUAL).decode().partition('\nAll metrics\n-----------\n')
-        if os.environ.get('UPDATE') == '1':
-            tls.write(MANUAL, text + head + table)
-        else:
-            self.assertEqual(old, table, 'UPDATE=1 python3 tests/run.py monitoring_test writes it')
+        tables = tables_of(self.servers_of_all_kinds())
+        for page, table in tables.items():
+            above, old, below = re.fullmatch(r'(.*" the metrics: .*?\n)(.*?)(\.SH .*)',
+                                             tls.read(page).decode(), re.S).groups()
+            if os.environ.get('UPDATE') == '1':
+                tls.write(page, above + table + below)
+            else:
+                self.assertEqual(old, table, 'UPDATE=1 python3 tests/run.py monitoring writes it')
+        text = tls.read(MANUAL).decode()
+        listed = re.findall(r'^\.B (\w+)', ''.join(tables.values()), re.M)
         rules = tls.read(f'{REPOSITORY}/scripts/monitoring/rkv_alerts.yml').decode()
         board = tls.read(f'{REPOSITORY}/scripts/monitoring/rkv_dashboard.json')
         board = json.dumps(json.loads(board))
         names = set(re.findall(r'\b(?:rkv|process)_\w+', rules + board + text))
         for name in names - {'rkv_alerts', 'rkv_dashboard'}:
-            self.assertIn(f'\n    {re.sub("_bucket$", "", name)} ', table)
+            self.assertIn(name.removesuffix('_bucket'), listed)
         self.assertEqual(re.findall(r'^    (Rkv\w+)', text, re.M), re.findall('alert: (.*)', rules))
 
 

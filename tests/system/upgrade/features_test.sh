@@ -1,5 +1,5 @@
 #!/bin/bash
-# What a replica says about itself: its version, its features, its counters as docs/monitoring.txt
+# What a replica says about itself: its version, its features, its counters as docs/rkvd.8
 # lists them, and who has called it.
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
@@ -30,8 +30,8 @@ expect_match 'the output' "$output" 'features of all: features, state-changes'
 
 step 'the manual has every counter'
 for name in $(counters_at 1 | grep -oE '"[a-z_]+":[0-9]' | cut -d '"' -f 2); do
-  grep -qE "^    rkv_$name(_total)? +[ST] | \\[$name]\$" "$repository/docs/monitoring.txt" ||
-    fail "docs/monitoring.txt lacks $name"
+  grep -qE "^.B rkv_$name(_total)? \([ST]|\\[$name]\$" "$repository/docs/rkvd.8" ||
+    fail "docs/rkvd.8 lacks $name"
 done
 
 step 'the debug line of a request names its caller'
