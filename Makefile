@@ -3,6 +3,7 @@
 #   make check            the include rules and all tests; warnings are errors.
 #                         TESTS="unit cluster_test" runs only these; PASSED=FILE notes the passes
 #                         there, and leaves out those of earlier runs
+#   make check-quick      the set of sh scripts/check.sh; make check-long runs the others
 #   make lint             the format, scripts, and clang-tidy on all units (tests/lint.py).
 #                         ONLY="src/rkv src/rpc" looks only at these paths
 #   make analyze          each source alone: all warnings, and clang's analyzer; also ONLY=
@@ -41,6 +42,13 @@ UNITY ?= 1
 IN_UNITS := $(filter-out 0,$(UNITY))
 GEN := $(BUILD)/gen
 
+# Without -j, the cores and the free memory decide. Goals such as `clean all` stay in their order.
+JOBS := $(shell sh scripts/make/jobs.sh $(if $(SAN),3000,1500))
+PLAIN_GOALS := all etcd $(BUILD)/%
+ifeq ($(MAKELEVEL)$(and $(word 2,$(MAKECMDGOALS)),$(filter-out $(PLAIN_GOALS),$(MAKECMDGOALS))),0)
+MAKEFLAGS += -j$(JOBS)
+endif
+
 # -g1: functions and lines, for a backtrace.
 CXXFLAGS ?= -O2 -g1
 CFLAGS ?= -O2 -g1
@@ -55,7 +63,7 @@ gcc_only = $(if $(IS_CLANG),,$(1))
 # With this, -Wconversion means to clang what it means to GCC.
 WARNINGS += $(if $(IS_CLANG),-Wno-sign-conversion)
 # A newer compiler has new warnings, and they must not stop the build of a user.
-WERROR ?= $(filter check,$(MAKECMDGOALS))
+WERROR ?= $(filter check check-quick check-long,$(MAKECMDGOALS))
 AS_ERRORS := $(if $(filter-out 0,$(WERROR)),-Werror)
 WARN := $(WARNINGS) $(AS_ERRORS)
 # GCC warns of what the code of a sanitizer may leave uninitialized, not the program.
@@ -82,7 +90,9 @@ sources_in = $(filter $(addsuffix /%,$(1)),$(SOURCES))
 SOURCES := $(sort $(shell find src tests -name '*.cc'))
 
 # Sets UNIT_OF_path for each source in a unit. With units of this size, no compiler takes 1.5 GB.
-UNIT_KIB := 200
+UNIT_KIB := 260
+# GCC looks for memory to free only from about 0.9 GB on, and then often. This saves time.
+COLLECT := $(call gcc_only,--param ggc-min-heapsize=750000 --param ggc-min-expand=20)
 $(foreach pair,$(if $(IN_UNITS),$(shell sh scripts/make/units.sh $(UNIT_KIB) $(SOURCES))),\
   $(eval UNIT_OF_$(pair)))
 # $(call objects,SOURCES): the objects that hold these sources.
@@ -97,7 +107,8 @@ FLAGS :=
 define COMPILE
 @mkdir -p $(@D)
 $(call SAY,C++)
-$(COMPILE_CXX) $(FLAGS) -include $(HEADER) -iquote . -MD -MP -c -o $@ $< $(KEEP_WARNINGS)
+$(COMPILE_CXX) $(FLAGS) -include $(HEADER) -iquote . $(COLLECT) -MD -MP -c -o $@ $< \
+  $(KEEP_WARNINGS)
 endef
 # Ends a recipe that has written $@.now. The file keeps its time if it is the same.
 KEEP_IF_SAME = if cmp -s $@.now $@; then rm $@.now; else mv $@.now $@; fi
@@ -120,7 +131,8 @@ SAY = :
 endif
 
 .DEFAULT_GOAL := all
-.PHONY: all etcd check lint analyze format install clean help include-rules FORCE
+.PHONY: all etcd check check-quick check-long lint analyze format install clean help FORCE
+.PHONY: include-rules
 .DELETE_ON_ERROR:
 # Rules of one kind for several files name the files: what is met in pattern rules only is
 # "intermediate" to make, which removes it and does not miss it.
@@ -297,13 +309,15 @@ TIMEOUT_FACTOR ?= $(if $(SAN),4,1)
 # Only the command line may narrow make check, and not the environment.
 TESTS :=
 PASSED :=
-check: $(RELEASED_PROGRAMS) all etcd $(CHECK_PROGRAMS)
+check check-long $(if $(TESTS),check-quick): $(RELEASED_PROGRAMS) $(CHECK_PROGRAMS)
+check check-long check-quick: all etcd $(QUICK_PROGRAMS)
 	BUILD=$(BUILD) TIMEOUT_FACTOR=$(TIMEOUT_FACTOR) RELEASED=$(RELEASED) \
-	  python3 tests/run.py $(PASSED:%=--passed %) $(TESTS)
+	  python3 tests/run.py $(PASSED:%=--passed %) \
+	  $(or $(TESTS),$(patsubst check-%,--set %,$(filter check-%,$@)))
 
 lint analyze: $(TEST_HEADERS)
 	CXX='$(CXX)' CLANG_FORMAT='$(CLANG_FORMAT)' CLANG_TIDY='$(CLANG_TIDY)' \
-	  python3 -B tests/lint.py $(if $(filter analyze,$@),--alone) --only='$(ONLY)' \
+	  python3 -B tests/lint.py $(if $(filter analyze,$@),--alone) --jobs=$(JOBS) --only='$(ONLY)' \
 	  --includes='$(INCLUDE) -isystem src/librkv' --warnings='$(WARNINGS) -pthread'
 format:
 	$(CLANG_FORMAT) -i $(shell git ls-files '*.h' '*.cc')
@@ -319,9 +333,10 @@ clean:
 	rm -rf build
 
 # What was compiled with warnings is compiled again when they are errors.
-WARNED := $(if $(AS_ERRORS),$(shell find $(BUILD) -name '*.warnings' 2>/dev/null))
+WARNED := $(if $(AS_ERRORS),$(shell find $(BUILD) -name 'conda*' -prune -o \
+                                 -name '*.warnings' -print 2>/dev/null))
 $(WARNED:.warnings=): FORCE
 
 # The pruned folders have other source trees, which an interrupted build leaves behind.
--include $(shell find $(BUILD) \( -name 'tmp.*' -o -path build/released -o -path build/deb \) \
-                      -prune -o -name '*.d' -print 2>/dev/null)
+-include $(shell find $(BUILD) \( -name 'tmp.*' -o -path build/released -o -path build/deb \
+                      -o -name 'conda*' \) -prune -o -type f -name '*.d' -print 2>/dev/null)

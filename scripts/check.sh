@@ -1,7 +1,18 @@
 #!/bin/sh
-# Installs what is missing, builds, and runs all checks and tests. Needs only Debian 12 or 13.
-# Arguments go to make: sh scripts/check.sh SAN=address
+# Installs what is missing, builds, and runs tests. It needs only Debian 12 or 13.
+#   sh scripts/check.sh         the quick set: unit tests, simulators, and clusters for each feature
+#   sh scripts/check.sh long    all others. Some of them need root, or the history of git
+# Other arguments go to make: sh scripts/check.sh SAN=address
 set -eu
 cd "$(dirname "$0")/.."
-sh scripts/deps.sh build check
-exec make "-j$(nproc)" check "$@"
+goal=check-quick packages=quick
+for word; do
+  shift
+  case $word in
+    long) goal=check-long packages=check; continue ;;
+    TESTS=?*) packages=check ;;
+  esac
+  set -- "$@" "$word"
+done
+sh scripts/deps.sh build $packages
+exec make $goal "$@"

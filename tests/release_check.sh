@@ -39,7 +39,7 @@ needs_packages() {   # sets of scripts/deps.sh, besides those of the suite
 }
 
 run_make() {   # arguments
-  make "-j$(nproc)" WERROR=1 "$@"
+  make "-j$(sh scripts/make/jobs.sh 1500)" WERROR=1 "$@"
 }
 
 # Prints a command's output. Fails if the command fails, or if it has skipped a test for another
@@ -54,8 +54,14 @@ skips_nothing() {   # expected reason as a pattern, command...
 # ---- the checks ---------------------------------------------------------------------------------
 # The last line that one prints is its summary.
 
+both_sets() {   # top of a source tree, variables of make...
+  local quick_status=0
+  sh "$1/scripts/check.sh" "PASSED=$passed_tests" "${@:2}" || quick_status=$?
+  sh "$1/scripts/check.sh" long "PASSED=$passed_tests" "${@:2}" && return $quick_status
+}
+
 suite_with() {   # variables of make
-  needs_root && skips_nothing '^$' sh scripts/check.sh "PASSED=$passed_tests" "$@"
+  needs_root && skips_nothing 'not with a sanitizer' both_sets . "$@"
 }
 check_address() { suite_with SAN=address,undefined; }
 # The thread sanitizer of clang 14 is twice as fast as that of GCC 12.
@@ -66,8 +72,7 @@ check_dist() {
   local folder
   needs_root && run_make dist && folder=$(mktemp -d "${TMPDIR:-/tmp}/rkv-dist.XXXXXX") &&
     tar -xzf "build/rkv-$version.tar.gz" -C "$folder" &&
-    skips_nothing 'needs the commit' sh "$folder/rkv-$version/scripts/check.sh" \
-      "PASSED=$passed_tests" &&
+    skips_nothing 'needs the commit' both_sets "$folder/rkv-$version" &&
     rm -rf "$folder"
 }
 

@@ -2,11 +2,13 @@
 """Runs the include rules, lint_test, the unit tests and tests/system/*/*_test.sh.
 
     run.py [-j JOBS] [NAME...]      all, or those of these names: unit, include_rules, cluster_test
+    run.py --set quick|long         one of the two sets. Each test is in one
 
 Ends with an excerpt of each failure, then "N passed, N failed", and ", N skipped" if a test was.
 The programs to test are in $BUILD (build). JOBS tests run at once, those that may take longest
-first. Each has an empty directory of its own, which is removed when it passes, and as root a
-network of its own, so that no two can take the same port. No process of a test may be left behind.
+first. Each has an empty directory of its own, which is removed when it passes, and a network of
+its own, so that no two can take the same port. Without root that needs user namespaces; else tests
+run one at a time. No process of a test may be left behind.
 
 The first lines of a test say what it is about:
 
@@ -14,6 +16,9 @@ The first lines of a test say what it is about:
                               As root, a program that is missing is a failure: deps.sh installs it.
     # timeout: 60             seconds that it may take (120). This limit is for a test that hangs:
                               at least three times what it takes on a busy machine.
+    # quick                   it is in the quick set, as the unit tests are. It needs neither root
+                              nor an older release, and passes on a crowded machine.
+    # alone                   it judges times, so it runs while no other test does.
     # only computes           it runs beside the JOBS others, and takes the processor time that they
                               leave. Its timeout is the processor time of each of its processes.
     # on disk                 its directory is on a disk. Other tests get one in memory, unless
@@ -92,6 +97,14 @@ def has_lint_tools():
                                   'mypy')))
 
 
+def own_network():
+    """The words that give a command a network of its own, with a loopback; none if that fails."""
+    words = ['--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh']
+    if not IS_ROOT:  # the user keeps its id, and gives the capabilities up again
+        words = ['--map-current-user', '--keep-caps', *words, 'setpriv', '--inh-caps=-all']
+    return ['unshare', *words] if runs('env', 'unshare', *words, 'true') else []
+
+
 def memory_folder():
     """A folder in memory that suits the files and programs of tests, or None."""
     if 'TMPDIR' in os.environ or not os.access(MEMORY, os.W_OK):
@@ -113,15 +126,16 @@ MACHINE_NEEDS = {
 class Test:
     """A command, and what is known of it before it runs."""
 
-    def __init__(self, name, command, timeout=DEFAULT_TIMEOUT, needs=(), only_computes=False,
-                 on_disk=False):
+    def __init__(self, name, command, timeout=DEFAULT_TIMEOUT, needs=(), traits=()):
         self.name = name
-        self.only_computes = only_computes
+        self.set = 'quick' if 'quick' in traits else 'long'
+        self.is_alone = 'alone' in traits
+        self.only_computes = 'only computes' in traits
         self.timeout = timeout * int(os.environ['TIMEOUT_FACTOR'])
         humble = ['nice', '-n', '19', 'prlimit', f'--cpu={self.timeout}']
-        self.command = [*humble, *command] if only_computes else command
+        self.command = [*humble, *command] if self.only_computes else command
         self.needs = needs
-        self.on_disk = on_disk
+        self.on_disk = 'on disk' in traits
 
     def missing(self):
         """What it needs and is not here, and whether that is a failure; or None."""
@@ -144,17 +158,21 @@ class Test:
 def read_tests(path):
     """The runs of a script in tests/system, with what its first lines say."""
     with open(path, encoding='utf-8') as file:
-        head = [next(file, '') for _ in range(20)]
+        text = file.read()
+    head = text.splitlines()[:20]
     needs = ' '.join(line[9:] for line in head if line.startswith('# needs: ')).split()
     timeouts = [int(line[11:]) for line in head if line.startswith('# timeout: ')]
     name, timeout = os.path.basename(path)[:-3], timeouts[0] if timeouts else DEFAULT_TIMEOUT
-    traits = '# only computes\n' in head, '# on disk\n' in head
-    yield Test(name, ['bash', path], timeout, needs, *traits)
-    if '# also with TLS\n' in head:
+    traits = {line.removeprefix('# ') for line in head}
+    if 'quick' in traits and ('alone' in traits or 'root' in needs or 'needs_release' in text):
+        sys.exit(f'run.py: {name} cannot be quick: it needs root, a release or a quiet machine')
+    yield Test(name, ['bash', path], timeout, needs, traits)
+    if 'also with TLS' in traits:
         yield Test(f'{name}+tls', ['env', 'WITH_TLS=1', 'bash', path], timeout,
-                   [*needs, 'openssl'], *traits)
-    if '# also made small\n' in head:
-        yield Test(f'{name}+small', ['env', 'MADE_SMALL=1', 'bash', path], timeout, needs, *traits)
+                   [*needs, 'openssl'], traits)
+    if 'also made small' in traits:
+        yield Test(f'{name}+small', ['env', 'MADE_SMALL=1', 'bash', path], timeout, needs,
+                   traits - {'quick'})
 
 
 def all_tests(unit_parts):
@@ -165,9 +183,10 @@ def all_tests(unit_parts):
         tests.append(Test(f'unit_{part}_of_{unit_parts}',
                           [f'{os.environ["BUILD"]}/tests', 'unit', '--part',
                            f'{part}/{unit_parts}'],
-                          UNIT_TIMEOUT, on_disk=True))
-    for name, timeout in (('include_rules', 60), ('include_rules_test', 60), ('lint_test', 180)):
-        tests.append(Test(name, ['python3', '-B', f'{TOP}/tests/{name}.py'], timeout))
+                          UNIT_TIMEOUT, traits={'quick', 'on disk'}))
+    for name, its_set in (('include_rules', 'quick'), ('include_rules_test', 'quick'),
+                          ('lint_test', 'long')):
+        tests.append(Test(name, ['python3', '-B', f'{TOP}/tests/{name}.py'], 180, traits={its_set}))
     return sorted(tests, key=lambda test: (-test.timeout, test.name))
 
 
@@ -258,9 +277,7 @@ class Runner:
         self.is_interrupted = False
         self.passed = self.failed = self.skipped = 0
         self.failures = []  # lines for the summary
-        # A network of its own for each test, with a loopback that is up.
-        self.network = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh']
-        self.has_networks = IS_ROOT and runs(*self.network, 'true')
+        self.network = own_network()
 
     def directory(self, test):
         """The working directory of a test."""
@@ -293,7 +310,7 @@ class Runner:
         """Runs a test: its result, what it has said, and its counts if it ends so."""
         directory = self.directory(test)
         os.mkdir(directory)
-        command = (self.network if self.has_networks else []) + test.command
+        command = self.network + test.command
         with open(f'{directory}.out', 'w+', encoding='utf-8', errors='replace') as output:
             with subprocess.Popen(command, cwd=directory, env=self.environment(test), stdout=output,
                                   stdin=subprocess.DEVNULL, stderr=output) as process:
@@ -407,15 +424,18 @@ def main():
                         help='tests at once. The default is 2 * cores + 1, and cores + 1 with a '
                         'TIMEOUT_FACTOR')
     parser.add_argument('--passed', metavar='FILE', help='goes on where an earlier run has ended')
+    parser.add_argument('--set', choices=('quick', 'long'), help='only the tests of this set')
     parser.add_argument('names', nargs='*')
     arguments = parser.parse_args()
     prepare_environment()
-    tests = choose(all_tests(2 * cores), arguments.names)
+    tests = [test for test in choose(all_tests(2 * cores), arguments.names)
+             if arguments.set in (None, test.set)]
     runner = Runner(Passes(arguments.passed))
     # Slow programs on a crowded machine miss the timeouts of their elections.
     jobs = arguments.jobs or (2 if os.environ['TIMEOUT_FACTOR'] == '1' else 1) * cores + 1
-    # Without networks of their own, tests would take one another's ports.
-    jobs = jobs if runner.has_networks else 1
+    if not runner.network:
+        print('run.py: without network namespaces, one test runs at a time', flush=True)
+        jobs = 1
 
     def interrupted(*_):
         runner.interrupt()
@@ -426,8 +446,13 @@ def main():
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool, \
             concurrent.futures.ThreadPoolExecutor(1) as computing:
         for future in [(computing if test.only_computes and jobs > 1 else pool).submit(
-                runner.run, test) for test in tests]:
+                runner.run, test) for test in tests if not test.is_alone]:
             future.result()
+        for test in tests:
+            if test.is_alone:
+                pool.submit(runner.run, test).result()
+    if arguments.set == 'quick':
+        print('That was the quick set. The other tests take much longer: sh scripts/check.sh long')
     print(runner.summary())
     return 1 if runner.failed else 0
 

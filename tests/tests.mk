@@ -10,8 +10,8 @@
 #   make sim-restores SEED=n       simulates rkv restore; the same
 #   make mutants          plants bugs in what is simulated, and says how each is found;
 #                         BUGS="..." for some of them
-#   make chaos            kills, pauses, cut links, power cuts, bad disks, failing roles: ROUNDS=n,
-#                         CHAOS_TESTS="crash pause ..." for some of them
+#   make chaos            kills, pauses, cut links, power cuts, bad disks, failing roles, as root:
+#                         ROUNDS=n, CHAOS_TESTS="crash pause ..." for some of them
 #   make redis-nemesis    gateways to real Redis servers under resharding, failovers, kills and
 #                         pauses: MINUTES=5 REDIS=redis-server SEED=n
 #   make check-clients    Kubernetes, Patroni, CoreDNS and Traefik on rkv-etcd, as root;
@@ -19,17 +19,23 @@
 #   make check-monitoring promtool, a real Prometheus, and the status page in Chromium, after
 #                         sh scripts/deps.sh monitoring; screenshots go to SHOTS=build/shots
 #   make check-packages   make deb, and the packages on bare hosts with systemd, as root
-#   make check-containers make deb, and scripts/docker with a real engine, as root
+#   make check-containers make deb, and scripts/docker with a real engine, as root. These two need
+#                         the sets of scripts/deps.sh that have their names
+#   make check-newest     the demos and etcdctl with the newest libraries of conda-forge; it needs
+#                         micromamba
+#   make check-arm64      CRC-32C with the instruction of arm64, under qemu-user
 #   make failover         how long writes and reads stop after the leader is gone: KILLS=100
 #   make check-network    far, narrow, lossy and cut links, slow disks and pauses, beside etcd and
-#                         the last release, as root; ROWS=PATTERN SYSTEMS="rkv etcd" for some
+#                         the last release, as root; ROWS=PATTERN SYSTEMS="rkv etcd" for some.
+#                         All take 45 minutes
 #   make attacks          attacks rkvd and libtirpc's svc_run():
 #                         tests/system/security/attacks/results.txt
 #   make heavy-caller     legal calls with the largest effects, beside a plain client: MINUTES=10
-#                         SEED=n TLS=1
+#                         SEED=n TLS=1. On 2 cores it needs a quiet machine
 #   make large-store      three replicas with GB=4 each in 512 MiB, through damage, a full disk and
 #                         kills; as root, with 35 GB free
-#   make fuzz             the libFuzzer targets of tests/fuzz, with clang, into build/fuzz
+#   make fuzz             the libFuzzer targets of tests/fuzz, with clang, into build/fuzz; after
+#                         sh scripts/deps.sh fuzz
 #   make fuzz-run         runs them: SECONDS=n or RUNS=n for each, TARGETS="..." for some of them
 #   make fuzz-merge       makes tests/fuzz/corpus anew, with what runs have found
 #   make bench            rkv beside etcd, ZooKeeper and Redis, which it installs: writes tables of
@@ -102,9 +108,9 @@ $(GEN)/kv_refusals.c: $(GEN)/kv.h
 	echo '__attribute__((weak)) int kv_prog_2_freeresult(SVCXPRT* transport, xdrproc_t routine,' \
 	  'caddr_t result) { return kv_prog_1_freeresult(transport, routine, result); }' >>$@
 
-CHECK_PROGRAMS := $(addprefix $(BUILD)/,tests failpoints/rkvd stock_client stock_threads \
-                  stock_server service_launcher attacks_stock_server simulator fuzz_targets.so \
-                  network_relay)
+QUICK_PROGRAMS := $(addprefix $(BUILD)/,tests failpoints/rkvd stock_client)
+CHECK_PROGRAMS := $(QUICK_PROGRAMS) $(addprefix $(BUILD)/,stock_threads stock_server \
+                  service_launcher attacks_stock_server simulator fuzz_targets.so network_relay)
 # Programs of releases; a tree without history does without them. The tests of upgrades begin at the
 # last release, or at another one with make check RELEASED=COMMIT. Those of levels need 0.2.0,
 # and those of restores, traces and undo beside an older replica need 0.3.0.
@@ -229,6 +235,12 @@ check-packages: current-deb
 	bash tests/system/install/package_check.sh
 check-containers: current-deb
 	bash tests/system/install/container_check.sh
+
+# ---- other libraries and processors --------------------------------------------------------------
+
+.PHONY: check-newest check-arm64
+check-newest check-arm64: check-%:
+	bash tests/system/build/$*_check.sh
 
 # ---- libFuzzer -----------------------------------------------------------------------------------
 

@@ -201,7 +201,7 @@ PATH=$PATH:/usr/sbin:/sbin
 # The demo goes on without rpcinfo if it cannot be installed.
 [[ $name != paxos ]] || command -v rpcinfo >/dev/null || sh "$repository/scripts/deps.sh" demo
 echo "Building in $repository; the first time takes some minutes."
-make --silent -C "$repository" "-j$(nproc)" || fail 'make failed'
+make --silent -C "$repository" build/rkvd build/rkv || fail 'make failed'
 
 directory=$(mktemp -d "${TMPDIR:-/tmp}/rkv-demo.XXXXXX") || exit 1
 trap end EXIT

@@ -154,7 +154,7 @@ deb:
 	$(SOURCE_FILES) | tar -cf - -T - | tar -xf - -C build/deb/$(RELEASE)
 	cp -r scripts/debian build/deb/$(RELEASE)/debian
 	cd build/deb/$(RELEASE) && env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL -u MAKEOVERRIDES \
-	  dpkg-buildpackage --build=binary --no-sign --jobs=auto
+	  dpkg-buildpackage --build=binary --no-sign --jobs=$(JOBS)
 	rm -rf build/deb/$(RELEASE)
 	mv build/deb/sources.now build/deb/sources
 	ls -l build/deb/*.deb

@@ -2,6 +2,7 @@
 # The readme's first command, kv_r.sh demo, runs to its end. Its last `rkv status` says that the
 # cluster works, although a write failed before. The other two demos show what they promise.
 # timeout: 300
+# quick
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
@@ -9,7 +10,7 @@
 mkdir -p tree/build
 cp -r "$repository/scripts" "$repository/kv.x" tree
 : >tree/scripts/deps.sh
-echo 'all:' >tree/Makefile
+echo 'build/rkvd build/rkv:' >tree/Makefile
 ln -s "$RKV" "$RKVD" tree/build
 
 demo() {

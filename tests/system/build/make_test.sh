@@ -69,3 +69,28 @@ expect_status 0 run_make "$compiler" WERROR=1 "${object/%bytes.o/check.o}"
 expect_equal 'what is done for an object without warnings' "$output$error" ''
 expect_status 2 run_make "$compiler" WERROR=1 "$object"
 expect_match 'stderr' "$error" 'warning: planted'
+
+step 'a unit follows from the folders, and is cut at its size'
+mkdir -p src/{layer/{a,b},os/{a,b}}
+for path in layer/{a,b}/one os/{a,b}/one; do printf '%600s' '' >"src/$path.cc"; done
+echo 'int main() {}' >src/layer/a/main.cc
+units() { sh "$repository/scripts/make/units.sh" "$1" src/*/*/*.cc | cut -d= -f2 | xargs; }
+expect_equal 'the units' "$(units 2)" 'src/layer src/layer src/os/a src/os/b'
+expect_equal 'the small units' "$(units 1)" 'src/layer.1 src/layer.2 src/os/a src/os/b'
+
+step 'the jobs follow the cores, the free memory, and the limit of a container'
+mkdir -p proc/self sys/fs/cgroup/outer/inner
+jobs_of_8_cores() { OMP_NUM_THREADS=8 sh "$repository/scripts/make/jobs.sh" 1500 "$PWD"; }
+expect_equal 'the jobs without /proc' "$(jobs_of_8_cores)" 8
+for gib_and_jobs in 1:1 4:2 64:8; do
+  echo "MemAvailable: $((${gib_and_jobs%:*} << 20)) kB" >proc/meminfo
+  expect_equal "the jobs of $(<proc/meminfo)" "$(jobs_of_8_cores)" "${gib_and_jobs#*:}"
+done
+echo 0::/outer/inner >proc/self/cgroup
+echo max >sys/fs/cgroup/outer/inner/memory.max
+echo $((5 << 30)) >sys/fs/cgroup/outer/memory.max
+expect_equal 'the jobs in a container' "$(jobs_of_8_cores)" 3
+
+step 'the quick set needs no older release'
+expect_status 0 run_make -n -B check-quick
+[[ $output != *released/build.sh* ]] || fail 'make check-quick builds one'

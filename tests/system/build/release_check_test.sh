@@ -6,8 +6,9 @@
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
-mkdir -p tree/{tests,scripts,src/base,build} bin
+mkdir -p tree/{tests,scripts/make,src/base,build} bin
 cp "$repository/tests/release_check.sh" tree/tests
+cp "$repository/scripts/make/jobs.sh" tree/scripts/make
 echo 'kSoftwareVersion = "9.9.9";' >tree/src/base/version.h
 # Each stand-in notes its call, and then does what the file "script" says.
 cat >bin/make <<EOF
@@ -32,6 +33,7 @@ step 'a failure, a missing package and a skipped test fail their checks, with th
 expect_status 1 release_check 'case $call in
   *mutants) echo "a bug is NOT FOUND"; echo "make: *** [mutants] Error 1"; exit 2 ;;
   deps.sh*monitoring) echo "could not install chromium"; exit 1 ;;
+  *SAN=address*) echo "skipped  memory_test  a step: not with a sanitizer" ;;
   *SAN=thread) echo "skipped  power_cut_test  needs a loop device" ;;
   check.sh*dist.tests) echo "skipped  upgrade_test  needs the commit 1234" ;;
 esac'
@@ -46,7 +48,8 @@ expect_equal 'the last line' "$(tail -n 1 <<<"$output")" '13 passed, 3 failed'
 step 'the next run repeats only these, and prints all lines'
 expect_status 0 release_check :
 expect_equal 'the calls' "$(grep -v '^deps.sh' calls | awk '{ print $NF }' | xargs)" \
-  'SAN=thread mutants check-monitoring'
+  'SAN=thread SAN=thread mutants check-monitoring'
+expect_equal 'the calls of the long set' "$(grep -c '^check.sh long ' calls)" 1
 expect_equal 'the lines' "$(grep -c '^ok ' <<<"$output")" 16
 
 step 'a named check runs again, and loses its pass if it is stopped'

@@ -2,6 +2,7 @@
 # The golden tests: compare the output of rkv, word for word, for every command, format and failure.
 # See tests/system/cli/golden/readme.txt; UPDATE=1 replaces the expected output.
 # timeout: 240
+# quick
 # also with TLS
 # shellcheck disable=SC2154 # variables of lib.sh
 unset "${!RKV_@}"

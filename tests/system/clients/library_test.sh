@@ -42,7 +42,7 @@ read -ra static < <(pkg-config --cflags --libs --static librkv)
 compile "${cxx[@]}" -std=c++20 -o static_client "$client" \
   "${static[@]/#-lrkv/$prefix/lib/librkv.a}"
 names=(features coordination)
-sanitized || names+=(process)
+needs_plain_build 'the program process' && names+=(process)
 ! with_tls || names+=(tls)
 for name in "${names[@]}"; do
   compile "${cxx[@]}" -std=c++17 "${strict[@]}" -o "$name" "${client/_client/_$name}" "${flags[@]}"

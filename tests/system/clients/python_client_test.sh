@@ -3,6 +3,7 @@
 # the errors of RPC, and many threads at all replicas at once.
 # needs: python3
 # timeout: 180
+# quick
 . "$(dirname "$0")/../lib/lib.sh"
 
 client=$repository/docs/examples/kv_client.py

@@ -2,6 +2,7 @@
 # Each recipe of docs/coordination.txt works as the page prints it, and so does its watcher in C.
 # needs: rpcgen gcc
 # timeout: 240
+# quick
 # also with TLS
 # shellcheck disable=SC2154,SC2016 # variables of lib.sh, and of the commands that rkv runs
 . "$(dirname "$0")/../lib/lib.sh"

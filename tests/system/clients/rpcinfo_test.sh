@@ -1,6 +1,7 @@
 #!/bin/bash
 # Inspects a replica with rpcinfo, without rpcbind.
 # needs: rpcinfo
+# quick
 . "$(dirname "$0")/../lib/lib.sh"
 
 universal_address() {   # port

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A client that uses only kv.x, rpcgen's own stubs and stock libtirpc, against every replica, over
 # TCP and UDP.
+# quick
 . "$(dirname "$0")/../lib/lib.sh"
 stretch_elections
 

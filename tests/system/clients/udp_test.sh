@@ -2,6 +2,7 @@
 # rkv over UDP against every replica, messages that are too long for it in both directions, and
 # --udp off.
 # timeout: 120
+# quick
 . "$(dirname "$0")/../lib/lib.sh"
 
 start_cluster 3

@@ -2,6 +2,7 @@
 # rkv watch and get --at: each change once and in order, at another replica after a failure, and a
 # clear end when the history is gone.
 # timeout: 240
+# quick
 # also made small
 # shellcheck disable=SC2154,SC2016 # variables of lib.sh, and of the commands that rkv runs
 . "$(dirname "$0")/../lib/lib.sh"

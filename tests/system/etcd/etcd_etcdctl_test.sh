@@ -1,6 +1,7 @@
 #!/bin/bash
 # etcdctl works on rkv-etcd, over gRPC.
 # needs: etcdctl
+# quick
 # shellcheck disable=SC2154 # variables of the libraries
 . "$(dirname "$0")/../lib/lib.sh"
 . "$(dirname "$0")/../lib/coordination.sh"

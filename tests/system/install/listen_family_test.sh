@@ -19,7 +19,7 @@ for log in rkvd.log gateway.log; do
   grep -q -e '--listen 0.0.0.0:.* is IPv4 only; the host \* ' "$log" || fail "$(<"$log")"
 done
 
-[[ -n $(ip -6 address show lo) ]] || exit 0
+[[ -n $(ip -6 address show lo) ]] || { echo 'SKIPPED: [::]: needs IPv6'; exit; }
 start_process six.log "$BUILD/rkv-etcd" --listen '[::]:2479'
 for port in 2479 8411 8412; do eventually answers "[::1]:$port"; done
 grep -q 'IPv6 only' six.log || fail "$(<six.log)"

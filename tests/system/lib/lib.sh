@@ -23,6 +23,13 @@ sanitized() {
   grep -qE '__[at]san_init' "$RKVD"
 }
 
+# Fails with a sanitizer, and tests/run.py then counts the step as skipped.
+needs_plain_build() {   # the step
+  sanitized || return 0
+  echo "SKIPPED: $1: not with a sanitizer"
+  return 1
+}
+
 # Raises --election-ms on a slow machine, for a test that writes megabytes at once. With the
 # default, the first long turn of a leader may cause an election.
 stretch_elections() {

@@ -3,6 +3,7 @@
 # what is refused, and histories of several clients that the checker accepts.
 # needs: redis-server redis-cli
 # timeout: 120
+# quick
 . "$(dirname "$0")/../lib/lib.sh"
 . "$(dirname "$0")/redis_lib.sh"
 

@@ -3,6 +3,7 @@
 # accounts, at each consistency that the protocol has and by listings of several pages, and replicas
 # are killed and paused. Every sum must equal the initial one.
 # timeout: 120
+# quick
 . "$(dirname "$0")/../lib/lib.sh"
 . "$(dirname "$0")/../lib/chaos/lib.sh"
 

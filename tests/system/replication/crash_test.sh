@@ -3,6 +3,7 @@
 # leader several times in a row, or all at once. Afterwards every acknowledged write must be present
 # at every replica, and all must have the same state.
 # timeout: 120
+# quick
 # on disk
 . "$(dirname "$0")/../lib/lib.sh"
 . "$(dirname "$0")/../lib/chaos/lib.sh"

@@ -2,6 +2,7 @@
 # Replication 2pc and forward, where each write needs every member: 1 replica becomes 3, and 2 of
 # them leave, under load. A lost disk is replaced. A removed replica that wakes up serves nobody.
 # timeout: 240
+# quick
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 . "$(dirname "$0")/../lib/chaos/lib.sh"

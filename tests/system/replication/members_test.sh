@@ -2,6 +2,7 @@
 # Members come and go under load: 1 replica becomes 3, then 5. Each of the first five is replaced,
 # until none is left. The history must be linearizable. Clients that retry lose nothing.
 # timeout: 240
+# quick
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 . "$(dirname "$0")/../lib/chaos/lib.sh"

@@ -5,6 +5,7 @@
 # read an old state. Without CHAOS_ROUNDS, only half of the shapes are tested.
 # needs: root unshare nsenter ip
 # timeout: 240
+# alone
 [[ -n ${CHAOS_INSIDE:-} ]] || CHAOS_INSIDE=1 exec unshare --net --mount --pid --fork --kill-child \
   --mount-proc bash "$0"
 . "$(dirname "$0")/../lib/lib.sh"

@@ -3,6 +3,7 @@
 # dead, calls end in time and with a reason. Under forward reads continue, writes end in time and
 # name the missing replica, and succeed again when it is back.
 # timeout: 180
+# alone
 . "$(dirname "$0")/../lib/lib.sh"
 
 # ---- paxos ---------------------------------------------------------------------------------------

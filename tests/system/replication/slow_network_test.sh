@@ -2,6 +2,7 @@
 # Replicas and client share a network of 50 Mbit/s while values of 1 MB are loaded. That takes time,
 # but the leader must stay leader, and no replica may lose a connection.
 # needs: root unshare ip tc
+# alone
 [[ -n ${SLOW_NETWORK_INSIDE:-} ]] ||
   SLOW_NETWORK_INSIDE=1 exec unshare --net --pid --fork --kill-child --mount-proc bash "$0"
 . "$(dirname "$0")/../lib/lib.sh"
@@ -27,7 +28,7 @@ done
 expect_status 0 "$RKV" -f replicas.conf load values
 expect_match 'the result' "$output$error" 'loaded 20 keys, 0 errors'
 # A sanitizer can stall a replica for seconds, whatever the network does.
-! sanitized || exit 0
+needs_plain_build 'the leader stays' || exit 0
 expect_equal 'the number of elections' "$(elections)" "$elections"
 if grep -E 'is down: .*no answer within' replicas/*/log; then
   fail 'a replica was taken for dead'

@@ -4,6 +4,7 @@
 # Without one they end in time and name it, reads continue, and writes succeed again when it is
 # back.
 # timeout: 90
+# alone
 . "$(dirname "$0")/../lib/lib.sh"
 . "$(dirname "$0")/../lib/chaos/lib.sh"
 

@@ -4,6 +4,7 @@
 # A connection that stalls in one direction must not end as soon as one to a silent host.
 # needs: root unshare nsenter ip
 # timeout: 120
+# alone
 # shellcheck disable=SC2154 # variables of lib.sh
 [[ -n ${CHAOS_INSIDE:-} ]] || CHAOS_INSIDE=1 exec unshare --net --mount --pid --fork --kill-child \
   --mount-proc bash "$0"

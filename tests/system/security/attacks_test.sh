@@ -3,16 +3,18 @@
 # rpcgen's stubs under libtirpc's svc_run() fail those that have a star in attacks/results.txt.
 # needs: openssl
 # timeout: 720
+# alone
 . "$(dirname "$0")/../lib/lib.sh"
 
 step 'rkvd passes every attack'
-choice=(--patient)
+choice=()
 if sanitized; then
-  echo '  memory and CPU are not judged, and calls may take longer: that is the sanitizer'
+  echo 'SKIPPED: the bounds of memory and time: not with a sanitizer'
   choice=(--unbounded)
 fi
 if [[ ${BUILD##*/} == *undefined* ]]; then
-  echo '  descriptors is left out: without any, the sanitizer takes every object for a broken one'
+  # Without a descriptor, this sanitizer takes every object for a broken one.
+  echo 'SKIPPED: the attack descriptors: not with a sanitizer'
   mapfile -t -O "${#choice[@]}" choice < <(
     "$BUILD/tests" attacks --list | awk '$1 != "descriptors" { print "--attack"; print $1 }')
 fi
@@ -22,13 +24,10 @@ cat rkvd.out
 ((status == 0)) || fail "attacks --target rkvd ended with status $status"
 expect_match 'the summary' "$(tail -n 1 rkvd.out)" '^[1-9][0-9]* passed, 0 failed$'
 
-if sanitized; then
-  echo 'stock libtirpc is left out: what it fails by is memory, or the end of its process'
-  exit
-fi
+needs_plain_build 'stock libtirpc, which fails by memory' || exit 0
 step 'stock libtirpc fails where we say so'
-# Without attacks whose failure shows only in seconds or processor time, which other tests
-# influence, and without those that need much memory to show it.
+# Without attacks whose failure shows only in seconds or processor time, which vary with the
+# machine, and without those that need much memory to show it.
 listed=()
 for name in header-byte announce-64mib unread-flood rpc-version credential-lengths trailing-bytes \
   decode-leak udp-disclosure udp-amplification; do

@@ -6,7 +6,8 @@
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
-sanitized || rkvd_prefix=(bash -c 'ulimit -d 1048576 && exec "$@"' limited)
+needs_plain_build 'the bound of memory' &&
+  rkvd_prefix=(bash -c 'ulimit -d 1048576 && exec "$@"' limited)
 head -c 1000000 /dev/zero >value
 for key in $(seq 16); do echo "append journal/$key x"; done >appends
 

@@ -2,10 +2,10 @@
 # A short run of `make heavy-caller`, with TLS and access rules.
 # needs: python3 openssl
 # timeout: 900
+# alone
 . "$(dirname "$0")/../lib/lib.sh"
 
-cap_mb=1024 factor=${TIMEOUT_FACTOR:-1}
-if sanitized; then cap_mb=0; fi
-# Other tests load the machine, and must not cause elections here.
-exec python3 -B "$(dirname "$0")/heavy_caller.py" --minutes 0.15 --seed 1 --tls --patient \
-  --cap-mb "$cap_mb" -- --election-ms $((2000 * factor)) --request-timeout-ms $((5000 * factor))
+options=(--cap-mb 1024)
+needs_plain_build 'the bounds of memory and time' ||
+  options=(--cap-mb 0 --patient -- --election-ms 8000 --request-timeout-ms 20000)
+exec python3 -B "$(dirname "$0")/heavy_caller.py" --minutes 0.15 --seed 1 --tls "${options[@]}"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The output and exit status of check_history, which tells system tests whether their recorded
 # history is linearizable.
+# quick
 . "$(dirname "$0")/../lib/lib.sh"
 
 

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Runs the scenarios of the protocols and compares each step with their transcripts.
+# quick
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 

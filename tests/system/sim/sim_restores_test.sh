@@ -8,7 +8,10 @@ set -uo pipefail
 cmp <("$BUILD/tests" restore-sim 7 5 --trace) <("$BUILD/tests" restore-sim 7 5 --trace) || exit 1
 
 # The simulator has one thread, so many seeds would show the thread sanitizer nothing.
-! grep -q __tsan_init "$BUILD/tests" || exit 0
+if grep -q __tsan_init "$BUILD/tests"; then
+  echo 'SKIPPED: the many seeds: not with a sanitizer'
+  exit
+fi
 
 "$BUILD/tests" restore-sim 1 1000 | tee summary || exit 1
 for counter in restores asks 'goes back' 'starts with a mark' 'disks lost in a hold' \

@@ -24,7 +24,10 @@ for protocol in paxos 2pc; do
 done
 
 # The simulator has one thread, so many seeds would show the thread sanitizer nothing.
-! grep -q __tsan_init "$BUILD/tests" || exit 0
+if grep -q __tsan_init "$BUILD/tests"; then
+  echo 'SKIPPED: the many seeds: not with a sanitizer'
+  exit
+fi
 # With the address sanitizer a seed takes ten times as long or more, so a fifth of them runs.
 divisor=1
 ! grep -q __asan_init "$BUILD/tests" || divisor=5

@@ -31,7 +31,7 @@ step 'mistakes'
 expect_status 2 "$RKVD" --data-dir none --memory-mb 64
 expect_match 'the error' "$error" '--memory-mb must be at least 128'
 
-if ! sanitized; then
+if needs_plain_build 'the default of --memory-mb'; then
   step 'both programs take their default from what they may use, and warn of more'
   expect_memory_line() {   # extended regular expression, command...
     start_process limited.log prlimit --data=$((800 << 20)) "${@:2}" \

@@ -4,5 +4,5 @@
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
-! sanitized || export SANITIZED=1
+needs_plain_build 'the bound of memory' || export SANITIZED=1
 python3 -B "$repository/tests/system/store/store_promises.py" Work

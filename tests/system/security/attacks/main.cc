@@ -1,6 +1,6 @@
 // Attacks a server of kv.x, and checks how a well-behaved client is served meanwhile.
 //
-//   attacks --target rkvd|stock [--target ...] [--attack NAME]... [--stock-failures] [--patient]
+//   attacks --target rkvd|stock [--target ...] [--attack NAME]... [--stock-failures]
 //           [--unbounded] [--table FILE]
 //   attacks --list
 //
@@ -42,14 +42,12 @@ namespace {
 
 constexpr int kUsage = 2;
 constexpr int kInterrupted = 130;
-constexpr int kMorePatience = 5;        // factor for --patient
 constexpr int kUnboundedPatience = 20;  // factor for --unbounded
 
 struct Options {
   std::vector<Kind> targets;
   std::vector<std::string> attacks;  // empty: all
   bool stock_failures = false;
-  bool retry_until_deadline = false;
   bool unbounded = false;
   std::string table;
   std::string programs;  // folder of this program
@@ -69,8 +67,6 @@ bool read_options(int argc, char** argv, Options* options) {
       "attack", po::value(&options->attacks)->value_name("NAME"), "only this one; repeatable")(
       "stock-failures", po::bool_switch(&options->stock_failures),
       "only those that stock libtirpc is known to fail")(
-      "patient", po::bool_switch(&options->retry_until_deadline),
-      "on a busy machine: the others may wait five times as long")(
       "unbounded", po::bool_switch(&options->unbounded),
       "for a server with a sanitizer: memory and CPU are not judged, and calls may take longer")(
       "table", po::value(&options->table)->value_name("FILE"),
@@ -107,10 +103,8 @@ std::vector<Attack> chosen(const Options& options) {
     return !options.attacks.empty() && std::find(options.attacks.begin(), options.attacks.end(),
                                                  attack.name) == options.attacks.end();
   });
-  if (options.retry_until_deadline) multiply_patience(kMorePatience);
   if (options.unbounded) multiply_patience(kUnboundedPatience);
   for (Attack& attack : all) {
-    if (options.retry_until_deadline) attack.bounds.others_wait_max *= kMorePatience;
     if (options.unbounded) attack.bounds = {.memory_growth_max = SIZE_MAX, .cpu_max = 0};
   }
   return all;

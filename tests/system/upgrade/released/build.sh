@@ -10,18 +10,23 @@ rm -rf "$2"
 mkdir -p "$2/source"
 directory=$(realpath "$2")
 cd "$(dirname "$0")"
-names=$PWD/$commit.names
+here=$PWD
+names=$here/$commit.names
 git -C ../../../.. archive "$commit" Makefile kv.x src scripts tests | tar x -C "$directory/source"
 cd "$directory/source"
 
 # clang comes with the packages of the lint, and is quicker. The format strings of a release need no
 # check by the compiler.
-compiler=g++
-! command -v clang++-14 >/dev/null || compiler=clang++-14
+compiler=clang++-14
 quick=(-O0 -w -DFMT_CONSTEVAL=)
+if ! command -v $compiler >/dev/null; then
+  compiler=g++
+  quick+=(--param ggc-min-heapsize=750000 --param ggc-min-expand=20)   # as in the Makefile
+fi
 
 # From 0.2.0 on, the Makefile of a release makes the units. It must not get the caller's variables.
 if [[ ! -f $names ]]; then
+  cp "$here/compile_in_parts.sh" scripts/compile_as_one.sh
   env -u MAKEFLAGS -u MFLAGS make -s build/rkvd build/rkv UNITY=1 SAN= WERROR=0 CXX=$compiler \
     CXXFLAGS="${quick[*]}" CFLAGS=-O0 >log 2>&1 || { cat log; exit 1; }
   mv build/rkvd build/rkv "$directory"
