@@ -6,4 +6,4 @@
 . "$(dirname "$0")/../lib/lib.sh"
 PYTHONPATH+=:$repository/tests/system/security
 
-python3 -B "$repository/tests/system/history/undo_rules.py"
+python3 -B "$repository/tests/system/store/undo_rules.py"

@@ -8,4 +8,4 @@
 if needs_release 0.3.0 'a Defragment beside an older replica'; then
   export OLD_RKVD=$released_build/rkvd
 fi
-python3 -B "$repository/tests/system/history/purge.py"
+python3 -B "$repository/tests/system/store/purge.py"

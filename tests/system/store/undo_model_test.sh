@@ -5,4 +5,4 @@
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
-python3 -B "$repository/tests/system/history/undo_model.py"
+python3 -B "$repository/tests/system/store/undo_model.py"
