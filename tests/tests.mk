@@ -72,8 +72,6 @@ TEST_HEADERS := $(GEN)/kv.h $(GEN)/ledger.h $(GEN)/kv_types.inc $(GEN)/etcd.pb.h
 # Most run for a few seconds, so what counts is the time to compile them.
 # GCC 12 takes std::string's + for an overflow when its header is precompiled.
 TEST_CXXFLAGS := -Og $(call gcc_only,-Wno-array-bounds -Wno-stringop-overflow)
-# Several suites in one unit may be registered in lines of the same number.
-TEST_CXXFLAGS += -DCPPUNIT_UNIQUE_COUNTER=__COUNTER__
 $(BUILD)/tests.h $(BUILD)/tests.h.gch: FLAGS := $(TEST_CXXFLAGS)
 $(BUILD)/tests.h: INCLUDED = $(PRECOMPILED) unit/compact_cppunit.h
 $(OTHER_TEST_OBJECTS): HEADER := $(BUILD)/tests.h

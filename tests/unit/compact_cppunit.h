@@ -32,6 +32,10 @@ void add_test(CppUnit::TestSuiteBuilderContextBase& context, const char* name, T
 
 }  // namespace rkv::tests
 
+// Several suites in one unit may be registered in lines of the same number.
+#undef CPPUNIT_UNIQUE_COUNTER
+#define CPPUNIT_UNIQUE_COUNTER __COUNTER__
+
 #undef CPPUNIT_ASSERT
 #define CPPUNIT_ASSERT(condition) \
   ::rkv::tests::fail_if(!(condition), #condition, __FILE__, __LINE__)
