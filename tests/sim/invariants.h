@@ -84,7 +84,7 @@ class Invariants : public MessageWatcher {
   virtual void decides(ReplicaId /*replica*/, const protocol::Effect& /*effect*/,
                        TimePoint /*now*/) {}
   virtual void role_stopped(ReplicaId /*replica*/, std::string_view /*role*/) {}
-  virtual void role_started(ReplicaId /*replica*/, std::string_view /*role*/) {}
+  virtual void role_started(ReplicaId /*replica*/, std::string_view /*role*/, TimePoint /*now*/) {}
 
   // ---- The state of a replica, and its answers ----
 

@@ -8,9 +8,8 @@ void PaxosInvariants::durable(ReplicaId replica, const LogBatch& batch) {
   votes.durable(replica, decode(batch));
 }
 
-void PaxosInvariants::decides(ReplicaId replica, const protocol::Effect& effect,
-                              TimePoint /*now*/) {
-  roles.decides(replica, effect);
+void PaxosInvariants::decides(ReplicaId replica, const protocol::Effect& effect, TimePoint now) {
+  roles.decides(replica, effect, now);
   const auto* const apply = std::get_if<protocol::Apply>(&effect);
   if (apply == nullptr) return;
   states.applies(replica, apply->position, apply->command);

@@ -61,8 +61,8 @@ class PaxosInvariants final : public Invariants {
   void role_stopped(ReplicaId replica, std::string_view role) override {
     roles.stopped(replica, role);
   }
-  void role_started(ReplicaId replica, std::string_view role) override {
-    roles.started(replica, role);
+  void role_started(ReplicaId replica, std::string_view role, TimePoint now) override {
+    roles.started(replica, role, now);
   }
   void changes(ReplicaId replica, Position position,
                const std::vector<kv::Change>& changes) override {

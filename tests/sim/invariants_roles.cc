@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "replication/paxos/paxos_messages.h"
+#include "replication/paxos/paxos_options.h"
 
 namespace rkv::sim {
 namespace {
@@ -30,6 +31,11 @@ bool is_of_acceptor(const protocol::Message& answer) {
   }
 }
 
+bool supports_candidate(const protocol::Message& answer) {
+  if (answer.tag() == paxos::kPromise) return paxos::as<paxos::Promise>(answer).granted;
+  return answer.tag() == paxos::kPreVoteAnswer && paxos::as<paxos::PreVoteAnswer>(answer).granted;
+}
+
 bool is_of_proposer(const protocol::Message& message) {
   return message.tag() == paxos::kPreVote || message.tag() == paxos::kPrepare ||
          message.tag() == paxos::kAccept;
@@ -37,11 +43,12 @@ bool is_of_proposer(const protocol::Message& message) {
 
 }  // namespace
 
-void Roles::started(ReplicaId replica, std::string_view role) {
+void Roles::started(ReplicaId replica, std::string_view role, TimePoint now) {
   Names& names = stopped_[replica];
   const auto found = names.find(role);
   RKV_CHECK(found != names.end(), "a role that starts was stopped");
   names.erase(found);
+  if (role == "acceptor") silent_until_[replica] = now + paxos::Options().lease;
 }
 
 void Roles::fail(ReplicaId replica, std::string_view role, const std::string& what) {
@@ -50,10 +57,14 @@ void Roles::fail(ReplicaId replica, std::string_view role, const std::string& wh
                                                        " is stopped, but " + what);
 }
 
-void Roles::decides(ReplicaId replica, const protocol::Effect& effect) {
+void Roles::decides(ReplicaId replica, const protocol::Effect& effect, TimePoint now) {
+  const auto* const respond = std::get_if<protocol::Respond>(&effect);
+  if (respond != nullptr && supports_candidate(*respond->message) && now < silent_until_[replica]) {
+    violation_.report("an acceptor keeps its lease over a stop",
+                      name_of(replica) + " supports a candidate right after its acceptor's start");
+  }
   const Names& names = stopped_[replica];
   if (names.empty()) return;
-  const auto* const respond = std::get_if<protocol::Respond>(&effect);
   const auto* const send = std::get_if<protocol::Send>(&effect);
   if (names.contains("acceptor")) {
     if (std::holds_alternative<protocol::Persist>(effect)) {

@@ -56,7 +56,7 @@ class TxnInvariants final : public Invariants {
   void role_stopped(ReplicaId replica, std::string_view role) override {
     conduct.role_stopped(replica, role);
   }
-  void role_started(ReplicaId replica, std::string_view role) override {
+  void role_started(ReplicaId replica, std::string_view role, TimePoint /*now*/) override {
     conduct.role_started(replica, role);
   }
   void changes(ReplicaId replica, Position position,

@@ -65,7 +65,7 @@ class WatchedProtocol final : public protocol::Protocol {
   void start_role(std::string_view role, protocol::Recovery&& recovery, TimePoint now,
                   protocol::Effects& effects) override {
     const std::size_t before = effects.size();
-    invariants_.role_started(self_, role);
+    invariants_.role_started(self_, role, now);
     protocol_->start_role(role, std::move(recovery), now, effects);
     look_at(effects, before, now);
   }

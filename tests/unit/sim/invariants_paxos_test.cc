@@ -386,9 +386,9 @@ class InvariantsTest : public CppUnit::TestFixture {
 
   void a_stopped_acceptor_writes() {
     all_->roles.stopped(kTwo, "acceptor");
-    all_->roles.decides(kOne, protocol::Persist{});
+    all_->roles.decides(kOne, protocol::Persist{}, TimePoint{});
     CPPUNIT_ASSERT(!violation_.found());
-    all_->roles.decides(kTwo, protocol::Persist{});
+    all_->roles.decides(kTwo, protocol::Persist{}, TimePoint{});
     expect_idle_role();
   }
 
@@ -400,34 +400,35 @@ class InvariantsTest : public CppUnit::TestFixture {
           message<paxos::PreVoteAnswer>({true, Ballot{}, 0, 0})}) {
       setUp();
       all_->roles.stopped(kTwo, "acceptor");
-      all_->roles.decides(kTwo, responding(message<paxos::Accepted>({0, Ballot{}, 5})));
+      all_->roles.decides(kTwo, responding(message<paxos::Accepted>({0, Ballot{}, 5})),
+                          TimePoint{});
       CPPUNIT_ASSERT(!violation_.found());
-      all_->roles.decides(kTwo, responding(answer));
+      all_->roles.decides(kTwo, responding(answer), TimePoint{});
       expect_idle_role();
     }
   }
 
   void a_stopped_proposer_asks() {
     all_->roles.stopped(kTwo, "proposer");
-    all_->roles.decides(kTwo, protocol::Send{kOne, 1, message<paxos::Submit>({}), 0});
+    all_->roles.decides(kTwo, protocol::Send{kOne, 1, message<paxos::Submit>({}), 0}, TimePoint{});
     CPPUNIT_ASSERT(!violation_.found());
-    all_->roles.decides(kTwo, protocol::Send{kOne, 1, message<paxos::Accept>({}), 0});
+    all_->roles.decides(kTwo, protocol::Send{kOne, 1, message<paxos::Accept>({}), 0}, TimePoint{});
     expect_idle_role();
   }
 
   void a_stopped_learner_applies_or_tells() {
     all_->roles.stopped(kTwo, "learner");
-    all_->roles.started(kTwo, "learner");
-    all_->roles.decides(kTwo, protocol::Apply{});
+    all_->roles.started(kTwo, "learner", TimePoint{});
+    all_->roles.decides(kTwo, protocol::Apply{}, TimePoint{});
     CPPUNIT_ASSERT(!violation_.found());
     all_->roles.stopped(kTwo, "learner");
-    all_->roles.decides(kTwo, responding(message<paxos::Fetched>({1, {}, 0, 0})));
+    all_->roles.decides(kTwo, responding(message<paxos::Fetched>({1, {}, 0, 0})), TimePoint{});
     CPPUNIT_ASSERT(!violation_.found());
-    all_->roles.decides(kTwo, responding(message<paxos::Fetched>({1, {{}}, 1, 0})));
+    all_->roles.decides(kTwo, responding(message<paxos::Fetched>({1, {{}}, 1, 0})), TimePoint{});
     expect_idle_role();
     setUp();
     all_->roles.stopped(kTwo, "learner");
-    all_->roles.decides(kTwo, protocol::Apply{});
+    all_->roles.decides(kTwo, protocol::Apply{}, TimePoint{});
     expect_idle_role();
   }
 
