@@ -9,6 +9,7 @@ goal=check-quick packages=quick
 for word; do
   shift
   case $word in
+    quick) continue ;;
     long) goal=check-long packages=check; continue ;;
     TESTS=?*) packages=check ;;
   esac
