@@ -250,6 +250,15 @@ class Program final : public net::EventLoop::Handler {
   std::optional<http::Probes> probes_;
 };
 
+// Without this, protobuf logs each bad request.
+void silence_protobuf() {
+#if GOOGLE_PROTOBUF_VERSION >= 4022000
+  absl::SetMinLogLevel(absl::LogSeverityAtLeast::kFatal);
+#else
+  google::protobuf::SetLogHandler(nullptr);
+#endif
+}
+
 int run_gateway(int argument_count, const char* const* arguments, const char* const* environment) {
   Result<GatewayOptions> options = read_gateway_options(argument_count, arguments, environment);
   if (!options.ok()) return refuse(options.status(), kExitUsage);
@@ -262,12 +271,7 @@ int run_gateway(int argument_count, const char* const* arguments, const char* co
   const std::string lowered = fit_port_limits(posix::raise_descriptor_limit(), options.value());
   if (!lowered.empty())
     posix::make_stderr_logger(options.value().log_level)->warning("{}", lowered);
-    // Otherwise protobuf logs each bad request.
-#if GOOGLE_PROTOBUF_VERSION >= 4022000
-  absl::SetMinLogLevel(absl::LogSeverityAtLeast::kFatal);
-#else
-  google::protobuf::SetLogHandler(nullptr);
-#endif
+  silence_protobuf();
   net::EventLoop loop;
   if (const Status status = loop.status(); !status.ok()) return refuse(status, kExitFailure);
   return Program(options.value(), loop).run(manager.value());
