@@ -3,6 +3,7 @@
 #include <variant>
 
 #include "base/check.h"
+#include "model/cluster/cluster.h"
 #include "replication/paxos/paxos_messages.h"
 #include "replication/paxos/paxos_options.h"
 
