@@ -38,7 +38,8 @@
  *   an argument or a result: its type becomes a union of its own, and case 0 of that union stays
  *   void. Release 0.1.0 has the cases and procedures whose comments name no KV_FEATURE_*. A client
  *   uses another one only with a replica whose counter `features` in STATUS has that bit.
- * - Calls on one connection may be pipelined; replies come in any order and are matched by xid.
+ * - Calls on one connection may be pipelined; they may run and be answered in any order.
+ *   Replies are matched by xid.
  * - Both programs are served over TCP. KV_PROG is also served over UDP, at the same port. Over UDP
  *   a call and its reply have at most 1232 bytes each, RPC header included: that fits the smallest
  *   IPv6 packet. If either is longer, the status is KV_USE_TCP: the call was not run, or it changes

@@ -18,6 +18,7 @@ constexpr std::array kPrograms = {
     Program{"unit", rkv::tests::run_unit_tests, "the unit and contract tests"},
     Program{"sim", rkv::tests::run_simulator, "simulates clusters, by seed"},
     Program{"gateway-sim", rkv::tests::run_gateway_simulator, "simulates rkv-etcd, by seed"},
+    Program{"client-sim", rkv::tests::run_client_simulator, "simulates clients and overload"},
     Program{"restore-sim", rkv::tests::run_restore_simulator, "simulates restores, by seed"},
     Program{"scenario", rkv::tests::run_scenarios, "compares scenarios with their transcripts"},
     Program{"check-history", rkv::tests::check_recording, "whether a history is linearizable"},

@@ -8,6 +8,7 @@ namespace rkv::tests {
 int run_unit_tests(int argc, char** argv);         // unit/main.cc
 int run_simulator(int argc, char** argv);          // sim/main.cc
 int run_gateway_simulator(int argc, char** argv);  // sim/gateways/main.cc
+int run_client_simulator(int argc, char** argv);   // sim/patience/main.cc
 int run_restore_simulator(int argc, char** argv);  // sim/restores/main.cc
 int run_scenarios(int argc, char** argv);          // sim/scenario/main.cc
 int check_recording(int argc, char** argv);        // sim/linearizability/check_recording.cc

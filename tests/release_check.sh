@@ -80,7 +80,7 @@ check_seeds() {
   local all=(FROM=1 SEED=1 "COUNT=$seeds" "WORKERS=$(nproc)")
   needs_packages && run_make sim-many REPLICATION=paxos "${all[@]}" &&
     run_make sim-many REPLICATION=2pc "${all[@]}" &&
-    run_make sim-gateways sim-restores "${all[@]}" &&
+    run_make sim-gateways sim-restores sim-clients "${all[@]}" &&
     echo "$seeds seeds each of paxos, 2pc, gateways and restores"
 }
 

@@ -8,6 +8,7 @@
 #   make sim-many FROM=n COUNT=n   many seeds, in WORKERS=2 processes; also REPLICAS= ... LIGHT=1
 #   make sim-gateways SEED=n       simulates rkv-etcd and its clients; also COUNT=n TRACE=1
 #   make sim-restores SEED=n       simulates rkv restore; the same
+#   make sim-clients SEED=n        simulates clients, slow links and overload; the same
 #   make mutants          plants bugs in what is simulated, and says how each is found;
 #                         BUGS="..." for some of them
 #   make chaos            kills, pauses, cut links, power cuts, bad disks, failing roles, as root:
@@ -127,7 +128,7 @@ include-rules:
 	python3 tests/include_rules.py
 
 .PHONY: unit scenarios sim sim-many mutants chaos failover redis-nemesis attacks heavy-caller
-.PHONY: sim-gateways sim-restores release-check check-network
+.PHONY: sim-gateways sim-restores sim-clients release-check check-network
 .PHONY: large-store fuzz fuzz-run fuzz-merge bench bench-disks bench-rpc bench-replicated
 
 release-check:
@@ -169,7 +170,7 @@ sim: $(BUILD)/tests
 sim-many: $(BUILD)/tests
 	$< sim --from $(or $(FROM),1) --count $(or $(COUNT),100) --workers $(or $(WORKERS),2) \
 	  $(SIM_FLAGS)
-sim-gateways sim-restores: sim-%s: $(BUILD)/tests
+sim-gateways sim-restores sim-clients: sim-%s: $(BUILD)/tests
 	$< $*-sim $(or $(SEED),1) $(or $(COUNT),1) $(if $(TRACE),--trace)
 
 # The simulator as a program of its own. make check links it, to notice when make mutants could not.
@@ -194,7 +195,7 @@ chaos: all $(CHECK_PROGRAMS)
 	BUILD=$(BUILD) CHAOS_ROUNDS=$(or $(ROUNDS),10) bash tests/system/lib/chaos/run.sh $(CHAOS_TESTS)
 failover: all $(CHECK_PROGRAMS)
 	BUILD=$(BUILD) CHAOS_KILLS=$(or $(KILLS),100) bash tests/system/lib/chaos/run.sh failover
-check-network: all $(BUILD)/tests $(BUILD)/network_relay \
+check-network: all etcd $(BUILD)/tests $(BUILD)/network_relay \
                $(filter %/$(RELEASED)/rkv,$(RELEASED_PROGRAMS))
 	python3 -B tests/system/replication/network/main.py --build $(BUILD) \
 	  --released build/released/$(RELEASED) --rows '$(ROWS)' $(SYSTEMS)

@@ -66,4 +66,8 @@ constexpr std::size_t kBatchBytesMax = 2 * kCommandSizeMax;  // bytes of command
 // to half of this.
 constexpr std::uint64_t kDiskReserve = std::uint64_t{64} << 20;
 
+// A call with more bytes of keys and values is long. It gets no second copy while its server lives,
+// and short writes may pass it.
+constexpr std::size_t kShortCallSizeMax = std::size_t{16} << 10;
+
 }  // namespace rkv

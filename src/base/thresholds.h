@@ -94,7 +94,7 @@ struct Thresholds {
   std::size_t log_segment_bytes = scaled(16 * kMib, 4 * kMib);  // holds the longest command
 
   // ---- replica: replica::Limits explains the first five ----
-  std::size_t work_per_turn = scaled(32 * kMib);
+  std::size_t work_per_turn = scaled(8 * kMib);
   std::size_t backlog_commands = scaled(8192, 4);
   std::size_t backlog_bytes = scaled(64 * kMib);
   std::size_t unsaved_commands = scaled(200'000);

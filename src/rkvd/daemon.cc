@@ -240,7 +240,7 @@ void Daemon::take_signal(int signal) {
   } else if (node_ == nullptr) {
     // The start waits for a member or a disk. It has taken no call, and may end at any point.
     logger_.info("told to stop while starting: stopping at once");
-    std::_Exit(EXIT_SUCCESS);
+    std::quick_exit(EXIT_SUCCESS);
   } else {
     stop("told to stop");
   }

@@ -48,11 +48,13 @@ std::vector<Member> describe_cluster(const Options& options, const datadir::Repl
   return in_force;
 }
 
-std::unique_ptr<peers::MemberAddresses> make_addresses(const Node::Environment& environment) {
+std::unique_ptr<peers::MemberAddresses> make_addresses(const Node::Environment& environment,
+                                                       datadir::AddressFile& file) {
   const Cluster& cluster = environment.cluster;
   if (cluster.replicas.size() == 1 && cluster.members.members.empty()) return nullptr;
   return std::make_unique<peers::MemberAddresses>(cluster.replicas, cluster.self, environment.loop,
-                                                  environment.resolver, environment.logger);
+                                                  environment.resolver, environment.logger,
+                                                  [&] { file.save(cluster.replicas); });
 }
 
 }  // namespace
@@ -61,7 +63,8 @@ ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir
     : environment_(environment),
       data_(std::move(data)),
       in_force_(describe_cluster(environment.options, *data_, environment.cluster)),
-      addresses_(make_addresses(environment)),
+      address_file_(data_->files.directory().path()),
+      addresses_(make_addresses(environment, address_file_)),
       meetings_(make_meetings()),
       peers_(make_peers()),
       protocol_(make_protocol(environment.options, environment.cluster, *data_, in_force_)),
@@ -141,6 +144,7 @@ replica::Manager ReplicaNode::make_manager() {
   replica::Manager::Limits limits = environment_.options.replica_limits;
   limits.writes_waiting_max = environment_.options.client_limits.calls_max;
   limits.reads_waiting_max = environment_.options.client_limits.calls_max;
+  limits.pacer.timeout = environment_.options.paxos.request_timeout;
   limits.epoch_age_max = environment_.options.epoch_age;
   limits.history_bytes_max = environment_.options.history_bytes;
   if (protocol_.paxos != nullptr && addresses_ != nullptr) {
@@ -149,6 +153,10 @@ replica::Manager ReplicaNode::make_manager() {
   data_->files.store().keep_counts(environment_.cluster.id);
   const auto save_lease_times = [this](std::string bytes) {
     data_->files.store().put_metadata(datadir::kLeaseTimesKey, std::move(bytes), [] {});
+  };
+  const auto flush_to_peers = [this] {
+    peers_.flush();
+    environment_.peer_server.write_replies();
   };
   return replica::Manager(std::move(protocol_.protocol),
                           replica::Manager::Environment{data_->files.store(),
@@ -159,7 +167,8 @@ replica::Manager ReplicaNode::make_manager() {
                                                         draw_first_number(),
                                                         data_->received,
                                                         data_->lost.has_value(),
-                                                        {data_->lease_times, save_lease_times}},
+                                                        {data_->lease_times, save_lease_times},
+                                                        flush_to_peers},
                           limits, net::EventLoop::read_clock(),
                           [this] { environment_.loop.request_turn(); });
 }

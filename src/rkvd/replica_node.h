@@ -15,6 +15,7 @@
 #include "rkvd/role_log.h"
 #include "server/api/replica_backend.h"
 #include "server/api/requests.h"
+#include "server/datadir/address_file.h"
 #include "server/datadir/replica_data.h"
 #include "server/members/changes.h"
 #include "server/members/editor.h"
@@ -78,7 +79,8 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   // Each member uses earlier ones only, because later ones are destroyed first.
   const Environment environment_;
   const std::unique_ptr<datadir::ReplicaData> data_;
-  const std::vector<Member> in_force_;                       // where this replica starts
+  const std::vector<Member> in_force_;  // where this replica starts
+  datadir::AddressFile address_file_;
   const std::unique_ptr<peers::MemberAddresses> addresses_;  // null if it is alone
   peers::Meetings meetings_;
   peers::Peers peers_;

@@ -94,7 +94,7 @@ void RestoreHost::write_decision(std::function<void()> done) {
         "cannot write the decision of the restore: {}; stopping. If the next start fails too, "
         "'rkv member replace' gives this place to a new replica",
         status.reason());
-    std::_Exit(EXIT_FAILURE);
+    std::quick_exit(EXIT_FAILURE);
   });
 }
 

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -27,6 +28,15 @@ struct CallOutcome {
   rpc_err error{};     // the same in libtirpc's terms
 
   bool answered() const { return kind == Kind::kAnswered; }
+};
+
+// How bytes move between a channel and its server. The first two numbers only grow.
+struct Flow {
+  std::uint64_t received = 0;
+  std::uint64_t delivered = 0;    // of calls: the other machine has acknowledged them
+  std::uint64_t undelivered = 0;  // the rest of the calls
+  bool is_within_reply = false;   // a part of one has arrived
+  bool is_looking_up = false;     // the channel waits for the addresses of its host
 };
 
 // A procedure of a program made by rpcgen, with the routines of its argument and result.
@@ -65,9 +75,16 @@ class CallChannel {
   void call(const Procedure<Args, Results>& procedure, const Args& args, TimePoint deadline,
             std::function<void(const CallOutcome&, Results&)> done);
 
+  // Ends a call now, drops its `done`, and returns kNotSent or kUnknown as at its deadline. If the
+  // call has ended already, the result is nothing, and its `done` may still run.
+  virtual std::optional<CallOutcome> withdraw(std::uint32_t xid) = 0;
+
   virtual std::size_t calls_outstanding() const = 0;
-  // The xid of the latest call. Over UDP it is always 0, and says nothing.
-  virtual std::uint32_t last_xid() const { return 0; }
+  // The xid of the latest call.
+  virtual std::uint32_t last_xid() const = 0;
+  virtual Flow flow() const = 0;
+  // The servers that the host's name stood for at its last look-up: see net::servers_among().
+  virtual std::size_t servers_of_name() const = 0;
   // While this number stays, all answers come over one connection, and so from one process. Over
   // UDP it is always 0, and says nothing.
   virtual std::uint64_t connections_lost() const { return 0; }

@@ -9,6 +9,8 @@
 
 namespace rkv::rpc {
 
+constexpr std::string_view kIsLookingUp = "its address is being looked up";
+
 // Builds the outcomes of a channel's calls, with their texts. `server` is the channel's name.
 
 // The operating system's text for an errno, to end a line with: "connection refused".

@@ -38,6 +38,16 @@ void Channel::call_raw(std::uint32_t program, std::uint32_t version, std::uint32
   connection_->call(std::move(call), auth == nullptr ? no_auth_ : auth, encode, args);
 }
 
+std::optional<CallOutcome> Channel::withdraw(std::uint32_t xid) {
+  return connection_->withdraw(xid);
+}
+
+Flow Channel::flow() const { return connection_->flow(); }
+
+std::size_t Channel::servers_of_name() const { return connection_->servers_of_name(); }
+
+void Channel::flush() { connection_->write_calls(); }
+
 void Channel::set_state_listener(StateListener listener) {
   connection_->set_state_listener(std::move(listener));
 }

@@ -14,6 +14,7 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "os/net/address.h"
+#include "os/net/client_certificates.h"
 #include "os/net/event_loop.h"
 #include "os/net/resolver.h"
 #include "os/net/tls_context.h"
@@ -32,6 +33,8 @@ struct ChannelTls {
   // Procedure 0 of this program asks for TLS.
   std::uint32_t program = 0;
   std::uint32_t version = 0;
+  // If not null, each new connection takes its context from here.
+  std::shared_ptr<net::ClientCertificates> renewed = nullptr;
 };
 
 // Bytes of records, without those of TLS.
@@ -41,7 +44,7 @@ struct Traffic {
 };
 
 struct ChannelOptions {
-  Duration connect_timeout = seconds(5);      // for one attempt with its look-up
+  Duration connect_timeout = seconds(5);      // for one attempt, after its look-up
   std::optional<Duration> handshake_timeout;  // of TLS; none: connect_timeout again
   // A connection counts as lost when the other machine's TCP has acknowledged neither data nor
   // probes for this long. A slow program on that machine does not end the connection.
@@ -58,7 +61,8 @@ struct ChannelOptions {
   // The time of a call begins again while the other machine takes its bytes or those before it, and
   // while a long reply arrives. So its deadline limits a stall, and not a slow transfer.
   bool renews_deadlines = false;
-  SourceChoice source;  // empty: the system's choice
+  std::size_t server_number = 0;  // see net::begin_with_server()
+  SourceChoice source;            // empty: the system's choice
   // If either side refuses TLS, that is a failed attempt with the error RPC_AUTHERROR.
   ChannelTls tls;
   std::shared_ptr<Traffic> traffic = nullptr;  // is added to, unless it is null
@@ -92,6 +96,13 @@ class Channel : public CallChannel {
   // expires before any byte of it is written ends as kNotSent and is never written.
   void call_raw(std::uint32_t program, std::uint32_t version, std::uint32_t procedure, AUTH* auth,
                 xdrproc_t encode, const void* args, TimePoint deadline, RawDone done) override;
+
+  // If the rest of a withdrawn call or of its reply would only fill the link, the connection ends.
+  std::optional<CallOutcome> withdraw(std::uint32_t xid) override;
+  Flow flow() const override;
+  std::size_t servers_of_name() const override;
+  // Writes the calls now that would wait for the end of the turn. Runs no callback.
+  void flush();
 
   // Called at each change between connected and not connected, with the reason of a loss. Also
   // called for every failed attempt to connect. Not called from the destructor.

@@ -1,18 +1,14 @@
 #include "rpc/channel_connection.h"
 
 #include <fmt/core.h>
-#include <linux/sockios.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <poll.h>
 #include <sys/epoll.h>
-#include <sys/ioctl.h>
-#include <sys/socket.h>
 
 #include <algorithm>
 #include <utility>
 
 #include "base/check.h"
+#include "base/limits.h"
+#include "os/net/tcp_state.h"
 #include "rpc/call_outcome.h"
 #include "rpc/random_seed.h"
 #include "rpc/rpc_header.h"
@@ -28,48 +24,12 @@ constexpr int kSilenceChecks = 8;  // within ChannelOptions::silence_timeout
 // the first write after a pause of this length checks that the connection is still open.
 constexpr Duration kPauseBeforeCheck = milliseconds(10);
 
-void set_option(int descriptor, int level, int name, std::int64_t value) {
-  const int number = static_cast<int>(std::clamp<std::int64_t>(value, 1, INT32_MAX));
-  setsockopt(descriptor, level, name, &number, sizeof number);
-}
-
-// A machine that is cut off or without power does not refuse a connection, it is silent. TCP's
-// probes detect that while no data is on its way to the machine. is_silent() detects it otherwise.
 void probe_when_idle(int descriptor, const ChannelOptions& options) {
   constexpr std::int64_t kProbes = 2;
-  const std::int64_t probe_after =
-      std::max<std::int64_t>(options.silence_timeout.ms() / 1'000 / (kProbes + 1), 1);
-  const std::int64_t probes_max = options.silence_timeout_max.ms() / 1'000 / probe_after;
-  set_option(descriptor, IPPROTO_TCP, TCP_KEEPIDLE, probe_after);
-  set_option(descriptor, IPPROTO_TCP, TCP_KEEPINTVL, probe_after);
-  set_option(descriptor, IPPROTO_TCP, TCP_KEEPCNT, std::max(kProbes, probes_max));
-  set_option(descriptor, SOL_SOCKET, SO_KEEPALIVE, 1);
-}
-
-// True if the other machine has acknowledged nothing for this long, although data or probes were
-// resent. Without this check TCP would try for a quarter of an hour, with pauses of up to two
-// minutes even after the machine is back. TCP_USER_TIMEOUT would also end a connection to a paused
-// program, whose machine still acknowledges probes (tcp(7)).
-bool is_silent(int descriptor, Duration limit) {
-  tcp_info about{};
-  socklen_t size = sizeof about;
-  if (getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &about, &size) != 0) return false;
-  constexpr int kTriesMin = 2;
-  return (about.tcpi_retransmits >= kTriesMin || about.tcpi_probes >= kTriesMin) &&
-         about.tcpi_last_ack_recv >= limit.ms();
-}
-
-// The bytes that were written, and that the other machine has not acknowledged yet.
-std::uint64_t unacknowledged_bytes(const net::ByteStream& stream) {
-  int bytes = 0;
-  if (ioctl(stream.descriptor(), SIOCOUTQ, &bytes) != 0) bytes = 0;
-  return static_cast<std::uint64_t>(bytes) + stream.buffered_output();
-}
-
-// True if the server has closed the connection, even if some of its replies are still unread.
-bool is_closed_by_server(int descriptor) {
-  pollfd asked = {descriptor, POLLRDHUP, 0};
-  return poll(&asked, 1, 0) > 0 && (asked.revents & POLLRDHUP) != 0;
+  const Duration interval =
+      seconds(std::max<std::int64_t>(options.silence_timeout.ms() / 1'000 / (kProbes + 1), 1));
+  net::keep_alive(descriptor, interval,
+                  std::max(kProbes, options.silence_timeout_max.ns / interval.ns));
 }
 
 }  // namespace
@@ -79,7 +39,7 @@ Channel::Connection::Connection(net::EventLoop& loop, net::Resolver& resolver, L
     : loop_(loop),
       logger_(logger),
       options_(options),
-      connector_(loop, resolver, std::move(host), port, options.source),
+      connector_(loop, resolver, std::move(host), port, options),
       random_(random_seed()),
       calls_(static_cast<std::uint32_t>(random_.next())),
       flushed_in_turn_(loop.now()) {
@@ -125,8 +85,10 @@ void Channel::Connection::connect_ended(const Connector::Outcome& outcome) {
   probe_when_idle(outcome.descriptor, options_);
   std::unique_ptr<net::ByteStream> stream = net::make_tcp_stream(outcome.descriptor);
   if (options_.tls.mode == net::TlsMode::kOff) return begin_calls(std::move(stream));
+  ChannelTls tls = options_.tls;
+  if (tls.renewed != nullptr) tls.context = tls.renewed->newest().value();
   tls_starter_ = std::make_unique<TlsStarter>(
-      loop_, std::move(stream), connector_.host(), options_.tls,
+      loop_, std::move(stream), connector_.host(), std::move(tls),
       options_.handshake_timeout.value_or(options_.connect_timeout), &scratch_,
       [this](Result<std::unique_ptr<net::ByteStream>> secured) { tls_ended(std::move(secured)); });
 }
@@ -145,7 +107,7 @@ void Channel::Connection::begin_calls(std::unique_ptr<net::ByteStream> stream) {
                   &scratch_);
   state_ = State::kConnected;
   connected_at_ = written_at_ = net::EventLoop::read_clock();
-  was_answered_ = false;
+  was_answered_ = has_withdrawn_ = false;
   is_writable_ = true;
   watches_output_ = false;
   loop_.watch(stream_->descriptor(), EPOLLIN, this);
@@ -156,7 +118,7 @@ void Channel::Connection::begin_calls(std::unique_ptr<net::ByteStream> stream) {
 void Channel::Connection::watch_for_silence() {
   const Duration interval = options_.silence_timeout / kSilenceChecks;
   silence_timer_ = loop_.add_timer(net::EventLoop::read_clock() + interval, [this] {
-    if (is_silent(stream_->descriptor(), silence_timeout_)) {
+    if (net::is_silent(stream_->descriptor(), silence_timeout_)) {
       lose(describe_errno(ETIMEDOUT), ETIMEDOUT);
     } else if (const std::string distrust = stream_->distrust(); !distrust.empty()) {
       lose(distrust, 0);
@@ -304,11 +266,16 @@ bool Channel::Connection::encode_call(PendingCall& call, std::uint32_t xid, AUTH
 
 void Channel::Connection::flush() {
   flushed_in_turn_ = loop_.now();
+  write_calls();
+}
+
+void Channel::Connection::write_calls() {
   if (state_ != State::kConnected || !is_writable_) return;
   if (output_.size() == 0 && stream_->buffered_output() == 0) return;
   // If the server has closed the connection, the calls stay unsent and wait for the next one.
   const TimePoint now = net::EventLoop::read_clock();
-  if (now - written_at_ >= kPauseBeforeCheck && is_closed_by_server(stream_->descriptor())) return;
+  if (now - written_at_ >= kPauseBeforeCheck && net::is_closed_by_other(stream_->descriptor()))
+    return;
   written_at_ = now;
   net::IoResult result = output_.write(*stream_);
   if (options_.traffic != nullptr) options_.traffic->sent += result.bytes;
@@ -344,6 +311,7 @@ void Channel::Connection::update_watch() {
 void Channel::Connection::on_ready(std::uint32_t events) {
   if ((events & EPOLLOUT) != 0) is_writable_ = true;  // flush() writes, later in this turn
   if ((events & (EPOLLIN | EPOLLERR | EPOLLHUP)) != 0) read();
+  hang_up_if_unneeded();
 }
 
 void Channel::Connection::read() {
@@ -424,12 +392,19 @@ void Channel::Connection::arm_deadline() {
   deadline_timer_ = loop_.add_timer(first, [this] { end_due(); });
 }
 
+Flow Channel::Connection::flow() const {
+  const std::uint64_t written = output_.written();
+  const std::uint64_t on_the_way =
+      stream_ == nullptr ? 0 : std::min(written, net::unacknowledged_bytes(*stream_));
+  return {bytes_received_, written - on_the_way, on_the_way + output_.size(),
+          reader_ && reader_->in_record(), connector_.is_looking_up()};
+}
+
 // Any reply may wait behind the one that is arriving.
 void Channel::Connection::renew_deadlines() {
   if (!options_.renews_deadlines || calls_.size() == 0) return;
   const std::uint64_t before = acknowledged_;
-  const std::uint64_t written = output_.written();
-  acknowledged_ = std::max(before, written - std::min(written, unacknowledged_bytes(*stream_)));
+  acknowledged_ = std::max(before, flow().delivered);
   if (std::exchange(has_read_part_, false)) {
     calls_.renew_beyond(0, loop_.now());
   } else if (acknowledged_ > before) {
@@ -441,18 +416,33 @@ void Channel::Connection::end_due() {
   deadline_timer_ = 0;
   deadline_timer_at_ = kNever;
   for (PendingCall& call : calls_.take_due(loop_.now())) {
-    if (output_.begun(call.extent)) {
-      ended_.push_back({std::move(call.done), not_answered_in_time(name(), call)});
-      continue;
-    }
-    output_.cancel(call.extent);
-    const std::string_view waited_for = state_ == State::kConnected
-                                            ? "the server does not read its input"
-                                            : "there is no connection yet";
-    ended_.push_back({std::move(call.done), not_sent_in_time(name(), call, waited_for)});
+    ended_.push_back({std::move(call.done), give_up(call)});
   }
   arm_deadline();
   run_ended();
+}
+
+CallOutcome Channel::Connection::give_up(const PendingCall& call) {
+  if (output_.begun(call.extent)) return not_answered_in_time(name(), call);
+  output_.cancel(call.extent);
+  if (connector_.is_looking_up()) return not_sent_in_time(name(), call, kIsLookingUp);
+  return not_sent_in_time(
+      name(), call,
+      connected() ? "the server does not read its input" : "there is no connection yet");
+}
+
+std::optional<CallOutcome> Channel::Connection::withdraw(std::uint32_t xid) {
+  if (calls_.find(xid) == nullptr) return std::nullopt;
+  PendingCall call = calls_.take(xid);
+  call.deadline = std::min(call.deadline, net::EventLoop::read_clock());
+  has_withdrawn_ |= output_.begun(call.extent);
+  return give_up(call);
+}
+
+void Channel::Connection::hang_up_if_unneeded() {
+  if (!has_withdrawn_ || !connected() || !calls_.has_only_probes()) return;
+  if (reader_->in_record() || output_.size() > kShortCallSizeMax)
+    lose("this side has closed the connection", 0);
 }
 
 // Without a connection, no call is partly written.

@@ -37,6 +37,10 @@ class Channel::Connection final : public net::EventLoop::Handler {
   void call(PendingCall call, AUTH* auth, xdrproc_t encode, const void* args);
   // Ends every call, including those that callbacks make meanwhile.
   void close();
+  std::optional<CallOutcome> withdraw(std::uint32_t xid);
+  void write_calls();
+  Flow flow() const;
+  std::size_t servers_of_name() const { return connector_.servers_of_name(); }
 
   void connect_now();
   void reconnect();
@@ -87,6 +91,8 @@ class Channel::Connection final : public net::EventLoop::Handler {
   void arm_deadline();
   void renew_deadlines();
   void end_due();
+  CallOutcome give_up(const PendingCall& call);
+  void hang_up_if_unneeded();
   void end_unsent(const CallOutcome& outcome);
   void end_later(RawDone done, CallOutcome outcome);
   void run_ended();
@@ -118,7 +124,8 @@ class Channel::Connection final : public net::EventLoop::Handler {
   bool was_answered_ = false;  // a reply came over this connection
   bool is_writable_ = false;   // as far as is known
   bool watches_output_ = false;
-  int write_error_ = 0;  // errno of a failed write, until it is handled
+  bool has_withdrawn_ = false;  // a call that was begun
+  int write_error_ = 0;         // errno of a failed write, until it is handled
   net::EventLoop::TimerId silence_timer_ = 0;
   // For renew_deadlines(), since it last ran.
   std::uint64_t acknowledged_ = 0;  // the position of the output that had reached the other machine

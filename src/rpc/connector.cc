@@ -24,13 +24,14 @@ bool is_connected_with_itself(int descriptor) {
 }  // namespace
 
 Connector::Connector(net::EventLoop& loop, net::Resolver& resolver, std::string host,
-                     std::uint16_t port, SourceChoice source)
+                     std::uint16_t port, const ChannelOptions& options)
     : loop_(loop),
       resolver_(resolver),
       host_(std::move(host)),
       port_(port),
       name_(net::join_host_port(host_, port)),
-      source_(std::move(source)) {}
+      source_(options.source),
+      server_number_(options.server_number) {}
 
 Connector::~Connector() { cancel(); }
 
@@ -39,9 +40,6 @@ void Connector::start(Duration timeout, Done done) {
   attempt_ = std::make_shared<bool>(true);
   done_ = std::move(done);
   timeout_ = timeout;
-  // loop_.now() may be old, because the loop may not have run for a while.
-  deadline_ = net::EventLoop::read_clock() + timeout;
-  set_timer(deadline_, &Connector::look_up_timed_out);
   resolver_.resolve(host_, port_, [this, attempt = std::weak_ptr<bool>(attempt_)](auto addresses) {
     if (!attempt.expired()) resolved(std::move(addresses));
   });
@@ -61,7 +59,9 @@ void Connector::resolved(Result<std::vector<net::Address>> addresses) {
     return;
   }
   addresses_ = std::move(addresses).value();
+  net::begin_with_server(server_number_, addresses_);
   next_address_ = 0;
+  deadline_ = net::EventLoop::read_clock() + timeout_;
   try_next_address();
 }
 
@@ -74,8 +74,7 @@ void Connector::try_next_address() {
       const TimePoint now = net::EventLoop::read_clock();
       const Duration left = std::max(Duration{0}, deadline_ - now);
       const std::size_t addresses_left = addresses_.size() - next_address_ + 1;
-      set_timer(now + left / static_cast<std::int64_t>(addresses_left),
-                &Connector::address_timed_out);
+      set_timer(now + left / static_cast<std::int64_t>(addresses_left));
       loop_.watch(descriptor_, EPOLLOUT, this);
       return;
     }
@@ -115,16 +114,11 @@ void Connector::address_timed_out() {
   try_next_address();
 }
 
-void Connector::look_up_timed_out() {
-  finish({-1, fmt::format("{}: the name was not found within {} ms", name_, timeout_.ms()),
-          make_rpc_err(RPC_UNKNOWNHOST)});
-}
-
-void Connector::set_timer(TimePoint when, void (Connector::*task)()) {
+void Connector::set_timer(TimePoint when) {
   loop_.cancel_timer(timer_);
-  timer_ = loop_.add_timer(when, [this, task] {
+  timer_ = loop_.add_timer(when, [this] {
     timer_ = 0;
-    (this->*task)();
+    address_timed_out();
   });
 }
 

@@ -11,13 +11,14 @@
 #include "base/time.h"
 #include "os/net/address.h"
 #include "os/net/event_loop.h"
+#include "os/net/last_addresses.h"
 #include "os/net/resolver.h"
 #include "rpc/channel.h"
 
 namespace rkv::rpc {
 
 // Connects to a host, one attempt at a time. Looks the name up, then tries its addresses in order,
-// each for an equal share of the remaining time.
+// each for an equal share of the remaining time. The look-up has no limit of time.
 class Connector final : public net::EventLoop::Handler {
  public:
   struct Outcome {
@@ -29,7 +30,7 @@ class Connector final : public net::EventLoop::Handler {
 
   // Arguments passed by reference must outlive the connector.
   Connector(net::EventLoop& loop, net::Resolver& resolver, std::string host, std::uint16_t port,
-            SourceChoice source);
+            const ChannelOptions& options);
   // Cancels an attempt under way; its `done` does not run.
   ~Connector() override;
   Connector(const Connector&) = delete;
@@ -41,6 +42,8 @@ class Connector final : public net::EventLoop::Handler {
   // Cancels the attempt under way, if there is one; its `done` does not run.
   void cancel();
 
+  bool is_looking_up() const { return attempt_ != nullptr && descriptor_ < 0; }
+  std::size_t servers_of_name() const { return net::servers_among(addresses_); }
   const std::string& host() const { return host_; }
   // "host:port".
   const std::string& name() const { return name_; }
@@ -50,8 +53,7 @@ class Connector final : public net::EventLoop::Handler {
   void resolved(Result<std::vector<net::Address>> addresses);
   void try_next_address();
   void address_failed(int error);
-  void look_up_timed_out();
-  void set_timer(TimePoint when, void (Connector::*task)());
+  void set_timer(TimePoint when);
   void address_timed_out();
   void drop_socket();
   void finish(const Outcome& outcome);
@@ -63,6 +65,7 @@ class Connector final : public net::EventLoop::Handler {
   const std::uint16_t port_;
   const std::string name_;
   const SourceChoice source_;
+  const std::size_t server_number_;
 
   // Marks the attempt under way. Look-ups hold a weak pointer to it, so that a late result is
   // dropped.

@@ -13,6 +13,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "os/net/last_addresses.h"
 #include "rpc/call_outcome.h"
 #include "rpc/datagram.h"
 #include "rpc/random_seed.h"
@@ -102,7 +103,7 @@ void DatagramChannel::call_raw(std::uint32_t program, std::uint32_t version,
   call.pending.deadline = deadline;
   call.pending.done = std::move(done);
   call.pause = options_.resend_first;
-  const std::uint32_t xid = draw_xid();
+  const std::uint32_t xid = last_xid_ = draw_xid();
   CallOutcome failure;
   if (!encode_call(xid, auth, encode, args, &call, &failure)) {
     end_later(std::move(call.pending.done), std::move(failure));
@@ -211,16 +212,18 @@ void DatagramChannel::work_on_due() {
       continue;
     }
     const Call late = take(xid);
-    const std::string_view waited_for =
-        is_looking_up_ ? "its address is being looked up" : "the network accepts no datagrams";
-    end_later(late.pending.done, late.times_sent > 0
-                                     ? not_answered_in_time(name_, late.pending)
-                                     : not_sent_in_time(name_, late.pending, waited_for));
+    end_later(late.pending.done, timed_out(late));
   }
   arm_timer();
 }
 
+Flow DatagramChannel::flow() const {
+  return {.received = bytes_received_, .is_looking_up = is_looking_up_};
+}
+
 // ---- addresses
+
+std::size_t DatagramChannel::servers_of_name() const { return net::servers_among(addresses_); }
 
 void DatagramChannel::look_up() {
   is_looking_up_ = true;
@@ -236,6 +239,7 @@ void DatagramChannel::looked_up(Result<std::vector<net::Address>> addresses) {
     return;
   }
   addresses_ = std::move(addresses).value();
+  net::begin_with_server(options_.server_number, addresses_);
   next_address_ = 0;
   if (!connect_next()) {
     end_all_not_sent(describe_errno(connect_error_), make_rpc_err(RPC_CANTSEND, connect_error_));
@@ -294,6 +298,7 @@ void DatagramChannel::take_replies() {
 void DatagramChannel::take_reply(std::string_view message) {
   ReplyHeader reply;
   if (!parse_reply(message, &reply) || !calls_.contains(reply.xid)) return;
+  bytes_received_ += message.size();
   // This address works, so do not try the others.
   next_address_ = addresses_.size();
   const Call call = take(reply.xid);
@@ -360,6 +365,19 @@ DatagramChannel::Call DatagramChannel::take(std::uint32_t xid) {
   schedule_.erase({call.due, xid});
   calls_.erase(found);
   return call;
+}
+
+CallOutcome DatagramChannel::timed_out(const Call& call) const {
+  if (call.times_sent > 0) return not_answered_in_time(name_, call.pending);
+  return not_sent_in_time(name_, call.pending,
+                          is_looking_up_ ? kIsLookingUp : "the network accepts no datagrams");
+}
+
+std::optional<CallOutcome> DatagramChannel::withdraw(std::uint32_t xid) {
+  if (!calls_.contains(xid)) return std::nullopt;
+  Call call = take(xid);
+  call.pending.deadline = std::min(call.pending.deadline, net::EventLoop::read_clock());
+  return timed_out(call);
 }
 
 void DatagramChannel::end_all_not_sent(const std::string& why, const rpc_err& error) {

@@ -25,6 +25,7 @@ struct DatagramChannelOptions {
   Duration resend_first = milliseconds(200);  // a call without a reply is resent after this,
   Duration resend_max = seconds(2);           // then after twice the previous pause, up to this
   std::size_t calls_max = 4096;               // calls outstanding
+  std::size_t server_number = 0;              // see net::begin_with_server()
 };
 
 // Makes calls to one server over UDP (RFC 5531, section 10), many at once. A call and its reply are
@@ -54,6 +55,10 @@ class DatagramChannel final : public CallChannel, private net::EventLoop::Handle
   void call_raw(std::uint32_t program, std::uint32_t version, std::uint32_t procedure, AUTH* auth,
                 xdrproc_t encode, const void* args, TimePoint deadline, RawDone done) override;
 
+  std::optional<CallOutcome> withdraw(std::uint32_t xid) override;
+  Flow flow() const override;
+  std::size_t servers_of_name() const override;
+  std::uint32_t last_xid() const override { return last_xid_; }
   std::size_t calls_outstanding() const override { return calls_.size() + ended_.size(); }
   const std::string& name() const override { return name_; }
 
@@ -94,6 +99,7 @@ class DatagramChannel final : public CallChannel, private net::EventLoop::Handle
 
   // Ending calls.
   Call take(std::uint32_t xid);
+  CallOutcome timed_out(const Call& call) const;
   void end_all_not_sent(const std::string& why, const rpc_err& error);
   void end_later(RawDone done, CallOutcome outcome);
   void run_ended();
@@ -108,6 +114,8 @@ class DatagramChannel final : public CallChannel, private net::EventLoop::Handle
   // Posted tasks and look-ups hold it weakly.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   bool is_closed_ = false;
+  std::uint32_t last_xid_ = 0;
+  std::uint64_t bytes_received_ = 0;
 
   bool is_looking_up_ = false;
   std::vector<net::Address> addresses_;

@@ -52,6 +52,11 @@ std::vector<PendingCall> PendingCalls::take_before(std::uint64_t position) {
   return taken;
 }
 
+bool PendingCalls::has_only_probes() const {
+  return std::ranges::all_of(calls_,
+                             [](const auto& it) { return it.second.procedure == NULLPROC; });
+}
+
 void PendingCalls::renew_beyond(std::uint64_t position, TimePoint now) {
   for (auto& [xid, call] : calls_) {
     if (call.extent.end <= position || call.deadline == kNever || now <= call.started) continue;

@@ -47,6 +47,8 @@ class PendingCalls {
   TimePoint first_deadline() const {
     return deadlines_.empty() ? kNever : deadlines_.begin()->first;
   }
+  // Whether all calls are of procedure 0.
+  bool has_only_probes() const;
   std::size_t size() const { return calls_.size(); }
 
  private:

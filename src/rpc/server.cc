@@ -324,10 +324,14 @@ void Server::read_left_over() {
   loop_.request_turn();
 }
 
-void Server::flush() {
+void Server::write_replies() {
   for (const std::uint32_t slot : std::exchange(unwritten_, {})) {
     if (slots_[slot].connection != nullptr) slots_[slot].connection->flush();
   }
+}
+
+void Server::flush() {
+  write_replies();
   for (const auto& port : datagram_ports_) port->flush();
   turn_output_ = 0;
   limit_strangers();

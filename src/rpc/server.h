@@ -196,6 +196,8 @@ class Server {
   // Tells every client that nothing more comes on its connection. Calls under way get no reply. The
   // clients may connect again.
   void hang_up();
+  // Writes the replies over TCP now that would wait for the end of the turn.
+  void write_replies();
   // Ends the calls that are parked, or wait for room. Their clients call again.
   void end_waiting_calls();
 

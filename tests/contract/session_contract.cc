@@ -112,7 +112,7 @@ class SessionContract : public CppUnit::TestFixture {
 
   std::string get(const std::string& key) {
     std::optional<std::string> result;
-    machine_->read(key, [&](const kv::Entry* entry) {
+    machine_->read(key, [&](const kv::Entry* entry, Position) {
       result = entry == nullptr ? "nothing" : entry->value + " " + std::to_string(entry->version);
     });
     CPPUNIT_ASSERT(world_->run_until([&] { return result.has_value(); }));

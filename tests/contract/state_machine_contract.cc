@@ -71,7 +71,7 @@ class StateMachineContract : public CppUnit::TestFixture {
   void reads_see_every_apply_before_them() {
     std::vector<std::string> seen(3, "unanswered");
     const auto read = [&](std::size_t i) {
-      machine_->read("k", [&seen, i](const kv::Entry* entry) {
+      machine_->read("k", [&seen, i](const kv::Entry* entry, Position) {
         seen[i] = entry == nullptr ? "nothing" : entry->value;
       });
     };

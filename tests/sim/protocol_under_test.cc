@@ -30,6 +30,7 @@ std::unique_ptr<protocol::Protocol> make_paxos(const ProtocolUnderTest::Start& s
   if (draw_chance(random, 0.5)) options.always_kept_bytes = draw_between(random, 0, 2000);
   options.census_interval =
       milliseconds(static_cast<std::int64_t>(draw_between(random, 100, 2000)));
+  if (draw_chance(random, 0.3)) options.short_value_bytes = draw_between(random, 50, 200);
   return std::make_unique<paxos::Paxos>(options);
 }
 

@@ -267,6 +267,8 @@ void Simulation::add_replicas(bool has_defaults) {
                              // Replicas were switched on at different times.
                              TimePoint{draw_between(random_, seconds(1), seconds(100'000)).ns},
                              records[id.value - 1]};
+    if (!has_defaults && thresholds().divisor > 1)
+      options.limits.pacer = {.short_bytes_max = 24, .window_bytes_min = 1};
     // Small, so that a restart finds a state that lags, and a truncated log.
     options.limits.applied_unsaved_max = draw_between(random_, 1, 200);
     options.limits.unsaved_age_max = draw_between(random_, milliseconds(10), seconds(5));

@@ -7,8 +7,8 @@
 #include <string>
 #include <utility>
 
-#include "client/core/client_id.h"
 #include "client/core/delivery.h"
+#include "client/core/environment.h"
 #include "client/core/operation_table.h"
 #include "client/core/write_ids.h"
 #include "client/core/write_session.h"
@@ -19,11 +19,12 @@ namespace rkv::client {
 // session, the delivery sends it until it ends, and ended() takes it out of the table.
 class AsyncClient::State final : private Delivery::Listener {
  public:
-  State(net::EventLoop& loop, Target target, const ClientOptions& options)
-      : options_(options),
-        operations_(loop, options),
-        delivery_(loop, std::move(target), options, ids_, *this),
-        session_(loop, options, operations_, ids_, delivery_, *this) {}
+  State(std::unique_ptr<Environment> environment, Target target, const ClientOptions& options)
+      : environment_(std::move(environment)),
+        options_(options),
+        operations_(environment_->timers(), options),
+        delivery_(*environment_, std::move(target), options, ids_, *this),
+        session_(environment_->timers(), options, operations_, ids_, delivery_, *this) {}
   ~State() override;
   State(const State&) = delete;
   State& operator=(const State&) = delete;
@@ -49,9 +50,10 @@ class AsyncClient::State final : private Delivery::Listener {
 
   Status failure_so_far(const Operation& operation) const;
 
+  const std::unique_ptr<Environment> environment_;
   const ClientOptions options_;
   OperationTable operations_;
-  WriteIds ids_{draw_client_id()};
+  WriteIds ids_{environment_->draw_id()};
   Delivery delivery_;
   WriteSession session_;
 };
@@ -119,7 +121,11 @@ void AsyncClient::State::ended(Operation& operation, const Status& status) {
 }
 
 AsyncClient::AsyncClient(net::EventLoop& loop, Target target, const ClientOptions& options)
-    : state_(std::make_unique<State>(loop, std::move(target), options)) {}
+    : AsyncClient(std::make_unique<LoopEnvironment>(loop), std::move(target), options) {}
+
+AsyncClient::AsyncClient(std::unique_ptr<Environment> environment, Target target,
+                         const ClientOptions& options)
+    : state_(std::make_unique<State>(std::move(environment), std::move(target), options)) {}
 
 AsyncClient::~AsyncClient() = default;
 

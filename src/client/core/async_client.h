@@ -14,6 +14,8 @@
 
 namespace rkv::client {
 
+class Environment;
+
 // Calls a cluster on an event loop, with many operations under way at once. All functions must be
 // called on the loop's thread. Each operation ends in its callback. The callback runs once, by the
 // operation's timeout at the latest, and never from within the call that begins the operation.
@@ -21,12 +23,17 @@ namespace rkv::client {
 //
 // Servers. An operation goes to the first server, in the order given, that has not failed. It is
 // sent to the next one when the server did not execute it (not sent, busy, unavailable, no such
-// service) or did not answer in its share of the time. Servers that failed come last. When all have
+// service) or is silent for its share of the time. Servers that failed come last. When all have
 // been tried, the operation starts again with the first, after a pause that grows and is shortened
 // at random. A server that failed is probed from time to time, and used again when it answers. With
 // ClientOptions::discover, the servers that REPLICAS names are added behind those given. With
 // ClientOptions::prefers_leader, writes and linearizable reads of keys go to the leader first.
 // Over TCP, a server of another cluster counts as failed (cluster_guard.h).
+//
+// Patience. A copy stays open until the operation ends, so a late answer counts. While the server
+// lives (open_copies.h), a long call gets no further copy. A short one does when its answer is
+// late: the server may be cut off from the others, or have a stalled disk. A refusal says nothing
+// about the other copies of a write, so the client waits for their answers.
 //
 // Writes. Each write has an operation id, so that it is applied once even if it is sent several
 // times. It is therefore sent until there is an answer or its time is over. Then it ends as
@@ -34,8 +41,8 @@ namespace rkv::client {
 // ids count from the number that SESSION returns, which is asked before the first write. If a write
 // is kExpired and another copy of it may have been run, the outcome is unknown. Otherwise the
 // client opens a new session and sends the write again with a new id. Under replication forward,
-// ids do not protect from duplicates: a write without an answer is kUnknown at once, and over UDP
-// it may be applied more than once.
+// ids do not protect from duplicates: a write whose server is lost or silent is kUnknown, and over
+// UDP it may be applied more than once.
 //
 // Some statuses come from the client itself, without a call: kInvalid for an empty key, kOverLimit
 // for a request over a limit, kBusy when too many operations are under way.
@@ -43,6 +50,8 @@ class AsyncClient {
  public:
   // `loop` must outlive the client.
   AsyncClient(net::EventLoop& loop, Target target, const ClientOptions& options = {});
+  AsyncClient(std::unique_ptr<Environment> environment, Target target,
+              const ClientOptions& options);
   // Ends all operations under way before it returns: a write that may have been applied as
   // kUnknown, every other one as kUnavailable. Must not be called from a callback of this client.
   ~AsyncClient();

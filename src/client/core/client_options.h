@@ -31,13 +31,16 @@ struct CallOptions {
   bool wants_cluster = false;
   // Ranges at a revision: an admin also reads behind a compaction.
   bool reads_compacted = false;
+  // A server that is silent or late for this long is not the only one asked any more. Less if the
+  // other servers would not get their share of the timeout.
+  Duration patience = seconds(2);
 };
 
 // How a client works. Where it connects to, and how, is its Target.
 struct ClientOptions {
   Duration timeout = seconds(10);  // for operations without a timeout of their own
   // Retry an operation until its time is over. If false, an operation that cannot have been applied
-  // ends when each server has been tried once, so that a server that is down is reported at once.
+  // ends when each server has refused it once, so that a server that is down is reported at once.
   bool retry_until_deadline = true;
   // Learn the other replicas from the servers that answer, and use them too. The client then goes
   // on even if every replica that it began with is replaced while it is used.

@@ -40,7 +40,7 @@ const ClusterSurvey::Witness* rival_of(const ClusterSurvey::Witness& candidate,
 void ClusterGuard::close() {
   is_closed_ = true;
   survey_.reset();
-  loop_.cancel_timer(settle_timer_);
+  timers_.cancel(settle_timer_);
   for (Index i = 0; i < links_.size(); ++i) release(i, held_back("the client was closed"));
 }
 
@@ -102,19 +102,24 @@ void ClusterGuard::check(Index index, TimePoint until, Checked done) {
   std::list<Waiter>& waiters = link_of(index).waiters;
   const auto waiter = waiters.insert(
       waiters.end(), {std::move(done), until, pool_.channel(index).connections_lost()});
-  const Duration time = until - net::EventLoop::read_clock() + microseconds(999);
-  waiter->timer = loop_.add_timer(until, [this, index, waiter, time] {
+  waiter->timer = timers_.at(until, [this, index, waiter, time = until - timers_.now()] {
     const Checked late = std::move(waiter->done);
     links_[index].waiters.erase(waiter);
-    const char* const what = has_answered(index) ? "its cluster was not confirmed" : "no answer";
-    late(held_back(fmt::format("{}: {} within {} ms", pool_.name(index), what, time.ms())));
+    late(unchecked_within(index, time));
   });
   has_answered(index) ? settle_soon() : identify(index, until);
 }
 
+rpc::CallOutcome ClusterGuard::unchecked_within(Index index, Duration time) {
+  const char* what = has_answered(index) ? "its cluster was not confirmed" : "no answer";
+  if (pool_.channel(index).flow().is_looking_up) what = "the name was not found";
+  return held_back(
+      fmt::format("{}: {} within {} ms", pool_.name(index), what, (time + microseconds(999)).ms()));
+}
+
 void ClusterGuard::settle_soon() {
   if (settle_timer_ != 0) return;
-  settle_timer_ = loop_.add_timer(net::EventLoop::read_clock(), [this] {
+  settle_timer_ = timers_.at(timers_.now(), [this] {
     settle_timer_ = 0;
     for (Index i = 0; i < links_.size(); ++i) settle(i);
   });
@@ -126,13 +131,13 @@ void ClusterGuard::settle(Index index) {
   if (link.waiters.empty()) return;
   if (!has_answered(index)) return identify(index, link.waiters.back().until);
   if (trusts(index)) return release(index, {rpc::CallOutcome::Kind::kAnswered, {}, {}});
-  if (loop_.now() < link.refused_until) return release(index, held_back(refusal_));
+  if (timers_.now() < link.refused_until) return release(index, held_back(refusal_));
   if (!survey_) begin_survey(index);
 }
 
 void ClusterGuard::release(Index index, const rpc::CallOutcome& outcome) {
   for (const Waiter& each : std::exchange(links_[index].waiters, {})) {
-    loop_.cancel_timer(each.timer);
+    timers_.cancel(each.timer);
     const bool is_stale = outcome.answered() && each.connection != links_[index].connection;
     each.done(is_stale ? rpc::missed_connection(pool_.name(index)) : outcome);
   }
@@ -141,11 +146,11 @@ void ClusterGuard::release(Index index, const rpc::CallOutcome& outcome) {
 // The survey has connections of its own: those of the pool may be stale, or pause after a failure.
 void ClusterGuard::begin_survey(Index index) {
   const Link& link = links_[index];
-  const Duration left = link.waiters.front().until - net::EventLoop::read_clock();
+  const Duration left = link.waiters.front().until - timers_.now();
   const Duration time =
       known_.id == ClusterId() ? std::min(kSurveyTimeMax, left / 2) : kSurveyTimeMax;
   pool_.learn_known(index);
-  survey_.emplace(loop_, pool_.open_further_channels(), time,
+  survey_.emplace(timers_, pool_.open_further_channels(), time,
                   [this, index, candidate = link.witness, meant = known_.id] {
                     end_survey(index, candidate, meant);
                   });
@@ -156,7 +161,7 @@ void ClusterGuard::end_survey(Index index, const Witness& candidate, const Clust
     if (const Witness* const rival = rival_of(candidate, meant, survey_->witnesses())) {
       refusal_ =
           two_clusters_text(candidate.server, candidate.cluster, rival->server, rival->cluster);
-      links_[index].refused_until = net::EventLoop::read_clock() + kRefusalTime;
+      links_[index].refused_until = timers_.now() + kRefusalTime;
     } else {
       known_.id = candidate.cluster;
     }

@@ -8,10 +8,10 @@
 #include <optional>
 #include <string>
 
+#include "base/env/timers.h"
 #include "base/time.h"
 #include "client/core/cluster_survey.h"
 #include "client/core/known_cluster.h"
-#include "os/net/event_loop.h"
 #include "rpc/call_channel.h"
 
 namespace rkv::client {
@@ -34,8 +34,8 @@ class ClusterGuard {
   static constexpr Duration kRefusalTime = milliseconds(200);  // then the servers are asked again
 
   // Unless `is_on`, it trusts every server.
-  ClusterGuard(net::EventLoop& loop, ServerPool& pool, KnownCluster& known, bool is_on)
-      : loop_(loop), pool_(pool), known_(known), is_on_(is_on) {}
+  ClusterGuard(env::Timers& timers, ServerPool& pool, KnownCluster& known, bool is_on)
+      : timers_(timers), pool_(pool), known_(known), is_on_(is_on) {}
   // Fails the checks under way. Must be called before the pool's channels are destroyed.
   void close();
 
@@ -49,6 +49,8 @@ class ClusterGuard {
   bool trusts(Index index);
   // Finds that out. `done` runs once, in a later turn and by `until`.
   void check(Index index, TimePoint until, Checked done);
+  // The outcome of a check that has lasted this long in vain.
+  rpc::CallOutcome unchecked_within(Index index, Duration time);
   // Whether this new client has found two clusters, and so trusts no server.
   bool is_torn() const { return known_.id == ClusterId() && !refusal_.empty(); }
   // The pool replaces the channel of this server.
@@ -62,7 +64,7 @@ class ClusterGuard {
     Checked done;
     TimePoint until;
     std::uint64_t connection = 0;
-    net::EventLoop::TimerId timer = 0;
+    env::Timers::Id timer = 0;
   };
   struct Link {
     Witness witness;
@@ -83,7 +85,7 @@ class ClusterGuard {
   void begin_survey(Index index);
   void end_survey(Index index, const Witness& candidate, const ClusterId& meant);
 
-  net::EventLoop& loop_;
+  env::Timers& timers_;
   ServerPool& pool_;
   KnownCluster& known_;
   const bool is_on_;
@@ -91,7 +93,7 @@ class ClusterGuard {
   std::deque<Link> links_;  // by the index of the server
   std::optional<ClusterSurvey> survey_;
   std::string refusal_;  // of the latest survey that has found two clusters
-  net::EventLoop::TimerId settle_timer_ = 0;
+  env::Timers::Id settle_timer_ = 0;
 };
 
 }  // namespace rkv::client

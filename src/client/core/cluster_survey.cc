@@ -20,21 +20,21 @@ ClusterSurvey::Witness ClusterSurvey::Witness::of(const ReplicaStatus& status) {
           .has_quorum = status.leader != ReplicaId() || 2 * (up + 1) > members};
 }
 
-ClusterSurvey::ClusterSurvey(net::EventLoop& loop,
+ClusterSurvey::ClusterSurvey(env::Timers& timers,
                              std::vector<std::unique_ptr<rpc::CallChannel>> channels, Duration time,
                              std::function<void()> done)
-    : loop_(loop), done_(std::move(done)), channels_(std::move(channels)) {
-  end_by(net::EventLoop::read_clock() + time);
+    : timers_(timers), done_(std::move(done)), channels_(std::move(channels)) {
+  end_by(timers_.now() + time);
   for (const auto& channel : channels_) ask(*channel);
 }
 
 ClusterSurvey::~ClusterSurvey() {
   is_closing_ = true;
-  loop_.cancel_timer(timer_);
+  timers_.cancel(timer_);
   channels_.clear();
 }
 
-bool ClusterSurvey::is_overdue() const { return net::EventLoop::read_clock() > end_ + kGrace; }
+bool ClusterSurvey::is_overdue() const { return timers_.now() > end_ + kGrace; }
 
 // A replica serves in spite of most problems, such as a full disk. If not, it refuses SESSION.
 void ClusterSurvey::ask(rpc::CallChannel& channel) {
@@ -55,7 +55,7 @@ void ClusterSurvey::ask(rpc::CallChannel& channel) {
 void ClusterSurvey::take(Witness witness) {
   if (is_closing_) return;
   witnesses_.push_back(std::move(witness));
-  const TimePoint now = net::EventLoop::read_clock();
+  const TimePoint now = timers_.now();
   if (witnesses_.size() == channels_.size()) return end_by(now);
   std::set<ReplicaId> replicas;  // a list may have one replica under two names
   for (const Witness& each : witnesses_) {
@@ -67,8 +67,8 @@ void ClusterSurvey::take(Witness witness) {
 void ClusterSurvey::end_by(TimePoint time) {
   if (time >= end_) return;
   end_ = time;
-  loop_.cancel_timer(timer_);
-  timer_ = loop_.add_timer(end_, [this, done = done_] {
+  timers_.cancel(timer_);
+  timer_ = timers_.at(end_, [this, done = done_] {
     timer_ = 0;
     done();
   });

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "base/env/timers.h"
 #include "base/ids.h"
 #include "base/time.h"
 #include "client/core/results.h"
-#include "os/net/event_loop.h"
 #include "rpc/call_channel.h"
 
 namespace rkv::client {
@@ -32,7 +32,7 @@ class ClusterSurvey {
   static constexpr Duration kGrace = milliseconds(100);
 
   // `done` runs once, in a later turn and after `time` at the latest. It may destroy the survey.
-  ClusterSurvey(net::EventLoop& loop, std::vector<std::unique_ptr<rpc::CallChannel>> channels,
+  ClusterSurvey(env::Timers& timers, std::vector<std::unique_ptr<rpc::CallChannel>> channels,
                 Duration time, std::function<void()> done);
   ~ClusterSurvey();
   ClusterSurvey(const ClusterSurvey&) = delete;
@@ -47,11 +47,11 @@ class ClusterSurvey {
   void take(Witness witness);
   void end_by(TimePoint time);
 
-  net::EventLoop& loop_;
+  env::Timers& timers_;
   const std::function<void()> done_;
   std::vector<Witness> witnesses_;
   TimePoint end_ = kNever;
-  net::EventLoop::TimerId timer_ = 0;
+  env::Timers::Id timer_ = 0;
   bool is_closing_ = false;
   std::vector<std::unique_ptr<rpc::CallChannel>> channels_;
 };

@@ -1,17 +1,20 @@
 #pragma once
 
+#include <memory>
 #include <optional>
 
+#include "base/env/timers.h"
 #include "base/ids.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "client/core/client_options.h"
+#include "client/core/environment.h"
 #include "client/core/leader_finder.h"
+#include "client/core/open_copies.h"
 #include "client/core/operation.h"
 #include "client/core/server_pool.h"
 #include "client/core/target.h"
 #include "client/core/write_ids.h"
-#include "os/net/event_loop.h"
 #include "rpc/call_channel.h"
 
 namespace rkv::client {
@@ -33,8 +36,8 @@ class Delivery {
   };
 
   // `ids` has the id of each write that is sent.
-  Delivery(net::EventLoop& loop, Target target, const ClientOptions& options, const WriteIds& ids,
-           Listener& listener);
+  Delivery(Environment& environment, Target target, const ClientOptions& options,
+           const WriteIds& ids, Listener& listener);
   Delivery(const Delivery&) = delete;
   Delivery& operator=(const Delivery&) = delete;
 
@@ -54,7 +57,7 @@ class Delivery {
   }
   void forget_seen() {
     seen_ = 0;
-    forgot_at_ = net::EventLoop::read_clock();
+    forgot_at_ = timers_.now();
   }
   // With the servers that were learnt.
   Target target() const { return pool_ ? target_.with_servers(pool_->servers()) : target_; }
@@ -62,32 +65,53 @@ class Delivery {
   Duration jittered(Duration duration) { return pool_->jittered(duration); }
 
  private:
-  std::optional<ServerPool::Index> choose_server(Operation& operation);
-  void send_if_trusted(Operation& operation, ServerPool::Index server);
-  void send_to(Operation& operation, ServerPool::Index server, TimePoint until);
-  void judge_answer(Operation& read, ServerPool::Index server, const Operation::Answer& answer);
-  void distrusted(Operation& operation, ServerPool::Index server, const rpc::CallOutcome& outcome);
-  void send_again(Operation& operation, ServerPool::Index server);
+  using OpenCopy = Operation::OpenCopy;
+  using SharedCopy = std::shared_ptr<OpenCopy>;
+
+  // Sending.
+  bool may_repeat(const Operation& operation) const;
+  bool awaits_copy(const Operation& operation) const;
+  bool is_hopeless(Operation& operation, bool has_tried_all) const;
   bool would_end_in_doubt(const Operation& operation) const;
-  TimePoint answer_deadline(const Operation& operation) const;
+  std::optional<ServerPool::Index> choose_server(Operation& operation);
+  void open_copy(Operation& operation, ServerPool::Index server);
+  void transmit(const SharedCopy& copy);
+  void send_again(Operation& operation, ServerPool::Index server);
   void pause(Operation& operation);
-  void copy_ended(Operation& operation, ServerPool::Index server, const rpc::CallOutcome& outcome,
-                  const Operation::Answer& answer);
+  void looked_at(Operation& operation);
+
+  // Ending copies and operations.
+  void close_copy(OpenCopy& copy);
+  rpc::CallOutcome withdraw(const OpenCopy& copy);
+  void drop_unsent(Operation& operation);
+  void withdraw_all(Operation& operation);
+  void end(Operation& operation, const Status& status);
+  void give_up(Operation& operation);
+  void end_refused(Operation& operation);
+
+  // What the outcome of a copy means: delivery_outcomes.cc.
+  void take_outcome(OpenCopy& copy, const rpc::CallOutcome& outcome,
+                    const Operation::Answer& answer);
+  void judge_answer(OpenCopy& of_read, const Operation::Answer& answer);
+  void distrusted(OpenCopy& copy, const rpc::CallOutcome& outcome);
+  void copy_ended(OpenCopy& copy, const rpc::CallOutcome& outcome, const Operation::Answer& answer);
   void fall_back(Operation& operation, ServerPool::Index server);
   void not_answered(Operation& operation, ServerPool::Index server,
                     const rpc::CallOutcome& outcome);
-  void answered(Operation& operation, ServerPool::Index server, const Operation::Answer& answer);
+  void answered(const OpenCopy& copy, const Operation::Answer& answer);
+  void served(const OpenCopy& copy, const Status& status);
   void busy(Operation& operation, ServerPool::Index server);
-  void expired(Operation& operation, const Status& status);
+  void refused(Operation& operation, const Status& status);
   void go_on_in_doubt(Operation& operation);
 
-  net::EventLoop& loop_;
+  env::Timers& timers_;
   const Target target_;
   const ClientOptions options_;
   const WriteIds& ids_;
   Listener& listener_;
   bool is_closing_ = false;
   std::optional<LeaderFinder> finder_;  // with ClientOptions::prefers_leader; outlives the pool
+  std::optional<OpenCopies> copies_;    // outlives the pool too
   std::optional<ServerPool> pool_;      // until close()
   Position seen_ = 0;
   TimePoint forgot_at_ = kLongAgo;

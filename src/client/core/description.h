@@ -129,17 +129,19 @@ class DescribedOperation final : public Operation {
         request_(std::move(request)),
         done_(std::move(done)) {}
 
-  void send(rpc::CallChannel& channel, const OperationId& id, Position seen, TimePoint until,
-            CopyDone done) override {
+  void send(rpc::CallChannel& channel, std::shared_ptr<OpenCopy> copy, CopyDone done) override {
     std::optional<Request> shortened;
     if constexpr (requires { Described::shortened(request_); }) {
-      if (!is_large && !Described::check(request_, kPlainBounds).ok()) {
+      if (!copy->is_large && !Described::check(request_, kPlainBounds).ok()) {
         shortened = Described::shortened(request_);
       }
     }
-    send_copy(channel, Described::kProcedure, shortened ? *shortened : request_,
-              next_copy(id, seen), until,
-              [this, done = std::move(done)](const rpc::CallOutcome& outcome, Kept* answer) {
+    const Copy arguments = arguments_of(*copy);
+    send_copy(channel, Described::kProcedure, shortened ? *shortened : request_, arguments,
+              deadline,
+              [this, copy = std::move(copy), done = std::move(done)](
+                  const rpc::CallOutcome& outcome, Kept* answer) {
+                if (!copy->is_open) return;
                 done(outcome, answer == nullptr ? Answer() : keep(std::move(*answer)));
               });
   }

@@ -78,14 +78,6 @@ struct TransactOk {
 };
 
 // Of its keys and values. It may be over every limit, and then has no encoding.
-std::size_t size_of_data(const Transaction& transaction) {
-  std::size_t bytes = 0;
-  for (const Compare& each : transaction.compares) bytes += each.key.size() + each.value.size();
-  for (const Step& each : transaction.then) bytes += each.key.size() + each.value.size();
-  for (const Step& each : transaction.otherwise) bytes += each.key.size() + each.value.size();
-  return bytes;
-}
-
 }  // namespace
 
 template <>
@@ -191,7 +183,7 @@ struct Description<Transact> {
   static Traits traits(const Transact& request, const CallOptions& options) {
     const bool uses_leases = kv::uses_leases(request.transaction);
     return {.effect = kv::only_reads(request.transaction) ? Effect::kReads : Effect::kWrites,
-            .size = size_of_data(request.transaction),
+            .size = kv::size_of_data(request.transaction),
             .reads_keys = true,
             .needs_features = uses_leases,
             .can_forgo_extension = options.wants_leases && !uses_leases};

@@ -15,8 +15,8 @@ constexpr Duration kWhoLeadsAfter = milliseconds(20);
 }  // namespace
 
 LeaderFinder::~LeaderFinder() {
-  loop_.cancel_timer(ask_timer_);
-  loop_.cancel_timer(silence_timer_);
+  timers_.cancel(ask_timer_);
+  timers_.cancel(silence_timer_);
 }
 
 std::optional<LeaderFinder::Index> LeaderFinder::leader() {
@@ -29,7 +29,7 @@ std::optional<LeaderFinder::Index> LeaderFinder::leader() {
 
 bool LeaderFinder::sent(Index server) {
   if (server != leader_) return false;
-  if (calls_at_leader_++ == 0) silent_since_ = net::EventLoop::read_clock();
+  if (calls_at_leader_++ == 0) silent_since_ = timers_.now();
   if (silence_timer_ == 0) watch_silence();
   return true;
 }
@@ -39,21 +39,21 @@ void LeaderFinder::ended(bool was_at_leader) {
 }
 
 void LeaderFinder::answered(Index server) {
-  if (server == leader_) silent_since_ = loop_.now();
-  if (ask_timer_ != 0 || loop_.now() < ask_after_) return;
-  ask_timer_ = loop_.add_timer(loop_.now() + kWhoLeadsAfter, [this, server] {
+  if (server == leader_) silent_since_ = timers_.now();
+  if (ask_timer_ != 0 || timers_.now() < ask_after_) return;
+  ask_timer_ = timers_.after(kWhoLeadsAfter, [this, server] {
     ask_timer_ = 0;
-    ask_after_ = loop_.now() + kAskAgain;
+    ask_after_ = timers_.now() + kAskAgain;
     if (pool_.size() > 1 && !is_asking_) ask(server, true);
   });
 }
 
 void LeaderFinder::watch_silence() {
-  silence_timer_ = loop_.add_timer(net::EventLoop::read_clock() + kSilence / 2, [this] {
+  silence_timer_ = timers_.after(kSilence / 2, [this] {
     silence_timer_ = 0;
     if (calls_at_leader_ == 0 || !leader_) return;
     watch_silence();
-    if (is_asking_ || loop_.now() - silent_since_ < kSilence) return;
+    if (is_asking_ || timers_.now() - silent_since_ < kSilence) return;
     const std::optional<Index> other = pool_.choose({*leader_});
     if (other && pool_.works(*other)) ask(*other, true);
   });
@@ -63,8 +63,7 @@ void LeaderFinder::ask(Index server, bool may_ask_on) {
   // A question to the leader must not hold up the one that its silence calls for.
   const bool holds_others = server != leader_;
   is_asking_ |= holds_others;
-  Call<AskMembers>::send(pool_.channel(server), {}, {},
-                         net::EventLoop::read_clock() + kWhoLeadsTimeout,
+  Call<AskMembers>::send(pool_.channel(server), {}, {}, timers_.now() + kWhoLeadsTimeout,
                          [this, server, may_ask_on, holds_others](
                              const rpc::CallOutcome& /*outcome*/, const Result<Members>& members) {
                            if (holds_others) is_asking_ = false;
@@ -86,7 +85,7 @@ void LeaderFinder::take(Index server, const Members& members, bool may_ask_on) {
   } else if (named && may_ask_on) {
     ask(*named, false);
   }
-  const bool was_silent = calls_at_leader_ > 0 && loop_.now() - silent_since_ >= kSilence;
+  const bool was_silent = calls_at_leader_ > 0 && timers_.now() - silent_since_ >= kSilence;
   if (former && former != server && was_silent) pool_.hang_up(*former);
 }
 

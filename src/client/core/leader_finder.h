@@ -3,10 +3,10 @@
 #include <cstddef>
 #include <optional>
 
+#include "base/env/timers.h"
 #include "base/time.h"
 #include "client/core/members.h"
 #include "client/core/server_pool.h"
-#include "os/net/event_loop.h"
 
 namespace rkv::client {
 
@@ -26,7 +26,7 @@ class LeaderFinder {
   static constexpr Duration kSilence = milliseconds(100);
 
   // The pool must be destroyed first, which ends the questions under way.
-  LeaderFinder(net::EventLoop& loop, ServerPool& pool) : loop_(loop), pool_(pool) {}
+  LeaderFinder(env::Timers& timers, ServerPool& pool) : timers_(timers), pool_(pool) {}
   ~LeaderFinder();
   LeaderFinder(const LeaderFinder&) = delete;
   LeaderFinder& operator=(const LeaderFinder&) = delete;
@@ -45,15 +45,15 @@ class LeaderFinder {
   void take(Index server, const Members& members, bool may_ask_on);
   void watch_silence();
 
-  net::EventLoop& loop_;
+  env::Timers& timers_;
   ServerPool& pool_;
   std::optional<Index> leader_;
   bool is_asking_ = false;
   TimePoint ask_after_ = kLongAgo;
-  net::EventLoop::TimerId ask_timer_ = 0;
+  env::Timers::Id ask_timer_ = 0;
   std::size_t calls_at_leader_ = 0;
   TimePoint silent_since_;  // the leader's last answer, or the first call after it had none
-  net::EventLoop::TimerId silence_timer_ = 0;
+  env::Timers::Id silence_timer_ = 0;
 };
 
 }  // namespace rkv::client

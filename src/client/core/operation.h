@@ -4,12 +4,15 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <optional>
+#include <map>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/env/timers.h"
 #include "base/ids.h"
+#include "base/limits.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "client/core/call_recorder.h"
@@ -17,7 +20,6 @@
 #include "client/core/outcome.h"
 #include "client/core/procedures.h"
 #include "client/core/server_pool.h"
-#include "os/net/event_loop.h"
 #include "rpc/call_channel.h"
 
 namespace rkv::client {
@@ -45,7 +47,7 @@ struct Traits {
 };
 
 // One operation of an AsyncClient: the request, the latest answer, and its progress. Each copy of
-// it that is sent is a separate call; no two copies are under way at once.
+// it that is sent is a separate call. A server has one of them at most.
 class Operation : public Traits {
  public:
   // Why a copy did not end the operation.
@@ -62,10 +64,28 @@ class Operation : public Traits {
     Status status;
     Position position = 0;
   };
-  struct SentCopy {
+  // A copy from the choice of its server on. Its callbacks share it.
+  struct OpenCopy {
+    Operation* operation = nullptr;  // valid while it is open, and in the callback that closes it
     ServerPool::Index server = 0;
+    TimePoint opened_at;
+    Duration patience;
+    // See OpenCopies.
+    TimePoint late_at;
+    TimePoint first_look_at = kNever;
+    bool is_late = false;
+    bool is_silent = false;
+
+    bool is_open = true;
+    bool is_at_leader = false;  // for the LeaderFinder
+    bool is_sent = false;       // a channel has it; else it waits for the ClusterGuard
     std::uint32_t xid = 0;
+    OperationId id = {};               // of a write
+    Position seen = 0;                 // 0: the call does not need it
+    bool is_large = false;             // it is a call of version 2
+    bool is_for_older_server = false;  // it forgoes the extension
   };
+  using Looks = std::multimap<TimePoint, Operation*>;
   // `answer` is set if the outcome is kAnswered.
   using CopyDone = std::function<void(const rpc::CallOutcome& outcome, const Answer& answer)>;
   // The server whose answer ends the operation; all fields are empty if there was no answer.
@@ -80,9 +100,8 @@ class Operation : public Traits {
   Operation(const Operation&) = delete;
   Operation& operator=(const Operation&) = delete;
 
-  // Sends a copy. Writes use `id`. `seen` is 0 if the call does not need it. Keeps the answer.
-  virtual void send(rpc::CallChannel& channel, const OperationId& id, Position seen,
-                    TimePoint until, CopyDone done) = 0;
+  // Sends a copy. If that is still open when it ends, keeps the answer and runs `done`.
+  virtual void send(rpc::CallChannel& channel, std::shared_ptr<OpenCopy> copy, CopyDone done) = 0;
   // Runs the callback with `status`. If `answerer` is not empty, the callback also gets the latest
   // answer.
   virtual void end(const Status& status, const Answerer& answerer) = 0;
@@ -91,6 +110,10 @@ class Operation : public Traits {
 
   // True if a copy without an answer makes the outcome unknown.
   bool can_end_in_doubt() const { return effect == Effect::kWrites || is_repeatable_change; }
+
+  bool has_sent_copy() const { return std::ranges::any_of(copies, &OpenCopy::is_sent); }
+  // True if a second copy costs little, and another server can answer it.
+  bool is_short() const { return size <= kShortCallSizeMax && !is_slow && !is_of_first_server; }
 
   // True if any other replica would have to ask the leader.
   bool wants_leader() const {
@@ -113,12 +136,11 @@ class Operation : public Traits {
   // State that the AsyncClient keeps for it.
   TimePoint begun;
   TimePoint deadline;
-  net::EventLoop::TimerId timer = 0;     // while it waits for anything but an answer
+  env::Timers::Id timer = 0;             // while it waits for anything but an answer
   std::uint64_t sequence = 0;            // of its operation id; 0: it has none
   std::uint64_t session = 0;             // number of the session that the sequence belongs to
   bool may_have_run = false;             // a copy of a write that ended without a clear answer
   bool is_counted = false;               // a program began it, not the client itself
-  bool is_at_leader = false;             // its copy under way, for the LeaderFinder
   bool was_busy = false;                 // the latest failure was kBusy
   int busy_in_a_row = 0;                 // at the same server
   int missed_connections = 0;            // copies that were not sent because a connection had ended
@@ -126,10 +148,12 @@ class Operation : public Traits {
   int rounds = 0;                        // number of times that all servers have been tried
   Answerer answerer;                     // server of the latest answer
   std::vector<ServerPool::Index> tried;  // in this round
-  std::optional<SentCopy> sent;          // its copy under way, if it has a tag
+  std::vector<std::shared_ptr<OpenCopy>> copies;  // the oldest first; their servers are in `tried`
+  Looks::iterator look;                           // valid while there are any
+  std::uint64_t answers = 0;                      // so far
+  Status refusal;  // that ends it, unless an open copy brings a result
   bool is_canceled = false;
   bool is_for_older_server = false;  // the next copy forgoes that extension
-  bool is_large = false;             // the next or the latest copy is a call of version 2
   Status over_plain_bounds;          // why version 1 cannot carry it
   Status gone;                       // a server has not kept the history that it reads
   bool was_unavailable = false;  // in this round, a server that may have kept it could not serve
@@ -137,16 +161,14 @@ class Operation : public Traits {
   std::vector<Reason> reasons;
 
  protected:
-  Copy next_copy(const OperationId& id, Position seen) const {
-    const Duration wait_left =
-        wait == Duration() ? wait : begun + wait - net::EventLoop::read_clock();
-    return {id,
-            {options.consistency, seen, options.max_staleness},
+  Copy arguments_of(const OpenCopy& copy) const {
+    return {copy.id,
+            {options.consistency, copy.seen, options.max_staleness},
             options.wants_revisions || options.wants_leases,
-            options.wants_leases && !is_for_older_server,
-            std::max(wait_left, Duration()),
-            is_large,
-            is_for_older_server,
+            options.wants_leases && !copy.is_for_older_server,
+            std::max(begun + wait - copy.opened_at, Duration()),
+            copy.is_large,
+            copy.is_for_older_server,
             options.reads_compacted};
   }
 };

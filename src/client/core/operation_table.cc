@@ -36,8 +36,8 @@ Status final_status(const Operation& operation, const Status& status) {
 
 }  // namespace
 
-OperationTable::OperationTable(net::EventLoop& loop, const ClientOptions& options)
-    : loop_(loop), options_(options) {}
+OperationTable::OperationTable(env::Timers& timers, const ClientOptions& options)
+    : timers_(timers), options_(options) {}
 
 Operation* OperationTable::accept(std::unique_ptr<Operation> operation, const Status& refused) {
   const Status status = refused.ok() ? check_room(*operation) : refused;
@@ -68,7 +68,7 @@ Status OperationTable::check_room(const Operation& operation) const {
 Operation& OperationTable::add(std::unique_ptr<Operation> operation) {
   Operation& taken = *operation;
   const Duration timeout = taken.options.timeout;
-  taken.begun = net::EventLoop::read_clock();
+  taken.begun = timers_.now();
   taken.deadline = taken.begun + taken.wait + (timeout.ns > 0 ? timeout : options_.timeout);
   operations_.emplace(&taken, std::move(operation));
   if (taken.tag != 0) tagged_.emplace(taken.tag, &taken);
@@ -86,7 +86,7 @@ std::unique_ptr<Operation> OperationTable::remove(Operation& operation) {
   std::unique_ptr<Operation> removed = std::move(found->second);
   operations_.erase(found);
   if (removed->tag != 0) tagged_.erase(removed->tag);
-  loop_.cancel_timer(std::exchange(removed->timer, 0));
+  timers_.cancel(std::exchange(removed->timer, 0));
   if (removed->is_counted) {
     --count_;
     bytes_ -= removed->size;
@@ -104,12 +104,9 @@ void OperationTable::end(Operation& operation, const Status& ending, bool has_sl
 }
 
 void OperationTable::refuse(std::unique_ptr<Operation> operation, const Status& status) {
-  operation->begun = net::EventLoop::read_clock();
+  operation->begun = timers_.now();
   refused_.push_back({std::move(operation), status});
-  if (refused_.size() > 1 || is_closed_) return;
-  loop_.post([this, alive = std::weak_ptr<bool>(alive_)] {
-    if (!alive.expired()) end_refused();
-  });
+  if (!is_closed_) refusal_timer_.start({}, [this] { end_refused(); });
 }
 
 void OperationTable::end_refused() {

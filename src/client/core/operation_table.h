@@ -6,10 +6,10 @@
 #include <memory>
 #include <unordered_map>
 
+#include "base/env/timer.h"
 #include "base/status.h"
 #include "client/core/client_options.h"
 #include "client/core/operation.h"
-#include "os/net/event_loop.h"
 
 namespace rkv::client {
 
@@ -17,7 +17,7 @@ namespace rkv::client {
 // over a limit of the client. For the loop's thread.
 class OperationTable {
  public:
-  OperationTable(net::EventLoop& loop, const ClientOptions& options);
+  OperationTable(env::Timers& timers, const ClientOptions& options);
   OperationTable(const OperationTable&) = delete;
   OperationTable& operator=(const OperationTable&) = delete;
 
@@ -55,11 +55,10 @@ class OperationTable {
   Status check_room(const Operation& operation) const;
   void refuse(std::unique_ptr<Operation> operation, const Status& status);
 
-  net::EventLoop& loop_;
+  env::Timers& timers_;
   const ClientOptions options_;
   bool is_closed_ = false;
-  // Posted tasks hold a weak pointer to it.
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  env::Timer refusal_timer_{timers_};
   std::unordered_map<Operation*, std::unique_ptr<Operation>> operations_;
   std::unordered_map<std::uint64_t, Operation*> tagged_;
   std::size_t count_ = 0;

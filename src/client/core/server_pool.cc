@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/core/client_id.h"
 #include "client/core/procedures.h"
 #include "rpc/channel.h"
 
@@ -14,42 +13,57 @@ namespace {
 constexpr Duration kAskTimeout = seconds(2);
 // Delay between the first answer of a server and that query.
 constexpr Duration kLearnAfter = milliseconds(5);
+constexpr std::size_t kServersOfNameMax = 16;
 
 }  // namespace
 
-ServerPool::ServerPool(net::EventLoop& loop, Target target, const ServerPoolOptions& options)
-    : loop_(loop),
+ServerPool::ServerPool(Environment& environment, Target target, const ServerPoolOptions& options)
+    : environment_(environment),
+      timers_(environment.timers()),
       options_(options),
       target_(std::move(target)),
       given_(target_.servers().size()),
-      resolver_(loop),
-      random_(draw_client_id()),
+      random_(environment.draw_id()),
       known_(options.known != nullptr ? *options.known : own_known_),
-      guard_(loop, *this, known_,
+      guard_(timers_, *this, known_,
              target_.transport() == net::Transport::kTcp && (given_ > 1 || options.discover)) {
-  for (const Server& server : target_.servers()) add(server);
+  for (const Server& server : target_.servers()) add(server).is_given = true;
 }
 
 ServerPool::~ServerPool() {
   is_closing_ = true;
   guard_.close();
   for (const auto& entry : entries_) {
-    loop_.cancel_timer(entry->probe_timer);
-    loop_.cancel_timer(entry->learn_timer);
+    timers_.cancel(entry->probe_timer);
+    timers_.cancel(entry->learn_timer);
     entry->channel.reset();
   }
 }
 
-void ServerPool::add(Server server) {
+ServerPool::Entry& ServerPool::add(Server server) {
   auto entry = std::make_unique<Entry>();
   entry->name = server.name();
   entry->server = std::move(server);
-  entries_.push_back(std::move(entry));
+  return *entries_.emplace_back(std::move(entry));
+}
+
+void ServerPool::add_addresses(Index index) {
+  Entry& first = *entries_[index];
+  if (index >= given_ || first.channel == nullptr) return;
+  const std::size_t count = std::min(first.channel->servers_of_name(), kServersOfNameMax);
+  while (first.known_of_name < count) {
+    Entry& further = add(first.server);
+    further.is_given = true;
+    further.number = first.known_of_name++;
+    further.name += " (address " + std::to_string(first.known_of_name) + ")";
+  }
 }
 
 std::vector<Server> ServerPool::servers() const {
   std::vector<Server> servers;
-  for (const auto& entry : entries_) servers.push_back(entry->server);
+  for (const auto& entry : entries_) {
+    if (entry->number == 0) servers.push_back(entry->server);
+  }
   return servers;
 }
 
@@ -80,7 +94,8 @@ std::optional<ServerPool::Index> ServerPool::find(const std::string& name) const
 std::optional<ServerPool::Index> ServerPool::find(const ReplicaAddress& replica,
                                                   bool may_be_learnt) const {
   const Server server{replica.host, replica.client_port};
-  for (Index i = 0; i < (may_be_learnt ? entries_.size() : given_); ++i) {
+  for (Index i = 0; i < entries_.size(); ++i) {
+    if (!may_be_learnt && !entries_[i]->is_given) continue;
     if (works(i) && (entries_[i]->replica == replica.id || entries_[i]->server == server)) return i;
   }
   return std::nullopt;
@@ -94,21 +109,21 @@ void ServerPool::hang_up(Index index) {
 
 rpc::CallChannel& ServerPool::channel(Index index) {
   Entry& entry = *entries_[index];
-  if (!entry.channel) {
-    // The next connection may lead to another cluster, so the guard must see it before any call.
-    entry.channel = target_.open_channel(entry.server, options_.connect_timeout, loop_, resolver_,
-                                         logger_, !guard_.is_on());
-  }
+  // The next connection may lead to another cluster, so the guard must see it before any call.
+  if (!entry.channel) entry.channel = open_channel(entry, !guard_.is_on());
   return *entry.channel;
+}
+
+std::unique_ptr<rpc::CallChannel> ServerPool::open_channel(const Entry& entry,
+                                                           bool keeps_unsent_calls) {
+  return environment_.open_channel(target_, entry.server,
+                                   {options_.connect_timeout, entry.number, keeps_unsent_calls});
 }
 
 std::vector<std::unique_ptr<rpc::CallChannel>> ServerPool::open_further_channels() {
   std::vector<std::unique_ptr<rpc::CallChannel>> channels;
   channels.reserve(entries_.size());
-  for (const auto& entry : entries_) {
-    channels.push_back(
-        target_.open_channel(entry->server, options_.connect_timeout, loop_, resolver_, logger_));
-  }
+  for (const auto& entry : entries_) channels.push_back(open_channel(*entry, true));
   return channels;
 }
 
@@ -120,9 +135,9 @@ void ServerPool::learn_known(Index in_use) {
 
 void ServerPool::answered(Index index) {
   Entry& entry = *entries_[index];
-  if (!options_.discover || entry.is_asking || loop_.now() < entry.ask_after) return;
+  if (!options_.discover || entry.is_asking || timers_.now() < entry.ask_after) return;
   entry.is_asking = true;
-  entry.learn_timer = loop_.add_timer(loop_.now() + kLearnAfter, [this, index] {
+  entry.learn_timer = timers_.after(kLearnAfter, [this, index] {
     entries_[index]->learn_timer = 0;
     ask(index);
   });
@@ -132,10 +147,11 @@ void ServerPool::served(Index index) {
   Entry& entry = *entries_[index];
   entry.has_failed = false;
   entry.pause = Duration{};
-  loop_.cancel_timer(std::exchange(entry.probe_timer, 0));
+  timers_.cancel(std::exchange(entry.probe_timer, 0));
 }
 
 void ServerPool::failed(Index index) {
+  add_addresses(index);
   Entry& entry = *entries_[index];
   // Perhaps another replica has taken its place. It may know that itself, as long as it runs, and
   // the others may know.
@@ -144,14 +160,14 @@ void ServerPool::failed(Index index) {
     for (const auto& each : entries_) each->ask_after = {};
   }
   entry.has_failed = true;
-  entry.failed_at = net::EventLoop::read_clock();
-  loop_.cancel_timer(std::exchange(entry.learn_timer, 0));
+  entry.failed_at = timers_.now();
+  timers_.cancel(std::exchange(entry.learn_timer, 0));
   entry.is_asking = false;
   if (is_first && options_.discover) ask(index, false);
   if (entry.probe_timer != 0 || !entry.is_listed) return;
   entry.pause =
       entry.pause.ns == 0 ? options_.probe_first : std::min(entry.pause * 2, options_.probe_max);
-  entry.probe_timer = loop_.add_timer(entry.failed_at + jittered(entry.pause), [this, index] {
+  entry.probe_timer = timers_.at(entry.failed_at + jittered(entry.pause), [this, index] {
     entries_[index]->probe_timer = 0;
     ask(index);
   });
@@ -166,7 +182,7 @@ Duration ServerPool::jittered(Duration duration) {
 // The answer also shows that the server works again.
 void ServerPool::ask(Index index, bool is_probe) {
   entries_[index]->is_asking = true;
-  const TimePoint until = net::EventLoop::read_clock() + kAskTimeout;
+  const TimePoint until = timers_.now() + kAskTimeout;
   if (guard_.is_on()) guard_.identify(index, until);
   Call<AskReplicas>::send(
       channel(index), {}, {}, until,
@@ -182,7 +198,7 @@ void ServerPool::ask(Index index, bool is_probe) {
         }
         if (is_probe) entry.has_failed = false;
         if (known_.id != ClusterId() ? !guard_.trusts(index) : guard_.is_torn()) return;
-        entry.ask_after = net::EventLoop::read_clock() + options_.ask_again;
+        entry.ask_after = timers_.now() + options_.ask_again;
         if (list.ok()) take_replicas(index, list.value());
       });
 }
@@ -198,14 +214,17 @@ void ServerPool::take_replicas(Index index, const ReplicaList& list) {
     learn({replica.host, replica.client_port}, replica.id, index);
   }
   known_.learnt.clear();
-  for (Index i = given_; i < entries_.size(); ++i) {
-    if (entries_[i]->is_listed) known_.learnt.push_back(entries_[i]->server);
+  for (const auto& entry : entries_) {
+    if (!entry->is_listed) continue;
+    if (!entry->is_given) known_.learnt.push_back(entry->server);
+    environment_.look_ahead(entry->server.host);
   }
 }
 
 void ServerPool::mark_listed(const ReplicaList& list) {
   for (Index i = given_; i < entries_.size(); ++i) {
     Entry& entry = *entries_[i];
+    if (entry.is_given) continue;
     const auto found =
         std::find_if(list.replicas.begin(), list.replicas.end(), [&](const ReplicaAddress& each) {
           return Server{each.host, each.client_port} == entry.server;
@@ -223,7 +242,7 @@ bool ServerPool::is_known(const ReplicaAddress& replica) const {
   for (Index i = 0; i < entries_.size(); ++i) {
     const Entry& entry = *entries_[i];
     if (entry.server == server) return true;
-    if (i < given_ && entry.replica == replica.id && !entry.has_failed) return true;
+    if (entry.is_given && entry.replica == replica.id && !entry.has_failed) return true;
   }
   return false;
 }
@@ -231,16 +250,15 @@ bool ServerPool::is_known(const ReplicaAddress& replica) const {
 // `answering`: the server that named this one; its channel is in use.
 void ServerPool::learn(Server server, ReplicaId replica, Index answering) {
   if (entries_.size() < given_ + kLearntMax) {
-    add(std::move(server));
-    entries_.back()->replica = replica;
+    add(std::move(server)).replica = replica;
     return;
   }
   for (Index i = given_; i < entries_.size(); ++i) {
     Entry& entry = *entries_[i];
     const bool is_idle = !entry.channel || entry.channel->calls_outstanding() == 0;
     if (entry.is_listed || i == answering || !is_idle) continue;
-    loop_.cancel_timer(entry.probe_timer);
-    loop_.cancel_timer(entry.learn_timer);
+    timers_.cancel(entry.probe_timer);
+    timers_.cancel(entry.learn_timer);
     guard_.forget(i);
     entry = Entry();
     entry.name = server.name();

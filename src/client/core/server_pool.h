@@ -7,16 +7,15 @@
 #include <string>
 #include <vector>
 
+#include "base/env/timers.h"
 #include "base/ids.h"
-#include "base/log.h"
 #include "base/random.h"
 #include "base/time.h"
 #include "client/core/cluster_guard.h"
+#include "client/core/environment.h"
 #include "client/core/results.h"
 #include "client/core/server.h"
 #include "client/core/target.h"
-#include "os/net/event_loop.h"
-#include "os/net/resolver.h"
 #include "rpc/call_channel.h"
 
 namespace rkv::client {
@@ -37,7 +36,8 @@ struct ServerPoolOptions {
 // longest ago first. A server that failed is asked for its replicas from time to time, and counts
 // as working again when it answers. Servers in use are asked too, so that the pool follows a
 // cluster whose replicas are replaced. Learnt servers that the newest answer does not name come
-// after all others. For the loop's thread.
+// after all others. Each further address of a given name counts as a given server. For the loop's
+// thread.
 class ServerPool {
  public:
   // The number of a server. Another server gets it only after a learnt one has left the cluster and
@@ -45,7 +45,7 @@ class ServerPool {
   using Index = std::size_t;
   static constexpr std::size_t kLearntMax = 64;  // servers in addition to those given
 
-  ServerPool(net::EventLoop& loop, Target target, const ServerPoolOptions& options);
+  ServerPool(Environment& environment, Target target, const ServerPoolOptions& options);
   // Ends the calls under way, as ~Channel() or ~DatagramChannel() describes.
   ~ServerPool();
   ServerPool(const ServerPool&) = delete;
@@ -70,6 +70,9 @@ class ServerPool {
   // 0: not known.
   ReplicaId replica(Index index) const { return entries_[index]->replica; }
 
+  // Adds a server for each further address that the last look-up of this one has found.
+  void add_addresses(Index index);
+
   ClusterGuard& guard() { return guard_; }
   // Adds the servers that other clients of the KnownCluster have learnt. `in_use` keeps its place.
   void learn_known(Index in_use);
@@ -92,6 +95,9 @@ class ServerPool {
   struct Entry {
     Server server;
     std::string name;
+    bool is_given = false;
+    std::size_t number = 0;                     // among the servers of its host name
+    std::size_t known_of_name = 1;              // for number 0: how many of those the pool has
     std::unique_ptr<rpc::CallChannel> channel;  // null until it is first needed
     ReplicaId replica;
     bool is_listed = true;   // it was given, or the newest answer names it
@@ -100,11 +106,12 @@ class ServerPool {
     bool has_failed = false;
     TimePoint failed_at;
     Duration pause;  // before the next probe; 0: it has not failed lately
-    net::EventLoop::TimerId probe_timer = 0;
-    net::EventLoop::TimerId learn_timer = 0;
+    env::Timers::Id probe_timer = 0;
+    env::Timers::Id learn_timer = 0;
   };
 
-  void add(Server server);
+  Entry& add(Server server);
+  std::unique_ptr<rpc::CallChannel> open_channel(const Entry& entry, bool keeps_unsent_calls);
   // Asks a server for its replicas. With `is_probe`, it counts as working again if it answers.
   void ask(Index index, bool is_probe = true);
   void take_replicas(Index index, const ReplicaList& list);
@@ -112,12 +119,11 @@ class ServerPool {
   bool is_known(const ReplicaAddress& replica) const;
   void learn(Server server, ReplicaId replica, Index answering);
 
-  net::EventLoop& loop_;
+  Environment& environment_;
+  env::Timers& timers_;
   const ServerPoolOptions options_;
   const Target target_;
   const std::size_t given_;  // the number of servers that were given; they come first
-  NullLogger logger_;
-  net::Resolver resolver_;
   Random random_;
   bool is_closing_ = false;
   std::vector<std::unique_ptr<Entry>> entries_;

@@ -30,14 +30,18 @@ Result<Target> Target::load(std::vector<Server> servers, net::Transport transpor
   if (transport == net::Transport::kUdp) {
     return Status::invalid("there is no TLS over UDP, and " + files.ca.option + " requires TLS");
   }
-  Result<net::TlsContext> loaded = net::TlsContext::load(files);
+  const auto certificates = std::make_shared<net::ClientCertificates>(files);
+  const auto loaded = certificates->newest();
   if (!loaded.ok()) return loaded.status();
-  return Target(std::move(servers), transport,
-                std::make_shared<const net::TlsContext>(std::move(loaded).value()));
+  Target target(std::move(servers), transport, loaded.value());
+  target.renewed_ = certificates;
+  return target;
 }
 
 Target Target::with_servers(std::vector<Server> servers) const {
-  return {std::move(servers), transport_, tls_};
+  Target target(std::move(servers), transport_, tls_);
+  target.renewed_ = renewed_;
+  return target;
 }
 
 Target Target::with_replicas(const std::vector<ReplicaAddress>& replicas) const {
@@ -48,21 +52,27 @@ Target Target::with_replicas(const std::vector<ReplicaAddress>& replicas) const 
   return with_servers(std::move(servers));
 }
 
-Target Target::over_tcp() const { return {servers_, net::Transport::kTcp, tls_}; }
+Target Target::over_tcp() const {
+  Target target = *this;
+  target.transport_ = net::Transport::kTcp;
+  return target;
+}
 
 std::unique_ptr<rpc::CallChannel> Target::open_channel(const Server& server,
-                                                       Duration connect_timeout,
+                                                       const ConnectOptions& how,
                                                        net::EventLoop& loop,
-                                                       net::Resolver& resolver, Logger& logger,
-                                                       bool keeps_unsent_calls) const {
+                                                       net::Resolver& resolver,
+                                                       Logger& logger) const {
   if (transport_ == net::Transport::kUdp) {
-    return std::make_unique<rpc::DatagramChannel>(loop, resolver, server.host, server.port,
-                                                  rpc::DatagramChannelOptions());
+    return std::make_unique<rpc::DatagramChannel>(
+        loop, resolver, server.host, server.port,
+        rpc::DatagramChannelOptions{.server_number = how.server_number});
   }
   rpc::ChannelOptions options;
-  options.connect_timeout = connect_timeout;
-  options.keeps_unsent_calls = keeps_unsent_calls;
-  if (tls_ != nullptr) options.tls = {net::TlsMode::kRequire, tls_, KV_PROG, KV_V1};
+  options.connect_timeout = how.connect_timeout;
+  options.server_number = how.server_number;
+  options.keeps_unsent_calls = how.keeps_unsent_calls;
+  if (tls_ != nullptr) options.tls = {net::TlsMode::kRequire, tls_, KV_PROG, KV_V1, renewed_};
   return std::make_unique<rpc::Channel>(loop, resolver, logger, server.host, server.port, options);
 }
 

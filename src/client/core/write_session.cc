@@ -17,10 +17,10 @@ constexpr Duration kRenewalPause = milliseconds(500);
 
 }  // namespace
 
-WriteSession::WriteSession(net::EventLoop& loop, const ClientOptions& options,
+WriteSession::WriteSession(env::Timers& timers, const ClientOptions& options,
                            OperationTable& operations, WriteIds& ids, Delivery& delivery,
                            Delivery::Listener& listener)
-    : loop_(loop),
+    : timers_(timers),
       retry_until_deadline_(options.retry_until_deadline),
       operations_(operations),
       ids_(ids),
@@ -33,7 +33,7 @@ void WriteSession::send(Operation& write) {
     return;
   }
   waiting_.push_back(&write);
-  write.timer = loop_.add_timer(write.deadline, [this, &write] {
+  write.timer = timers_.at(write.deadline, [this, &write] {
     write.timer = 0;
     waiting_.remove(&write);
     listener_.gave_up(write);
@@ -49,8 +49,8 @@ void WriteSession::send_again(Operation& write) {
     return;
   }
   // The session that a lagging replica opens may be expired from the start.
-  const TimePoint until = net::EventLoop::read_clock() + delivery_.jittered(kRenewalPause);
-  write.timer = loop_.add_timer(std::min(until, write.deadline), [this, &write] {
+  const TimePoint until = timers_.now() + delivery_.jittered(kRenewalPause);
+  write.timer = timers_.at(std::min(until, write.deadline), [this, &write] {
     write.timer = 0;
     send(write);
   });
@@ -65,13 +65,13 @@ void WriteSession::go_on() {
     if (!ids_.has_room()) return;
     Operation& write = *waiting_.front();
     waiting_.pop_front();
-    loop_.cancel_timer(std::exchange(write.timer, 0));
+    timers_.cancel(std::exchange(write.timer, 0));
     send_with_id(write);
   }
 }
 
 bool WriteSession::is_open() const {
-  return number_ > 0 && !is_over_ && net::EventLoop::read_clock() - opened_at_ < kSessionAgeMax;
+  return number_ > 0 && !is_over_ && timers_.now() - opened_at_ < kSessionAgeMax;
 }
 
 void WriteSession::send_with_id(Operation& write) {
@@ -84,9 +84,9 @@ void WriteSession::ask() {
   if (question_ != nullptr) return;
   CallOptions options;
   if (!waiting_.empty()) {
-    TimePoint deadline = net::EventLoop::read_clock();
+    TimePoint deadline = timers_.now();
     for (const Operation* each : waiting_) deadline = std::max(deadline, each->deadline);
-    options.timeout = std::max(deadline - net::EventLoop::read_clock(), milliseconds(1));
+    options.timeout = std::max(deadline - timers_.now(), milliseconds(1));
   }
   question_ = &operations_.add(Call<OpenSession>::make(
       {}, [this](const Result<Session>& session) { take(session); }, options));
@@ -105,7 +105,7 @@ void WriteSession::take(const Result<Session>& session) {
   ids_.open(*cluster_);
   ++number_;
   is_over_ = false;
-  opened_at_ = net::EventLoop::read_clock();
+  opened_at_ = timers_.now();
 }
 
 // There is no session, for this reason. Writes that came after the call for it have time left, so
@@ -116,7 +116,7 @@ void WriteSession::fail_waiting(const Status& status) {
   std::list<Operation*> failed = std::exchange(waiting_, {});
   for (auto each = failed.begin(); each != failed.end();) {
     const auto next = std::next(each);
-    const bool has_time = (*each)->deadline > net::EventLoop::read_clock();
+    const bool has_time = (*each)->deadline > timers_.now();
     if (!is_final && has_time) waiting_.splice(waiting_.end(), failed, each);
     each = next;
   }

@@ -4,6 +4,7 @@
 #include <list>
 #include <optional>
 
+#include "base/env/timers.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "client/core/client_options.h"
@@ -11,7 +12,6 @@
 #include "client/core/operation.h"
 #include "client/core/operation_table.h"
 #include "client/core/write_ids.h"
-#include "os/net/event_loop.h"
 
 namespace rkv::client {
 
@@ -22,7 +22,7 @@ namespace rkv::client {
 class WriteSession {
  public:
   // `listener` learns of writes that end while they wait here.
-  WriteSession(net::EventLoop& loop, const ClientOptions& options, OperationTable& operations,
+  WriteSession(env::Timers& timers, const ClientOptions& options, OperationTable& operations,
                WriteIds& ids, Delivery& delivery, Delivery::Listener& listener);
   WriteSession(const WriteSession&) = delete;
   WriteSession& operator=(const WriteSession&) = delete;
@@ -47,7 +47,7 @@ class WriteSession {
   void take(const Result<Session>& session);
   void fail_waiting(const Status& status);
 
-  net::EventLoop& loop_;
+  env::Timers& timers_;
   const bool retry_until_deadline_;
   OperationTable& operations_;
   WriteIds& ids_;

@@ -8,16 +8,13 @@
 #include <new>
 #include <utility>
 
+#include "client/recipes/renewal_times.h"
 #include "client/recipes/watcher.h"
 #include "model/cluster/clock_error.h"
 #include "model/kv/lease.h"
 
 namespace rkv::client {
 namespace {
-
-constexpr std::int64_t kRenewalsPerTtl = 4;
-constexpr Duration kRenewalTimeoutMax = seconds(10);
-constexpr Duration kHolderPause = milliseconds(100);  // after a failure
 
 // With the other replicas, which a short-lived client has not learnt yet. A watch needs TCP.
 Target target_for_holder(Client& client) {
@@ -59,7 +56,7 @@ Result<std::unique_ptr<LeaseHolder>> LeaseHolder::start(Client& client, LeaseId 
   Status status = holder->loop_.status();
   if (!status.ok()) return status;
   Target target = target_for_holder(client);
-  holder->renew_at(sent + ttl / kRenewalsPerTtl);
+  holder->renew_at(next_renewal(sent, ttl));
   // The thread inherits this mask, so the program's signals go to its own threads.
   sigset_t all;
   sigset_t before;
@@ -120,17 +117,15 @@ void LeaseHolder::end(Status why) {
   if (state_.ended.ok()) state_.ended = std::move(why);
 }
 
-// A short timeout leaves a replica that hangs soon. It grows, in case that all are slow.
 void LeaseHolder::renew_at(TimePoint when) {
   loop_.add_timer(when, [this] {
     if (is_stopping_) return;
-    const Duration timeout =
-        ttl_ / kRenewalsPerTtl * std::min<std::int64_t>(failures_ + 1, kRenewalsPerTtl);
-    client_->call(Renew{{id_}},
-                  [this, sent = net::EventLoop::read_clock()](const RenewOutcome& outcome) {
-                    if (!is_stopping_) renewed(sent, outcome);
-                  },
-                  {.timeout = std::min(timeout, kRenewalTimeoutMax), .wants_cluster = true});
+    client_->call(
+        Renew{{id_}},
+        [this, sent = net::EventLoop::read_clock()](const RenewOutcome& outcome) {
+          if (!is_stopping_) renewed(sent, outcome);
+        },
+        renewal_options(ttl_));
   });
 }
 
@@ -148,8 +143,7 @@ void LeaseHolder::renewed(TimePoint sent, const RenewOutcome& outcome) {
   if (has_worked) renewed_at_ = outcome.position;
   // With another TTL it is another lease, to which a client has given the same id.
   if (has_worked && outcome.ttls.front() != ttl_) return end(kv::no_such_lease(id_));
-  failures_ = has_worked ? 0 : std::min<int>(failures_ + 1, kRenewalsPerTtl);
-  renew_at(has_worked ? sent + ttl_ / kRenewalsPerTtl : loop_.now() + kHolderPause);
+  renew_at(has_worked ? next_renewal(sent, ttl_) : loop_.now() + kHolderPause);
   const std::lock_guard lock(mutex_);
   state_.failure = outcome.status;
   if (has_worked) state_.safe_until = sent + by_slow_clock(ttl_);

@@ -75,7 +75,6 @@ class LeaseHolder {
   ClusterId cluster_;    // of the lease; all 0: not known yet
   Position renewed_at_;  // the revision of its last renewal
   bool is_stopping_ = false;
-  int failures_ = 0;  // of renewals, in a row
   std::string key_;
   Position created_ = 0;
   std::thread thread_;

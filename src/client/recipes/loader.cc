@@ -19,8 +19,7 @@ namespace {
 constexpr std::size_t kBunchCalls = 32;
 constexpr std::size_t kBunchBytes = 256 * 1024;
 // The window grows while puts take less than kQuick, and is halved after a put that took longer
-// than kSlow. A put that waits too long for its answer is sent again to another server, so with a
-// fixed window a slow network would carry little but copies.
+// than kSlow. With a fixed window, puts would use up their time in the queue of a slow network.
 constexpr std::size_t kWindowBytesMin = 512 * 1024;
 constexpr Duration kQuick = milliseconds(250);
 constexpr Duration kSlow = milliseconds(1000);

@@ -29,7 +29,7 @@ std::vector<typename Request::Answer> ask_each(const Target& target, const Reque
   std::vector<std::unique_ptr<rpc::CallChannel>> channels;
   for (std::size_t i = 0; i < answers.size(); ++i) {
     channels.push_back(
-        target.open_channel(target.servers()[i], connect_timeout, loop, resolver, logger));
+        target.open_channel(target.servers()[i], {connect_timeout}, loop, resolver, logger));
     Call<Request>::send(
         *channels.back(), request, {}, deadline,
         [&answers, &waiting, i](const rpc::CallOutcome& /*outcome*/, Answer answer) {
@@ -63,6 +63,21 @@ Result<Members> ask_members(const Target& target, Duration timeout) {
     if (!newest.ok() || age(each.value()) > age(newest.value())) newest = std::move(each);
   }
   return newest;
+}
+
+void await_an_address(const Target& target, Duration timeout) {
+  std::size_t failures = 0;
+  bool is_found = false;
+  net::EventLoop loop;
+  net::Resolver resolver(loop);
+  for (const Server& server : target.servers()) {
+    resolver.resolve(server.host, server.port, [&](const auto& addresses) {
+      is_found |= addresses.ok();
+      failures += addresses.ok() ? 0U : 1U;
+    });
+  }
+  loop.run_until([&] { return is_found || failures == target.servers().size(); },
+                 net::EventLoop::read_clock() + timeout);
 }
 
 }  // namespace rkv::client

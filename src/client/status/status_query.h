@@ -20,4 +20,8 @@ std::vector<typename Request::Answer> ask_each(const Target& target, const Reque
 // lags, or has been removed, may answer with an old one. Fails if no server has a list.
 Result<Members> ask_members(const Target& target, Duration timeout);
 
+// Waits until one server has an address, or all look-ups have failed. Later calls then need no time
+// for that name.
+void await_an_address(const Target& target, Duration timeout);
+
 }  // namespace rkv::client

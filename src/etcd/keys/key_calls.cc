@@ -23,8 +23,9 @@ void serve_put(RangeReader& ranges, const UnaryCallPointer& call, pb::PutRequest
       pb::PutResponse reply;
       put.status.ok() ? call->answer(reply, put.position) : call->fail(put.status);
     };
+    const Channel channel = channel_for(request.key().size() + request.value().size());
     return call->ask(
-        Channel::kCalls,
+        channel,
         client::Put{std::move(*request.mutable_key()), std::move(*request.mutable_value())},
         answer);
   }

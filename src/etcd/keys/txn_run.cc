@@ -168,8 +168,9 @@ class TxnRun : public std::enable_shared_from_this<TxnRun> {
                                      "compares over {} keys",
                                      kLargeBounds.steps, kLargeBounds.compares)));
     }
+    const Channel channel = channel_for(kv::size_of_data(native));
     call_->ask(
-        Channel::kCalls, client::Transact{std::move(native)},
+        channel, client::Transact{std::move(native)},
         [self = shared_from_this()](client::TransactOutcome done) {
           self->on_outcome(std::move(done));
         },

@@ -9,6 +9,7 @@
 
 #include "etcd/transport/session.h"
 #include "os/net/byte_stream.h"
+#include "os/net/tcp_state.h"
 
 namespace rkv::etcd {
 namespace {
@@ -229,8 +230,9 @@ void Server::add(std::unique_ptr<net::ByteStream> stream, const net::Address& fr
     return warn_of_close(host, "--connections-max is reached");
   }
   // A watch may be silent for ever, so TCP has to notice a host that is gone.
-  const int on = 1;
-  setsockopt(stream->descriptor(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+  constexpr Duration kProbeInterval = seconds(15);
+  constexpr std::int64_t kProbes = 3;
+  net::keep_alive(stream->descriptor(), kProbeInterval, kProbes);
   const Number number = ++last_number_;
   connections_.emplace(number,
                        std::make_unique<Connection>(*this, number, std::move(stream), from));

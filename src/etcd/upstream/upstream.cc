@@ -16,7 +16,8 @@ Upstream::Upstream(Environment& environment, std::function<void()> on_new_cluste
                environment.make_client({.known = &known_}),
                environment.make_client(
                    {.operations_max = 3 * MemoryBudget::kWatchesMax, .known = &known_}),
-               environment.make_client({.known = &known_})} {}
+               environment.make_client({.known = &known_}),
+               environment.make_client({.prefers_leader = true, .known = &known_})} {}
 
 void Upstream::on_answer(const ClusterView::Mark& mark, Position bound, client::Outcome& outcome) {
   check(mark, outcome.position, outcome.status.ok() && outcome.position < bound, outcome);

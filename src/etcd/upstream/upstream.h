@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/env/timer.h"
+#include "base/limits.h"
 #include "base/log.h"
 #include "base/repeated_lines.h"
 #include "client/core/known_cluster.h"
@@ -23,9 +24,14 @@ namespace rkv::etcd {
 // The pause before a call to rkv is repeated after a passing failure.
 constexpr Duration kRetryPause = milliseconds(200);
 
-// Each channel has connections and limits of its own. So long answers hold up no write, and no
-// load ends a lease.
-enum class Channel { kCalls, kRanges, kWatches, kRenewals };
+// Each channel has connections and limits of its own. So long answers and long writes hold up no
+// short write, and no load ends a lease.
+enum class Channel { kCalls, kRanges, kWatches, kRenewals, kLongWrites };
+
+// For a put or a transaction with this many bytes of keys and values.
+constexpr Channel channel_for(std::size_t size) {
+  return size > kShortCallSizeMax ? Channel::kLongWrites : Channel::kCalls;
+}
 
 // Calls the cluster of rkv behind the gateway, and shows each answer to the ClusterView before its
 // caller gets it. For the loop's thread.
@@ -80,7 +86,7 @@ class Upstream {
   std::uint64_t last_tag_ = 0;
   bool is_advancing_ = false;
   std::list<std::pair<std::function<void()>, env::Timer>> delayed_;  // their calls limit them
-  const std::array<std::unique_ptr<ClusterClient>, 4> clients_;      // by channel
+  const std::array<std::unique_ptr<ClusterClient>, 5> clients_;      // by channel
 };
 
 template <typename Request, typename Done>

@@ -104,6 +104,14 @@ std::set<std::string, std::less<>> keys_of_values(const Transaction& transaction
   return keys;
 }
 
+std::size_t size_of_data(const Transaction& transaction) {
+  std::size_t bytes = 0;
+  for (const Compare& each : transaction.compares) bytes += each.key.size() + each.value.size();
+  for (const Step& each : transaction.then) bytes += each.key.size() + each.value.size();
+  for (const Step& each : transaction.otherwise) bytes += each.key.size() + each.value.size();
+  return bytes;
+}
+
 LeaseId first_lease_of(const Transaction& transaction) {
   for (const std::vector<Step>* steps : {&transaction.then, &transaction.otherwise}) {
     for (const Step& step : *steps) {

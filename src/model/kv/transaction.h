@@ -212,5 +212,7 @@ void set_leases(std::span<const LeaseId> leases, std::vector<StepResult>& result
 std::vector<std::string> keys_of(const Transaction& transaction);
 // The keys whose values it needs: to compare them, to add or append to them, or to return them.
 std::set<std::string, std::less<>> keys_of_values(const Transaction& transaction);
+// The bytes of all keys and values in it.
+std::size_t size_of_data(const Transaction& transaction);
 
 }  // namespace rkv::kv

@@ -25,6 +25,7 @@ class Address {
 
   int family() const { return storage_.ss_family; }
   std::uint16_t port() const;
+  void set_port(std::uint16_t port);
   const sockaddr* raw() const { return reinterpret_cast<const sockaddr*>(&storage_); }
   socklen_t raw_size() const { return size_; }
 

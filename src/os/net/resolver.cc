@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/function_ref.h"
+#include "os/net/last_addresses.h"
 
 namespace rkv::net {
 namespace {
@@ -52,7 +53,9 @@ Result<std::vector<Address>> resolve_now(const std::string& host, std::uint16_t 
   addrinfo* found = nullptr;
   const int code = getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found);
   if (code != 0) {
-    return Status::unavailable("cannot look up '" + host + "': " + failure_text(code));
+    const std::string reason = failure_text(code);
+    if (std::vector<Address> last = last_addresses(host, port); !last.empty()) return last;
+    return Status::unavailable("cannot look up '" + host + "': " + reason);
   }
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> owner(found, freeaddrinfo);
   std::vector<Address> addresses;
@@ -63,7 +66,7 @@ Result<std::vector<Address>> resolve_now(const std::string& host, std::uint16_t 
   if (addresses.empty()) {
     return Status::unavailable("cannot look up '" + host + "': it has no IPv4 or IPv6 address");
   }
-  return addresses;
+  return remember_addresses(host, addresses);
 }
 
 // Brings results to the loop's thread, as long as there is a resolver.
@@ -96,7 +99,10 @@ class Resolver::Mailbox {
 Resolver::Resolver(EventLoop& loop)
     : loop_(loop), mailbox_(std::make_shared<Mailbox>(loop, *this)) {}
 
-Resolver::~Resolver() { mailbox_->close(); }
+Resolver::~Resolver() {
+  mailbox_->close();
+  for (const auto& [place, look_up] : look_ups_) loop_.cancel_timer(look_up.timer);
+}
 
 void Resolver::resolve(std::string host, std::uint16_t port, Done done) {
   RKV_CHECK(loop_.in_loop_thread(), "a resolver belongs to its loop's thread");
@@ -105,19 +111,38 @@ void Resolver::resolve(std::string host, std::uint16_t port, Done done) {
     answer_later(std::move(done), std::vector<Address>{numeric.value()});
     return;
   }
-  if (callers_count_ >= kLookupsMax) {
+  if (callers_count_ >= kLookupsMax || look_ups_.size() >= kLookupsMax) {
     answer_later(std::move(done), Status::unavailable("cannot look up '" + host +
                                                       "': " + std::to_string(kLookupsMax) +
                                                       " callers wait for names"));
     return;
   }
   const Place place(std::move(host), port);
-  std::vector<Done>& callers = callers_[place];
-  callers.push_back(std::move(done));
+  const auto [found, is_new] = look_ups_.try_emplace(place);
+  LookUp& look_up = found->second;
+  look_up.callers.push_back(std::move(done));
   ++callers_count_;
-  if (callers.size() > 1) return;
-  queue_.push_back(place);
-  look_up_next();
+  if (is_new) {
+    look_up.timer = loop_.add_timer(EventLoop::read_clock() + kLate,
+                                    [this, place] { answer_with_last(place); });
+    queue_.push_back(place);
+    look_up_next();
+  } else if (look_up.timer == 0) {
+    answer_with_last(place);
+  }
+}
+
+void Resolver::look_ahead(const std::string& host) {
+  if (Address::parse(host, 0).ok() || !last_addresses(host, 0).empty()) return;
+  resolve(host, 0, [](const auto& /*addresses*/) {});
+}
+
+// The look-up goes on, for the next caller.
+void Resolver::answer_with_last(const Place& place) {
+  LookUp& look_up = look_ups_.at(place);
+  look_up.timer = 0;
+  const std::vector<Address> last = last_addresses(place.first, place.second);
+  if (!last.empty()) answer_all(look_up, last);
 }
 
 void Resolver::look_up_next() {
@@ -145,11 +170,16 @@ void Resolver::look_up_next() {
 
 void Resolver::finish(const Place& place, const Result<std::vector<Address>>& result) {
   --threads_;
-  const std::vector<Done> callers = std::move(callers_.extract(place).mapped());
-  callers_count_ -= callers.size();
+  LookUp look_up = std::move(look_ups_.extract(place).mapped());
+  loop_.cancel_timer(look_up.timer);
   look_up_next();
-  // Not at once: a callback may destroy the resolver, and then the others must not run.
-  for (const Done& done : callers) answer_later(done, result);
+  answer_all(look_up, result);
+}
+
+// Not at once: a callback may destroy the resolver, and then the others must not run.
+void Resolver::answer_all(LookUp& look_up, const Result<std::vector<Address>>& result) {
+  callers_count_ -= look_up.callers.size();
+  for (const Done& done : std::exchange(look_up.callers, {})) answer_later(done, result);
 }
 
 void Resolver::answer_later(Done done, Result<std::vector<Address>> result) {

@@ -1,5 +1,6 @@
 #include "os/posix/exit_on_stop.h"
 
+#include <poll.h>
 #include <pthread.h>
 #include <unistd.h>
 
@@ -14,6 +15,9 @@ std::atomic<const char*> line_at_stop{""};
 
 void exit_with_line(int /*signal*/) {
   const char* const line = line_at_stop;
+  constexpr int kWaitMs = 1000;
+  pollfd room{STDERR_FILENO, POLLOUT, 0};
+  if (poll(&room, 1, kWaitMs) <= 0) _exit(EXIT_SUCCESS);
   [[maybe_unused]] const ssize_t written = write(STDERR_FILENO, line, std::strlen(line));
   _exit(EXIT_SUCCESS);
 }

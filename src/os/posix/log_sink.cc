@@ -8,6 +8,11 @@
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/stdout_sinks.h>
 
+#include <mutex>
+
+#include "base/counted.h"
+#include "os/posix/stderr_queue.h"
+
 namespace rkv::posix {
 namespace {
 
@@ -48,6 +53,11 @@ class StderrLogger final : public Logger {
 }  // namespace
 
 std::unique_ptr<Logger> make_stderr_logger(LogLevel level) {
+  static std::once_flag once;
+  std::call_once(once, queue_stderr, [](std::uint64_t dropped) {
+    StderrLogger(LogLevel::kWarning)
+        .warning("dropped {} of this log, because nobody read it", counted(dropped, "line"));
+  });
   return std::make_unique<StderrLogger>(level);
 }
 

@@ -94,12 +94,12 @@ SubmittedFields Leadership::take(const SubmitFields& fields) {
       answer.reason = overload_reason;
       break;
     }
-    if (taken_.size() >= options.waiting_max || taken_bytes_ >= options.waiting_bytes_max) {
+    if (taken_.size() >= options.waiting_max ||
+        taken_.bytes() + passed_.bytes() >= options.waiting_bytes_max) {
       answer.reason = "too many writes are waiting at the leader";
       break;
     }
-    taken_bytes_ += value.size();
-    taken_.push_back(value);
+    taken_.push(value, context_.now + options.request_timeout);
     ++answer.taken;
   }
   return answer;
@@ -157,7 +157,10 @@ void Leadership::answered(const Outgoing& outgoing, const AcceptedFields& answer
 void Leadership::heard_from(ReplicaId voter, TimePoint sent_at) {
   const TimePoint before = lease_.majority_heard_at();
   lease_.heard_from(context_.quorum.index_of(voter), sent_at);
-  if (lease_.majority_heard_at() > before) followed_at_ = context_.now;
+  if (lease_.majority_heard_at() <= before) return;
+  followed_at_ = context_.now;
+  if (voter != context_.options.self)
+    pace_.saw_round_trip(context_.now - lease_.majority_heard_at());
 }
 
 void Leadership::failed(const Outgoing& outgoing) {
@@ -237,8 +240,9 @@ void Leadership::flush() {
   note_progress();
 }
 
-// Whether a slow replica that still learns needs the values that will be truncated next.
-bool Leadership::must_wait_for_slow() const {
+// Whether a new member that still learns needs the values that will be truncated next. A slow voter
+// holds nobody up: the log on disk or a state transfer serves it.
+bool Leadership::must_wait_for_learner() const {
   const Options& options = context_.options;
   const Learner& learner = context_.learner;
   const Slot kept = learner.learned() - learner.truncated();
@@ -246,7 +250,8 @@ bool Leadership::must_wait_for_slow() const {
   const Slot middle = learner.truncated() + kept / 2;
   return std::any_of(followers_.begin(), followers_.end(), [&](const Follower& each) {
     const bool learns = each.up && context_.now - each.learned_at < options.lag_patience;
-    return learns && each.learned > learner.truncated() && each.learned < middle;
+    return learns && !context_.quorum.contains(each.id) && each.learned > learner.truncated() &&
+           each.learned < middle;
   });
 }
 
@@ -257,39 +262,59 @@ void Leadership::propose_waiting() {
     const auto may_propose = [this](const Value& value) { return context_.may_propose(value); };
     submissions_.refuse_waiting("the leader takes no writes now: " + overload_reason, may_propose);
     // Writes that free space must not wait behind others.
-    std::stable_partition(taken_.begin(), taken_.end(), may_propose);
+    taken_.put_first(may_propose);
+    passed_.put_first(may_propose);
   }
   // A change of members is finished when an entry above the list is chosen.
   const Slot list = context_.members.slot;
   if (list != 0 && proposer_->next() == list + 1) propose(Value());
-  bool took = !must_wait_for_slow() && !context_.has_backlog();
-  while (took) {
-    took = false;
+  taken_.drop_expired(context_.now);
+  passed_.drop_expired(context_.now);
+  if (must_wait_for_learner() || context_.has_backlog()) return;
+  while (!passed_.empty() && context_.may_propose(passed_.front())) {
+    if (has_room_for(passed_.front())) {
+      propose(passed_.pop());
+    } else if (pace_.long_bytes() == 0) {
+      return;  // short values fill the window, and must not starve this one
+    } else {
+      break;
+    }
+  }
+  for (bool took = true; std::exchange(took, false);) {
     // The same list would be void, and end this ballot too.
     while (!taken_.empty() && !taken_.front().is_no_op() &&
-           taken_.front() == context_.members_value) {
-      taken_bytes_ -= taken_.front().size();
-      taken_.pop_front();
-    }
-    if (!taken_.empty() && may_propose_next(taken_.front())) {
-      taken_bytes_ -= taken_.front().size();
-      propose(std::move(taken_.front()));
-      taken_.pop_front();
+           taken_.front() == context_.members_value)
+      taken_.pop();
+    if (!taken_.empty() && may_take_next(taken_.front())) {
+      propose_or_pass(taken_.pop());
       took = true;
     }
-    if (submissions_.has_waiting() && may_propose_next(submissions_.next_waiting())) {
-      propose(submissions_.give_next(ballot()));
+    if (submissions_.has_waiting() && may_take_next(submissions_.next_waiting())) {
+      propose_or_pass(submissions_.give_next(ballot()));
       took = true;
     }
   }
 }
 
+// Long values take no room from short ones. One long value may always be open.
+bool Leadership::has_room_for(const Value& value) const {
+  const std::size_t most = context_.options.window_bytes_max;
+  if (value.size() <= context_.options.short_value_bytes)
+    return proposer_->has_room(value.size(), std::min(pace_.bytes() + pace_.long_bytes(), most));
+  return proposer_->has_room(value.size(), pace_.long_bytes() == 0 ? most : pace_.bytes());
+}
+
+void Leadership::propose_or_pass(Value value) {
+  const bool is_short = value.size() <= context_.options.short_value_bytes;
+  if (is_short || (passed_.empty() && has_room_for(value))) return propose(std::move(value));
+  passed_.push(std::move(value), context_.now + context_.options.request_timeout);
+}
+
 // A member list needs an entry of this ballot that is chosen before it: otherwise another leader
 // might change the members at the same time. A no-op is such an entry.
-bool Leadership::may_propose_next(const Value& value) {
-  if (!context_.may_propose(value) || !proposer_->has_room(value.size(), pace_.bytes())) {
-    return false;
-  }
+bool Leadership::may_take_next(const Value& value) {
+  if (!context_.may_propose(value)) return false;
+  if (value.size() <= context_.options.short_value_bytes && !has_room_for(value)) return false;
   if (members_of(value, context_.options) == nullptr || chosen() > proposer_->inherited()) {
     return true;
   }
@@ -300,7 +325,7 @@ bool Leadership::may_propose_next(const Value& value) {
 void Leadership::propose(Value value) {
   const Slot slot = proposer_->next();
   proposer_->propose(std::move(value));
-  pace_.proposed(slot, context_.now);
+  pace_.proposed(slot, proposer_->value(slot).size(), context_.now);
   vote_for_own(slot, proposer_->value(slot));
 }
 

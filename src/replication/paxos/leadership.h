@@ -15,6 +15,7 @@
 #include "replication/paxos/proposer.h"
 #include "replication/paxos/reads.h"
 #include "replication/paxos/submissions.h"
+#include "replication/paxos/taken_values.h"
 
 namespace rkv::paxos {
 
@@ -143,11 +144,13 @@ class Leadership {
   bool may_have_majority() const;
   bool may_hand_over() const;
   void begin_phase_two();
-  bool may_propose_next(const Value& value);
+  bool may_take_next(const Value& value);
+  bool has_room_for(const Value& value) const;
+  void propose_or_pass(Value value);
   Slot read_index() const;
   Follower& follower(ReplicaId id);
   void vote_for_own(Slot slot, const Value& value);
-  bool must_wait_for_slow() const;
+  bool must_wait_for_learner() const;
   void propose(Value value);
   Duration time_to_write(std::size_t bytes) const;
   void propose_waiting();
@@ -174,8 +177,8 @@ class Leadership {
   std::deque<OwnVotes> own_votes_;
   bool owes_votes_ = false;  // its own acceptor had no room for one
   Pace pace_;
-  std::deque<Value> taken_;  // from other replicas, not proposed yet
-  std::size_t taken_bytes_ = 0;
+  TakenValues taken_;   // from other replicas
+  TakenValues passed_;  // long ones of any replica, for which the window had no room
   std::deque<ReadWaiting> reads_waiting_;
   TimePoint round_wanted_at_ = kLongAgo;  // each follower must get a message sent after this
 

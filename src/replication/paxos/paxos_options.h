@@ -57,7 +57,7 @@ struct Options {
   // A client's write or read fails when it is this old.
   Duration request_timeout = milliseconds(kDefaultRequestTimeoutMs);
   // When there has been no leader for this time and for the time of two elections, new requests are
-  // refused at once. Clients turn to another replica after 2 s without an answer.
+  // refused at once. Clients also ask another replica after 2 s without an answer.
   Duration leaderless_max = milliseconds(1500);
   std::size_t waiting_max = 65536;           // writes that wait for a leader or for their result
   std::size_t waiting_bytes_max = 64 << 20;  // the bytes of those writes
@@ -65,6 +65,8 @@ struct Options {
   // How far a leader may propose beyond the last chosen slot.
   std::uint64_t window_slots_max = kWindowSlotsMax;
   std::size_t window_bytes_max = 4 << 20;
+  // Values of up to this size pass longer ones that wait for room in the window.
+  std::size_t short_value_bytes = kShortCallSizeMax;
   // The limits of one message; a single value always fits.
   std::size_t message_values_max = 512;
   std::size_t message_bytes_max = 2 << 20;
@@ -81,10 +83,9 @@ struct Options {
   // members are asked this often while more is kept.
   std::size_t always_kept_bytes = 1 << 20;
   Duration census_interval = seconds(2);
-  // When a leader has filled half of kept_bytes or kept_slots, a lagging replica may need values
-  // from the older half. The leader then proposes no faster than that replica learns, provided that
-  // it has learned something within this time. Otherwise a replica that is only slow could never
-  // catch up.
+  // When a leader has filled half of kept_bytes or kept_slots, a new member may need values from
+  // the older half. The leader then proposes no faster than that member learns, provided that it
+  // has learned something within this time. Otherwise it might never catch up and get its vote.
   Duration lag_patience = milliseconds(500);
   // Chosen values beyond those, kept because the state on disk does not have them yet. A leader
   // with more takes no writes.

@@ -174,6 +174,8 @@ void Coordinator::answered(const Outgoing& outgoing, const TxnPrepared& answer) 
   if (!context_.is_member(outgoing.to)) return;  // it has left meanwhile
   Outbox& outbox = outbox_of(outgoing.to);
   --outbox.prepares_in_flight;
+  outbox.bytes_in_flight -= outgoing.bytes;
+  outbox.voted_at = context_.now;
   for (std::size_t i = 0; i < outgoing.ids.size(); ++i) {
     const Vote given = i < answer.votes.size() ? answer.votes[i] : Vote::kRefused;
     vote(outgoing.to, outgoing.ids[i], given, answer.reason);
@@ -362,6 +364,7 @@ void Coordinator::failed(const Outgoing& outgoing, const std::string& reason) {
     return;
   }
   --outbox.prepares_in_flight;
+  outbox.bytes_in_flight -= outgoing.bytes;
   for (const TxnId& id : outgoing.ids) {
     if (id.incarnation != context_.incarnation) continue;
     const Write* const* const open = open_.find(id.number);
@@ -388,9 +391,26 @@ KnownOutcome Coordinator::known_outcome(const TxnId& id) {
 
 // ---- Time ---------------------------------------------------------------------------------------
 
+// kNever if the member has voted. A vote waits behind earlier ones, and its command needs time on a
+// slow link. The timeout of the request still holds.
+TimePoint Coordinator::vote_deadline(const Write& write, std::size_t member) const {
+  constexpr Duration kTimeOfKib = milliseconds(8);  // at 1 Mbit/s
+  if ((write.yes & (1U << member)) != 0) return kNever;
+  const Outbox& outbox = outboxes_[member];
+  return std::max(write.began_at, outbox.voted_at) + context_.options.vote_timeout +
+         kTimeOfKib * static_cast<std::int64_t>(outbox.bytes_in_flight >> 10U);
+}
+
+TimePoint Coordinator::vote_deadline(const Write& write) const {
+  TimePoint first = kNever;
+  for (std::size_t i = 0; i < outboxes_.size(); ++i)
+    first = std::min(first, vote_deadline(write, i));
+  return first == kNever ? write.began_at + context_.options.vote_timeout : first;
+}
+
 std::string Coordinator::who_has_not_voted(const Write& write) const {
   for (std::size_t i = 0; i < context_.members.size(); ++i) {
-    if ((write.yes & (1U << i)) == 0) {
+    if (vote_deadline(write, i) == vote_deadline(write)) {
       return Context::name(context_.members[i].id) + " has not voted within " +
              std::to_string(context_.options.vote_timeout.ms()) + " ms";
     }
@@ -399,6 +419,9 @@ std::string Coordinator::who_has_not_voted(const Write& write) const {
 }
 
 std::string Coordinator::why_waiting(const Write& write) const {
+  if (write.state == Write::State::kVoting &&
+      context_.now - write.began_at >= context_.options.vote_timeout)
+    return who_has_not_voted(write);
   if (context_.is_paused) return "the members of the cluster are changing";
   for (const std::string& key : write.submission.keys) {
     const Claim* const holder = context_.locks.holder(key);
@@ -413,7 +436,7 @@ void Coordinator::tick() {
   const Options& options = context_.options;
   while (!open_.empty()) {
     const Write& oldest = *open_.front().second;
-    if (oldest.began_at + options.vote_timeout > context_.now) break;
+    if (vote_deadline(oldest) > context_.now) break;
     end(oldest, Status::unavailable(who_has_not_voted(oldest)), false);
   }
   while (const Write* const oldest = oldest_undecided()) {
@@ -440,7 +463,7 @@ TimePoint Coordinator::next_tick() {
   const Options& options = context_.options;
   TimePoint next = resting_.empty() ? kNever : resting_.begin()->first;
   if (!open_.empty()) {
-    next = std::min(next, open_.front().second->began_at + options.vote_timeout);
+    next = std::min(next, vote_deadline(*open_.front().second));
   }
   if (const Write* const oldest = oldest_undecided()) {
     next = std::min(next, oldest->came_at + options.request_timeout);
@@ -505,8 +528,8 @@ void Coordinator::send_prepares(std::size_t member) {
       TxnPtr& next = outbox.prepares.front();
       Write* const* const open = open_.find(next->id.number);
       if (open != nullptr) {  // it was not aborted meanwhile
+        if (!ids.empty() && bytes + next->command->size() > options.message_bytes_max) break;
         bytes += next->command->size();
-        if (!ids.empty() && bytes > options.message_bytes_max) break;
         (*open)->sent |= 1U << member;
         ids.push_back(next->id);
         fields.transactions.push_back(std::move(next));
@@ -515,8 +538,9 @@ void Coordinator::send_prepares(std::size_t member) {
     }
     if (ids.empty()) return;
     ++outbox.prepares_in_flight;
+    outbox.bytes_in_flight += bytes;
     context_.send(std::make_shared<TxnPrepare>(std::move(fields)),
-                  {kTxnPrepare, context_.members[member].id, std::move(ids), {}, {}});
+                  {kTxnPrepare, context_.members[member].id, std::move(ids), {}, {}, 0, bytes});
   }
 }
 

@@ -114,6 +114,8 @@ class Coordinator {
     std::deque<TxnPtr> prepares;
     std::deque<OutcomeOf> outcomes;
     std::size_t prepares_in_flight = 0;
+    std::size_t bytes_in_flight = 0;  // of their commands
+    TimePoint voted_at = kLongAgo;    // when the last of them was answered
     std::size_t decides_in_flight = 0;
     TimePoint outcomes_again_at = kLongAgo;
   };
@@ -143,6 +145,8 @@ class Coordinator {
   Outbox& outbox_of(ReplicaId member) { return outboxes_[index_of(member)]; }
   // Null if there is none.
   const Write* oldest_undecided();
+  TimePoint vote_deadline(const Write& write, std::size_t member) const;
+  TimePoint vote_deadline(const Write& write) const;
   std::string who_has_not_voted(const Write& write) const;
   std::string why_waiting(const Write& write) const;
   TxnMark finished_below();

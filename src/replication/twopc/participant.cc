@@ -369,7 +369,7 @@ bool Participant::asks_at(TimePoint at, const TxnId& id) {
   return entry != nullptr && entry->state == Entry::State::kPrepared && entry->ask_at == at;
 }
 
-// A coordinator waits for votes no longer than this.
+// A coordinator waits longer only while a slow member still votes.
 bool Participant::is_overdue(const Entry& entry) const {
   return context_.now - entry.since >= context_.options.vote_timeout;
 }

@@ -29,6 +29,7 @@ struct Outgoing {
   std::vector<OutcomeOf> outcomes;                // of a TxnDecide
   std::vector<protocol::ProposalId> proposals{};  // of a TxnSubmit
   std::uint64_t number = 0;                       // of a TxnSubmit
+  std::size_t bytes = 0;                          // of the commands of a TxnPrepare
 };
 
 // Another replica, as this one sees it.

@@ -30,7 +30,8 @@ struct Options {
 
   // A write that is older than this and not decided ends as "not available".
   Duration request_timeout = seconds(5);
-  // A write is aborted if a member has not voted after this time.
+  // A write is aborted if a member has not voted for it, nor for any other, within this time. Long
+  // commands that are on their way to the member add to it.
   Duration vote_timeout = seconds(2);
   // A write that conflicted with an older one is tried again after retry_min. The delay doubles
   // with each conflict, up to retry_max.

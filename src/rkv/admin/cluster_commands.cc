@@ -1,7 +1,10 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <chrono>
 #include <nlohmann/json.hpp>
+#include <thread>
 #include <utility>
 
 #include "base/json.h"
@@ -145,6 +148,57 @@ std::vector<ReplicaId> members_without_vote(const std::vector<StatusRow>& rows,
   return ids;
 }
 
+// The replicas that have not applied, a second later, what was chosen when the rows were made.
+std::vector<ReplicaId> lagging_replicas(const std::vector<StatusRow>& rows, Position chosen,
+                                        const client::Target& target, Duration timeout) {
+  constexpr std::chrono::milliseconds kPause{50};
+  const auto lags = [chosen](const Result<client::ReplicaStatus>& status) {
+    return status.ok() && status.value().problem.empty() && status.value().applied < chosen;
+  };
+  const TimePoint end = net::EventLoop::read_clock() + seconds(1);
+  std::vector<ReplicaId> ids;
+  for (const StatusRow& row : rows) {
+    const client::Target one = target.with_servers({server_of(row, target)});
+    bool is_behind = lags(row.status);
+    while (is_behind) {
+      is_behind = lags(ask_each(one, client::AskStatus(), timeout).front());
+      if (!is_behind || net::EventLoop::read_clock() >= end) break;
+      std::this_thread::sleep_for(kPause);
+    }
+    if (is_behind) ids.push_back(row.replica.id);
+  }
+  return ids;
+}
+
+// The leader does not wait for a slow voter. Empty if a majority could lose one more without it.
+std::string describe_lagging_voters(const std::vector<StatusRow>& rows,
+                                    const client::Target& target, Duration timeout) {
+  const auto leader = std::ranges::find_if(rows, [](const StatusRow& row) {
+    return row.status.ok() && row.status.value().paxos &&
+           row.status.value().leader == row.replica.id;
+  });
+  if (leader == rows.end()) return {};
+  const client::ReplicaStatus& status = leader->status.value();
+  const std::vector<ReplicaId> lagging = lagging_replicas(rows, status.applied, target, timeout);
+  if (lagging.empty()) return {};
+  const std::vector<ReplicaId> learners = members_without_vote(rows, target, timeout);
+  std::size_t voters = 1;
+  std::size_t current = 1;
+  std::vector<std::uint32_t> needed;
+  for (const client::PeerStatus& peer : status.peers) {
+    if (std::ranges::count(learners, peer.id) > 0) continue;
+    ++voters;
+    if (std::ranges::count(lagging, peer.id) > 0) {
+      needed.push_back(peer.id.value);
+    } else if (peer.up) {
+      ++current;
+    }
+  }
+  if (needed.empty() || current != voters / 2 + 1) return {};
+  return fmt::format("one more failure would stop writes until replica {} has caught up\n",
+                     fmt::join(needed, " or "));
+}
+
 // If the reports leave it unclear whether writes work now, this tries one. It changes no key.
 client::Verdict verdict_on(const std::vector<StatusRow>& rows, const Status& read,
                            const client::Target& target, const Options& options) {
@@ -260,8 +314,9 @@ ExitStatus run_status(const Options& options, Session& session) {
     write_output(status_table(rows, options.format, options.state_hash));
   }
   if (options.format != OutputFormat::kJson)
-    write_output(describe_gateways(recent()) + notes.text() +
-                 describe_security(rows, cluster.target.tls()));
+    write_output(
+        describe_lagging_voters(rows, cluster.target, std::min(options.timeout, kTrialTime)) +
+        describe_gateways(recent()) + notes.text() + describe_security(rows, cluster.target.tls()));
   // Scripts count the lines of the plain output.
   if ((options.all || output_is_terminal()) && options.format != OutputFormat::kJson) {
     write_output(describe_history(rows));

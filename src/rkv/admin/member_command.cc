@@ -90,7 +90,9 @@ ExitStatus run_member_list(const Options& options, Session& session) {
 class ClusterWatch final : public ChangeWatch {
  public:
   ClusterWatch(const Cluster& cluster, const Options& options)
-      : named_(cluster.target), target_(named_), options_(options) {}
+      : named_(cluster.target), target_(named_), options_(options) {
+    client::await_an_address(named_, options.timeout);
+  }
 
   Result<client::Members> ask() override {
     Result<client::Members> members = client::ask_members(target_, kAskTime);

@@ -19,7 +19,7 @@ constexpr Duration kMemberRetryPause = milliseconds(100);
 
 MemberCalls::Member MemberCalls::connect(const client::Server& server) {
   Member member{{}, server};
-  member.channel = target_.open_channel(server, timeout_, loop_, resolver_, logger_);
+  member.channel = target_.open_channel(server, {timeout_}, loop_, resolver_, logger_);
   return member;
 }
 

@@ -46,7 +46,7 @@ void TraceCollector::add_replica(ReplicaId id, const client::Server& server, Sta
   source.id = id;
   source.is_up = reached.ok();
   source.problem = std::move(reached);
-  source.channel = target_.open_channel(server, kTraceRestMax, loop_, resolver_, logger_);
+  source.channel = target_.open_channel(server, {kTraceRestMax}, loop_, resolver_, logger_);
 }
 
 // The call waits as long as a trace can last, because the steps in a late answer would be lost.

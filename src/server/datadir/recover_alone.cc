@@ -75,7 +75,7 @@ Result<std::unique_ptr<storage::RocksStore>> open_for_reading(const posix::DataD
   options.limits = limits;
   options.fatal = [](const Status& failure) {
     fmt::print(stderr, "rkvd: the disk failed: {}\n", failure.reason());
-    std::_Exit(EXIT_FAILURE);
+    std::quick_exit(EXIT_FAILURE);
   };
   return storage::RocksStore::open(options);
 }

@@ -109,7 +109,7 @@ void ReplicaFiles::end_process(const Status& failure) {
       "the disk failed, and it is not known which writes it holds: {}; stopping, so that nothing "
       "is promised that may be lost",
       failure.reason());
-  std::_Exit(EXIT_FAILURE);
+  std::quick_exit(EXIT_FAILURE);
 }
 
 }  // namespace rkv::datadir

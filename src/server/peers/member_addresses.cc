@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "os/net/last_addresses.h"
+
 namespace rkv::peers {
 namespace {
 
@@ -15,34 +17,33 @@ std::string host_of(const std::vector<ReplicaAddress>& replicas, ReplicaId id) {
   return found == replicas.end() ? std::string() : found->host;
 }
 
+std::vector<net::Address> addresses_of_host(const std::string& host) {
+  const Result<net::Address> numeric = net::Address::parse(host, 0);
+  return numeric.ok() ? std::vector{numeric.value()} : net::last_addresses(host, 0);
+}
+
 }  // namespace
 
 MemberAddresses::MemberAddresses(const std::vector<ReplicaAddress>& replicas, ReplicaId self,
-                                 net::EventLoop& loop, net::Resolver& resolver, Logger& logger)
-    : loop_(loop), resolver_(resolver), logger_(logger), self_(self) {
+                                 net::EventLoop& loop, net::Resolver& resolver, Logger& logger,
+                                 std::function<void()> found)
+    : loop_(loop), resolver_(resolver), logger_(logger), self_(self), found_(std::move(found)) {
   set_replicas(replicas);
 }
 
 void MemberAddresses::set_replicas(const std::vector<ReplicaAddress>& replicas) {
   own_host_ = host_of(replicas, self_);
-  const auto before = std::exchange(hosts_, {});
-  for (const ReplicaAddress& replica : replicas) {
-    const Result<net::Address> numeric = net::Address::parse(replica.host, 0);
-    std::set<std::string>& addresses = hosts_[replica.host];
-    const auto known = before.find(replica.host);
-    if (known != before.end()) addresses = known->second;
-    if (numeric.ok()) addresses.insert(numeric.value().host());
-  }
+  hosts_.clear();
+  for (const ReplicaAddress& replica : replicas) hosts_.insert(replica.host);
   look_up();
 }
 
 MemberAddresses::~MemberAddresses() { loop_.cancel_timer(timer_); }
 
 bool MemberAddresses::admits(const net::Address& address) {
-  const std::string host = address.host();
-  if (std::any_of(hosts_.begin(), hosts_.end(),
-                  [&host](const auto& known) { return known.second.contains(host); })) {
-    return true;
+  for (const std::string& host : hosts_) {
+    if (std::ranges::count(addresses_of_host(host), address.host(), &net::Address::host) > 0)
+      return true;
   }
   if (loop_.now() >= looked_up_at_ + kLookUpPause) look_up();
   return false;
@@ -51,14 +52,8 @@ bool MemberAddresses::admits(const net::Address& address) {
 // A loopback address is used only to connect to loopback addresses, because other machines cannot
 // answer it. Debian gives 127.0.1.1 to a machine's own name.
 std::optional<net::Address> MemberAddresses::source_for(const net::Address& to) const {
-  const auto own = hosts_.find(own_host_);
-  if (own == hosts_.end()) return std::nullopt;
-  for (const std::string& host : own->second) {
-    const Result<net::Address> address = net::Address::parse(host, 0);
-    if (address.ok() && address.value().family() == to.family() &&
-        net::is_loopback(address.value()) == net::is_loopback(to)) {
-      return address.value();
-    }
+  for (const net::Address& own : addresses_of_host(own_host_)) {
+    if (own.family() == to.family() && net::is_loopback(own) == net::is_loopback(to)) return own;
   }
   return std::nullopt;
 }
@@ -68,19 +63,12 @@ void MemberAddresses::look_up() {
   loop_.cancel_timer(timer_);
   timer_ = loop_.add_timer(loop_.now() + kLookUpInterval, [this] { look_up(); });
   const std::weak_ptr<bool> alive = alive_;
-  for (const auto& [host, addresses] : hosts_) {
+  for (const std::string& host : hosts_) {
     if (net::Address::parse(host, 0).ok()) continue;
-    resolver_.resolve(host, 0, [this, alive, host = host](Result<std::vector<net::Address>> found) {
+    resolver_.resolve(host, 0, [this, alive](const Result<std::vector<net::Address>>& found) {
       if (alive.expired()) return;
-      // If a look-up fails, the known addresses stay: a name server that is down must not lock
-      // members out.
-      if (!found.ok()) {
-        logger_.info("peer port: {}", found.status().reason());
-        return;
-      }
-      std::set<std::string>& known = hosts_[host];
-      known.clear();
-      for (const net::Address& address : found.value()) known.insert(address.host());
+      if (found.ok()) return found_();
+      logger_.info("peer port: {}", found.status().reason());
     });
   }
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <map>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -21,9 +21,9 @@ namespace rkv::peers {
 // address connects.
 class MemberAddresses {
  public:
-  // The arguments passed by reference must outlive the object.
+  // The arguments passed by reference must outlive the object. `found` runs after each look-up.
   MemberAddresses(const std::vector<ReplicaAddress>& replicas, ReplicaId self, net::EventLoop& loop,
-                  net::Resolver& resolver, Logger& logger);
+                  net::Resolver& resolver, Logger& logger, std::function<void()> found);
   ~MemberAddresses();
   MemberAddresses(const MemberAddresses&) = delete;
   MemberAddresses& operator=(const MemberAddresses&) = delete;
@@ -45,8 +45,9 @@ class MemberAddresses {
   net::Resolver& resolver_;
   Logger& logger_;
   const ReplicaId self_;
+  const std::function<void()> found_;
   std::string own_host_;
-  std::map<std::string, std::set<std::string>> hosts_;  // host of a replica -> its addresses
+  std::set<std::string> hosts_;
   net::EventLoop::TimerId timer_ = 0;
   TimePoint looked_up_at_;
   // Callbacks of the resolver hold a weak pointer to it, so that none runs after the object is

@@ -376,6 +376,14 @@ void Peers::send(ReplicaId to, std::shared_ptr<const protocol::Message> message,
   RKV_FAILPOINT(peers_after_send);
 }
 
+void Peers::flush() {
+  for (auto& [id, peer] : peers_) {
+    if (peer.channel == nullptr) continue;
+    peer.channel->flush();
+    peer.large_channel->flush();
+  }
+}
+
 void Peers::answered(ReplicaId from, std::uint32_t phase, const rpc::CallOutcome& outcome,
                      wire::RputResult& result, const Done& done) {
   const auto fail = [&done](bool is_unknown, const std::string& reason) {

@@ -77,6 +77,8 @@ class Peers final : public env::Transport<protocol::Message>, private FailureDet
   void connect_new();
 
   void send(ReplicaId to, std::shared_ptr<const protocol::Message> message, Done done) override;
+  // See rpc::Channel::flush().
+  void flush();
   env::MessageId last_id() const override { return last_id_; }
 
   // Calls a procedure of a peer, on the connection for large messages. It fails at once if the peer

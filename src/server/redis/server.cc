@@ -15,6 +15,7 @@ namespace {
 // How often a server is asked for its role, and how long after a failure it is tried again.
 constexpr Duration kLookInterval = milliseconds(200);
 constexpr Duration kRetryInterval = milliseconds(200);
+constexpr Duration kFollowInterval = seconds(1);
 
 }  // namespace
 
@@ -57,12 +58,38 @@ void Server::connect() {
 
 // If one connection ends, the other one is closed too: the server is either up or down.
 void Server::connected_to(const net::Address& address) {
-  const auto ended = [this](const std::string& reason) { fail(reason); };
+  const auto ended = [this, number = ++connections_](const std::string& reason) {
+    if (number == connections_) fail(reason);
+  };
+  wanted_address_.reset();
+  follow_at_ = loop_.now() + kFollowInterval;
   writes_ = std::make_unique<Link>(loop_, address, ended);
   reads_ = std::make_unique<Link>(loop_, address, ended);
   greet(*writes_);
   greet(*reads_);
   ask_version();
+}
+
+void Server::follow_name() {
+  if (role_ != Role::kReplica || loop_.now() < follow_at_) return;
+  follow_at_ = loop_.now() + kFollowInterval;
+  resolver_.resolve(address_.host, address_.port,
+                    [this, alive = std::weak_ptr<bool>(alive_)](const auto& found) {
+                      if (alive.expired() || !found.ok()) return;
+                      wanted_address_ = found.value()[++next_address_ % found.value().size()];
+                    });
+}
+
+// Takes the place of a look. No command is cut off.
+bool Server::move_if_wanted() {
+  const std::optional<net::Address> address = std::exchange(wanted_address_, std::nullopt);
+  if (!address || role_ != Role::kReplica || writes_->waiting() > 0) return false;
+  if (former_reads_ != nullptr && former_reads_->waiting() > 0) return false;
+  former_reads_ = std::move(reads_);
+  is_reached_ = false;
+  denied_.reset();
+  connected_to(*address);
+  return true;
 }
 
 void Server::greet(Link& link) {
@@ -175,7 +202,10 @@ void Server::take_info(std::string_view info) {
   if (!look_error_.empty()) role_ = Role::kDown;
   is_new_ = false;
   changed_();
-  set_timer(kLookInterval, [this] { look(); });
+  set_timer(kLookInterval, [this] {
+    if (!move_if_wanted()) look();
+  });
+  if (former_reads_ != nullptr && former_reads_->waiting() == 0) former_reads_.reset();
 }
 
 std::string Server::warning() const {
@@ -205,6 +235,7 @@ void Server::flush() {
 }
 
 void Server::close() {
+  if (former_reads_ != nullptr) former_reads_->close("it is not used any more");
   if (writes_ != nullptr) writes_->close("it is not used any more");
   if (reads_ != nullptr) reads_->close("it is not used any more");
 }

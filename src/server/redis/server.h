@@ -75,10 +75,14 @@ class Server {
 
   // Asks for its role as soon as possible, because it has refused a write.
   void look_again();
+  // For a replica, while there is no primary: connects again from time to time. The name or the
+  // address of a managed Redis leads to the new primary after a failover. Reads go on meanwhile.
+  void follow_name();
 
  private:
   void connect();
   void connected_to(const net::Address& address);
+  bool move_if_wanted();
   void greet(Link& link);
   void ask_version();
   void load_scripts();
@@ -97,6 +101,10 @@ class Server {
   const std::function<void()> changed_;
   std::unique_ptr<Link> writes_;
   std::unique_ptr<Link> reads_;
+  std::unique_ptr<Link> former_reads_;          // it gets its last replies
+  std::optional<net::Address> wanted_address_;  // for the next look
+  TimePoint follow_at_;
+  std::uint64_t connections_ = 0;  // pairs so far
   net::EventLoop::TimerId timer_ = 0;
   std::array<std::string, kScripts> script_ids_;
   std::size_t next_address_ = 0;  // of those that its name has

@@ -49,6 +49,7 @@ void Servers::use(const std::vector<net::HostPort>& addresses) {
 void Servers::look() {
   Server* const chosen = choose();
   if (chosen != nullptr) latest_epoch_ = std::max(latest_epoch_, chosen->epoch());
+  if (chosen == nullptr) std::ranges::for_each(servers_, &Server::follow_name);
   if (chosen == primary_) return;
   primary_ = chosen;
   primary_changed_();

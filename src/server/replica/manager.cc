@@ -32,6 +32,14 @@ kv::StateMachine::Sessions sessions_of(const protocol::Guarantees& guarantees) {
                                 : kv::StateMachine::Sessions::kNone;
 }
 
+// The others are for the log and the peers. Each of the two groups keeps its order.
+bool is_for_state(const protocol::Effect& effect) {
+  return std::holds_alternative<protocol::Apply>(effect) ||
+         std::holds_alternative<protocol::Check>(effect) ||
+         std::holds_alternative<protocol::Finish>(effect) ||
+         std::holds_alternative<protocol::AllowRead>(effect);
+}
+
 // How a call has ended, from the arguments of its callback.
 using Ending = std::pair<Status, kv::Applied::Outcome>;
 Ending ending_of(const WriteResult& result) { return {result.status, result.applied.outcome}; }
@@ -53,6 +61,7 @@ Manager::Manager(std::unique_ptr<protocol::Protocol> protocol, const Environment
       store_(environment.store),
       transport_(environment.transport),
       log_(environment.log),
+      flush_to_peers_(environment.flush_to_peers),
       limits_(limits),
       state_machine_(environment.store,
                      {.sessions = sessions_of(guarantees_), .limits = limits.sessions}),
@@ -105,7 +114,8 @@ Manager::Manager(std::unique_ptr<protocol::Protocol> protocol, const Environment
   });
   protocol::Effects effects;
   protocol_->recover(std::move(recovery), now, effects);
-  execute(effects);
+  execute(effects, false);
+  execute(effects, true);
 }
 
 Manager::~Manager() {
@@ -258,7 +268,6 @@ void Manager::turn(TimePoint now) {
   queue_.begin();
   ++turns_;
   has_applied_late_ = false;
-  state_machine_.allow(allowance());
   saver_.begin_turn();
   reads_.begin_turn(now);
   const protocol::Role role = protocol_->role();
@@ -277,7 +286,12 @@ void Manager::turn(TimePoint now) {
   protocol_->flush(now, effects);
   const protocol::Role new_role = protocol_->role();
   for (Observer* each : observers_) each->on_role(new_role);
-  execute(effects);
+  execute(effects, false);
+  // Peers need not wait while commands are applied here.
+  if (flush_to_peers_) flush_to_peers_();
+  state_machine_.allow(allowance());
+  execute(effects, true);
+  writes_.end_turn(now);
   store_.note_time(state_machine_.last_position(), freshness_.is_current(now) && !new_role.lags);
   freshness_.end_turn(now, protocol_->next_tick());
   reads_.end_turn(now);
@@ -299,7 +313,7 @@ void Manager::warm_up_after_replay(ReplicaId leader) {
 
 TimePoint Manager::next_turn() const {
   return std::min({protocol_->next_tick(), saver_.next_turn(), reads_.next_turn(),
-                   pages_.next_turn(), writes_.next_epoch_look(), watches_.next_turn(),
+                   pages_.next_turn(), writes_.next_turn(), watches_.next_turn(),
                    lease_timer_.next_turn()});
 }
 
@@ -344,8 +358,9 @@ void Manager::look_at_position() {
 
 // ---- Effects of the protocol ----
 
-void Manager::execute(protocol::Effects& effects) {
+void Manager::execute(protocol::Effects& effects, bool those_for_state) {
   for (protocol::Effect& effect : effects) {
+    if (is_for_state(effect) != those_for_state) continue;
     std::visit([this](auto& it) { execute(std::move(it)); }, effect);
   }
 }
@@ -377,6 +392,7 @@ void Manager::execute(protocol::Apply&& apply) {
     state_machine_.skip(apply.position);
     return;
   }
+  writes_.note_applied(apply.command->size());
   saver_.applied(apply.command->size());
   Result<kv::Command> command = kv::decode_command(*apply.command);
   RKV_CHECK(command.ok(), "commands are validated where they come in");

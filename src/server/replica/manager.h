@@ -75,6 +75,8 @@ class Manager {
     Position received = 0;           // the same
     bool is_state_lost = false;      // the same
     LeaseTimer::Memory lease_times = {};
+    // Writes the messages and answers so far to their sockets. May be empty.
+    std::function<void()> flush_to_peers = {};
   };
 
   // Starts the protocol from the contents of the store and the log. `wanted` is called when turn()
@@ -86,8 +88,8 @@ class Manager {
   Manager& operator=(const Manager&) = delete;
 
   // Each `done` runs once: from turn(), or when a sync is done. It runs within the call itself only
-  // if a limit refuses the call. Callbacks that have not run when the manager is destroyed are
-  // dropped. So may be that of a read or a hash whose caller has left.
+  // if a limit refuses the call, or it repeats a long write. Callbacks that have not run when the
+  // manager is destroyed are dropped. So may be that of a read or a hash whose caller has left.
 
   // A client's write. Must not be a kEpoch or a kExpire, which only the manager proposes. A command
   // that needs a level (kv::StateMarks) must not come before the store has it.
@@ -229,7 +231,7 @@ class Manager {
  private:
   bool has_work() const {
     return !queue_.empty() || role_switch_.has_work() || reads_.has_work() || saver_.has_work() ||
-           pages_.has_work() || watches_.has_work() || has_applied_late_ ||
+           writes_.has_work() || pages_.has_work() || watches_.has_work() || has_applied_late_ ||
            state_machine_.would_go_on(allowance());
   }
   // What the state machine may do in a turn that begins now.
@@ -248,7 +250,7 @@ class Manager {
 
   void look_at_position();
   void warm_up_after_replay(ReplicaId leader);
-  void execute(protocol::Effects& effects);
+  void execute(protocol::Effects& effects, bool those_for_state);
   void execute(protocol::Persist&& persist);
   void execute(protocol::Apply&& apply);
   void execute(const protocol::Check& check);
@@ -265,6 +267,7 @@ class Manager {
   kv::Store& store_;
   Transport& transport_;
   env::LogDevice* const log_;
+  const std::function<void()> flush_to_peers_;
   const Limits limits_;
   std::vector<Observer*> observers_;
   std::uint64_t observed_calls_ = 0;

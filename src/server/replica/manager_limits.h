@@ -6,6 +6,7 @@
 #include "base/thresholds.h"
 #include "base/time.h"
 #include "server/replica/listings.h"
+#include "server/replica/write_pacer.h"
 #include "store/machine/session_table.h"
 
 namespace rkv::replica {
@@ -17,6 +18,7 @@ struct Limits {
   // cause this many bytes, further ones that cause more than cheap_write_bytes end as kBusy.
   std::size_t costly_writes_bytes_max = std::size_t{32} << 20;
   std::size_t cheap_write_bytes = std::size_t{4} << 10;
+  WritePacer::Options pacer = {};
   // After this much kv::StateMachine::Costs::work, commands and reads wait for the next turn.
   std::size_t work_per_turn_max = thresholds().work_per_turn;
   // While this many commands or bytes wait to be applied, the protocol takes no further ones.

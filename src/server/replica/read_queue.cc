@@ -69,7 +69,9 @@ void ReadQueue::begin_turn(TimePoint now) {
   turns_[queue_.turn() % kTurnsRemembered] = {queue_.turn(), now};
   for (LocalRead& local : std::exchange(local_, {})) {
     const kv::ReadOptions& options = local.options;
-    if (options.consistency == Consistency::kSequential && store_.applied() < options.seen) {
+    // The state machine lets a read of a key see all commands that it has got.
+    const Position reached = local.read.done ? state_machine_.last_position() : store_.applied();
+    if (options.consistency == Consistency::kSequential && reached < options.seen) {
       if (guarantees_.total_order) stay_prompt(now);
       behind_until_ = std::min(behind_until_, now + catch_up_max_);
       behind_.emplace(options.seen, ReadBehind{now + catch_up_max_, std::move(local.read)});
@@ -146,7 +148,8 @@ void ReadQueue::run(Read&& read, const Status& status) {
     // The store may answer later and copies its callback, but `done` can only be moved.
     auto done = std::make_shared<Done>(std::move(read.done));
     state_machine_.read(
-        read.key, [this, done](const kv::Entry* entry) { finish(std::move(*done), entry); },
+        read.key,
+        [this, done](const kv::Entry* entry, Position at) { finish(std::move(*done), entry, at); },
         read.caller);
   }
 }
@@ -154,9 +157,8 @@ void ReadQueue::run(Read&& read, const Status& status) {
 // Holds a result back until a crash cannot undo it. With a log only durable writes are applied, so
 // nothing waits. Without one, an entry waits until its write is durable. If the key is missing, the
 // write that removed it is unknown, so the result waits for all applied writes.
-void ReadQueue::finish(Done done, const kv::Entry* entry) {
-  const Position read_at = store_.applied();
-  const Position needed = entry != nullptr ? entry->modified : read_at;
+void ReadQueue::finish(Done done, const kv::Entry* entry, Position read_at) {
+  const Position needed = entry != nullptr ? entry->modified : store_.applied();
   if (guarantees_.durable_log || needed <= store_.durable()) {
     done(Status(), entry, read_at);
     return;

@@ -34,7 +34,7 @@ class ReadQueue {
             TurnQueue& queue);
 
   // `entry` is null if there is no such key, and valid only during the callback. `position`: the
-  // last write that this replica had applied when it read.
+  // write after which the key was like this: see kv::StateMachine::read().
   using Done =
       UniqueFunction<void(const Status& status, const kv::Entry* entry, Position position)>;
   void read(std::string key, const kv::ReadOptions& options, Done done);
@@ -90,7 +90,7 @@ class ReadQueue {
   Question take(protocol::ReadId id);
   void refuse_late(TimePoint now);
   void run(Read&& read, const Status& status);
-  void finish(Done done, const kv::Entry* entry);
+  void finish(Done done, const kv::Entry* entry, Position read_at);
 
   kv::StateMachine& state_machine_;
   const kv::Store& store_;

@@ -21,6 +21,18 @@ constexpr std::size_t kRenewedLeasesMax = 65536;
 // The keys of a range are not counted beforehand.
 constexpr std::size_t kCostOfRange = std::size_t{256} << 10;
 
+// Nothing for a command that passes all waiting writes: a renewal, or one of an operator.
+std::optional<std::size_t> paced_size_of(const kv::Command& command) {
+  if (command.transaction != nullptr) return kv::size_of_data(*command.transaction);
+  const bool is_paced = !command.key.empty() || command.kind == kv::Command::Kind::kGrant ||
+                        command.kind == kv::Command::Kind::kRevoke;
+  return is_paced ? std::optional(command.key.size() + command.value.size()) : std::nullopt;
+}
+
+Status too_many_for_the_time() {
+  return {StatusCode::kBusy, "more writes are waiting at this replica than can end in time"};
+}
+
 }  // namespace
 
 WriteQueue::WriteQueue(const Self& self, const protocol::Guarantees& guarantees,
@@ -32,11 +44,9 @@ WriteQueue::WriteQueue(const Self& self, const protocol::Guarantees& guarantees,
       store_(store),
       sessions_(sessions),
       queue_(queue),
-      epoch_keeper_(limits.epoch_age_max) {}
+      epoch_keeper_(limits.epoch_age_max),
+      pacer_(limits.pacer) {}
 
-// With a total order, a protocol may replicate a write twice if it cannot know the outcome of the
-// first attempt. The state recognises the second one by its operation id, so every write gets one.
-// A renewal needs none, and so a full table of sessions cannot refuse it.
 void WriteQueue::begin(const kv::Command& command, Done done) {
   const bool is_renewal = command.kind == kv::Command::Kind::kRenew;
   if (writes_.size() >= limits_.writes_waiting_max + (is_renewal ? kRenewalsExtra : 0)) {
@@ -60,9 +70,16 @@ void WriteQueue::begin(const kv::Command& command, Done done) {
     done(WriteResult{busy, {}, {}});
     return;
   }
+  if (const std::optional<kv::Applied> known = result_of_long_retry(command))
+    return done(WriteResult{{}, *known, {}});
   const protocol::ProposalId id = queue_.next_number();
+  using enum WritePacer::Verdict;
+  const std::optional<std::size_t> size = paced_size_of(command);
+  const WritePacer::Verdict verdict = size ? pacer_.add(id, *size) : kSend;
+  if (verdict == kRefuse) return done(WriteResult{too_many_for_the_time(), {}, {}});
   Write& write = writes_[id];
   write.done = std::move(done);
+  write.first_id = id;
   write.leases = leases;
   renewed_leases_ += leases;
   write.cost = cost;
@@ -70,6 +87,33 @@ void WriteQueue::begin(const kv::Command& command, Done done) {
   write.growth = growth_of(command);
   for (const auto& [key, bytes] : write.growth) growing_[key] += bytes;
   ++begun_;
+  if (verdict == kSend) return send(id, write, command);
+  write.waiting = std::make_unique<kv::Command>(command);
+  queue_.want_turn();
+}
+
+void WriteQueue::end_turn(TimePoint now) {
+  pacer_.note_time(now);
+  while (const std::optional<WritePacer::Decision> decision = pacer_.take()) {
+    const auto found = writes_.find(decision->id);
+    const std::unique_ptr<kv::Command> command = std::move(found->second.waiting);
+    if (decision->verdict == WritePacer::Verdict::kRefuse) {
+      end(found, too_many_for_the_time(), {});
+      continue;
+    }
+    // Protocols take the order of the numbers for that of the deadlines.
+    auto write = writes_.extract(found);
+    const protocol::ProposalId id = write.key() = queue_.next_number();
+    send(id, writes_.insert(std::move(write)).position->second, *command);
+  }
+}
+
+// With a total order, a protocol may replicate a write twice if it cannot know the outcome of the
+// first attempt. The state recognises the second one by its operation id, so every write gets one.
+// A renewal needs none, and so a full table of sessions cannot refuse it.
+void WriteQueue::send(protocol::ProposalId id, Write& write, const kv::Command& command) {
+  write.paced_size = paced_size_of(command);
+  const bool is_renewal = command.kind == kv::Command::Kind::kRenew;
   if (guarantees_.total_order && command.operation.client == 0 && !is_renewal) {
     kv::Command named = command;
     named.operation = next_own_operation();
@@ -78,6 +122,17 @@ void WriteQueue::begin(const kv::Command& command, Done done) {
   } else {
     propose(id, command);
   }
+}
+
+// The first copy may have needed more than the timeout on a slow link. Another one would need as
+// long again, only to fetch the result that this replica has.
+std::optional<kv::Applied> WriteQueue::result_of_long_retry(const kv::Command& command) const {
+  if (!guarantees_.total_order || command.operation.client == 0 ||
+      paced_size_of(command).value_or(0) <= limits_.pacer.short_bytes_max) {
+    return std::nullopt;
+  }
+  const std::optional<kv::Applied> known = sessions_.known(command.operation, store_.applied());
+  return known && known->outcome != kv::Applied::Outcome::kExpired ? known : std::nullopt;
 }
 
 std::size_t WriteQueue::cost_of(const kv::Transaction& transaction) const {
@@ -135,7 +190,7 @@ OperationId WriteQueue::next_own_operation() {
 
 // Several replicas may propose the same epoch: it begins once.
 void WriteQueue::keep_epoch(ReplicaId leader, TimePoint now) {
-  if (now < next_epoch_look() && !epoch_keeper_.is_pressed(sessions_)) return;
+  if (now < epoch_keeper_.next_look(sessions_) && !epoch_keeper_.is_pressed(sessions_)) return;
   if (!guarantees_.atomic) return;
   const bool any_may = guarantees_.checks_operations() && leader == ReplicaId{};
   if (!epoch_keeper_.is_due(now, any_may || leader == self_.replica, sessions_)) return;
@@ -179,6 +234,8 @@ void WriteQueue::known(protocol::ProposalId proposal, const kv::Applied& applied
 void WriteQueue::end(Writes::iterator found, Status status, std::vector<ReplicaId> missing) {
   Write write = std::move(found->second);
   writes_.erase(found);
+  if (write.paced_size) pacer_.ended(write.first_id, *write.paced_size, status.ok());
+  if (pacer_.has_news()) queue_.want_turn();
   costly_bytes_ -= write.cost;
   renewed_leases_ -= write.leases;
   for (const auto& [key, bytes] : write.growth) {

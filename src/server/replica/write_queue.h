@@ -1,6 +1,8 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -16,6 +18,7 @@
 #include "server/replica/epoch_keeper.h"
 #include "server/replica/manager_limits.h"
 #include "server/replica/turn_queue.h"
+#include "server/replica/write_pacer.h"
 #include "store/cache/store.h"
 #include "store/machine/session_table.h"
 
@@ -41,7 +44,7 @@ class WriteQueue {
              const kv::Store& store, const kv::SessionTable& sessions, TurnQueue& queue);
 
   using Done = UniqueFunction<void(const WriteResult& result)>;
-  // Proposes a client's write. Refuses it at once if too many wait.
+  // Proposes a client's write when the WritePacer lets it. Refuses it at once if too many wait.
   void begin(const kv::Command& command, Done done);
   // Proposes a command of the replica itself, which may be applied twice. The caller limits them.
   void begin_own(const kv::Command& command, Done done);
@@ -49,8 +52,14 @@ class WriteQueue {
   // Proposes the next epoch of operations when it is time. `leader`: the one that this replica
   // knows.
   void keep_epoch(ReplicaId leader, TimePoint now);
-  // When to call keep_epoch().
-  TimePoint next_epoch_look() const { return epoch_keeper_.next_look(sessions_); }
+  // Proposes or refuses the writes whose wait is over.
+  void end_turn(TimePoint now);
+  bool has_work() const { return pacer_.has_news(); }
+  TimePoint next_turn() const {
+    return std::min(epoch_keeper_.next_look(sessions_), pacer_.next_look());
+  }
+  // A command of this size is being applied, whichever replica has proposed it.
+  void note_applied(std::size_t bytes) { pacer_.applied(bytes); }
 
   // The answers of the protocol and of the state about a write. The write ends when both are there:
   // that the protocol has finished it, and the result of applying it.
@@ -70,6 +79,9 @@ class WriteQueue {
   struct Write {
     Growth growth;  // its part of growing_
     Done done;
+    std::unique_ptr<kv::Command> waiting;   // while the pacer holds it back
+    WritePacer::Id first_id = 0;            // it gets another one after a wait
+    std::optional<std::size_t> paced_size;  // once the pacer has let it go
     std::optional<kv::Applied> applied;
     std::uint64_t own_sequence = 0;  // of the operation id given here; 0: it came with one
     std::size_t cost = 0;            // its part of costly_bytes_
@@ -79,12 +91,14 @@ class WriteQueue {
   };
   using Writes = std::unordered_map<protocol::ProposalId, Write>;
 
+  std::optional<kv::Applied> result_of_long_retry(const kv::Command& command) const;
   // About how many bytes of the state a transaction reads; 0 if they are few.
   std::size_t cost_of(const kv::Transaction& transaction) const;
   // The size that a value may have after the writes under way.
   std::size_t expected_size(const std::string& key) const;
   // The appends and the long puts of a command.
   Growth growth_of(const kv::Command& command) const;
+  void send(protocol::ProposalId id, Write& write, const kv::Command& command);
   void propose(protocol::ProposalId id, const kv::Command& command);
   OperationId next_own_operation();
   void end(Writes::iterator found, Status status, std::vector<ReplicaId> missing);
@@ -96,6 +110,7 @@ class WriteQueue {
   const kv::SessionTable& sessions_;
   TurnQueue& queue_;
   EpochKeeper epoch_keeper_;
+  WritePacer pacer_;
   Writes writes_;                   // not iterated: looked up by number only
   std::size_t costly_bytes_ = 0;    // of the writes under way
   std::size_t renewed_leases_ = 0;  // by the large renewals under way

@@ -150,4 +150,13 @@ std::uint64_t room_on_disk_of(const std::string& path) {
   return error ? UINT64_MAX : space.available;
 }
 
+Status replace_file(const std::string& path, const std::string& content) {
+  const std::string next = path + ".new";
+  Status status = remove_all(next);
+  if (status.ok()) status = append_part(next, content);
+  if (status.ok()) status = sync_file(next);
+  if (status.ok()) status = rename_path(next, path);
+  return status.ok() ? sync_folder(std::filesystem::path(path).parent_path()) : status;
+}
+
 }  // namespace rkv::storage

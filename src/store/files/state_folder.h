@@ -43,5 +43,7 @@ std::uint64_t size_of(const std::string& path);  // 0: it is missing or empty
 
 // The bytes that can still be written to the disk of a folder.
 std::uint64_t room_on_disk_of(const std::string& path);
+// Durable on success. A crash leaves the old content or the new one.
+Status replace_file(const std::string& path, const std::string& content);
 
 }  // namespace rkv::storage

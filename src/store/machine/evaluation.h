@@ -27,7 +27,7 @@ constexpr std::size_t kRangeKeysMax = kDelRangeMax + kLargeBounds.steps + 1;
 // The parts of the state that a transaction reads: everything that evaluate() needs.
 struct ReadSet {
   // The entry of every key of keys_of(transaction); without its value if the key is not in
-  // keys_of_values().
+  // keys_of_values(). A value that is only compared may end one byte beyond the longest operand.
   std::map<std::string, std::optional<Entry>, std::less<>> entries;
   // The bytes of these values. If they exceed kTxnValuesSizeMax, some values may be missing.
   std::size_t values_size = 0;

@@ -23,9 +23,6 @@ namespace {
 constexpr std::size_t kChangeOverhead = 32;
 constexpr std::size_t kWorkOfKey = 512;
 
-// A turn begins with a long read. The longest one must leave work for commands and short reads.
-static_assert(Thresholds{}.work_per_turn >= 2 * kTxnValuesSizeMax);
-
 // Those whose values the transaction needs come first.
 Store::Wanted wanted_by(const Transaction& transaction, bool is_write, CallerProbe caller) {
   const std::set<std::string, std::less<>> with_value = keys_of_values(transaction);
@@ -35,6 +32,23 @@ Store::Wanted wanted_by(const Transaction& transaction, bool is_write, CallerPro
   }
   if (is_write || wanted.keys.size() == 1) wanted.values = wanted.keys.size();
   return wanted;
+}
+
+// How much a transaction needs of a value of this size. A compare is decided at the first byte
+// beyond its operand.
+std::size_t needed_size(const Transaction& transaction, const std::string& key, std::size_t size) {
+  const auto is_in = [&key](const std::vector<Step>& steps) {
+    return std::ranges::find(steps, key, &Step::key) != steps.end();
+  };
+  if (size <= thresholds().short_read_bytes || is_in(transaction.then) ||
+      is_in(transaction.otherwise)) {
+    return size;
+  }
+  std::size_t needed = 0;
+  for (const Compare& each : transaction.compares) {
+    if (each.key == key) needed = std::max(needed, each.value.size() + 1);
+  }
+  return needed;
 }
 
 // The only key that a transaction names; null if it has several, or removes a range.
@@ -96,7 +110,12 @@ void StateMachine::skip(Position position) { add({position, true, {}, nullptr, {
 
 void StateMachine::allow(const Costs& limits) {
   limits_ = limits;
-  is_long_read_due_ = !long_reads_.empty();
+  passed_bytes_ = 0;
+  if (may_begin_long_read(limits)) {
+    const std::uint64_t before = costs_.work;
+    begin_long_read();
+    limits_.work += std::min(costs_.work - before, UINT64_MAX - limits_.work);
+  }
   run();
 }
 
@@ -138,6 +157,7 @@ void StateMachine::store(Position position, std::vector<Change> changes, OtherCh
   if (watcher_) watcher_(position, changes, others.replies);
   if (observer_) observer_(position, changes, others.leases);
   store_.apply(position, std::move(changes), std::move(others));
+  if (position <= queued_up_to_) queued_.forget_up_to(position);
   // The history keeps replaced values. They count as far as they are longer than the new ones.
   const std::uint64_t old_beyond = std::max(journal.old_value_bytes() - old_before, bytes) - bytes;
   costs_.changes += old_beyond;
@@ -175,33 +195,58 @@ void StateMachine::read_much(UniqueFunction<void()> task, std::size_t work) {
   });
 }
 
-void StateMachine::read(std::string_view key, Store::GetDone done, CallerProbe caller) {
-  if (may_read_now()) {
-    read_now(key, std::move(done), caller);
-    return;
+bool StateMachine::may_pass(std::string_view key) {
+  if (queued_up_to_ < last_position_) {
+    const auto is_noted = [this](const Waiting& each) {
+      return each.position != 0 && each.position <= queued_up_to_;
+    };
+    for (auto each = std::find_if(waiting_.rbegin(), waiting_.rend(), is_noted).base();
+         each != waiting_.end(); ++each) {
+      queued_.add(each->position, each->command);
+    }
+    queued_up_to_ = last_position_;
   }
-  auto task = [this, key = std::string(key), caller, done = std::move(done)]() mutable {
-    read_now(key, std::move(done), caller);
+  return !queued_.may_change(key, store_);
+}
+
+// `bytes`: about what the read costs.
+void StateMachine::queue_read(UniqueFunction<void()> task, std::size_t bytes, bool passes) {
+  if (bytes > thresholds().short_read_bytes) {
+    if (!passes) return read_much(std::move(task), 0);
+    long_reads_.push_back({std::move(task)});
+    return run();
+  }
+  if (!passes || passed_bytes_ >= thresholds().work_per_turn) return after_applies(std::move(task));
+  passed_bytes_ += bytes;
+  task();
+}
+
+void StateMachine::read(std::string_view key, ReadDone done, CallerProbe caller) {
+  if (may_read_now()) return read_now(key, 0, std::move(done), caller);
+  auto task = [this, key = std::string(key), passed = last_position_, caller,
+               done = std::move(done)]() mutable {
+    read_now(key, passed, std::move(done), caller);
   };
-  if (store_.value_size(key) > thresholds().short_read_bytes) return read_much(std::move(task), 0);
-  after_applies(std::move(task));
+  queue_read(std::move(task), store_.value_size(key), may_pass(key));
 }
 
 void StateMachine::read(std::shared_ptr<const Transaction> transaction, ApplyDone done,
                         bool is_large, CallerProbe caller) {
-  std::size_t bytes = 0;
-  if (!may_read_now()) {
-    for (const std::string& key : keys_of_values(*transaction)) bytes += store_.value_size(key);
-  }
-  auto task = [this, transaction = std::move(transaction), is_large, caller,
-               done = std::move(done)]() mutable {
+  const Transaction& asked = *transaction;
+  auto task = [this, transaction = std::move(transaction), passed = last_position_, is_large,
+               caller, done = std::move(done)]() mutable {
     gather(transaction, false, caller,
-           [this, transaction, is_large, done = std::move(done)](const ReadSet& read_set) {
-             done(evaluate(*transaction, read_set, store_.applied(), {}, is_large).applied);
+           [this, transaction, passed, is_large, done = std::move(done)](const ReadSet& read_set) {
+             const Position position = std::max(passed, store_.applied());
+             done(evaluate(*transaction, read_set, position, {}, is_large).applied);
            });
   };
-  if (bytes > thresholds().short_read_bytes) return read_much(std::move(task), 0);
-  after_applies(std::move(task));
+  if (may_read_now()) return task();
+  const std::vector<std::string> keys = keys_of(asked);
+  std::size_t bytes = keys.size() * kChangeOverhead;
+  for (const std::string& key : keys_of_values(asked)) bytes += store_.value_size(key);
+  const bool passes = std::ranges::all_of(keys, [this](const auto& key) { return may_pass(key); });
+  queue_read(std::move(task), bytes, passes);
 }
 
 void StateMachine::scan(Scan scan, bool pins, Store::ScanDone done) {
@@ -224,13 +269,15 @@ void StateMachine::look_up(const OperationId& operation, LookUpDone done) {
   });
 }
 
-void StateMachine::read_now(std::string_view key, Store::GetDone done, CallerProbe caller) {
+void StateMachine::read_now(std::string_view key, Position passed, ReadDone done,
+                            CallerProbe caller) {
   store_.get(
       key,
-      [this, alive = std::weak_ptr<bool>(alive_), done = std::move(done)](const Entry* entry) {
+      [this, alive = std::weak_ptr<bool>(alive_), passed,
+       done = std::move(done)](const Entry* entry) {
         if (alive.expired()) return;
         if (entry != nullptr) costs_.work += entry->value.size();
-        done(entry);
+        done(entry, std::max(passed, store_.applied()));
       },
       caller);
 }
@@ -258,6 +305,7 @@ void StateMachine::gather(const std::shared_ptr<const Transaction>& transaction,
 bool StateMachine::read_from_memory(const Transaction& transaction, ReadSet& read_set) {
   static_assert(kTxnValuesSizeMax <= Store::kLoadedBytesMax);
   read_set.leases = &store_.coordination().leases();
+  std::size_t copied = 0;
   const auto take = [&](const std::string& key, bool needs_value) {
     const auto [is_known, entry] = store_.find(key);
     std::optional<Entry>& copy = read_set.entries[key];
@@ -265,7 +313,8 @@ bool StateMachine::read_from_memory(const Transaction& transaction, ReadSet& rea
     copy = Entry{{}, entry->version, entry->created, entry->modified, entry->lease};
     if (needs_value) read_set.values_size += entry->value_size();
     if (!needs_value || read_set.values_size > kTxnValuesSizeMax) return true;
-    copy->value = entry->value;
+    copy->value = entry->value.substr(0, needed_size(transaction, key, entry->value.size()));
+    copied += copy->value.size();
     return entry->missing_bytes == 0;
   };
   // A compare-and-swap is the usual transaction, and needs no list of its keys.
@@ -278,7 +327,7 @@ bool StateMachine::read_from_memory(const Transaction& transaction, ReadSet& rea
     }
     costs_.work += read_set.entries.size() * kWorkOfKey;
   }
-  costs_.work += std::min(read_set.values_size, kTxnValuesSizeMax);
+  costs_.work += copied;
   return true;
 }
 
@@ -323,12 +372,7 @@ void StateMachine::run() {
   if (running_) return;
   running_ = true;
   while (would_go_on(limits_)) {
-    const bool is_due = std::exchange(is_long_read_due_, false) && may_begin_long_read(limits_);
-    if (is_due || !may_begin_first(limits_)) {
-      begin_long_read();
-    } else {
-      begin_first();
-    }
+    may_begin_first(limits_) ? begin_first() : begin_long_read();
   }
   running_ = false;
   if (busy_) prefetch();

@@ -13,6 +13,7 @@
 #include "base/unique_function.h"
 #include "model/kv/command.h"
 #include "store/cache/store.h"
+#include "store/machine/queued_changes.h"
 #include "store/machine/session_table.h"
 
 namespace rkv::kv {
@@ -65,6 +66,7 @@ class StateMachine {
   const Costs& costs() const { return costs_; }
   // Goes on with all that waits. From now on no command begins while either cost is at its limit,
   // and no read while the work is. So one of them at most exceeds a limit. At first there is none.
+  // Short reads that pass have Thresholds::work_per_turn of their own.
   void allow(const Costs& limits);
   // Whether something waits that would begin under these limits.
   bool would_go_on(const Costs& limits) const;
@@ -95,10 +97,14 @@ class StateMachine {
   void after_applies(UniqueFunction<void()> task);
   // The same for a long read, such as a page of leases: it counts as the work of a full page. While
   // a long read waits for a limit, later commands and short reads pass it. Each allow() begins with
-  // one long read. A read() of long values is a long read too.
+  // one long read, whose work comes on top of the limit. A read() of long values is a long read
+  // too.
   void run_long_read(UniqueFunction<void()> task);
-  // If the caller leaves while a read waits for the disk, `done` may be dropped.
-  void read(std::string_view key, Store::GetDone done, CallerProbe caller = {});
+  // A read of named keys passes the waiting commands if none of them can change those keys. Its
+  // position is then that of the last command that it has passed. If the caller leaves while a read
+  // waits for the disk, `done` may be dropped.
+  using ReadDone = std::function<void(const Entry* entry, Position position)>;
+  void read(std::string_view key, ReadDone done, CallerProbe caller = {});
   // Runs a transaction that only reads. The outcome is kApplied, kInvalid or kOverLimit.
   // `is_large`: its results have kLargeBounds.
   void read(std::shared_ptr<const Transaction> transaction, ApplyDone done, bool is_large = false,
@@ -145,6 +151,8 @@ class StateMachine {
   bool may_begin_long_read(const Costs& limits) const;
   void begin_long_read();
   void read_much(UniqueFunction<void()> task, std::size_t work);
+  bool may_pass(std::string_view key);
+  void queue_read(UniqueFunction<void()> task, std::size_t bytes, bool passes);
   void begin_transaction(const std::shared_ptr<const Transaction>& transaction, Position position);
   void add(Waiting waiting, std::size_t size);
   bool may_read_now() const { return waiting_.empty() && costs_.work < limits_.work; }
@@ -156,7 +164,7 @@ class StateMachine {
   void search_ranges(const std::shared_ptr<RangeSearch>& search);
   void load(Store::Wanted wanted, UniqueFunction<void()> done);
   void prefetch();
-  void read_now(std::string_view key, Store::GetDone done, CallerProbe caller);
+  void read_now(std::string_view key, Position passed, ReadDone done, CallerProbe caller);
   void finish_known(const Applied& known);
   void finish_epoch();
   void finish_members();
@@ -179,7 +187,10 @@ class StateMachine {
   bool busy_ = false;                // a read for the first one is in progress
   bool running_ = false;             // run() is on the stack
   std::deque<LongRead> long_reads_;  // the commands before them are applied
-  bool is_long_read_due_ = false;    // the first of them goes before waiting_
+  // Of waiting_ up to this position. It is filled only when a read needs it.
+  QueuedChanges queued_;
+  Position queued_up_to_ = 0;
+  std::size_t passed_bytes_ = 0;  // of the short reads that have passed since allow()
   // Callbacks given to the store hold this weakly: none runs after the state machine is destroyed.
   std::shared_ptr<bool> alive_;
 };

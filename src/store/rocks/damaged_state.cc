@@ -100,12 +100,7 @@ Status write_metadata_copy(const std::string& path, const RocksDatabase::OwnMeta
   Copy copy;
   copy.values = xdr::encode(list);
   copy.checksum = crc32c(0, copy.values);
-  const std::string next = path + ".new";
-  Status status = remove_all(next);
-  if (status.ok()) status = append_part(next, std::string(kCopyBegin) + xdr::encode(copy));
-  if (status.ok()) status = sync_file(next);
-  if (status.ok()) status = rename_path(next, path);
-  return status.ok() ? sync_folder(parent_of(path)) : status;
+  return replace_file(path, std::string(kCopyBegin) + xdr::encode(copy));
 }
 
 std::optional<RocksDatabase::OwnMetadata> read_metadata_copy(const std::string& path) {

@@ -14,6 +14,7 @@ except in the column "old": 0.4.0 may serve stale reads from an old copy of a da
 
 import argparse
 import concurrent.futures
+import contextlib
 import json
 import pathlib
 import re
@@ -23,6 +24,7 @@ import sys
 import tempfile
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / 'lib'))
+import load_rows  # noqa: E402, F401
 from hosts import Hosts  # noqa: E402
 from launcher import Violation  # noqa: E402
 from rows import ROWS  # noqa: E402
@@ -50,7 +52,7 @@ def run_here(options, row, system):
             store.move_leader(1)
             store.await_service(hosts.ids)
         trial = Trial(store)
-        with store.checking_history():
+        with contextlib.nullcontext() if row.replaces_data else store.checking_history():
             try:
                 row.act(trial)
             except (Violation, *CALL_ERRORS) as error:
@@ -98,6 +100,8 @@ def print_row(row, systems, results):
         if system not in failed:
             shutil.rmtree(result['folder'])
     print(f'{row.name:38}', *(f'{cell:>13}' for cell in cells.values()), flush=True)
+    if notes := [f'{system}: {each["note"]}' for system, each in results.items() if each.get('note')]:
+        print('   ', '; '.join(notes))
     for system in failed:
         print(f'    {system}: {results[system]["folder"]}', results[system].get('problem', ''))
     return len(failed)
@@ -117,7 +121,7 @@ def read_options():
         parser.error('the systems are ' + ', '.join(SYSTEMS))
     if not any(re.search(options.rows, name) for name in ROWS):
         parser.error('no row has such a name')
-    needed = ['ip', 'nsenter', 'strace'] + ['etcd'] * ('etcd' in options.systems)
+    needed = ['ip', 'nsenter', 'strace', 'etcdctl'] + ['etcd'] * ('etcd' in options.systems)
     needed += [options.released / 'rkvd' for each in options.systems if each.startswith('old')]
     for program in needed:
         if not shutil.which(program):
@@ -134,7 +138,7 @@ def main():
     pool = concurrent.futures.ThreadPoolExecutor(options.jobs)
     try:
         runs = [(row, {system: pool.submit(run_apart, options, row, system)
-                       for system in options.systems if system != 'etcd' or not row.is_rkv_only})
+                       for system in options.systems if row.applies_to(system)})
                 for row in ROWS.values() if re.search(options.rows, row.name)]
         failed = sum(print_row(row, options.systems,
                                {system: run.result() for system, run in trials.items()}) > 0

@@ -23,6 +23,8 @@ class Row:
     may_fail: bool = False  # calls, for example after 1.5 s without a leader
     replicas: int = 3
     is_rkv_only: bool = False
+    needs_all_upgraded: bool = False  # a replica of 0.4.0 lets its clients flood the others
+    replaces_data: bool = False  # so no history is checked
     fills_links: bool = False  # for many seconds
     options: tuple = ()
     settings: dict = dataclasses.field(default_factory=dict)
@@ -31,6 +33,10 @@ class Row:
         self.act = lambda trial: function(trial, **self.settings)
         ROWS[self.name] = self
         return function
+
+    def applies_to(self, system):
+        return not (self.is_rkv_only and system == 'etcd' or
+                    self.needs_all_upgraded and system.startswith('old-'))
 
     def allows(self, result):
         return (result['elections'] <= self.elections and result['gap_s'] <= self.gap_s

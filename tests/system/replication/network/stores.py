@@ -81,12 +81,16 @@ class Rkv(Store):
     def connect(self, host):
         return tls.connect(address(host), self.PORT, self.context, source=address(0))
 
-    def rkv(self, *arguments, data=b''):
-        done = subprocess.run([self.build / 'rkv', '-f', 'replicas.conf', '--timeout', '30',
-                               *map(str, arguments)], input=data, capture_output=True)
+    def rkv(self, *arguments, data=b'', timeout_s=30):
+        done = subprocess.run([self.build / 'rkv', '-f', 'replicas.conf', '--timeout',
+                               *map(str, (timeout_s, *arguments))], input=data, capture_output=True)
         if done.returncode != 0:
             raise Violation(done.stderr.decode())
         return done.stdout.decode()
+
+    def spawn_rkv(self, log, *arguments):
+        servers = [] if '-s' in arguments else ['-f', 'replicas.conf']
+        return self.hosts.spawn(0, [self.build / 'rkv', *servers, *arguments], f'{log}.log')
 
     def move_leader(self, host):
         self.rkv('member', 'move-leader', host)

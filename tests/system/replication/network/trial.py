@@ -45,6 +45,8 @@ class Trial:
     def __init__(self, store):
         self.store, self.hosts = store, store.hosts
         self.callers, self.leaders_before = [], 0
+        self.leaders_at_start = len(store.leaders())
+        self.note = ''  # a further figure, for the table
 
     def watch(self, *hosts):
         """From now on elections count, and so do puts and gets at these hosts; by default all."""
@@ -59,7 +61,7 @@ class Trial:
             caller.is_over.set()
         return {'elections': len(self.store.leaders()) - self.leaders_before,
                 'gap_s': max(caller.longest_gap_s() for caller in self.callers),
-                'failures': sum(caller.failures for caller in self.callers)}
+                'failures': sum(caller.failures for caller in self.callers), 'note': self.note}
 
     @staticmethod
     def last(seconds):

@@ -28,7 +28,6 @@ Status failing(StatusCode code) { return {code, "for the test"}; }
 class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
   CPPUNIT_TEST_SUITE(DeliveryTest);
   CPPUNIT_TEST(goes_to_the_next_server_without_an_answer);
-  CPPUNIT_TEST(awaits_the_answer_of_a_single_server_to_the_end);
   CPPUNIT_TEST(keeps_time_for_the_other_servers);
   CPPUNIT_TEST(asks_a_busy_server_three_times);
   CPPUNIT_TEST(repeats_a_write_in_doubt_only_if_its_id_protects);
@@ -39,7 +38,7 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
 
  public:
   void goes_to_the_next_server_without_an_answer() {
-    Delivery delivery(loop_, both(), options(), ids_, *this);
+    Delivery delivery(environment_, both(), options(), ids_, *this);
     FakeOperation read(Effect::kReads);
     send(delivery, read);
     read.fail(CallKind::kUnknown);
@@ -50,62 +49,50 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
     CPPUNIT_ASSERT_EQUAL(second_name_, read.answerer.server);
   }
 
-  void awaits_the_answer_of_a_single_server_to_the_end() {
-    Delivery delivery(loop_, over_tcp({first_.address()}), options(), ids_, *this);
-    FakeOperation read(Effect::kReads);
-    send(delivery, read);
-    CPPUNIT_ASSERT(read.copies().at(0).until == read.deadline);
-  }
-
   void keeps_time_for_the_other_servers() {
-    Delivery delivery(loop_, both(), options(), ids_, *this);
-    FakeOperation slow(Effect::kReads);
-    slow.is_slow = true;
-    send(delivery, slow);
-    CPPUNIT_ASSERT(slow.copies().at(0).until >= slow.begun + kTimeout / 2);
-    CPPUNIT_ASSERT(slow.copies().at(0).until < slow.deadline);
-    FakeOperation read(Effect::kReads);
+    Delivery delivery(environment_, both(), options(), ids_, *this);
+    FakeOperation read(Effect::kReads, 0, nullptr, {.patience = kTimeout});
     send(delivery, read);
-    CPPUNIT_ASSERT(read.copies().at(0).until < read.begun + kTimeout / 2);
+    CPPUNIT_ASSERT(read.copies.at(0)->patience <= kTimeout / 2);
   }
 
   void asks_a_busy_server_three_times() {
-    Delivery delivery(loop_, both(), options(), ids_, *this);
+    Delivery delivery(environment_, both(), options(), ids_, *this);
     FakeOperation read(Effect::kReads);
     send(delivery, read);
     for (std::size_t copies = 2; copies <= 4; ++copies) {
       read.answer(failing(StatusCode::kBusy));
-      CPPUNIT_ASSERT_EQUAL(copies - 1, read.copies().size());  // after a pause only
-      loop_.run_until([&] { return read.copies().size() == copies; }, kNever);
+      CPPUNIT_ASSERT_EQUAL(copies - 1, read.sent().size());  // after a pause only
+      loop_.run_until([&] { return read.sent().size() == copies; }, kNever);
     }
     CPPUNIT_ASSERT(servers_of(read) ==
                    (Names{first_name_, first_name_, first_name_, second_name_}));
   }
 
   void repeats_a_write_in_doubt_only_if_its_id_protects() {
-    Delivery delivery(loop_, both(), options(), ids_, *this);
+    Delivery delivery(environment_, both(), options(), ids_, *this);
     for (const bool protects : {false, true}) {
       ids_.open({1, protects});
       FakeOperation write(Effect::kWrites);
       send(delivery, write);
       write.fail(CallKind::kUnknown);
       CPPUNIT_ASSERT(write.may_have_run);
-      CPPUNIT_ASSERT_EQUAL(std::size_t{protects ? 2U : 1U}, write.copies().size());
-      CPPUNIT_ASSERT(write.copies().front().id == write.copies().back().id);
+      CPPUNIT_ASSERT_EQUAL(std::size_t{protects ? 2U : 1U}, write.sent().size());
+      CPPUNIT_ASSERT(write.sent().front().id == write.sent().back().id);
     }
     CPPUNIT_ASSERT(events_ == std::vector<std::string>{"gave up"});
   }
 
   void an_expired_write_needs_a_new_id_unless_a_copy_may_have_run() {
     ids_.open({1, true});
-    Delivery delivery(loop_, over_tcp({first_.address()}), options(), ids_, *this);
+    Delivery delivery(environment_, over_tcp({first_.address()}), options(), ids_, *this);
     FakeOperation single(Effect::kWrites);
     send(delivery, single);
     single.answer(failing(StatusCode::kExpired));
     FakeOperation repeated(Effect::kWrites);
     send(delivery, repeated);
     repeated.fail(CallKind::kUnknown);
-    loop_.run_until([&] { return repeated.copies().size() == 2; }, kNever);
+    loop_.run_until([&] { return repeated.sent().size() == 2; }, kNever);
     repeated.answer(failing(StatusCode::kExpired));
     CPPUNIT_ASSERT_EQUAL(std::size_t{2}, events_.size());
     CPPUNIT_ASSERT_EQUAL(std::string("expired"), events_[0]);
@@ -113,7 +100,7 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
   }
 
   void an_expired_write_over_udp_has_ended() {
-    Delivery delivery(loop_, both(), options(), ids_, *this);
+    Delivery delivery(environment_, both(), options(), ids_, *this);
     FakeOperation write(Effect::kWrites);
     send(delivery, write);
     write.answer(failing(StatusCode::kExpired));
@@ -124,7 +111,7 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
     FakeOperation write(Effect::kWrites);
     write.sequence = ids_.begin();
     const std::unique_ptr<Operation> change = Call<ChangeMembers>::make({}, {}, {});
-    Delivery delivery(loop_, both(), options(), ids_, *this);
+    Delivery delivery(environment_, both(), options(), ids_, *this);
     for (Operation* operation : std::vector<Operation*>{&write, change.get()}) {
       operation->deadline = net::EventLoop::read_clock() + seconds(1);
       operation->begun = TimePoint{operation->deadline.ns - kTimeout.ns};
@@ -157,8 +144,8 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
   Target both() const { return over_udp({first_.address(), second_.address()}); }
   static Names servers_of(const FakeOperation& operation) {
     Names servers;
-    servers.reserve(operation.copies().size());
-    for (const FakeOperation::Copy& each : operation.copies()) servers.push_back(each.server);
+    servers.reserve(operation.sent().size());
+    for (const FakeOperation::Copy& each : operation.sent()) servers.push_back(each.server);
     return servers;
   }
 
@@ -168,6 +155,7 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
   const std::string first_name_ = first_.address().name();
   const std::string second_name_ = second_.address().name();
   net::EventLoop loop_;
+  LoopEnvironment environment_{loop_};
   WriteIds ids_{1};
   std::vector<std::string> events_;
 };

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,7 +15,8 @@ class FakeOperation final : public Operation {
   struct Copy {
     std::string server;
     OperationId id;
-    TimePoint until;
+    std::shared_ptr<OpenCopy> open;
+    CopyDone done;
   };
 
   // `endings`, if not null, gets the status with which the operation ends.
@@ -22,10 +24,8 @@ class FakeOperation final : public Operation {
                          const CallOptions& how = {})
       : Operation({.effect = what, .size = bytes}, how), endings_(endings) {}
 
-  void send(rpc::CallChannel& channel, const OperationId& id, Position, TimePoint until,
-            CopyDone done) override {
-    copies_.push_back({channel.name(), id, until});
-    done_ = std::move(done);
+  void send(rpc::CallChannel& channel, std::shared_ptr<OpenCopy> copy, CopyDone done) override {
+    sent_.push_back({channel.name(), copy->id, copy, std::move(done)});
   }
   void end(const Status& status, const Answerer&) override {
     if (endings_ != nullptr) endings_->push_back(status);
@@ -36,20 +36,19 @@ class FakeOperation final : public Operation {
   // There is no answer to the latest copy.
   void fail(rpc::CallOutcome::Kind kind) { end_copy(kind, {}); }
 
-  const std::vector<Copy>& copies() const { return copies_; }
+  const std::vector<Copy>& sent() const { return sent_; }
 
  private:
   void end_copy(rpc::CallOutcome::Kind kind, const Answer& answer) {
     rpc::CallOutcome outcome;
     outcome.kind = kind;
     if (!outcome.answered()) outcome.reason = "for the test";
-    const CopyDone done = std::exchange(done_, {});
-    done(outcome, answer);
+    const Copy copy = sent_.back();
+    copy.done(outcome, answer);
   }
 
   std::vector<Status>* const endings_;
-  std::vector<Copy> copies_;
-  CopyDone done_;
+  std::vector<Copy> sent_;
 };
 
 }  // namespace rkv::client

@@ -21,7 +21,7 @@ class OperationTableTest : public CppUnit::TestFixture {
 
  public:
   void counts_what_the_program_began() {
-    OperationTable table(loop_, {});
+    OperationTable table(environment_.timers(), {});
     Operation& question = table.add(operation(7));
     CPPUNIT_ASSERT_EQUAL(std::size_t{0}, table.count());
     Operation* accepted = table.accept(operation(5));
@@ -40,7 +40,7 @@ class OperationTableTest : public CppUnit::TestFixture {
   void one_operation_may_be_over_the_limit_of_bytes() {
     ClientOptions options;
     options.bytes_max = 10;
-    OperationTable table(loop_, options);
+    OperationTable table(environment_.timers(), options);
     Operation* large = table.accept(operation(11));
     CPPUNIT_ASSERT(large != nullptr);
     CPPUNIT_ASSERT(table.accept(operation(1)) == nullptr);
@@ -52,7 +52,7 @@ class OperationTableTest : public CppUnit::TestFixture {
   void a_refused_operation_ends_in_the_next_turn() {
     ClientOptions options;
     options.operations_max = 1;
-    OperationTable table(loop_, options);
+    OperationTable table(environment_.timers(), options);
     CPPUNIT_ASSERT(table.accept(operation(1), Status::invalid("for the test")) == nullptr);
     CPPUNIT_ASSERT(table.accept(operation(1)) != nullptr);
     CPPUNIT_ASSERT(table.accept(operation(1)) == nullptr);
@@ -64,7 +64,7 @@ class OperationTableTest : public CppUnit::TestFixture {
   }
 
   void refuses_everything_when_closed() {
-    OperationTable table(loop_, {});
+    OperationTable table(environment_.timers(), {});
     table.close();
     CPPUNIT_ASSERT(table.accept(operation(1)) == nullptr);
     CPPUNIT_ASSERT(endings_.empty());
@@ -74,7 +74,7 @@ class OperationTableTest : public CppUnit::TestFixture {
   }
 
   void an_operation_has_its_own_timeout_or_that_of_the_client() {
-    OperationTable table(loop_, {seconds(20)});
+    OperationTable table(environment_.timers(), {seconds(20)});
     const Operation& usual = table.add(operation(1));
     CPPUNIT_ASSERT(usual.deadline == usual.begun + seconds(20));
     const Operation& short_one = table.add(operation(1, {seconds(3)}));
@@ -87,6 +87,7 @@ class OperationTableTest : public CppUnit::TestFixture {
   }
 
   net::EventLoop loop_;
+  LoopEnvironment environment_{loop_};
   std::vector<Status> endings_;
 };
 CPPUNIT_TEST_SUITE_REGISTRATION(OperationTableTest);

@@ -60,12 +60,12 @@ class ServerPoolTest : public CppUnit::TestFixture {
     FakeReplica replica(1);
     ServerPoolOptions options;
     options.ask_again = milliseconds(1);
-    ServerPool pool(loop_, over_tcp({replica.address()}), options);
+    ServerPool pool(environment_, over_tcp({replica.address()}), options);
     for (std::size_t i = 1; i <= 3; ++i) {
       while (replica.questions("replicas") < i) use(pool, 0);
     }
     options.ask_again = seconds(1000);
-    ServerPool other(loop_, over_tcp({replica.address()}), options);
+    ServerPool other(environment_, over_tcp({replica.address()}), options);
     const std::size_t before = replica.questions("replicas");
     while (replica.questions("replicas") == before) use(other, 0);
     for (int i = 0; i < 20; ++i) use(other, 0);
@@ -74,7 +74,7 @@ class ServerPoolTest : public CppUnit::TestFixture {
 
   void a_server_that_left_comes_last() {
     FakeReplica replica(1);
-    ServerPool pool(loop_, over_tcp({replica.address()}), asking_often());
+    ServerPool pool(environment_, over_tcp({replica.address()}), asking_often());
     const Server second{"127.0.0.1", 2};
     const Server third{"127.0.0.1", 3};
     learn(pool, replica, {replica_at(2, second)}, 2);
@@ -90,7 +90,7 @@ class ServerPoolTest : public CppUnit::TestFixture {
 
   void a_replica_that_moved_is_found() {
     FakeReplica replica(1);
-    ServerPool pool(loop_, over_tcp({replica.address()}), asking_often());
+    ServerPool pool(environment_, over_tcp({replica.address()}), asking_often());
     learn(pool, replica, {replica_at(2, {"127.0.0.1", 2})}, 2);
     learn(pool, replica, {replica_at(2, {"127.0.0.1", 3})}, 3);
     CPPUNIT_ASSERT_EQUAL(ServerPool::Index{2}, *pool.choose({0}));
@@ -99,7 +99,7 @@ class ServerPoolTest : public CppUnit::TestFixture {
 
   void servers_that_left_make_room() {
     FakeReplica replica(1);
-    ServerPool pool(loop_, over_tcp({replica.address()}), asking_often());
+    ServerPool pool(environment_, over_tcp({replica.address()}), asking_often());
     Server last;
     for (std::uint16_t i = 1; i <= ServerPool::kLearntMax + 3; ++i) {
       last = {"127.0.0.1", i};
@@ -132,6 +132,7 @@ class ServerPoolTest : public CppUnit::TestFixture {
   }
 
   net::EventLoop loop_;
+  LoopEnvironment environment_{loop_};
 };
 
 CPPUNIT_TEST_SUITE_REGISTRATION(ServerPoolTest);

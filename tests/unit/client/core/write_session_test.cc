@@ -34,7 +34,7 @@ class WriteSessionTest : public CppUnit::TestFixture, private Delivery::Listener
     CPPUNIT_ASSERT(session_.question() == nullptr);
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, replica_.questions("session"));
     for (std::size_t i = 0; i < writes.size(); ++i) {
-      CPPUNIT_ASSERT_EQUAL(std::uint64_t{5 + i}, writes[i]->copies().at(0).id.sequence);
+      CPPUNIT_ASSERT_EQUAL(std::uint64_t{5 + i}, writes[i]->sent().at(0).id.sequence);
     }
   }
 
@@ -43,10 +43,10 @@ class WriteSessionTest : public CppUnit::TestFixture, private Delivery::Listener
     for (std::uint64_t i = 1; i < WriteIds::kWindow; ++i) send();
     FakeOperation* last = send();
     await_copy(*first);
-    CPPUNIT_ASSERT(last->copies().empty());
+    CPPUNIT_ASSERT(last->sent().empty());
     first->answer(Status());
-    CPPUNIT_ASSERT_EQUAL(std::size_t{1}, last->copies().size());
-    CPPUNIT_ASSERT_EQUAL(WriteIds::kWindow + 1, last->copies()[0].id.sequence);
+    CPPUNIT_ASSERT_EQUAL(std::size_t{1}, last->sent().size());
+    CPPUNIT_ASSERT_EQUAL(WriteIds::kWindow + 1, last->sent()[0].id.sequence);
   }
 
   void a_write_whose_id_has_expired_gets_one_of_a_new_session() {
@@ -54,10 +54,10 @@ class WriteSessionTest : public CppUnit::TestFixture, private Delivery::Listener
     await_copy(*write);
     replica_.set_first_sequence(100);
     write->answer({StatusCode::kExpired, "for the test"});
-    CPPUNIT_ASSERT_EQUAL(std::size_t{1}, write->copies().size());
-    loop_.run_until([write] { return write->copies().size() == 2; }, kNever);
-    CPPUNIT_ASSERT_EQUAL(std::uint64_t{100}, write->copies()[1].id.sequence);
-    CPPUNIT_ASSERT_EQUAL(std::uint64_t{100}, write->copies()[1].id.first_outstanding);
+    CPPUNIT_ASSERT_EQUAL(std::size_t{1}, write->sent().size());
+    loop_.run_until([write] { return write->sent().size() == 2; }, kNever);
+    CPPUNIT_ASSERT_EQUAL(std::uint64_t{100}, write->sent()[1].id.sequence);
+    CPPUNIT_ASSERT_EQUAL(std::uint64_t{100}, write->sent()[1].id.first_outstanding);
   }
 
   void gives_up_a_write_that_waits_too_long() {
@@ -88,16 +88,17 @@ class WriteSessionTest : public CppUnit::TestFixture, private Delivery::Listener
     return sent;
   }
   void await_copy(const FakeOperation& write) {
-    loop_.run_until([&write] { return !write.copies().empty(); }, kNever);
+    loop_.run_until([&write] { return !write.sent().empty(); }, kNever);
   }
 
   const ClientOptions options_{seconds(60)};
   FakeReplica replica_{1};
   net::EventLoop loop_;
-  OperationTable operations_{loop_, options_};
+  LoopEnvironment environment_{loop_};
+  OperationTable operations_{environment_.timers(), options_};
   WriteIds ids_{1};
-  Delivery delivery_{loop_, over_tcp({replica_.address()}), options_, ids_, *this};
-  WriteSession session_{loop_, options_, operations_, ids_, delivery_, *this};
+  Delivery delivery_{environment_, over_tcp({replica_.address()}), options_, ids_, *this};
+  WriteSession session_{environment_.timers(), options_, operations_, ids_, delivery_, *this};
   std::vector<const Operation*> given_up_;
 };
 CPPUNIT_TEST_SUITE_REGISTRATION(WriteSessionTest);

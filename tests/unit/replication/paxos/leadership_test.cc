@@ -23,7 +23,9 @@ class LeadershipTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_leader_without_a_majority_steps_down_and_says_why);
   CPPUNIT_TEST(a_heartbeat_is_answered_before_earlier_votes_are_durable);
   CPPUNIT_TEST(a_leader_that_learns_another_value_than_its_own_is_preempted);
-  CPPUNIT_TEST(a_leader_waits_for_a_slow_replica_and_not_for_a_dead_one);
+  CPPUNIT_TEST(a_leader_does_not_wait_for_a_slow_voter);
+  CPPUNIT_TEST(a_leader_waits_for_a_slow_learner_and_not_for_a_dead_one);
+  CPPUNIT_TEST(short_values_pass_a_long_one_that_waits);
   CPPUNIT_TEST(a_leader_without_room_makes_way_once_a_minute);
   CPPUNIT_TEST(news_wait_a_little_for_the_next_values);
   CPPUNIT_TEST(a_follower_with_clients_gets_news_at_once);
@@ -109,7 +111,7 @@ class LeadershipTest : public CppUnit::TestFixture {
     }
   }
 
-  void a_leader_waits_for_a_slow_replica_and_not_for_a_dead_one() {
+  void write_seven_beside_slow_third() {
     options_.kept_slots = 8;
     options_.lag_patience = options_.election_max / 2;
     start();
@@ -118,6 +120,37 @@ class LeadershipTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(Slot{6}, paxos_->view().applied);
     answer_all(kThird, 1);
     propose_and_choose(7);
+  }
+
+  void a_leader_does_not_wait_for_a_slow_voter() {
+    write_seven_beside_slow_third();
+    CPPUNIT_ASSERT_EQUAL(Slot{7}, paxos_->view().applied);
+  }
+
+  void short_values_pass_a_long_one_that_waits() {
+    lead();
+    std::vector<std::size_t> sent;
+    const auto note_sent = [&] {
+      for (const Accept* accept : sent_to(kSecond)) {
+        for (const Value& value : accept->values) sent.push_back(value.size());
+      }
+    };
+    const std::size_t most = options_.short_value_bytes;
+    protocol::ProposalId id = 0;
+    for (const std::size_t size : {kValueSizeMax, most + 1, most}) {
+      step(protocol::Propose{++id, std::make_shared<const std::string>(size, 'v')});
+      note_sent();
+    }
+    answer_all(kSecond, 0);
+    step(protocol::Persisted{persists_});
+    note_sent();
+    CPPUNIT_ASSERT((sent == std::vector<std::size_t>{kValueSizeMax, most, most + 1}));
+  }
+
+  void a_leader_waits_for_a_slow_learner_and_not_for_a_dead_one() {
+    options_.replicas = {kSelf, kSecond};
+    options_.members.list.members = {{{kThird, "new", 1, 2}, DiskId{{1}}, false, {}}};
+    write_seven_beside_slow_third();
     CPPUNIT_ASSERT_EQUAL(Slot{6}, paxos_->view().applied);
     now_ = now_ + options_.lag_patience;
     tick();

@@ -21,11 +21,14 @@ class PaceTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(options.window_bytes_max / 2, pace.bytes());
     for (Slot slot = 8; slot <= 20; ++slot) choose(pace, slot, seconds(1));
     CPPUNIT_ASSERT_EQUAL(Pace::kBytesMin, pace.bytes());
+    pace.saw_round_trip(seconds(1));
+    choose(pace, 21, seconds(1));
+    CPPUNIT_ASSERT_EQUAL(2 * Pace::kBytesMin, pace.bytes());
   }
 
  private:
   void choose(Pace& pace, Slot slot, Duration took) {
-    pace.proposed(slot, now_);
+    pace.proposed(slot, 1, now_);
     pace.chosen(slot - 1, now_);
     now_ = now_ + took;
     pace.chosen(slot, now_);

@@ -21,6 +21,8 @@ class CoordinatorTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(one_refusal_aborts_and_is_told_to_the_client);
   CPPUNIT_TEST(a_prepare_that_is_not_answered_aborts_and_names_the_member);
   CPPUNIT_TEST(a_member_that_does_not_vote_in_time_aborts_and_is_named);
+  CPPUNIT_TEST(no_vote_times_out_while_its_member_votes);
+  CPPUNIT_TEST(a_long_command_has_time_for_its_way);
   CPPUNIT_TEST(a_member_that_is_down_fails_writes_at_once_and_is_named);
   CPPUNIT_TEST(a_member_that_was_never_reached_fails_writes_at_once);
   CPPUNIT_TEST(a_member_that_goes_down_ends_all_that_is_not_decided);
@@ -112,6 +114,26 @@ class CoordinatorTest : public CppUnit::TestFixture {
                    std::string::npos);
     CPPUNIT_ASSERT(driver().said_to(kSecond) == Words{"abort"});
     CPPUNIT_ASSERT(driver().said_to(kThird) == Words{"abort"});
+  }
+
+  void no_vote_times_out_while_its_member_votes() {
+    const Duration timeout = driver().options().vote_timeout;
+    driver().put(1, "a");
+    driver().put(2, "b");
+    driver().advance(timeout / 2);
+    driver().both_vote_yes();
+    driver().advance(timeout - milliseconds(1));
+    CPPUNIT_ASSERT(!driver().ended(1));
+    driver().advance(milliseconds(1));
+    CPPUNIT_ASSERT(driver().failure_of(1).find("has not voted") != std::string::npos);
+  }
+
+  void a_long_command_has_time_for_its_way() {
+    driver().step(protocol::Propose{1, std::make_shared<const std::string>(1 << 20, 'v'), {"a"}});
+    driver().advance(driver().options().request_timeout - milliseconds(1));
+    CPPUNIT_ASSERT(!driver().ended(1));
+    driver().advance(milliseconds(1));
+    CPPUNIT_ASSERT(driver().failure_of(1).find("has not voted") != std::string::npos);
   }
 
   void a_member_that_is_down_fails_writes_at_once_and_is_named() {

@@ -53,6 +53,8 @@ class StateMachineTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(StateMachineTest);
   CPPUNIT_TEST(later_commands_wait_for_the_first);
   CPPUNIT_TEST(reads_behind_applies_wait);
+  CPPUNIT_TEST(a_read_passes_commands_that_cannot_change_its_keys);
+  CPPUNIT_TEST(a_compare_needs_only_the_beginning_of_a_long_value);
   CPPUNIT_TEST(reads_do_not_hold_up_applies);
   CPPUNIT_TEST(commands_and_short_reads_pass_long_reads);
   CPPUNIT_TEST(commands_pass_reads_that_are_over_the_limit);
@@ -88,15 +90,70 @@ class StateMachineTest : public CppUnit::TestFixture {
   void reads_behind_applies_wait() {
     std::string seen = "unanswered";
     machine_->apply(1, put_of("key", "value"), nullptr);
-    machine_->read("key", [&](const Entry* entry) { seen = entry->value; });
+    machine_->read("key", [&](const Entry* entry, Position) { seen = entry->value; });
     CPPUNIT_ASSERT(machine_->waiting() == 2 && store_.pending() == 1);
     store_.finish(0);
     CPPUNIT_ASSERT_EQUAL(std::string("value"), seen);
   }
 
+  void a_read_passes_commands_that_cannot_change_its_keys() {
+    MemoryStore store;
+    StateMachine machine(store, {});
+    Step leased = Step::put("l", "v");
+    leased.lease = 7;
+    machine.apply(1, Command::of_lease(Command::Kind::kGrant, {{7}, 1000}), nullptr);
+    machine.apply(2, command_of({leased, Step::put("a", "v")}), nullptr);
+    machine.allow({0, 0});
+    Command branches = command_of({});
+    branches.transaction = std::make_shared<const Transaction>(
+        Transaction{{Compare::absent("a")},
+                    {Step::del("b"), Step::get("a")},
+                    {Step::incr("c", 1), Step::del_range("d", "f"), Step::del_range("y", "")}});
+    machine.apply(3, branches, nullptr);
+    machine.apply(4, Command::of_lease(Command::Kind::kExpire, {{7}}), nullptr);
+    std::string answered;
+    const auto read_each = [&](const std::string& keys) {
+      for (const char key : keys) {
+        machine.read({&key, 1}, [&, key](const Entry*, Position position) {
+          answered += key + std::to_string(position);
+        });
+      }
+    };
+    read_each("abcdeflz");
+    machine.apply(5, put_of("f", "v"), nullptr);
+    read_each("af");
+    for (const char* other : {"g", "b"}) {
+      machine.read(transaction_of({Step::get("a"), Step::get(other)}),
+                   [&](const Applied& it) { answered += "T" + std::to_string(it.position); });
+    }
+    CPPUNIT_ASSERT_EQUAL(std::string("a4f4a5T5"), std::exchange(answered, {}));
+    machine.allow({UINT64_MAX, UINT64_MAX});
+    machine.allow({0, 0});
+    machine.skip(6);
+    read_each("bd");
+    CPPUNIT_ASSERT_EQUAL(std::string("b4c4d4e4l4z4f5T5b6d6"), answered);
+  }
+
+  void a_compare_needs_only_the_beginning_of_a_long_value() {
+    MemoryStore store;
+    StateMachine machine(store, {});
+    const std::string value(kValueSizeMax, 'v');
+    machine.apply(1, put_of("long", value), nullptr);
+    for (const std::size_t size : {std::size_t{0}, value.size() - 1, value.size()}) {
+      const std::uint64_t before = machine.costs().work;
+      std::optional<bool> is_equal;
+      machine.read(
+          std::make_shared<const Transaction>(
+              Transaction{{Compare::value_is("long", value.substr(0, size))}, {}, {}}),
+          [&](const Applied& it) { is_equal = decode_result(*it.result).value().succeeded; });
+      CPPUNIT_ASSERT(is_equal == (size == value.size()));
+      CPPUNIT_ASSERT(machine.costs().work - before <= size + 1);
+    }
+  }
+
   void reads_do_not_hold_up_applies() {
     bool is_read = false;
-    machine_->read("key", [&](const Entry* entry) { is_read = entry != nullptr; });
+    machine_->read("key", [&](const Entry* entry, Position) { is_read = entry != nullptr; });
     machine_->apply(1, put_of("key", "value"), nullptr);
     CPPUNIT_ASSERT(store_.pending() == 2);
     store_.finish(1);
@@ -115,20 +172,20 @@ class StateMachineTest : public CppUnit::TestFixture {
     };
     allow(0);
     for (int i = 0; i < 2; ++i) {
-      machine.read("long", [&](const Entry*) { order += 'G'; });
+      machine.read("long", [&](const Entry*, Position) { order += 'G'; });
       machine.read(transaction_of({step(Step::Kind::kGet, "long")}),
                    [&](const Applied&) { order += 'T'; });
     }
     machine.apply(2, put_of("short", "v"), [&](const Applied&) { order += 'p'; });
-    machine.read("short", [&](const Entry*) { order += 'g'; });
+    machine.read("short", [&](const Entry*, Position) { order += 'g'; });
     allow(50'000);
-    CPPUNIT_ASSERT_EQUAL(std::string("pgG"), order);
     // A long read has the first turn, so that commands cannot hold it up for ever.
+    CPPUNIT_ASSERT_EQUAL(std::string("GpgT"), order);
     machine.apply(3, put_of("short", "v"), [&](const Applied&) { order += 'p'; });
-    allow(150'000);
-    CPPUNIT_ASSERT_EQUAL(std::string("pgGTpG"), order);
     allow(1);
-    CPPUNIT_ASSERT(order == "pgGTpGT" && machine.waiting() == 0);
+    CPPUNIT_ASSERT_EQUAL(std::string("GpgTGp"), order);
+    allow(1);
+    CPPUNIT_ASSERT(order == "GpgTGpT" && machine.waiting() == 0);
   }
 
   void commands_pass_reads_that_are_over_the_limit() {
@@ -136,7 +193,7 @@ class StateMachineTest : public CppUnit::TestFixture {
     MemoryStore store;
     StateMachine machine(store, {});
     std::vector<Step> gets;
-    while (gets.size() * kValueSizeMax <= turn) {
+    while (gets.size() * kValueSizeMax <= kTxnValuesSizeMax) {
       gets.push_back(step(Step::Kind::kGet, std::to_string(gets.size())));
       machine.apply(gets.size(), put_of(gets.back().key, std::string(kValueSizeMax, 'v')), nullptr);
     }
@@ -187,7 +244,7 @@ class StateMachineTest : public CppUnit::TestFixture {
 
   void look_ups_need_no_store() {
     bool is_unknown = false;
-    machine_->read("key", [](const Entry*) {});  // does not hold it up
+    machine_->read("key", [](const Entry*, Position) {});  // does not hold it up
     machine_->look_up({7, 1, 1}, [&](const auto& known) { is_unknown = !known.has_value(); });
     CPPUNIT_ASSERT(is_unknown && store_.pending() == 1);
   }
@@ -327,7 +384,7 @@ class StateMachineTest : public CppUnit::TestFixture {
     machine_->apply(1, put_of("key", "one"), [&](const Applied&) {
       machine_->apply(2, put_of("key", "two"),
                       [&](const Applied& applied) { second = applied.version == 2; });
-      machine_->read("key", [&](const Entry* entry) { seen = entry->value; });
+      machine_->read("key", [&](const Entry* entry, Position) { seen = entry->value; });
     });
     while (store_.pending() > 0) store_.finish(0);
     CPPUNIT_ASSERT(second);
@@ -336,9 +393,9 @@ class StateMachineTest : public CppUnit::TestFixture {
 
   void callbacks_end_with_the_state_machine() {
     bool called = false;
-    machine_->read("key", [&](const Entry*) { called = true; });
+    machine_->read("key", [&](const Entry*, Position) { called = true; });
     machine_->apply(1, put_of("key", "one"), [&](const Applied&) { called = true; });
-    machine_->read("key", [&](const Entry*) { called = true; });
+    machine_->read("key", [&](const Entry*, Position) { called = true; });
     machine_->look_up({7, 1, 1}, [&](const std::optional<Applied>&) { called = true; });
     machine_->read(transaction_of({step(Step::Kind::kGet, "a")}),
                    [&](const Applied&) { called = true; });
