@@ -84,7 +84,10 @@ void OpenCopies::look_at(Copy& copy, TimePoint now) {
   const Duration silence = now - std::max(copy.first_look_at, pulse.heard_at);
   copy.is_silent = silence >= look_step_of(copy) * (kLooksInPatience - 1);
   const Served& served = pulse.served[static_cast<std::size_t>(copy.operation->effect)];
-  const TimePoint advanced_at = served.opened_at <= copy.opened_at ? served.at : kLongAgo;
+  // A server that is cut off may still answer later reads from its own state.
+  const bool is_proof =
+      copy.operation->effect == Effect::kWrites || served.opened_at <= copy.opened_at;
+  const TimePoint advanced_at = is_proof ? served.at : kLongAgo;
   copy.late_at = std::max(copy.late_at, std::max(advanced_at, pulse.flowed_at) + copy.patience);
   copy.is_late = now >= copy.late_at;
 }

@@ -19,8 +19,8 @@ namespace rkv::client {
 // its way, a look also sends the server a probe: procedure 0, which every release answers.
 //
 // A copy is silent when no byte has moved for three looks. It is late when its patience has passed
-// without a reason: a long transfer on its connection, or answers to the calls before it. For the
-// loop's thread.
+// without a reason: a long transfer on its connection, or answers to other writes or earlier reads.
+// For the loop's thread.
 class OpenCopies {
  public:
   using Copy = Operation::OpenCopy;
@@ -39,7 +39,7 @@ class OpenCopies {
  private:
   struct Served {
     TimePoint opened_at = kNever;
-    TimePoint at;
+    TimePoint at = kLongAgo;
   };
   // The signs of life of one server.
   struct Pulse {

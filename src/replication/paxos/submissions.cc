@@ -1,5 +1,6 @@
 #include "replication/paxos/submissions.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -30,13 +31,18 @@ Value Submissions::give_next(const Ballot& ballot) {
 
 void Submissions::submit(ReplicaId leader, const Ballot& ballot) {
   const Options& options = context_.options;
+  // The leader passes a message on only when it has all of it. Shorter ones keep both links busy.
+  constexpr std::size_t kMessageBytesMin = std::size_t{32} << 10;
+  const std::size_t bytes_max =
+      std::min(options.message_bytes_max,
+               std::max(pending_bytes_ / options.messages_in_flight_max, kMessageBytesMin));
   while (!waiting_.empty() && in_flight_.size() < options.messages_in_flight_max &&
          context_.now >= submit_again_at_) {
     SubmitFields fields;
     Outgoing outgoing{kSubmit, leader, ballot, context_.now};
     std::size_t bytes = 0;
     while (!waiting_.empty() && fields.values.size() < options.message_values_max &&
-           (bytes == 0 || bytes + next_waiting().size() <= options.message_bytes_max)) {
+           (bytes == 0 || bytes + next_waiting().size() <= bytes_max)) {
       const protocol::ProposalId proposal = *waiting_.begin();
       Pending& pending = pending_.at(proposal);
       waiting_.erase(waiting_.begin());

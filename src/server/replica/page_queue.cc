@@ -20,14 +20,26 @@ PageQueue::PageQueue(kv::StateMachine& state_machine, kv::Store& store, SyncGate
 
 void PageQueue::add(Page page) {
   queue_.want_turn();
-  pages_.push_back(std::move(page));
+  std::deque<Page>& of_caller = pages_[Listings::with_caller(0, page.scan.listing)];
+  of_caller.push_back(std::move(page));
+  ++size_;
+}
+
+PageQueue::Page PageQueue::take_next() {
+  auto next = pages_.upper_bound(last_caller_);
+  if (next == pages_.end()) next = pages_.begin();
+  last_caller_ = next->first;
+  Page page = std::move(next->second.front());
+  next->second.pop_front();
+  if (next->second.empty()) pages_.erase(next);
+  --size_;
+  return page;
 }
 
 void PageQueue::end_turn(TimePoint now) {
   now_ = now;
   for (std::size_t begun = 0; begun < at_once_ && has_work();) {
-    Page page = std::move(pages_.front());
-    pages_.pop_front();
+    Page page = take_next();
     if (page.is_wanted && !page.is_wanted()) {
       page.done(Status::unavailable("nobody waits for this page any more"), {});
       continue;

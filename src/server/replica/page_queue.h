@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <deque>
+#include <map>
 
 #include "base/status.h"
 #include "base/time.h"
@@ -17,7 +18,7 @@
 namespace rkv::replica {
 
 // The pages of listings whose state has been reached. They wait for one another
-// (Limits::pages_at_once). For one thread.
+// (Limits::pages_at_once), and their callers take turns. For one thread.
 class PageQueue {
  public:
   using Done = UniqueFunction<void(const Status& status, kv::ScanPage&& page)>;
@@ -39,12 +40,13 @@ class PageQueue {
   // The last page of a listing, with this Scan::at, has gone to the client.
   void last_page_sent(const kv::Scan& scan);
 
-  std::size_t size() const { return pages_.size(); }
+  std::size_t size() const { return size_; }
   bool has_work() const { return !pages_.empty() && under_way_ < at_once_; }
   void end_turn(TimePoint now);
   TimePoint next_turn() const { return listings_.next_tick(); }
 
  private:
+  Page take_next();
   void read(Page&& page);
   Status was_read(const kv::Scan& scan, kv::ScanPage& page);
 
@@ -55,7 +57,9 @@ class PageQueue {
   const std::size_t at_once_;
   const bool waits_for_disk_;
   Listings listings_;
-  std::deque<Page> pages_;     // in the order in which they are read
+  std::map<Listings::Number, std::deque<Page>> pages_;  // by caller; none is empty
+  Listings::Number last_caller_ = 0;
+  std::size_t size_ = 0;
   std::size_t under_way_ = 0;  // being read, or waiting for their answer
   TimePoint now_;              // of the last turn
 };

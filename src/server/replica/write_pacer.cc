@@ -9,7 +9,6 @@ namespace {
 constexpr std::size_t kWriteOverheadBytes = 96;  // in a message, about
 // A write has met no queue if the cluster has applied at most this much meanwhile.
 constexpr std::size_t kQuietBytes = std::size_t{128} << 10;
-constexpr double kWindowGrowthMax = 8;  // a link may take its first bytes faster than later ones
 // The window of a lane that was idle for this long says nothing about the network any more.
 constexpr Duration kWindowAgeMax = seconds(1);
 
@@ -37,14 +36,15 @@ bool WritePacer::has_room(const Lane& lane) const {
 }
 
 // A burst or a hiccup says little about the rate, so only a backlog of half the timeout counts. It
-// may then take three quarters of the timeout. The size of the new write does not count: else
-// shorter ones would always come first.
+// may then take three quarters of the timeout. Short writes get less, because their clients send
+// second copies after 2 s. The size of the new write does not count: else shorter ones would always
+// come first.
 bool WritePacer::is_overloaded(const Lane& lane) const {
   const Backlog& backlog = lane.backlog;
   if (backlog.since == kNever || now_ - backlog.since < options_.timeout / 2) return false;
+  const Duration allowed = options_.timeout * (&lane == lanes_.data() ? 30 : 75) / 100;
   return static_cast<double>(lane.open_bytes + lane.waiting_bytes) >
-         static_cast<double>(backlog.ended_bytes) *
-             ratio_of(options_.timeout * 3 / 4, now_ - backlog.since);
+         static_cast<double>(backlog.ended_bytes) * ratio_of(allowed, now_ - backlog.since);
 }
 
 void WritePacer::send(Lane& lane, Id id, std::size_t bytes) {
@@ -55,8 +55,15 @@ void WritePacer::send(Lane& lane, Id id, std::size_t bytes) {
 void WritePacer::ended(Id id, std::size_t size, bool has_worked) {
   Lane& lane = lane_of(size);
   lane.open_bytes -= size + kWriteOverheadBytes;
+  lane.ended_bytes += size + kWriteOverheadBytes;
   lane.backlog.ended_bytes += size + kWriteOverheadBytes;
   if (id == lane.sample.id) lane.sample.has_worked = has_worked;
+}
+
+void WritePacer::not_sent(Id id, std::size_t size) {
+  Lane& lane = lane_of(size);
+  lane.open_bytes -= size + kWriteOverheadBytes;
+  if (id == lane.sample.id) lane.sample = {};
 }
 
 void WritePacer::note_time(TimePoint now) {
@@ -77,7 +84,8 @@ void WritePacer::note_time(TimePoint now) {
 }
 
 // A quick failure says nothing about the rate, and a quick write in a window that was not full
-// gives only a lower bound.
+// gives only a lower bound. The window grows by the bytes that have ended at most: writes end in
+// bunches, so one of them may seem quicker than the link is.
 void WritePacer::measure(Lane& lane) {
   const Sample sample = std::exchange(lane.sample, {});
   const bool has_worked = sample.has_worked.value_or(false);
@@ -85,10 +93,12 @@ void WritePacer::measure(Lane& lane) {
   lane.used_at = now_;
   if (has_worked && (time < quiet_time_ || applied_bytes_ - sample.applied_before <= kQuietBytes))
     quiet_time_ = time;
-  const double factor = std::min(ratio_of(quiet_time_ + kQueueTime, time), kWindowGrowthMax);
-  const auto fitting = static_cast<std::size_t>(static_cast<double>(sample.open_bytes) * factor);
-  if (factor < 1 || (has_worked && fitting > lane.window_bytes))
-    lane.window_bytes = std::min(fitting, kWindowBytesMax);
+  const double factor = ratio_of(quiet_time_ + kQueueTime, time);
+  const std::size_t window = std::max(lane.window_bytes, options_.window_bytes_min);
+  const std::size_t most = std::min(window + std::exchange(lane.ended_bytes, 0), kWindowBytesMax);
+  const auto fitting = static_cast<std::size_t>(
+      std::min(static_cast<double>(sample.open_bytes) * factor, static_cast<double>(most)));
+  if (factor < 1 || (has_worked && fitting > window)) lane.window_bytes = fitting;
 }
 
 // When the first waiting write has too little of its time left.

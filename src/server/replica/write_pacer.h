@@ -44,6 +44,8 @@ class WritePacer {
   Verdict add(Id id, std::size_t size);
   // For each write that was sent.
   void ended(Id id, std::size_t size, bool has_worked);
+  // In its place, if the write that take() has just let go needs no sending.
+  void not_sent(Id id, std::size_t size);
   // A command of any replica is applied here.
   void applied(std::size_t bytes) { applied_bytes_ += bytes; }
 
@@ -79,7 +81,8 @@ class WritePacer {
     std::size_t waiting_bytes = 0;
     std::deque<Waiting> waiting;
     Sample sample;
-    Duration write_time;  // of the last sample
+    std::size_t ended_bytes = 0;  // since the last sample
+    Duration write_time;          // of the last sample
     TimePoint used_at = kLongAgo;
     Backlog backlog;
   };

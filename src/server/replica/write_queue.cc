@@ -70,11 +70,13 @@ void WriteQueue::begin(const kv::Command& command, Done done) {
     done(WriteResult{busy, {}, {}});
     return;
   }
-  if (const std::optional<kv::Applied> known = result_of_long_retry(command))
-    return done(WriteResult{{}, *known, {}});
+  const std::optional<std::size_t> size = paced_size_of(command);
+  if (size > limits_.pacer.short_bytes_max) {
+    const std::optional<kv::Applied> known = result_of_other_copy(command);
+    if (known && known->outcome != kv::Applied::Outcome::kExpired) return done({{}, *known, {}});
+  }
   const protocol::ProposalId id = queue_.next_number();
   using enum WritePacer::Verdict;
-  const std::optional<std::size_t> size = paced_size_of(command);
   const WritePacer::Verdict verdict = size ? pacer_.add(id, *size) : kSend;
   if (verdict == kRefuse) return done(WriteResult{too_many_for_the_time(), {}, {}});
   Write& write = writes_[id];
@@ -97,8 +99,13 @@ void WriteQueue::end_turn(TimePoint now) {
   while (const std::optional<WritePacer::Decision> decision = pacer_.take()) {
     const auto found = writes_.find(decision->id);
     const std::unique_ptr<kv::Command> command = std::move(found->second.waiting);
-    if (decision->verdict == WritePacer::Verdict::kRefuse) {
-      end(found, too_many_for_the_time(), {});
+    const std::optional<kv::Applied> known = result_of_other_copy(*command);
+    if (decision->verdict == WritePacer::Verdict::kRefuse || known) {
+      if (decision->verdict == WritePacer::Verdict::kSend)
+        pacer_.not_sent(decision->id, paced_size_of(*command).value_or(0));
+      const bool has_result = known && known->outcome != kv::Applied::Outcome::kExpired;
+      if (has_result) found->second.applied = known;
+      end(found, has_result ? Status() : too_many_for_the_time(), {});
       continue;
     }
     // Protocols take the order of the numbers for that of the deadlines.
@@ -124,15 +131,11 @@ void WriteQueue::send(protocol::ProposalId id, Write& write, const kv::Command& 
   }
 }
 
-// The first copy may have needed more than the timeout on a slow link. Another one would need as
-// long again, only to fetch the result that this replica has.
-std::optional<kv::Applied> WriteQueue::result_of_long_retry(const kv::Command& command) const {
-  if (!guarantees_.total_order || command.operation.client == 0 ||
-      paced_size_of(command).value_or(0) <= limits_.pacer.short_bytes_max) {
-    return std::nullopt;
-  }
-  const std::optional<kv::Applied> known = sessions_.known(command.operation, store_.applied());
-  return known && known->outcome != kv::Applied::Outcome::kExpired ? known : std::nullopt;
+// Spares a full link the copy of a write that is applied already. kExpired: its client does not
+// wait for it any more, or needs a new id.
+std::optional<kv::Applied> WriteQueue::result_of_other_copy(const kv::Command& command) const {
+  if (!guarantees_.atomic || command.operation.client == 0) return std::nullopt;
+  return sessions_.known(command.operation, store_.applied());
 }
 
 std::size_t WriteQueue::cost_of(const kv::Transaction& transaction) const {

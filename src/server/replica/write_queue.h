@@ -91,7 +91,7 @@ class WriteQueue {
   };
   using Writes = std::unordered_map<protocol::ProposalId, Write>;
 
-  std::optional<kv::Applied> result_of_long_retry(const kv::Command& command) const;
+  std::optional<kv::Applied> result_of_other_copy(const kv::Command& command) const;
   // About how many bytes of the state a transaction reads; 0 if they are few.
   std::size_t cost_of(const kv::Transaction& transaction) const;
   // The size that a value may have after the writes under way.

@@ -285,6 +285,14 @@ std::vector<Range> removed_ranges(const std::vector<Step>& steps) {
   return joined;
 }
 
+bool compares_hold(const Transaction& transaction, const ReadSet& read_set) {
+  return std::ranges::all_of(transaction.compares, [&read_set](const Compare& compare) {
+    const auto found = read_set.entries.find(compare.key);
+    return holds(compare,
+                 found == read_set.entries.end() || !found->second ? nullptr : &*found->second);
+  });
+}
+
 Evaluation evaluate(const Transaction& transaction, const ReadSet& read_set, Position position,
                     std::string_view caller, bool is_large) {
   if (read_set.values_size > kTxnValuesSizeMax) {
@@ -293,12 +301,9 @@ Evaluation evaluate(const Transaction& transaction, const ReadSet& read_set, Pos
         " bytes, the limit is " + std::to_string(kTxnValuesSizeMax));
     return {{Outcome::kOverLimit, 0, position, std::move(reason)}, {}};
   }
-  Branch then(read_set, read_set.then_range, position, caller, is_large);
-  const bool succeeded = std::all_of(
-      transaction.compares.begin(), transaction.compares.end(),
-      [&](const Compare& compare) { return holds(compare, then.current(compare.key)); });
-  Branch otherwise(read_set, read_set.otherwise_range, position, caller, is_large);
-  Branch& branch = succeeded ? then : otherwise;
+  const bool succeeded = compares_hold(transaction, read_set);
+  Branch branch(read_set, succeeded ? read_set.then_range : read_set.otherwise_range, position,
+                caller, is_large);
   if (!branch.run(succeeded ? transaction.then : transaction.otherwise)) {
     return {branch.refusal(), {}};
   }

@@ -40,6 +40,9 @@ struct ReadSet {
 // The keys that these steps remove by ranges, as ranges in ascending order that do not overlap.
 std::vector<Range> removed_ranges(const std::vector<Step>& steps);
 
+// Whether the transaction takes its branch `then`. That needs no keys of ranges.
+bool compares_hold(const Transaction& transaction, const ReadSet& read_set);
+
 // The result and the changes of a transaction.
 struct Evaluation {
   Applied applied;  // at the position that evaluate() was given

@@ -448,6 +448,9 @@ void StateMachine::begin_transaction(const std::shared_ptr<const Transaction>& t
   RangeSearch search{
       {removed_ranges(transaction->then)}, {removed_ranges(transaction->otherwise)}, {}};
   if (search.then.is_done() && search.otherwise.is_done()) return run_steps(search);
+  // The keys of a range are not needed if its branch is known not to run.
+  if (ReadSet read_set; !transaction->compares.empty() && read_from_memory(*transaction, read_set))
+    (compares_hold(*transaction, read_set) ? search.otherwise : search.then).ranges.clear();
   std::ranges::reverse(search.then.ranges);
   std::ranges::reverse(search.otherwise.ranges);
   search.done = run_steps;

@@ -10,6 +10,7 @@ import argparse
 import collections
 import concurrent.futures
 import itertools
+import math
 import random
 import re
 import select
@@ -32,6 +33,7 @@ PATIENT_S = 86400
 SLOW = {'BUSY', 'UNAVAILABLE', 'UNKNOWN'}  # a slow machine may cause these
 PLAIN_KEYS = [f'p/key/{number}' for number in range(6)]
 PLAIN_PAUSE_S = 0.01
+NAMED_WAIT_S = 0.7
 NOT_LEGAL = {'INVALID', 'DENIED', 'ERROR'}
 
 
@@ -75,6 +77,7 @@ class PlainClient:
         self.calls = self.busy = self.longest_wait_s = 0
         self.count = None  # None: not known
         self.client = None
+        self.beside = {}  # the name and the end of each burst
 
     def ask(self, call):
         """Repeats a call that is refused for now. The wait includes the repeats."""
@@ -88,7 +91,11 @@ class PlainClient:
                 time.sleep(PLAIN_PAUSE_S)
         finally:
             self.calls += 1
-            self.longest_wait_s = max(self.longest_wait_s, time.monotonic() - began)
+            wait_s = time.monotonic() - began
+            self.longest_wait_s = max(self.longest_wait_s, wait_s)
+            if wait_s > NAMED_WAIT_S:
+                beside = sorted(name for name, end in [*self.beside.values()] if end > began)
+                print(f'a {call[0]} has waited {wait_s:.2f} s beside', *beside, flush=True)
         if answer.status != 'OK':
             raise Violation(f'{call[0]}: {answer.status}: {answer.reason}')
         return answer
@@ -199,12 +206,15 @@ class HeavyCaller(harness.Case):
     def patience_s(self):
         return PATIENT_S if self.options.patient else BURST_S
 
-    def call_heavily(self, number, end):
+    def call_heavily(self, number, end, plain):
         """One connection. The connections together send each burst, however short the run is."""
         draw, answers = random.Random(f'{self.options.seed} {number}'), collections.Counter()
         due = self.bursts[number::CONNECTIONS]
         while (due or time.monotonic() < end) and self.all_run():
-            answers += self.send(due.pop() if due else draw.choice(self.bursts), draw.random())
+            burst, seed = due.pop() if due else draw.choice(self.bursts), draw.random()
+            plain.beside[seed] = burst.__name__, math.inf
+            answers += self.send(burst, seed)
+            plain.beside[seed] = burst.__name__, time.monotonic()
         return answers
 
     def elections(self):
@@ -250,7 +260,8 @@ class HeavyCaller(harness.Case):
 
         end = time.monotonic() + 60 * self.options.minutes
         with concurrent.futures.ThreadPoolExecutor(CONNECTIONS) as pool:
-            heavy = [pool.submit(self.call_heavily, number, end) for number in range(CONNECTIONS)]
+            heavy = [pool.submit(self.call_heavily, number, end, plain)
+                     for number in range(CONNECTIONS)]
             plain.run(lambda: not all(each.done() for each in heavy))
         answers = sum((each.result() for each in heavy), collections.Counter())
         self.report(answers, plain, elections_before)

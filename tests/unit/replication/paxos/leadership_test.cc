@@ -132,10 +132,10 @@ class LeadershipTest : public CppUnit::TestFixture {
     std::vector<std::size_t> sent;
     const auto note_sent = [&] {
       for (const Accept* accept : sent_to(kSecond)) {
-        for (const Value& value : accept->values) sent.push_back(value.size());
+        for (const Value& value : accept->values) sent.push_back(value.command->size());
       }
     };
-    const std::size_t most = options_.short_value_bytes;
+    const std::size_t most = options_.short_value_bytes - Value().size();
     protocol::ProposalId id = 0;
     for (const std::size_t size : {kValueSizeMax, most + 1, most}) {
       step(protocol::Propose{++id, std::make_shared<const std::string>(size, 'v')});

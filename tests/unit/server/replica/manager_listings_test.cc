@@ -31,6 +31,7 @@ class ManagerListingsTest : public ScriptedManagerFixture {
   CPPUNIT_TEST(a_page_that_is_not_followed_keeps_nothing);
   CPPUNIT_TEST(without_a_total_order_nothing_is_pinned);
   CPPUNIT_TEST(a_first_page_is_as_consistent_as_it_was_asked_for);
+  CPPUNIT_TEST(callers_take_turns);
   CPPUNIT_TEST(some_pages_are_read_in_each_turn);
   CPPUNIT_TEST(pages_that_wait_for_their_state_keep_no_others_waiting);
   CPPUNIT_TEST(no_more_pages_are_read_than_are_told);
@@ -264,6 +265,18 @@ class ManagerListingsTest : public ScriptedManagerFixture {
         ++(status.ok() ? pages_told_ : pages_refused_);
       });
     }
+  }
+
+  void callers_take_turns() {
+    apply_five();
+    ask_for_pages(10 * limits_.pages_at_once);
+    kv::Scan of_other;
+    of_other.listing = Listings::with_caller(0, 4096);
+    bool is_read = false;
+    manager_->scan(of_other, false, {Consistency::kEventual, 0, {}},
+                   [&](const Status& status, kv::ScanPage&&) { is_read = status.ok(); });
+    turn();
+    CPPUNIT_ASSERT(is_read);
   }
 
   void some_pages_are_read_in_each_turn() {
