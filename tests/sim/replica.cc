@@ -96,7 +96,7 @@ void Replica::make_manager(std::unique_ptr<protocol::Protocol> protocol) {
   limits.applied_unsaved_max = draw_between(random_, 1, 1000);
   limits.unsaved_age_max = draw_between(random_, milliseconds(5), seconds(1));
   // Applying then pauses for saves and for the next turn, and the protocol hears of backlogs.
-  if (draw_chance(random_, 0.3)) {
+  if (options_.may_have_backlogs && draw_chance(random_, 0.3)) {
     limits.unsaved_bytes_max = draw_between(random_, 200, 20'000);
     limits.work_per_turn_max = draw_between(random_, 1, 5000);
     limits.backlog_max = draw_between(random_, 4, 100);

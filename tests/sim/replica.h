@@ -41,7 +41,8 @@ class Replica final : public Host, public Endpoint, public EventHandler {
     replica::Manager::Limits limits;
     LogKind log = LogKind::kFast;
     TimePoint clock_start;
-    admission::Record record;  // of its first disk
+    admission::Record record;       // of its first disk
+    bool may_have_backlogs = true;  // some starts draw tiny limits for applying
   };
   // Shared by all replicas. Must outlive the object.
   struct World {

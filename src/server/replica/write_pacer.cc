@@ -49,7 +49,7 @@ bool WritePacer::is_overloaded(const Lane& lane) const {
 
 void WritePacer::send(Lane& lane, Id id, std::size_t bytes) {
   lane.open_bytes += bytes;
-  if (lane.sample.sent_at == kNever) lane.sample = {id, lane.open_bytes, applied_bytes_};
+  if (lane.sample.sent_at == kNever) lane.sample = {id, bytes, lane.open_bytes, applied_bytes_};
 }
 
 void WritePacer::ended(Id id, std::size_t size, bool has_worked) {
@@ -99,6 +99,9 @@ void WritePacer::measure(Lane& lane) {
   const auto fitting = static_cast<std::size_t>(
       std::min(static_cast<double>(sample.open_bytes) * factor, static_cast<double>(most)));
   if (factor < 1 || (has_worked && fitting > window)) lane.window_bytes = fitting;
+  // A single write leaves one link idle while it crosses the next, so a second one may join it.
+  if (has_worked && time < quiet_time_ + kQueueTime * 2)
+    lane.window_bytes = std::max(lane.window_bytes, sample.bytes + 1);
 }
 
 // When the first waiting write has too little of its time left.

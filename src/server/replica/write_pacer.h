@@ -65,6 +65,7 @@ class WritePacer {
   // The write whose time is being measured: the last one that was sent in its turn.
   struct Sample {
     Id id = 0;
+    std::size_t bytes = 0;
     std::size_t open_bytes = 0;  // with this one
     std::uint64_t applied_before = 0;
     TimePoint sent_at = kNever;

@@ -57,7 +57,8 @@ World::World(std::uint64_t seed, bool wants_transcript)
                                                {},
                                                LogKind::kFast,
                                                TimePoint() + seconds(id.value),
-                                               record},
+                                               record,
+                                               false},
                               Replica::World{scheduler, network, counters, *invariants,
                                              [](Position /*above*/) { return nullptr; }},
                               [](ReplicaId /*stopped*/) {});

@@ -11,15 +11,9 @@ needs_plain_build 'the bound of memory' &&
 head -c 1000000 /dev/zero >value
 for key in $(seq 16); do echo "append journal/$key x"; done >appends
 
-# Runs rkv without a limit of time, while both replicas live. A writer may be refused as busy for as
-# long as the others need. On a busy machine no replica may answer in time; then rkv did nothing.
+# A writer may be refused as busy for as long as the others need.
 patient_rkv() {   # arguments...
-  local status=3
-  while ((status == 3)) && kill -0 "${pid_of_replica[1]}" && kill -0 "${pid_of_replica[2]}"; do
-    "$RKV" --timeout 86400 "$@"
-    status=$?
-  done
-  return "$status"
+  "$RKV" --timeout $((6 * deadline)) "$@"
 }
 
 append_often() {   # count
@@ -31,7 +25,7 @@ append_often() {   # count
 
 for replication in paxos 2pc; do
   step "$replication: 96 transactions change 1.5 GB"
-  start_cluster 2 --replication "$replication" --election-ms 2000 --history-disk-mb 256
+  start_cluster 2 --replication "$replication" --history-disk-mb 256
   for key in $(seq 16); do expect_status 0 patient_rkv -s "$servers" put "journal/$key" @value; done
   writers=()
   for _ in $(seq 12); do

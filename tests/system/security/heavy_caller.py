@@ -1,7 +1,8 @@
 """A seeded random caller sends legal calls with the largest effects, beside a plain client.
 
 It starts three replicas on loopback, in the present directory; $RKVD and $RKV name the programs.
-No replica may end. The plain client must get right results, and no failure but "busy". After
+No replica may end. The plain client must get right results, and no failure but "busy". Its
+waits and the elections have limits, well above the figures of docs/performance.txt. After
 kill -9 the replicas must start again with equal states. The seed fixes the bursts of each
 connection (heavy_calls.py), but not their timing.
 """
@@ -33,7 +34,9 @@ PATIENT_S = 86400
 SLOW = {'BUSY', 'UNAVAILABLE', 'UNKNOWN'}  # a slow machine may cause these
 PLAIN_KEYS = [f'p/key/{number}' for number in range(6)]
 PLAIN_PAUSE_S = 0.01
-NAMED_WAIT_S = 0.7
+NAMED_WAIT_S = 1
+WAIT_MAX_S = 5 * harness.FACTOR
+ELECTIONS_MAX = 4
 NOT_LEGAL = {'INVALID', 'DENIED', 'ERROR'}
 
 
@@ -220,7 +223,7 @@ class HeavyCaller(harness.Case):
     def elections(self):
         return max(self.status(each).protocol.elections for each in self.replicas)
 
-    def report(self, answers, plain, elections_before):
+    def report(self, answers, plain, elections):
         for name, group in itertools.groupby(sorted(answers), lambda pair: pair[0]):
             print(f'{name:15}', ', '.join(f'{answers[pair]} {pair[1]}' for pair in group))
         for failure, count in plain.failures.most_common():
@@ -229,7 +232,7 @@ class HeavyCaller(harness.Case):
             each.check_alive()
             peak = re.search(rb'VmHWM:\s*(\d+)', harness.read(f'/proc/{each.process.pid}/status'))
             print(f'replica {number}: peak memory {int(peak[1]) // 1024} MiB')
-        self.summary = (f'{self.elections() - elections_before} elections; plain client: '
+        self.summary = (f'{elections} elections; plain client: '
                         f'{plain.calls} calls, {plain.busy} times busy, '
                         f'longest wait {plain.longest_wait_s:.2f} s')
 
@@ -264,10 +267,14 @@ class HeavyCaller(harness.Case):
                      for number in range(CONNECTIONS)]
             plain.run(lambda: not all(each.done() for each in heavy))
         answers = sum((each.result() for each in heavy), collections.Counter())
-        self.report(answers, plain, elections_before)
+        elections = self.elections() - elections_before
+        self.report(answers, plain, elections)
         self.restart()
 
         self.assertFalse(plain.failures, 'the plain client has had failures')
+        if not self.options.patient:
+            self.assertLessEqual(elections, ELECTIONS_MAX, 'there were too many elections')
+            self.assertLessEqual(plain.longest_wait_s, WAIT_MAX_S, 'the plain client has waited')
         # JOIN is denied: no replica is to join.
         self.assertFalse([pair for pair in answers if pair[1] in NOT_LEGAL and pair[0] != 'JOIN' or
                           pair[1] == 'GARBAGE_ARGS'], 'the heavy caller has made wrong calls')

@@ -129,21 +129,16 @@ class LeadershipTest : public CppUnit::TestFixture {
 
   void short_values_pass_a_long_one_that_waits() {
     lead();
-    std::vector<std::size_t> sent;
-    const auto note_sent = [&] {
-      for (const Accept* accept : sent_to(kSecond)) {
-        for (const Value& value : accept->values) sent.push_back(value.command->size());
-      }
-    };
-    const std::size_t most = options_.short_value_bytes - Value().size();
+    const std::size_t most = options_.short_value_bytes;
     protocol::ProposalId id = 0;
     for (const std::size_t size : {kValueSizeMax, most + 1, most}) {
       step(protocol::Propose{++id, std::make_shared<const std::string>(size, 'v')});
-      note_sent();
     }
     answer_all(kSecond, 0);
-    step(protocol::Persisted{persists_});
-    note_sent();
+    std::vector<std::size_t> sent;
+    for (const Sent& each : unanswered_[kThird]) {
+      for (const Value& value : each.accept->values) sent.push_back(value.size());
+    }
     CPPUNIT_ASSERT((sent == std::vector<std::size_t>{kValueSizeMax, most, most + 1}));
   }
 
