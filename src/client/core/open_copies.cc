@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::int64_t kLooksInPatience = 4;
 constexpr Duration kLookStepMin = milliseconds(10);  // the looks within it share one pulse
+constexpr std::size_t kCallOverheadBytes = 64;
 constexpr Duration kProbeTimeout = seconds(10);
 
 Duration look_step_of(const Operation::OpenCopy& copy) {
@@ -76,6 +77,20 @@ const OpenCopies::Pulse& OpenCopies::take_pulse(ServerPool::Index server, TimePo
   return pulse;
 }
 
+// If all calls at a server were copied, an overload would double. So a few of them try the next
+// server. If one is quicker there, the server counts as failed, and the others follow.
+bool OpenCopies::may_become_late(const Copy& copy, TimePoint now) {
+  if (!copy.is_sent || !copy.operation->is_short() || !pool_.works(copy.server)) return true;
+  Pulse& pulse = pulse_of(copy.server);
+  if (now >= pulse.late_since + copy.patience) {
+    pulse.late_since = now;
+    pulse.late_bytes = 0;
+  }
+  if (pulse.late_bytes >= kShortCallSizeMax) return false;
+  pulse.late_bytes += copy.operation->size + kCallOverheadBytes;
+  return true;
+}
+
 // A single server is never left.
 void OpenCopies::look_at(Copy& copy, TimePoint now) {
   const Pulse& pulse = take_pulse(copy.server, now);
@@ -89,7 +104,7 @@ void OpenCopies::look_at(Copy& copy, TimePoint now) {
       copy.operation->effect == Effect::kWrites || served.opened_at <= copy.opened_at;
   const TimePoint advanced_at = is_proof ? served.at : kLongAgo;
   copy.late_at = std::max(copy.late_at, std::max(advanced_at, pulse.flowed_at) + copy.patience);
-  copy.is_late = now >= copy.late_at;
+  copy.is_late = now >= copy.late_at && (copy.is_late || may_become_late(copy, now));
 }
 
 void OpenCopies::plan_look(Operation& operation, TimePoint when) {

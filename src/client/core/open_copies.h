@@ -48,11 +48,14 @@ class OpenCopies {
     TimePoint heard_at = kLongAgo;
     TimePoint flowed_at = kLongAgo;  // a long transfer has advanced
     std::array<Served, 2> served;    // the latest read and write
+    TimePoint late_since = kLongAgo;
+    std::size_t late_bytes = 0;  // of the copies that have become late since then
     bool is_probing = false;
   };
 
   Pulse& pulse_of(ServerPool::Index server);
   const Pulse& take_pulse(ServerPool::Index server, TimePoint now);
+  bool may_become_late(const Copy& copy, TimePoint now);
   void look_at(Copy& copy, TimePoint now);
   void plan_look(Operation& operation, TimePoint when);
   void set_timer();

@@ -365,7 +365,16 @@ std::size_t Leadership::values_to_send(const Follower& to, Slot* first) const {
   // Nobody votes above a member list that it does not know. So when such a vote counts, a majority
   // of the new members has the list, and those that have left are not needed any more.
   if (to.learned < context_.members.slot) return 0;
-  if (to.values_in_flight >= options.messages_in_flight_max) return 0;
+  if (to.values_in_flight >= 2 * options.messages_in_flight_max) return 0;
+  // A follower that is only a little slower keeps up with the quickest one. If it missed a value,
+  // its Fetch would also bring the later ones a second time.
+  const auto is_ahead = [&](const Follower& each) {
+    return each.next > to.next ||
+           (each.values_in_flight > 0 && each.values_in_flight < options.messages_in_flight_max);
+  };
+  if (to.values_in_flight >= options.messages_in_flight_max &&
+      std::ranges::none_of(followers_, is_ahead))
+    return 0;
   Slot slot = std::max(to.next, chosen() + 1);
   while (slot < proposer_->next() && proposer_->has_vote(slot, to.id)) ++slot;
   *first = slot;

@@ -74,7 +74,7 @@ struct Options {
   // less it would not catch up with a busy leader.
   std::size_t fetched_values_max = kFetchedMax;
   // The most unanswered messages to one replica. A leader may have this many with values, and this
-  // many heartbeats.
+  // many heartbeats. A follower gets twice as many with values to keep up with a quicker one.
   std::size_t messages_in_flight_max = 8;
   // Chosen values that are kept in memory for lagging replicas, although the state has them.
   std::uint64_t kept_slots = std::uint64_t{1} << 20;
