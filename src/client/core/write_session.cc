@@ -35,7 +35,7 @@ void WriteSession::send(Operation& write) {
   waiting_.push_back(&write);
   write.timer = timers_.at(write.deadline, [this, &write] {
     write.timer = 0;
-    waiting_.remove(&write);
+    waiting_.erase(std::ranges::find(waiting_, &write));
     listener_.gave_up(write);
   });
   go_on();
@@ -63,8 +63,12 @@ void WriteSession::go_on() {
       return;
     }
     if (!ids_.has_room()) return;
-    Operation& write = *waiting_.front();
-    waiting_.pop_front();
+    const Operation& oldest = *waiting_.front();
+    const TimePoint now = timers_.now();
+    const bool is_overloaded = now - oldest.begun > oldest.deadline - now;
+    const auto next = is_overloaded ? std::prev(waiting_.end()) : waiting_.begin();
+    Operation& write = **next;
+    waiting_.erase(next);
     timers_.cancel(std::exchange(write.timer, 0));
     send_with_id(write);
   }

@@ -17,8 +17,9 @@ namespace rkv::client {
 
 // Gives each write of an AsyncClient its operation id, without which it cannot be sent. A write
 // waits here while there is no session, for which the cluster is asked with SESSION, and while
-// WriteIds has no room. Writes get their ids in the order in which they came. For the loop's
-// thread.
+// WriteIds has no room. Writes get their ids in the order in which they came. But if the oldest has
+// used half of its time, the newest goes first: else each would be sent just before its deadline.
+// For the loop's thread.
 class WriteSession {
  public:
   // `listener` learns of writes that end while they wait here.

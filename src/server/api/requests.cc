@@ -25,6 +25,18 @@ void Requests::claim(const Caller& caller, kv::Scan& scan) const {
 
 // The conditions of the transaction contradict each other, but it is checked, logged and replicated
 // as a put is. No client has the key, so it waits for no lock.
+// A gateway asks for STATUS next. It takes a lower position than that of the read for another
+// cluster, so this read passes no command.
+void Requests::try_read(UniqueFunction<void(const Status&)> done) {
+  context_.backend.read(
+      std::string("health"), {},
+      [manager = context_.backend.keeper_of_results(), done = std::move(done)](
+          const Status& status, const kv::Entry* /*entry*/, Position /*position*/) mutable {
+        if (manager == nullptr || !status.ok()) return done(status);
+        manager->after_applies([done = std::move(done)]() mutable { done(Status()); });
+      });
+}
+
 void Requests::try_health(const Caller& caller, bool writes,
                           UniqueFunction<void(const Status&)> done) {
   // A script that has waited for health may stop a replica next, and the level needs all of them.
@@ -37,7 +49,7 @@ void Requests::try_health(const Caller& caller, bool writes,
   auto ended = [done = std::move(done)](const Status& status, const auto&... /*result*/) mutable {
     done(status.code() == StatusCode::kNotFound ? Status() : status);
   };
-  if (!writes) return context_.backend.read(std::string("health"), {}, std::move(ended));
+  if (!writes) return try_read(std::move(ended));
   const std::string key = fmt::format("rkv-health-{}-{:x}-{:x}", context_.cluster.self.value,
                                       context_.loop.now().ns, ++write_trials_);
   if (!context_.backend.guarantees().atomic) {

@@ -81,6 +81,7 @@ class Requests {
   void end_listing(const kv::Scan& scan) { context_.backend.last_page_sent(scan); }
 
  private:
+  void try_read(UniqueFunction<void(const Status&)> done);
   static std::string_view first_key_of(const kv::Transaction& transaction);
 
   Context context_;

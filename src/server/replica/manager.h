@@ -129,6 +129,9 @@ class Manager {
   // other page.
   void last_page_sent(const kv::Scan& scan) { pages_.last_page_sent(scan); }
 
+  // Runs `task` when the store has all commands that a read of keys may have passed.
+  void after_applies(UniqueFunction<void()> task) { state_machine_.after_applies(std::move(task)); }
+
   // The following need a total order of writes.
 
   // See Watches.

@@ -66,9 +66,11 @@ class Names(WatchingCase):
     def named_cluster(self):
         """All replicas have the default ports."""
         replicas = self.members(3)
-        self.file = harness.write(f'{replicas[0].data}.conf', '1 kv1.test\n2 kv2.test\n3 kv3.test\n')
+        self.file = harness.write(f'{replicas[0].data}.conf',
+                                  '1 kv1.test\n2 kv2.test\n3 kv3.test\n')
         for each in replicas:
             each.port, each.address = 7411, f'{each.host}:7411'
+            each.base += ['--listen', each.host, '--peer-listen', each.host]
             each.start()
         self.wait_for_cluster(replicas)
         self.rkv(0, replicas, 'put', 'k', 'first')
@@ -78,10 +80,11 @@ class Names(WatchingCase):
         self.named_cluster()
         self.dns.delay_s = 6
         servers = ['kv1.test', 'kv2.test', 'kv3.test']
-        self.assertIn('the name was not found', self.rkv(3, servers, '--timeout', '1', 'put', 'k', '1'))
-        commands = 'get k', 'put k 2', 'status', 'member move-leader', 'lock job -- true', 'backup all.dump'
-        for each in [self.spawn([os.environ['RKV'], '-f', self.file, '--timeout', 40, *each.split()],
-                                'rkv.log') for each in commands]:
+        self.assertIn('the name was not found',
+                      self.rkv(3, servers, '--timeout', '1', 'put', 'k', '1'))
+        commands = 'get k', 'put k 2', 'status', 'member move-leader', 'lock job true', 'backup all'
+        rkv = [os.environ['RKV'], '-f', self.file, '--timeout', 40]
+        for each in [self.spawn(rkv + each.split(), 'rkv.log') for each in commands]:
             self.assertEqual(each.wait(), 0, (each.args, harness.read('rkv.log')))
 
     def test_the_last_addresses_serve_across_a_restart(self):
@@ -192,7 +195,8 @@ class Clients(WatchingCase):
         gateway = launcher.Server('gateway', f'{os.environ["BUILD"]}/rkv-etcd', starter=self.spawn)
         gateway.start('-s', self.single().address, '--listen', gateway.address)
         with socket.create_connection((gateway.host, gateway.port)):
-            wait_until(lambda: re.search(r'keepalive,\d+sec', run(f'ss -tno sport = {gateway.port}')),
+            wait_until(lambda: re.search(r'keepalive,\d+sec',
+                                         run(f'ss -tno sport = {gateway.port}')),
                        'the first probe does not come within a minute')
 
     def test_long_calls_cross_a_slow_link_once(self):
@@ -203,7 +207,8 @@ class Clients(WatchingCase):
         run('tc class add dev lo parent 1: classid 1:1 htb rate 2mbit')
         for each in replicas:
             for side in 'sport', 'dport':
-                run(f'tc filter add dev lo parent 1: u32 match ip {side} {each.port} 0xffff flowid 1:1')
+                run(f'tc filter add dev lo parent 1: u32 '
+                    f'match ip {side} {each.port} 0xffff flowid 1:1')
         options = [*harness.as_client(), '--timeout', '60']
         self.rkv(0, replicas, *options, 'put', 'k', '@value')
         self.assertEqual(self.rkv(0, replicas, *options, 'get', 'k').count('v'), 1_000_000)

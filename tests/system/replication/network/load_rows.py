@@ -129,7 +129,8 @@ def overload_links(trial, kib):
     capacity = 10e6 / 8 / (kib << 10) * (3 if trial.store.options == TWO_PC else 1)
     with holding_lock(trial):
         rate = bench(trial, '--value-size', kib << 10, '--keys', int(5 * capacity), '--duration',
-                     LOAD_S, '--rate', int(10 * capacity), '--in-flight', min(16384, 250_000 // kib))
+                     LOAD_S, '--rate', int(10 * capacity),
+                     '--in-flight', min(16384, 250_000 // kib))
         watch_calm(trial)
     expect_share(trial, rate / capacity)
 

@@ -100,7 +100,7 @@ def print_row(row, systems, results):
         if system not in failed:
             shutil.rmtree(result['folder'])
     print(f'{row.name:38}', *(f'{cell:>13}' for cell in cells.values()), flush=True)
-    if notes := [f'{system}: {each["note"]}' for system, each in results.items() if each.get('note')]:
+    if notes := [f'{name}: {each["note"]}' for name, each in results.items() if each.get('note')]:
         print('   ', '; '.join(notes))
     for system in failed:
         print(f'    {system}: {results[system]["folder"]}', results[system].get('problem', ''))
