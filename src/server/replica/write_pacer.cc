@@ -98,7 +98,8 @@ void WritePacer::measure(Lane& lane) {
   const std::size_t most = std::min(window + std::exchange(lane.ended_bytes, 0), kWindowBytesMax);
   const auto fitting = static_cast<std::size_t>(
       std::min(static_cast<double>(sample.open_bytes) * factor, static_cast<double>(most)));
-  if (factor < 1 || (has_worked && fitting > window)) lane.window_bytes = fitting;
+  if (factor < 1 || (has_worked && fitting > window && 2 * sample.open_bytes >= window))
+    lane.window_bytes = fitting;
   // A single write leaves one link idle while it crosses the next, so a second one may join it.
   if (has_worked && time < quiet_time_ + kQueueTime * 2)
     lane.window_bytes = std::max(lane.window_bytes, sample.bytes + 1);

@@ -19,7 +19,8 @@ demo() {
 
 expect_status 2 demo raft
 expect_status 0 demo 2PC
-expect_match 'the commit' "$output" ' prepare .* vote .* reply +ok.* commit .* ack '
+expect_match 'the commit' "$output" ' prepare .* vote .* decision to commit.* commit .* reply +ok'
+expect_match 'the end of the commit' "$output" ' commit .* ack '
 expect_match 'the abort' "$output" $' abort [^\n]*replica 3 has voted no, [^\n]*stopped'
 expect_status 0 demo acceptors
 expect_match 'a write beside a stopped acceptor' "$output" \
