@@ -48,7 +48,7 @@ class AsyncClient::State final : private Delivery::Listener {
   void gave_up(Operation& operation) override;
   void expired(Operation& write) override { session_.send_again(write); }
 
-  Status failure_so_far(const Operation& operation) const;
+  Status failure_so_far(const Operation& operation);
 
   const std::unique_ptr<Environment> environment_;
   const ClientOptions options_;
@@ -87,8 +87,8 @@ void AsyncClient::State::gave_up(Operation& operation) {
                             : Status::unavailable("the client was closed"));
 }
 
-Status AsyncClient::State::failure_so_far(const Operation& operation) const {
-  std::string text;
+Status AsyncClient::State::failure_so_far(const Operation& operation) {
+  std::string text = delivery_.describe_open(operation);
   bool was_answered = false;
   Cause cause = Cause::kOther;
   for (const Operation::Reason& reason : operation.reasons) {

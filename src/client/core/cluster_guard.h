@@ -72,7 +72,7 @@ class ClusterGuard {
     bool has_status = false;                   // false: it has refused STATUS
     bool is_asking = false;
     TimePoint refused_until = kLongAgo;
-    std::list<Waiter> waiters;  // one for each operation at most
+    std::list<Waiter> waiters;  // one for each copy of an operation
   };
 
   Link& link_of(Index index);

@@ -58,6 +58,17 @@ void Delivery::cancel(Operation& operation) {
   }
 }
 
+std::string Delivery::describe_open(const Operation& operation) {
+  std::string text;
+  for (const SharedCopy& copy : operation.copies) {
+    const bool is_looking_up = pool_->channel(copy->server).flow().is_looking_up;
+    if (pool_->size() == 1 && !is_looking_up) break;
+    text += (text.empty() ? "" : "; ") + pool_->name(copy->server) +
+            (is_looking_up ? ": the name was not found in time" : ": no answer in time");
+  }
+  return text;
+}
+
 // ---- Sending ----
 
 void Delivery::send(Operation& operation) {

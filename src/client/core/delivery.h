@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "base/env/timers.h"
 #include "base/ids.h"
@@ -48,6 +49,10 @@ class Delivery {
   // Gives up every operation that awaits an answer. Must be called before the destructor if there
   // are any. Nothing may be sent afterwards.
   void close();
+
+  // Names each server at which the operation has an open copy, and what it waits for there. Empty
+  // if it waits for the answer of the only server.
+  std::string describe_open(const Operation& operation);
 
   // The highest position of any answer so far, which sequential reads are sent with. After Redis
   // has lost it, the position that the refusal names.

@@ -73,11 +73,14 @@ void Server::connected_to(const net::Address& address) {
 void Server::follow_name() {
   if (role_ != Role::kReplica || loop_.now() < follow_at_) return;
   follow_at_ = loop_.now() + kFollowInterval;
-  resolver_.resolve(address_.host, address_.port,
-                    [this, alive = std::weak_ptr<bool>(alive_)](const auto& found) {
-                      if (alive.expired() || !found.ok()) return;
-                      wanted_address_ = found.value()[++next_address_ % found.value().size()];
-                    });
+  resolver_.resolve(
+      address_.host, address_.port, [this, alive = std::weak_ptr<bool>(alive_)](const auto& found) {
+        if (alive.expired() || !found.ok()) return;
+        const std::vector<net::Address>& all = found.value();
+        const int family = all[next_address_ % all.size()].family();  // which is known to work
+        while (all[++next_address_ % all.size()].family() != family) continue;
+        wanted_address_ = all[next_address_ % all.size()];
+      });
 }
 
 // Takes the place of a look. No command is cut off.

@@ -32,11 +32,10 @@ kv::StateMachine::Sessions sessions_of(const protocol::Guarantees& guarantees) {
                                 : kv::StateMachine::Sessions::kNone;
 }
 
-// The others are for the log and the peers. Each of the two groups keeps its order.
+// The others cost little, and come first. Each of the two groups keeps its order.
 bool is_for_state(const protocol::Effect& effect) {
   return std::holds_alternative<protocol::Apply>(effect) ||
          std::holds_alternative<protocol::Check>(effect) ||
-         std::holds_alternative<protocol::Finish>(effect) ||
          std::holds_alternative<protocol::AllowRead>(effect);
 }
 
@@ -360,6 +359,10 @@ void Manager::look_at_position() {
 
 void Manager::execute(protocol::Effects& effects, bool those_for_state) {
   for (protocol::Effect& effect : effects) {
+    // Observers see the decisions in the protocol's order.
+    if (const auto* apply = std::get_if<protocol::Apply>(&effect); apply && !those_for_state) {
+      for (Observer* each : observers_) each->on_apply(*apply);
+    }
     if (is_for_state(effect) != those_for_state) continue;
     std::visit([this](auto& it) { execute(std::move(it)); }, effect);
   }
@@ -385,7 +388,6 @@ void Manager::execute(const protocol::ReadLog& read) {
 }
 
 void Manager::execute(protocol::Apply&& apply) {
-  for (Observer* each : observers_) each->on_apply(apply);
   // For tests: this replica misses a write, and so gets another state than the others.
   const bool is_missed = apply.proposal == 0 && RKV_FAILPOINT_FAILS(damage_before_apply);
   if (apply.command == nullptr || is_missed) {
