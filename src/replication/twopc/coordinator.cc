@@ -546,6 +546,13 @@ void Coordinator::send_prepares(std::size_t member) {
 
 void Coordinator::send_ends() {
   for (auto& [to, ends] : std::exchange(ends_, {})) {
+    // A member may call this replica a moment before it can be called. Without the report, its
+    // clients would wait for their timeout.
+    if (context_.is_member(to.first) && !context_.member(to.first).up) {
+      std::erase_if(ends_, [&to = to](const auto& older) { return older.first.first == to.first; });
+      if (ends.size() <= context_.options.waiting_max) ends_[to] = std::move(ends);
+      continue;
+    }
     for (std::size_t first = 0; first < ends.size(); first += kBatchCommandsMax) {
       const std::size_t last = std::min(ends.size(), first + kBatchCommandsMax);
       TxnEndedFields fields{context_.clock(), to.second, {}};
