@@ -34,9 +34,9 @@ struct Options {
   // commands that are on their way to the member add to it.
   Duration vote_timeout = seconds(2);
   // A write that conflicted with an older one is tried again after retry_min. The delay doubles
-  // with each conflict, up to retry_max.
+  // with each conflict, up to retry_max. Quicker retries of a hot key would fill the processors.
   Duration retry_min = milliseconds(1);
-  Duration retry_max = milliseconds(16);
+  Duration retry_max = milliseconds(64);
   // A participant that has voted and hears no outcome asks for it at this interval.
   Duration doubt_after = milliseconds(300);
   // A message that could not be delivered is resent after this time.

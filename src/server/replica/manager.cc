@@ -287,7 +287,9 @@ void Manager::turn(TimePoint now) {
   for (Observer* each : observers_) each->on_role(new_role);
   execute(effects, false);
   // Peers need not wait while commands are applied here.
-  if (flush_to_peers_) flush_to_peers_();
+  const auto is_apply = [](const auto& it) { return std::holds_alternative<protocol::Apply>(it); };
+  if (flush_to_peers_ && (state_machine_.waiting() > 0 || std::ranges::any_of(effects, is_apply)))
+    flush_to_peers_();
   state_machine_.allow(allowance());
   execute(effects, true);
   writes_.end_turn(now);
