@@ -34,6 +34,7 @@ kv::StateMachine::Sessions sessions_of(const protocol::Guarantees& guarantees) {
 
 // The others cost little, and come first. Each of the two groups keeps its order.
 bool is_for_state(const protocol::Effect& effect) {
+  if (const auto* finish = std::get_if<protocol::Finish>(&effect)) return finish->status.ok();
   return std::holds_alternative<protocol::Apply>(effect) ||
          std::holds_alternative<protocol::Check>(effect) ||
          std::holds_alternative<protocol::AllowRead>(effect);

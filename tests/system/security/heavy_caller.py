@@ -2,7 +2,7 @@
 
 It starts three replicas on loopback, in the present directory; $RKVD and $RKV name the programs.
 No replica may end. The plain client must get right results, and no failure but "busy". Its
-waits and the elections have limits, well above the figures of docs/performance.txt. After
+waits and the elections have limits, well above what two quiet cores reach. After
 kill -9 the replicas must start again with equal states. The seed fixes the bursts of each
 connection (heavy_calls.py), but not their timing.
 """

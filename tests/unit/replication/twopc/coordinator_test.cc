@@ -205,7 +205,7 @@ class CoordinatorTest : public CppUnit::TestFixture {
 
   void conflicts_rest_longer_and_longer() {
     driver().put(1, "a");
-    for (const std::int64_t rest : {1, 2, 4, 8, 16, 16, 16}) {
+    for (const std::int64_t rest : {1, 2, 4, 8, 16, 32, 64, 64}) {
       driver().vote(kSecond, Vote::kConflict);
       driver().advance(milliseconds(rest) - microseconds(1));
       CPPUNIT_ASSERT(driver().said_nothing());
