@@ -24,6 +24,8 @@ eventually() {   # command...
 
 # Starts rkv with its output in NAME and its errors in NAME.err. Sets $pid.
 start_rkv() {   # name, arguments...
+  # The new process empties the files too late: the caller could still read an earlier run's lines.
+  : >"$1" 2>"$1.err"
   rkv "${@:2}" </dev/null >"$1" 2>"$1.err" &
   pid=$!
 }
