@@ -14,7 +14,7 @@ namespace rkv::api {
 // reason. For the loop's thread.
 class WriteWatch {
  public:
-  // Writes count as waiting when none has worked for this long. Clients then turn to another
+  // Writes count as waiting when none has worked for this long. Clients then also ask another
   // server.
   static constexpr Duration kWaitMax = seconds(2);
 

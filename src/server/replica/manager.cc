@@ -32,7 +32,8 @@ kv::StateMachine::Sessions sessions_of(const protocol::Guarantees& guarantees) {
                                 : kv::StateMachine::Sessions::kNone;
 }
 
-// The others cost little, and come first. Each of the two groups keeps its order.
+// Whether an effect uses the state machine, or must follow an apply. The other effects cost little,
+// and come first in a turn. Each of the two groups keeps its order.
 bool is_for_state(const protocol::Effect& effect) {
   if (const auto* finish = std::get_if<protocol::Finish>(&effect)) return finish->status.ok();
   return std::holds_alternative<protocol::Apply>(effect) ||
@@ -403,6 +404,7 @@ void Manager::execute(protocol::Apply&& apply) {
   RKV_CHECK(command.ok(), "commands are validated where they come in");
   kv::StateMachine::ApplyDone done;
   if (apply.proposal != 0) {
+    if (guarantees_.checks_operations()) writes_.known(apply.proposal, std::nullopt);
     if (freshness_.confirm()) store_.note_time(apply.position - 1, true);
     done = [this, proposal = apply.proposal](const kv::Applied& applied) {
       writes_.applied(proposal, applied);
@@ -419,7 +421,7 @@ void Manager::execute(const protocol::Check& check) {
   state_machine_.look_up(
       check.operation, [this, alive, check](const std::optional<kv::Applied>& known) {
         if (alive.expired()) return;
-        if (known) writes_.known(check.proposal, *known);
+        if (known) writes_.known(check.proposal, known);
         const bool is_full = known && known->outcome == kv::Applied::Outcome::kFull;
         const bool is_known = known && !is_full;
         queue_.add(protocol::Checked{check.check, is_known, is_full});

@@ -229,9 +229,9 @@ void WriteQueue::applied(protocol::ProposalId proposal, const kv::Applied& appli
   if (found->second.is_finished) end(found, Status(), {});
 }
 
-void WriteQueue::known(protocol::ProposalId proposal, const kv::Applied& applied) {
+void WriteQueue::known(protocol::ProposalId proposal, std::optional<kv::Applied> applied) {
   const auto found = writes_.find(proposal);
-  if (found != writes_.end()) found->second.applied = applied;
+  if (found != writes_.end()) found->second.applied = std::move(applied);
 }
 
 void WriteQueue::end(Writes::iterator found, Status status, std::vector<ReplicaId> missing) {

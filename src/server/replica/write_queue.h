@@ -67,7 +67,8 @@ class WriteQueue {
                 std::vector<ReplicaId> missing);
   void applied(protocol::ProposalId proposal, const kv::Applied& applied);
   // Its operation was applied before, with this result.
-  void known(protocol::ProposalId proposal, const kv::Applied& applied);
+  // Nothing: it is being applied now, so what was known before does not count.
+  void known(protocol::ProposalId proposal, std::optional<kv::Applied> applied);
 
   std::size_t size() const { return writes_.size(); }
   std::uint64_t begun() const { return begun_; }    // of clients

@@ -50,6 +50,7 @@ class ManagerChecksTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(without_room_an_operation_is_not_known_and_must_not_be_made);
   CPPUNIT_TEST(a_check_is_behind_every_apply_before_it);
   CPPUNIT_TEST(the_protocol_has_everything_applied_that_it_decided_on);
+  CPPUNIT_TEST(a_slow_apply_replaces_the_result_of_a_check);
   CPPUNIT_TEST(a_check_may_be_of_nobodys_write);
   CPPUNIT_TEST(a_check_wants_a_turn);
   CPPUNIT_TEST(a_check_that_ends_after_the_manager_goes_nowhere);
@@ -136,6 +137,21 @@ class ManagerChecksTest : public CppUnit::TestFixture {
     apply(2, kOperation, protocol_->proposed.proposal);
     finish(protocol_->proposed.proposal);
     CPPUNIT_ASSERT(result_ && result_->applied.position == 2 && result_->applied.version == 2);
+  }
+
+  void a_slow_apply_replaces_the_result_of_a_check() {
+    start(slow_);
+    apply(1, kOperation, 0);
+    while (slow_.pending() > 0) slow_.finish(0);
+    write(kOperation);
+    turn();
+    const protocol::ProposalId proposal = protocol_->proposed.proposal;
+    check(5, kOperation, proposal);
+    apply(2, kOperation, proposal);
+    finish(proposal);
+    CPPUNIT_ASSERT(!result_);
+    while (slow_.pending() > 0) slow_.finish(0);
+    CPPUNIT_ASSERT(result_ && result_->applied.position == 2);
   }
 
   void a_check_may_be_of_nobodys_write() {
