@@ -81,7 +81,7 @@ check_seeds() {
   needs_packages && run_make sim-many REPLICATION=paxos "${all[@]}" &&
     run_make sim-many REPLICATION=2pc "${all[@]}" &&
     run_make sim-gateways sim-restores sim-clients "${all[@]}" &&
-    echo "$seeds seeds each of paxos, 2pc, gateways and restores"
+    echo "$seeds seeds each of paxos, 2pc, gateways, restores and clients"
 }
 
 check_analyzer() { needs_packages lint && run_make analyze; }

@@ -11,6 +11,7 @@ namespace rkv::client {
 // that one may have run. So it lives while a write takes at most a quarter of its TTL.
 
 constexpr Duration kHolderPause = milliseconds(100);  // after a failure
+constexpr Duration kRenewalTimeoutMax = seconds(60);  // a long lease gets many tries
 
 // `sent`: when the last successful renewal began.
 constexpr TimePoint next_renewal(TimePoint sent, Duration ttl) { return sent + ttl / 4; }
@@ -18,7 +19,7 @@ constexpr TimePoint next_renewal(TimePoint sent, Duration ttl) { return sent + t
 // Three servers get a copy within a quarter of the TTL. A renewal that fails ends before the lease
 // does, so that its holder knows the reason.
 inline CallOptions renewal_options(Duration ttl) {
-  return {.timeout = ttl / 2,
+  return {.timeout = std::min(ttl / 2, kRenewalTimeoutMax),
           .wants_cluster = true,
           .patience = std::min(ttl / 12, CallOptions().patience)};
 }

@@ -28,6 +28,7 @@ Status failing(StatusCode code) { return {code, "for the test"}; }
 class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
   CPPUNIT_TEST_SUITE(DeliveryTest);
   CPPUNIT_TEST(goes_to_the_next_server_without_an_answer);
+  CPPUNIT_TEST(awaits_a_single_server_beyond_its_patience);
   CPPUNIT_TEST(keeps_time_for_the_other_servers);
   CPPUNIT_TEST(asks_a_busy_server_three_times);
   CPPUNIT_TEST(repeats_a_write_in_doubt_only_if_its_id_protects);
@@ -47,6 +48,14 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
     read.answer(Status());
     CPPUNIT_ASSERT_EQUAL(std::string("ended: ok"), events_.at(0));
     CPPUNIT_ASSERT_EQUAL(second_name_, read.answerer.server);
+  }
+
+  void awaits_a_single_server_beyond_its_patience() {
+    Delivery delivery(environment_, over_tcp({first_.address()}), options(), ids_, *this);
+    FakeOperation read(Effect::kReads, 0, nullptr, {.patience = milliseconds(40)});
+    send(delivery, read);
+    loop_.run_until([&] { return !events_.empty(); }, read.begun + milliseconds(200));
+    CPPUNIT_ASSERT(events_.empty() && read.sent().size() == 1 && read.sent()[0].open->is_open);
   }
 
   void keeps_time_for_the_other_servers() {

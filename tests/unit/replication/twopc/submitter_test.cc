@@ -33,6 +33,7 @@ class SubmitterTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(nobody_waits_for_ever);
   CPPUNIT_TEST(too_many_writes_are_refused);
   CPPUNIT_TEST(the_coordinator_makes_others_writes_and_tells_of_failures);
+  CPPUNIT_TEST(a_report_waits_until_its_member_can_be_called);
   CPPUNIT_TEST(who_is_not_the_coordinator_takes_nothing);
   CPPUNIT_TEST_SUITE_END();
 
@@ -243,6 +244,16 @@ class SubmitterTest : public CppUnit::TestFixture {
     const SubmissionEnd ended = ends_to(kSecond).at(0);
     CPPUNIT_ASSERT(ended.proposal == 11 && ended.what == What::kNotAvailable);
     CPPUNIT_ASSERT_EQUAL(std::string("replica 3 is down"), ended.reason);
+  }
+
+  void a_report_waits_until_its_member_can_be_called() {
+    begin(options_with(kSelf));
+    driver().down(kSecond);
+    driver().request<TxnSubmit>(
+        kSecond, TxnSubmitFields{1, 4, {{11, kOperation, {"a"}, shared("value")}}, 1, 1});
+    CPPUNIT_ASSERT(ends_to(kSecond).empty());
+    driver().up(kSecond);
+    CPPUNIT_ASSERT(ends_to(kSecond).at(0).what == What::kNotAvailable);
   }
 
   void who_is_not_the_coordinator_takes_nothing() {
