@@ -394,7 +394,8 @@ void Participant::send_questions() {
       if (ids.size() < kQueriesMax) ids.push_back(id);
     }
     Entry& entry = *find(id);
-    const bool is_doubtful = is_silent || is_overdue(entry);
+    // A late answer alone is no problem to report: the link may be full.
+    const bool is_doubtful = !context_.is_up(first) || is_overdue(entry);
     if (is_doubtful && !std::exchange(entry.is_in_doubt, true)) ++in_doubt_;
     ask_later(id, entry);
   }

@@ -111,7 +111,7 @@ class Participant {
       kRefused,  // it has not voted, and never will
     };
     State state = State::kWaiting;
-    bool is_in_doubt = false;    // its coordinator is silent, or the outcome overdue
+    bool is_in_doubt = false;    // its coordinator is down, or the outcome overdue
     TxnPtr transaction;          // while it is open: until it is applied or aborted
     std::uint64_t prepared = 0;  // the number of its record
     std::uint64_t outcome = 0;   // the number of the outcome's record, which is pinned; 0: none

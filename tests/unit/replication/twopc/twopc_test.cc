@@ -282,6 +282,10 @@ class TwoPcTest : public CppUnit::TestFixture {
     const TimePoint voted = driver().now();
     doubt(5);
     doubt(6, "b");
+    // Its answer is only late.
+    CPPUNIT_ASSERT_EQUAL(std::uint64_t{0}, driver().view().in_doubt_count);
+    driver().down(kThird);
+    driver().advance(driver().options().doubt_after);
     const View view = driver().view();
     CPPUNIT_ASSERT_EQUAL(std::uint64_t{2}, view.in_doubt_count);
     CPPUNIT_ASSERT(view.in_doubt[0].id == txn(5)->id && view.in_doubt[0].since == voted);
