@@ -158,14 +158,15 @@ std::size_t Connection::take_left_over() {
 }
 
 void Connection::take_records() {
-  std::size_t budget = server_.limits_.records_per_turn_max;
+  const std::size_t share = server_.records_per_turn();
+  std::size_t budget = share;
   std::string_view record;
   while (!closed_) {
     paused_ = !may_take_calls();
     if (paused_) break;
     // All connections share the turn's room. But one call of each is always taken: it may be a
     // small one.
-    const bool is_first = budget == server_.limits_.records_per_turn_max;
+    const bool is_first = budget == share;
     if (budget == 0 || (!is_first && !server_.turn_has_room(0))) {
       go_on_next_turn();
       break;

@@ -17,6 +17,8 @@ constexpr Duration kSweepInterval = seconds(1);
 // Waiting replies of all connections that are resumed in one turn. Large replies fill the turn's
 // room soon, and the rest would find it full again.
 constexpr std::size_t kResumedPerTurnMax = 32;
+// More connections with a backlog than these share their records of a turn, so that it stays short.
+constexpr std::size_t kFullSharesMax = 8;
 
 // Replies up to this size get extra room, so that they do not wait behind large ones.
 constexpr std::size_t kSmallAnswerMax = 4096;
@@ -268,6 +270,11 @@ bool Server::turn_has_room(std::size_t answer_size) const {
   return turn_output_ < (answer_size <= kSmallAnswerMax ? most / 2 * 3 : most);
 }
 
+std::size_t Server::records_per_turn() const {
+  const std::size_t sharing = std::max({kFullSharesMax, unread_.size(), unread_before_});
+  return std::max<std::size_t>(limits_.records_per_turn_max * kFullSharesMax / sharing, 1);
+}
+
 void Server::token_taken(std::size_t request_size) {
   ++counters_.calls_waiting;
   call_bytes_ += request_size;
@@ -310,6 +317,7 @@ Connection* Server::connection_at(const ReplyHandle& handle) const {
 void Server::read_left_over() {
   std::vector<std::uint32_t> first_of_next_turn;
   std::size_t resumed = 0;
+  unread_before_ = unread_.size();
   for (const std::uint32_t slot : std::exchange(unread_, {})) {
     Connection* connection = slots_[slot].connection.get();
     if (connection == nullptr) continue;

@@ -254,6 +254,8 @@ class Server {
   bool remembers_duplicates(const ProcedureId& procedure) const;
   // True if a reply of this size may be made in this turn.
   bool turn_has_room(std::size_t answer_size) const;
+  // How many calls of one connection are taken in this turn.
+  std::size_t records_per_turn() const;
   std::string encode_results(xdrproc_t routine, const void* result) const;
   void observe(std::uint32_t procedure, CallEnd end, const void* results = nullptr) {
     if (observer_ != nullptr) observer_->call_ended(procedure, end, results);
@@ -309,6 +311,7 @@ class Server {
   std::vector<std::uint32_t> free_slots_;
   std::unordered_map<std::string, std::size_t> parked_per_host_;
   std::vector<std::uint32_t> unread_;     // slots with records left for the next turn
+  std::size_t unread_before_ = 0;         // their number in the last turn
   std::vector<std::uint32_t> unwritten_;  // slots with new output
   std::vector<std::uint32_t> closed_;     // slots to destroy at the end of the turn
 };

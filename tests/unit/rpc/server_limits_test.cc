@@ -1,5 +1,7 @@
 #include <cppunit/extensions/HelperMacros.h>
 
+#include <deque>
+
 #include <algorithm>
 #include <deque>
 #include <string>
@@ -47,6 +49,7 @@ class Hog {
 class ServerLimitsTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(ServerLimitsTest);
   CPPUNIT_TEST(a_flood_does_not_hold_up_others);
+  CPPUNIT_TEST(many_floods_share_a_turn);
   CPPUNIT_TEST(reads_no_more_while_too_many_calls_of_a_connection_wait);
   CPPUNIT_TEST(goes_on_with_left_over_calls_after_the_client_finished_sending);
   CPPUNIT_TEST(answers_busy_when_too_many_calls_wait);
@@ -88,6 +91,23 @@ class ServerLimitsTest : public CppUnit::TestFixture {
     }
     // Each turn with calls left over leads to the next: none waits for something to come.
     CPPUNIT_ASSERT(net::EventLoop::read_clock() - start < kPatience);
+  }
+
+  void many_floods_share_a_turn() {
+    ServerLimits limits;
+    limits.records_per_turn_max = 10;
+    LedgerServer server(limits);
+    std::deque<RawClient> flooders;
+    while (flooders.size() < 40) flooders.emplace_back(server.address());
+    RawClient polite(server.address());
+    server.wait_until("all are there",
+                      [&] { return server.server().counters().connections == 41; });
+    for (RawClient& each : flooders) each.send(calls_of(200, ADD, ledger_add_bytes({1})));
+    server.wait_until("the floods are read", [&] { return server.ledger().calls >= 1000; });
+    const std::uint64_t before = server.ledger().calls;
+    polite.send_call(call_of(7, ADD), ledger_add_bytes({0}));
+    server.wait_until("the polite one is served", [&] { return has_bytes(polite); });
+    CPPUNIT_ASSERT(server.ledger().calls - before < flooders.size() * limits.records_per_turn_max);
   }
 
   void reads_no_more_while_too_many_calls_of_a_connection_wait() {
