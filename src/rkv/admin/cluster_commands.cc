@@ -149,18 +149,19 @@ std::vector<ReplicaId> members_without_vote(const std::vector<StatusRow>& rows,
 }
 
 // The replicas that have not applied, a second later, what was chosen when the rows were made.
+// One that reports a problem is not asked again.
 std::vector<ReplicaId> lagging_replicas(const std::vector<StatusRow>& rows, Position chosen,
                                         const client::Target& target, Duration timeout) {
   constexpr std::chrono::milliseconds kPause{50};
   const auto lags = [chosen](const Result<client::ReplicaStatus>& status) {
-    return status.ok() && status.value().problem.empty() && status.value().applied < chosen;
+    return status.ok() && status.value().applied < chosen;
   };
   const TimePoint end = net::EventLoop::read_clock() + seconds(1);
   std::vector<ReplicaId> ids;
   for (const StatusRow& row : rows) {
     const client::Target one = target.with_servers({server_of(row, target)});
     bool is_behind = lags(row.status);
-    while (is_behind) {
+    while (is_behind && row.status.value().problem.empty()) {
       is_behind = lags(ask_each(one, client::AskStatus(), timeout).front());
       if (!is_behind || net::EventLoop::read_clock() >= end) break;
       std::this_thread::sleep_for(kPause);

@@ -278,6 +278,7 @@ BenchLoad::Settings load_settings(const Options& options, const BenchRun& run,
 }
 
 ExitStatus report_errors(const BenchFigures& figures) {
+  flush_output();  // both streams may go to one file
   ExitStatus worst = kExitOk;
   for (const auto& [code, kind] : figures.errors) {
     worst = worse_of(worst, exit_status_of(code));
