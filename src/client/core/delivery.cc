@@ -116,17 +116,25 @@ bool Delivery::is_hopeless(Operation& operation, bool has_tried_all) const {
          !operation.may_have_run && !operation.was_busy;
 }
 
-// True if a write cannot have been applied, every server has been tried, and a copy that is sent
-// now would probably get no answer in time. Then the write ends, so that the caller knows that
-// nothing happened. A change of the members counts as a write here.
+// True if a write cannot have been applied, a server was busy or all have been tried, and a copy
+// that is sent now would probably get no answer in time. Then the write ends, so that the caller
+// knows that nothing happened. A change of the members counts as a write here.
 bool Delivery::would_end_in_doubt(const Operation& operation) const {
-  if (!operation.can_end_in_doubt() || operation.may_have_run || operation.rounds == 0 ||
-      operation.has_sent_copy()) {
+  if (!operation.can_end_in_doubt() || operation.may_have_run || operation.has_sent_copy() ||
+      (operation.rounds == 0 && !operation.was_busy)) {
     return false;
   }
-  const Duration least =
-      std::min(operation.options.patience, (operation.deadline - operation.begun) / 4);
+  const Duration timeout = operation.deadline - operation.begun;
+  Duration least = std::min(operation.options.patience, timeout / 4);
+  if (operation.was_busy)
+    least = std::clamp(budgets_[budget_index(operation)].write_time(), least, timeout * 3 / 4);
   return operation.deadline - timers_.now() < least;
+}
+
+// If not, the retry is paid for.
+bool Delivery::awaits_budget(const Operation& operation) {
+  return operation.effect == Effect::kWrites && operation.was_busy &&
+         !would_end_in_doubt(operation) && !budgets_[budget_index(operation)].spend(timers_.now());
 }
 
 std::optional<ServerPool::Index> Delivery::choose_server(Operation& operation) {
@@ -197,6 +205,8 @@ void Delivery::pause(Operation& operation) {
     operation.timer = 0;
     if (timers_.now() >= operation.deadline) {
       give_up(operation);
+    } else if (awaits_budget(operation)) {
+      pause(operation);
     } else {
       send(operation);
     }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,6 +14,7 @@
 #include "client/core/leader_finder.h"
 #include "client/core/open_copies.h"
 #include "client/core/operation.h"
+#include "client/core/retry_budget.h"
 #include "client/core/server_pool.h"
 #include "client/core/target.h"
 #include "client/core/write_ids.h"
@@ -73,11 +75,14 @@ class Delivery {
   using OpenCopy = Operation::OpenCopy;
   using SharedCopy = std::shared_ptr<OpenCopy>;
 
+  static std::size_t budget_index(const Operation& write) { return write.is_short() ? 0 : 1; }
+
   // Sending.
   bool may_repeat(const Operation& operation) const;
   bool awaits_copy(const Operation& operation) const;
   bool is_hopeless(Operation& operation, bool has_tried_all) const;
   bool would_end_in_doubt(const Operation& operation) const;
+  bool awaits_budget(const Operation& operation);
   std::optional<ServerPool::Index> choose_server(Operation& operation);
   void open_copy(Operation& operation, ServerPool::Index server);
   void transmit(const SharedCopy& copy);
@@ -118,6 +123,8 @@ class Delivery {
   std::optional<LeaderFinder> finder_;  // with ClientOptions::prefers_leader; outlives the pool
   std::optional<OpenCopies> copies_;    // outlives the pool too
   std::optional<ServerPool> pool_;      // until close()
+  // Of short and of long writes. The first one lets all writes leave a replica that stops.
+  std::array<RetryBudget, 2> budgets_{RetryBudget(4 * WriteIds::kWindow), RetryBudget(64)};
   Position seen_ = 0;
   TimePoint forgot_at_ = kLongAgo;
 };

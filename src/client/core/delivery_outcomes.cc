@@ -213,6 +213,7 @@ void Delivery::served(const OpenCopy& copy, const Status& status) {
     refused(operation, status);
   } else {
     copies_->served(copy);
+    if (is_write) budgets_[budget_index(operation)].served(timers_.now() - copy.opened_at);
     // A server that was overtaken is asked last for a while.
     for (const SharedCopy& each : operation.copies) {
       if (each->opened_at < copy.opened_at) pool_->failed(each->server);

@@ -32,6 +32,7 @@ struct Tally {
   std::uint64_t open = 0;
   std::uint64_t bytes = 0;  // of the values of those that have worked
   std::uint64_t failures = 0;
+  std::uint64_t in_doubt = 0;  // of those
   std::string last_failure;
   Duration longest;
 
@@ -40,6 +41,7 @@ struct Tally {
     longest = std::max(longest, time);
     bytes += status.ok() ? size : 0;
     failures += status.ok() ? 0 : 1;
+    in_doubt += status.code() == StatusCode::kUnknown ? 1 : 0;
     if (!status.ok()) last_failure = status.to_string();
   }
 };
@@ -91,6 +93,9 @@ class Run {
     world_.expect(
         carried * 2 >= lasted, "half of a full link is acknowledged",
         fmt::format("{} of {} ms, in values of {} bytes", carried.ms(), lasted.ms(), size));
+    const std::uint64_t offered = heavy_.bytes + heavy_.failures * size;
+    world_.expect(link_.bytes <= 3 * offered, "refused writes are seldom sent again",
+                  fmt::format("clients sent {} bytes for {}", link_.bytes, offered));
     expect_within(plain_, seconds(4), "short writes pass long ones");
     world_.pass(seconds(5));
     const std::uint64_t wire = world_.wire.bytes - wire_before;
@@ -101,7 +106,8 @@ class Run {
                   "all is quiet after a load");
     world_.expect(world_.counters.leaders <= leaders_before + 1,
                   "a load causes one election at most", "there were more");
-    count("refused puts", heavy_.failures);
+    count("refused puts", heavy_.failures - heavy_.in_doubt);
+    count("puts in doubt", heavy_.in_doubt);
   }
 
   void burst() {

@@ -15,7 +15,9 @@ RKV = {'is_rkv_only': True}
 PACED = {'is_rkv_only': True, 'needs_all_upgraded': True}
 TWO_PC = ('--replication', '2pc')
 LOAD_S = 20
-SHARE_MIN = 0.6  # of the capacity that must be acknowledged
+# The part of the capacity that must be acknowledged. A refusal costs processor time, but no link.
+SHARE_MIN = 0.6
+PROCESSOR_SHARE_MIN = 0.35
 
 
 @contextlib.contextmanager
@@ -53,6 +55,8 @@ def bench(trial, *options, clients=1, meanwhile=lambda: time.sleep(0.1)):
     names = [f'bench{time.monotonic_ns()}' for _ in range(clients)]
     running = [trial.store.spawn_rkv(name, '-w', 'json', 'bench', 'put', '--connections', 6,
                                      *options) for name in names]
+    for each in running:  # real clients have processors of their own
+        os.setpriority(os.PRIO_PROCESS, each.pid, 19)
     while any(each.poll() is None for each in running):
         meanwhile()
     logs = [trial.store.log(name) for name in names]
@@ -61,9 +65,9 @@ def bench(trial, *options, clients=1, meanwhile=lambda: time.sleep(0.1)):
     return sum(each['operations'] for each in results) / max(each['seconds'] for each in results)
 
 
-def expect_share(trial, share):
+def expect_share(trial, share, least=SHARE_MIN):
     trial.note = f'{share:.2f} of the capacity'
-    expect(share >= SHARE_MIN, f'only {trial.note} is acknowledged')
+    expect(share >= least, f'only {trial.note} is acknowledged')
 
 
 def watch_calm(trial):
@@ -119,7 +123,8 @@ def lock_with_slow_syncs(trial):
 # ---- overload ------------------------------------------------------------------------------------
 
 
-@Row('2pc, 10 x a link, values of 100 KiB', 0, 0.7, options=TWO_PC, settings={'kib': 100}, **PACED)
+@Row('2pc, 10 x a link, values of 100 KiB', 0, 0.7, options=TWO_PC, settings={'kib': 100},
+     is_alone=True, **PACED)
 @Row('10 x a link, values of 1 MiB', 1, 0.7, settings={'kib': 1024}, **PACED)
 @Row('10 x a link, values of 200 KiB', 1, 0.7, settings={'kib': 200}, **PACED)
 @Row('10 x a link, values of 8 KiB', 1, 0.7, settings={'kib': 8}, **PACED)
@@ -154,7 +159,7 @@ def overload_through_gateway(trial):
     expect(all(each.returncode == 0 for each in ends), 'a short put has waited for over 3 s')
 
 
-@Row('10 x the processors, short puts', 1, 0.7, **PACED)
+@Row('10 x the processors, short puts', 1, 0.7, is_alone=True, **PACED)
 def overload_processors(trial):
     """The replicas run for a tenth of the time, so that the clients can outdo them."""
     def throttle():
@@ -166,10 +171,10 @@ def overload_processors(trial):
         rate = bench(trial, *options, '--duration', LOAD_S, '--rate', int(capacity), '--in-flight',
                      16384, clients=10, meanwhile=throttle)
         watch_calm(trial)
-    expect_share(trial, rate / capacity)
+    expect_share(trial, rate / capacity, PROCESSOR_SHARE_MIN)
 
 
-@Row('one voter is behind 20 Mbit/s', 1, 1.5, **PACED)
+@Row('one voter is behind 20 Mbit/s', 1, 1.5, is_alone=True, **PACED)
 def slow_voter(trial):
     """The load is five times what its links carry, and goes to the others."""
     trial.hosts.links_of(3, round_trip_ms=2, mbit=20)

@@ -107,6 +107,19 @@ def print_row(row, systems, results):
     return len(failed)
 
 
+def run_rows(options, rows, jobs):
+    """Returns the number of rows that have failed."""
+    pool = concurrent.futures.ThreadPoolExecutor(jobs)
+    try:
+        runs = [(row, {system: pool.submit(run_apart, options, row, system)
+                       for system in options.systems if row.applies_to(system)}) for row in rows]
+        return sum(print_row(row, options.systems,
+                             {system: run.result() for system, run in trials.items()}) > 0
+                   for row, trials in runs)
+    finally:
+        pool.shutdown(cancel_futures=True)
+
+
 def read_options():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -135,17 +148,10 @@ def main():
         print(json.dumps(run_here(options, ROWS[options.here], options.systems[0])))
         return 0
     print(' ' * 38, *(f'{system:>13}' for system in options.systems))
-    pool = concurrent.futures.ThreadPoolExecutor(options.jobs)
-    try:
-        runs = [(row, {system: pool.submit(run_apart, options, row, system)
-                       for system in options.systems if row.applies_to(system)})
-                for row in ROWS.values() if re.search(options.rows, row.name)]
-        failed = sum(print_row(row, options.systems,
-                               {system: run.result() for system, run in trials.items()}) > 0
-                     for row, trials in runs)
-    finally:
-        pool.shutdown(cancel_futures=True)
-    print(f'{len(runs) - failed} passed, {failed} failed')
+    rows = [row for row in ROWS.values() if re.search(options.rows, row.name)]
+    failed = run_rows(options, [row for row in rows if not row.is_alone], options.jobs)
+    failed += run_rows(options, [row for row in rows if row.is_alone], 1)
+    print(f'{len(rows) - failed} passed, {failed} failed')
     return 1 if failed else 0
 
 

@@ -26,6 +26,7 @@ class Row:
     needs_all_upgraded: bool = False  # a replica of 0.4.0 lets its clients flood the others
     replaces_data: bool = False  # so no history is checked
     fills_links: bool = False  # for many seconds
+    is_alone: bool = False  # it needs the processors, so no other trial runs meanwhile
     options: tuple = ()
     settings: dict = dataclasses.field(default_factory=dict)
 
