@@ -93,16 +93,16 @@ void WritePacer::measure(Lane& lane) {
   lane.used_at = now_;
   if (has_worked && (time < quiet_time_ || applied_bytes_ - sample.applied_before <= kQuietBytes))
     quiet_time_ = time;
-  const double factor = ratio_of(quiet_time_ + kQueueTime, time);
+  // The write's own bytes are no queue. Else one link would idle while a write crosses the next.
+  const auto open_writes = static_cast<std::int64_t>(sample.open_bytes / sample.bytes);
+  const Duration own_time = std::clamp((time - quiet_time_) / open_writes, {}, kQueueTime);
+  const double factor = ratio_of(quiet_time_ + own_time + kQueueTime, time);
   const std::size_t window = std::max(lane.window_bytes, options_.window_bytes_min);
   const std::size_t most = std::min(window + std::exchange(lane.ended_bytes, 0), kWindowBytesMax);
   const auto fitting = static_cast<std::size_t>(
       std::min(static_cast<double>(sample.open_bytes) * factor, static_cast<double>(most)));
   if (factor < 1 || (has_worked && fitting > window && 2 * sample.open_bytes >= window))
     lane.window_bytes = fitting;
-  // A single write leaves one link idle while it crosses the next, so a second one may join it.
-  if (has_worked && time < quiet_time_ + kQueueTime * 2)
-    lane.window_bytes = std::max(lane.window_bytes, sample.bytes + 1);
 }
 
 // When the first waiting write has too little of its time left.

@@ -99,7 +99,9 @@ class WritePacer {
   std::array<Lane, 2> lanes_;
   TimePoint now_;
   std::uint64_t applied_bytes_ = 0;
-  Duration quiet_time_;  // of a write that has met no queue: round trips and syncs
+  // Of a write that has met no queue: round trips and syncs. A replica may never see such a write.
+  // So the first value is that of two round trips around the world, and quicker writes lower it.
+  Duration quiet_time_ = milliseconds(600);
 };
 
 }  // namespace rkv::replica

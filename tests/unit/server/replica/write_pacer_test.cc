@@ -15,6 +15,7 @@ class WritePacerTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_burst_that_can_end_in_time_is_taken);
   CPPUNIT_TEST(an_overload_is_refused_and_the_link_stays_full);
   CPPUNIT_TEST(a_far_cluster_gets_a_wide_window);
+  CPPUNIT_TEST(so_does_one_that_was_never_quiet);
   CPPUNIT_TEST(an_idle_lane_forgets_its_window);
   CPPUNIT_TEST(the_waiting_bytes_have_a_limit);
   CPPUNIT_TEST_SUITE_END();
@@ -61,6 +62,14 @@ class WritePacerTest : public CppUnit::TestFixture {
     for (int i = 0; i < 40; ++i) add(kSize);
     pass(seconds(5));
     CPPUNIT_ASSERT_EQUAL(41, ended_);
+  }
+
+  void so_does_one_that_was_never_quiet() {
+    time_of_byte_ = {};
+    delay_ = milliseconds(600);
+    for (int i = 0; i < 40; ++i) add(kSize);
+    pass(seconds(5));
+    CPPUNIT_ASSERT_EQUAL(40, ended_);
   }
 
   void an_idle_lane_forgets_its_window() {
