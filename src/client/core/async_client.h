@@ -44,8 +44,8 @@ class Environment;
 // ids do not protect from duplicates: a write whose server is lost or silent is kUnknown, and over
 // UDP it may be applied more than once.
 //
-// Overload. Retries of writes after kBusy have a budget (retry_budget.h). Such a write ends early
-// when it has less time left than the latest writes took.
+// Overload. Retries of writes after kBusy have a budget (retry_budget.h). For some seconds after a
+// kBusy, a write that has waited is not sent with less time left than the latest writes took.
 //
 // Some statuses come from the client itself, without a call: kInvalid for an empty key, kOverLimit
 // for a request over a limit, kBusy when too many operations are under way.

@@ -77,7 +77,8 @@ void Delivery::send(Operation& operation) {
   if (!operation.refusal.ok()) return end_refused(operation);
   const std::optional<ServerPool::Index> server = choose_server(operation);
   if (is_hopeless(operation, !server)) return give_up(operation);
-  if (server && timers_.now() < operation.deadline && !would_end_in_doubt(operation))
+  if (server && timers_.now() < operation.deadline && !would_end_in_doubt(operation) &&
+      !is_too_late(operation))
     return open_copy(operation, *server);
   ++operation.rounds;
   operation.tried.clear();
@@ -124,16 +125,23 @@ bool Delivery::would_end_in_doubt(const Operation& operation) const {
       (operation.rounds == 0 && !operation.was_busy)) {
     return false;
   }
-  const Duration timeout = operation.deadline - operation.begun;
-  Duration least = std::min(operation.options.patience, timeout / 4);
-  if (operation.was_busy)
-    least = std::clamp(budgets_[budget_index(operation)].write_time(), least, timeout * 3 / 4);
-  return operation.deadline - timers_.now() < least;
+  const Duration least =
+      std::min(operation.options.patience, (operation.deadline - operation.begun) / 4);
+  return operation.deadline - timers_.now() < least || is_too_late(operation);
+}
+
+// True if an overloaded cluster would probably execute a new copy of a write after its deadline. A
+// young write is always sent, and so is one whose outcome is unknown already.
+bool Delivery::is_too_late(const Operation& operation) const {
+  if (operation.effect != Effect::kWrites || operation.may_have_run) return false;
+  const TimePoint now = timers_.now();
+  return operation.deadline - now < std::min(budgets_[budget_index(operation)].time_needed(now),
+                                             (operation.deadline - operation.begun) * 3 / 4);
 }
 
 // If not, the retry is paid for.
 bool Delivery::awaits_budget(const Operation& operation) {
-  return operation.effect == Effect::kWrites && operation.was_busy &&
+  return operation.effect == Effect::kWrites && operation.was_busy && !is_too_late(operation) &&
          !would_end_in_doubt(operation) && !budgets_[budget_index(operation)].spend(timers_.now());
 }
 

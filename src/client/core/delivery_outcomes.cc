@@ -86,6 +86,8 @@ void Delivery::copy_ended(OpenCopy& copy, const rpc::CallOutcome& outcome,
     return;
   }
   if (operation.is_canceled) return send(operation);
+  if (operation.effect == Effect::kWrites && outcome.error.re_status == RPC_TIMEDOUT)
+    budgets_[budget_index(operation)].timed_out(timers_.now() - copy.opened_at);
   if (operation.is_repeatable_change) {
     operation.may_have_run |= outcome.kind == rpc::CallOutcome::Kind::kUnknown ||
                               answer.status.code() == StatusCode::kUnknown;
@@ -223,6 +225,7 @@ void Delivery::served(const OpenCopy& copy, const Status& status) {
 }
 
 void Delivery::busy(Operation& operation, ServerPool::Index server) {
+  if (operation.effect == Effect::kWrites) budgets_[budget_index(operation)].refused(timers_.now());
   ++operation.busy_in_a_row;
   if (operation.busy_in_a_row < kBusyInARowMax || operation.is_of_first_server) {
     std::erase(operation.tried, server);

@@ -14,6 +14,7 @@ class RetryBudget {
  public:
   static constexpr std::size_t kRetriesAtFirst = 16;
   static constexpr Duration kFreeInterval = milliseconds(100);
+  static constexpr Duration kOverloadMemory = seconds(5);
 
   explicit RetryBudget(std::size_t retries_max) : retries_max_(retries_max) {}
 
@@ -32,13 +33,20 @@ class RetryBudget {
     --retries_;
     return true;
   }
-  // About the longest time of the latest writes.
-  Duration write_time() const { return write_time_; }
+  // A write was refused as busy, or has had no answer within `time`.
+  void refused(TimePoint now) { overloaded_until_ = now + kOverloadMemory; }
+  void timed_out(Duration time) { write_time_ = std::max(write_time_, time); }
+  // The time that a write needs to be worth sending: a little more than the latest ones took. It is
+  // 0 unless a write was refused lately.
+  Duration time_needed(TimePoint now) const {
+    return now < overloaded_until_ ? write_time_ * 5 / 4 : Duration();
+  }
 
  private:
   const std::size_t retries_max_;
   std::size_t retries_ = kRetriesAtFirst;
   TimePoint free_at_ = kLongAgo;
+  TimePoint overloaded_until_ = kLongAgo;
   Duration write_time_;
 };
 

@@ -30,10 +30,13 @@ class RetryBudgetTest : public CppUnit::TestFixture {
   }
 
   void the_time_of_a_write_rises_at_once_and_falls_slowly() {
-    budget_.served(seconds(8));
-    CPPUNIT_ASSERT(budget_.write_time() == seconds(8));
+    budget_.timed_out(seconds(8));
+    CPPUNIT_ASSERT(budget_.time_needed(now_) == Duration());
+    budget_.refused(now_);
+    CPPUNIT_ASSERT(budget_.time_needed(now_) == seconds(10));
     budget_.served(Duration());
-    CPPUNIT_ASSERT(budget_.write_time() == seconds(7));
+    CPPUNIT_ASSERT(budget_.time_needed(now_) == milliseconds(8750));
+    CPPUNIT_ASSERT(budget_.time_needed(now_ + RetryBudget::kOverloadMemory) == Duration());
   }
 
  private:
