@@ -111,14 +111,16 @@ class Run {
   }
 
   void burst() {
+    constexpr Duration kLinkTime = milliseconds(2500);
     count("bursts");
     const Terrain terrain = draw_narrow();
     world_.start(terrain);
     const std::size_t size = kKib * between(2, 150);
     client::AsyncClient& client = add_client(any_replica());
-    for (std::size_t sum = size; terrain.transfer_time(sum) <= milliseconds(2500); sum += size)
+    for (std::size_t sum = size; terrain.transfer_time(sum) <= kLinkTime; sum += size)
       put(client, size, heavy_);
-    expect_within(heavy_, seconds(5), "a burst is taken");
+    // From a follower, the bytes cross two links, at worst one after the other.
+    expect_within(heavy_, kLinkTime * 2 + terrain.time_for(3, 2, 0), "a burst is taken");
     expect_sent_once(heavy_.bytes);
   }
 
