@@ -28,7 +28,7 @@
 #   make failover         how long writes and reads stop after the leader is gone: KILLS=100
 #   make check-network    far, narrow, lossy and cut links, slow disks and pauses, beside etcd and
 #                         the last release, as root; ROWS=PATTERN SYSTEMS="rkv etcd" for some.
-#                         All take 45 minutes
+#                         All take about an hour
 #   make attacks          attacks rkvd and libtirpc's svc_run():
 #                         tests/system/security/attacks/results.txt
 #   make heavy-caller     legal calls with the largest effects, beside a plain client: MINUTES=10
