@@ -3,7 +3,6 @@
 #include <deque>
 
 #include <algorithm>
-#include <deque>
 #include <string>
 
 #include "ledger_server.h"
