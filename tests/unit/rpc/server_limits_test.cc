@@ -1,8 +1,7 @@
 #include <cppunit/extensions/HelperMacros.h>
 
-#include <deque>
-
 #include <algorithm>
+#include <deque>
 #include <string>
 
 #include "ledger_server.h"
