@@ -147,11 +147,13 @@ class Run {
     world_.start(terrain);
     const Duration ttl = milliseconds(terrain.time_for(2, 2, 0).ms() * 4);
     hold_lease(ttl);
+    put(add_client(any_replica()), 1, later_);
+    world_.pass(terrain.sync_max / 10);
     // No byte moves meanwhile, so only the probes show that its server lives.
-    put(add_client(any_replica()), 100 * kKib, plain_);
+    put(add_client(any_replica()), 400 * kKib, plain_);
     world_.pass(ttl * 3);
     expect_within(plain_, ttl / 2, "a late answer counts");
-    expect_sent_once(100 * kKib);
+    expect_sent_once(400 * kKib);  // much more than the renewals and probes
   }
 
   void bad_server() {
