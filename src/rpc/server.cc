@@ -17,7 +17,7 @@ constexpr Duration kSweepInterval = seconds(1);
 // Waiting replies of all connections that are resumed in one turn. Large replies fill the turn's
 // room soon, and the rest would find it full again.
 constexpr std::size_t kResumedPerTurnMax = 32;
-// More connections with a backlog than these share their records of a turn, so that it stays short.
+// This many connections with a backlog get records_per_turn_max each. More of them divide that sum.
 constexpr std::size_t kFullSharesMax = 8;
 
 // Replies up to this size get extra room, so that they do not wait behind large ones.

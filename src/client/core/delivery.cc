@@ -139,7 +139,7 @@ bool Delivery::is_too_late(const Operation& operation) const {
                                              (operation.deadline - operation.begun) * 3 / 4);
 }
 
-// If not, the retry is paid for.
+// True if the retry of a busy write must wait. A retry that may go is taken from the budget.
 bool Delivery::awaits_budget(const Operation& operation) {
   return operation.effect == Effect::kWrites && operation.was_busy && !is_too_late(operation) &&
          !would_end_in_doubt(operation) && !budgets_[budget_index(operation)].spend(timers_.now());
