@@ -581,6 +581,8 @@ const KV_FEATURE_NOTES = 1024;      /* since 0.4.0: NOTES and PEER_NOTES */
 const KV_FEATURE_RESTORE = 2048;    /* since 0.4.0: RESTORE and PEER_RESTORE */
 const KV_FEATURE_COUNTS = 4096;     /* since 0.4.0: RANGE counts a whole range */
 const KV_FEATURE_UNDO = 8192;       /* since 0.4.0: TIMES, PURGE, and reads behind a compaction */
+const KV_FEATURE_LINEAGE = 16384;   /* since 0.5.0: LINEAGE and PEER_LINEAGE */
+const KV_FEATURE_MANY_TTLS = 32768; /* since 0.5.0: LEASE_READ of the TTLs of many leases */
 
 struct kv_counter {
     kv_name name;
@@ -1245,12 +1247,17 @@ struct kv_lease {
 
 /* Case 1 (KV_FEATURE_LEASE_TTL) is for backups. It reads the TTL of one lease, whatever its owner,
  * and needs the right to read all keys. left_ms and keys of the answer are 0. With `all` or
- * `wants_keys` it is KV_INVALID. */
+ * `wants_keys` it is KV_INVALID.
+ *
+ * Case 2 (KV_FEATURE_MANY_TTLS) does the same for these ids, in the place of `id`. The answer has
+ * the leases that exist, in the order of the call. */
 union kv_lease_read_extension switch (unsigned int revision) {
 case 0:
     void;
 case 1:
     void;
+case 2:
+    kv_lease_id ids<KV_ENTRIES_MAX>;
 };
 
 /* A read of one lease, or of a page of all. */
@@ -1469,6 +1476,44 @@ struct kv_notes_ok {
 union kv_notes_result switch (kv_status status) {
 case KV_OK:
     kv_notes_ok ok;
+default:
+    kv_failure failure;
+};
+
+/* ---- LINEAGE (KV_FEATURE_LINEAGE) ------------------------------------------------------------
+ *
+ * What tells the cluster of a replica from all others. Within one cluster, a replica's number never
+ * has two disks. So two replicas that disagree on a disk are of two clusters, whatever their ids. A
+ * replica answers also while it does not serve. Under redis, all fields are 0.
+ */
+
+const KV_FORMER_IDS_MAX = 64;
+
+struct kv_former_id {
+    opaque cluster[KV_CLUSTER_ID_SIZE];
+};
+
+struct kv_lineage {
+    opaque cluster[KV_CLUSTER_ID_SIZE];
+    kv_former_id former<KV_FORMER_IDS_MAX>; /* the ids that its members had before a RESTORE */
+    unsigned hyper slot;            /* of the list; 0: it is from the replicas file */
+    kv_member_list list;            /* the newest one that the replica knows; an unknown disk is 0 */
+    bool serves;                    /* the replica takes the calls of clients */
+    bool lacks_state;               /* it waits for the state of another replica */
+};
+
+struct kv_lineage_args {
+    kv_extension extension;
+};
+
+struct kv_lineage_ok {
+    kv_lineage lineage;
+    kv_extension extension;
+};
+
+union kv_lineage_result switch (kv_status status) {
+case KV_OK:
+    kv_lineage_ok ok;
 default:
     kv_failure failure;
 };
@@ -2581,6 +2626,21 @@ default:
     kv_failure failure;
 };
 
+/* PEER_LINEAGE (KV_FEATURE_LINEAGE): the same as LINEAGE. A new member so learns the former ids. */
+
+struct kv_peer_lineage_ok {
+    kv_envelope envelope;
+    kv_lineage lineage;
+    kv_extension extension;
+};
+
+union kv_peer_lineage_result switch (kv_status status) {
+case KV_OK:
+    kv_peer_lineage_ok ok;
+default:
+    kv_failure failure;
+};
+
 /* PEER_NOTES (KV_FEATURE_NOTES): the same as NOTES, for the status page of a peer. */
 
 struct kv_peer_notes_ok {
@@ -2659,6 +2719,7 @@ program KV_PROG {
         kv_restore_result RESTORE(kv_restore_args) = 25;
         kv_times_result TIMES(kv_times_args) = 26;
         kv_purge_result PURGE(kv_purge_args) = 27;
+        kv_lineage_result LINEAGE(kv_lineage_args) = 28;
     } = 1;
     version KV_V2 {
         kv_put_result PUT(kv_put_args) = 1;
@@ -2688,6 +2749,7 @@ program KV_PROG {
         kv_restore_result RESTORE(kv_restore_args) = 25;
         kv_times_result TIMES(kv_times_args) = 26;
         kv_purge_result PURGE(kv_purge_args) = 27;
+        kv_lineage_result LINEAGE(kv_lineage_args) = 28;
     } = 2;
 } = 0x20006b76;
 
@@ -2706,5 +2768,6 @@ program KV_PEER_PROG {
         kv_peer_recent_result PEER_RECENT(kv_report_args) = 11;
         kv_peer_notes_result PEER_NOTES(kv_report_args) = 12;
         kv_peer_restore_result PEER_RESTORE(kv_restore_message) = 13;
+        kv_peer_lineage_result PEER_LINEAGE(kv_report_args) = 14;
     } = 1;
 } = 0x20006b77;

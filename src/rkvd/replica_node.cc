@@ -85,6 +85,7 @@ ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir
       editor_({environment.cluster, changes_, manager_, meetings_.admission(), calls_,
                [this](const ReplicaAddress& own) { return check_own_address(own); }}),
       restore_host_({environment_, *data_, manager_, changes_, meetings_, peers_, peer_service_}),
+      lineage_keeper_({environment_, *data_, manager_, meetings_, peers_, peer_service_}),
       role_log_(environment.logger) {
   membership_.listen([this](const members::Membership::View& view) { members_changed(view); });
   if (const members::Membership::View view = membership_.view(); view.newest.slot != 0) {
@@ -209,6 +210,7 @@ void ReplicaNode::serve_status() {
   Metrics& metrics = environment_.metrics;
   service::StatusService& status = client_service_.status();
   status.show_peers(peers_);
+  status.show_lineage([this] { return lineage_keeper_.lineage(); });
   monitor::add_peer_metrics(peers_, environment_.peer_server, metrics);
   monitor::add_disk_metrics(data_->files, manager_, metrics);
   monitor::add_cache_metrics(data_->files, metrics);

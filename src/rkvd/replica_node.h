@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "os/net/loop_timers.h"
+#include "rkvd/lineage_keeper.h"
 #include "rkvd/list_wiring.h"
 #include "rkvd/make_protocol.h"
 #include "rkvd/node.h"
@@ -54,7 +55,10 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   bool is_syncing() const override { return manager_.is_syncing(); }
 
  private:
-  void peer_up(ReplicaId peer) override { manager_.peer_up(peer); }
+  void peer_up(ReplicaId peer) override {
+    manager_.peer_up(peer);
+    lineage_keeper_.learn_from(peer);
+  }
   void peer_suspected(ReplicaId peer, bool is_suspected) override {
     manager_.peer_suspected(peer, is_suspected);
   }
@@ -99,6 +103,7 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   members::Membership membership_;
   members::Editor editor_;
   RestoreHost restore_host_;
+  LineageKeeper lineage_keeper_;
   net::LoopTimers timers_{environment_.loop};
   std::optional<members::LevelRaiser> level_raiser_;  // under paxos
   std::unique_ptr<RoleFailures> role_failures_;       // null without --fail

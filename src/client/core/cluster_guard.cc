@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 #include <vector>
 
-#include "client/core/cluster_verdict.h"
 #include "client/core/procedures.h"
 #include "client/core/server_pool.h"
 #include "rpc/channel.h"
@@ -18,22 +18,18 @@ rpc::CallOutcome held_back(std::string reason, const rpc_err& error = {}) {
   return {rpc::CallOutcome::Kind::kNotSent, std::move(reason), error};
 }
 
-// The witness that speaks against the candidate's cluster, or null. A member without a quorum may
-// be left over from a cluster that was replaced, so it counts only against a smaller cluster.
-const ClusterSurvey::Witness* rival_of(const ClusterSurvey::Witness& candidate,
-                                       const ClusterId& meant,
-                                       const std::vector<ClusterSurvey::Witness>& witnesses) {
-  const bool is_new = meant == ClusterId();
-  const ClusterSurvey::Witness* rival = nullptr;
-  bool is_served = candidate.serves;
-  for (const ClusterSurvey::Witness& each : witnesses) {
-    if (!each.serves || each.cluster == ClusterId()) continue;
-    is_served |= each.cluster == candidate.cluster;
-    const bool differs = is_new ? each.cluster != candidate.cluster : each.cluster == meant;
-    if (differs && (each.has_quorum || each.members > candidate.members)) rival = &each;
-  }
-  return is_new && !is_served ? nullptr : rival;
+// As the server itself would say it, if it has a problem.
+std::string why_passed_over(const Witness& witness, const char* otherwise) {
+  return fmt::format("{} ({})", witness.problem.empty() ? otherwise : witness.problem,
+                     witness.server);
 }
+
+// Whether a server cannot speak against this choice any more.
+bool is_settled(const Witness& each, const Witness& chosen) {
+  return are_of_one_cluster(each, chosen) || chosen.succeeds(each);
+}
+
+constexpr const char* kIsLeftOver = "this replica is left over from before a restore: stop it";
 
 }  // namespace
 
@@ -57,12 +53,17 @@ ClusterId ClusterGuard::cluster(Index index) {
   return has_answered(index) ? links_[index].witness.cluster : ClusterId();
 }
 
-bool ClusterGuard::trusts(Index index) {
+bool ClusterGuard::is_of_cluster(Index index) {
   if (!is_on_) return true;
   if (!has_answered(index)) return false;
-  const ClusterId& named = links_[index].witness.cluster;
-  return named == known_.id || named == ClusterId();
+  Link& link = links_[index];
+  if (link.fits_choice == known_.choices || link.witness.cluster == ClusterId()) return true;
+  if (!are_of_one_cluster(link.witness, known_.witness)) return false;
+  link.fits_choice = known_.choices;
+  return true;
 }
+
+bool ClusterGuard::trusts(Index index) { return is_of_cluster(index) && !is_doubt_old(); }
 
 void ClusterGuard::forget(Index index) {
   Link& link = link_of(index);
@@ -70,14 +71,28 @@ void ClusterGuard::forget(Index index) {
   for (Waiter& each : link.waiters) each.connection = kNoConnection;
 }
 
+// A server that refuses clients may yet become a member of any cluster, so its answer does not
+// last.
 void ClusterGuard::identify(Index index, TimePoint until) {
+  if (!known_.unheard.empty() && !survey_ && timers_.now() >= known_.ask_after)
+    ask_unheard(is_doubt_old());
   Link& link = link_of(index);
-  if ((link.has_status && has_answered(index)) || std::exchange(link.is_asking, true)) return;
-  Call<AskStatus>::send(
-      pool_.channel(index), {}, {}, until,
-      [this, index](const rpc::CallOutcome& outcome, const Result<ReplicaStatus>& status) {
-        if (!is_closed_) take_status(index, outcome, status);
-      });
+  const bool is_outdated =
+      link.witness.is_odd() && timers_.now() >= link.answered_at + kRefusalTime;
+  if (is_outdated && link.witness.is_closed()) link.connection = kNoConnection;
+  if (is_outdated || !link.has_status || !has_answered(index)) ask_status(index, until);
+}
+
+void ClusterGuard::ask_status(Index index, TimePoint until) {
+  if (std::exchange(links_[index].is_asking, true)) return;
+  const auto take = [this, index, sent_at = timers_.now()](const rpc::CallOutcome& outcome,
+                                                           const Result<ReplicaStatus>& status) {
+    if (is_closed_) return;
+    if (status.ok() && !has_answered(index)) greeting_time_ = timers_.now() - sent_at;
+    take_status(index, outcome, status);
+  };
+  if (is_on_) return ask_status_and_lineage(pool_.channel(index), {}, until, take);
+  Call<AskStatus>::send(pool_.channel(index), {}, {}, until, take);
 }
 
 void ClusterGuard::take_status(Index index, const rpc::CallOutcome& outcome,
@@ -93,8 +108,17 @@ void ClusterGuard::take_status(Index index, const rpc::CallOutcome& outcome,
   link.has_status = status.ok();
   link.witness = status.ok() ? Witness::of(status.value()) : Witness();
   link.refused_until = kLongAgo;
-  const bool is_first = known_.id == ClusterId() && !is_torn() && !survey_;
-  if (is_first && link.witness.members >= pool_.size()) known_.id = link.witness.cluster;
+  link.answered_at = timers_.now();
+  link.fits_choice.reset();
+  const Witness& witness = link.witness;
+  if (witness.cluster == ClusterId()) return settle(index);
+  const bool suffices = witness.accounts_for(pool_.given());
+  if (!known_.is_chosen()) {
+    if (suffices && witness.members >= pool_.size() && !is_torn() && !survey_) choose(witness, {});
+  } else if (witness.works() && is_of_cluster(index)) {
+    if (!known_.witness.continues(witness)) known_.witness = witness;
+    if (suffices) known_.unheard.clear();
+  }
   settle(index);
 }
 
@@ -131,8 +155,9 @@ void ClusterGuard::settle(Index index) {
   if (link.waiters.empty()) return;
   if (!has_answered(index)) return identify(index, link.waiters.back().until);
   if (trusts(index)) return release(index, {rpc::CallOutcome::Kind::kAnswered, {}, {}});
-  if (timers_.now() < link.refused_until) return release(index, held_back(refusal_));
-  if (!survey_) begin_survey(index);
+  if (timers_.now() < link.refused_until) return release(index, held_back(link.refusal));
+  if (survey_ && is_survey_awaited_) return;
+  is_of_cluster(index) ? ask_unheard(true) : begin_survey(index);
 }
 
 void ClusterGuard::release(Index index, const rpc::CallOutcome& outcome) {
@@ -143,31 +168,137 @@ void ClusterGuard::release(Index index, const rpc::CallOutcome& outcome) {
   }
 }
 
+// ---- the choice of a cluster --------------------------------------------------------------------
+
 // The survey has connections of its own: those of the pool may be stale, or pause after a failure.
-void ClusterGuard::begin_survey(Index index) {
-  const Link& link = links_[index];
-  const Duration left = link.waiters.front().until - timers_.now();
-  const Duration time =
-      known_.id == ClusterId() ? std::min(kSurveyTimeMax, left / 2) : kSurveyTimeMax;
-  pool_.learn_known(index);
-  survey_.emplace(timers_, pool_.open_further_channels(), time,
-                  [this, index, candidate = link.witness, meant = known_.id] {
-                    end_survey(index, candidate, meant);
+void ClusterGuard::survey(const std::vector<Index>& servers, Duration time,
+                          std::function<void(const ClusterSurvey& ended)> take) {
+  std::vector<std::unique_ptr<rpc::CallChannel>> channels;
+  channels.reserve(servers.size());
+  for (const Index each : servers) channels.push_back(pool_.open_further_channel(each));
+  survey_.emplace(timers_, std::move(channels), time,
+                  [this, choices = known_.choices, take = std::move(take)] {
+                    if (survey_ && choices == known_.choices && !survey_->is_overdue())
+                      take(*survey_);
+                    survey_.reset();
+                    settle_soon();
                   });
 }
 
-void ClusterGuard::end_survey(Index index, const Witness& candidate, const ClusterId& meant) {
-  if (survey_ && meant == known_.id && !survey_->is_overdue()) {
-    if (const Witness* const rival = rival_of(candidate, meant, survey_->witnesses())) {
-      refusal_ =
-          two_clusters_text(candidate.server, candidate.cluster, rival->server, rival->cluster);
-      links_[index].refused_until = timers_.now() + kRefusalTime;
-    } else {
-      known_.id = candidate.cluster;
-    }
+void ClusterGuard::begin_survey(Index index) {
+  const Link& link = links_[index];
+  const Duration left = link.waiters.front().until - timers_.now();
+  const Duration time = known_.is_chosen() ? kSurveyTimeMax : std::min(kSurveyTimeMax, left / 2);
+  pool_.learn_known(index);
+  std::vector<Index> servers(pool_.size());
+  std::iota(servers.begin(), servers.end(), 0);
+  is_survey_awaited_ = true;
+  survey(servers, time, [this, index, before = link.witness](const ClusterSurvey& ended) {
+    const Witnesses& all = ended.witnesses();
+    const Witness& candidate = are_of_one_cluster(all[index], before) ? all[index] : before;
+    if (!known_.is_chosen()) return choose_first(index, candidate, all);
+    std::string why = why_not_follow(candidate, all);
+    why.empty() ? choose(candidate, all) : refuse(index, std::move(why));
+  });
+}
+
+// A server that does not work still answers STATUS and REPLICAS, but with what it knew long ago.
+void ClusterGuard::choose_first(Index index, const Witness& candidate, const Witnesses& all) {
+  const auto is_good = [&all](const Witness& each) {
+    return each.cluster != ClusterId() && each.works() && successor_of(each, all) == nullptr;
+  };
+  const auto good = std::ranges::find_if(all, is_good);
+  const bool is_left_over = successor_of(candidate, all) != nullptr;
+  const bool is_passed_over =
+      good != all.end() && (is_left_over || !candidate.serves ||
+                            (candidate.is_odd() && are_of_one_cluster(candidate, *good)));
+  const Witness& chosen = is_passed_over ? *good : candidate;
+  if (const Witness* const rival = rival_of(chosen, {}, all)) {
+    known_.why_torn = two_clusters_text(chosen, *rival);
+    return refuse(index, known_.why_torn);
   }
-  survey_.reset();
-  settle_soon();
+  choose(chosen, all);
+  if (!is_passed_over) return;
+  for (Index i = 0; i < all.size(); ++i) {
+    if (!is_good(all[i])) pool_.failed(i);
+  }
+  release(index, held_back(why_passed_over(
+                     candidate, is_left_over ? kIsLeftOver : "this replica reaches no majority")));
+}
+
+std::string ClusterGuard::why_not_follow(const Witness& candidate, const Witnesses& all) const {
+  const Witness& meant = known_.witness;
+  if (candidate.is_closed() || successor_of(candidate, all) != nullptr ||
+      (meant.succeeds(candidate) && !candidate.has_quorum)) {
+    return why_passed_over(candidate, kIsLeftOver);
+  }
+  if (const Witness* const rival = rival_of(candidate, meant, all)) {
+    return two_clusters_text(candidate, *rival);
+  }
+  if (!known_.seen || candidate.continues(meant) ||
+      may_replace(candidate, all, known_.members, known_.seen())) {
+    return {};
+  }
+  return fmt::format(
+      "{} is of another cluster, with fewer members and lower revisions: start the other members. "
+      "If they are lost, run 'rkv restore', or restart this gateway",
+      candidate.server);
+}
+
+void ClusterGuard::refuse(Index index, std::string reason) {
+  links_[index].refusal = std::move(reason);
+  links_[index].refused_until = timers_.now() + kRefusalTime;
+}
+
+// `all` has the servers of the pool, unless none was asked.
+void ClusterGuard::choose(const Witness& witness, const Witnesses& all) {
+  const bool is_other = known_.choices > 0 && !witness.continues(known_.witness);
+  ++known_.choices;
+  known_.witness = witness;
+  known_.why_torn.clear();
+  known_.members = witness.member_servers();
+  known_.unheard.clear();
+  for (Index i = 0; i < all.size() && !witness.accounts_for(pool_.given()); ++i) {
+    if (pool_.is_given(i) && !is_settled(all[i], witness)) known_.unheard.insert(pool_.name(i));
+  }
+  known_.asked_at = timers_.now();
+  known_.ask_after = known_.asked_at + kDoubtInterval;
+  if (is_other && known_.on_other_cluster) known_.on_other_cluster(witness.cluster);
+}
+
+// ---- servers that were not heard ----------------------------------------------------------------
+
+bool ClusterGuard::is_doubt_old() const {
+  return !known_.unheard.empty() && timers_.now() >= known_.asked_at + kDoubtAgeMax;
+}
+
+// While calls wait, a silent server gets about the time that the others have needed.
+void ClusterGuard::ask_unheard(bool is_awaited) {
+  std::vector<Index> servers;
+  for (const std::string& name : known_.unheard) {
+    if (const std::optional<Index> index = pool_.find(name)) servers.push_back(*index);
+  }
+  const Duration time = is_awaited
+                            ? std::min(kSurveyTimeMax, ClusterSurvey::kGrace + greeting_time_ * 3)
+                            : kDoubtInterval;
+  known_.ask_after = timers_.now() + kDoubtInterval;
+  is_survey_awaited_ = is_awaited;
+  survey(servers, time, [this, servers, is_awaited](const ClusterSurvey& ended) {
+    if (is_awaited || ended.is_conclusive()) known_.asked_at = timers_.now();
+    for (std::size_t i = 0; i < servers.size() && known_.is_chosen(); ++i)
+      hear(servers[i], ended.witnesses()[i]);
+  });
+}
+
+// After a word against its choice, the client chooses as a new one does.
+void ClusterGuard::hear(Index index, const Witness& late) {
+  const Witness& chosen = known_.witness;
+  if (is_settled(late, chosen)) known_.unheard.erase(pool_.name(index));
+  if (!outweighs(late, chosen)) return;
+  known_.why_torn = two_clusters_text(chosen, late);
+  known_.witness = {};
+  known_.unheard.clear();
+  ++known_.choices;
 }
 
 }  // namespace rkv::client

@@ -7,6 +7,7 @@
 #include <list>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/env/timers.h"
 #include "base/time.h"
@@ -18,10 +19,12 @@ namespace rkv::client {
 
 class ServerPool;
 
-// Keeps a client with one cluster. Each new connection is asked for its cluster with STATUS.
+// Keeps a client with one cluster, by the rules of witness.h. Each new connection is asked for its
+// cluster with LINEAGE and STATUS.
 //
-// A new client takes the cluster of its first server. If that has fewer members than the client was
-// given servers, all are asked first, and the client refuses them while two clusters serve.
+// A new client takes the cluster of its first server, if that accounts for all given servers. Else
+// all are asked first. The client then passes over those that do not work, and refuses all while
+// two clusters serve. Servers that have not answered are asked again while the client makes calls.
 // Later, a server of another cluster is followed only if no known server still serves the old one.
 // A server that names no cluster is trusted: it is an rkvd in front of Redis, or it refuses this
 // client anyway. For the loop's thread.
@@ -32,6 +35,10 @@ class ClusterGuard {
   using Checked = std::function<void(const rpc::CallOutcome& outcome)>;
   static constexpr Duration kSurveyTimeMax = seconds(1);
   static constexpr Duration kRefusalTime = milliseconds(200);  // then the servers are asked again
+  // Servers that were not heard are asked again after the first time, beside the calls. After the
+  // second time, as in a client that was idle, calls wait for that.
+  static constexpr Duration kDoubtInterval = seconds(3);
+  static constexpr Duration kDoubtAgeMax = seconds(7);
 
   // Unless `is_on`, it trusts every server.
   ClusterGuard(env::Timers& timers, ServerPool& pool, KnownCluster& known, bool is_on)
@@ -45,19 +52,21 @@ class ClusterGuard {
   void identify(Index index, TimePoint until);
   // The cluster at the other end of the present connection; all 0: not known.
   ClusterId cluster(Index index);
+  // Whether that is the client's cluster, and whether the server there is known not to work.
+  bool is_of_cluster(Index index);
+  bool is_odd(Index index) { return has_answered(index) && links_[index].witness.is_odd(); }
   // Whether calls may go over the present connection, and its answers count.
   bool trusts(Index index);
   // Finds that out. `done` runs once, in a later turn and by `until`.
   void check(Index index, TimePoint until, Checked done);
   // The outcome of a check that has lasted this long in vain.
   rpc::CallOutcome unchecked_within(Index index, Duration time);
-  // Whether this new client has found two clusters, and so trusts no server.
-  bool is_torn() const { return known_.id == ClusterId() && !refusal_.empty(); }
+  // Whether the client has found two clusters, and so trusts no server.
+  bool is_torn() const { return !known_.why_torn.empty(); }
   // The pool replaces the channel of this server.
   void forget(Index index);
 
  private:
-  using Witness = ClusterSurvey::Witness;
   // Connections are told apart by CallChannel::connections_lost().
   static constexpr std::uint64_t kNoConnection = UINT64_MAX;
   struct Waiter {
@@ -71,19 +80,32 @@ class ClusterGuard {
     std::uint64_t connection = kNoConnection;  // over which the witness has answered
     bool has_status = false;                   // false: it has refused STATUS
     bool is_asking = false;
+    TimePoint answered_at;
+    std::optional<std::uint64_t>
+        fits_choice;  // KnownCluster::choices, when the witness last fitted
+    std::string refusal;
     TimePoint refused_until = kLongAgo;
     std::list<Waiter> waiters;  // one for each copy of an operation
   };
 
   Link& link_of(Index index);
   bool has_answered(Index index);
+  void ask_status(Index index, TimePoint until);
   void take_status(Index index, const rpc::CallOutcome& outcome,
                    const Result<ReplicaStatus>& status);
   void settle_soon();
   void settle(Index index);
   void release(Index index, const rpc::CallOutcome& outcome);
   void begin_survey(Index index);
-  void end_survey(Index index, const Witness& candidate, const ClusterId& meant);
+  void survey(const std::vector<Index>& servers, Duration time,
+              std::function<void(const ClusterSurvey& ended)> take);
+  void choose_first(Index index, const Witness& candidate, const Witnesses& all);
+  std::string why_not_follow(const Witness& candidate, const Witnesses& all) const;
+  void refuse(Index index, std::string reason);
+  void choose(const Witness& witness, const Witnesses& all);
+  bool is_doubt_old() const;
+  void ask_unheard(bool is_awaited);
+  void hear(Index index, const Witness& late);
 
   env::Timers& timers_;
   ServerPool& pool_;
@@ -92,7 +114,8 @@ class ClusterGuard {
   bool is_closed_ = false;
   std::deque<Link> links_;  // by the index of the server
   std::optional<ClusterSurvey> survey_;
-  std::string refusal_;  // of the latest survey that has found two clusters
+  bool is_survey_awaited_ = false;
+  Duration greeting_time_;  // that the last new connection took to name its cluster
   env::Timers::Id settle_timer_ = 0;
 };
 

@@ -81,6 +81,13 @@ struct MembersOk {
   static bool_t xdr(XDR* stream, MembersOk* ok) { return rpc::xdr_fields(stream, ok); }
 };
 
+// kv_lineage_ok
+struct LineageOk {
+  Lineage lineage;
+  static void fields(auto& io, auto& it) { io(it.lineage, xdr::Extension()); }
+  static bool_t xdr(XDR* stream, LineageOk* ok) { return rpc::xdr_fields(stream, ok); }
+};
+
 // The bound keeps sums of such times from overflowing.
 Duration time_in_trace(std::uint64_t us) {
   return microseconds(static_cast<std::int64_t>(std::min<std::uint64_t>(us, UINT32_MAX)));
@@ -165,6 +172,35 @@ struct Description<AskStatus> {
   }
 };
 template struct Call<AskStatus>;
+
+template <>
+struct Description<AskLineage> {
+  static constexpr auto kProcedure =
+      procedure(LINEAGE, xdr_kv_lineage_args, OwnResult<LineageOk>::xdr);
+  static kv_lineage_args args(const AskLineage& /*request*/, const Copy& /*copy*/) { return {}; }
+  static Lineage read(LineageOk& ok, const std::string& /*server*/) {
+    return std::move(ok.lineage);
+  }
+  static Lineage of_older_server(const std::string& /*server*/) { return {}; }
+};
+template struct Call<AskLineage>;
+
+// A server answers LINEAGE at once, so that answer comes first.
+void ask_status_and_lineage(rpc::CallChannel& channel, const AskStatus& request, TimePoint until,
+                            Call<AskStatus>::Ended ended) {
+  const auto lineage = std::make_shared<std::optional<Lineage>>();
+  Call<AskLineage>::send(channel, {}, {}, until,
+                         [lineage](const rpc::CallOutcome& /*outcome*/, Result<Lineage> answer) {
+                           if (answer.ok() && !answer.value().members.list.members.empty())
+                             *lineage = std::move(answer).value();
+                         });
+  Call<AskStatus>::send(channel, request, {}, until,
+                        [lineage, ended = std::move(ended)](const rpc::CallOutcome& outcome,
+                                                            Result<ReplicaStatus> status) {
+                          if (status.ok()) status.value().lineage = std::move(*lineage);
+                          ended(outcome, std::move(status));
+                        });
+}
 
 template <>
 struct Description<TryHealth> {

@@ -4,28 +4,20 @@
 #include <set>
 #include <utility>
 
-#include "client/core/cluster_verdict.h"
 #include "client/core/procedures.h"
 
 namespace rkv::client {
 
-ClusterSurvey::Witness ClusterSurvey::Witness::of(const ReplicaStatus& status) {
-  const std::size_t members = status.peers.size() + 1;
-  const auto up = static_cast<std::size_t>(std::ranges::count(status.peers, true, &PeerStatus::up));
-  return {.server = status.server,
-          .cluster = binding_cluster_of(status),
-          .replica = status.replica,
-          .members = members,
-          .serves = status.problem.empty(),
-          .has_quorum = status.leader != ReplicaId() || 2 * (up + 1) > members};
-}
-
 ClusterSurvey::ClusterSurvey(env::Timers& timers,
                              std::vector<std::unique_ptr<rpc::CallChannel>> channels, Duration time,
                              std::function<void()> done)
-    : timers_(timers), done_(std::move(done)), channels_(std::move(channels)) {
+    : timers_(timers),
+      done_(std::move(done)),
+      witnesses_(channels.size()),
+      channels_(std::move(channels)) {
   end_by(timers_.now() + time);
-  for (const auto& channel : channels_) ask(*channel);
+  tick();
+  for (std::size_t i = 0; i < channels_.size(); ++i) ask(i);
 }
 
 ClusterSurvey::~ClusterSurvey() {
@@ -36,27 +28,39 @@ ClusterSurvey::~ClusterSurvey() {
 
 bool ClusterSurvey::is_overdue() const { return timers_.now() > end_ + kGrace; }
 
-// A replica serves in spite of most problems, such as a full disk. If not, it refuses SESSION.
-void ClusterSurvey::ask(rpc::CallChannel& channel) {
-  const auto on_status = [this, &channel](const auto& /*outcome*/,
-                                          const Result<ReplicaStatus>& status) {
-    Witness witness = status.ok() ? Witness::of(status.value()) : Witness();
-    if (!status.ok() || witness.serves) return take(std::move(witness));
-    Call<OpenSession>::send(
-        channel, {}, {}, end_,
-        [this, &channel, witness](const auto& /*outcome*/, const Result<Session>& session) mutable {
-          witness.serves = session.ok() && channel.connections_lost() == 0;
-          take(std::move(witness));
-        });
-  };
-  Call<AskStatus>::send(channel, {}, {}, end_, on_status);
+bool ClusterSurvey::is_conclusive() const {
+  constexpr int kTicksForAnAnswer = 10;  // with a look-up and a handshake
+  return ended_in_time_ == channels_.size() || ticks_ > kTicksForAnAnswer;
 }
 
-void ClusterSurvey::take(Witness witness) {
+void ClusterSurvey::tick() {
+  ++ticks_;
+  tick_timer_.start(kGrace, [this] { tick(); });
+}
+
+// A replica serves in spite of most problems, such as a full disk. One without a lineage shows that
+// by its answer to SESSION.
+void ClusterSurvey::ask(std::size_t index) {
+  rpc::CallChannel& channel = *channels_[index];
+  const auto on_status = [this, index, &channel](const auto& /*outcome*/,
+                                                 const Result<ReplicaStatus>& status) {
+    Witness witness = status.ok() ? Witness::of(status.value()) : Witness();
+    if (!status.ok() || witness.serves || witness.lineage) return take(index, std::move(witness));
+    Call<OpenSession>::send(channel, {}, {}, end_,
+                            [this, index, &channel, witness](
+                                const auto& /*outcome*/, const Result<Session>& session) mutable {
+                              witness.serves = session.ok() && channel.connections_lost() == 0;
+                              take(index, std::move(witness));
+                            });
+  };
+  ask_status_and_lineage(channel, {}, end_, on_status);
+}
+
+void ClusterSurvey::take(std::size_t index, Witness witness) {
   if (is_closing_) return;
-  witnesses_.push_back(std::move(witness));
+  witnesses_[index] = std::move(witness);
   const TimePoint now = timers_.now();
-  if (witnesses_.size() == channels_.size()) return end_by(now);
+  if (now < end_ && ++ended_in_time_ == channels_.size()) return end_by(now);
   std::set<ReplicaId> replicas;  // a list may have one replica under two names
   for (const Witness& each : witnesses_) {
     if (each.cluster != ClusterId()) replicas.insert(each.replica);

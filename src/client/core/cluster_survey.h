@@ -3,13 +3,11 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
-#include <string>
 #include <vector>
 
 #include "base/env/timers.h"
-#include "base/ids.h"
 #include "base/time.h"
-#include "client/core/results.h"
+#include "client/core/witness.h"
 #include "rpc/call_channel.h"
 
 namespace rkv::client {
@@ -17,17 +15,6 @@ namespace rkv::client {
 // Asks several servers at once which cluster they serve. For the loop's thread.
 class ClusterSurvey {
  public:
-  // What one server has said.
-  struct Witness {
-    std::string server;
-    ClusterId cluster;  // all 0: it has named none
-    ReplicaId replica;
-    std::size_t members = 0;
-    bool serves = false;      // it takes the calls of clients
-    bool has_quorum = false;  // it knows a leader, or reaches a majority
-
-    static Witness of(const ReplicaStatus& status);
-  };
   // The other servers get this much more time when a majority has answered.
   static constexpr Duration kGrace = milliseconds(100);
 
@@ -38,18 +25,26 @@ class ClusterSurvey {
   ClusterSurvey(const ClusterSurvey&) = delete;
   ClusterSurvey& operator=(const ClusterSurvey&) = delete;
 
-  const std::vector<Witness>& witnesses() const { return witnesses_; }
+  // In the order of the channels. A server that has not answered names no cluster.
+  const Witnesses& witnesses() const { return witnesses_; }
   // Whether the time is long over. The loop has not run then, so silence proves nothing.
   bool is_overdue() const;
+  // Whether each call has ended in time, or the loop has run often enough for that. The loop of a
+  // blocking client runs only during its calls.
+  bool is_conclusive() const;
 
  private:
-  void ask(rpc::CallChannel& channel);
-  void take(Witness witness);
+  void ask(std::size_t index);
+  void take(std::size_t index, Witness witness);
+  void tick();
   void end_by(TimePoint time);
 
   env::Timers& timers_;
   const std::function<void()> done_;
-  std::vector<Witness> witnesses_;
+  Witnesses witnesses_;
+  std::size_t ended_in_time_ = 0;  // calls
+  int ticks_ = 0;
+  env::Timer tick_timer_{timers_};
   TimePoint end_ = kNever;
   env::Timers::Id timer_ = 0;
   bool is_closing_ = false;

@@ -10,6 +10,7 @@
 
 #include "base/byte_size.h"
 #include "base/limits.h"
+#include "client/core/witness.h"
 #include "model/cluster/features.h"
 #include "model/cluster/reasons.h"
 #include "model/cluster/roles.h"
@@ -104,12 +105,17 @@ std::vector<StatusRow> without(std::vector<StatusRow> rows, const std::vector<Re
   return rows;
 }
 
-// Each replica that reports trouble with writes, and one that does not.
+// Each replica that reports trouble with writes, and the first other one that works, if any does.
 std::vector<ReplicaId> replicas_to_try(const Answers& answers) {
+  const auto works = [](const ReplicaStatus* status) {
+    return !has_write_trouble(*status) && Witness::of(*status).works();
+  };
+  const bool takes_any = std::ranges::none_of(answers, works);
   std::vector<ReplicaId> replicas;
   bool has_other = false;
   for (const ReplicaStatus* status : answers) {
-    if (has_write_trouble(*status) || !std::exchange(has_other, true))
+    if (has_write_trouble(*status) ||
+        ((takes_any || works(status)) && !std::exchange(has_other, true)))
       replicas.push_back(status->replica);
   }
   return replicas;
@@ -210,25 +216,16 @@ std::string describe_stopped_roles(const ReplicaStatus& status) {
   return fmt::format("--fail has stopped {} of replica {}", roles, status.replica.value);
 }
 
-ClusterId binding_cluster_of(const ReplicaStatus& status) {
-  return status.replication.starts_with("redis") ? ClusterId() : status.cluster;
-}
-
-std::string two_clusters_text(const std::string& one, const ClusterId& of_one,
-                              const std::string& other, const ClusterId& of_other) {
-  return fmt::format(
-      "two clusters answer: {} is of cluster {}, and {} of cluster {}; stop the wrong server, or "
-      "leave it out",
-      one, of_one.to_string(), other, of_other.to_string());
-}
-
 std::string why_two_clusters(const std::vector<StatusRow>& rows) {
-  const ReplicaStatus* first = nullptr;
-  for (const ReplicaStatus* status : answers_in(rows)) {
-    if (binding_cluster_of(*status) == ClusterId()) continue;
-    if (first == nullptr) first = status;
-    if (status->cluster == first->cluster) continue;
-    return two_clusters_text(first->server, first->cluster, status->server, status->cluster);
+  Witnesses all;
+  for (const ReplicaStatus* status : answers_in(rows)) all.push_back(Witness::of(*status));
+  Witnesses earlier;
+  for (const Witness& each : all) {
+    if (each.cluster == ClusterId() || successor_of(each, all) != nullptr) continue;
+    for (const Witness& other : earlier) {
+      if (!are_of_one_cluster(other, each)) return two_clusters_text(other, each);
+    }
+    earlier.push_back(each);
   }
   return {};
 }

@@ -28,13 +28,7 @@ std::vector<std::string> stopped_roles_of(const ReplicaStatus& status);
 // "--fail has stopped the acceptor and the learner of replica 3"; empty if all roles run.
 std::string describe_stopped_roles(const ReplicaStatus& status);
 
-// The cluster that a server's data belongs to. All 0 for an rkvd in front of Redis, which has no
-// data.
-ClusterId binding_cluster_of(const ReplicaStatus& status);
-// A line that says that these two servers are of different clusters, with advice.
-std::string two_clusters_text(const std::string& one, const ClusterId& of_one,
-                              const std::string& other, const ClusterId& of_other);
-// That line if the rows name two clusters; else empty.
+// A line with advice if the rows name two clusters; else empty. A former self is no second cluster.
 std::string why_two_clusters(const std::vector<StatusRow>& rows);
 
 // Whether a cluster serves, as `rkv status` and the status page say it.

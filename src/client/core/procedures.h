@@ -144,6 +144,11 @@ struct AskStatus {
   bool state_hash = false;  // also hash the whole state, which reads every key and value there
 };
 
+// It names no cluster under redis, and at a release before 0.5.0.
+struct AskLineage {
+  using Answer = Result<Lineage>;
+};
+
 // Has a server try a read, or a write that changes no key. health.h also knows older servers.
 struct TryHealth {
   using Answer = Result<HealthTrial>;
@@ -240,5 +245,10 @@ struct Call {
   // The answer in the bytes of a reply; nothing if they do not decode.
   static std::optional<Answer> decode(std::string_view results, const std::string& server);
 };
+
+// As Call<AskStatus>::send(), and sets ReplicaStatus::lineage if the server has one. The two calls
+// share a round trip.
+void ask_status_and_lineage(rpc::CallChannel& channel, const AskStatus& request, TimePoint until,
+                            Call<AskStatus>::Ended ended);
 
 }  // namespace rkv::client

@@ -10,6 +10,7 @@
 #include "base/replicas_config.h"
 #include "base/status.h"
 #include "base/time.h"
+#include "model/cluster/lineage.h"
 #include "model/kv/entry.h"
 #include "model/kv/event.h"
 #include "model/kv/lease.h"
@@ -251,6 +252,7 @@ struct ReplicaStatus {
   std::vector<PeerStatus> peers;
   std::vector<std::pair<std::string, std::uint64_t>> counters;
   std::optional<StateHash> state_hash;  // if it was asked for
+  std::optional<Lineage> lineage;       // only from ask_status_and_lineage()
   std::string server;                   // that has answered
 };
 

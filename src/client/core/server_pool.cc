@@ -120,13 +120,6 @@ std::unique_ptr<rpc::CallChannel> ServerPool::open_channel(const Entry& entry,
                                    {options_.connect_timeout, entry.number, keeps_unsent_calls});
 }
 
-std::vector<std::unique_ptr<rpc::CallChannel>> ServerPool::open_further_channels() {
-  std::vector<std::unique_ptr<rpc::CallChannel>> channels;
-  channels.reserve(entries_.size());
-  for (const auto& entry : entries_) channels.push_back(open_channel(*entry, true));
-  return channels;
-}
-
 void ServerPool::learn_known(Index in_use) {
   for (const Server& server : known_.learnt) {
     if (!find(server.name())) learn(server, {}, in_use);
@@ -179,7 +172,7 @@ Duration ServerPool::jittered(Duration duration) {
                     random_.below(static_cast<std::uint64_t>(std::max<std::int64_t>(half.ns, 1))))};
 }
 
-// The answer also shows that the server works again.
+// The answer also shows that the server works again, unless the guard knows better.
 void ServerPool::ask(Index index, bool is_probe) {
   entries_[index]->is_asking = true;
   const TimePoint until = timers_.now() + kAskTimeout;
@@ -196,8 +189,11 @@ void ServerPool::ask(Index index, bool is_probe) {
           if (entry.has_failed && is_probe) failed(index);
           return;
         }
-        if (is_probe) entry.has_failed = false;
-        if (known_.id != ClusterId() ? !guard_.trusts(index) : guard_.is_torn()) return;
+        if (is_probe && entry.has_failed) {
+          entry.has_failed = guard_.is_odd(index);
+          if (entry.has_failed) failed(index);
+        }
+        if (known_.is_chosen() ? !guard_.is_of_cluster(index) : guard_.is_torn()) return;
         entry.ask_after = timers_.now() + options_.ask_again;
         if (list.ok()) take_replicas(index, list.value());
       });
@@ -206,6 +202,7 @@ void ServerPool::ask(Index index, bool is_probe) {
 void ServerPool::take_replicas(Index index, const ReplicaList& list) {
   entries_[index]->replica = list.self;
   if (!options_.discover) return;
+  if (!guard_.is_odd(index)) known_.members = servers_of(list.replicas);
   mark_listed(list);
   for (const ReplicaAddress& replica : list.replicas) {
     // The replica that answers is in the pool already, perhaps under another name.

@@ -76,8 +76,12 @@ class ServerPool {
   ClusterGuard& guard() { return guard_; }
   // Adds the servers that other clients of the KnownCluster have learnt. `in_use` keeps its place.
   void learn_known(Index in_use);
-  // A new channel to each server. They must not outlive the pool.
-  std::vector<std::unique_ptr<rpc::CallChannel>> open_further_channels();
+  // A new channel to a server. It must not outlive the pool.
+  std::unique_ptr<rpc::CallChannel> open_further_channel(Index index) {
+    return open_channel(*entries_[index], true);
+  }
+  const std::vector<Server>& given() const { return target_.servers(); }
+  bool is_given(Index index) const { return entries_[index]->is_given; }
 
   // These three report the result of a call. answered(): the server answered, with any status. A
   // little later it is asked for its replicas, unless it was asked lately and no server has failed

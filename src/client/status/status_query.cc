@@ -30,12 +30,15 @@ std::vector<typename Request::Answer> ask_each(const Target& target, const Reque
   for (std::size_t i = 0; i < answers.size(); ++i) {
     channels.push_back(
         target.open_channel(target.servers()[i], {connect_timeout}, loop, resolver, logger));
-    Call<Request>::send(
-        *channels.back(), request, {}, deadline,
-        [&answers, &waiting, i](const rpc::CallOutcome& /*outcome*/, Answer answer) {
-          --waiting;
-          answers[i] = std::move(answer);
-        });
+    const auto take = [&answers, &waiting, i](const rpc::CallOutcome& /*outcome*/, Answer answer) {
+      --waiting;
+      answers[i] = std::move(answer);
+    };
+    if constexpr (std::is_same_v<Request, AskStatus>) {
+      ask_status_and_lineage(*channels.back(), request, deadline, take);
+    } else {
+      Call<Request>::send(*channels.back(), request, {}, deadline, take);
+    }
   }
   // Every call ends by its deadline, so the loop needs none.
   loop.run_until([&waiting] { return waiting == 0; }, kNever);

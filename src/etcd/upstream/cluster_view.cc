@@ -1,6 +1,7 @@
 #include "etcd/upstream/cluster_view.h"
 
 #include "base/bytes.h"
+#include "client/core/cluster_verdict.h"
 
 namespace rkv::etcd {
 
@@ -34,10 +35,17 @@ ClusterView::Source ClusterView::on_answer(const Mark& mark, const ClusterId& cl
 ClusterView::Source ClusterView::on_status(const Mark& mark, const client::ReplicaStatus& status) {
   const bool is_other = cluster_ != ClusterId() && status.cluster != cluster_;
   if (!status.paxos || (is_other && status.leader == ReplicaId())) return Source::kFormer;
+  features_ = counter_of(status, kFeaturesCounter).value_or(0);
   const std::uint64_t round = status.paxos->ballot.round;
   const Source source = on_answer(mark, status.cluster, status.applied, false);
   if (source != Source::kFormer) term_ = std::max(term_, round);
   return source;
+}
+
+ClusterView::Source ClusterView::on_other_cluster(const ClusterId& cluster) {
+  if (cluster != cluster_) return Source::kPresent;
+  begin_generation(cluster, 0);
+  return Source::kOtherDisks;
 }
 
 void ClusterView::fill(pb::ResponseHeader& header, Position revision) const {

@@ -7,14 +7,15 @@
 
 #include "base/ids.h"
 #include "client/core/results.h"
+#include "model/cluster/features.h"
 
 namespace rkv::etcd {
 
 // What a gateway knows of its cluster. Pure.
 //
-// Another cluster may take the place of the first one. It has another id, or it gives a
-// linearizable answer below a revision that was seen before the call began. Then a new generation
-// begins, and the view forgets the revisions of the former cluster.
+// Another cluster may take the place of the first one. It has another id or other disks, or it
+// gives a linearizable answer below a revision that was seen before the call began. Then a new
+// generation begins, and the view forgets the revisions of the former cluster.
 class ClusterView {
  public:
   // What was known when a call began.
@@ -28,6 +29,7 @@ class ClusterView {
     kFormer,          // or that is not known
     kOtherId,         // a new generation has begun with this answer
     kLowerRevisions,  // the same
+    kOtherDisks,      // the same
   };
   struct Health {
     // The cluster has been reached, and has a revision above 0: Kubernetes refuses 0.
@@ -41,6 +43,8 @@ class ClusterView {
   // `is_present`: `revision` is the present one, as after a write or a linearizable read.
   Source on_answer(const Mark& mark, const ClusterId& cluster, Position revision, bool is_present);
   Source on_status(const Mark& mark, const client::ReplicaStatus& status);
+  // The client has taken another cluster. If that has the same id, its answers need not show it.
+  Source on_other_cluster(const ClusterId& cluster);
   void on_compaction(Position revision) { compacted_ = std::max(compacted_, revision); }
   void set_member(ReplicaId member) { member_ = member; }
 
@@ -53,6 +57,8 @@ class ClusterView {
   Position compacted() const { return compacted_; }
   // False while no replica that answers knows a leader. It takes up to 3 s to become false.
   bool has_leader() const { return health.leaderless_probes == 0; }
+  // Whether the replica that was probed last has this feature.
+  bool has(Features feature) const { return (features_ & feature) != 0; }
   // The term never falls while the id of the cluster stays.
   void fill(pb::ResponseHeader& header, Position revision) const;
 
@@ -65,6 +71,7 @@ class ClusterView {
 
   ClusterId cluster_;  // all 0 before the first answer
   ReplicaId member_;
+  Features features_ = 0;
   std::uint64_t term_ = 1;
   std::uint64_t generation_ = 0;
   bool has_new_id_ = false;  // the id tells this generation from the one before

@@ -17,7 +17,10 @@ Upstream::Upstream(Environment& environment, std::function<void()> on_new_cluste
                environment.make_client(
                    {.operations_max = 3 * MemoryBudget::kWatchesMax, .known = &known_}),
                environment.make_client({.known = &known_}),
-               environment.make_client({.prefers_leader = true, .known = &known_})} {}
+               environment.make_client({.prefers_leader = true, .known = &known_})} {
+  known_.seen = [this] { return view_.seen(); };
+  known_.on_other_cluster = [this](const ClusterId& id) { accept(view_.on_other_cluster(id)); };
+}
 
 void Upstream::on_answer(const ClusterView::Mark& mark, Position bound, client::Outcome& outcome) {
   check(mark, outcome.position, outcome.status.ok() && outcome.position < bound, outcome);
@@ -52,7 +55,9 @@ bool Upstream::accept(ClusterView::Source source) {
   using enum ClusterView::Source;
   if (source == kPresent || source == kFormer) return source == kPresent;
   logger_.warning("another cluster answers now ({}): all watches are canceled as compacted",
-                  source == kOtherId ? "it has another id" : "it has lower revisions");
+                  source == kOtherId      ? "it has another id"
+                  : source == kOtherDisks ? "it has other disks"
+                                          : "it has lower revisions");
   for (const auto& each : clients_) each->forget_seen();
   news_timer_.start({}, on_new_cluster_);
   return true;

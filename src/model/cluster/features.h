@@ -23,12 +23,15 @@ constexpr Features kFeatureNotes = 1024;      // NOTES and PEER_NOTES
 constexpr Features kFeatureRestore = 2048;    // RESTORE and PEER_RESTORE
 constexpr Features kFeatureCounts = 4096;     // RANGE counts a whole range
 constexpr Features kFeatureUndo = 8192;       // TIMES, PURGE, and reads behind a compaction
+constexpr Features kFeatureLineage = 16384;   // LINEAGE and PEER_LINEAGE
+constexpr Features kFeatureManyTtls = 32768;  // LEASE_READ of the TTLs of many leases
 
 // Those of this program.
 constexpr Features kOwnFeatures = kFeatureFeatures | kFeatureStateChanges | kFeatureWatch |
                                   kFeatureLeases | kFeatureAccess | kFeatureReport | kFeatureLarge |
                                   kFeatureRecent | kFeatureTrace | kFeatureLeaseTtl |
-                                  kFeatureNotes | kFeatureRestore | kFeatureCounts | kFeatureUndo;
+                                  kFeatureNotes | kFeatureRestore | kFeatureCounts | kFeatureUndo |
+                                  kFeatureLineage | kFeatureManyTtls;
 
 // The counters of STATUS with the features of a server, and with those that it shares with all its
 // peers.

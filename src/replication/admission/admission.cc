@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "model/cluster/cluster.h"
 
 namespace rkv::admission {
 namespace {
@@ -21,6 +22,10 @@ std::string removal(const std::string& reason) {
 }
 
 }  // namespace
+
+std::string new_disk_refusal(ReplicaId id) {
+  return name_of(id) + " has a new disk, but the cluster knows it by another one" + kWayOut;
+}
 
 Admission::Admission(const Options& options, Record record, TimePoint now)
     : options_(options),
@@ -227,7 +232,7 @@ std::string Admission::judge(ReplicaId id, const Peer& peer) const {
              "directories of all its replicas, and create them again";
     }
   }
-  return name(id) + " has a new disk, but the cluster knows it by another one" + kWayOut;
+  return new_disk_refusal(id);
 }
 
 // The list of disks does not count as soon as this replica has written it: a disk may be lost and
@@ -297,6 +302,11 @@ bool Admission::is_ready() const {
 std::string Admission::find_problem() const {
   if (!record_.refused.empty()) return record_.refused;
   for (const auto& [id, peer] : peers_) {
+    // A restored cluster has another id, so it says this in its refusal to meet.
+    if (!record_.is_founded && peer.is_lost &&
+        peer.why_lost.ends_with(new_disk_refusal(options_.self))) {
+      return new_disk_refusal(options_.self);
+    }
     if (!peer.is_met || peer.is_lost) continue;
     if (!peer.meeting.refusal.empty()) return peer.meeting.refusal;
     if (peer.meeting.has_other_start) {
@@ -316,7 +326,7 @@ std::string Admission::find_problem() const {
 bool Admission::only_waits() const {
   const bool has_older = std::any_of(peers_.begin(), peers_.end(),
                                      [](const auto& each) { return each.second.is_older_release; });
-  return !problem_.empty() && problem_ == why_waiting() && (durable_.is_founded || !has_older);
+  return !problem_.empty() && problem() == why_waiting() && (durable_.is_founded || !has_older);
 }
 
 std::string Admission::why_waiting() const {

@@ -14,6 +14,9 @@
 
 namespace rkv::admission {
 
+// Why a founded cluster refuses this replica with an empty disk, and the remedy.
+std::string new_disk_refusal(ReplicaId id);
+
 // Decides whether this replica may take part, and which disks and starts of the others it accepts.
 // A replica's number alone does not identify it: a replica with an empty disk could vote without
 // remembering its earlier votes, and a copied directory could run beside the original.
@@ -94,9 +97,13 @@ class Admission {
   const std::map<ReplicaId, DiskId>& disks() const { return durable_.disks; }
   // Why this replica does not take part: a line for a person; empty if it does.
   const std::string& problem() const {
-    if (!problem_.empty()) return problem_;
-    return why_removed_.empty() ? why_told_removed_ : why_removed_;
+    if (!why_told_removed_.empty()) return why_told_removed_;
+    return problem_.empty() ? why_removed_ : problem_;
   }
+  bool is_founded() const { return durable_.is_founded; }
+  bool is_removed() const { return !why_removed_.empty() || !why_told_removed_.empty(); }
+  // Whether the last meeting with this peer has taken place.
+  bool meets(ReplicaId peer) const { return peers_.contains(peer) && !peers_.at(peer).is_lost; }
   // Whether the problem is a normal part of a start: it ends when the other replicas have answered.
   bool only_waits() const;
   // Why this replica does not work with a peer; empty if it does.

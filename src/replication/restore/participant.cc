@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/failpoint.h"
 #include "model/cluster/cluster.h"
+#include "model/cluster/reasons.h"
 #include "model/restore/plan.h"
 
 namespace rkv::restore {
@@ -291,7 +292,7 @@ void Participant::pause() {
   const std::string awaited =
       is_driver() ? "the votes of all members" : "the decision of " + name_of(plan_.driver());
   logger_.info("restore {}: holding for {}", plan_.id.to_string(), awaited);
-  host_.pause("it holds for a restore, and waits for " + awaited);
+  host_.pause(kHoldsForRestore + (", and waits for " + awaited));
 }
 
 void Participant::decide() {

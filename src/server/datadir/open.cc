@@ -181,10 +181,11 @@ Status load_founder(ReplicaData& data) {
   return found.status();
 }
 
-Status load_last_restore(ReplicaData& data) {
-  const Result<std::optional<std::string>> found = data.files.store().metadata(kLastRestoreKey);
-  if (!found.ok()) return found.status();
-  if (!xdr::decode(found.value().value_or(""), data.last_restore).ok()) data.last_restore = {};
+Status load_restore_notes(ReplicaData& data) {
+  auto known = data.files.store().database().own_metadata();
+  if (!known.ok()) return known.status();
+  if (!xdr::decode(known.value()[kLastRestoreKey], data.last_restore).ok()) data.last_restore = {};
+  if (!xdr::decode(known.value()[kFormerIdsKey], data.former_ids).ok()) data.former_ids = {};
   if (!data.restore_warning.empty()) data.files.logger().warning("{}", data.restore_warning);
   return {};
 }
@@ -289,7 +290,7 @@ Result<std::unique_ptr<ReplicaData>> try_to_open(const DataOptions& options,
   if (status.ok()) status = load_received(options, data->files, data->received);
   if (status.ok()) status = load_lease_times(*data);
   if (status.ok()) status = load_founder(*data);
-  if (status.ok()) status = load_last_restore(*data);
+  if (status.ok()) status = load_restore_notes(*data);
   // After a restore all members start at once, and would wait for each other's answers.
   if (status.ok() && !data->is_just_restored) {
     status = meet_cluster(options, data->files, data->record.disk, data->members);

@@ -6,6 +6,7 @@
 
 #include "base/ids.h"
 #include "base/log.h"
+#include "model/cluster/lineage.h"
 #include "os/net/event_loop.h"
 #include "os/posix/data_directory.h"
 #include "replication/admission/disk_record.h"
@@ -38,6 +39,7 @@ struct ReplicaData {
   Position received = 0;    // protocol::Recovery::received
   bool is_founder = false;  // see kFounderKey
   LastRestore last_restore;
+  FormerIds former_ids;
   bool is_just_restored = false;  // by this start
   std::string restore_warning;    // about --restore; empty: none
   // Set if the state was damaged. The store is empty then, and must not be used: the replica waits

@@ -21,6 +21,8 @@ constexpr const char* kRestoredFromKey = "restored_from";
 constexpr const char* kRestoredFileKey = "restored_file";
 // LastRestore.
 constexpr const char* kLastRestoreKey = "last_restore";
+// FormerIds.
+constexpr const char* kFormerIdsKey = "former";
 
 struct LastRestore {
   std::uint64_t unix_time_s = 0;  // 0: there was none

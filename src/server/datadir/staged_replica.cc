@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/failpoint.h"
+#include "model/cluster/lineage.h"
 #include "model/kv/state_hash.h"
 #include "replication/protocol/list_change.h"
 #include "server/datadir/create.h"
@@ -111,6 +112,10 @@ Status StagedReplica::write_metadata() {
   record.disks = plan.old.disks;
   const ClusterId given = options_.given_cluster.value_or(
       restored_cluster(plan.old.cluster, old.value()[kRestoredKey]));
+  FormerIds former;
+  if (!xdr::decode(old.value()[kFormerIdsKey], former).ok()) former = {};
+  former.add(plan.old.cluster);
+  known[kFormerIdsKey] = xdr::encode(former);
   known[kIdentityKey] = files_->identity().encode();
   known[kRecordKey] = record.encode();
   known[kRestoredKey] = restored_value(given, plan.id);

@@ -5,7 +5,9 @@
 
 #include "base/check.h"
 #include "base/xdr.h"
+#include "model/cluster/reasons.h"
 #include "model/kv/command.h"
+#include "replication/admission/admission.h"
 #include "replication/forward/forward_messages.h"
 #include "replication/paxos/paxos_messages.h"
 #include "replication/twopc/twopc_messages.h"
@@ -184,6 +186,20 @@ EnvelopeCheck check_envelope(const Cluster& cluster, const wire::Envelope& envel
                                       "; it must be the same at all replicas"};
   }
   return {};
+}
+
+EnvelopeCheck check_former_self(const Lineage& own, const wire::MeetArgs& args) {
+  const admission::Meeting& meeting = args.content;
+  const Returner sender{args.envelope.cluster, args.envelope.sender, meeting.disks,
+                        meeting.members.slot, meeting.problem.starts_with(kHoldsForRestore)};
+  if (!own.former.contains(sender.cluster)) return {};
+  // KV_REMOVED would last, but an empty disk may yet found a new cluster with other empty ones.
+  if (!meeting.is_founded) {
+    if (own.members.list.find(sender.id) == nullptr) return {};
+    return {KV_WRONG_CLUSTER, admission::new_disk_refusal(sender.id)};
+  }
+  const std::string why = why_left_behind(sender, own);
+  return {why.empty() ? KV_OK : KV_REMOVED, why};
 }
 
 Status check_result(const Cluster& cluster, ReplicaId peer, const wire::PeerResult& result) {

@@ -7,6 +7,7 @@
 #include "base/ids.h"
 #include "base/status.h"
 #include "model/cluster/cluster.h"
+#include "model/cluster/lineage.h"
 #include "server/wire/peer_messages.h"
 
 namespace rkv::peers {
@@ -23,6 +24,10 @@ struct EnvelopeCheck {
   std::string reason;
 };
 EnvelopeCheck check_envelope(const Cluster& cluster, const wire::Envelope& envelope);
+
+// The refusal of a meeting with a replica that has a former id of this cluster. KV_OK: there is no
+// more to say than check_envelope() does.
+EnvelopeCheck check_former_self(const Lineage& own, const wire::MeetArgs& args);
 
 // Whether the result of an RPUT or MEET is an answer of replica `peer` to this one. If not:
 // kUnavailable if the message had no effect there, and kUnknown if it may have had one. The reason

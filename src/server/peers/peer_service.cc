@@ -41,6 +41,12 @@ PeerService::PeerService(const Cluster& cluster, Meetings& meetings, replica::Ma
              wire::kOptionalProcedures);
 }
 
+void PeerService::show_lineage(std::function<Lineage()> lineage) {
+  lineage_ = std::move(lineage);
+  add(wire::kPeerLineage,
+      [this](ReplicaId, const wire::ReportWanted&, auto done) { done(lineage_()); });
+}
+
 void PeerService::dispatch(svc_req* request, SVCXPRT* transport) {
   if (request->rq_proc == NULLPROC) {
     wire::Nothing nothing;
@@ -73,7 +79,9 @@ EnvelopeCheck PeerService::check_sender(const wire::Envelope& envelope) const {
 
 void PeerService::meet(const wire::MeetArgs& args, rpc::Reply<wire::MeetResult> reply) {
   const ReplicaId sender = args.envelope.sender;
-  const EnvelopeCheck check = check_envelope(cluster_, args.envelope);
+  EnvelopeCheck check;
+  if (args.envelope.cluster != cluster_.id) check = check_former_self(lineage_(), args);
+  if (check.status == KV_OK) check = check_envelope(cluster_, args.envelope);
   if (check.status != KV_OK) {
     log_refusal(fmt::format("refused to meet a program that claims to be replica {}: {}",
                             sender.value, check.reason));

@@ -33,6 +33,9 @@ class PeerService {
   PeerService(const PeerService&) = delete;
   PeerService& operator=(const PeerService&) = delete;
 
+  // Serves PEER_LINEAGE from now on, and tells replicas with a former id what has become of them.
+  void show_lineage(std::function<Lineage()> lineage);
+
   // Serves a procedure from now on: `handler(ReplicaId sender, const Wanted&, done)`. It gets only
   // calls that are for this replica and from an admitted one. It calls `done(Result<Answer>)` once,
   // now or later; a failure goes back as the status of the result.
@@ -125,6 +128,7 @@ class PeerService {
   rpc::Server& server_;
   Logger& logger_;
   std::map<std::uint32_t, std::function<void(svc_req* request)>> procedures_;  // by number
+  std::function<Lineage()> lineage_ = [] { return Lineage(); };
   RepeatedLines refusals_;
 };
 

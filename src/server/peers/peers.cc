@@ -423,6 +423,14 @@ std::unique_ptr<PeerChannel> Peers::open_channel(ReplicaId to) const {
   return std::make_unique<PeerChannel>(cluster_, *address, loop_, resolver_, logger_, options);
 }
 
+std::unique_ptr<rpc::Channel> Peers::open_client_port(const ReplicaAddress& to,
+                                                      Logger& logger) const {
+  rpc::ChannelOptions options;
+  options.source = options_.source;
+  options.tls = options_.client_port_tls;
+  return std::make_unique<rpc::Channel>(loop_, resolver_, logger, to.host, to.client_port, options);
+}
+
 void Peers::probe(const ReplicaAddress& address, std::function<void(bool answers)> done) {
   std::erase_if(probes_, [](const auto& probe) { return probe->is_done(); });
   if (probes_.size() >= kProbesMax) return loop_.post([done = std::move(done)] { done(false); });

@@ -105,6 +105,8 @@ class Peers final : public env::Transport<protocol::Message>, private FailureDet
   // A further connection to a peer, for calls that take long. Null if it is no member.
   std::unique_ptr<PeerChannel> open_channel(ReplicaId to) const;
 
+  // A connection to the client port of a replica.
+  std::unique_ptr<rpc::Channel> open_client_port(const ReplicaAddress& to, Logger& logger) const;
   // See AddressProbe. With too many at once, the answer is no.
   void probe(const ReplicaAddress& address, std::function<void(bool answers)> done);
 

@@ -2,13 +2,16 @@
 
 #include <kv.h>
 
+#include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/env/log_device.h"
 #include "base/function_ref.h"
 #include "base/metrics.h"
 #include "base/time.h"
+#include "model/cluster/lineage.h"
 #include "replication/paxos/paxos.h"
 #include "replication/protocol/protocol.h"
 #include "replication/twopc/twopc.h"
@@ -19,7 +22,7 @@
 
 namespace rkv::service {
 
-// REPLICAS and STATUS: information about a replica. For the loop's thread.
+// REPLICAS, STATUS and LINEAGE: information about a replica. For the loop's thread.
 class StatusService {
  public:
   // Everything passed by reference must outlive the service, here and below.
@@ -30,9 +33,12 @@ class StatusService {
   // STATUS also reports the state of the replication protocol, and of its log.
   void show_paxos(const paxos::Paxos& paxos, const env::LogDevice& log);
   void show_twopc(const twopc::TwoPc& twopc, const env::LogDevice& log);
+  // Without this call, LINEAGE names no cluster.
+  void show_lineage(std::function<Lineage()> lineage) { lineage_ = std::move(lineage); }
 
   void replicas(const kv_replicas_args& args, rpc::Reply<kv_replicas_result> reply);
   void status(const kv_status_args& args, rpc::Reply<kv_status_result> reply);
+  void lineage(const kv_lineage_args& args, rpc::Reply<kv_lineage_result> reply) const;
   // An encoded kv_status_result, as a caller over TCP without any right on keys would get it.
   std::string encoded_status() const;
 
@@ -56,6 +62,7 @@ class StatusService {
   const twopc::TwoPc* twopc_ = nullptr;
   const env::LogDevice* log_ = nullptr;
   const peers::Peers* peers_ = nullptr;
+  std::function<Lineage()> lineage_ = [] { return Lineage(); };
 };
 
 }  // namespace rkv::service

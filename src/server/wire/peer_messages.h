@@ -14,6 +14,7 @@
 #include "base/recent.h"
 #include "base/xdr.h"
 #include "model/cluster/features.h"
+#include "model/cluster/lineage.h"
 #include "model/restore/messages.h"
 #include "replication/admission/meeting.h"
 #include "replication/protocol/list_change.h"
@@ -152,6 +153,7 @@ inline constexpr auto kRaiseLevel = peer_procedure<FeatureList, FeatureList>(RAI
 inline constexpr auto kReport = peer_procedure<ReportWanted, Report>(REPORT);
 inline constexpr auto kPeerRecent = peer_procedure<ReportWanted, Recent>(PEER_RECENT);
 inline constexpr auto kPeerNotes = peer_procedure<ReportWanted, Notes>(PEER_NOTES);
+inline constexpr auto kPeerLineage = peer_procedure<ReportWanted, Lineage>(PEER_LINEAGE);
 inline constexpr auto kPeerRestore =
     peer_procedure<restore::PeerMessage, restore::PeerMessage>(PEER_RESTORE);
 inline constexpr auto kStateChanges =
