@@ -54,6 +54,8 @@ constexpr const Bounds& bounds_of(bool is_large) { return is_large ? kLargeBound
 constexpr std::uint64_t kSizeOverhead = 64;
 // Status, page and alerts warn from this share of the limit of size on.
 constexpr std::uint64_t kSizeWarningPercent = 80;
+// Longer values may exceed that limit by this part: Kubernetes updates an object to delete it.
+constexpr std::uint64_t kPartOverSizeLimit = 20;
 
 // Messages between replicas.
 constexpr std::size_t kBatchCommandsMax = 512;               // commands in one message

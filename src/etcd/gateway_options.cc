@@ -289,6 +289,15 @@ Status read_log_level(const std::string& text, LogLevel& level) {
   return wrong_option("log-level", printable(text) + " is none of error, warning and info");
 }
 
+std::vector<std::string> advertised_hosts(const GatewayOptions& options) {
+  std::vector<std::string> hosts;
+  for (const std::string& url : options.advertised.urls) {
+    const auto at = net::split_host_port(url.substr(url.find("//") + 2), kEtcdPort);
+    if (at.ok()) hosts.push_back(at.value().host);
+  }
+  return hosts;
+}
+
 }  // namespace
 
 Result<GatewayOptions> read_gateway_options(int argument_count, const char* const* arguments,
@@ -323,16 +332,20 @@ Result<GatewayOptions> read_gateway_options(int argument_count, const char* cons
   return options;
 }
 
+std::vector<std::string> own_hosts_of(const GatewayOptions& options) {
+  std::vector<std::string> hosts = advertised_hosts(options);
+  for (const net::ListenAddress& each : options.listen) hosts.push_back(each.address.host());
+  return hosts;
+}
+
 Result<std::string> check_gateway_setup(const GatewayOptions& options) {
   if (const Status users = options.auth.check_users(); !users.ok()) return users;
   std::string fine = "ok: options";
   if (const auto own = options.client_tls.context()) {
-    const auto is_named = [&own](const std::string& url) {
-      const auto at = net::split_host_port(url.substr(url.find("//") + 2), kEtcdPort);
-      return at.ok() &&
-             net::TlsPeer{.names = own->names(), .protocol = {}}.is_named(at.value().host);
+    const auto is_named = [&own](const std::string& host) {
+      return net::TlsPeer{.names = own->names(), .protocol = {}}.is_named(host);
     };
-    if (std::ranges::none_of(options.advertised.urls, is_named)) {
+    if (std::ranges::none_of(advertised_hosts(options), is_named)) {
       const Status named = net::check_own_name("--tls-cert", *own, options.listen);
       if (!named.ok()) return named;
     }

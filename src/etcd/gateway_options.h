@@ -51,4 +51,7 @@ Result<std::string> check_gateway_setup(const GatewayOptions& options);
 // Returns a line for the log if it has lowered one.
 std::string fit_port_limits(std::uint64_t descriptors, GatewayOptions& options);
 
+// The hosts that the gateway advertises, and the addresses at which it listens.
+std::vector<std::string> own_hosts_of(const GatewayOptions& options);
+
 }  // namespace rkv::etcd

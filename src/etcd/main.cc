@@ -103,6 +103,7 @@ class Program final : public net::EventLoop::Handler {
     add_metrics();
     warn_of_open_port(options_, *logger_);
     options_.auth.log_doubts(*logger_);
+    options_.client_tls.set_own_hosts(own_hosts_of(options_));
     check_certificates();
   }
   ~Program() override {

@@ -14,7 +14,6 @@
 #include "rkvd/daemon_redis_options.h"
 #include "rkvd/redis_node.h"
 #include "rkvd/replica_node.h"
-#include "rkvd/setup.h"
 #include "server/datadir/open.h"
 
 namespace rkv::daemon {
@@ -52,19 +51,13 @@ class Daemon::SignalHandler final : public net::EventLoop::Handler {
   const int descriptor_;
 };
 
-Result<std::unique_ptr<Daemon>> Daemon::start(const Options& options, Logger& logger,
-                                              posix::ServiceManager& manager) {
-  Result<Setup> read = Setup::read(options, logger);
-  if (!read.ok()) return read.status();
-  Setup& setup = read.value();
-  Cluster cluster;
-  cluster.replicas = std::move(setup.replicas);
-  std::unique_ptr<Daemon> daemon(
-      new Daemon(options, logger, manager, std::move(cluster), std::move(setup.security)));
+Result<std::unique_ptr<Daemon>> Daemon::start(const Options& options, const Setup& setup,
+                                              Logger& logger, posix::ServiceManager& manager) {
+  std::unique_ptr<Daemon> daemon(new Daemon(options, setup, logger, manager));
   Status status = daemon->make_node(setup.fits_file);
   if (!status.ok()) return status;
   daemon->add_metrics();
-  daemon->security_->protect(daemon->client_server_, daemon->peer_server_, daemon->metrics_);
+  daemon->security_.protect(daemon->client_server_, daemon->peer_server_, daemon->metrics_);
   daemon->add_turn_hooks();
   RKV_FAILPOINT(start_after_recovery);
   status = daemon->listen();
@@ -78,20 +71,20 @@ Result<std::unique_ptr<Daemon>> Daemon::start(const Options& options, Logger& lo
   return daemon;
 }
 
-Daemon::Daemon(const Options& options, Logger& logger, posix::ServiceManager& manager,
-               Cluster cluster, std::unique_ptr<Security> security)
+Daemon::Daemon(const Options& options, const Setup& setup, Logger& logger,
+               posix::ServiceManager& manager)
     : options_(options),
       logger_(logger),
       service_manager_(manager),
-      cluster_(std::move(cluster)),
-      security_(std::move(security)),
+      security_(*setup.security),
       signals_(std::make_unique<SignalHandler>(*this)),
-      certificate_watch_(loop_, logger, security_->certificates(),
-                         [this] { security_->check_expiry(); }),
+      certificate_watch_(loop_, logger, security_.certificates(),
+                         [this] { security_.check_expiry(); }),
       resolver_(loop_),
       client_server_(loop_, logger, "client port", options.client_limits),
       peer_server_(loop_, logger, "peer port", options.peer_limits) {
-  options_.join_tls = security_->to_client_ports();
+  cluster_.replicas = setup.replicas;
+  options_.join_tls = security_.to_client_ports();
 }
 
 Daemon::~Daemon() = default;
@@ -104,7 +97,7 @@ Node::Environment Daemon::environment() {
           client_server_,
           peer_server_,
           metrics_,
-          *security_,
+          security_,
           logger_,
           [this](const char* why) { restart(why); },
           [this](const char* why) { restart_at_once(why); }};
@@ -191,7 +184,8 @@ Status Daemon::register_with_rpcbind() {
 // From now on it serves, as soon as the loop runs.
 void Daemon::announce() {
   const ReplicaAddress* const own = cluster_.find(cluster_.self);
-  if (own != nullptr && node_->has_peers()) security_->check_own_host(own->host);
+  if (own != nullptr && node_->has_peers()) security_.check_own_host(own->host);
+  if (own != nullptr) security_.certificates().set_own_hosts({own->host});
   net::log_single_family(logger_, "--listen", options_.listen);
   net::log_single_family(logger_, "--peer-listen", options_.peer_listen);
   net::log_single_family(logger_, "--http", options_.http);
@@ -206,7 +200,7 @@ void Daemon::announce() {
 }
 
 void Daemon::check_certificates() {
-  security_->check_expiry();
+  security_.check_expiry();
   loop_.add_timer(loop_.now() + seconds(kSecondsPerDay), [this] { check_certificates(); });
 }
 
@@ -234,9 +228,9 @@ void Daemon::restart_at_once(const char* why) {
 void Daemon::take_signal(int signal) {
   if (signal == SIGHUP) {
     // A call that waits was checked by the old rules.
-    if (!security_->reload()) return;
+    if (!security_.reload()) return;
     client_server_.end_waiting_calls();
-    security_->tell_rights(client_server_);
+    security_.tell_rights(client_server_);
   } else if (node_ == nullptr) {
     // The start waits for a member or a disk. It has taken no call, and may end at any point.
     logger_.info("told to stop while starting: stopping at once");

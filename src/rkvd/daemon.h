@@ -19,6 +19,7 @@
 #include "rkvd/node.h"
 #include "rkvd/ports.h"
 #include "rkvd/security.h"
+#include "rkvd/setup.h"
 #include "rkvd/watchdog.h"
 #include "rpc/rpcbind/rpcbind_registration.h"
 #include "rpc/server.h"
@@ -33,8 +34,8 @@ class Daemon {
   // the service manager handed over; the options give the other addresses. Fails with a reason for
   // people. Then nothing was changed, but with --create a failed creation may have left files
   // behind. The arguments must outlive the daemon.
-  static Result<std::unique_ptr<Daemon>> start(const Options& options, Logger& logger,
-                                               posix::ServiceManager& manager);
+  static Result<std::unique_ptr<Daemon>> start(const Options& options, const Setup& setup,
+                                               Logger& logger, posix::ServiceManager& manager);
   ~Daemon();
   Daemon(const Daemon&) = delete;
   Daemon& operator=(const Daemon&) = delete;
@@ -50,8 +51,8 @@ class Daemon {
   enum class Stage { kServing, kDrainingClients, kDrainingPeers, kClosing };
   class SignalHandler;
 
-  Daemon(const Options& options, Logger& logger, posix::ServiceManager& manager, Cluster cluster,
-         std::unique_ptr<Security> security);
+  Daemon(const Options& options, const Setup& setup, Logger& logger,
+         posix::ServiceManager& manager);
   Node::Environment environment();
   Status make_node(const Status& fits_file);
   void add_metrics();
@@ -73,7 +74,7 @@ class Daemon {
   Logger& logger_;
   posix::ServiceManager& service_manager_;
   Cluster cluster_;
-  const std::unique_ptr<Security> security_;
+  Security& security_;
   Stage stage_ = Stage::kServing;
   bool is_closing_time_over_ = false;
   bool restarts_ = false;  // it stops only to be started again

@@ -35,6 +35,21 @@ void free_memory_sooner(std::size_t memory_bytes) {
   }
 }
 
+// A start within the process keeps the set-up that is in force, whatever its files say by then.
+int serve(Options options, Logger& logger, posix::ServiceManager& manager) {
+  const Result<Setup> setup = Setup::read(options, logger);
+  if (!setup.ok()) return refuse_to_start(setup.status());
+  for (bool is_first = true;; is_first = false) {
+    Result<std::unique_ptr<Daemon>> daemon = Daemon::start(options, setup.value(), logger, manager);
+    if (!daemon.ok()) {
+      const int exit_status = refuse_to_start(daemon.status());
+      return is_first ? exit_status : EXIT_FAILURE;  // so that a service manager tries again
+    }
+    options.restore_file.clear();  // the replica has data now
+    if (!daemon.value()->run()) return EXIT_SUCCESS;
+  }
+}
+
 }  // namespace
 
 int refuse_to_start(const Status& status) {
@@ -68,14 +83,7 @@ int run_program(int argument_count, char** arguments, char** environment) {
   const std::string lowered = set_port_limits(posix::raise_descriptor_limit(), options);
   if (!lowered.empty()) logger->warning("{}", lowered);
   EventLog events(*logger, options.log_level);
-  bool starts_again = true;
-  while (starts_again) {
-    Result<std::unique_ptr<Daemon>> daemon = Daemon::start(options, events, manager.value());
-    if (!daemon.ok()) return refuse_to_start(daemon.status());
-    options.restore_file.clear();  // the replica has data now
-    starts_again = daemon.value()->run();
-  }
-  return EXIT_SUCCESS;
+  return serve(std::move(options), events, manager.value());
 }
 
 }  // namespace rkv::daemon

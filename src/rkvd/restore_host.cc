@@ -4,6 +4,7 @@
 
 #include "os/posix/first_revision.h"
 #include "os/posix/system.h"
+#include "server/datadir/swap.h"
 #include "store/machine/size_limit.h"
 
 namespace rkv::daemon {
@@ -55,6 +56,13 @@ restore::MemberState RestoreHost::state() const {
   // Leases may take half of the cache.
   state.memory_bytes = store.memory_use().bytes_max / (state.is_paxos ? 2 : 1);
   return state;
+}
+
+Status RestoreHost::check_files() const {
+  const Status status = datadir::check_can_swap(parts_.data.files.directory());
+  return status.ok()
+             ? status
+             : status.with_reason(name_of(parts_.node.cluster.self) + ": " + status.reason());
 }
 
 std::uint64_t RestoreHost::random_number() {

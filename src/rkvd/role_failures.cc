@@ -45,9 +45,8 @@ Result<RoleFailure> parse_role_failure(std::string_view text) {
   return RoleFailure{std::string(text.substr(0, first)), *between, *repair};
 }
 
-Result<std::unique_ptr<RoleFailures>> RoleFailures::begin(
-    const std::vector<RoleFailure>& failures, const std::vector<std::string_view>& roles,
-    std::uint64_t seed, ReplicaId replica, Environment environment) {
+Status check_roles(const std::vector<RoleFailure>& failures,
+                   const std::vector<std::string_view>& roles) {
   std::set<std::string_view> left(roles.begin(), roles.end());
   for (const RoleFailure& failure : failures) {
     if (left.erase(failure.role) > 0) continue;
@@ -57,6 +56,13 @@ Result<std::unique_ptr<RoleFailures>> RoleFailures::begin(
         fmt::format("there is no role {} to fail; this replica has {}", failure.role,
                     roles.empty() ? "none" : fmt::format("{}", fmt::join(roles, ", "))));
   }
+  return {};
+}
+
+Result<std::unique_ptr<RoleFailures>> RoleFailures::begin(
+    const std::vector<RoleFailure>& failures, const std::vector<std::string_view>& roles,
+    std::uint64_t seed, ReplicaId replica, Environment environment) {
+  if (Status status = check_roles(failures, roles); !status.ok()) return status;
   std::unique_ptr<RoleFailures> made(new RoleFailures(seed, replica, std::move(environment)));
   for (const RoleFailure& failure : failures) made->run(failure);
   return made;

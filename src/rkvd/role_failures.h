@@ -26,6 +26,10 @@ struct RoleFailure {
 // 1,000,000, and may have a fraction. Fails with kInvalid and a reason for people.
 Result<RoleFailure> parse_role_failure(std::string_view text);
 
+// kInvalid if a failure names none of these roles, or two failures name the same.
+Status check_roles(const std::vector<RoleFailure>& failures,
+                   const std::vector<std::string_view>& roles);
+
 // Stops roles of a replica and starts them again, after times that are exponentially distributed.
 // Logs each stop and each start. For one thread.
 class RoleFailures {
@@ -41,8 +45,8 @@ class RoleFailures {
     Logger& logger;
   };
 
-  // Begins. `roles` are those that the replica has. Fails with kInvalid if a failure names another
-  // role, or two failures name the same. With one seed, each replica still draws times of its own.
+  // Begins. `roles` are those that the replica has. Fails as check_roles() does. With one seed,
+  // each replica still draws times of its own.
   static Result<std::unique_ptr<RoleFailures>> begin(const std::vector<RoleFailure>& failures,
                                                      const std::vector<std::string_view>& roles,
                                                      std::uint64_t seed, ReplicaId replica,

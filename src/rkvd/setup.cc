@@ -4,13 +4,19 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <filesystem>
 #include <utility>
 
 #include "base/bytes.h"
+#include "model/cluster/roles.h"
+#include "os/http/probes.h"
 #include "os/net/files.h"
 #include "os/net/listen_address.h"
 #include "rkvd/daemon_redis_options.h"
+#include "rkvd/role_failures.h"
+#include "rpc/rpcbind/rpcbind_address.h"
 #include "server/datadir/identity.h"
+#include "server/datadir/restore_option.h"
 
 namespace rkv::daemon {
 namespace {
@@ -60,6 +66,56 @@ Status check_no_remark(const char* option, const std::string& path) {
   return {};
 }
 
+bool has_replica(const Options& options) {
+  std::error_code error;
+  return std::filesystem::exists(options.data_dir + "/store", error) &&
+         !std::filesystem::exists(options.data_dir + "/unfinished", error);
+}
+
+// Without --replication, the data directory or the members may have any protocol.
+Status check_fail_option(const Options& options) {
+  const bool is_new = !has_replica(options) && options.join.empty();
+  const std::string name = options.replication.empty() && is_new ? "paxos" : options.replication;
+  const auto* const of_twopc = std::ranges::find(kRoleNames, "coordinator");
+  const Status status = check_roles(
+      options.role_failures, {name.empty() || name == "paxos" ? kRoleNames.begin() : of_twopc,
+                              name.empty() || name == "2pc" ? kRoleNames.end() : of_twopc});
+  return status.ok() ? status : Status::invalid("--fail: " + status.reason());
+}
+
+bool share_a_port(const net::ListenAddress& one, const net::ListenAddress& other) {
+  const net::Address& first = one.address;
+  const net::Address& second = other.address;
+  return first.port() != 0 && first.port() == second.port() && first.family() == second.family() &&
+         (first.host() == second.host() || rpc::is_wildcard(first) || rpc::is_wildcard(second));
+}
+
+// A name that this host cannot look up is left out, because the check may run at another host.
+Status check_ports_differ(const Options& options, const ReplicaAddress* in_file) {
+  const ReplicaAddress own = in_file != nullptr ? *in_file : ReplicaAddress{{}, "localhost"};
+  std::vector<std::pair<const char*, Result<std::vector<net::ListenAddress>>>> ports;
+  ports.emplace_back("the client port (--listen)",
+                     net::listen_addresses(options.listen, own.host, own.client_port));
+  if (!uses_redis(options) && (in_file != nullptr || !options.peer_listen.empty())) {
+    ports.emplace_back("the peer port (--peer-listen)",
+                       net::listen_addresses(options.peer_listen, own.host, own.peer_port));
+  }
+  if (!options.http.empty())
+    ports.emplace_back("--http", http::addresses_of_http_option(options.http));
+  std::erase_if(ports, [](const auto& each) { return !each.second.ok(); });
+  for (auto one = ports.begin(); one != ports.end(); ++one) {
+    for (auto other = one + 1; other != ports.end(); ++other) {
+      const auto& addresses = one->second.value();
+      const auto shared =
+          std::ranges::find_first_of(addresses, other->second.value(), share_a_port);
+      if (shared == addresses.end()) continue;
+      return Status::invalid(fmt::format("{} and {} both have port {}: give one of them another",
+                                         one->first, other->first, shared->address.port()));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<Setup> Setup::read(const Options& options, Logger& logger) {
@@ -87,12 +143,18 @@ Result<std::string> check_setup(const Options& options, Logger& logger) {
         uses_redis(options) ? Status() : check_identity_options(options), listen.status(),
         net::listen_addresses(options.peer_listen, net::kEveryHost, kDefaultClientPort).status(),
         check_no_remark("--data-dir", options.data_dir),
-        check_no_remark("--restore", options.restore_file)}) {
+        check_no_remark("--restore", options.restore_file), check_fail_option(options),
+        check_ports_differ(options, own)}) {
     if (!status.ok()) return status;
   }
   const Result<std::string> secured = setup.security->check(own, listen.value());
   if (!secured.ok()) return secured;
-  return std::string("ok: options") + (has_file ? ", replicas file" : "") + secured.value();
+  const Result<bool> has_read = options.restores() && !has_replica(options)
+                                    ? datadir::check_restore_file(options, logger)
+                                    : Result<bool>(false);
+  if (!has_read.ok()) return has_read.status();
+  return std::string("ok: options") + (has_file ? ", replicas file" : "") + secured.value() +
+         (has_read.value() ? ", file to restore" : "");
 }
 
 }  // namespace rkv::daemon

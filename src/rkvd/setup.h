@@ -12,7 +12,7 @@
 
 namespace rkv::daemon {
 
-// What a start reads before it opens the data directory.
+// What the process reads once, before it opens the data directory.
 struct Setup {
   std::vector<ReplicaAddress> replicas;  // of the replicas file, or the single one
   Status fits_file;  // whether the file has --id; a replica with a member list does not need that

@@ -54,6 +54,7 @@ std::string describe_security_problems(const ReplicaStatus& status) {
     text += fmt::format("replica {} {}; see its log\n", status.replica.value, what);
   };
   add(kCertificatesNotReloaded, "failed to reload its certificates, and uses the old ones");
+  add(kRenewalLacksHost, "has refused a renewed certificate that does not name its host");
   add(kRulesNotReloaded, "failed to reload its access rules, and uses the old ones");
   add(kRevocationNeedsCare, "has a revocation list that has expired, or has its own certificate");
   return text;

@@ -28,6 +28,8 @@ constexpr std::size_t kPartBytesMax = std::size_t{4} << 20;
 constexpr std::uint64_t kQueuedBytesMax = std::uint64_t{2} << 20;
 // After a hold of this length the driver says no, and the other members ask it.
 constexpr Duration kHoldTime = seconds(5);
+// Before its hold, a member drops a restore whose rkv has been silent for this long.
+constexpr Duration kClientSilenceMax = seconds(60);
 static_assert(2 * kPartBytes + kLargeBounds.value_size < kPartBytesMax);
 
 // What a restore keeps of a cluster. All members must have the same, from the plan to the hold.

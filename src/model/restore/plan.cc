@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/byte_size.h"
+#include "base/bytes.h"
 #include "model/cluster/cluster.h"
 #include "model/kv/row_memory.h"
 
@@ -19,18 +20,10 @@ constexpr std::uint64_t kStagedOverheadBytes = std::uint64_t{48} << 20;
 // A store passes its limit of memory by its last writes, and its backup must still fit.
 constexpr std::uint64_t kPartOverMemory = 20;
 
-Status check_protocol(const Contents& contents, const MemberState& member) {
-  if (member.is_paxos || (contents.level == 0 && !contents.is_snapshot)) return {};
-  if (contents.is_snapshot) return Status::invalid("a snapshot of etcd needs replication paxos");
-  return Status::invalid(fmt::format(
-      "the file has {}, which need replication paxos",
-      (contents.level & kFeatureLarge) != 0 ? "long keys or values" : "keys with leases"));
-}
-
 Status check_room(const Contents& contents, const MemberState& member) {
   const std::uint64_t limit = member.configuration.size_limit_bytes;
   const std::uint64_t size = contents.size_bytes();
-  if (limit != 0 && size > limit) {
+  if (limit != 0 && size > limit && size - limit > limit / kPartOverSizeLimit) {
     return {StatusCode::kOverLimit,
             fmt::format("the data has {}, and the limit of size is {}: raise it with 'rkv limit'",
                         size_text(size), size_text(limit))};
@@ -40,7 +33,8 @@ Status check_room(const Contents& contents, const MemberState& member) {
   if (size >= room) {
     return {StatusCode::kOverLimit,
             fmt::format("the data has {}, and the disk of {} has room for {} beside its present "
-                        "data and its reserve",
+                        "data and its reserve: make room on that disk, or first delete keys with "
+                        "'rkv del --prefix'",
                         size_text(size), name_of(member.id), size_text(room))};
   }
   const std::uint64_t memory = member.is_paxos ? contents.lease_memory_bytes
@@ -68,8 +62,16 @@ Status check_configuration(const Configuration& expected, const MemberState& mem
 
 }  // namespace
 
+Status check_protocol(const Contents& contents, bool is_paxos) {
+  if (is_paxos || (contents.level == 0 && !contents.is_snapshot)) return {};
+  if (contents.is_snapshot) return Status::invalid("a snapshot of etcd needs replication paxos");
+  return Status::invalid(fmt::format(
+      "the file has {}, which need replication paxos",
+      (contents.level & kFeatureLarge) != 0 ? "long keys or values" : "keys with leases"));
+}
+
 Status check_member(const Contents& contents, const MemberState& member) {
-  if (Status status = check_protocol(contents, member); !status.ok()) return status;
+  if (Status status = check_protocol(contents, member.is_paxos); !status.ok()) return status;
   if (!member.problem.empty()) {
     return Status::unavailable(name_of(member.id) + " is not ready: " + member.problem);
   }
@@ -78,6 +80,12 @@ Status check_member(const Contents& contents, const MemberState& member) {
         "a change of members is not finished: let it end, or undo it; see 'rkv member list'");
   }
   return check_room(contents, member);
+}
+
+Status another_restore(ReplicaId member, const Plan& plan) {
+  return Status::unavailable(fmt::format(
+      "{} has another restore under way, from {}. If its rkv has died, it ends within {} s",
+      name_of(member), printable(plan.source, kSourceSizeMax), kClientSilenceMax.ms() / 1000));
 }
 
 Result<Plan> make_draft(const Contents& contents, std::string_view source,

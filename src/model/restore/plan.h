@@ -23,9 +23,15 @@ constexpr std::uint64_t kEpochLead = 16;
 // So the clock's revisions have an epoch for each 4 seconds, and revision 2^53 has epoch 2^31.
 constexpr std::uint64_t epoch_of_revision(Position revision) { return revision >> 22; }
 
+// kInvalid if only paxos can hold this data, and the protocol is another one.
+Status check_protocol(const Contents& contents, bool is_paxos);
+
 // Whether this member can stage a backup now. kInvalid: its protocol cannot hold the data.
 // kOverLimit: its limit of size, its disk or its memory cannot. kUnavailable: it is not ready.
 Status check_member(const Contents& contents, const MemberState& member);
+
+// kUnavailable: the refusal by a member that has this restore under way.
+Status another_restore(ReplicaId member, const Plan& plan);
 
 // The draft for the driver. `members` must not be empty. Fails as check_member() does, and if they
 // are not all members of one cluster.

@@ -35,10 +35,14 @@ bool TlsContexts::reload(Logger& logger) {
 
 bool TlsContexts::renew(const std::string& stamp, Logger& logger) {
   if (stamp_of_files(paths_) != stamp) return false;
-  const Result<TlsContexts> fresh = read_again();
+  Result<TlsContexts> fresh = read_again();
   if (stamp_of_files(paths_) != stamp) {
     stamp_.clear();  // so that they are read again
     return false;
+  }
+  if (const Status named = fresh.ok() ? check_own_hosts(fresh.value()) : Status(); !named.ok()) {
+    has_lost_name_ = true;
+    fresh = named;
   }
   if ((!fresh.ok() && fresh.status().reason() == failure_) || !take(fresh, logger)) return false;
   logger.announce(Logger::Tone::kPlain, "uses the changed files of the " + name());
@@ -51,6 +55,7 @@ std::string TlsContexts::name() const {
 
 Result<TlsContexts> TlsContexts::read_again() {
   stamp_ = stamp_of_files(paths_);
+  has_lost_name_ = false;
   TlsContexts fresh;
   Status status;
   for (const Loaded& each : all_) {
@@ -59,6 +64,20 @@ Result<TlsContexts> TlsContexts::read_again() {
   if (status.ok()) status = fresh.check_dates();
   if (!status.ok()) return status;
   return fresh;
+}
+
+Status TlsContexts::check_own_hosts(const TlsContexts& fresh) const {
+  for (std::size_t i = 0; i < all_.size(); ++i) {
+    const TlsPeer in_use{.names = all_[i].context->names(), .protocol = {}};
+    const TlsPeer renewed{.names = fresh.all_[i].context->names(), .protocol = {}};
+    for (const std::string& host : own_hosts_) {
+      if (!in_use.is_named(host) || renewed.is_named(host)) continue;
+      return Status::invalid(all_[i].files.cert.path + " names " + list_of_names(renewed.names) +
+                             ", and no longer this host, " + host +
+                             ". If that is meant, reload with SIGHUP");
+    }
+  }
+  return {};
 }
 
 bool TlsContexts::take(const Result<TlsContexts>& fresh, Logger& logger) {
@@ -106,6 +125,7 @@ std::optional<std::string> TlsContexts::revocation_warning() const {
 
 std::uint64_t TlsContexts::problems() const {
   return (has_reload_failed() ? kCertificatesNotReloaded : 0) |
+         (has_lost_name_ ? kRenewalLacksHost : 0) |
          (revocation_warning() ? kRevocationNeedsCare : 0);
 }
 

@@ -32,6 +32,8 @@ class TlsContexts {
   // The same for files that were seen with this stamp. It does nothing if they have changed since,
   // and does not log the same failure twice.
   bool renew(const std::string& stamp, Logger& logger);
+  // renew() refuses a certificate that lacks one of these names, if the one in use has it.
+  void set_own_hosts(std::vector<std::string> hosts) { own_hosts_ = std::move(hosts); }
 
   // The files of all contexts, and their stamp_of_files() before they were last read.
   const std::vector<std::string>& paths() const { return paths_; }
@@ -61,13 +63,16 @@ class TlsContexts {
 
   std::string name() const;
   Result<TlsContexts> read_again();
+  Status check_own_hosts(const TlsContexts& fresh) const;
   bool take(const Result<TlsContexts>& fresh, Logger& logger);
 
   std::string owner_;
   std::vector<Loaded> all_;
   std::vector<std::string> paths_;
+  std::vector<std::string> own_hosts_;
   std::string stamp_;
-  std::string failure_;  // of the last reload
+  bool has_lost_name_ = false;  // that is why the last reload has failed
+  std::string failure_;         // of the last reload
 };
 
 }  // namespace rkv::net

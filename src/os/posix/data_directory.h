@@ -37,8 +37,10 @@ class DataDirectory {
   std::string next_store_path() const { return path_ + "/store.next"; }
   std::string received_state_path() const { return path_ + "/received"; }
   std::string sent_state_path() const { return path_ + "/sent"; }
-  // The replica that `rkv restore` builds, before and after the decision.
+  // The replica that `rkv restore` builds, before and after the decision. It takes the second name
+  // if a person has put files under the first one.
   std::string staged_path() const { return path_ + "/restore"; }
+  std::string other_staged_path() const { return path_ + "/restore.staged"; }
   std::string decided_path() const { return path_ + "/restore.decided"; }
   // Makes the next open of the store read its list of tables and the end of its log from the disk,
   // not from memory that a failed write has left: see forget_cached(). The tables themselves need

@@ -25,6 +25,8 @@ class Host {
   virtual ~Host() = default;
 
   virtual MemberState state() const = 0;
+  // Why the files of this replica cannot be replaced, whatever the new data is.
+  virtual Status check_files() const { return {}; }
   virtual std::uint64_t random_number() = 0;
   // As posix::first_revision(). If `wanted` is 0, the clock gives it.
   virtual Result<Position> first_revision(Position known, Position wanted) const = 0;

@@ -66,7 +66,7 @@ Result<Report> Participant::serve(Request request) {
 Status Participant::take_step(Request& request) {
   switch (request.step) {
     case Step::kReport:
-      return {};
+      return request.id == ClusterId() && phase_ == Phase::kIdle ? host_.check_files() : Status();
     case Step::kPlan:
     case Step::kBegin: {
       if (!request.plan || request.plan->old.disks.empty()) return Status::invalid("no plan");
@@ -98,11 +98,7 @@ Status Participant::make_plan(Plan draft, Position wanted_revision) {
 }
 
 Status Participant::begin(const Plan& plan) {
-  if (phase_ != Phase::kIdle) {
-    return Status::unavailable(fmt::format(
-        "{} has another restore under way, from {}. If its rkv has died, it ends within {} s",
-        name_of(self_), printable(plan_.source, kSourceSizeMax), kClientSilenceMax.ms() / 1000));
-  }
+  if (phase_ != Phase::kIdle) return another_restore(self_, plan_);
   const MemberState state = host_.state();
   Status status = check_member(plan.contents, state);
   if (status.ok()) status = check_plan(plan, state);

@@ -20,7 +20,6 @@ namespace rkv::restore {
 // with the lowest number is also the driver, which decides. For one thread.
 class Participant {
  public:
-  static constexpr Duration kClientSilenceMax = seconds(60);
   static constexpr Duration kAskInterval = milliseconds(500);
   static constexpr Duration kTellTime = seconds(1);  // for which the driver's restart waits
 

@@ -288,7 +288,7 @@ Status raise_state(const Survivor& survivor, const Identity& identity, ReplicaFi
   marked.recovering_to = first.value() - 1;
   storage::RocksStore& store = files.store();
   // That copy has the old identity. The next start makes a new one.
-  Status status = storage::remove_all(own_copy_path_of(files.directory()));
+  Status status = storage::remove_own_files(own_copy_path_of(files.directory()));
   if (status.ok()) status = store.put_metadata(kIdentityKey, marked.encode());
   if (!status.ok()) return status;
   apply_logged(survivor.writes, files.has_common_log(), store, files.loop());
@@ -304,10 +304,10 @@ Status replace_log(const Survivor& survivor, ReplicaFiles& files) {
   const std::string path = files.directory().log_path();
   Status status;
   if (!survivor.log_damage.empty() && files.directory().has_log_folder()) {
-    status = storage::remove_all(path + ".damaged");
+    status = storage::remove_own_files(path + ".damaged");
     if (status.ok()) status = storage::rename_path(path, path + ".damaged");
   }
-  if (status.ok()) status = storage::remove_all(path);
+  if (status.ok()) status = storage::remove_own_files(path);
   return status.ok() ? begin_log(files) : status;
 }
 

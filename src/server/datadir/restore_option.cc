@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/counted.h"
 #include "formats/backup/backup_file.h"
+#include "model/restore/plan.h"
 #include "os/posix/exit_on_stop.h"
 #include "server/datadir/restore_notes.h"
 #include "server/datadir/state_builder.h"
@@ -66,6 +67,17 @@ std::optional<input::FileStamp> stamp_of(const std::string& path) {
   return stamp.ok() ? std::optional(stamp.value()) : std::nullopt;
 }
 
+Status with_option(const DataOptions& options, const Status& status) {
+  if (status.ok()) return {};
+  return {status.code(),
+          "--restore " + printable(options.restore_file, 300) + ": " + status.reason()};
+}
+
+void warn_of_range(const backup::BackupFile& file, Logger& logger) {
+  if (file.check_has_all_keys().ok()) return;
+  logger.warning("--restore: this is the dump of a range, so the replica gets no other keys");
+}
+
 // Returns the first revision.
 Result<Position> fill_store(const DataOptions& options, backup::BackupFile& file,
                             ReplicaFiles& files) {
@@ -86,6 +98,7 @@ Result<Position> fill_store(const DataOptions& options, backup::BackupFile& file
   Status status = file.read([&builder](restore::Record& record) { return builder.add(record); });
   if (status.ok()) status = builder.finish();
   if (!status.ok()) return status;
+  warn_of_range(file, files.logger());
   return first;
 }
 
@@ -131,10 +144,22 @@ bool has_same_data(const DataOptions& options, std::string_view header_hex, std:
 
 Status restore_from_option(const DataOptions& options, ReplicaFiles& files) {
   const posix::ExitOnStop exit_on_stop(kRestoreIsStopped);
-  const Status status = restore_file(options, files);
-  if (status.ok()) return {};
-  return {status.code(),
-          "--restore " + printable(options.restore_file, 300) + ": " + status.reason()};
+  return with_option(options, restore_file(options, files));
+}
+
+Result<bool> check_restore_file(const DataOptions& options, Logger& logger) {
+  if (is_pipe(options.restore_file)) return false;
+  std::error_code error;
+  const auto opened =
+      backup::BackupFile::open(options.restore_file, {std::filesystem::temp_directory_path(error)});
+  if (!opened.ok()) return with_option(options, opened.status());
+  backup::BackupFile& file = *opened.value();
+  const bool is_paxos = options.replication.empty() || options.replication == "paxos";
+  Status status = file.read([](restore::Record&) { return Status(); });
+  if (status.ok()) status = restore::check_protocol(file.contents(), is_paxos);
+  if (!status.ok()) return with_option(options, status);
+  warn_of_range(file, logger);
+  return true;
 }
 
 std::string warning_of_old_revision(const DataOptions& options) {

@@ -17,6 +17,10 @@ namespace rkv::datadir {
 // process.
 Status restore_from_option(const DataOptions& options, ReplicaFiles& files);
 
+// For --check: reads the file, and fails if it cannot make a replica. Returns false for a pipe,
+// which it leaves unread.
+Result<bool> check_restore_file(const DataOptions& options, Logger& logger);
+
 // A warning if --restore-revision is the clock's revision of an earlier time; else empty.
 std::string warning_of_old_revision(const DataOptions& options);
 

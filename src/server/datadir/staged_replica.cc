@@ -10,6 +10,7 @@
 #include "replication/protocol/list_change.h"
 #include "server/datadir/create.h"
 #include "server/datadir/restore_notes.h"
+#include "server/datadir/swap.h"
 #include "store/files/format.h"
 #include "store/files/state_folder.h"
 
@@ -47,7 +48,7 @@ std::uint64_t StagedReplica::room_beside(const ReplicaFiles& present) {
 
 Status StagedReplica::begin() {
   if (Status status = loop_.status(); !status.ok()) return status;
-  auto directory = posix::DataDirectory::open(present_.directory().staged_path(), true);
+  auto directory = posix::DataDirectory::open(free_staged_path(present_.directory()), true);
   if (!directory.ok()) return directory.status();
   files_ = std::make_unique<ReplicaFiles>(std::move(directory).value(), loop_, present_.logger());
   files_->use_for_staging();

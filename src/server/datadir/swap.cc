@@ -34,7 +34,32 @@ Status move_into(const std::filesystem::path& path, const std::filesystem::path&
   return status;
 }
 
+// An overlay cannot rename a folder of its lower layer, as in a container's image.
+Status move_away(const std::filesystem::path& path, const std::filesystem::path& folder) {
+  if (move_into(path, folder).ok()) return {};
+  const Status removed = storage::remove_own_files(path);
+  return removed.ok() ? storage::sync_folder(path.parent_path()) : removed;
+}
+
+// Whether this name is taken by anything but a staged replica.
+bool is_foreign(const std::string& path) {
+  std::error_code error;
+  const std::filesystem::file_status kind = std::filesystem::symlink_status(path, error);
+  if (!is_directory(kind)) return exists(kind);
+  for (std::filesystem::directory_iterator it(path, error), end; !error && it != end;
+       it.increment(error)) {
+    const std::string name = it->path().filename();
+    if (name != "lock" && name != "store" && name != "log") return true;
+  }
+  return static_cast<bool>(error);
+}
+
 }  // namespace
+
+std::string free_staged_path(const posix::DataDirectory& directory) {
+  return is_foreign(directory.staged_path()) ? directory.other_staged_path()
+                                             : directory.staged_path();
+}
 
 Status check_can_swap(const posix::DataDirectory& directory) {
   for (const std::string& path : {directory.store_path(), directory.log_path()}) {
@@ -48,7 +73,11 @@ Status check_can_swap(const posix::DataDirectory& directory) {
 }
 
 Status decide_restore(const posix::DataDirectory& directory) {
-  const Status renamed = storage::rename_path(directory.staged_path(), directory.decided_path());
+  const Result<bool> is_other = path_exists(directory.other_staged_path());
+  if (!is_other.ok()) return is_other.status();
+  const Status renamed = storage::rename_path(
+      is_other.value() ? directory.other_staged_path() : directory.staged_path(),
+      directory.decided_path());
   return renamed.ok() ? storage::sync_folder(directory.path()) : renamed;
 }
 
@@ -70,7 +99,7 @@ Result<bool> swap_in_restored(const posix::DataDirectory& directory) {
   Status status = storage::sync_folder(directory.path());
   if (status.ok()) status = storage::make_folder(decided + "/old");
   for (const std::string& path : old_paths) {
-    if (status.ok()) status = move_into(path, decided + "/old");
+    if (status.ok()) status = move_away(path, decided + "/old");
   }
   if (status.ok()) status = move_into(decided + "/log", directory.path());
   if (status.ok()) status = move_into(decided + "/store", directory.path());
@@ -81,8 +110,10 @@ Result<bool> swap_in_restored(const posix::DataDirectory& directory) {
 Status remove_restore_folders(const posix::DataDirectory& directory) {
   const Result<bool> is_due = path_exists(directory.decided_path() + "/store");
   if (!is_due.ok() || is_due.value()) return is_due.status();
-  const Status removed = storage::remove_all(directory.decided_path());
-  return removed.ok() ? storage::remove_all(directory.staged_path()) : removed;
+  Status status = storage::remove_own_files(directory.decided_path());
+  if (status.ok()) status = storage::remove_own_files(directory.other_staged_path());
+  if (!status.ok() || is_foreign(directory.staged_path())) return status;
+  return storage::remove_own_files(directory.staged_path());
 }
 
 }  // namespace rkv::datadir

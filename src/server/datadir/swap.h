@@ -12,6 +12,9 @@ namespace rkv::datadir {
 // would silently move the data of the first to another disk.
 Status check_can_swap(const posix::DataDirectory& directory);
 
+// Where to build the new replica, after remove_restore_folders().
+std::string free_staged_path(const posix::DataDirectory& directory);
+
 // Renames the staged replica. On success the decision is durable.
 Status decide_restore(const posix::DataDirectory& directory);
 

@@ -1,10 +1,12 @@
 #include "store/files/state_folder.h"
 
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <unistd.h>
 #include <xxhash.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -60,14 +62,67 @@ Status sync_path(const std::string& path, int flags) {
   return (flags & O_DIRECTORY) != 0 && errno == EINVAL ? Status() : failure(path);
 }
 
+// Returns whether the folder is gone.
+bool remove_own_in(const std::filesystem::path& folder, std::error_code& error) {
+  constexpr std::array<std::string_view, 7> kOwnFolders = {
+      "store", "store.next", "store.damaged", "log", "old", "received", "sent"};
+  bool is_empty = true;
+  for (std::filesystem::directory_iterator it(folder, error), end; !error && it != end;) {
+    const std::string name = it->path().filename();
+    if (name == "history" || name == "counts") {
+      std::filesystem::remove_all(it->path(), error);
+    } else if (is_directory(it->symlink_status(error))) {
+      is_empty &= std::ranges::count(kOwnFolders, name) > 0 && remove_own_in(it->path(), error);
+    } else {
+      is_empty &= is_own_name(name) && std::filesystem::remove(it->path(), error);
+    }
+    if (!error) it.increment(error);
+  }
+  return !error && is_empty && std::filesystem::remove(folder, error);
+}
+
+// An overlay may refuse to rename the folder, which is copied then.
+Status set_aside(const std::string& folder) {
+  std::error_code error;
+  std::string kept = folder + ".kept";
+  for (int number = 2; std::filesystem::exists(kept, error); ++number) {
+    kept = folder + ".kept" + std::to_string(number);
+  }
+  std::filesystem::rename(folder, kept, error);
+  if (error == std::errc::cross_device_link) {
+    using std::filesystem::copy_options;
+    std::filesystem::copy(folder, kept, copy_options::recursive | copy_options::copy_symlinks,
+                          error);
+    if (!error) std::filesystem::remove_all(folder, error);
+  }
+  return error ? failure(folder, error.message()) : Status();
+}
+
 }  // namespace
 
 Status sync_folder(const std::string& path) { return sync_path(path, O_RDONLY | O_DIRECTORY); }
 Status sync_file(const std::string& path) { return sync_path(path, O_RDONLY); }
 
-Status remove_all(const std::string& path) {
+bool is_own_name(const std::string& name) {
+  constexpr std::array kPatterns = {"+([0-9]).@(sst|blob|log|dbtmp)?(.trash)",
+                                    "+([0-9a-f])?(.part)",
+                                    "MANIFEST-+([0-9])",
+                                    "OPTIONS-+([0-9])?(.dbtmp)",
+                                    "LOG?(.old.+([0-9]))",
+                                    "@(CURRENT|IDENTITY|LOCK|DAMAGED)",
+                                    "@(lock|own|ready)"};
+  return std::ranges::any_of(kPatterns, [&name](const char* pattern) {
+    return fnmatch(pattern, name.c_str(), FNM_EXTMATCH) == 0;
+  });
+}
+
+Status remove_own_files(const std::string& path) {
   std::error_code error;
-  std::filesystem::remove_all(path, error);
+  if (!is_directory(std::filesystem::symlink_status(path, error))) {
+    std::filesystem::remove(path, error);
+  } else if (!remove_own_in(path, error) && !error) {
+    return set_aside(path);
+  }
   return error ? failure(path, error.message()) : Status();
 }
 
@@ -152,7 +207,7 @@ std::uint64_t room_on_disk_of(const std::string& path) {
 
 Status replace_file(const std::string& path, const std::string& content) {
   const std::string next = path + ".new";
-  Status status = remove_all(next);
+  Status status = remove_own_files(next);
   if (status.ok()) status = append_part(next, content);
   if (status.ok()) status = sync_file(next);
   if (status.ok()) status = rename_path(next, path);

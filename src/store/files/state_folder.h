@@ -23,8 +23,11 @@ Status sync_folder(const std::string& path);
 // Makes the content of a file durable.
 Status sync_file(const std::string& path);
 
-// Removes a file, or a folder with everything in it. A missing one is no error.
-Status remove_all(const std::string& path);
+// Whether rkvd or RocksDB give this name to a file in one of their folders.
+bool is_own_name(const std::string& name);
+// Removes a file or a folder of a data directory. A missing one is no error. Files whose names rkvd
+// never gives are left in the folder, and that is renamed to PATH.kept, PATH.kept2 and so on.
+Status remove_own_files(const std::string& path);
 Status make_folder(const std::string& path);  // and its missing parents
 Status rename_path(const std::string& from, const std::string& to);
 

@@ -9,12 +9,6 @@
 #include "base/limits.h"
 
 namespace rkv::kv {
-namespace {
-
-// Longer values may exceed the limit by this part: Kubernetes updates an object to delete it.
-constexpr std::uint64_t kPartForUpdates = 20;
-
-}  // namespace
 
 std::uint64_t size_of_data(const Store& store) {
   return store.bytes() +
@@ -40,7 +34,7 @@ std::optional<Applied> refusal_by_size(const Store& store, Position position,
     adds = adds || (change.entry && !old);
   }
   if (after <= std::max(before, limit)) return std::nullopt;
-  if (!adds && after - limit <= limit / kPartForUpdates) return std::nullopt;
+  if (!adds && after - limit <= limit / kPartOverSizeLimit) return std::nullopt;
   auto reason = std::make_shared<const std::string>(
       "the store has " + size_of_limit_text(before, limit) + ", and no room for " +
       size_text(after - before) + " more: delete keys, or raise the limit with 'rkv limit'");

@@ -124,7 +124,7 @@ std::string damaged_path(const StateFolders& folders) { return folders.store + "
 
 Status replace_by_no_state(const StateFolders& folders, const RocksDatabase::OwnMetadata& values) {
   const std::string made = folders.next + ".new";
-  Status status = remove_all(made);
+  Status status = remove_own_files(made);
   if (!status.ok()) return status;
   {
     RocksDatabase::Options options;
@@ -150,7 +150,7 @@ Status replace_by_no_state(const StateFolders& folders, const RocksDatabase::Own
 }
 
 Status remove_damaged_state(const StateFolders& folders) {
-  return remove_all(damaged_path(folders));
+  return remove_own_files(damaged_path(folders));
 }
 
 }  // namespace rkv::storage

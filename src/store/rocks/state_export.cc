@@ -24,7 +24,7 @@ Result<env::StateFiles> StateExport::copy() {
   present_ = {};
   const Result<Position> position = database_.position();
   if (!position.ok()) return position.status();
-  Status status = remove_all(folder_);
+  Status status = remove_own_files(folder_);
   if (status.ok()) status = database_.make_copy(folder_);
   RKV_FAILPOINT(export_after_copy);
   if (!status.ok()) return status;
@@ -66,7 +66,7 @@ void StateExport::drop_copy() {
   thread_.run([this] {
     present_ = {};
     // What stays behind is removed before the next copy is made.
-    static_cast<void>(remove_all(folder_));
+    static_cast<void>(remove_own_files(folder_));
   });
 }
 

@@ -57,15 +57,15 @@ Result<bool> adopt(const std::string& present, const std::string& received) {
 
 // The file `ready` goes first: without it, an incomplete database is never taken.
 Status remove_received(const StateFolders& folders) {
-  const Status status = remove_all(folders.received + "/" + kReadyName);
-  return status.ok() ? remove_all(folders.received) : status;
+  const Status status = remove_own_files(folders.received + "/" + kReadyName);
+  return status.ok() ? remove_own_files(folders.received) : status;
 }
 
 // The folder `next` exists only while a complete state is about to take the place of the present
 // one.
 Status put_in_place(const StateFolders& folders) {
   const std::string parent = std::filesystem::path(folders.store).parent_path().string();
-  Status status = remove_all(folders.store);
+  Status status = remove_own_files(folders.store);
   RKV_FAILPOINT(import_after_removal);
   if (status.ok()) status = rename_path(folders.next, folders.store);
   if (status.ok()) status = sync_folder(parent);
@@ -106,7 +106,7 @@ std::string StateImport::path_of(const env::StateFile& file) const {
 Result<std::vector<std::uint64_t>> StateImport::expect(env::StateFiles files) {
   expected_ = std::move(files);
   Status status = make_folder(folders_.received);
-  if (status.ok()) status = remove_all(folders_.received + "/" + kReadyName);
+  if (status.ok()) status = remove_own_files(folders_.received + "/" + kReadyName);
   if (!status.ok()) return status;
   std::set<std::string> wanted;
   for (const env::StateFile& file : expected_.files) {
@@ -116,10 +116,12 @@ Result<std::vector<std::uint64_t>> StateImport::expect(env::StateFiles files) {
   std::vector<std::string> others;
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(folders_.received, error)) {
-    if (!wanted.contains(entry.path().string())) others.push_back(entry.path().string());
+    const std::string name = entry.path().filename();
+    const bool is_own = is_own_name(name) || name == kAssembledName;
+    if (is_own && !wanted.contains(entry.path().string())) others.push_back(entry.path().string());
   }
   for (const std::string& other : others) {
-    status = remove_all(other);
+    status = remove_own_files(other);
     if (!status.ok()) return status;
   }
   std::vector<std::uint64_t> present;
@@ -162,13 +164,13 @@ Status StateImport::complete(const env::StateFile& file) {
   if (hash.value() == file.hash && size_of(part) == file.size) {
     return rename_path(part, path_of(file));
   }
-  status = remove_all(part);
+  status = remove_own_files(part);
   return status.ok() ? Status::invalid("the file " + file.name + " arrived damaged") : status;
 }
 
 Status StateImport::assemble() {
   const std::string folder = folders_.received + "/" + kAssembledName;
-  Status status = remove_all(folder);
+  Status status = remove_own_files(folder);
   if (status.ok()) status = make_folder(folder);
   for (const env::StateFile& file : expected_.files) {
     if (!status.ok()) return status;
