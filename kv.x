@@ -1249,8 +1249,8 @@ struct kv_lease {
  * and needs the right to read all keys. left_ms and keys of the answer are 0. With `all` or
  * `wants_keys` it is KV_INVALID.
  *
- * Case 2 (KV_FEATURE_MANY_TTLS) does the same for these ids, in the place of `id`. The answer has
- * the leases that exist, in the order of the call. */
+ * Case 2 (KV_FEATURE_MANY_TTLS) does the same for one or more ids, in the place of `id`. The answer
+ * has the leases that exist, in the order of the call. */
 union kv_lease_read_extension switch (unsigned int revision) {
 case 0:
     void;

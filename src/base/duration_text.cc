@@ -1,5 +1,7 @@
 #include "base/duration_text.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -57,6 +59,12 @@ std::optional<Duration> parse_duration(std::string_view text, Duration plain_uni
     sum_ns += *term_ns;
   } while (!text.empty());
   return typed_duration(sum_ns);
+}
+
+std::string rough_age(std::uint64_t age_s) {
+  if (age_s / 86400 >= 2) return fmt::format("{} d", age_s / 86400);
+  if (age_s / 3600 >= 2) return fmt::format("{} h", age_s / 3600);
+  return age_s / 60 >= 2 ? fmt::format("{} min", age_s / 60) : fmt::format("{} s", age_s);
 }
 
 }  // namespace rkv

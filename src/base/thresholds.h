@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <utility>
+#include "base/limits.h"
 
 namespace rkv {
 
@@ -130,5 +132,12 @@ class ScaledThresholds {
 
 // For any thread.
 inline const Thresholds& thresholds() { return ScaledThresholds::in_force; }
+
+// The free bytes that puts must leave beside a state of this size.
+inline std::uint64_t disk_reserve_for(std::uint64_t state_bytes) {
+  const double growth =
+      static_cast<double>(state_bytes) / static_cast<double>(thresholds().large_state_bytes);
+  return static_cast<std::uint64_t>(std::max(growth, 1.0) * kDiskReserve);
+}
 
 }  // namespace rkv

@@ -140,16 +140,22 @@ struct Description<ReadLeases> {
   static constexpr auto kProcedure =
       procedure(LEASE_READ, xdr_kv_lease_read_args, xdr_kv_lease_read_result);
   static Traits traits(const ReadLeases& request, const CallOptions& /*options*/) {
-    return {.needs_features = true, .can_forgo_extension = request.query.is_ttl_only};
+    return {.needs_features = true,
+            .can_forgo_extension = request.query.is_ttl_only && request.query.ids.empty()};
   }
   static kv_lease_read_args args(const ReadLeases& request, const Copy& copy) {
     const LeaseQuery& query = request.query;
+    kv_lease_read_extension extension{query.is_ttl_only && !copy.is_for_older_server ? 1U : 0U, {}};
+    if (!query.ids.empty()) {
+      extension = {
+          2, {{static_cast<u_int>(query.ids.size()), const_cast<LeaseId*>(query.ids.data())}}};
+    }
     return {query.id,
             query.all ? TRUE : FALSE,
             query.wants_keys ? TRUE : FALSE,
             refer<kv_bound>(query.keys_after),
             wire_read_options(copy.read),
-            {query.is_ttl_only && !copy.is_for_older_server ? 1U : 0U, {}}};
+            extension};
   }
   static void read(const kv_lease_read_ok& ok, LeasesOutcome& outcome) {
     outcome.position = ok.position;
@@ -162,6 +168,7 @@ struct Description<ReadLeases> {
   }
   static bool fits(const ReadLeases& request, const LeasesOutcome& outcome) {
     const kv::LeasePage& page = outcome.page;
+    if (!request.query.ids.empty()) return !page.more;
     return request.query.all ? !page.more || !page.leases.empty()
                              : page.leases.size() == 1 && (!page.more || !page.keys.empty());
   }

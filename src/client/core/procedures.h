@@ -95,7 +95,8 @@ struct Revoke {
   LeaseId id = 0;
 };
 
-// One page. A server before 0.4.0 ignores LeaseQuery::is_ttl_only.
+// One page. A server before 0.4.0 ignores LeaseQuery::is_ttl_only. LeaseQuery::ids needs
+// kFeatureManyTtls.
 struct ReadLeases {
   using Answer = LeasesOutcome;
   LeaseQuery query;

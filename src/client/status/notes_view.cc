@@ -1,4 +1,5 @@
 #include "client/status/notes_view.h"
+#include "base/duration_text.h"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -11,12 +12,6 @@ namespace rkv::client {
 namespace {
 
 constexpr std::uint64_t kEndOfYear9999S = 253'402'300'799;
-
-std::string rough_age(std::uint64_t age_s) {
-  if (age_s / 86400 >= 2) return fmt::format("{} d", age_s / 86400);
-  if (age_s / 3600 >= 2) return fmt::format("{} h", age_s / 3600);
-  return age_s / 60 >= 2 ? fmt::format("{} min", age_s / 60) : fmt::format("{} s", age_s);
-}
 
 }  // namespace
 

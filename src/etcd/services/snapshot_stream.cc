@@ -205,7 +205,15 @@ class SnapshotStream final : public ServerStream {
         });
   }
 
-  // Only an admin may list the leases. Another gateway reads those of the keys, one by one.
+  client::LeaseQuery take_used_leases() {
+    const auto take = [this] { return used_leases_.extract(used_leases_.begin()).value(); };
+    if (!upstream().view().has(kFeatureManyTtls)) return {.id = take(), .is_ttl_only = true};
+    client::LeaseQuery query{.is_ttl_only = true};
+    while (!used_leases_.empty() && query.ids.size() < kEntriesMax) query.ids.push_back(take());
+    return query;
+  }
+
+  // Only an admin may list the leases. Another gateway reads those of the keys.
   void list_leases(const client::LeaseQuery& query) {
     const auto on_answer = [this, all = query.all](const client::LeasesOutcome& read) {
       const StatusCode code = read.status.code();
@@ -217,7 +225,7 @@ class SnapshotStream final : public ServerStream {
       }
       if (all && read.page.more) return list_leases({leases_.back().id, true});
       if ((all && read.status.ok()) || used_leases_.empty()) return plan_file();
-      list_leases({.id = used_leases_.extract(used_leases_.begin()).value(), .is_ttl_only = true});
+      list_leases(take_used_leases());
     };
     upstream().call(Channel::kRanges, client::ReadLeases{query}, while_open(on_answer), options_);
   }

@@ -39,7 +39,9 @@ Status BackupFile::as_fault_of_file(const Status& failure) const {
 }
 
 Status BackupFile::begin(const Options& options) {
-  if (options.is_read_twice && !file_->is_regular()) {
+  first_lease_id_ = options.first_lease_id;
+  const bool is_regular = file_->is_regular();
+  if (options.is_read_twice && !is_regular) {
     auto copy = input::InputFile::spool({}, *file_, options.spool_folder);
     if (!copy.ok()) return as_fault_of_file(copy.status());
     file_ = std::move(copy).value();
@@ -47,6 +49,7 @@ Status BackupFile::begin(const Options& options) {
   const Result<input::FileStamp> stamp = file_->stamp();
   if (!stamp.ok()) return stamp.status();
   stamp_ = stamp.value();
+  if (is_regular) modified_s_ = stamp_.modified_ns / 1'000'000'000;
   if (Status status = begin_text(); !status.ok()) return status;
   return snapshot::is_snapshot(beginning_) ? begin_snapshot(options.spool_folder) : begin_dump();
 }
@@ -145,12 +148,18 @@ Status BackupFile::read_dump(FunctionRef<Status(restore::Record& record)> visito
 }
 
 Status BackupFile::read_snapshot(FunctionRef<Status(restore::Record& record)> visitor) const {
+  std::map<kv::LeaseId, kv::LeaseId> new_ids;
+  const auto id_for = [&](kv::LeaseId id) {
+    if (id == 0 || first_lease_id_ == 0) return id;
+    return new_ids.try_emplace(id, first_lease_id_ + new_ids.size()).first->second;
+  };
   for (const auto& [id, ttl_ms] : snapshot_->contents().lease_ttls_ms) {
-    restore::Record lease{{}, {.value = {}, .lease = id}, ttl_ms};
+    restore::Record lease{{}, {.value = {}, .lease = id_for(id)}, ttl_ms};
     if (Status status = visitor(lease); !status.ok()) return status;
   }
-  return snapshot_->visit([&visitor](const snapshot::KeyRecord& each) {
+  return snapshot_->visit([&](const snapshot::KeyRecord& each) {
     restore::Record record{std::string(each.key), kv::copy_of(each)};
+    record.entry.lease = id_for(record.entry.lease);
     return visitor(record);
   });
 }
@@ -174,6 +183,10 @@ Status BackupFile::count(const restore::Record& record) {
 
 std::vector<std::string> BackupFile::warnings() const {
   return snapshot_ == nullptr ? std::vector<std::string>() : snapshot_->contents().warnings;
+}
+
+std::string BackupFile::cluster() const {
+  return snapshot_ == nullptr ? find_bytes(dump_->reader().header(), "cluster").value_or("") : "";
 }
 
 std::string BackupFile::header_hex() const {

@@ -28,6 +28,8 @@ class BackupFile {
     // read twice.
     std::string spool_folder;
     bool is_read_twice = false;
+    // Not 0: the leases of a snapshot get the ids from this one on.
+    kv::LeaseId first_lease_id = 0;
   };
   // "-" is standard input. Reads the header of a dump, and checks a snapshot whole.
   static Result<std::unique_ptr<BackupFile>> open(const std::string& path, const Options& options);
@@ -40,6 +42,12 @@ class BackupFile {
   const restore::Contents& contents() const { return contents_; }
   // What is lost or in doubt, a line each.
   std::vector<std::string> warnings() const;
+  // The cluster that a dump names, with any bytes; else empty.
+  std::string cluster() const;
+  // Before read(): false for a dump without keys.
+  bool begins_with_key() const { return snapshot_ != nullptr || first_entry_.has_value(); }
+  // When the file was last changed, in seconds since 1970; nothing for a pipe.
+  std::optional<std::uint64_t> modified_s() const { return modified_s_; }
   // Of a dump: the hash of its header. Of a snapshot: its digest.
   std::string header_hex() const;
 
@@ -69,6 +77,8 @@ class BackupFile {
   std::unique_ptr<DumpEntries> dump_;
   std::optional<DumpReader::Entry> first_entry_;
   std::unique_ptr<snapshot::Reader> snapshot_;
+  std::optional<std::uint64_t> modified_s_;
+  kv::LeaseId first_lease_id_ = 0;
   bool was_read_ = false;
   restore::Contents contents_;
   std::map<kv::LeaseId, std::uint64_t> keys_of_lease_;

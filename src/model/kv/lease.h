@@ -82,7 +82,8 @@ struct LeaseQuery {
   bool all = false;
   bool wants_keys = false;
   std::string keys_after = {};
-  bool is_ttl_only = false;  // of one lease, which may have another owner
+  bool is_ttl_only = false;       // of one lease, which may have another owner
+  std::vector<LeaseId> ids = {};  // with is_ttl_only: up to kEntriesMax, in the place of `id`
 };
 
 struct LeaseState {

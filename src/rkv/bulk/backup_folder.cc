@@ -7,8 +7,16 @@
 #include <ctime>
 #include <filesystem>
 #include <set>
+#include <vector>
 
+#include "base/byte_size.h"
+#include "base/bytes.h"
+#include "base/limits.h"
+#include "base/thresholds.h"
+#include "formats/backup/backup_file.h"
+#include "rkv/bulk/backup_choice.h"
 #include "rkv/bulk/dump_file.h"
+#include "rkv/io/output.h"
 #include "rkv/syntax/files.h"
 
 namespace rkv::cli {
@@ -36,6 +44,13 @@ Result<BackupPaths> backups_in(const std::filesystem::path& folder, const std::s
   return paths;
 }
 
+BackupHead head_of(const std::filesystem::path& path) {
+  const auto opened = backup::BackupFile::open(path, {path.parent_path()});
+  if (!opened.ok()) return {};
+  const backup::BackupFile& file = *opened.value();
+  return {file.cluster(), file.contents().revision, file.begins_with_key()};
+}
+
 }  // namespace
 
 Result<std::string> prepare_backup_folder(const std::string& folder) {
@@ -51,16 +66,41 @@ Result<std::string> prepare_backup_folder(const std::string& folder) {
   return (std::filesystem::path(folder) / name).string();
 }
 
+// The margin is for the replica's log, and for writes that it has not saved yet.
+Status check_room_for_backup(const std::string& folder, std::uint64_t bytes,
+                             std::uint64_t state_bytes) {
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(folder, error);
+  const std::uint64_t reserve = disk_reserve_for(state_bytes) + kDiskReserve;
+  if (error || space.capacity == 0 || space.available >= reserve + bytes) return {};
+  return Status::internal(fmt::format(
+      "{}: the backup would leave less than {} of this disk, which a replica may need: remove old "
+      "backups and lower --keep, or take a folder on another disk",
+      printable(folder, 300), size_text(reserve)));
+}
+
 Status remove_old_backups(const std::string& fresh, std::uint64_t count) {
   Result<BackupPaths> found = backups_in(std::filesystem::path(fresh).parent_path(), "");
   if (!found.ok()) return found.status();
   BackupPaths& others = found.value();
   others.erase(fresh);  // its name is not the latest if the clock was set back
+  std::vector<std::filesystem::path> paths = {fresh};
+  paths.insert(paths.end(), others.rbegin(), others.rend());
+  std::vector<BackupHead> heads(paths.size());
+  std::ranges::transform(paths, heads.begin(), head_of);
+  if (!heads.front().has_keys && std::ranges::any_of(heads, &BackupHead::has_keys)) {
+    write_error("dump: warning: this backup has no keys, so it displaces none that has some");
+  }
+  const std::vector<BackupFate> fates = choose_backups(heads, count);
   Status status;
-  for (; !others.empty() && others.size() >= count; others.erase(others.begin())) {
+  for (std::size_t i = 0; i < paths.size(); ++i) {
+    if (fates[i] == BackupFate::kLastOfCluster) {
+      write_error(fmt::format("dump: {} stays: it is the newest backup of the earlier cluster {}",
+                              printable(paths[i].string(), 300), printable(heads[i].cluster)));
+    }
     std::error_code error;
-    std::filesystem::remove(*others.begin(), error);
-    if (error) status = system_failure(others.begin()->string(), error.value());
+    if (fates[i] == BackupFate::kRemoved) std::filesystem::remove(paths[i], error);
+    if (error) status = system_failure(paths[i].string(), error.value());
   }
   return status;
 }

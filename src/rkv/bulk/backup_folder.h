@@ -12,7 +12,13 @@ namespace rkv::cli {
 // Returns the path for a backup of this moment. Removes the parts that killed backups have left.
 Result<std::string> prepare_backup_folder(const std::string& folder);
 
-// Leaves `count` backups in the folder of `fresh`: that one, and the others with the latest names.
+// Fails, with the remedy, if these further bytes would take the reserve of the folder's disk. A
+// replica with a state of this size may have its data there.
+Status check_room_for_backup(const std::string& folder, std::uint64_t bytes,
+                             std::uint64_t state_bytes);
+
+// Removes backups in the folder of `fresh`, by the rules of backup_choice.h. `fresh` counts as the
+// newest. Says on standard error which ones stay beyond `count`.
 Status remove_old_backups(const std::string& fresh, std::uint64_t count);
 
 }  // namespace rkv::cli

@@ -86,6 +86,7 @@ class Dump {
   client::RangeQuery query_;                       // for the next page
   std::optional<client::PageOutcome> page_ahead_;  // the answer to it, if it was read early
   bool has_last_page_ = false;
+  client::ReplicaStatus described_;  // the source of the header
   Json header_;
   bool is_one_revision_ = false;
   std::uint64_t keys_total_ = 0;  // 0: not known
@@ -100,6 +101,7 @@ Status Dump::begin() {
   call.timeout = options_.timeout;
   const Result<client::ReplicaStatus> status = client_.call(client::AskStatus(), call);
   if (!status.ok()) return status.status();
+  described_ = status.value();
   if (is_whole_dump(options_) && !options_.at) keys_total_ = status.value().keys;
   is_one_revision_ = status.value().replication == "paxos";
   header_["cluster"] = status.value().cluster.to_string();
@@ -138,6 +140,7 @@ Result<std::string> Dump::lines_of(const client::PageOutcome& page) {
     return Status::internal(
         "a key got a lease just when the dump began: run it again, without --resume");
   }
+  leases_.read_ahead(page.entries, counter_of(described_, kFeaturesCounter).value_or(0));
   for (const auto& [key, entry] : page.entries) {
     const Result<DumpLease> lease = leases_.find(entry.lease);
     if (!lease.ok()) return lease.status();
@@ -152,6 +155,10 @@ Status Dump::write_pages(const Write& write, const std::function<Status()>& note
     client::PageOutcome page = page_ahead_ ? *std::exchange(page_ahead_, {})
                                            : client_.call(client::ReadPage{query_}, call_);
     if (!page.status.ok()) return point_.explain(page.status);
+    // A server that lags or does not serve still answers STATUS. The client has left it by now.
+    if (!has_begun_ && (page.server != described_.server || !described_.problem.empty())) {
+      if (Status status = begin(); !status.ok()) return status;
+    }
     if (is_one_revision_) revision_ = page.position;
     Result<std::string> made = lines_of(page);
     if (!made.ok()) return made.status();
@@ -242,8 +249,14 @@ Status Dump::to_file_or_nothing(DumpFile& file, const std::function<Status()>& a
   if (Status status = begin(); !status.ok()) return status;
   if (!is_one_revision_) call_.consistency = client::Consistency::kEventual;
   if (Status status = file.create(); !status.ok()) return status;
-  Status status =
-      write_pages([&file](std::string_view lines) { return file.write(lines); }, after_page);
+  const auto write = [&](std::string_view lines) {
+    const std::uint64_t state_bytes = counter_of(described_, kSizeCounter).value_or(0);
+    const Status room = options_.kept_backups ? check_room_for_backup(options_.arguments[0],
+                                                                      lines.size(), state_bytes)
+                                              : Status();
+    return room.ok() ? file.write(lines) : room;
+  };
+  Status status = write_pages(write, after_page);
   if (status.ok()) status = file.commit();
   if (!status.ok()) file.discard();
   return status;
@@ -284,6 +297,11 @@ ExitStatus dump_to_output(Dump& dump) {
 }
 
 ExitStatus dump_to_file(Dump& dump, const Options& options) {
+  if (promises_other_packing(options.arguments[0])) {
+    write_error(fmt::format(
+        "dump: warning: {} is written as plain text: only a name with .gz or .zst is packed",
+        printable(options.arguments[0], 300)));
+  }
   DumpFile file(options.arguments[0]);
   const Status status =
       options.at ? dump.to_file_or_nothing(file, [] { return Status(); }) : dump.to_file(file);

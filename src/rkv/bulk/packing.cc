@@ -3,6 +3,8 @@
 #define ZLIB_CONST  // input may be const
 #include <zlib.h>
 #include <zstd.h>
+#include <algorithm>
+#include <array>
 
 namespace rkv::cli {
 namespace {
@@ -48,6 +50,12 @@ Result<std::string> pack_zstd(std::string_view bytes) {
 Packing packing_of_name(std::string_view path) {
   if (path.ends_with(".gz")) return Packing::kGzip;
   return path.ends_with(".zst") ? Packing::kZstd : Packing::kNone;
+}
+
+bool promises_other_packing(std::string_view path) {
+  constexpr std::array kEndings = {".xz",  ".bz2", ".lz",  ".lz4", ".lzma", ".lzo",  ".br", ".Z",
+                                   ".zip", ".7z",  ".tar", ".tgz", ".gzip", ".zstd", ".GZ", ".ZST"};
+  return std::ranges::any_of(kEndings, [path](const char* each) { return path.ends_with(each); });
 }
 
 Result<std::string> pack(Packing packing, std::string_view bytes) {

@@ -52,8 +52,12 @@ Status MemberCalls::find_members(client::Client& client) {
         member.report.ok()
             ? Status::unavailable("another replica answers at " + member.server.name())
             : member.report.status();
-    return failure.with_reason(fmt::format("all members must take part, but {} does not: {}",
-                                           name_of(member.id), failure.reason()));
+    if (failure.code() == StatusCode::kInvalid) return failure;
+    return failure.with_reason(
+        fmt::format("all members must take part, but {} does not: {}. If it cannot come back now, "
+                    "run 'rkv member remove {}{}' first",
+                    name_of(member.id), failure.reason(), member.id.value,
+                    meant.value().paxos ? "" : " --lost"));
   }
   std::ranges::sort(members_, {}, &Member::id);
   return members_.empty() ? Status::unavailable("the server names no member") : Status();

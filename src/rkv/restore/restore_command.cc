@@ -20,7 +20,9 @@
 #include "base/byte_size.h"
 #include "base/bytes.h"
 #include "base/counted.h"
+#include "base/duration_text.h"
 #include "base/json.h"
+#include "client/core/client_id.h"
 #include "formats/backup/backup_file.h"
 #include "model/cluster/cluster.h"
 #include "os/posix/first_revision.h"
@@ -68,6 +70,7 @@ class RestoreCommand {
   Status prepare();
   Status check_file();
   Status make_draft();
+  void describe_origin();
   void describe();
   Status replace_data();
   Status save_old_data();
@@ -94,7 +97,9 @@ Status RestoreCommand::check_file() {
   std::error_code error;
   source_ = path == "-" ? "standard input"
                         : std::filesystem::absolute(path, error).lexically_normal().string();
-  auto opened = backup::BackupFile::open(path, {spool_folder(), true});
+  // Random, and far enough below 2^63: the ids of etcd's clients have a sign.
+  const kv::LeaseId first_lease_id = options_.new_leases ? client::draw_client_id() / 2 + 1 : 0;
+  auto opened = backup::BackupFile::open(path, {spool_folder(), true, first_lease_id});
   Status status = opened.status();
   if (status.ok()) {
     file_ = std::move(opened).value();
@@ -116,11 +121,30 @@ Status RestoreCommand::make_draft() {
   for (;; calls_.pause(kReadyPause)) {
     if (Status status = calls_.call(calls_.all(), {}); !status.ok()) return status;
     std::vector<restore::MemberState> states;
-    for (const auto& member : calls_.all()) states.push_back(member.report.value().member);
+    for (const auto& member : calls_.all()) {
+      const restore::Report& report = member.report.value();
+      // The real run meets this refusal when it begins.
+      if (options_.dry_run && report.plan) return restore::another_restore(member.id, *report.plan);
+      states.push_back(report.member);
+    }
     const Result<restore::Plan> draft = restore::make_draft(file_->contents(), source_, states);
     if (draft.ok()) draft_ = draft.value();
     const bool may_pass = draft.status().code() == StatusCode::kUnavailable;
     if (!may_pass || net::EventLoop::read_clock() >= end) return draft.status();
+  }
+}
+
+void RestoreCommand::describe_origin() {
+  const std::string cluster = printable(file_->cluster());
+  if (!cluster.empty()) {
+    const bool is_own = cluster == draft_.old.cluster.to_string();
+    say(fmt::format("It is of cluster {}, which is {}the present one.", cluster,
+                    is_own ? "" : "not "));
+  }
+  if (const std::optional<std::uint64_t> at_s = file_->modified_s()) {
+    const auto now_s = static_cast<std::uint64_t>(std::time(nullptr));
+    say(*at_s > now_s ? "The time of the file lies in the future."
+                      : fmt::format("The file was last written {} ago.", rough_age(now_s - *at_s)));
   }
 }
 
@@ -134,11 +158,17 @@ void RestoreCommand::describe() {
                   file.revision == 0 ? "" : fmt::format(" of revision {}", file.revision),
                   counted(file.keys, "key"), counted(file.leases, "lease"),
                   size_text(file.size_bytes())));
+  describe_origin();
   for (const std::string& line : file_->warnings()) write_error("restore: warning: " + line);
   say(fmt::format("It replaces all data of cluster {} at {}: {}, {}.",
                   old.configuration.cluster.to_string(), fmt::join(servers, ", "),
                   counted(old.keys, "key"), size_text(old.size_bytes)));
-  say("Locks and watches end. An old holder may work beside a new one for the TTL of its lock.");
+  if (old.is_paxos) say("The history ends: 'rkv undo' and --at cannot go back behind the restore.");
+  say(file.is_snapshot && file.leases > 0 && !options_.new_leases
+          ? "Watches end. Leases keep their ids, so an old holder of a lock may work beside a new "
+            "one without end. Give --new-leases, unless nobody has written since the snapshot."
+          : "Locks and watches end. An old holder may work beside a new one for the TTL of its "
+            "lock.");
   say(options_.no_backup
           ? "The present data is not saved."
           : "The present data is saved in this folder first. Writes after that are in no file.");
@@ -177,7 +207,10 @@ Status RestoreCommand::save_old_data() {
   Status of_members;
   const Result<std::uint64_t> keys =
       save_all_keys(client_, options_, name, [&] { return of_members = run_.keep_alive(); });
-  if (!of_members.ok()) return of_members;
+  if (!of_members.ok()) {
+    return of_members.with_reason(
+        of_members.reason() + " (rkv was saving the present data, which --no-backup would skip)");
+  }
   if (!keys.ok()) {
     return Status::unavailable("the present data cannot be saved, which --no-backup would skip: " +
                                keys.status().reason());

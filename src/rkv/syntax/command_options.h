@@ -99,9 +99,10 @@ struct Options : CommonOptions {
   bool skip_hidden = false;    // load: leave out names that begin with a dot
   bool timed = false;          // shell: print a log of the commands
 
-  bool yes = false;        // do not ask
-  bool no_backup = false;  // restore: do not save the present data
-  Position revision = 0;   // restore: the first one; 0: by the clock
+  bool yes = false;         // do not ask
+  bool no_backup = false;   // restore: do not save the present data
+  bool new_leases = false;  // restore: the leases of a snapshot get new ids
+  Position revision = 0;    // restore: the first one; 0: by the clock
 
   std::optional<Duration> wait;   // lock: the longest wait for it; nothing: no limit
   Duration linger = seconds(10);  // lock: for the processes that outlive the command

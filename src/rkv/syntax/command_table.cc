@@ -195,8 +195,10 @@ shows one revision, whatever is written meanwhile. The other replications need
 when it is complete; without FILE it goes to standard output. --resume works for
 about a minute. Only its owner may read a new FILE; an old one keeps its mode.
 A FILE that ends in .gz or .zst is packed. With --keep N, FILE is a folder: the
-backup goes to rkv-YYYYMMDD-HHMMSS.dump.zst there, by UTC. After a success, all
-but the newest N such files are removed. --keep needs no --consistency.
+backup goes to rkv-YYYYMMDD-HHMMSS.dump.zst there, by UTC. After a success, the
+newest N such files stay. So do the newest N with keys, and the newest with keys
+of each of the last three clusters. --keep leaves 128 MiB or more of the disk
+free, and needs no --consistency.
 )",
                 R"(rkv backup monday.dump
 rkv backup --keep 7 .
@@ -207,7 +209,8 @@ rkv backup --keep 7 .
 checks it whole, says what it will replace, and asks. The cluster serves its old
 data until every member has the new data ready. rkv then saves the old data in
 the current folder, and all members switch. The cluster gets a new id, revisions
-rise, and locks and watches end. It needs the right admin, and all members up.
+rise, and the history and watches end. Locks end too, but those of a snapshot
+only with --new-leases. It needs the right admin, and all members up.
 After any exit status but 0 and 4, the cluster is as it was.
 )",
                 R"(rkv restore monday.dump.zst

@@ -268,6 +268,8 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
     {"yes", '\0', "", "", "restore undo purge", false, take_flag<&Options::yes>, "do not ask"},
     {"no-backup", '\0', "", "", "restore", false, take_flag<&Options::no_backup>,
      "do not save the present data first"},
+    {"new-leases", '\0', "", "", "restore", false, take_flag<&Options::new_leases>,
+     "give the leases of a snapshot new ids, as those of a dump get; no old holder can renew them"},
     {"revision", '\0', "N", "", "restore", false, take_number<&Options::revision, 1>,
      "the first revision, in place of the clock's; if FILE or the cluster is near N or above, "
      "theirs plus 2^40"},

@@ -148,10 +148,11 @@ void CoordinationRequests::read_leases(const Caller& caller, ReadLeases request,
       [this, query = std::move(request.query), kept = KeptCaller(caller),
        debug_line = std::move(debug_line), done = std::move(done)](const Status& current) mutable {
         kv::LeasePage page = current.ok() ? manager_->leases(query) : kv::LeasePage();
-        const bool is_missing = current.ok() && !query.all && page.leases.empty();
+        const bool is_missing =
+            current.ok() && !query.all && query.ids.empty() && page.leases.empty();
         Status status = is_missing ? kv::no_such_lease(query.id) : current;
         if (status.ok() && query.is_ttl_only) {
-          page.leases.front() = {query.id, page.leases.front().ttl, {}, 0};
+          for (kv::LeaseState& each : page.leases) each = {each.id, each.ttl, {}, 0};
         } else if (status.ok() && !query.all) {
           const std::optional<access::Right> right =
               query.wants_keys ? std::optional(access::Right::kRead) : std::nullopt;

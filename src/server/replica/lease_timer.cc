@@ -115,6 +115,10 @@ kv::LeasePage LeaseTimer::read(const kv::LeaseQuery& query) const {
     page.more = each != leases.rows().end();
     return page;
   }
+  for (const kv::LeaseId id : query.ids) {
+    if (const auto* const each = leases.find(id)) page.leases.push_back(state_of(id, *each));
+  }
+  if (!query.ids.empty()) return page;
   const kv::LeaseTable::Row* const row = leases.find(query.id);
   if (row != nullptr) page.leases.push_back(state_of(query.id, *row));
   if (row == nullptr || !query.wants_keys) return page;

@@ -137,11 +137,13 @@ void renew_leases(api::Requests& requests, const kv_lease_renew_args& args,
 
 void read_leases(api::Requests& requests, const kv_lease_read_args& args,
                  rpc::Reply<kv_lease_read_result> reply) {
-  read_lease_page(requests,
-                  {{args.id, args.all != FALSE, args.wants_keys != FALSE,
-                    std::string(wire::view_of(args.keys_after)), args.extension.revision != 0},
-                   wire::from_wire(args.options)},
-                  std::move(reply));
+  kv::LeaseQuery query{args.id, args.all != FALSE, args.wants_keys != FALSE,
+                       std::string(wire::view_of(args.keys_after)), args.extension.revision != 0};
+  if (args.extension.revision == 2) {
+    const auto& [count, ids] = args.extension.kv_lease_read_extension_u.ids;
+    query.ids.assign(ids, ids + count);
+  }
+  read_lease_page(requests, {std::move(query), wire::from_wire(args.options)}, std::move(reply));
 }
 
 }  // namespace rkv::service

@@ -78,11 +78,7 @@ std::uint64_t DiskSpace::file_bytes() const { return files_->GetTotalSize(); }
 
 std::uint64_t DiskSpace::room() const { return std::max(free_bytes(), kFloor) - kFloor; }
 
-std::uint64_t DiskSpace::reserve() const {
-  const double growth =
-      static_cast<double>(file_bytes()) / static_cast<double>(thresholds().large_state_bytes);
-  return static_cast<std::uint64_t>(std::max(growth, 1.0) * kDiskReserve);
-}
+std::uint64_t DiskSpace::reserve() const { return disk_reserve_for(file_bytes()); }
 
 bool DiskSpace::is_nearly_full() const { return free_bytes() < reserve() + kDiskReserve; }
 
