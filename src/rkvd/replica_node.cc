@@ -34,8 +34,11 @@ std::vector<Member> describe_cluster(const Options& options, const datadir::Repl
   cluster.start = data.record.starts.back().id;
   cluster.replication = identity.replication;
   cluster.replication_name = datadir::name_of(identity.replication);
-  if (identity.single && data.members.at_start().slot == 0)
+  if (identity.single && data.members.at_start().slot == 0) {
+    // After --recover-alone, only its own line of the replicas file counts.
+    if (const ReplicaAddress* const own = cluster.find(cluster.self)) cluster.replicas = {*own};
     cluster.replicas.front().id = cluster.self;
+  }
   std::vector<Member> in_force = data.members.in_force(cluster.replicas, data.record);
   if (data.members.newest().slot != 0) {
     cluster.members = data.members.newest().list;
@@ -97,6 +100,7 @@ ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir
   if (protocol_.paxos != nullptr) serve_coordination();
   serve_status();
   serve_notes();
+  file_watch_.emplace(data_->files, manager_, environment.metrics);
   client_service_.restores().serve(restore_host_.participant());
   client_service_.traces().observe(manager_, protocol_.paxos);
   if (state_transfer_ == nullptr) {
@@ -338,6 +342,15 @@ Status ReplicaNode::begin(const Ports& ports) {
       takes_udp ? "tcp and udp" : "tcp", ports.peers.empty() ? "" : ", peers at ",
       list_of(ports.peers));
   return {};
+}
+
+// Afterwards the tables have all keys, so --recover-alone loses none if the logs are removed.
+void ReplicaNode::end() {
+  manager_.save_at_stop();
+  if (data_->files.log() != nullptr) return;
+  const Status flushed = data_->files.store().database().flush();
+  if (!flushed.ok())
+    environment_.logger.warning("the latest writes stay in store/*.log: {}", flushed.reason());
 }
 
 // The clock is read again, because reading the sockets took time.

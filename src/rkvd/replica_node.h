@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "os/net/loop_timers.h"
+#include "rkvd/file_watch.h"
 #include "rkvd/lineage_keeper.h"
 #include "rkvd/list_wiring.h"
 #include "rkvd/make_protocol.h"
@@ -50,7 +51,7 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   wire::Report report() override;
   Status begin(const Ports& ports) override;
   void turn() override;
-  void end() override { manager_.save_at_stop(); }
+  void end() override;
   bool quiet() const override { return manager_.quiet(); }
   bool is_syncing() const override { return manager_.is_syncing(); }
 
@@ -108,6 +109,7 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   std::optional<members::LevelRaiser> level_raiser_;  // under paxos
   std::unique_ptr<RoleFailures> role_failures_;       // null without --fail
   RoleLog role_log_;
+  std::optional<FileWatch> file_watch_;            // its problem comes after all others
   std::optional<transfer::DailyHash> daily_hash_;  // without state_transfer_
   net::EventLoop::TimerId turn_timer_ = 0;
   TimePoint turn_timer_at_ = kNever;

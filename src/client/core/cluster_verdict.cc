@@ -277,8 +277,9 @@ Verdict judge_cluster(const std::vector<StatusRow>& rows, const Status& read,
   if (why.empty()) why = why_too_few_roles(answers);
   if (why.empty()) why = why_not_redis(answers);
   if (!why.empty()) return writes_fail(why);
-  const bool has_problem =
-      leader != nullptr && !leader->problem.empty() && !has_write_trouble(*leader);
+  const bool has_problem = leader != nullptr && !leader->problem.empty() &&
+                           !has_write_trouble(*leader) &&
+                           !leader->problem.starts_with(kFileWasRemoved);
   Verdict verdict =
       has_problem ? writes_fail(problem_with_name(*leader)) : observed_writes(answers);
   if (verdict.writes != Verdict::Writes::kWork) verdict.try_at = replicas_to_try(answers);

@@ -22,6 +22,8 @@ constexpr const char* kRedisTakesNoPuts = "Redis takes no puts";
 constexpr const char* kNeedsAllMembers = "needs all members, with version";
 // The problem of a member during the switch of a restore begins so.
 constexpr const char* kHoldsForRestore = "it holds for a restore";
+// A problem that begins so says nothing about writes.
+constexpr const char* kFileWasRemoved = "another program has removed ";
 
 // The problem of a replica that has less than its reserve. `df` may show far more than 64 MiB.
 inline std::string full_disk_problem() {

@@ -19,7 +19,8 @@
 namespace rkv::posix {
 namespace {
 
-constexpr std::chrono::milliseconds kFreeBytesAge{100};   // largest age of free_bytes()
+constexpr std::chrono::milliseconds kFreeBytesAge{100};  // largest age of free_bytes()
+constexpr std::chrono::seconds kRemovalLookInterval{1};
 constexpr std::size_t kReadSize = std::size_t{64} << 10;  // bytes at a time
 
 // Repeats a system call that a signal has interrupted.
@@ -57,6 +58,7 @@ PosixDisk::PosixDisk(const Options& options, int directory)
       directory_(directory),
       post_(options.post),
       synced_(options.synced),
+      removed_(options.removed),
       alive_(std::make_shared<bool>(true)),
       thread_([this] { run(); }) {}
 
@@ -150,6 +152,7 @@ Status PosixDisk::list_folder(std::string_view folder, std::vector<std::string>&
 Result<env::Disk::Content> PosixDisk::read(const std::string& name) {
   const int file = ::openat(directory_, name.c_str(), O_RDWR | O_CLOEXEC);
   if (file < 0) return failure("opened", name, errno);
+  held_.hold(name);
   Result<Content> content = read_open(file, name);
   ::close(file);
   return content;
@@ -229,22 +232,35 @@ void PosixDisk::submit(Job job) {
 
 // ---- on the disk's thread ---------------------------------------------------------------------
 
+// Only a write to an open file does not need the names of the files.
 void PosixDisk::run() {
-  while (true) {
-    std::vector<Job> jobs = take_jobs();
-    if (jobs.empty() && !creation_) return;
-    if (!jobs.empty()) work_at(std::move(jobs));
+  while (std::optional<std::vector<Job>> jobs = take_jobs()) {
+    const bool needs_names = !jobs->empty() && (jobs->front().kind != Job::Kind::kWrite ||
+                                                !open_files_.contains(jobs->front().name));
+    if (needs_names || std::chrono::steady_clock::now() >= next_look_) put_files_back();
+    if (!jobs->empty()) work_at(std::move(*jobs));
     if (creation_) create_piece();
+  }
+  put_files_back();
+}
+
+void PosixDisk::put_files_back() {
+  next_look_ = std::chrono::steady_clock::now() + kRemovalLookInterval;
+  if (!removed_ || !failed_.ok()) return;
+  for (const auto& [name, is_back] : held_.put_back()) {
+    if (is_back) close_file(name);
+    removed_(name, is_back);
   }
 }
 
-// Takes the next work: one job, or several writes to one file. Returns nothing if a file is being
-// created and no other job is waiting or may overtake the creation. Also returns nothing when the
-// disk stops.
-std::vector<PosixDisk::Job> PosixDisk::take_jobs() {
+// Takes the next work: one job, or several writes to one file. There is no job if a file is being
+// created and none may overtake the creation, or if it is time to look for removed files. Returns
+// nothing when the disk stops.
+std::optional<std::vector<PosixDisk::Job>> PosixDisk::take_jobs() {
   std::vector<Job> taken;
   std::unique_lock lock(mutex_);
-  changed_.wait(lock, [this] { return stop_ || creation_ || !jobs_.empty(); });
+  changed_.wait_until(lock, next_look_, [this] { return stop_ || creation_ || !jobs_.empty(); });
+  if (stop_ && !creation_ && jobs_.empty()) return std::nullopt;
   if (jobs_.empty()) return taken;
   const Job& first = jobs_.front();
   const bool is_for_later = first.kind == Job::Kind::kCreate || first.kind == Job::Kind::kExamine;
@@ -303,6 +319,7 @@ Result<PosixDisk::OpenFile*> PosixDisk::open_file(const std::string& name) {
   const auto found = open_files_.find(name);
   if (found != open_files_.end()) return &found->second;
   while (open_files_.size() >= kOpenFilesMax) close_file(open_files_.begin()->first);
+  held_.replace_unneeded(name);
   const int descriptor = ::openat(directory_, name.c_str(), O_RDWR | O_CLOEXEC);
   if (descriptor < 0) return failure("opened", name, errno);
   OpenFile& file = open_files_[name];
@@ -387,6 +404,7 @@ Status PosixDisk::begin_file(const std::string& name) {
   const int file = ::openat(directory_, name.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
   if (file < 0) return failure("made", name, errno);
   ::close(file);
+  held_.hold(name);
   RKV_FAILPOINT(disk_after_create);
   return {};
 }
@@ -420,9 +438,12 @@ Status PosixDisk::rename_file(const std::string& name, const std::string& new_na
   if (enters_folder && ::mkdirat(directory_, folder.c_str(), 0755) == 0) {
     if (Status synced = sync_directory(); !synced.ok()) return synced;
   }
+  held_.replace_unneeded(name);
   if (rename_to_new_name(directory_, name.c_str(), new_name.c_str()) != 0) {
     return failure("renamed", name, errno);
   }
+  held_.release(name);
+  held_.hold(new_name);
   RKV_FAILPOINT(disk_after_rename);
   if (enters_folder || name.starts_with(kOldFolder)) {
     if (Status synced = sync_old_folder(); !synced.ok()) return synced;
@@ -433,7 +454,11 @@ Status PosixDisk::rename_file(const std::string& name, const std::string& new_na
 Status PosixDisk::remove_file(const std::string& name) {
   close_file(name);
   if (RKV_FAILPOINT_FAILS(disk_before_remove)) return failure("removed", name, EIO);
-  if (::unlinkat(directory_, name.c_str(), 0) != 0) return failure("removed", name, errno);
+  held_.release(name);
+  if (::unlinkat(directory_, name.c_str(), 0) != 0) {
+    return errno == ENOENT && name.starts_with(kOldFolder) ? Status()
+                                                           : failure("removed", name, errno);
+  }
   RKV_FAILPOINT(disk_after_remove);
   return name.starts_with(kOldFolder) ? sync_old_folder() : sync_directory();
 }

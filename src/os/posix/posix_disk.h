@@ -18,6 +18,7 @@
 
 #include "base/env/disk.h"
 #include "base/time.h"
+#include "os/posix/held_files.h"
 
 namespace rkv::posix {
 
@@ -42,6 +43,9 @@ class PosixDisk final : public env::Disk {
     std::function<void(std::function<void()> task)> post;
     // Gets the time of each write with its sync, on the disk's thread. May be empty.
     std::function<void(Duration took)> synced = {};
+    // Gets the name of each file that another program has removed, on the disk's thread. It comes
+    // again each second until the file is back. Empty: the disk does not look for such files.
+    std::function<void(const std::string& name, bool is_back)> removed = {};
   };
   // Fails, naming the directory, if it cannot be opened.
   static Result<std::unique_ptr<PosixDisk>> open(const Options& options);
@@ -95,7 +99,8 @@ class PosixDisk final : public env::Disk {
 
   void submit(Job job);
   void run();
-  std::vector<Job> take_jobs();
+  std::optional<std::vector<Job>> take_jobs();
+  void put_files_back();
   void work_at(std::vector<Job> jobs);
   void create_piece();
   void finish(Done done, const Status& status);
@@ -114,6 +119,8 @@ class PosixDisk final : public env::Disk {
   const int directory_;  // descriptor
   const std::function<void(std::function<void()>)> post_;
   const std::function<void(Duration)> synced_;
+  const std::function<void(const std::string&, bool)> removed_;
+  HeldFiles held_{directory_path_, directory_};  // those that it has read or made
 
   // Of the caller's thread:
   std::uint64_t free_bytes_ = 0;
@@ -126,6 +133,7 @@ class PosixDisk final : public env::Disk {
   std::unique_ptr<DirectBuffer> direct_buffer_ = std::make_unique<DirectBuffer>();
   std::optional<Job> creation_;
   Status failed_;
+  std::chrono::steady_clock::time_point next_look_;  // for removed files
 
   std::mutex mutex_;
   std::condition_variable changed_;

@@ -1,12 +1,18 @@
 #include "os/posix/system.h"
 
 #include <fcntl.h>
+#include <linux/capability.h>
 #include <sys/random.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
+#include <array>
+#include <cerrno>
 #include <csignal>
+#include <cstring>
 
 #include "base/check.h"
 
@@ -56,6 +62,22 @@ bool forget_cached(int file) {
   // successful fsync().
   [[maybe_unused]] const int advised = posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
   return true;
+}
+
+// systemd keeps the data of a dynamic user below a folder that only root may enter.
+Status act_as_owner_of(const std::string& path) {
+  struct stat about {};
+  if (geteuid() != 0 || stat(path.c_str(), &about) != 0 || about.st_uid == 0) return {};
+  if (setegid(about.st_gid) != 0 || seteuid(about.st_uid) != 0) {
+    return Status::unavailable("cannot act as the owner of " + path + ": " + std::strerror(errno));
+  }
+  __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
+  std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> rights{};
+  if (syscall(SYS_capget, &header, rights.data()) == 0) {
+    rights[0].effective = rights[0].permitted & CAP_TO_MASK(CAP_DAC_READ_SEARCH);
+    syscall(SYS_capset, &header, rights.data());
+  }
+  return {};
 }
 
 }  // namespace rkv::posix

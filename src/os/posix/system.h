@@ -2,6 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
+#include "base/status.h"
 
 namespace rkv::posix {
 
@@ -25,5 +27,10 @@ int read_signal(int descriptor);
 // al., "Can Applications Recover from fsync Failures?", USENIX ATC 2020). If this returns false,
 // see errno.
 bool forget_cached(int file);
+
+// If root runs this process, it takes the user and the group that own `path`, so that they can use
+// the files that it makes. This thread and later ones may still read everything. It does nothing if
+// `path` is missing.
+Status act_as_owner_of(const std::string& path);
 
 }  // namespace rkv::posix

@@ -179,13 +179,13 @@ Result<Identity> new_identity(const DataOptions& options) {
 }
 
 Status check_identity(const Identity& identity, const DataOptions& options,
-                      const std::string& restored) {
+                      const std::string& restored, bool is_recovered) {
   if (identity.recovering_to != 0) {
     return wrong_directory(
         options, "is half recovered: repeat rkvd --recover-alone --data-dir " + options.data_dir);
   }
   const std::string replica = "replica " + std::to_string(identity.replica.value);
-  if (identity.single && !identity.has_members && !options.replicas_file.empty()) {
+  if (identity.single && !is_recovered && !identity.has_members && !options.replicas_file.empty()) {
     return wrong_directory(options,
                            "holds a single replica, not one of a cluster: start it "
                            "without --replicas");

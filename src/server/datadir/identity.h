@@ -54,6 +54,8 @@ constexpr const char* kListKey = "list";
 constexpr const char* kFounderKey = "founder";
 // When the last backup ended: seconds since 1970, in decimal digits.
 constexpr const char* kLastBackupKey = "last_backup";
+// Not empty: --recover-alone has made the replica, which may keep --replicas in its options.
+constexpr const char* kRecoveredKey = "recovered";
 // The number of starts.
 constexpr const char* kIncarnationKey = "incarnation";
 // replica::LeaseTimer::Memory.
@@ -71,7 +73,7 @@ Result<Identity> new_identity(const DataOptions& options);
 // Checks that a replica with this identity may be started with these options. If not, the reason
 // names the directory. `restored`: the value of kRestoredKey, if there is one.
 Status check_identity(const Identity& identity, const DataOptions& options,
-                      const std::string& restored = "");
+                      const std::string& restored = "", bool is_recovered = false);
 
 // The name of a protocol as in --replication, and back.
 std::string_view name_of(Replication replication);

@@ -37,9 +37,10 @@ Result<bool> load_identity(const DataOptions& options, ReplicaFiles& files) {
   const Result<Identity> identity = Identity::decode(*record.value());
   if (!identity.ok()) return identity.status();
   files.set_identity(identity.value());
-  const Result<std::optional<std::string>> restored = files.store().metadata(kRestoredKey);
-  if (!restored.ok()) return restored.status();
-  const Status fits = check_identity(identity.value(), options, restored.value().value_or(""));
+  auto known = files.store().database().own_metadata();
+  if (!known.ok()) return known.status();
+  const Status fits = check_identity(identity.value(), options, known.value()[kRestoredKey],
+                                     known.value().contains(kRecoveredKey));
   return fits.ok() ? Result<bool>(true) : fits;
 }
 
@@ -48,16 +49,21 @@ Result<bool> load_identity(const DataOptions& options, ReplicaFiles& files) {
 Result<bool> open_store(const DataOptions& options, ReplicaFiles& files) {
   const Result<bool> installed = storage::install_received_state(files.state_folders());
   if (!installed.ok()) return installed.status();
+  const std::string folder = files.directory().store_path();
   if (files.directory().has_store()) {
-    if (const auto reason = storage::read_damage_mark(files.directory().store_path())) {
+    if (const auto reason = storage::read_damage_mark(folder)) {
       return Status(StatusCode::kInternal, *reason, Cause::kStateDamaged);
     }
     // The identity tells whether there must be a log, but it is in the store.
     Status status = files.directory().forget_cached_store();
+    if (status.ok() && !storage::has_file_with(folder, ".log"))
+      status = replace_write_ahead_log(files);
     if (status.ok()) status = files.open_store(false, files.directory().has_log_folder());
     if (!status.ok()) return status;
     const Result<bool> found = load_identity(options, files);
     if (!found.ok() || found.value()) return found;
+  } else if (storage::has_file_with(folder, ".log") || storage::has_file_with(folder, ".sst")) {
+    return Status(StatusCode::kInternal, folder + "/CURRENT is gone", Cause::kStateDamaged);
   }
   const Result<bool> unused = is_unused(files);
   files.close_store();
@@ -273,7 +279,7 @@ Status open_files(const DataOptions& options, const Status& fits, ReplicaData& d
   }
   const Status loaded = load_members(options, data.members);
   if (!loaded.ok()) return loaded;
-  return open_log(options, data.files, way_out(data.files.identity(), data.members.newest()));
+  return open_log(options, data.files, way_out_without_log(data.files));
 }
 
 Result<std::unique_ptr<ReplicaData>> try_to_open(const DataOptions& options,

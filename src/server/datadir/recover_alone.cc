@@ -31,10 +31,12 @@
 #include "server/datadir/identity.h"
 #include "server/datadir/logged_writes.h"
 #include "server/datadir/replica_files.h"
+#include "server/datadir/restore_notes.h"
 #include "server/datadir/swap.h"
 #include "store/files/format.h"
 #include "store/files/state_folder.h"
 #include "store/log/log_recovery.h"
+#include "store/rocks/damaged_state.h"
 #include "store/rocks/rocks_store.h"
 #include "store/rocks/state_import.h"
 
@@ -49,7 +51,9 @@ struct Survivor {
   // An interrupted run has put the log into the state already. The log is not read then.
   bool is_raised = false;
   LoggedWrites writes;
-  std::string log_damage;        // empty: none
+  std::string log_damage;  // empty: none
+  bool lacks_write_ahead_log = false;
+  KnownMetadata known;
   std::vector<MembersAt> lists;  // all that it knows of, in force or not; the newest first
   std::optional<Member> self;    // in the newest list that has it
   std::uint64_t keys = 0;        // with the writes of the log
@@ -152,7 +156,7 @@ bool serves_alone_already(const Survivor& survivor) {
     return each.list.members.size() == 1 && each.list.find(survivor.identity.replica) != nullptr;
   };
   return survivor.identity.single && survivor.identity.recovering_to == 0 &&
-         survivor.log_damage.empty() &&
+         survivor.log_damage.empty() && !survivor.lacks_write_ahead_log &&
          std::all_of(survivor.lists.begin(), survivor.lists.end(), has_only_self);
 }
 
@@ -168,12 +172,16 @@ Result<Survivor> read_survivor(const DataOptions& options, const posix::DataDire
     return in_directory(options, " holds an unfinished replica");
   }
   if (known.value().contains(std::string(storage::kLostName))) {
-    return in_directory(options, " has lost its state: recover another replica");
+    return in_directory(options,
+                        " has lost its state: recover another replica. If none has a state, start "
+                        "all with empty data directories, and run 'rkv restore' with a backup");
   }
   const Result<Identity> identity = Identity::decode(known.value().at(kIdentityKey));
   if (!identity.ok()) return identity.status();
   Survivor survivor;
   survivor.identity = identity.value();
+  survivor.known = known.value();
+  survivor.lacks_write_ahead_log = !storage::has_file_with(directory.store_path(), ".log");
   const Position raised_to = survivor.identity.recovering_to;
   survivor.is_raised = raised_to != 0 && store.applied() >= raised_to;
   Status status = find_writes(directory, store.applied(), survivor);
@@ -223,6 +231,11 @@ void print_survivor(const Survivor& survivor, const std::string& written) {
   }
   if (!survivor.log_damage.empty()) {
     fmt::print("Its log is damaged, and writes in it are lost: {}.\n", survivor.log_damage);
+  }
+  if (survivor.lacks_write_ahead_log && !keeps_log(identity.replication)) {
+    fmt::print(
+        "Its store/*.log is gone. After a crash, or a stop of a release before 0.5.0, that had "
+        "writes.\n");
   }
   if (identity.held_for) {
     fmt::print("It holds for a restore, and knows of no decision. These are the old keys.\n");
@@ -311,9 +324,16 @@ Status replace_log(const Survivor& survivor, ReplicaFiles& files) {
   return status.ok() ? begin_log(files) : status;
 }
 
-// Replaces all that the replica knows of itself, and so removes the mark.
-Status finish_alone(const std::optional<MembersAt>& list, ReplicaFiles& files) {
+// Replaces all that the replica knows of itself, and so removes the mark. The options of its
+// service stay valid: --replicas, --cluster-id and --restore.
+Status finish_alone(const Survivor& survivor, const std::optional<MembersAt>& list,
+                    ReplicaFiles& files) {
+  KnownMetadata old = survivor.known;
   KnownMetadata known;
+  for (const char* name : {kRestoredFromKey, kRestoredFileKey}) known.insert(old.extract(name));
+  const ClusterId given = restored_cluster(survivor.identity.cluster, old[kRestoredKey]);
+  known[kRestoredKey] = restored_value(given, files.identity().cluster);
+  known[kRecoveredKey] = "yes";
   known[kIdentityKey] = files.identity().encode();
   known[kRecordKey] = record_of_single(files.identity()).encode();
   known[std::string(storage::kReceivedName)] = storage::encode_number(files.store().applied());
@@ -324,6 +344,8 @@ Status finish_alone(const std::optional<MembersAt>& list, ReplicaFiles& files) {
 }  // namespace
 
 Status recover_alone(const DataOptions& options, Logger& logger) {
+  if (Status status = posix::act_as_owner_of(options.data_dir + "/store"); !status.ok())
+    return status;
   Result<posix::DataDirectory> directory = posix::DataDirectory::open(options.data_dir, false);
   if (!directory.ok()) return directory.status();
   if (directory.value().content() != posix::DataDirectory::Content::kReplica) {
@@ -351,13 +373,14 @@ Status recover_alone(const DataOptions& options, Logger& logger) {
   if (!status.ok()) return status;
   const Position position = files.store().applied();
   const std::optional<MembersAt> list = list_alone(survivor, identity, position);
-  status = finish_alone(list, files);
+  status = finish_alone(survivor, list, files);
   if (!status.ok()) return status;
   const ReplicaAddress address =
       list ? list->list.members.front().address : ReplicaAddress{identity.replica, "localhost"};
   fmt::print(
       "It is the only replica of cluster {} now. Start it: rkvd --data-dir {}\n"
-      "Without --listen it serves at port {} of {}. Its revisions begin at {}.\n",
+      "Without --listen it serves at port {} of {}. Its revisions begin at {}.\n"
+      "Or start its service: the options that it had still work.\n",
       identity.cluster.to_string(), options.data_dir, address.client_port, address.host,
       position + 1);
   return {};

@@ -1,5 +1,7 @@
 #include "server/datadir/repair.h"
 
+#include <fmt/format.h>
+
 #include <memory>
 #include <utility>
 
@@ -18,6 +20,7 @@ std::optional<Metadata> read_own(const std::string& folder) {
   options.directory = folder;
   options.durability = storage::Durability::kFlush;
   options.compacts = false;
+  options.is_read_only = true;
   const Result<std::unique_ptr<storage::RocksDatabase>> database =
       storage::RocksDatabase::open(options);
   if (!database.ok()) return std::nullopt;
@@ -49,6 +52,43 @@ std::string damage_of_log(ReplicaFiles& files) {
   return damage;
 }
 
+bool has_peers(Metadata own) {
+  MembersAt members;
+  if (xdr::decode(own[kNewestMembersKey], members).ok()) return members.list.members.size() > 1;
+  const Result<admission::Record> record = admission::Record::decode(own[kRecordKey]);
+  if (record.ok() && !record.value().is_upgraded) return record.value().disks.size() != 1;
+  const Result<Identity> identity = Identity::decode(own[kIdentityKey]);
+  return !identity.ok() || !identity.value().single;
+}
+
+// The way that loses least comes first.
+std::string way_out(const ReplicaFiles& files, const Metadata& own, bool has_state) {
+  const std::string last_way =
+      has_state ? "'rkvd --recover-alone --data-dir " + files.directory().path() +
+                      "' keeps the keys of its state"
+                : "start with an empty data directory, and run 'rkv restore' with a backup";
+  if (!has_peers(own)) return ". There is no other replica: " + last_way;
+  return fmt::format(
+      ". {}'rkv member replace {} HOST{}' gives its place to a new replica. If no other replica "
+      "can start, {}",
+      files.has_common_log() ? "The others go on without it: " : "", files.identity().replica.value,
+      files.has_common_log() ? "" : " --lost", last_way);
+}
+
+// Sets the identity of the files, or fails with `reason` and a way out.
+Status take_identity(const Metadata& own, const std::string& reason, ReplicaFiles& files) {
+  if (!own.contains(kIdentityKey)) {
+    return Status::internal(
+        reason +
+        ". What the replica knew of itself is gone too. 'rkv member replace' gives its place to a "
+        "new replica; under 2pc and forward, add --lost. Without other replicas, start with an "
+        "empty data directory, and run 'rkv restore' with a backup");
+  }
+  const Result<Identity> identity = Identity::decode(own.at(kIdentityKey));
+  if (identity.ok()) files.set_identity(identity.value());
+  return identity.status();
+}
+
 }  // namespace
 
 void lose_state(ReplicaFiles& files, const LostState& lost, std::function<void()> done) {
@@ -66,25 +106,14 @@ Result<std::optional<LostState>> find_lost_state(ReplicaFiles& files) {
 
 Status repair(ReplicaFiles& files, const LostState& lost) {
   files.close_store();
-  std::optional<Metadata> own = read_own(files.directory().store_path());
-  if (!own) own = storage::read_metadata_copy(own_copy_path_of(files.directory()));
-  if (!own || !own->contains(kIdentityKey)) {
-    return Status::internal(
-        lost.reason +
-        ". What the replica knew of itself is gone too. 'rkv member replace' gives its place to a "
-        "new replica; under 2pc and forward, add --lost");
-  }
-  const Result<Identity> identity = Identity::decode((*own)[kIdentityKey]);
-  if (!identity.ok()) return identity.status();
-  files.set_identity(identity.value());
-  MembersAt members;
-  if (const auto newest = own->find(kNewestMembersKey); newest != own->end()) {
-    const Status decoded = xdr::decode(newest->second, members);
-    if (!decoded.ok()) return decoded;
-  }
-  const std::string advice = way_out(files.identity(), members);
-  const bool is_alone = files.identity().single && members.list.members.size() < 2;
-  if (!files.has_common_log() || is_alone) return Status::internal(lost.reason + advice);
+  const std::string folder = files.directory().store_path();
+  std::optional<Metadata> found =
+      storage::has_file_with(folder, ".log") ? read_own(folder) : std::nullopt;
+  if (!found) found = storage::read_metadata_copy(own_copy_path_of(files.directory()));
+  Metadata own = std::move(found).value_or(Metadata());
+  if (Status status = take_identity(own, lost.reason, files); !status.ok()) return status;
+  const std::string advice = way_out(files, own, false);
+  if (!files.has_common_log() || !has_peers(own)) return Status::internal(lost.reason + advice);
   // Without its votes, a replica must not take part any more.
   if (const std::string damage = damage_of_log(files); !damage.empty()) {
     return Status::internal(lost.reason + "; its log has lost votes too: " + damage + advice);
@@ -92,22 +121,39 @@ Status repair(ReplicaFiles& files, const LostState& lost) {
   files.logger().note(Logger::Tone::kTrouble, kRepairHappening);
   files.logger().error("{}; the replica keeps its log, and gets the state of another one",
                        lost.reason);
-  (*own)[std::string(storage::kLostName)] = xdr::encode(lost);
-  const Status replaced = storage::replace_by_no_state(files.state_folders(), *own);
+  own[std::string(storage::kLostName)] = xdr::encode(lost);
+  const Status replaced = storage::replace_by_no_state(files.state_folders(), own);
   return replaced.ok() ? files.open_store(false, true) : replaced;
 }
 
-std::string way_out(const Identity& identity, const MembersAt& members) {
-  const std::string id = std::to_string(identity.replica.value);
-  if (identity.single && members.list.members.size() < 2) {
-    return ". There is no other replica: restore a backup with rkvd --restore FILE and an empty "
-           "data directory";
+// A start writes what it has received or lost into a table, and only later into the copy.
+Status replace_write_ahead_log(ReplicaFiles& files) {
+  const std::string folder = files.directory().store_path();
+  const std::string reason = "another program has removed " + folder + "/*.log";
+  std::optional<Metadata> copy = storage::read_metadata_copy(own_copy_path_of(files.directory()));
+  if (!copy) {
+    const Metadata own = read_own(folder).value_or(Metadata());
+    const std::string loss = reason + ", which may have had writes";
+    const Status status = take_identity(own, loss, files);
+    return status.ok() ? Status::internal(loss + way_out(files, own, true)) : status;
   }
-  if (identity.replication == Replication::kPaxos) {
-    return ". The others go on without it: 'rkv member replace " + id +
-           " HOST' gives its place to a new replica";
+  const auto database = storage::RocksDatabase::open({.directory = folder, .compacts = false});
+  if (!database.ok()) return database.status();
+  Result<Metadata> older = database.value()->own_metadata();
+  if (!older.ok()) return older.status();
+  for (const std::string_view name : {storage::kReceivedName, storage::kLostName}) {
+    if (older.value().contains(kIdentityKey)) copy->erase(std::string(name));
   }
-  return ". 'rkv member replace " + id + " HOST --lost' gives its place to a new replica";
+  copy->merge(older.value());
+  files.logger().note(Logger::Tone::kTrouble, "another program has removed store/*.log");
+  files.logger().error("{}; the file 'own' has a copy of its data", reason);
+  return database.value()->replace_own_metadata(*copy);
+}
+
+std::string way_out_without_log(const ReplicaFiles& files) {
+  const Result<Metadata> own = files.store().database().own_metadata();
+  if (!own.ok()) return {};
+  return way_out(files, own.value(), !own.value().contains(std::string(storage::kLostName)));
 }
 
 }  // namespace rkv::datadir

@@ -34,8 +34,12 @@ Result<std::optional<LostState>> find_lost_state(ReplicaFiles& files);
 // unless the protocol is paxos, there are other replicas, and the log is whole.
 Status repair(ReplicaFiles& files, const LostState& lost);
 
-// What an operator can do about a replica that cannot be repaired, as the end of a reason.
-// `members`: the newest list that the replica knows.
-std::string way_out(const Identity& identity, const MembersAt& members);
+// For a closed store without its write-ahead log. Under paxos, that had only metadata, which this
+// takes from its copy. Else it fails with a way out, and changes nothing.
+Status replace_write_ahead_log(ReplicaFiles& files);
+
+// What an operator can do about a replica whose open store is whole, but whose log is not. It is
+// the end of a reason.
+std::string way_out_without_log(const ReplicaFiles& files);
 
 }  // namespace rkv::datadir

@@ -52,12 +52,15 @@ Status ReplicaFiles::open_store(bool create, bool has_log) {
 
 Status ReplicaFiles::open_log() {
   Result<std::unique_ptr<posix::PosixDisk>> disk = posix::PosixDisk::open(
-      {directory_.log_path(), net::poster(loop_), [this](Duration took) { note_sync(took); }});
+      {directory_.log_path(), net::poster(loop_), [this](Duration took) { note_sync(took); },
+       [this](const std::string& name, bool is_back) { note_loss("log/" + name, is_back); }});
   if (!disk.ok()) return disk.status();
   log_disk_ = std::move(disk).value();
   storage::SegmentedLog::Options options;
   options.identity = {identity_.log_cluster.value_or(identity_.cluster), identity_.replica};
-  options.fatal = [this](const Status& failure) { disk_failed(failure); };
+  options.fatal = [this](const Status& failure) {
+    if (!outlasts(failure)) disk_failed(failure);
+  };
   // The first 0.1.0 can still open a directory that it has created.
   options.reuses_files = identity_.disk.has_value();
   options.planned_by_others = [this] { return store_ == nullptr ? 0 : store_->unwritten_bytes(); };
@@ -87,12 +90,37 @@ void ReplicaFiles::note_sync(Duration took) {
   syncs_.add(took);
 }
 
+void ReplicaFiles::note_loss(std::string name, bool is_back) {
+  loop_.post([this, alive = std::weak_ptr(alive_), name = std::move(name), is_back] {
+    if (!alive.expired() && lost_) lost_(name, is_back);
+  });
+}
+
+void ReplicaFiles::look_for_losses() {
+  storage::RocksDatabase& database = store_->database();
+  const std::string name = database.lost_file();
+  if (!name.empty()) note_loss("store/" + name, false);
+  if (directory_.has_store() && database.has_lost_write_ahead_log())
+    note_loss("store/*.log", database.flush().ok());
+}
+
+// Whether the replica goes on in spite of this failure. The loop waits for the disk here, once.
+bool ReplicaFiles::outlasts(const Status& failure) {
+  if (!lost_ || store_->database().lost_file().empty()) return false;
+  logger_.error("{}; the replica saves no more, and runs on so that a backup is possible",
+                failure.reason());
+  return true;
+}
+
 // On a thread of the store. If a read has found damage, the disk has still done what it reported.
 void ReplicaFiles::store_failed(const Status& failure, const std::weak_ptr<bool>& life) {
   if (is_staged_ || failure.cause() != Cause::kStateDamaged) return disk_failed(failure);
   loop_.post([this, failure, life] {
     if (life.expired()) return;
-    if (!damaged_ || !damaged_(failure.reason())) end_process(failure);
+    if (!damaged_ || !directory_.has_store() || !damaged_(failure.reason())) {
+      if (outlasts(failure)) return;
+      end_process(failure);
+    }
     // The loop waits for the disk here, but the replica serves no more.
     const Status marked = storage::mark_as_damaged(directory_.store_path(), failure.reason());
     if (!marked.ok()) end_process(marked);

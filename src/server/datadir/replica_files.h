@@ -70,6 +70,16 @@ class ReplicaFiles {
     damaged_ = std::move(damaged);
   }
 
+  // `lost` is called on the loop's thread with each file that another program has removed. While
+  // one is missing, a failed write does not end the process, because the memory and the open files
+  // may be all that is left for a backup. No later write becomes durable then.
+  void set_loss_handler(std::function<void(const std::string& name, bool is_back)> lost) {
+    lost_ = std::move(lost);
+  }
+  // Looks for removed files of the open store, and replaces its write-ahead log if that is one. It
+  // blocks, and is for any thread.
+  void look_for_losses();
+
   // For the files of a replica that is being staged; call it before they are opened. The store then
   // keeps no more entries in memory than its cache takes. A failure does not end the process: it
   // becomes failure(), in a later turn.
@@ -79,6 +89,8 @@ class ReplicaFiles {
  private:
   void note_sync(Duration took);
   void store_failed(const Status& failure, const std::weak_ptr<bool>& life);
+  void note_loss(std::string name, bool is_back);
+  bool outlasts(const Status& failure);
   void disk_failed(const Status& failure);
   [[noreturn]] void end_process(const Status& failure);
 
@@ -90,6 +102,8 @@ class ReplicaFiles {
   bool is_staged_ = false;
   Status failure_;
   std::function<bool(const std::string& reason)> damaged_;
+  std::function<void(const std::string& name, bool is_back)> lost_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // posted tasks hold this weakly
   mutable std::mutex syncs_mutex_;
   LatencyCounts syncs_;               // under syncs_mutex_
   std::shared_ptr<bool> store_life_;  // each store has its own, so a late report blames no other

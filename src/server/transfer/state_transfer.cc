@@ -88,7 +88,9 @@ void StateTransfer::stop_serving(const std::string& reason) {
   environment_.logger.error("{}", line + reason);
   environment_.logger.note(Logger::Tone::kTrouble, kRepairHappening);
   // The reason may name a key, and clients without a right on that key see this line too.
-  environment_.peers.refuse_clients(line + "its log has the cause");
+  environment_.peers.refuse_clients(line +
+                                    "its log has the cause. If no replica has a state, start all "
+                                    "with empty data directories, and run 'rkv restore'");
   comparer_.stop("its state is damaged");
 }
 

@@ -110,7 +110,7 @@ bool is_own_name(const std::string& name) {
                                     "OPTIONS-+([0-9])?(.dbtmp)",
                                     "LOG?(.old.+([0-9]))",
                                     "@(CURRENT|IDENTITY|LOCK|DAMAGED)",
-                                    "@(lock|own|ready)"};
+                                    "@(lock|own|ready|put-back)"};
   return std::ranges::any_of(kPatterns, [&name](const char* pattern) {
     return fnmatch(pattern, name.c_str(), FNM_EXTMATCH) == 0;
   });

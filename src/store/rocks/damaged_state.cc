@@ -75,6 +75,15 @@ bool is_damaged(const std::string& folder) {
   return is_damage(status.ok() ? read_all(*database) : status);
 }
 
+bool has_file_with(const std::string& folder, const char* ending) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(folder, error), end; !error && it != end;
+       it.increment(error)) {
+    if (it->path().extension() == ending && is_own_name(it->path().filename())) return true;
+  }
+  return false;
+}
+
 // The name is the mark. A full disk may have no room for the reason.
 Status mark_as_damaged(const std::string& folder, const std::string& reason) {
   const Status created = append_part(mark_path(folder), "");

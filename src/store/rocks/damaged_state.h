@@ -17,6 +17,10 @@ namespace rkv::storage {
 // all tables. The database must not be open.
 bool is_damaged(const std::string& folder);
 
+// Whether the folder has a file with this ending. A database always has a write-ahead log, ".log".
+// RocksDB would open it without one, and so forget its latest writes in silence.
+bool has_file_with(const std::string& folder, const char* ending);
+
 // Notes damage for the next start, which does not read a large state. The mark is a file in the
 // database's folder, and goes with it. Durable when this returns success.
 Status mark_as_damaged(const std::string& folder, const std::string& reason);

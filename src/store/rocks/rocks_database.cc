@@ -383,6 +383,39 @@ Status RocksDatabase::replace_own_metadata(const OwnMetadata& values) {
 
 Result<Position> RocksDatabase::position() { return read_number(kPositionName, nullptr); }
 
+// A merge may remove a file meanwhile, so it counts only if it is still needed afterwards.
+std::string RocksDatabase::lost_file() {
+  const auto needed = [this] {
+    std::vector<std::string> names;  // each begins with a slash
+    std::uint64_t manifest_size = 0;
+    db_->GetLiveFiles(names, &manifest_size, false).PermitUncheckedError();
+    return names;
+  };
+  for (const std::string& name : needed()) {
+    if (name.starts_with("/OPTIONS") || !db_->GetEnv()->FileExists(directory_ + name).IsNotFound())
+      continue;
+    if (std::ranges::count(needed(), name) > 0) return name.substr(1);
+  }
+  return {};
+}
+
+// It asks twice, because a flush may replace the log meanwhile.
+bool RocksDatabase::has_lost_write_ahead_log() {
+  std::unique_ptr<rocksdb::LogFile> log;
+  if (!db_->GetCurrentWalFile(&log).IsPathNotFound()) return false;
+  return db_->GetCurrentWalFile(&log).IsPathNotFound();
+}
+
+// RocksDB keeps an empty log, so this first writes a change without effect.
+Status RocksDatabase::flush() {
+  if (unflushed_bytes(*db_) > space_.room()) return Status::unavailable("the disk is nearly full");
+  rocksdb::Status status = db_->Delete({}, metadata_key(""));
+  rocksdb::FlushOptions options;
+  options.allow_write_stall = true;
+  if (status.ok()) status = db_->Flush(options);
+  return status.ok() ? Status() : failure("cannot write", status);
+}
+
 Status RocksDatabase::make_copy(const std::string& folder) {
   // A copy keeps tables that a compaction would otherwise remove.
   if (space_.free_bytes() < kDiskReserve) {

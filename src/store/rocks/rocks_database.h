@@ -126,6 +126,13 @@ class RocksDatabase {
 
   // The position of the last complete write.
   Result<Position> position();
+  // The name of a table, a file of large values or a list of them that is gone; empty: none is.
+  std::string lost_file();
+  bool has_lost_write_ahead_log();
+  // Writes what only the write-ahead log has into a table, and begins a new log. kUnavailable: the
+  // disk has no room for that.
+  Status flush();
+
   // Makes a folder with the state at this position or a later one, as a database that can be
   // opened. Its tables are further names of the files of this one. The folder must not exist, and
   // must be on the same disk. kUnavailable: that disk is nearly full.

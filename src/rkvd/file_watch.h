@@ -1,0 +1,40 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "base/metrics.h"
+#include "os/net/loop_timers.h"
+#include "os/posix/task_thread.h"
+#include "server/datadir/replica_files.h"
+#include "server/replica/manager.h"
+
+namespace rkv::daemon {
+
+// Notices that another program has removed files of a running replica. It then saves the state, and
+// reports a problem. Another thread looks at the store; the log's disk looks at its own files. For
+// the loop's thread.
+class FileWatch {
+ public:
+  // All arguments must outlive the object.
+  FileWatch(datadir::ReplicaFiles& files, replica::Manager& manager, Metrics& metrics);
+  ~FileWatch() { files_.set_loss_handler(nullptr); }
+  FileWatch(const FileWatch&) = delete;
+  FileWatch& operator=(const FileWatch&) = delete;
+
+ private:
+  void look_later();
+  void take(const std::string& name, bool is_back);
+
+  datadir::ReplicaFiles& files_;
+  replica::Manager& manager_;
+  bool is_missing_ = false;  // the file that problem_ names
+  std::string problem_;
+  TimePoint problem_until_;
+  net::LoopTimers timers_{files_.loop()};
+  env::Timer timer_{timers_};
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // posted tasks hold this weakly
+  posix::TaskThread thread_;
+};
+
+}  // namespace rkv::daemon
