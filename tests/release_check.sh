@@ -12,7 +12,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 
 checks=(address thread analyzer dist seeds mutants chaos heavy-caller attacks redis-nemesis fuzzers
-  upgrade clients monitoring packages containers)
+  upgrade bad-day clients monitoring packages containers)
 version=$(sed -n 's/.*kSoftwareVersion = "\(.*\)".*/\1/p' src/base/version.h)
 results=build/release-check/$version
 reason_lines=12
@@ -99,6 +99,11 @@ check_fuzzers() {
 
 check_upgrade() {
   needs_root && needs_packages && skips_nothing '^$' run_make check TESTS=upgrade_test
+}
+
+check_bad_day() {
+  needs_packages && BAD_DAY_REPLICATION=2pc run_make check TESTS=bad_day_test &&
+    BAD_DAY_REPLICATION=forward run_make check TESTS=bad_day_test
 }
 
 check_clients() { needs_packages && run_make check-clients; }

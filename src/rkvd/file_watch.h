@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "base/env/timer.h"
 #include "base/metrics.h"
 #include "os/net/loop_timers.h"
 #include "os/posix/task_thread.h"

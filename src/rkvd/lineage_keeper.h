@@ -3,6 +3,7 @@
 #include <map>
 #include <memory>
 
+#include "base/env/timer.h"
 #include "base/log.h"
 #include "model/cluster/lineage.h"
 #include "os/net/loop_timers.h"

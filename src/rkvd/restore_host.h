@@ -42,6 +42,7 @@ class RestoreHost final : private restore::Host {
  private:
   restore::MemberState state() const override;
   Status check_files() const override;
+  bool is_admitted() const override { return parts_.meetings.admission().problem().empty(); }
   std::uint64_t random_number() override;
   Result<Position> first_revision(Position known, Position wanted) const override;
   void begin_staging(const restore::Plan& plan) override;

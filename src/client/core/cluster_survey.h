@@ -5,6 +5,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/env/timer.h"
 #include "base/env/timers.h"
 #include "base/time.h"
 #include "client/core/witness.h"

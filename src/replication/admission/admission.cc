@@ -11,11 +11,13 @@ namespace {
 
 // A start that sends nothing for this long is gone: a running one sends twice a second.
 constexpr Duration kPresence = milliseconds(1200);
-// The advice for a replica that is refused for good.
-constexpr const char* kWayOut =
-    ". The others go on without it. 'rkv member replace' gives its place to a new replica; under "
-    "2pc and forward, add --lost";
 constexpr Duration kBatchesSavedEvery = seconds(1);
+
+// The advice for a replica that is refused for good.
+std::string way_out(ReplicaId id) {
+  return ". The others go on without it. 'rkv member replace " + std::to_string(id.value) +
+         " HOST' gives its place to a new replica; under 2pc and forward, add --lost";
+}
 
 std::string removal(const std::string& reason) {
   return reason + ", and serves no clients any more";
@@ -24,7 +26,7 @@ std::string removal(const std::string& reason) {
 }  // namespace
 
 std::string new_disk_refusal(ReplicaId id) {
-  return name_of(id) + " has a new disk, but the cluster knows it by another one" + kWayOut;
+  return name_of(id) + " has a new disk, but the cluster knows it by another one" + way_out(id);
 }
 
 Admission::Admission(const Options& options, Record record, TimePoint now)
@@ -92,7 +94,7 @@ void Admission::met(ReplicaId id, const Meeting& meeting, TimePoint now) {
                       name(options_.self) +
                       " from a later time, so others may rely on data missing here. It never "
                       "serves again" +
-                      kWayOut;
+                      way_out(options_.self);
     is_urgent_ = true;
   }
   settle(now);

@@ -27,6 +27,8 @@ class Host {
   virtual MemberState state() const = 0;
   // Why the files of this replica cannot be replaced, whatever the new data is.
   virtual Status check_files() const { return {}; }
+  // False while its disk may be an old copy, which could have forgotten a restore.
+  virtual bool is_admitted() const = 0;
   virtual std::uint64_t random_number() = 0;
   // As posix::first_revision(). If `wanted` is 0, the clock gives it.
   virtual Result<Position> first_revision(Position known, Position wanted) const = 0;

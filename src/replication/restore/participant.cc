@@ -230,6 +230,7 @@ void Participant::vote(const PeerMessage& request, Answer answer) {
 // After a no, this member must never vote yes. So it drops the restore first.
 Word Participant::answer_to_ask(const ClusterId& id) {
   if (host_.state().configuration.cluster == id) return Word::kDone;
+  if (plan_.id != id && !host_.is_admitted()) return Word::kWait;
   if (has(id) && is_before_hold()) {
     drop(Status::unavailable(name_of(self_) + " was not told to hold in time"));
   }

@@ -14,6 +14,10 @@
 namespace rkv::sim::restores {
 namespace {
 
+bool is_current(const std::pair<const ReplicaId, Member*>& each) {
+  return each.second->disk() == Member::Disk::kCurrent;
+}
+
 // Two operators restore under faults. Then the faults end, and the members must agree by
 // themselves.
 class Run {
@@ -29,7 +33,7 @@ class Run {
       first.disks[{id}] = {{id}};
     }
     for (const auto& [id, disk] : first.disks) {
-      world_.members[id] = &members_.emplace_back(world_, id, first);
+      world_.hosts[id] = world_.members[id] = &members_.emplace_back(world_, id, first);
       members_.back().start();
     }
   }
@@ -42,8 +46,12 @@ class Run {
     world_.loss = world_.slowness = world_.crashes = 0;
     may_lose_disk_ = false;
     pass(kTime * 2);
+    for (Member& member : members_) {
+      for (const auto& [id, peer] : world_.members) member.meet(*peer);
+    }
+    pass(seconds(10));
     check_agreement();
-    if (std::ranges::none_of(members_, &Member::is_empty)) {
+    if (std::ranges::all_of(world_.members, is_current)) {
       const ClusterId before = world_.present;
       operators_.front().run_until(world_.scheduler.now() + seconds(40));
       pass(seconds(50));
@@ -62,21 +70,30 @@ class Run {
       Member& member = members_[world_.random.below(members_.size())];
       if (world_.chance(0.3)) member.write();
       if (world_.chance(world_.crashes / 50)) member.change_configuration();
-      if (may_lose_disk_ && !member.serves() && world_.chance(0.01)) {
-        may_lose_disk_ = false;
-        member.lose_disk(member.state().configuration.cluster);
+      if (world_.chance(0.05)) member.meet(members_[world_.random.below(members_.size())]);
+      if (world_.chance(world_.crashes / 20)) member.remove();
+      if (may_lose_disk_ && member.disk() == Member::Disk::kCurrent && !member.serves() &&
+          world_.chance(0.01)) {
+        world_.chance(0.7) ? member.go_back_to_image()
+                           : member.lose_disk(member.state().configuration.cluster);
+        may_lose_disk_ = member.disk() == Member::Disk::kCurrent;
       }
     }
   }
 
   void check_agreement() {
-    if (members_.front().is_empty() && std::ranges::none_of(members_, &Member::serves)) {
+    if (!is_current(*world_.members.begin()) && std::ranges::none_of(members_, &Member::serves)) {
       return world_.count("clusters that wait for a lost driver");
     }
     for (Member& member : members_) {
       member.write();
-      world_.expect(member.is_empty() || (member.serves() && !member.has_leftovers()),
-                    "all members end in one cluster");
+      if (member.disk() == Member::Disk::kCurrent) {
+        world_.expect(member.serves() && !member.has_leftovers(), "all members end in one cluster");
+      } else if (member.disk() != Member::Disk::kEmpty) {
+        // A cluster forgets ids after very many restores.
+        world_.expect(member.is_left_behind() || world_.decided.size() > FormerIds::kCountMax,
+                      "a former self stops");
+      }
     }
   }
 

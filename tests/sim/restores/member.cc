@@ -15,10 +15,11 @@ Member::Member(World& world, ReplicaId id, const restore::Configuration& configu
   state_.disk = configuration.disks.at(id);
   state_.configuration = configuration;
   state_.disk_room_bytes = state_.memory_bytes = UINT32_MAX;
+  image_ = state_;
 }
 
 void Member::start() {
-  if (process_) return;
+  if (process_ || world_.scheduler.now() < down_until_) return;
   if (is_decided_) swap();
   if (!mark_) staged_.reset();
   process_ = std::make_shared<Process>(Process{SimTimers(
@@ -32,6 +33,8 @@ void Member::start() {
 
 void Member::swap() {
   const restore::Plan& plan = staged_->plan;
+  former_.add(plan.old.cluster);
+  is_left_behind_ = false;
   state_.configuration = plan.old;
   state_.configuration.cluster = plan.id;
   state_.position = plan.revision - 1;
@@ -52,10 +55,47 @@ void Member::lose_disk(const ClusterId& cluster) {
   crash();
   mark_.reset();
   is_decided_ = false;
-  is_empty_ = true;
+  disk_ = Disk::kEmpty;
+  former_ = {};
   state_.disk = {};
   state_.configuration.cluster = cluster;
   state_.problem = "it has a new disk";
+}
+
+// That takes a person longer than rkv waits for the outcome of a restore.
+void Member::go_back_to_image() {
+  if (former_.ids.empty()) return;
+  world_.count("old images");
+  constexpr Duration kCopyTime = seconds(6);
+  process_.reset();
+  down_until_ = world_.scheduler.now() + kCopyTime;
+  world_.tasks.after(kCopyTime, [this] { start(); });
+  mark_.reset();
+  is_decided_ = false;
+  disk_ = Disk::kOldImage;
+  former_ = {};
+  state_ = image_;
+  state_.problem = "it is an old copy";
+}
+
+void Member::remove() {
+  const auto agrees = [this](const auto& each) {
+    return each.second == this || each.second->serves();
+  };
+  if (process_ || disk_ != Disk::kCurrent || world_.members.size() < 2 ||
+      !std::ranges::all_of(world_.members, agrees))
+    return;
+  world_.count(mark_ ? "members removed in a hold" : "other members removed");
+  disk_ = Disk::kRemoved;
+  world_.members.erase(state_.id);
+  ++world_.acknowledged[world_.present].changes;
+  for (const auto& [id, member] : world_.members) {
+    member->state_.configuration.disks.erase(state_.id);
+    member->write();
+  }
+  const Duration away = draw_exponential(world_.random, seconds(20));
+  down_until_ = world_.scheduler.now() + away;
+  world_.tasks.after(away, [this] { start(); });
 }
 
 void Member::step(const std::string& name) {
@@ -179,6 +219,30 @@ void Member::restart() {
 
 // ---- peers --------------------------------------------------------------------------------------
 
+Lineage Member::lineage() const {
+  Lineage own{state_.configuration.cluster, former_, {state_.configuration.members_slot, {}}};
+  own.members.list.last_id = world_.hosts.rbegin()->first;
+  for (const auto& [id, disk] : state_.configuration.disks) {
+    own.members.list.members.push_back({{id, "host"}, disk, true, {}});
+  }
+  return own;
+}
+
+void Member::meet(const Member& peer) {
+  if (!process_ || !peer.process_ || disk_ == Disk::kEmpty || is_left_behind_) return;
+  world_.send([this, life = std::weak_ptr(process_), of_peer = peer.lineage()] {
+    if (life.expired()) return;
+    const restore::Configuration& own = state_.configuration;
+    const Returner self{own.cluster, state_.id, own.disks, own.members_slot, mark_.has_value()};
+    const bool is_former = of_peer.former.contains(own.cluster);
+    if (is_former && mark_) world_.count("meetings of a member that holds with the new cluster");
+    if (why_left_behind(self, of_peer).empty() || std::exchange(is_left_behind_, true)) return;
+    world_.expect(disk_ != Disk::kCurrent, "no current member is left behind");
+    if (is_former)
+      world_.count(disk_ == Disk::kRemoved ? "left-over members stopped" : "old images stopped");
+  });
+}
+
 void Member::call(ReplicaId to, const restore::PeerMessage& message,
                   std::function<void(const Result<restore::PeerMessage>& answer)> done) {
   if (message.word == restore::Word::kAsk) world_.count("asks");
@@ -189,7 +253,7 @@ void Member::call(ReplicaId to, const restore::PeerMessage& message,
   world_.tasks.after(draw_between(world_.random, seconds(1), seconds(9)),
                      [end] { end(Status::unavailable("no answer")); });
   world_.send([this, to, message, end] {
-    restore::Participant* const callee = world_.members.at(to)->participant();
+    restore::Participant* const callee = world_.hosts.at(to)->participant();
     if (callee == nullptr) return end(Status::unavailable("connection refused"));
     callee->receive(state_.id, message, [this, end](const restore::PeerMessage& answer) {
       world_.send([end, answer] { end(answer); });

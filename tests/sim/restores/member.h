@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/log.h"
+#include "model/cluster/lineage.h"
 #include "replication/restore/participant.h"
 #include "sim/restores/world.h"
 #include "sim/sim_timers.h"
@@ -23,6 +24,12 @@ class Member final : private restore::Host {
   void crash();  // it starts again later
   // It comes back empty, with the id of this cluster in its options.
   void lose_disk(const ClusterId& cluster);
+  // It comes back with the disk that it had at its first start, if a restore has come since.
+  void go_back_to_image();
+  // An admin removes it, if it is down and all others serve. Nobody tells it.
+  void remove();
+  // It asks a peer whether the cluster has left it behind.
+  void meet(const Member& peer);
   // A client writes, or an admin changes the cluster.
   void write();
   void change_configuration();
@@ -30,8 +37,10 @@ class Member final : private restore::Host {
   // Null while it is down.
   restore::Participant* participant() { return process_ ? process_->participant.get() : nullptr; }
   restore::MemberState state() const override { return state_; }
-  bool serves() const { return process_ && !process_->is_paused && !is_empty_; }
-  bool is_empty() const { return is_empty_; }
+  enum class Disk { kCurrent, kEmpty, kOldImage, kRemoved };
+  Disk disk() const { return disk_; }
+  bool serves() const { return process_ && !process_->is_paused && disk_ == Disk::kCurrent; }
+  bool is_left_behind() const { return is_left_behind_; }
   bool has_leftovers() const { return mark_ || staged_; }
 
  private:
@@ -47,6 +56,7 @@ class Member final : private restore::Host {
     std::unique_ptr<restore::Participant> participant = nullptr;
   };
 
+  bool is_admitted() const override { return disk_ != Disk::kOldImage; }
   std::uint64_t random_number() override { return world_.random.next(); }
   Result<Position> first_revision(Position known, Position wanted) const override;
   void begin_staging(const restore::Plan& plan) override;
@@ -66,6 +76,7 @@ class Member final : private restore::Host {
   void step(const std::string& name);
   void check_decision();
   void swap();
+  Lineage lineage() const;
 
   World& world_;
   NullLogger logger_;
@@ -74,7 +85,11 @@ class Member final : private restore::Host {
   std::optional<restore::Plan> mark_;
   std::shared_ptr<Staged> staged_;
   bool is_decided_ = false;
-  bool is_empty_ = false;
+  Disk disk_ = Disk::kCurrent;
+  FormerIds former_;
+  bool is_left_behind_ = false;
+  restore::MemberState image_;
+  TimePoint down_until_;
   std::shared_ptr<Process> process_;
 };
 

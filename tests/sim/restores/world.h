@@ -28,9 +28,10 @@ struct World {
   Tasks tasks{scheduler, nullptr};
   Findings findings;
   std::map<ReplicaId, Member*> members;
-  double loss = 0;      // of each message
-  double slowness = 0;  // the chance that a message or a disk takes seconds
-  double crashes = 0;   // the chance of a crash at each step of a restore
+  std::map<ReplicaId, Member*> hosts;  // also those that were removed
+  double loss = 0;                     // of each message
+  double slowness = 0;                 // the chance that a message or a disk takes seconds
+  double crashes = 0;                  // the chance of a crash at each step of a restore
 
   // What a cluster has acknowledged.
   struct Acknowledged {

@@ -35,6 +35,14 @@ mount -o remount,size=100M disk || fail 'mount'
 expect_status 0 ctl snapshot save snapshot.db
 eventually knows_backup
 stop_gateway 1
+
+step 'so does --keep'
+mount -o remount,size=130M disk || fail 'mount'
+expect_status 7 rkv backup --keep 1 disk
+expect_match 'the reason' "$error" 'less than 128.* MiB .*another disk'
+expect_equal 'the files' "$(ls disk)" rkv-20010101-000000.dump.zst
+mount -o remount,size=140M disk || fail 'mount'
+expect_status 0 rkv backup --keep 1 disk
 umount disk
 
 step 'the ending chooses the packing'
@@ -44,6 +52,9 @@ for name in all all.gz all.zst; do
 done
 cmp <(gzip -dc all.gz | grep key/) <(grep key/ all) || fail 'gzip reads other keys'
 cmp <(zstd -dc all.zst | grep key/) <(grep key/ all) || fail 'zstd reads other keys'
+expect_status 0 rkv backup all.xz
+expect_match 'the warning' "$error" 'plain text'
+expect_status 0 rkv load --dry-run all.xz
 
 step 'a packed backup is resumed'
 ! (ulimit -c 0 -f 4800 && rkv backup cut.zst) || fail 'it was not interrupted'

@@ -55,6 +55,18 @@ for each in ID=9 CLUSTER_ID=12 REPLICATION=raft KEY=other.key {ACCESS,REPLICAS,C
   expect_as_at_start "RKVD_$each"
 done
 
+step 'rkvd: the file to restore, failing roles, and ports'
+expect_status 0 rkv backup all.dump
+head -n 2 all.dump >cut.dump
+expect_status 0 "$RKVD" --check --data-dir fresh --restore all.dump --fail learner:9:1
+expect_match 'the answer' "$output" 'file to restore'
+expect_status 0 "$RKVD" --check --data-dir replicas/1/data --restore gone.dump
+expect_refusal 'gone.dump: No such' RKVD_RESTORE=gone.dump
+expect_refusal 'cut.dump: ' RKVD_RESTORE=cut.dump
+expect_refusal 'no role participant' RKVD_FAIL=participant:9:1
+expect_refusal 'both have port' RKVD_{LISTEN,HTTP}=127.0.0.1:7500
+expect_refusal 'both have port' RKVD_{LISTEN,PEER_LISTEN}=127.0.0.1:7500
+
 step 'rkv-etcd'
 program=$RKV_ETCD
 good=(RKV_ETCD_{,TLS_}{CERT=own.pem,KEY=own.key,CA=ca.pem} RKV_ETCD_{ACCESS=rules,USERS=users}

@@ -178,6 +178,11 @@ def read_lease(lease, wants_all=False):
                           LINEARIZABLE + END)
 
 
+def read_ttls(*leases):
+    return 'LEASE_READ', (hypers(0) + words(0, 0) + opaque('') + LINEARIZABLE +
+                          words(2, len(leases)) + hypers(*leases))
+
+
 def read_ttl(lease, wants_all=False, wants_keys=False):
     return 'LEASE_READ', (hypers(lease) + words(wants_all, wants_keys) + opaque('') +
                           LINEARIZABLE + words(1))

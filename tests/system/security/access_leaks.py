@@ -222,6 +222,8 @@ class Leases(RulesCase):
         result = self.expect('OK', backup, calls.read_ttl(lease)).result
         self.assertEqual(result.take(len(only_ttl)), only_ttl)
         self.assertEqual(result.take(8), calls.array([]) + calls.words(False))
+        result = self.expect('OK', backup, calls.read_ttls(12345, lease)).result
+        self.assertEqual(result.take(len(only_ttl)), only_ttl)
         self.expect('NOT_FOUND', backup, calls.read_ttl(12345))
         self.expect('DENIED', self.named('team'), calls.read_ttl(lease))
         self.expect('INVALID', backup, calls.read_ttl(lease, wants_keys=True))

@@ -61,6 +61,17 @@ cp second/server.key live
 eventually both_show second
 expect_match 'the metrics' "$(https ann /metrics)" 'rkv_etcd_security_problems 0'
 
+step 'a certificate without the own host needs a signal'
+mkdir stranger
+make_certificate stranger/server ca DNS:stranger
+cp stranger/server.* live
+eventually both_log 'no longer this host, 127.0.0.1'
+both_show second || fail 'the old certificate is gone'
+expect_status 0 rkv_at 1 status
+expect_match 'the status' "$output" 'does not name its host'
+kill -HUP "${pid_of_replica[1]}" "${pid_of_gateway[1]}"
+eventually both_show stranger
+
 step 'a link is turned to older files, as in a volume of Kubernetes; the rules wait for a reload'
 echo 'name gateway admin' >rules
 ln -sfn third live

@@ -15,7 +15,8 @@ fi
 
 "$BUILD/tests" restore-sim 1 1000 | tee summary || exit 1
 for counter in restores asks 'goes back' 'starts with a mark' 'disks lost in a hold' \
-  'calls replayed' 'reported as done' 'reported as dropped'; do
+  'calls replayed' 'reported as done' 'reported as dropped' 'left-over members stopped' \
+  'old images stopped' 'meetings of a member that holds with the new cluster'; do
   grep -q "[0-9] $counter\$" summary && continue
   echo "the counter \"$counter\" is missing, so its check has had no work"
   exit 1

@@ -8,6 +8,7 @@ dependencies, so it leaves out the commands that begin with +. A timer never fir
 import fnmatch
 import os
 import re
+import shlex
 import signal
 import socket
 import subprocess
@@ -30,7 +31,7 @@ class Unit:
         self.name = name
         instance = ''.join(re.findall(r'@(.*)\.', name))
         self.file = UNITS / name.replace('@' + instance, '@')
-        self.text = self.file.read_text().replace('%i', instance)
+        self.text = self.file.read_text().replace('%i', instance).replace('\\\n', ' ')
         self.state = STATES / name
         self.state.mkdir(exist_ok=True)
 
@@ -67,7 +68,7 @@ class Unit:
     def launch(self, command):
         environment = self.environment()
         words = [re.sub(r'\$\{(\w+)}', lambda found: environment[found[1]], word)
-                 for word in re.sub(r'^/usr/local/\S*/', '', command).split()]
+                 for word in shlex.split(re.sub(r'^/usr/local/\S*/', '', command))]
         return subprocess.Popen(words, env=environment, cwd='/', stdin=subprocess.DEVNULL,
                                 umask=int(''.join(self.settings('UMask')) or '022', 8))
 
