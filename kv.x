@@ -1497,7 +1497,7 @@ struct kv_lineage {
     opaque cluster[KV_CLUSTER_ID_SIZE];
     kv_former_id former<KV_FORMER_IDS_MAX>; /* the ids that its members had before a RESTORE */
     unsigned hyper slot;            /* of the list; 0: it is from the replicas file */
-    kv_member_list list;            /* the newest one that the replica knows; an unknown disk is 0 */
+    kv_member_list list;            /* the newest that the replica knows; an unknown disk is 0 */
     bool serves;                    /* the replica takes the calls of clients */
     bool lacks_state;               /* it waits for the state of another replica */
 };

@@ -23,7 +23,9 @@ std::string RestoreHost::problem() const {
   if (parts_.manager.role().needs_state) return "it is fetching the state of another replica";
   for (const ReplicaAddress& member : parts_.node.cluster.for_clients()) {
     if (member.id == parts_.node.cluster.self || parts_.peers.is_up(member.id)) continue;
-    return "it does not reach " + name_of(member.id);
+    return "it does not reach " + name_of(member.id) +
+           ". If that cannot be mended now, run 'rkv member remove ID" +
+           (parts_.data.files.has_common_log() ? "" : " --lost") + "' for the one that is at fault";
   }
   return {};
 }

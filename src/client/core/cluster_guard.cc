@@ -24,6 +24,12 @@ std::string why_passed_over(const Witness& witness, const char* otherwise) {
                      witness.server);
 }
 
+std::string why_too_small(const Witness& candidate) {
+  return candidate.server +
+         " is of another cluster, with fewer members and lower revisions: start the other members. "
+         "If they are lost, run 'rkv restore', or restart this program";
+}
+
 // Whether a server cannot speak against this choice any more.
 bool is_settled(const Witness& each, const Witness& chosen) {
   return are_of_one_cluster(each, chosen) || chosen.succeeds(each);
@@ -214,8 +220,13 @@ void ClusterGuard::choose_first(Index index, const Witness& candidate, const Wit
                             (candidate.is_odd() && are_of_one_cluster(candidate, *good)));
   const Witness& chosen = is_passed_over ? *good : candidate;
   if (const Witness* const rival = rival_of(chosen, {}, all)) {
-    known_.why_torn = two_clusters_text(chosen, *rival);
+    tear(chosen, *rival);
     return refuse(index, known_.why_torn);
+  }
+  const Witness& larger = known_.larger;
+  if (larger.works() && !are_of_one_cluster(chosen, larger) &&
+      !may_replace(chosen, all, larger.member_servers(), larger.applied)) {
+    return refuse(index, why_too_small(chosen));
   }
   choose(chosen, all);
   if (!is_passed_over) return;
@@ -239,10 +250,13 @@ std::string ClusterGuard::why_not_follow(const Witness& candidate, const Witness
       may_replace(candidate, all, known_.members, known_.seen())) {
     return {};
   }
-  return fmt::format(
-      "{} is of another cluster, with fewer members and lower revisions: start the other members. "
-      "If they are lost, run 'rkv restore', or restart this gateway",
-      candidate.server);
+  return why_too_small(candidate);
+}
+
+void ClusterGuard::tear(const Witness& one, const Witness& other) {
+  const Witness& larger = one.members > other.members ? one : other;
+  if (larger.works() && one.members != other.members) known_.larger = larger;
+  known_.why_torn = two_clusters_text(one, other);
 }
 
 void ClusterGuard::refuse(Index index, std::string reason) {
@@ -256,6 +270,7 @@ void ClusterGuard::choose(const Witness& witness, const Witnesses& all) {
   ++known_.choices;
   known_.witness = witness;
   known_.why_torn.clear();
+  known_.larger = {};
   known_.members = witness.member_servers();
   known_.unheard.clear();
   for (Index i = 0; i < all.size() && !witness.accounts_for(pool_.given()); ++i) {
@@ -295,7 +310,7 @@ void ClusterGuard::hear(Index index, const Witness& late) {
   const Witness& chosen = known_.witness;
   if (is_settled(late, chosen)) known_.unheard.erase(pool_.name(index));
   if (!outweighs(late, chosen)) return;
-  known_.why_torn = two_clusters_text(chosen, late);
+  tear(chosen, late);
   known_.witness = {};
   known_.unheard.clear();
   ++known_.choices;

@@ -101,6 +101,7 @@ class ClusterGuard {
               std::function<void(const ClusterSurvey& ended)> take);
   void choose_first(Index index, const Witness& candidate, const Witnesses& all);
   std::string why_not_follow(const Witness& candidate, const Witnesses& all) const;
+  void tear(const Witness& one, const Witness& other);
   void refuse(Index index, std::string reason);
   void choose(const Witness& witness, const Witnesses& all);
   bool is_doubt_old() const;

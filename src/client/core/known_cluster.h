@@ -15,9 +15,10 @@ namespace rkv::client {
 
 // The cluster that a client means. Clients of one thread and one target may share it.
 struct KnownCluster {
-  Witness witness;              // the one with the newest member list
-  std::uint64_t choices = 0;    // grows whenever the client takes or drops a cluster
-  std::string why_torn;         // not empty: two clusters serve, and the client has none
+  Witness witness;            // the one with the newest member list
+  std::uint64_t choices = 0;  // grows whenever the client takes or drops a cluster
+  std::string why_torn;       // not empty: two clusters serve, and the client has none
+  Witness larger;  // of those two, if it works; its silence does not make the other one right
   std::vector<Server> members;  // all of them
   std::vector<Server> learnt;   // those other than the servers that were given
 

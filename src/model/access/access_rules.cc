@@ -111,6 +111,8 @@ bool AccessRules::has_standing(const Caller& caller, Needs::Standing standing) c
   switch (standing) {
     case kNone:
       return true;
+    case kAnyLineOrPeer:
+      return caller.is_replica() || has_standing(caller, kOwnLine);
     case kAnyLine:
       return (caller.is_replica() && !caller.is_outsider) || has_standing(caller, kOwnLine);
     case kOwnLine:

@@ -23,7 +23,8 @@ struct Needs {
   // What a call needs if it names no keys.
   enum class Standing {
     kNone,
-    kAnyLine,   // a line of the access file names the caller, or it has a member's certificate
+    kAnyLineOrPeer,  // as the next one, or the peer certificate of a host that is no member
+    kAnyLine,        // a line of the access file names the caller, or it has a member's certificate
     kOwnLine,   // a line names the caller, whatever right it grants; over UDP it must grant `read`
     kAnyWrite,  // the caller has `write` on some keys
     kTrial,     // as kAnyLine, but not over UDP

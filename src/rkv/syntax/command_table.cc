@@ -188,17 +188,15 @@ rkv load --replace monday.dump
 )"},
     CommandSpec{Place::kEverywhere, "dump", "backup", "[FILE|-]", 0, 1, false,
                 "write all keys or a range; also named backup",
-                R"(`rkv backup` is another name for it. Without a range, a dump is a backup of the
-whole state: `rkv restore FILE` brings a cluster back to it. Under paxos, it
-shows one revision, whatever is written meanwhile. The other replications need
---consistency eventual. The data goes to FILE.part, which is synced and renamed
+                R"(Without a range, a dump is a backup: `rkv restore FILE` brings a cluster back to
+it. Under paxos it shows one revision; the other replications need --consistency
+eventual, or --keep. The data goes to FILE.part, which is synced and renamed
 when it is complete; without FILE it goes to standard output. --resume works for
 about a minute. Only its owner may read a new FILE; an old one keeps its mode.
 A FILE that ends in .gz or .zst is packed. With --keep N, FILE is a folder: the
 backup goes to rkv-YYYYMMDD-HHMMSS.dump.zst there, by UTC. After a success, the
 newest N such files stay. So do the newest N with keys, and the newest with keys
-of each of the last three clusters. --keep leaves 128 MiB or more of the disk
-free, and needs no --consistency.
+of each of the last three clusters. 128 MiB or more of that disk stay free.
 )",
                 R"(rkv backup monday.dump
 rkv backup --keep 7 .

@@ -96,7 +96,7 @@ enum ProcedureTraits : unsigned {
   FUNCTION(PURGE, purge, kv_purge_args, kv_purge_result, purge,                                   \
            kShortResult, needs_of_purge(args))                                                    \
   METHOD(LINEAGE, lineage, kv_lineage_args, kv_lineage_result, StatusService::lineage,            \
-         kAlwaysServed, needs_standing(Standing::kAnyLine))                                       \
+         kAlwaysServed, needs_standing(Standing::kAnyLineOrPeer))                                 \
   METHOD(NOTES, notes, kv_notes_args, kv_notes_result, RecentService::notes,                      \
          kAlwaysServed,                                                                           \
          args.news == KV_NEWS_BACKUP ? needs_range(Right::kRead, {}, {})                          \

@@ -88,9 +88,13 @@ void Member::remove() {
   world_.count(mark_ ? "members removed in a hold" : "other members removed");
   disk_ = Disk::kRemoved;
   world_.members.erase(state_.id);
-  ++world_.acknowledged[world_.present].changes;
+  World::Acknowledged& known = world_.acknowledged[world_.present];
+  ++known.changes;
   for (const auto& [id, member] : world_.members) {
     member->state_.configuration.disks.erase(state_.id);
+    // The change comes after all acknowledged writes.
+    member->state_.position = std::max(member->state_.position, known.revision);
+    member->state_.epoch = std::max(member->state_.epoch, known.epoch);
     member->write();
   }
   const Duration away = draw_exponential(world_.random, seconds(20));

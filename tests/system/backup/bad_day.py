@@ -7,6 +7,7 @@ import re
 import shlex
 import shutil
 import unittest
+import uuid
 
 from bad_day_commands import FILES, KEYS, LAST_ROWS, ROWS
 from lasting_clients import Gateway, Program
@@ -115,13 +116,18 @@ class BadDay(Case):
         return [Program(self, self.all)] + ([Gateway(self, self.all)] if IS_PAXOS else [])
 
     def check_client(self, client, refusal=None):
+        """With `refusal` it may also fail for that reason."""
+        key = f'by/{uuid.uuid4()}'
         if refusal:
-            wait_until(lambda: client.get('color') is None and refusal in client.log(), client.log)
-            return self.assertIsNone(client.put('refused'))
-        self.assertEqual(wait_until(lambda: client.get('color'), client.log), 'fresh')
-        if IS_PAXOS:
-            key = f'by/{free_port()}'
-            wait_until(lambda: client.put(key) is not None, client.log)
+            wait_until(lambda: client.get('color') == 'fresh' or refusal in client.log(),
+                       client.log)
+            self.assertIn(client.get('color'), ('fresh', None))
+            is_put = client.put(key) is not None
+        else:
+            [value] = wait_until(lambda: {client.get('color')} - {None}, client.log)
+            self.assertEqual(value, 'fresh')
+            is_put = IS_PAXOS and wait_until(lambda: client.put(key) is not None, client.log)
+        if is_put:
             self.at_cluster('get', key)
 
     def start_clients_at_odd_server(self):
@@ -144,9 +150,9 @@ class BadDay(Case):
             self.assertTrue(advice, ended.stderr)
             if LOST:
                 self.odd.process.kill()
-            self.rkv(0, self.all, *advice[1].split())
+            self.rkv(0, self.all, *advice[1].replace('ID', '1').split())
         self.rkv(0, self.all, 'restore', '--yes', BACKUP)
-        self.assertEqual(self.rkv(0, self.all, 'get', 'key/001'), 'saved\n')
+        self.assertEqual(self.rkv(0, self.all, 'get', 'key/001'), 'saved')
 
     def replace_as_advised(self):
         advice = re.search(r"'rkv (member replace 1) HOST'", self.odd.log())

@@ -37,7 +37,7 @@ class FormerSelves(Case):
         left.stop()
         recover_alone(left)
         self.wait_for_writes(left.start())
-        self.assertEqual(self.rkv(0, left, 'get', 'later'), '1\n')
+        self.assertEqual(self.rkv(0, left, 'get', 'later'), '1')
 
     def test_with_tls_and_rules(self):
         rules = write('rules', 'name admin.test admin\n')
@@ -58,8 +58,8 @@ class FormerSelves(Case):
             f'{number} {left.host} {port} {free_port()}\n'
             for number, port in enumerate((free_port(), free_port(), left.port), 1)))
         left.start()
-        wait_until(lambda: self.try_rkv(left, 'get', 'later').stdout == '1\n', left.log)
-        self.assertEqual(self.rkv(0, [left, later], 'get', 'later'), '2\n')
+        wait_until(lambda: self.try_rkv(left, 'get', 'later').stdout == '1', left.log)
+        self.assertEqual(self.rkv(0, [left, later], 'get', 'later'), '2')
 
     def test_the_cluster_of_the_file_is_no_former_self(self):
         source = self.single()
@@ -77,7 +77,7 @@ class FormerSelves(Case):
         cluster.change()
         cluster.restart()
         left.start(program=RELEASED).wait_for_log('replica 1 is down')
-        self.assertEqual(self.rkv(0, [left, *cluster.replicas], 'get', 'later'), '3\n')
+        self.assertEqual(self.rkv(0, [left, *cluster.replicas], 'get', 'later'), '3')
         kill(left)
         left.start().wait_for_log('has missed a restore')
 
@@ -92,7 +92,7 @@ class FormerSelves(Case):
             each.launch()
         self.wait_for_writes(founders[0])
         for command in ('put', 'key', '1'), ('status',):
-            wait_until(lambda: 'with the same id' in self.try_rkv(cluster.replicas, *command).stderr,
+            wait_until(lambda: 'the same id' in self.try_rkv(cluster.replicas, *command).stderr,
                        f'{command} notices')
 
     def test_a_gateway_follows_a_minority_only_with_higher_revisions(self):

@@ -27,13 +27,12 @@ class WhileItRuns(Case):
     def write_segments(self, cluster):
         cluster.rkv('bench', 'put', '--operations', '150', '--value-size', '300000', '--keys', '2',
                     '--in-flight', '2', '--key-prefix', 'long/')
+        cluster.settle()
 
     def test_logs_are_written_again(self):
         for replication in 'paxos', '2pc', 'forward':
             with self.subTest(replication):
                 cluster = Cluster.with_backup(self, replication, count=2)
-                self.write_segments(cluster)
-                cluster.change()
                 for each in cluster.replicas:
                     remove(each, '**/*.log')
                 self.await_trouble(cluster, f'{REMOVED} .*has written its data again')
@@ -73,7 +72,7 @@ class WhileItRuns(Case):
                 cluster.restore(file='last.dump')
 
     def test_what_may_be_removed_is_no_loss(self):
-        cluster = Cluster.with_backup(self, count=2)
+        cluster = Cluster.with_backup(self, 'paxos', '--log-keep-mb', '1', count=2)
         self.write_segments(cluster)
         first = cluster.replicas[0]
         wait_until(lambda: glob.glob(f'{first.data}/log/old/*'), 'a segment is old')

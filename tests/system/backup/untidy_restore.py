@@ -96,8 +96,9 @@ class Restores(Case):
         said = cluster.rkv('restore', '--yes', '--new-leases', 'snapshot.db')
         self.assertIn('for the TTL of its lock', said)
         cluster.rkv('lease', 'renew', old, status=1)
-        [new] = cluster.json('lease', 'list')
-        self.assertEqual((new['ttl_ms'], new['keys']), (3600_000, 1))
+        [new] = cluster.json('lease', 'list')['leases']
+        self.assertEqual(new['ttl'], 3600)
+        self.assertIn('session', cluster.rkv('lease', 'show', new['lease']))
 
     def test_rkvd_warns_of_the_dump_of_a_range(self):
         Cluster.with_backup(self, count=1).rkv('backup', '--prefix', 'key/00', 'part.dump')
@@ -111,17 +112,18 @@ class Backups(Case):
         admin = replica.client(source='127.0.0.2')
         wait_until(lambda: calls.ask(admin, calls.grant()).status == 'OK', replica.log)
         for number in range(200):
-            lease = calls.ask(admin, calls.grant(3600_000 + number)).result.uint64()
-            self.assertEqual(calls.ask(admin, calls.put_on(f'{number}', lease)).status, 'OK')
+            lease = calls.ask(admin, calls.grant()).result.uhyper()
+            put = calls.txn(then=[calls.put_leased_step(f'{number}', lease)])
+            self.assertEqual(calls.ask(admin, put).status, 'OK')
         self.rkv(5, replica, 'lease', 'list')
         gateway = Gateway(self, [replica])
         wait_until(lambda: gateway.get('1'), gateway.log)
-        before = admin.status()['counters']['calls']
+        before = admin.status().counters['calls']
         dump = self.rkv(0, replica, 'backup')
         self.assertIn('result', gateway.lines('maintenance/snapshot')[-1])
-        self.assertLess(admin.status()['counters']['calls'] - before, 100)
+        self.assertLess(admin.status().counters['calls'] - before, 100)
         for number in range(200):
-            self.assertRegex(dump, f'"key":"{number}".*"ttl_ms":{3600_000 + number}')
+            self.assertRegex(dump, f'"key":"{number}".*"ttl_ms":3600000')
 
     def test_keep_outlasts_a_lost_disk(self):
         def back_up(replica, year):

@@ -76,3 +76,16 @@ follow install 'member add kv4' 4
 follow install rkvd-4.env 4
 expect_soon has_voters '1 2 3 4'
 expect_value_on 4 protocol forward
+
+step 'too many lost disks, in a cluster whose members never changed'
+begin_cluster paxos
+for number in 2 3; do expect_status 0 at_host "$number" systemctl disable --now "rkvd@$number"; done
+follow_and_agree install 'recover-alone --data-dir /var/lib/rkvd/1' 1
+expect_value_on 1 protocol paxos
+cp host-3/etc/rkv/rkvd-3.env host-4/etc/rkv
+follow install 'member add kv4' 4
+expect_match 'the new id' "$output" 'ok replica 2'
+find_block install rkvd-4.env
+expect_status 0 shell_at 4 "${block//4/2}"
+expect_soon has_voters '1 2'
+expect_value_on 4 protocol paxos

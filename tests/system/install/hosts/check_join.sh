@@ -96,3 +96,23 @@ expect_refusal 3 'rkv -s kv1 member replace 3 kv3 --no-wait$' kv1 kv3
 follow install 'replace 3 .*rkvd-join' 3
 expect_status 0 has_voters '1 2 4'
 expect_greetings
+
+step 'a restore while a host is down, which boots later'
+kill_host 3
+expect_status 3 rkv_on 1 restore --yes "/$backup"
+expect_match 'the advice' "$error" "'(rkv member remove 4)'"
+expect_soon shell_at 1 "${BASH_REMATCH[1]}"
+expect_status 0 rkv_on 1 restore --yes "/$backup"
+boot 3
+expect_soon shell_at 3 'rkv -s kv3 get greeting 2>&1 | grep "has missed a restore"'
+expect_status 0 rkv_on 3 -s kv3,kv2,kv1 put after restore
+expect_to_join 3 5 --discard-local-data kv1 kv3
+expect_value_on 3 after restore
+
+step 'too many lost disks'
+for number in 2 3; do lose_disk "$number"; done
+follow_and_agree install 'recover-alone --data-dir /var/lib/rkvd/single' 1
+expect_value_on 1 after restore
+follow install '^ *rkvd-join --discard-local-data kv1 kv2' 2
+expect_to_join 3 7 --discard-local-data kv1 kv3
+expect_greetings
