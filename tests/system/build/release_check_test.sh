@@ -43,14 +43,14 @@ for reason in 'NOT FOUND' 'could not install chromium' 'needs a loop device'; do
   expect_match 'a reason' "$output" $'\n    [^\n]*'"$reason"
 done
 expect_match 'a line' "$output" $'\nok +chaos +[0-9]+ min [^\n]* the end of make [^\n]*chaos'
-expect_equal 'the last line' "$(tail -n 1 <<<"$output")" '13 passed, 3 failed'
+expect_equal 'the last line' "$(tail -n 1 <<<"$output")" '14 passed, 3 failed'
 
 step 'the next run repeats only these, and prints all lines'
 expect_status 0 release_check :
 expect_equal 'the calls' "$(grep -v '^deps.sh' calls | awk '{ print $NF }' | xargs)" \
   'SAN=thread SAN=thread mutants check-monitoring'
 expect_equal 'the calls of the long set' "$(grep -c '^check.sh long ' calls)" 1
-expect_equal 'the lines' "$(grep -c '^ok ' <<<"$output")" 16
+expect_equal 'the lines' "$(grep -c '^ok ' <<<"$output")" 17
 
 step 'a named check runs again, and loses its pass if it is stopped'
 expect_status 1 release_check 'kill -TERM $$' attacks

@@ -209,4 +209,4 @@ kill -KILL "$pid"
 wait_for_end "$pid"
 damage_files 9 'store/*.sst'
 expect_status 1 timeout 20 "$RKVD" --data-dir replicas/9/data --listen "${address_of_replica[1]}"
-expect_match 'stderr' "$error" 'is damaged.*no other replica: restore a backup with rkvd --restore'
+expect_match 'stderr' "$error" 'is damaged.*no other replica: start with an empty.*rkv restore'

@@ -25,6 +25,7 @@ begin_cluster() {   # replication
 }
 
 expect_backup() {   # replication
+  rm -f host-1/var/backups/other/*   # that of an earlier cluster would stay
   expect_status 0 at_host 1 systemctl start rkv-backup.service
   expect_one_line 'the list of backups' "$(ls -A host-1/var/backups/other)"
   expect_status 0 rkv_on 1 del protocol

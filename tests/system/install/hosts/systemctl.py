@@ -98,7 +98,8 @@ class Unit:
         threading.Thread(target=self.listen, args=[notices], daemon=True).start()
         while not self.get('Stops') and (status := self.run_once()) != 0:
             is_final = str(status) in self.settings('RestartPreventExitStatus')
-            if is_final or not self.settings('Restart'):
+            is_much_later = ''.join(self.settings('RestartSec')).endswith('min')
+            if is_final or is_much_later or not self.settings('Restart'):
                 return bool(self.get('Stops'))
             time.sleep(RESTART_S)
             self.set(NRestarts=int(self.get('NRestarts')) + 1)
