@@ -52,7 +52,6 @@ class BadDay(Case):
         pairs = {**KEYS, **{f'a/{number}': 'x' * 300000 for number in range(8)}}
         self.at_cluster('load', write('keys.json', json.dumps(pairs)))
         if IS_PAXOS:
-            self.at_cluster('limit', '3G')
             self.words['lease'] = self.at_cluster('lease', 'grant', '1h').strip()
             self.at_cluster('put', 'session', '1', '--lease', self.words['lease'])
             written = json.loads(self.at_cluster('-w', 'json', 'put', 'undone', 'wrong'))
