@@ -28,7 +28,7 @@ expect_soon compgen -G 'host-1/var/backups/rkv/rkv-*.dump.zst'
 step 'a backup whose folder is gone fails, and is tried again'
 mkdir host-1/etc/systemd/system/rkv-backup.service.d
 printf '%s\n' '[Service]' RestartSec=3 >host-1/etc/systemd/system/rkv-backup.service.d/soon.conf
-expect_status 0 shell_at 1 'systemctl stop rkv-backup.{timer,service}; systemctl daemon-reload'
+expect_status 0 shell_at 1 'systemctl stop rkv-backup.service; systemctl daemon-reload'
 rm -r host-1/var/backups/rkv
 expect_status 1 shell_at 1 'systemctl start rkv-backup.service'
 expect_status 0 mkdir host-1/var/backups/rkv
