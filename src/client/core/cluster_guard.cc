@@ -287,15 +287,16 @@ bool ClusterGuard::is_doubt_old() const {
   return !known_.unheard.empty() && timers_.now() >= known_.asked_at + kDoubtAgeMax;
 }
 
-// While calls wait, a silent server gets about the time that the others have needed.
+// While calls wait, a silent server gets about the time that the others have needed. It gets the
+// whole time if the chosen cluster has no majority of the servers: that may be a near, empty host.
 void ClusterGuard::ask_unheard(bool is_awaited) {
   std::vector<Index> servers;
   for (const std::string& name : known_.unheard) {
     if (const std::optional<Index> index = pool_.find(name)) servers.push_back(*index);
   }
-  const Duration time = is_awaited
-                            ? std::min(kSurveyTimeMax, ClusterSurvey::kGrace + greeting_time_ * 3)
-                            : kDoubtInterval;
+  Duration time = is_awaited ? kSurveyTimeMax : kDoubtInterval;
+  if (is_awaited && 2 * known_.witness.members > pool_.given().size())
+    time = std::min(time, ClusterSurvey::kGrace + greeting_time_ * 3);
   known_.ask_after = timers_.now() + kDoubtInterval;
   is_survey_awaited_ = is_awaited;
   survey(servers, time, [this, servers, is_awaited](const ClusterSurvey& ended) {

@@ -3,14 +3,17 @@
 import os
 import shutil
 import subprocess
+import time
 import unittest
 
-from lasting_clients import Gateway
+from lasting_clients import Gateway, addresses
 from live_restore_harness import BACKUP, Cluster, kill
 from tls_harness import (Case, as_client, certificate, free_port, main, peer_options, tls_options,
                          wait_until, write)
 
 RELEASED = os.environ.get('RELEASED_RKVD')
+IDLE_S = 7.5  # longer than a client relies on a doubtful choice
+SLOW_ANSWER_S = 0.3
 
 
 def recover_alone(replica):
@@ -94,6 +97,25 @@ class FormerSelves(Case):
         for command in ('put', 'key', '1'), ('status',):
             wait_until(lambda: 'the same id' in self.try_rkv(cluster.replicas, *command).stderr,
                        f'{command} notices')
+
+    def test_an_idle_client_at_an_empty_host_hears_a_slow_cluster(self):
+        replicas = Cluster.with_backup(self, count=2).replicas
+        empty = self.single()
+        self.wait_for_writes(empty)
+        for each in replicas:
+            each.pause()
+        with subprocess.Popen([os.environ['RKV'], '-s', addresses([empty, *replicas]), 'shell'],
+                              text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT) as shell:
+            print('put early 1', file=shell.stdin, flush=True)
+            self.assertIn('ok', shell.stdout.readline())
+            time.sleep(IDLE_S)
+            print('put late 1', file=shell.stdin, flush=True)
+            time.sleep(SLOW_ANSWER_S)
+            for each in replicas:
+                each.resume()
+            shell.communicate()
+        self.rkv(1, empty, 'get', 'late')
 
     def test_a_gateway_follows_a_minority_only_with_higher_revisions(self):
         cluster = Cluster.with_backup(self)
