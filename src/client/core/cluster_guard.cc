@@ -18,7 +18,7 @@ rpc::CallOutcome held_back(std::string reason, const rpc_err& error = {}) {
   return {rpc::CallOutcome::Kind::kNotSent, std::move(reason), error};
 }
 
-// As the server itself would say it, if it has a problem.
+// Returns the server's own problem, if it has one.
 std::string why_passed_over(const Witness& witness, const char* otherwise) {
   return fmt::format("{} ({})", witness.problem.empty() ? otherwise : witness.problem,
                      witness.server);
@@ -306,7 +306,7 @@ void ClusterGuard::ask_unheard(bool is_awaited) {
   });
 }
 
-// After a word against its choice, the client chooses as a new one does.
+// The client drops its cluster if a late answer outweighs it. It then chooses as a new client does.
 void ClusterGuard::hear(Index index, const Witness& late) {
   const Witness& chosen = known_.witness;
   if (is_settled(late, chosen)) known_.unheard.erase(pool_.name(index));

@@ -166,7 +166,7 @@ void RestoreCommand::describe() {
   if (old.is_paxos) say("The history ends: 'rkv undo' and --at cannot go back behind the restore.");
   say(file.is_snapshot && file.leases > 0 && !options_.new_leases
           ? "Watches end. Leases keep their ids, so an old holder of a lock may work beside a new "
-            "one without end. Give --new-leases, unless nobody has written since the snapshot."
+            "one without end. Give --new-leases, unless this is a move from etcd."
           : "Locks and watches end. An old holder may work beside a new one for the TTL of its "
             "lock.");
   say(options_.no_backup

@@ -27,7 +27,8 @@ std::string own_copy_path_of(const posix::DataDirectory& directory);
 bool is_of_paxos(storage::RocksDatabase& database);
 
 // The open files of a replica: its store, and its log if the replication protocol keeps one. A
-// write or sync that fails ends the process. For the loop's thread.
+// write or sync that fails ends the process, except after a loss: see set_loss_handler(). For the
+// loop's thread.
 class ReplicaFiles {
  public:
   // Opens nothing yet. `loop` and `logger` must outlive the object.
@@ -71,8 +72,8 @@ class ReplicaFiles {
   }
 
   // `lost` is called on the loop's thread with each file that another program has removed. While
-  // one is missing, a failed write does not end the process, because the memory and the open files
-  // may be all that is left for a backup. No later write becomes durable then.
+  // a file of the store is missing, a failed write does not end the process, because the memory and
+  // the open files may be all that is left for a backup. The part that has failed writes no more.
   void set_loss_handler(std::function<void(const std::string& name, bool is_back)> lost) {
     lost_ = std::move(lost);
   }
