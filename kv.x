@@ -190,6 +190,7 @@ struct kv_operation_id {
 };
 
 const KV_CAUSE_FULL = 1;            /* KV_OVER_LIMIT: the data is at its limit of size, see LIMIT */
+const KV_CAUSE_STOPPING = 2;        /* KV_BUSY: the replica runs no later call of this connection */
 
 union kv_failure_extension switch (unsigned int revision) {
 case 0:

@@ -51,6 +51,7 @@ enum class Cause : std::uint8_t {
   kOlderRelease,      // a member lacks a feature that the call needs
   kNeedsAllMembers,   // the level must be raised, and a member is down or older
   kStateDamaged,      // the disk answers, but a file of the state is wrong or missing
+  kStopping,          // the server runs no later call of this connection
 };
 
 // Success, or an expected failure with a reason a person can act on.

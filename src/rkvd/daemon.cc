@@ -262,8 +262,8 @@ void Daemon::stop(const char* why) {
   loop_.request_turn();
 }
 
-// Whether no call has come for a while. Clients that were refused pause before they try again. If a
-// connection is closed during a pause, no call is lost whose outcome the client could not know.
+// Whether no call has come for a while. A call that crosses the end of its connection gets no
+// answer. Only a client that has seen KV_CAUSE_STOPPING knows that such a call was not run.
 bool Daemon::clients_are_silent() {
   if (client_server_.counters().connections == 0) return true;
   const std::uint64_t calls = client_server_.counters().calls;

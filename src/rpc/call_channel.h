@@ -78,6 +78,9 @@ class CallChannel {
   // Ends a call now, drops its `done`, and returns kNotSent or kUnknown as at its deadline. If the
   // call has ended already, the result is nothing, and its `done` may still run.
   virtual std::optional<CallOutcome> withdraw(std::uint32_t xid) = 0;
+  // For the `done` of a call whose answer says that the server runs no later call of this
+  // connection. If the connection ends, those calls are kNotSent. Over UDP it changes nothing.
+  virtual void server_is_stopping() {}
 
   virtual std::size_t calls_outstanding() const = 0;
   // The xid of the latest call.

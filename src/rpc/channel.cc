@@ -42,6 +42,8 @@ std::optional<CallOutcome> Channel::withdraw(std::uint32_t xid) {
   return connection_->withdraw(xid);
 }
 
+void Channel::server_is_stopping() { connection_->server_is_stopping(); }
+
 Flow Channel::flow() const { return connection_->flow(); }
 
 std::size_t Channel::servers_of_name() const { return connection_->servers_of_name(); }

@@ -99,6 +99,7 @@ class Channel : public CallChannel {
 
   // If the rest of a withdrawn call or of its reply would only fill the link, the connection ends.
   std::optional<CallOutcome> withdraw(std::uint32_t xid) override;
+  void server_is_stopping() override;
   Flow flow() const override;
   std::size_t servers_of_name() const override;
   // Writes the calls now that would wait for the end of the turn. Runs no callback.

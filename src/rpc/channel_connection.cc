@@ -108,6 +108,7 @@ void Channel::Connection::begin_calls(std::unique_ptr<net::ByteStream> stream) {
   state_ = State::kConnected;
   connected_at_ = written_at_ = net::EventLoop::read_clock();
   was_answered_ = has_withdrawn_ = false;
+  refused_from_ = UINT64_MAX;
   is_writable_ = true;
   watches_output_ = false;
   loop_.watch(stream_->descriptor(), EPOLLIN, this);
@@ -171,7 +172,10 @@ void Channel::Connection::lose(std::string_view what, int error) {
   const bool useful = was_useful();
   drop_stream();
   for (PendingCall& call : calls_.take_before(output_.written())) {
-    end_later(std::move(call.done), unknown(name(), what, make_rpc_err(RPC_CANTRECV, error)));
+    end_later(std::move(call.done),
+              call.extent.begin < refused_from_
+                  ? unknown(name(), what, make_rpc_err(RPC_CANTRECV, error))
+                  : not_sent(name(), "the server has stopped", make_rpc_err(RPC_CANTSEND)));
   }
   output_.drop_begun();
   const std::string reason = fmt::format("{}: {}", name(), what);
@@ -376,6 +380,7 @@ bool Channel::Connection::take_reply(std::string_view record) {
   // No call waits for this reply: its deadline has passed, or the call was not sent yet.
   if (found == nullptr || !output_.begun(found->extent)) return true;
   const PendingCall call = calls_.take(reply.xid);
+  answered_end_ = call.extent.end;
   call.done(outcome_of_reply(name(), call, reply), reply.results);
   return true;
 }

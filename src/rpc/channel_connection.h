@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -38,6 +39,7 @@ class Channel::Connection final : public net::EventLoop::Handler {
   // Ends every call, including those that callbacks make meanwhile.
   void close();
   std::optional<CallOutcome> withdraw(std::uint32_t xid);
+  void server_is_stopping() { refused_from_ = std::min(refused_from_, answered_end_); }
   void write_calls();
   Flow flow() const;
   std::size_t servers_of_name() const { return connector_.servers_of_name(); }
@@ -126,6 +128,9 @@ class Channel::Connection final : public net::EventLoop::Handler {
   bool watches_output_ = false;
   bool has_withdrawn_ = false;  // a call that was begun
   int write_error_ = 0;         // errno of a failed write, until it is handled
+  // Positions of the output.
+  std::uint64_t answered_end_ = 0;           // the end of the call that was answered last
+  std::uint64_t refused_from_ = UINT64_MAX;  // the server runs no call from here on
   net::EventLoop::TimerId silence_timer_ = 0;
   // For renew_deadlines(), since it last ran.
   std::uint64_t acknowledged_ = 0;  // the position of the output that had reached the other machine

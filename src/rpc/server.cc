@@ -70,6 +70,11 @@ void Server::set_overload_reply(std::uint32_t program, std::uint32_t version,
   overload_replies_[{program, version, procedure}] = encode_results(routine, result);
 }
 
+void Server::set_stop_reply(std::uint32_t program, std::uint32_t version, std::uint32_t procedure,
+                            xdrproc_t routine, const void* result) {
+  stop_replies_[{program, version, procedure}] = encode_results(routine, result);
+}
+
 void Server::set_datagram_reply(std::uint32_t program, std::uint32_t version,
                                 std::uint32_t procedure, DatagramReply use, xdrproc_t routine,
                                 const void* result) {
@@ -139,6 +144,7 @@ void Server::stop_taking_calls() {
   tcp_port_.stop_listening();
   endpoints_.clear();
   refusing_ = true;
+  for (const auto& [procedure, reply] : stop_replies_) overload_replies_[procedure] = reply;
   for (Slot& slot : slots_) {
     if (slot.connection != nullptr) slot.connection->end_parked();
   }

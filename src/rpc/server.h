@@ -137,6 +137,9 @@ class Server {
   // SYSTEM_ERR. The result is encoded before this returns.
   void set_overload_reply(std::uint32_t program, std::uint32_t version, std::uint32_t procedure,
                           xdrproc_t routine, const void* result);
+  // The same for a server that is stopping. The default is the overload reply.
+  void set_stop_reply(std::uint32_t program, std::uint32_t version, std::uint32_t procedure,
+                      xdrproc_t routine, const void* result);
   // The cases that a datagram reply may be used for.
   enum class DatagramReply {
     kCallTooLong,       // only calls that are too long; results too long: SYSTEM_ERR
@@ -203,7 +206,7 @@ class Server {
 
   // A clean shutdown has three steps. Take the next one when the previous one is done, or has taken
   // too long:
-  // 1. stop_taking_calls(): accepts no more connections. New calls get the overload reply; parked
+  // 1. stop_taking_calls(): accepts no more connections. New calls get the stop reply; parked
   //    calls are told to end; calls under way are answered.
   //    Done when quiet(): every reply is written.
   // 2. close_connections(): tells every client that nothing more will come, drops their further
@@ -282,7 +285,7 @@ class Server {
   ServerCounters counters_;
   std::size_t call_bytes_ = 0;
   std::size_t turn_output_ = 0;  // bytes of replies made for connections in this turn
-  bool refusing_ = false;        // new calls get the overload reply: the server shuts down
+  bool refusing_ = false;        // new calls get the stop reply: the server shuts down
   AcceptFilter accept_filter_;
   RightCheck right_check_;  // empty: every caller has rights
   Crowd newcomers_;
@@ -294,6 +297,7 @@ class Server {
   net::TlsTerms::ClientCertificate client_certificate_ = {};
   std::map<std::pair<std::uint32_t, std::uint32_t>, Program> programs_;
   std::map<ProcedureId, std::string> overload_replies_;
+  std::map<ProcedureId, std::string> stop_replies_;
   std::map<ProcedureId, EncodedDatagramReply> datagram_replies_;
   std::vector<ProcedureId> remembered_;  // a few
   std::vector<ProcedureId> urgent_;      // the same

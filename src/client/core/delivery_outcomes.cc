@@ -37,6 +37,7 @@ void Delivery::take_outcome(OpenCopy& copy, const rpc::CallOutcome& outcome,
   Operation& operation = *copy.operation;
   if (outcome.answered()) {
     ++operation.answers;
+    if (answer.status.cause() == Cause::kStopping) pool_->channel(copy.server).server_is_stopping();
     if (!operation.can_end_in_doubt() && !pool_->guard().trusts(copy.server))
       return judge_answer(copy, answer);
   }

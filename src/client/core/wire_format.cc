@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 
 #include "base/bytes.h"
 #include "base/limits.h"
@@ -41,6 +42,13 @@ StatusCode code_of(int status) {
     default:  // KV_ERROR, statuses between replicas, and statuses of later releases
       return StatusCode::kInternal;
   }
+}
+
+std::optional<Cause> stated_cause(const kv_failure& failure) {
+  const auto& [extension, more] = failure.extension;
+  if (extension == 3 && more.cause == KV_CAUSE_FULL) return Cause::kStoreFull;
+  if (extension == 3 && more.cause == KV_CAUSE_STOPPING) return Cause::kStopping;
+  return std::nullopt;
 }
 
 }  // namespace
@@ -94,10 +102,8 @@ Status failure_of_answer(int status, const kv_failure& failure, const std::strin
   const std::string where =
       failure.replica == 0 ? server : fmt::format("replica {}, {}", failure.replica, server);
   const std::string_view advice = status == KV_USE_TCP ? kUseTcp : std::string_view();
-  const auto& [extension, more] = failure.extension;
-  const bool is_full = extension == 3 && more.cause == KV_CAUSE_FULL;
   return {code_of(status), fmt::format("{} ({}){}", reason, where, advice),
-          is_full ? Cause::kStoreFull : cause_of_refusal(reason)};
+          stated_cause(failure).value_or(cause_of_refusal(reason))};
 }
 
 void take_failure(int status, const kv_failure& failure, Outcome& outcome) {

@@ -39,18 +39,23 @@ struct Procedure;
 RKV_PROCEDURES(RKV_DESCRIBE, RKV_DESCRIBE, RKV_DESCRIBE)
 #undef RKV_DESCRIBE
 
-// Sets the replies of a procedure for an overloaded server, and for a call or an answer that does
-// not fit a datagram.
+// Sets the replies of a procedure for a server that is overloaded or stopping, and for a call or an
+// answer that does not fit a datagram.
 template <std::uint32_t kNumber>
 void set_replies(rpc::Server& server, std::uint32_t version, ReplicaId replica) {
   using Row = Procedure<kNumber>;
   const xdrproc_t routine = rpc::untyped(Row::kRoutine);
   typename Row::Result result{};
-  std::string busy =
-      "this replica takes no more calls now: too many are waiting, or it is stopping";
+  kv_failure& failure = (result.*Row::kArms).failure;
+  std::string busy = "this replica takes no more calls now: too many are waiting";
   result.status = KV_BUSY;
-  (result.*Row::kArms).failure = wire::failure_to_wire(busy, replica);
+  failure = wire::failure_to_wire(busy, replica);
   server.set_overload_reply(KV_PROG, version, kNumber, routine, &result);
+
+  std::string stopping = "this replica takes no more calls now: it is stopping";
+  failure = wire::failure_to_wire(stopping, replica);
+  if (version != KV_V1) failure.extension = {3, {.cause = KV_CAUSE_STOPPING}};
+  server.set_stop_reply(KV_PROG, version, kNumber, routine, &result);
 
   using enum rpc::Server::DatagramReply;
   constexpr bool kIsShort = (Row::kTraits & kShortResult) != 0;
@@ -58,7 +63,7 @@ void set_replies(rpc::Server& server, std::uint32_t version, ReplicaId replica) 
                          "is longer than the " + std::to_string(rpc::kDatagramSizeMax) +
                          " bytes that go over UDP";
   result.status = KV_USE_TCP;
-  (result.*Row::kArms).failure = wire::failure_to_wire(too_long, replica);
+  failure = wire::failure_to_wire(too_long, replica);
   server.set_datagram_reply(KV_PROG, version, kNumber, kIsShort ? kCallTooLong : kOrResultsTooLong,
                             routine, &result);
 }

@@ -5,7 +5,7 @@
 # on disk
 . "$(dirname "$0")/../lib/lib.sh"
 
-mapfile -t ports < <(free_ports 1)
+mapfile -t ports < <(free_ports 2)
 address=127.0.0.1:${ports[0]}
 
 # Under paxos, a replica that has answered a read has applied every write that was acknowledged
@@ -31,11 +31,11 @@ has_keys() {
   (($(keys) > $1))
 }
 
-stop_under_load() {   # round
+stop_under_load() {   # round, [the address that the load uses]
   local round=$1 loader status acknowledged found
   start
   # The timeout must outlast a slow sync: a write that times out has an unknown outcome.
-  "$RKV" -s "$address" --timeout 4 load lines >loaded 2>errors &
+  "$RKV" -s "${2:-$address}" --timeout 4 load lines >loaded 2>errors &
   loader=$!
   wait_until "$deadline" has_keys $((before + 2000)) || fail 'the load does not get going'
   kill -TERM "$pid"
@@ -66,4 +66,9 @@ for protocol in paxos forward; do
     stop_under_load $round
   done
 done
+
+step 'calls that are on their way when the replica hangs up'
+start_process relay.log python3 -B "$(dirname "$0")/late_calls_relay.py" "${ports[1]}" "${ports[0]}"
+wait_until "$deadline" grep -qs listening relay.log || fail "$(<relay.log)"
+stop_under_load 4 "127.0.0.1:${ports[1]}"
 echo ok

@@ -71,6 +71,7 @@ class ChannelConnectionTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(stays_connected_and_tells_of_it);
   CPPUNIT_TEST(tells_unknown_wherever_a_reply_is_cut);
   CPPUNIT_TEST(takes_the_replies_that_came_before_the_end);
+  CPPUNIT_TEST(knows_that_a_stopping_server_has_run_no_later_call);
   CPPUNIT_TEST(sends_what_was_not_begun_over_the_next_connection);
   CPPUNIT_TEST(tells_sent_from_not_sent_when_the_output_is_stuck);
   CPPUNIT_TEST(carries_over_whole_calls_when_the_output_is_stuck);
@@ -291,6 +292,26 @@ class ChannelConnectionTest : public CppUnit::TestFixture {
     for (std::size_t i = 0; i < 10; ++i) {
       CPPUNIT_ASSERT(world.ended[i]->kind == (i < 6 ? Kind::kAnswered : Kind::kUnknown));
     }
+  }
+
+  void knows_that_a_stopping_server_has_run_no_later_call() {
+    ChannelWorld world;
+    Channel& channel = world.open();
+    const Ended& earlier = world.call();
+    world.call_void([&](const CallOutcome&, std::string_view) { channel.server_is_stopping(); });
+    const Ended& later = world.call();
+    CPPUNIT_ASSERT(world.run_until([&] { return world.server.calls().size() == 3; }));
+    world.server.answer(world.server.calls()[1], {});
+    world.server.close(0);
+    world.finish_all();
+    CPPUNIT_ASSERT(earlier.kind == Kind::kUnknown);
+    assert_ended(later, Kind::kNotSent, RPC_CANTSEND, world.name() + ": the server has stopped");
+
+    const Ended& of_next_connection = world.call();
+    CPPUNIT_ASSERT(world.run_until([&] { return world.server.calls().size() == 4; }));
+    world.server.close(1);
+    world.finish(of_next_connection);
+    CPPUNIT_ASSERT(of_next_connection.kind == Kind::kUnknown);
   }
 
   // The connection is gone, and the channel has not seen it when the call is made.
