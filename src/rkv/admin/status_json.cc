@@ -16,14 +16,15 @@ Json ballot_json(const client::PaxosBallot& ballot) {
   return {{"round", ballot.round}, {"replica", ballot.replica.value}};
 }
 
-void add_paxos(Json& object, const client::ReplicaStatus& status, Position chosen) {
+void add_paxos(Json& object, const client::ReplicaStatus& status,
+               const std::vector<client::StatusRow>& rows) {
   const client::PaxosStatus& paxos = *status.paxos;
   object["ballot"] = ballot_json(paxos.ballot);
   object["promised"] = ballot_json(paxos.promised);
   object["chosen"] = paxos.chosen;
   object["synced"] = paxos.synced;
   object["cut"] = paxos.cut;
-  object["lag"] = lag_of(status, chosen);
+  object["lag"] = lag_of(status, rows);
   object["lease_ms"] = leads(status) ? Json(paxos.lease.ms()) : Json();
   object["elections"] = paxos.elections;
   object["last_election_age_s"] =
@@ -53,7 +54,8 @@ void add_twopc(Json& object, const client::TwoPcStatus& twopc) {
   object["log_bytes"] = twopc.log_bytes;
 }
 
-void add_status(Json& object, const client::ReplicaStatus& status, Position chosen) {
+void add_status(Json& object, const client::ReplicaStatus& status,
+                const std::vector<client::StatusRow>& rows) {
   object["role"] = status.role;
   object["leader"] = status.leader.value == 0 ? Json() : Json(status.leader.value);
   object["applied"] = status.applied;
@@ -66,7 +68,7 @@ void add_status(Json& object, const client::ReplicaStatus& status, Position chos
   object["replication"] = status.replication;
   object["trouble"] = status.problem;
   object["stopped_roles"] = stopped_roles_of(status);
-  if (status.paxos) add_paxos(object, status, chosen);
+  if (status.paxos) add_paxos(object, status, rows);
   if (status.twopc) add_twopc(object, *status.twopc);
   object["peers"] = Json::array();
   for (const client::PeerStatus& peer : status.peers) {
@@ -81,7 +83,8 @@ void add_status(Json& object, const client::ReplicaStatus& status, Position chos
   for (const auto& [name, value] : status.counters) object["counters"][name] = value;
 }
 
-Json row_json(const client::StatusRow& row, Position chosen, bool with_hash) {
+Json row_json(const client::StatusRow& row, const std::vector<client::StatusRow>& rows,
+              bool with_hash) {
   Json object;
   object["id"] = row.replica.id.value;
   object["address"] = row.address;
@@ -95,7 +98,7 @@ Json row_json(const client::StatusRow& row, Position chosen, bool with_hash) {
     if (with_hash) object["state_hash"] = nullptr;
     return object;
   }
-  add_status(object, row.status.value(), chosen);
+  add_status(object, row.status.value(), rows);
   const std::optional<client::StateHash>& hash = row.status.value().state_hash;
   if (with_hash) object["state_hash"] = hash ? Json(hash->to_string()) : Json();
   if (with_hash && hash) {
@@ -108,9 +111,8 @@ Json row_json(const client::StatusRow& row, Position chosen, bool with_hash) {
 }  // namespace
 
 Json status_json(const std::vector<client::StatusRow>& rows, bool with_hash) {
-  const Position chosen = highest_chosen(rows);
   Json list = Json::array();
-  for (const client::StatusRow& row : rows) list.push_back(row_json(row, chosen, with_hash));
+  for (const client::StatusRow& row : rows) list.push_back(row_json(row, rows, with_hash));
   return list;
 }
 

@@ -90,7 +90,7 @@ Cells plain_cells(const client::ReplicaStatus& status) {
           short_duration(status.uptime)};
 }
 
-Cells paxos_cells(const client::ReplicaStatus& status, Position chosen) {
+Cells paxos_cells(const client::ReplicaStatus& status, const std::vector<StatusRow>& rows) {
   // A replica with another protocol does not belong to this cluster. Its row has defaults for the
   // missing fields.
   const client::PaxosStatus paxos = status.paxos.value_or(client::PaxosStatus());
@@ -101,7 +101,7 @@ Cells paxos_cells(const client::ReplicaStatus& status, Position chosen) {
   return {status.role,
           id_or_none(status.leader),
           ballot_or_none(paxos.ballot),
-          std::to_string(lag_of(status, chosen)),
+          std::to_string(lag_of(status, rows)),
           std::to_string(status.applied),
           std::to_string(paxos.chosen),
           std::to_string(paxos.synced),
@@ -126,10 +126,11 @@ Cells twopc_cells(const client::ReplicaStatus& status) {
           short_size(twopc.log_bytes)};
 }
 
-Cells cells_of(TableKind kind, const client::ReplicaStatus& status, Position chosen) {
+Cells cells_of(TableKind kind, const client::ReplicaStatus& status,
+               const std::vector<StatusRow>& rows) {
   switch (kind) {
     case TableKind::kPaxos:
-      return paxos_cells(status, chosen);
+      return paxos_cells(status, rows);
     case TableKind::kTwoPc:
       return twopc_cells(status);
     case TableKind::kPlain:
@@ -156,7 +157,8 @@ Cells short_head(TableKind kind, bool with_hash) {
   return head;
 }
 
-Cells short_cells(const client::ReplicaStatus& status, Position chosen, bool with_hash) {
+Cells short_cells(const client::ReplicaStatus& status, const std::vector<StatusRow>& rows,
+                  bool with_hash) {
   Cells cells = {status.role};
   std::string log = "-";
   if (status.twopc) {
@@ -165,7 +167,7 @@ Cells short_cells(const client::ReplicaStatus& status, Position chosen, bool wit
     log = short_size(status.twopc->log_bytes);
   } else {
     cells.push_back(id_or_none(status.leader));
-    cells.push_back(status.paxos ? std::to_string(lag_of(status, chosen)) : "-");
+    cells.push_back(status.paxos ? std::to_string(lag_of(status, rows)) : "-");
     if (status.paxos) log = short_size(status.paxos->log_bytes);
   }
   cells.push_back(std::to_string(status.keys));
@@ -326,7 +328,6 @@ Features features_of(const client::ReplicaStatus& status) {
 
 std::string status_table(const std::vector<StatusRow>& rows, OutputFormat format, bool with_hash) {
   const TableKind kind = kind_of(rows);
-  const Position chosen = highest_chosen(rows);
   std::vector<Cells> table = {head(kind)};
   table.reserve(rows.size() + 1);
   if (with_hash) table.front().emplace_back("state-hash");
@@ -337,7 +338,7 @@ std::string status_table(const std::vector<StatusRow>& rows, OutputFormat format
       cells.push_back(row.status.status().reason());
     } else {
       const client::ReplicaStatus& status = row.status.value();
-      const Cells more = cells_of(kind, status, chosen);
+      const Cells more = cells_of(kind, status, rows);
       cells.insert(cells.end(), more.begin(), more.end());
       if (with_hash) cells.push_back(status.state_hash ? status.state_hash->to_string() : "-");
     }
@@ -348,12 +349,11 @@ std::string status_table(const std::vector<StatusRow>& rows, OutputFormat format
 
 std::string short_status_table(const std::vector<StatusRow>& rows, OutputFormat format,
                                bool with_hash) {
-  const Position chosen = highest_chosen(rows);
   std::vector<Cells> table = {short_head(kind_of(rows), with_hash)};
   for (const StatusRow& row : rows) {
     Cells cells = {std::to_string(row.replica.id.value), row.address};
     const Cells more =
-        row.status.ok() ? short_cells(row.status.value(), chosen, with_hash) : Cells{"unreachable"};
+        row.status.ok() ? short_cells(row.status.value(), rows, with_hash) : Cells{"unreachable"};
     cells.insert(cells.end(), more.begin(), more.end());
     table.push_back(std::move(cells));
   }

@@ -135,6 +135,7 @@ class StatusReportTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(shows_replicas_of_forward_without_columns_of_paxos);
   CPPUNIT_TEST(shows_replicas_of_which_none_answers);
   CPPUNIT_TEST(takes_what_is_applied_beyond_what_is_known_as_no_lag);
+  CPPUNIT_TEST(has_no_lag_behind_another_cluster);
   CPPUNIT_TEST(shows_replicas_of_2pc_and_what_is_in_doubt);
   CPPUNIT_TEST(has_a_short_table_for_terminals);
   CPPUNIT_TEST(writes_all_of_paxos_in_json);
@@ -201,6 +202,16 @@ class StatusReportTest : public CppUnit::TestFixture {
     client::ReplicaStatus ahead = leader();
     ahead.applied = ahead.paxos->chosen + 5;
     CPPUNIT_ASSERT_EQUAL(0, status_json({row_of(1, ahead)}, false)[0]["lag"].get<int>());
+  }
+
+  void has_no_lag_behind_another_cluster() {
+    client::ReplicaStatus own = leader();
+    own.applied = own.paxos->chosen - 1;
+    client::ReplicaStatus other = leader();
+    ++other.cluster.bytes[0];
+    other.paxos->chosen += 1000;
+    const Json rows = status_json({row_of(1, own), row_of(2, other)}, false);
+    CPPUNIT_ASSERT_EQUAL(1, rows[0]["lag"].get<int>());
   }
 
   void has_a_short_table_for_terminals() {
