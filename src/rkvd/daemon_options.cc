@@ -221,8 +221,8 @@ po::options_description general_options(Options& options) {
       "error, warning, info, debug (a line for each operation), or trace (also for each step of "
       "the protocol)");
   add("check", po::bool_switch(&options.checks),
-      "do not serve, but test the options, the replicas file, the certificates and the rules. It "
-      "opens no data directory and no port");
+      "do not serve, but test the options, the replicas file, the certificates, the rules and "
+      "the file of --restore. It opens no data directory and no port");
   add("help", "this text");
   add("version", "the version of the program");
   return group;

@@ -44,7 +44,7 @@ std::string why_left_behind(const Returner& replica, const Lineage& of_peer) {
   const bool is_member = list.find(replica.id) != nullptr;
   const std::string name = name_of(replica.id);
   if (of_peer.succeeds(replica.cluster, replica.disks)) {
-    if (!is_member) return name + " was removed from this cluster, has missed a restore";
+    if (!is_member) return name + " was removed from this cluster and has missed a restore";
     if (replica.holds) return {};
     return name + " needs 'rkv member replace " + std::to_string(replica.id.value) +
            " HOST', under 2pc and forward with --lost: it has data from before a restore";

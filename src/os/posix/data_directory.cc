@@ -45,7 +45,7 @@ Status take_lock(const std::string& path, int lock) {
   if (flock(lock, LOCK_EX | LOCK_NB) != 0) {
     if (errno == EWOULDBLOCK) {
       return directory_failure(path, "in use by process " + owner_of(lock) +
-                                         "; each replica needs a directory of its own");
+                                         "; stop it, or give each replica its own directory");
     }
     return directory_failure(path, std::string("cannot be locked: ") + std::strerror(errno));
   }
