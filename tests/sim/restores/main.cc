@@ -72,13 +72,23 @@ class Run {
       if (world_.chance(world_.crashes / 50)) member.change_configuration();
       if (world_.chance(0.05)) member.meet(members_[world_.random.below(members_.size())]);
       if (world_.chance(world_.crashes / 20)) member.remove();
-      if (may_lose_disk_ && member.disk() == Member::Disk::kCurrent && !member.serves() &&
-          world_.chance(0.01)) {
-        world_.chance(0.7) ? member.go_back_to_image()
-                           : member.lose_disk(member.state().configuration.cluster);
-        may_lose_disk_ = member.disk() == Member::Disk::kCurrent;
-      }
+      if (may_lose_disk_ && member.disk() == Member::Disk::kCurrent) endanger_disk(member);
     }
+  }
+
+  // An old image does most harm while another member has yet to learn the decision.
+  void endanger_disk(Member& member) {
+    const auto is_behind = [this](const auto& each) {
+      return each.second->state().configuration.cluster != world_.present;
+    };
+    if (member.serves()) {
+      if (std::ranges::any_of(world_.members, is_behind) && world_.chance(0.3))
+        member.go_back_to_image();
+    } else if (world_.chance(0.01)) {
+      world_.chance(0.5) ? member.go_back_to_image()
+                         : member.lose_disk(member.state().configuration.cluster);
+    }
+    may_lose_disk_ = member.disk() == Member::Disk::kCurrent;
   }
 
   void check_agreement() {

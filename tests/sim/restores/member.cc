@@ -33,6 +33,7 @@ void Member::start() {
 
 void Member::swap() {
   const restore::Plan& plan = staged_->plan;
+  if (world_.chance(0.7)) image_ = state_;
   former_.add(plan.old.cluster);
   is_left_behind_ = false;
   state_.configuration = plan.old;
