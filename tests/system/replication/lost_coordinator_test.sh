@@ -17,8 +17,10 @@ was_killed() {   # id
   process_ended "${pid_of_replica[$1]}"
 }
 
+# Asks this replica alone. A wait for a paused one would last until the coordinator gives up.
 has_voted() {   # id
-  [[ $(rkv_at "$1" --timeout 1 -w json status 2>/dev/null) =~ '"prepared": 1' ]]
+  grep "^$1 " replicas.conf >alone.conf
+  [[ $("$RKV" -f alone.conf --timeout 1 -w json status 2>/dev/null) =~ '"prepared": 1' ]]
 }
 
 status_of_the_others() {
@@ -72,15 +74,17 @@ expect_equal "the exit status of the client: $(<put.log)" "$ended_with" 0
 end
 
 # Loses replica 1 while only replica 2 has voted for its write. On a slow machine replica 1 may give
-# the write up before that: then the outcome is known, and the test must try again.
+# the write up before that: then its client or replica 2 knows the outcome, and the test retries.
 leave_unvoted_write() {   # key
   pause_replica 3
+  : >put.log
   start_process put.log "$RKV" -s "${address_of_replica[1]}" --timeout 2 put "$1" yes
   local put=$pid
   wait_until "$deadline" has_voted_or_ended "$put" || fail 'replica 2 has not voted'
   kill_replicas 1 3
   paused=''
   wait_for_end "$put"
+  [[ $(<put.log) != *'replica 3 is down'*'nothing happened'* ]] || return 1
   wait_until "$deadline" has_outcome_or_doubt "$1" || fail "not in doubt: $(status_of_the_others)"
   is_in_doubt "$1" 2
 }
@@ -98,6 +102,7 @@ begin
 attempt=1
 until leave_unvoted_write "unvoted$attempt"; do
   ((++attempt <= 10)) || fail 'replica 1 has given up every write'
+  step "attempt $attempt"
   launch 1
   launch 3
   wait_for_cluster
