@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <utility>
+
 #include "base/limits.h"
 
 namespace rkv {

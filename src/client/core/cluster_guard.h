@@ -81,8 +81,8 @@ class ClusterGuard {
     bool has_status = false;                   // false: it has refused STATUS
     bool is_asking = false;
     TimePoint answered_at;
-    std::optional<std::uint64_t>
-        fits_choice;  // KnownCluster::choices, when the witness last fitted
+    // KnownCluster::choices, when the witness last fitted.
+    std::optional<std::uint64_t> fits_choice;
     std::string refusal;
     TimePoint refused_until = kLongAgo;
     std::list<Waiter> waiters;  // one for each copy of an operation

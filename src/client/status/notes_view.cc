@@ -1,5 +1,4 @@
 #include "client/status/notes_view.h"
-#include "base/duration_text.h"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -7,6 +6,8 @@
 #include <algorithm>
 #include <ctime>
 #include <nlohmann/json.hpp>
+
+#include "base/duration_text.h"
 
 namespace rkv::client {
 namespace {

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+
 #include "base/status.h"
 
 namespace rkv::posix {

@@ -3,6 +3,7 @@
 #define ZLIB_CONST  // input may be const
 #include <zlib.h>
 #include <zstd.h>
+
 #include <algorithm>
 #include <array>
 
