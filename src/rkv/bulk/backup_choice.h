@@ -14,7 +14,7 @@ namespace rkv::cli {
 // The newest backup with keys stays for this many clusters.
 constexpr std::size_t kKeptClustersMax = 3;
 
-// What the beginning of a backup says. A file that cannot be read has no keys.
+// What the beginning of a backup says. A file that is no dump has no keys.
 struct BackupHead {
   std::string cluster;
   Position revision = 0;

@@ -14,6 +14,7 @@
 #include "base/limits.h"
 #include "base/thresholds.h"
 #include "formats/backup/backup_file.h"
+#include "formats/input/input_file.h"
 #include "rkv/bulk/backup_choice.h"
 #include "rkv/bulk/dump_file.h"
 #include "rkv/io/output.h"
@@ -42,6 +43,13 @@ Result<BackupPaths> backups_in(const std::filesystem::path& folder, const std::s
   }
   if (error) return system_failure(folder.string(), error.value());
   return paths;
+}
+
+// Fails if the system refuses to read the file, whatever is in it.
+Status check_can_read(const std::filesystem::path& path) {
+  const auto file = input::InputFile::open(path);
+  char first = 0;
+  return file.ok() ? file.value()->read(&first, 1).status() : file.status();
 }
 
 BackupHead head_of(const std::filesystem::path& path) {
@@ -85,7 +93,13 @@ Status remove_old_backups(const std::string& fresh, std::uint64_t count) {
   BackupPaths& others = found.value();
   others.erase(fresh);  // its name is not the latest if the clock was set back
   std::vector<std::filesystem::path> paths = {fresh};
-  paths.insert(paths.end(), others.rbegin(), others.rend());
+  for (auto each = others.rbegin(); each != others.rend(); ++each) {
+    if (const Status read = check_can_read(*each); read.ok()) {
+      paths.push_back(*each);
+    } else {
+      write_error("dump: warning: " + read.reason() + "; it stays, because it may have keys");
+    }
+  }
   std::vector<BackupHead> heads(paths.size());
   std::ranges::transform(paths, heads.begin(), head_of);
   if (!heads.front().has_keys && std::ranges::any_of(heads, &BackupHead::has_keys)) {

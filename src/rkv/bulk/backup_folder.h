@@ -18,7 +18,7 @@ Status check_room_for_backup(const std::string& folder, std::uint64_t bytes,
                              std::uint64_t state_bytes);
 
 // Removes backups in the folder of `fresh`, by the rules of backup_choice.h. `fresh` counts as the
-// newest. Says on standard error which ones stay beyond `count`.
+// newest. A file that cannot be read stays. Says on standard error which ones stay beyond `count`.
 Status remove_old_backups(const std::string& fresh, std::uint64_t count);
 
 }  // namespace rkv::cli

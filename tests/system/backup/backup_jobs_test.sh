@@ -1,6 +1,6 @@
 #!/bin/bash
 # Backups as a timer makes them: packed, in a folder with --keep, and on a disk that fills up.
-# needs: root unshare mount etcd gzip zstd
+# needs: root unshare mount etcd gzip zstd setpriv
 # shellcheck disable=SC2154 # variables of the libraries
 [[ -n ${BACKUP_JOBS_INSIDE:-} ]] || BACKUP_JOBS_INSIDE=1 exec unshare --mount bash "$0"
 . "$(dirname "$0")/../lib/lib.sh"
@@ -80,6 +80,15 @@ for words in '0 folder' 1 '1 missing' '1 all' '1 folder --prefix k' '1 folder --
   # shellcheck disable=SC2086 # its words
   expect_status 2 rkv backup --keep $words
 done
+
+step '--keep leaves a file that it may not read'
+mkdir shared
+closed=shared/rkv-20010101-000000.dump.zst
+install -m 0 "${files[0]}" "$closed"
+expect_status 0 setpriv --bounding-set -dac_override,-dac_read_search \
+  "$RKV" -s "${address_of_replica[1]}" backup --keep 1 shared
+expect_match 'the warning' "$error" 'Permission denied; it stays'
+[[ -e $closed ]] || fail 'it is gone'
 
 step '--keep needs no further option under 2pc'
 start_cluster 2 --replication 2pc
