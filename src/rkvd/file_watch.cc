@@ -1,5 +1,7 @@
 #include "rkvd/file_watch.h"
 
+#include <fmt/format.h>
+
 #include "model/cluster/reasons.h"
 
 namespace rkv::daemon {
@@ -9,6 +11,14 @@ constexpr Duration kStoreLookInterval = seconds(2);
 constexpr Duration kMendedLossShown = seconds(3600);
 // A file that is still missing is reported again at each look.
 constexpr Duration kLossShown = seconds(10);
+
+std::string remedy(bool is_back, bool is_paxos) {
+  if (is_back)
+    return ", and rkvd has written its data again: keep that program out of the data directory";
+  return fmt::format(
+      ", so this replica may not start again: run 'rkv backup FILE{}' before it stops",
+      is_paxos ? "" : " --consistency eventual");
+}
 
 }  // namespace
 
@@ -38,11 +48,7 @@ void FileWatch::take(const std::string& name, bool is_back) {
     return;
   }
   is_missing_ = !is_back;
-  problem_ =
-      kFileWasRemoved + name +
-      (is_back
-           ? ", and rkvd has written its data again: keep that program out of the data directory"
-           : ", so this replica may not start again: run 'rkv backup' before it stops");
+  problem_ = kFileWasRemoved + name + remedy(is_back, files_.has_common_log());
   problem_until_ = now + (is_back ? kMendedLossShown : kLossShown);
   files_.logger().error("{}", problem_);
   files_.logger().note(Logger::Tone::kTrouble, kFileWasRemoved + name);

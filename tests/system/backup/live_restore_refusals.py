@@ -3,13 +3,14 @@
 import glob
 import gzip
 import os
+import re
 import shutil
 import signal
 import subprocess
 
 from live_restore_calls import Step
 from live_restore_harness import BACKUP, Cluster, kill, take_step
-from tls_harness import DEADLINE_S, Case, main, read, wait_until, write
+from tls_harness import DEADLINE_S, Case, Replica, main, read, wait_until, write
 
 
 class Files(Case):
@@ -146,6 +147,17 @@ class Disks(Case):
         os.remove(f'{replica.data}/.filler')
         wait_until(lambda: take_step(replica).disk_room > 64 << 20, replica.log)
 
+    def write_until_full(self, replica):
+        """Returns the keys."""
+        keys = []
+        while True:
+            key = f'junk/{len(keys)}'
+            ended = self.try_rkv(replica, 'put', key, '@' + write('junk', os.urandom(900000)))
+            if ended.returncode != 0:
+                self.assertRegex(ended.stderr, 'nearly full')
+                return keys
+            keys.append(key)
+
     def test_no_room_at_a_member(self):
         replicas = self.members(3)
         disk = replicas[1].data
@@ -171,6 +183,26 @@ class Disks(Case):
         self.give_room(replicas[1])
         cluster.expect_old()
         cluster.restore()
+
+    def test_a_disk_that_a_writer_has_filled(self):
+        for replication in 'paxos', '2pc', 'forward':
+            with self.subTest(replication):
+                replica = Replica(self)
+                replica.base += ['--replication', replication]
+                self.mount(replica.data, '250M')
+                cluster = Cluster(self, [replica])
+                cluster.load([('key', 'saved')])
+                cluster.save()
+                junk = self.write_until_full(replica)
+                said = cluster.rkv('restore', '--yes', BACKUP, status=6)
+                words = {'P': ['junk/'], 'KEY...': junk}
+                advice = re.search(r"'rkv (del [^']*)'", said)[1].split()
+                cluster.rkv(*(each for word in advice for each in words.get(word, [word])))
+                wait_until(lambda: self.try_rkv(replica, 'restore', '--dry-run', BACKUP).returncode
+                           == 0, replica.log)
+                cluster.restore()
+                replica.stop()
+                subprocess.run(['umount', replica.data], check=True)
 
     def test_no_room_for_the_saved_copy(self):
         cluster = Cluster.with_backup(self)

@@ -63,8 +63,10 @@ class WhileItRuns(Case):
                 replica.pause()
                 remove(replica, pattern)
                 replica.resume()
-                self.await_trouble(cluster, "run 'rkv backup' before it stops")
-                cluster.rkv('backup', 'last.dump', *cluster.listing)
+                advice = "run 'rkv (backup [^']*)' before it stops"
+                self.await_trouble(cluster, advice)
+                command = re.search(advice, replica.log())[1]
+                cluster.rkv(*command.replace('FILE', 'last.dump').split())
                 replica.stop()
                 shutil.rmtree(replica.data, ignore_errors=True)
                 self.wait_for_writes(replica.start())
