@@ -1,6 +1,7 @@
 #include "os/posix/data_directory.h"
 
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -115,6 +116,19 @@ Status check_room(const std::string& path, std::uint64_t needed_bytes) {
                                      std::to_string(needed_mib));
 }
 
+// Other programs have a folder "log" too, but no names such as those of a replica's segments.
+bool has_segment(const std::filesystem::path& log) {
+  constexpr std::size_t kNameSize = sizeof "0000000000000001.log" - 1;
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(log, error), end; !error && it != end;
+       it.increment(error)) {
+    const std::string name = it->path().filename();
+    if (name.size() == kNameSize && fnmatch("0+([0-9a-f]).log", name.c_str(), FNM_EXTMATCH) == 0)
+      return true;
+  }
+  return false;
+}
+
 Result<DataDirectory::Content> look_at(const std::string& path) {
   std::error_code error;
   std::filesystem::directory_iterator entries(path, error);
@@ -131,7 +145,7 @@ Result<DataDirectory::Content> look_at(const std::string& path) {
     // Hidden files such as .keep do not belong to a replica, and do no harm.
     others = others || (name != kLockName && name != "lost+found" && !name.starts_with('.'));
   }
-  if (has_store) return DataDirectory::Content::kReplica;
+  if (has_store || has_segment(path + "/log")) return DataDirectory::Content::kReplica;
   if (others) return directory_failure(path, "holds files, but not those of a replica");
   return DataDirectory::Content::kEmpty;
 }

@@ -14,7 +14,7 @@ class DataDirectory {
     kEmpty,
     kUnfinished,  // a first start was interrupted: no other replica has relied on the content
     kUnfinishedRestore,  // the same, and that start had --restore
-    kReplica,
+    kReplica,            // it may have lost its store, or its log
   };
 
   // Opens a directory. Creates it first if it is missing and `may_create` is true. Fails if it is

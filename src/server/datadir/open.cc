@@ -49,6 +49,7 @@ Result<bool> load_identity(const DataOptions& options, ReplicaFiles& files) {
 Result<bool> open_store(const DataOptions& options, ReplicaFiles& files) {
   const Result<bool> installed = storage::install_received_state(files.state_folders());
   if (!installed.ok()) return installed.status();
+  if (Status status = check_store_folder(files); !status.ok()) return status;
   const std::string folder = files.directory().store_path();
   if (files.directory().has_store()) {
     if (const auto reason = storage::read_damage_mark(folder)) {
@@ -62,8 +63,6 @@ Result<bool> open_store(const DataOptions& options, ReplicaFiles& files) {
     if (!status.ok()) return status;
     const Result<bool> found = load_identity(options, files);
     if (!found.ok() || found.value()) return found;
-  } else if (storage::has_file_with(folder, ".log") || storage::has_file_with(folder, ".sst")) {
-    return Status(StatusCode::kInternal, folder + "/CURRENT is gone", Cause::kStateDamaged);
   }
   const Result<bool> unused = is_unused(files);
   files.close_store();

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <filesystem>
 #include <memory>
 #include <utility>
 
@@ -124,6 +125,21 @@ Status repair(ReplicaFiles& files, const LostState& lost) {
   own[std::string(storage::kLostName)] = xdr::encode(lost);
   const Status replaced = storage::replace_by_no_state(files.state_folders(), own);
   return replaced.ok() ? files.open_store(false, true) : replaced;
+}
+
+// A link whose target is missing is no loss: its disk may come later.
+Status check_store_folder(const ReplicaFiles& files) {
+  const std::string folder = files.directory().store_path();
+  std::error_code error;
+  if (std::filesystem::symlink_status(folder, error).type() ==
+      std::filesystem::file_type::not_found) {
+    return {StatusCode::kInternal, folder + " is gone", Cause::kStateDamaged};
+  }
+  const Result<bool> replaced = storage::replace_lost_current(folder);
+  if (!replaced.ok() || !replaced.value()) return replaced.status();
+  files.logger().note(Logger::Tone::kTrouble, "another program has removed store/CURRENT");
+  files.logger().error("another program has removed {}/CURRENT; it is written again", folder);
+  return {};
 }
 
 // A start writes what it has received or lost into a table, and only later into the copy.

@@ -34,6 +34,10 @@ Result<std::optional<LostState>> find_lost_state(ReplicaFiles& files);
 // unless the protocol is paxos, there are other replicas, and the log is whole.
 Status repair(ReplicaFiles& files, const LostState& lost);
 
+// For a closed store. kStateDamaged if its folder is gone, or its file CURRENT. It writes that file
+// again if it can.
+Status check_store_folder(const ReplicaFiles& files);
+
 // For a closed store without its write-ahead log. Under paxos, that had only metadata, which this
 // takes from its copy. Else it fails with a way out, and changes nothing.
 Status replace_write_ahead_log(ReplicaFiles& files);

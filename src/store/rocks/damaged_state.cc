@@ -84,6 +84,26 @@ bool has_file_with(const std::string& folder, const char* ending) {
   return false;
 }
 
+// RocksDB writes CURRENT before its first write-ahead log. It has two manifests only while it
+// changes from one to the other.
+Result<bool> replace_lost_current(const std::string& folder) {
+  const std::string current = folder + "/CURRENT";
+  std::error_code error;
+  if (std::filesystem::exists(current, error) || error) return false;
+  if (!has_file_with(folder, ".log") && !has_file_with(folder, ".sst")) return false;
+  std::vector<std::string> manifests;
+  for (std::filesystem::directory_iterator it(folder, error), end; !error && it != end;
+       it.increment(error)) {
+    const std::string name = it->path().filename();
+    if (name.starts_with("MANIFEST-") && is_own_name(name)) manifests.push_back(name);
+  }
+  if (error || manifests.size() != 1) {
+    return Status(StatusCode::kInternal, current + " is gone", Cause::kStateDamaged);
+  }
+  const Status written = replace_file(current, manifests.front() + "\n");
+  return written.ok() ? Result<bool>(true) : written;
+}
+
 // The name is the mark. A full disk may have no room for the reason.
 Status mark_as_damaged(const std::string& folder, const std::string& reason) {
   const Status created = append_part(mark_path(folder), "");
@@ -150,7 +170,9 @@ Status replace_by_no_state(const StateFolders& folders, const RocksDatabase::Own
   if (status.ok()) status = rename_path(made, folders.next);
   if (status.ok()) status = sync_folder(parent_of(folders.store));
   // Later ones are no better than the first.
-  if (status.ok() && !std::filesystem::exists(damaged_path(folders))) {
+  std::error_code error;
+  if (status.ok() && std::filesystem::exists(folders.store, error) &&
+      !std::filesystem::exists(damaged_path(folders), error)) {
     status = rename_path(folders.store, damaged_path(folders));
   }
   RKV_FAILPOINT(damage_after_switch);

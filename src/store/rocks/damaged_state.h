@@ -21,6 +21,10 @@ bool is_damaged(const std::string& folder);
 // RocksDB would open it without one, and so forget its latest writes in silence.
 bool has_file_with(const std::string& folder, const char* ending);
 
+// The file CURRENT only names the manifest. If a database has lost it, this writes it again,
+// durably, and returns true. It fails with kStateDamaged unless there is exactly one manifest.
+Result<bool> replace_lost_current(const std::string& folder);
+
 // Notes damage for the next start, which does not read a large state. The mark is a file in the
 // database's folder, and goes with it. Durable when this returns success.
 Status mark_as_damaged(const std::string& folder, const std::string& reason);

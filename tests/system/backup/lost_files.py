@@ -123,10 +123,43 @@ class AtAStart(Case):
             each.launch().wait_for_log(REMOVED)
         cluster.expect_old()
 
-    def test_forward_does_not_begin_anew_without_current(self):
+    def test_current_is_written_again(self):
+        for replication in 'paxos', '2pc', 'forward':
+            with self.subTest(replication):
+                cluster = Cluster.with_backup(self, replication, count=1)
+                replica = cluster.replicas[0]
+                kill(replica)
+                remove(replica, 'store/CURRENT')
+                replica.launch().wait_for_log(REMOVED)
+                cluster.expect_old()
+
+    def test_paxos_fetches_a_store_that_is_gone(self):
+        cluster = Cluster.with_backup(self)
+        kill(cluster.replicas[0])
+        remove(cluster.replicas[0], 'store')
+        cluster.replicas[0].launch().wait_for_log('store is gone')
+        cluster.expect_old()
+
+    def test_the_way_out_without_a_store(self):
+        for replication, count, advice in (('paxos', 1, "no other replica.*'rkv restore'"),
+                                           ('2pc', 2, "'rkv member replace'.*--lost")):
+            with self.subTest(replication):
+                replica = Cluster.with_backup(self, replication, count=count).replicas[0]
+                replica.stop()
+                remove(replica, 'store')
+                self.assertRegex(self.refusal_of(replica), f'store is gone.*{advice}')
+
+    def test_the_logs_of_another_program_are_no_replica(self):
+        replica = Replica(self)
+        os.makedirs(f'{replica.data}/log')
+        write(f'{replica.data}/log/20260101.log', 'text')
+        self.assertIn('not those of a replica', self.refusal_of(replica))
+
+    def test_forward_does_not_begin_anew_without_its_manifest(self):
         replica = Cluster.with_backup(self, 'forward', count=1).replicas[0]
         replica.stop()
         remove(replica, 'store/CURRENT')
+        remove(replica, 'store/MANIFEST*')
         self.assertRegex(self.refusal_of(replica), "CURRENT is gone.*'rkv restore'")
         self.assertTrue(glob.glob(f'{replica.data}/store/*.sst'))
 
