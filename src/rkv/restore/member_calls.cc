@@ -4,9 +4,11 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <string>
 
 #include "client/core/restore_call.h"
 #include "model/cluster/cluster.h"
+#include "model/cluster/remedies.h"
 #include "rkv/admin/replica_survey.h"
 #include "rkv/io/stop_signals.h"
 
@@ -14,6 +16,20 @@ namespace rkv::cli {
 namespace {
 
 constexpr Duration kMemberRetryPause = milliseconds(100);
+
+// A removal needs a majority under paxos, and else all other members.
+std::string way_on_without(ReplicaId missing, const client::ReplicaStatus& status) {
+  const auto is_down = [missing](const auto& peer) { return !peer.up || peer.id == missing; };
+  const auto down = static_cast<std::size_t>(std::ranges::count_if(status.peers, is_down));
+  const bool can_remove =
+      status.paxos ? status.leader != ReplicaId() || 2 * down <= status.peers.size() : down < 2;
+  if (can_remove) {
+    return fmt::format("If it cannot come back now, run 'rkv member remove {}{}' first",
+                       missing.value, status.paxos ? "" : " --lost");
+  }
+  return fmt::format("With {} of {} members down, none can be removed. If they never come back, {}",
+                     down, status.peers.size() + 1, kRecoverAloneAdvice);
+}
 
 }  // namespace
 
@@ -53,11 +69,9 @@ Status MemberCalls::find_members(client::Client& client) {
             ? Status::unavailable("another replica answers at " + member.server.name())
             : member.report.status();
     if (failure.code() == StatusCode::kInvalid) return failure;
-    return failure.with_reason(
-        fmt::format("all members must take part, but {} does not: {}. If it cannot come back now, "
-                    "run 'rkv member remove {}{}' first",
-                    name_of(member.id), failure.reason(), member.id.value,
-                    meant.value().paxos ? "" : " --lost"));
+    return failure.with_reason(fmt::format("all members must take part, but {} does not: {}. {}",
+                                           name_of(member.id), failure.reason(),
+                                           way_on_without(member.id, meant.value())));
   }
   std::ranges::sort(members_, {}, &Member::id);
   return members_.empty() ? Status::unavailable("the server names no member") : Status();

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/failpoint.h"
+#include "model/cluster/remedies.h"
 #include "server/members/member_edits.h"
 
 namespace rkv::members {
@@ -59,8 +60,7 @@ std::string ListDriver::why_incomplete() const {
            std::to_string(down.front().value) + " --lost";
   }
   return reason + "--lost does without one member only, and " + name_of(second) +
-         " is down too. If neither comes back, stop all replicas, and make one of them a new "
-         "cluster: rkvd --recover-alone --data-dir DIR";
+         " is down too. If neither comes back, " + kRecoverAloneAdvice;
 }
 
 void ListDriver::begin(Change change, Done done) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "model/cluster/remedies.h"
 #include "model/kv/command.h"
 #include "server/members/member_edits.h"
 
@@ -30,8 +31,8 @@ Status LogChanges::check_takes_lost() const {
       "--lost");
 }
 
-Status LogChanges::check(const MemberList& next) const {
-  const std::vector<ReplicaId> voters = next.voters();
+// The names of these voters that are down, unless the others are a majority.
+std::optional<std::string> LogChanges::too_many_down(const std::vector<ReplicaId>& voters) const {
   std::size_t up = std::count(voters.begin(), voters.end(), environment_.cluster.self) == 0 ? 0 : 1;
   std::string down;
   for (const env::PeerState& peer : environment_.peers.states()) {
@@ -42,8 +43,26 @@ Status LogChanges::check(const MemberList& next) const {
       down += (down.empty() ? "" : ", ") + name_of(peer.id);
     }
   }
-  if (up >= voters.size() / 2 + 1) return {};
-  return Status::unavailable("afterwards no majority would be left, because this is down: " + down);
+  return up >= voters.size() / 2 + 1 ? std::nullopt : std::optional(down);
+}
+
+std::vector<ReplicaId> LogChanges::present_voters() const {
+  if (in_force().slot != 0) return in_force().list.voters();
+  std::vector<ReplicaId> voters;
+  for (const ReplicaAddress& each : environment_.cluster.replicas) voters.push_back(each.id);
+  return voters;
+}
+
+Status LogChanges::check(const MemberList& next) const {
+  const bool has_leader = environment_.manager.role().leader != ReplicaId();
+  if (const auto down = has_leader ? std::nullopt : too_many_down(present_voters())) {
+    return Status::unavailable("a change of members needs a majority, but this is down: " + *down +
+                               ". If no majority ever comes back, " + kRecoverAloneAdvice);
+  }
+  const std::optional<std::string> down = too_many_down(next.voters());
+  if (!down) return {};
+  return Status::unavailable("afterwards no majority would be left, because this is down: " +
+                             *down);
 }
 
 void LogChanges::propose(Proposal proposal, Done done) {

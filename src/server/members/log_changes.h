@@ -1,5 +1,9 @@
 #pragma once
 
+#include <optional>
+#include <string>
+#include <vector>
+
 #include "base/log.h"
 #include "model/cluster/cluster.h"
 #include "replication/admission/admission.h"
@@ -33,7 +37,8 @@ class LogChanges final : public Changes {
   bool is_finished() const override;
   Status check_has_leader() const override { return {}; }
   Status check_takes_lost() const override;
-  // Refuses a list whose voters that can be reached are no majority.
+  // Refuses a list whose voters that can be reached are no majority, and any list while the
+  // present ones are none.
   Status check(const MemberList& next) const override;
   void propose(Proposal proposal, Done done) override;
   EndedTransactions ended_of(ReplicaId /*lost*/) const override { return {}; }
@@ -41,6 +46,9 @@ class LogChanges final : public Changes {
   void after_turn() override;
 
  private:
+  std::vector<ReplicaId> present_voters() const;
+  std::optional<std::string> too_many_down(const std::vector<ReplicaId>& voters) const;
+
   const Environment environment_;
   bool is_promoting_ = false;
 };

@@ -70,6 +70,26 @@ class Circumstances(Case):
         cluster.replicas[2].launch()
         cluster.expect_old()
 
+    def test_too_many_members_down(self):
+        for replication, count in ('paxos', 3), ('paxos', 2), ('2pc', 3), ('forward', 3):
+            with self.subTest(f'{count} of {replication}'):
+                cluster = Cluster.with_backup(self, replication, count=count)
+                left, *lost = cluster.replicas
+                for each in lost:
+                    kill(each)
+                del cluster.replicas[1:]
+                removal = ['member', 'remove', '2'] + ['--lost'] * (replication != 'paxos')
+                for command in ['restore', '--yes', BACKUP], removal:
+                    [advice] = wait_until(lambda: re.findall(
+                        'rkvd (--recover-alone --data-dir) DIR',
+                        self.try_rkv(left, '--timeout', '1', *command).stderr)[:1], left.log)
+                left.stop()
+                subprocess.run([left.program, *advice.split(), left.data, '--yes'], check=True,
+                               stdout=subprocess.DEVNULL)
+                self.wait_for_writes(left.start())
+                self.assertEqual(cluster.data(), cluster.old.data)
+                cluster.restore()
+
     def test_unfinished_change_of_members(self):
         cluster = Cluster.with_backup(self)
         with cluster.restore_stopped_at(Step.END) as run:
