@@ -56,8 +56,7 @@ std::string mark_path(const std::string& folder) { return folder + "/DAMAGED"; }
 
 // VerifyChecksum() reads the tables, and not the files with large values.
 rocksdb::Status read_all(rocksdb::DB& database) {
-  rocksdb::ReadOptions options;
-  options.fill_cache = false;
+  const rocksdb::ReadOptions options = scan_options();
   const rocksdb::Status tables = database.VerifyChecksum(options);
   if (!tables.ok()) return tables;
   const std::unique_ptr<rocksdb::Iterator> records(database.NewIterator(options));

@@ -35,15 +35,6 @@ constexpr std::uint64_t kTablesBeforeStall = 64;
 
 rocksdb::Slice slice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 
-// For reading the whole database once: does not fill the cache, and verifies the checksum of each
-// block.
-rocksdb::ReadOptions scan_options() {
-  rocksdb::ReadOptions options;
-  options.fill_cache = false;
-  options.verify_checksums = true;
-  return options;
-}
-
 // Makes the name of a new directory durable by syncing its parent. RocksDB syncs only its own
 // directory.
 rocksdb::Status sync_parent(rocksdb::Env* env, std::string directory) {

@@ -3,6 +3,7 @@
 #include <rocksdb/cache.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/table.h>
+#include <rocksdb/version.h>
 
 #include <cstddef>
 #include <cstdint>
@@ -99,6 +100,19 @@ rocksdb::Options database_options(std::size_t block_cache_bytes) {
   options.keep_log_file_num = kInfoLogsMax;
   options.stats_dump_period_sec = 0;
   options.stats_persist_period_sec = 0;
+  return options;
+}
+
+// An iterator of RocksDB 7.8 drops the error of its first read in the next table of a level, and
+// skips the rest of that level (RocksDB's pull request 11782). The fault is in the code for range
+// deletions, which no release of rkv has written.
+rocksdb::ReadOptions scan_options() {
+  rocksdb::ReadOptions options;
+  options.fill_cache = false;
+  options.verify_checksums = true;
+#if ROCKSDB_MAJOR < 9
+  options.ignore_range_deletions = true;
+#endif
   return options;
 }
 

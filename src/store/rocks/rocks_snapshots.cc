@@ -12,6 +12,7 @@
 #include "base/thresholds.h"
 #include "store/files/format.h"
 #include "store/rocks/rocks_failure.h"
+#include "store/rocks/rocks_options.h"
 
 namespace rkv::storage {
 namespace {
@@ -134,9 +135,8 @@ Result<std::optional<kv::ScanPage>> RocksSnapshots::read_page(const kv::PageRequ
                                                               kv::SavedHistory& history) {
   rocksdb::ManagedSnapshot present(&database_);
   const Snapshot kept = find(request.listed());
-  rocksdb::ReadOptions options;
+  rocksdb::ReadOptions options = scan_options();
   options.snapshot = (kept != nullptr ? *kept : present).snapshot();
-  options.fill_cache = false;
   std::string position;
   const rocksdb::Status found = database_.Get(options, metadata_key(kPositionName), &position);
   if (!found.ok() && !found.IsNotFound()) return unreadable(found);
