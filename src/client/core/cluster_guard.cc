@@ -209,9 +209,14 @@ void ClusterGuard::begin_survey(Index index) {
 }
 
 // A server that does not work still answers STATUS and REPLICAS, but with what it knew long ago.
+// A former self that has stopped serving gives way even to a successor without a quorum.
 void ClusterGuard::choose_first(Index index, const Witness& candidate, const Witnesses& all) {
-  const auto is_good = [&all](const Witness& each) {
+  const auto works = [&all](const Witness& each) {
     return each.cluster != ClusterId() && each.works() && successor_of(each, all) == nullptr;
+  };
+  const bool takes_successor = candidate.is_closed() && std::ranges::none_of(all, works);
+  const auto is_good = [&](const Witness& each) {
+    return takes_successor ? each.serves && each.succeeds(candidate) : works(each);
   };
   const auto good = std::ranges::find_if(all, is_good);
   const bool is_left_over = successor_of(candidate, all) != nullptr;

@@ -42,6 +42,18 @@ class FormerSelves(Case):
         self.wait_for_writes(left.start())
         self.assertEqual(self.rkv(0, left, 'get', 'later'), '1')
 
+    def test_it_gives_no_advice_for_a_successor_without_a_quorum(self):
+        cluster = Cluster.with_backup(self, '2pc')
+        left = self.leave_behind(cluster, '--lost')
+        left.start().wait_for_log('has missed a restore')
+        servers = [left, *cluster.replicas]
+        kill(cluster.replicas.pop())
+        said = self.rkv(3, servers, 'restore', '--yes', BACKUP)
+        self.assertIn("'rkv member remove 2 --lost'", said)
+        self.rkv(0, servers, 'member', 'remove', '2', '--lost')
+        cluster.settle()
+        cluster.restore()
+
     def test_with_tls_and_rules(self):
         rules = write('rules', 'name admin.test admin\n')
         *others, left = self.secure_cluster(3, '--access', rules)
