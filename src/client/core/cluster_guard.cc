@@ -209,7 +209,7 @@ void ClusterGuard::begin_survey(Index index) {
 }
 
 // A server that does not work still answers STATUS and REPLICAS, but with what it knew long ago.
-// A former self that has stopped serving gives way even to a successor without a quorum.
+// So the client prefers a restored cluster without a quorum to a member that it has left behind.
 void ClusterGuard::choose_first(Index index, const Witness& candidate, const Witnesses& all) {
   const auto works = [&all](const Witness& each) {
     return each.cluster != ClusterId() && each.works() && successor_of(each, all) == nullptr;

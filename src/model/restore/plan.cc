@@ -34,7 +34,7 @@ Status check_room(const Contents& contents, const MemberState& member) {
     return {StatusCode::kOverLimit,
             fmt::format("the data has {}, and the disk of {} has room for {} beside its present "
                         "data and its reserve: make room on that disk, or first delete keys with "
-                        "'rkv del {}'. Their room is free about 10 s later",
+                        "'rkv del {}'. Their space is freed about 10 s later",
                         size_text(size), name_of(member.id), size_text(room),
                         member.is_paxos ? "--prefix P" : "KEY...")};
   }

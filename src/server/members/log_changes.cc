@@ -31,7 +31,7 @@ Status LogChanges::check_takes_lost() const {
       "--lost");
 }
 
-// The names of these voters that are down, unless the others are a majority.
+// Returns the names of the voters that are down, or nothing if a majority is up.
 std::optional<std::string> LogChanges::too_many_down(const std::vector<ReplicaId>& voters) const {
   std::size_t up = std::count(voters.begin(), voters.end(), environment_.cluster.self) == 0 ? 0 : 1;
   std::string down;

@@ -37,8 +37,8 @@ class LogChanges final : public Changes {
   bool is_finished() const override;
   Status check_has_leader() const override { return {}; }
   Status check_takes_lost() const override;
-  // Refuses a list whose voters that can be reached are no majority, and any list while the
-  // present ones are none.
+  // Fails unless a majority of the new voters is up. Without a leader, the same holds for the
+  // present voters.
   Status check(const MemberList& next) const override;
   void propose(Proposal proposal, Done done) override;
   EndedTransactions ended_of(ReplicaId /*lost*/) const override { return {}; }

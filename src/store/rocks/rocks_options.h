@@ -9,8 +9,8 @@ namespace rkv::storage {
 // supported version of RocksDB writes what every other one reads.
 rocksdb::Options database_options(std::size_t block_cache_bytes = std::size_t{8} << 20);
 
-// For each iterator whose result counts. It does not fill the cache, verifies the checksum of each
-// block, and fails at a table that it cannot read.
+// The options of a scan. The scan fails at any block that it cannot read, and leaves the block
+// cache as it is.
 rocksdb::ReadOptions scan_options();
 
 }  // namespace rkv::storage
