@@ -1,7 +1,6 @@
 #include "os/posix/data_directory.h"
 
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -30,6 +29,8 @@ constexpr const char* kDecidedName = "restore.decided";
 // This file exists while a replica is being created: no other replica has relied on the directory
 // yet. It is empty unless the replica is restored.
 constexpr const char* kUnfinishedName = "unfinished";
+// This empty file shows that a directory without a store has lost it.
+constexpr const char* kStartedName = "started";
 
 Status directory_failure(const std::string& path, const std::string& what) {
   return Status::unavailable("data directory " + path + ": " + what);
@@ -116,19 +117,6 @@ Status check_room(const std::string& path, std::uint64_t needed_bytes) {
                                      std::to_string(needed_mib));
 }
 
-// Other programs have a folder "log" too, but no names such as those of a replica's segments.
-bool has_segment(const std::filesystem::path& log) {
-  constexpr std::size_t kNameSize = sizeof "0000000000000001.log" - 1;
-  std::error_code error;
-  for (std::filesystem::directory_iterator it(log, error), end; !error && it != end;
-       it.increment(error)) {
-    const std::string name = it->path().filename();
-    if (name.size() == kNameSize && fnmatch("0+([0-9a-f]).log", name.c_str(), FNM_EXTMATCH) == 0)
-      return true;
-  }
-  return false;
-}
-
 Result<DataDirectory::Content> look_at(const std::string& path) {
   std::error_code error;
   std::filesystem::directory_iterator entries(path, error);
@@ -141,11 +129,17 @@ Result<DataDirectory::Content> look_at(const std::string& path) {
       return entry.file_size(error) == 0 ? DataDirectory::Content::kUnfinished
                                          : DataDirectory::Content::kUnfinishedRestore;
     }
-    has_store = has_store || name == kStoreName || name == kNextStoreName || name == kDecidedName;
+    // A repair would replace the link, and so move the data to another disk.
+    if ((name == kStoreName || name == "log") && entry.is_symlink(error) && !entry.exists(error)) {
+      return directory_failure(path, "the target of the link " + name +
+                                         " is missing: mount its disk, or remove the link");
+    }
+    has_store = has_store || name == kStoreName || name == kNextStoreName || name == kDecidedName ||
+                name == kStartedName;
     // Hidden files such as .keep do not belong to a replica, and do no harm.
     others = others || (name != kLockName && name != "lost+found" && !name.starts_with('.'));
   }
-  if (has_store || has_segment(path + "/log")) return DataDirectory::Content::kReplica;
+  if (has_store) return DataDirectory::Content::kReplica;
   if (others) return directory_failure(path, "holds files, but not those of a replica");
   return DataDirectory::Content::kEmpty;
 }
@@ -228,14 +222,7 @@ Status DataDirectory::begin_replica(bool is_restore) const {
   if (!is_written) {
     return directory_failure(path_, std::string("cannot be written: ") + std::strerror(failure));
   }
-  const Status marked = sync_directory(path_);
-  if (!marked.ok()) return marked;
-  for (const std::string& left : {path_ + "/" + kStoreName, log_path()}) {
-    std::error_code error;
-    std::filesystem::remove_all(left, error);
-    if (error) return directory_failure(path_, left + " cannot be removed: " + error.message());
-  }
-  return {};
+  return sync_directory(path_);
 }
 
 Status DataDirectory::finish_replica() const {
@@ -243,6 +230,22 @@ Status DataDirectory::finish_replica() const {
   if (unlink(mark.c_str()) != 0 && errno != ENOENT) {
     return directory_failure(path_, std::string("cannot be written: ") + std::strerror(errno));
   }
+  return sync_directory(path_);
+}
+
+bool DataDirectory::has_started() const {
+  std::error_code error;
+  return std::filesystem::exists(path_ + "/" + kStartedName, error);
+}
+
+Status DataDirectory::note_start() const {
+  if (has_started()) return {};
+  const int file =
+      ::open((path_ + "/" + kStartedName).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+  if (file < 0) {
+    return directory_failure(path_, std::string("cannot be written: ") + std::strerror(errno));
+  }
+  close(file);
   return sync_directory(path_);
 }
 

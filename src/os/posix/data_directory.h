@@ -50,10 +50,13 @@ class DataDirectory {
   std::string log_path() const { return path_ + "/log"; }
   bool has_log_folder() const;
   Status make_log_folder() const;
-  // Call these before and after creating a replica. begin_replica() first removes the files of an
-  // unfinished one.
+  // Call these before and after creating a replica.
   Status begin_replica(bool is_restore) const;
   Status finish_replica() const;
+  // Whether a replica has started here. note_start() records that durably. Releases before 0.5.0
+  // do not record it.
+  bool has_started() const;
+  Status note_start() const;
 
  private:
   DataDirectory(std::string path, int lock, Content content)

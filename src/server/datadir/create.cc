@@ -10,6 +10,7 @@
 #include "server/datadir/join.h"
 #include "server/datadir/restore_notes.h"
 #include "server/datadir/restore_option.h"
+#include "store/files/state_folder.h"
 
 namespace rkv::datadir {
 namespace {
@@ -58,6 +59,8 @@ Status create_replica(const DataOptions& options, ReplicaFiles& files) {
   files.set_identity(identity.value());
   const bool has_log = keeps_log(files.identity().replication);
   Status status = files.directory().begin_replica(options.restores());
+  if (status.ok()) status = storage::remove_own_files(files.directory().store_path());
+  if (status.ok()) status = storage::remove_own_files(files.directory().log_path());
   if (status.ok()) status = files.open_store(true, has_log);
   if (status.ok() && options.restores()) status = restore_from_option(options, files);
   if (status.ok() && has_log) status = begin_log(files);

@@ -67,6 +67,8 @@ Result<bool> open_store(const DataOptions& options, ReplicaFiles& files) {
   const Result<bool> unused = is_unused(files);
   files.close_store();
   if (!unused.ok()) return unused.status();
+  if (unused.value() && storage::has_foreign_file(folder))
+    return in_directory(options, ": holds files, but not those of a replica");
   if (unused.value()) return false;
   return in_directory(options, " is damaged: it has writes, but not the identity of its replica");
 }
@@ -305,6 +307,7 @@ Result<std::unique_ptr<ReplicaData>> try_to_open(const DataOptions& options,
   }
   if (status.ok()) warn_of_other_addresses(options, replicas, *data);
   if (status.ok()) status = count_start(options, *data);
+  if (status.ok()) status = data->files.directory().note_start();
   if (status.ok()) status = data->metadata.begin_copy(data->record);
   if (status.ok()) return data;
   if (status.cause() != Cause::kStateDamaged) return status;

@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <filesystem>
 #include <memory>
 #include <utility>
 
+#include "model/cluster/reasons.h"
 #include "store/files/format.h"
 #include "store/rocks/damaged_state.h"
 
@@ -127,19 +127,17 @@ Status repair(ReplicaFiles& files, const LostState& lost) {
   return replaced.ok() ? files.open_store(false, true) : replaced;
 }
 
-// A link whose target is missing is no loss: its disk may come later.
 Status check_store_folder(const ReplicaFiles& files) {
-  const std::string folder = files.directory().store_path();
-  std::error_code error;
-  if (std::filesystem::symlink_status(folder, error).type() ==
-      std::filesystem::file_type::not_found) {
-    return {StatusCode::kInternal, folder + " is gone", Cause::kStateDamaged};
-  }
+  const posix::DataDirectory& directory = files.directory();
+  const std::string folder = directory.store_path();
   const Result<bool> replaced = storage::replace_lost_current(folder);
-  if (!replaced.ok() || !replaced.value()) return replaced.status();
-  files.logger().note(Logger::Tone::kTrouble, "another program has removed store/CURRENT");
-  files.logger().error("another program has removed {}/CURRENT; it is written again", folder);
-  return {};
+  if (!replaced.ok()) return replaced.status();
+  if (replaced.value()) {
+    files.logger().note(Logger::Tone::kTrouble, kFileWasRemoved + std::string("store/CURRENT"));
+    files.logger().error("{}{}/CURRENT, and rkvd has written it again", kFileWasRemoved, folder);
+  }
+  if (directory.has_store() || !directory.has_started()) return {};
+  return {StatusCode::kInternal, folder + " is gone or empty", Cause::kStateDamaged};
 }
 
 // A start writes what it has received or lost into a table, and only later into the copy.

@@ -34,8 +34,8 @@ Result<std::optional<LostState>> find_lost_state(ReplicaFiles& files);
 // unless the protocol is paxos, there are other replicas, and the log is whole.
 Status repair(ReplicaFiles& files, const LostState& lost);
 
-// For a closed store. kStateDamaged if its folder is gone, or its file CURRENT. It writes that file
-// again if it can.
+// For a closed store. Writes a lost file CURRENT again if it can. Fails with kStateDamaged if the
+// replica has started before, and its store is gone.
 Status check_store_folder(const ReplicaFiles& files);
 
 // For a closed store without its write-ahead log. Under paxos, that had only metadata, which this

@@ -116,6 +116,15 @@ bool is_own_name(const std::string& name) {
   });
 }
 
+bool has_foreign_file(const std::string& folder) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(folder, error), end; !error && it != end;
+       it.increment(error)) {
+    if (!is_own_name(it->path().filename())) return true;
+  }
+  return false;
+}
+
 Status remove_own_files(const std::string& path) {
   std::error_code error;
   if (!is_directory(std::filesystem::symlink_status(path, error))) {

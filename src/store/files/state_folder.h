@@ -25,6 +25,8 @@ Status sync_file(const std::string& path);
 
 // Whether rkvd or RocksDB give this name to a file in one of their folders.
 bool is_own_name(const std::string& name);
+// Whether this folder has an entry with another name.
+bool has_foreign_file(const std::string& folder);
 // Removes a file or a folder of a data directory. A missing one is no error. Files whose names rkvd
 // never gives are left in the folder, and that is renamed to PATH.kept, PATH.kept2 and so on.
 Status remove_own_files(const std::string& path);

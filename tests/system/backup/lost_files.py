@@ -142,18 +142,39 @@ class AtAStart(Case):
 
     def test_the_way_out_without_a_store(self):
         for replication, count, advice in (('paxos', 1, "no other replica.*'rkv restore'"),
-                                           ('2pc', 2, "'rkv member replace'.*--lost")):
+                                           ('2pc', 2, "'rkv member replace'.*--lost"),
+                                           ('forward', 1, "'rkv restore'")):
             with self.subTest(replication):
                 replica = Cluster.with_backup(self, replication, count=count).replicas[0]
                 replica.stop()
                 remove(replica, 'store')
                 self.assertRegex(self.refusal_of(replica), f'store is gone.*{advice}')
+                os.mkdir(f'{replica.data}/store')
+                self.assertRegex(self.refusal_of(replica), f'store is gone or empty.*{advice}')
 
-    def test_the_logs_of_another_program_are_no_replica(self):
+    def test_a_link_waits_for_its_disk(self):
+        for replication, count in ('paxos', 3), ('forward', 1):
+            with self.subTest(replication):
+                cluster = Cluster.with_backup(self, replication, count=count)
+                replica = cluster.replicas[0]
+                replica.stop()
+                disk = os.path.abspath(f'disk-{replication}')
+                os.rename(f'{replica.data}/store', 'unmounted')
+                os.symlink(disk, f'{replica.data}/store')
+                self.assertIn('mount its disk', self.refusal_of(replica))
+                os.rename('unmounted', disk)
+                replica.launch()
+                cluster.expect_old()
+
+    def test_a_first_start_removes_no_file_of_another_program(self):
         replica = Replica(self)
-        os.makedirs(f'{replica.data}/log')
-        write(f'{replica.data}/log/20260101.log', 'text')
+        for folder in 'store', 'log':
+            os.makedirs(f'{replica.data}/{folder}')
+            write(f'{replica.data}/{folder}/notes.txt', folder)
         self.assertIn('not those of a replica', self.refusal_of(replica))
+        os.remove(f'{replica.data}/store/notes.txt')
+        self.wait_for_writes(replica.start())
+        self.assertEqual(os.listdir(f'{replica.data}/log.kept'), ['notes.txt'])
 
     def test_forward_does_not_begin_anew_without_its_manifest(self):
         replica = Cluster.with_backup(self, 'forward', count=1).replicas[0]
