@@ -25,7 +25,7 @@ class FileWatch {
 
  private:
   void look_later();
-  void take(const std::string& name, bool is_back);
+  void take(const std::string& name, datadir::ReplicaFiles::Loss loss);
 
   datadir::ReplicaFiles& files_;
   replica::Manager& manager_;

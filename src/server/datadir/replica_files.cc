@@ -1,6 +1,7 @@
 #include "server/datadir/replica_files.h"
 
 #include <cstdlib>
+#include <filesystem>
 #include <utility>
 
 #include "os/net/poster.h"
@@ -53,7 +54,9 @@ Status ReplicaFiles::open_store(bool create, bool has_log) {
 Status ReplicaFiles::open_log() {
   Result<std::unique_ptr<posix::PosixDisk>> disk = posix::PosixDisk::open(
       {directory_.log_path(), net::poster(loop_), [this](Duration took) { note_sync(took); },
-       [this](const std::string& name, bool is_back) { note_loss("log/" + name, is_back); }});
+       [this](const std::string& name, bool is_back) {
+         note_loss("log/" + name, is_back ? Loss::kMended : Loss::kOpen);
+       }});
   if (!disk.ok()) return disk.status();
   log_disk_ = std::move(disk).value();
   storage::SegmentedLog::Options options;
@@ -90,18 +93,24 @@ void ReplicaFiles::note_sync(Duration took) {
   syncs_.add(took);
 }
 
-void ReplicaFiles::note_loss(std::string name, bool is_back) {
-  loop_.post([this, alive = std::weak_ptr(alive_), name = std::move(name), is_back] {
-    if (!alive.expired() && lost_) lost_(name, is_back);
+void ReplicaFiles::note_loss(std::string name, Loss loss) {
+  loop_.post([this, alive = std::weak_ptr(alive_), name = std::move(name), loss] {
+    if (!alive.expired() && lost_) lost_(name, loss);
   });
 }
 
 void ReplicaFiles::look_for_losses() {
   storage::RocksDatabase& database = store_->database();
   const std::string name = database.lost_file();
-  if (!name.empty()) note_loss("store/" + name, false);
+  if (!name.empty()) note_loss("store/" + name, Loss::kOpen);
   if (directory_.has_store() && database.has_lost_write_ahead_log())
-    note_loss("store/*.log", database.flush().ok());
+    note_loss("store/*.log", database.flush().ok() ? Loss::kMended : Loss::kOpen);
+  const std::string of_history = store_->drop_removed_history();
+  if (!of_history.empty()) note_loss("store/history/" + of_history, Loss::kHarmless);
+  std::error_code error;
+  const bool has_own_copy = std::filesystem::exists(own_copy_path_of(directory_), error);
+  if (!error && std::exchange(had_own_copy_, has_own_copy) && !has_own_copy)
+    note_loss("own", Loss::kHarmless);
 }
 
 // Whether the replica goes on in spite of this failure. The loop waits for the disk here, once.

@@ -71,14 +71,18 @@ class ReplicaFiles {
     damaged_ = std::move(damaged);
   }
 
+  enum class Loss {
+    kMended,    // the data of the file is on disk again
+    kHarmless,  // the file had no data that a start needs
+    kOpen,      // the file is needed, and is reported again at each look
+  };
+  using LossHandler = std::function<void(const std::string& name, Loss loss)>;
   // `lost` is called on the loop's thread with each file that another program has removed. While
   // a file of the store is missing, a failed write does not end the process, because the memory and
   // the open files may be all that is left for a backup. The part that has failed writes no more.
-  void set_loss_handler(std::function<void(const std::string& name, bool is_back)> lost) {
-    lost_ = std::move(lost);
-  }
+  void set_loss_handler(LossHandler lost) { lost_ = std::move(lost); }
   // Looks for removed files of the open store, and replaces its write-ahead log if that is one. It
-  // blocks, and is for any thread.
+  // blocks, and is for one other thread.
   void look_for_losses();
 
   // For the files of a replica that is being staged; call it before they are opened. The store then
@@ -90,7 +94,7 @@ class ReplicaFiles {
  private:
   void note_sync(Duration took);
   void store_failed(const Status& failure, const std::weak_ptr<bool>& life);
-  void note_loss(std::string name, bool is_back);
+  void note_loss(std::string name, Loss loss);
   bool outlasts(const Status& failure);
   void disk_failed(const Status& failure);
   [[noreturn]] void end_process(const Status& failure);
@@ -103,7 +107,8 @@ class ReplicaFiles {
   bool is_staged_ = false;
   Status failure_;
   std::function<bool(const std::string& reason)> damaged_;
-  std::function<void(const std::string& name, bool is_back)> lost_;
+  LossHandler lost_;
+  bool had_own_copy_ = false;                               // at the last look_for_losses()
   std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // posted tasks hold this weakly
   mutable std::mutex syncs_mutex_;
   LatencyCounts syncs_;               // under syncs_mutex_

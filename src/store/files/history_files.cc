@@ -177,6 +177,26 @@ void HistoryFiles::drop_through(Position first) {
   for (const Position each : dropped) folder_.remove(history_name(each));
 }
 
+// A listing may fail, and trim() may remove a file meanwhile. So each loss is confirmed.
+std::string HistoryFiles::drop_removed_files() {
+  const auto no_purge = lock_for_page();
+  std::unique_lock lock(mutex_);
+  const std::deque<NumberedFile> known = files_;
+  lock.unlock();
+  if (known.empty()) return {};
+  const std::vector<env::Folder::File> present = folder_.list();
+  for (auto each = known.rbegin(); each != known.rend(); ++each) {
+    std::string name = history_name(each->first);
+    if (each->size == 0 || std::ranges::count(present, name, &env::Folder::File::name) > 0)
+      continue;
+    const Result<std::string> head = folder_.read(name, 0, 1);
+    if (!head.ok() || !head.value().empty() || first() > each->first) continue;
+    lose(each->first, Status::internal(name + " is gone"));
+    return name;
+  }
+  return {};
+}
+
 void HistoryFiles::lose(Position first, const Status& why) {
   drop_through(first);
   if (!options_.warn) return;

@@ -65,6 +65,10 @@ class HistoryFiles final : public kv::SavedHistory {
   // the first one that is not compacted. TimeSpan::kUnknown above these.
   std::uint64_t written_by_s(Position position) const;
 
+  // Looks for files that another program has removed. The history then begins behind the newest of
+  // them. Returns its name; empty: none is gone. Not for the thread of purge().
+  std::string drop_removed_files();
+
   // Another thread than that of purge() must have this lock for all the reads of one page.
   [[nodiscard]] std::shared_lock<std::shared_mutex> lock_for_page();
   std::uint64_t generation() const override { return generation_; }

@@ -97,6 +97,8 @@ class RocksStore final : public kv::CachedStore {
   // The state on disk, for copies of it.
   RocksDatabase& database() { return *database_; }
   std::uint64_t history_disk_bytes() const { return history_.bytes(); }
+  // See HistoryFiles::drop_removed_files(). It blocks, and is for any thread.
+  std::string drop_removed_history() { return history_.drop_removed_files(); }
   // How long the reads of single keys from disk have taken.
   LatencyCounts read_times() const { return reader_->entry_times(); }
   // The most bytes that the store still has to write to make all applied changes durable.

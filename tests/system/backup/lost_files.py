@@ -73,6 +73,18 @@ class WhileItRuns(Case):
                 cluster.saved = cluster.old.data
                 cluster.restore(file='last.dump')
 
+    def test_files_that_have_no_keys(self):
+        cluster = Cluster.with_backup(self, count=1)
+        replica = cluster.replicas[0]
+        replica.stop()
+        self.wait_for_writes(replica.start())
+        for name in 'store/history', 'own':
+            remove(replica, name)
+            self.await_trouble(cluster, f'{REMOVED} {name}.*costs no key')
+        cluster.change()
+        self.assertIn('later', cluster.rkv('log', 'later'))
+        cluster.restart()
+
     def test_what_may_be_removed_is_no_loss(self):
         cluster = Cluster.with_backup(self, 'paxos', '--log-keep-mb', '1', count=2)
         self.write_segments(cluster)
