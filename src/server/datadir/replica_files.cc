@@ -99,6 +99,16 @@ void ReplicaFiles::note_loss(std::string name, Loss loss) {
   });
 }
 
+bool ReplicaFiles::has_own_copy() const {
+  std::error_code error;
+  return std::filesystem::exists(own_copy_path_of(directory_), error);
+}
+
+void ReplicaFiles::set_loss_handler(LossHandler lost) {
+  lost_ = std::move(lost);
+  if (lost_) had_own_copy_ = has_own_copy();
+}
+
 void ReplicaFiles::look_for_losses() {
   storage::RocksDatabase& database = store_->database();
   const std::string name = database.lost_file();
@@ -107,9 +117,7 @@ void ReplicaFiles::look_for_losses() {
     note_loss("store/*.log", database.flush().ok() ? Loss::kMended : Loss::kOpen);
   const std::string of_history = store_->drop_removed_history();
   if (!of_history.empty()) note_loss("store/history/" + of_history, Loss::kHarmless);
-  std::error_code error;
-  const bool has_own_copy = std::filesystem::exists(own_copy_path_of(directory_), error);
-  if (!error && std::exchange(had_own_copy_, has_own_copy) && !has_own_copy)
+  if (std::exchange(had_own_copy_, has_own_copy()) && !had_own_copy_)
     note_loss("own", Loss::kHarmless);
 }
 

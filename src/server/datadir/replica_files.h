@@ -80,7 +80,7 @@ class ReplicaFiles {
   // `lost` is called on the loop's thread with each file that another program has removed. While
   // a file of the store is missing, a failed write does not end the process, because the memory and
   // the open files may be all that is left for a backup. The part that has failed writes no more.
-  void set_loss_handler(LossHandler lost) { lost_ = std::move(lost); }
+  void set_loss_handler(LossHandler lost);
   // Looks for removed files of the open store, and replaces its write-ahead log if that is one. It
   // blocks, and is for one other thread.
   void look_for_losses();
@@ -93,6 +93,7 @@ class ReplicaFiles {
 
  private:
   void note_sync(Duration took);
+  bool has_own_copy() const;
   void store_failed(const Status& failure, const std::weak_ptr<bool>& life);
   void note_loss(std::string name, Loss loss);
   bool outlasts(const Status& failure);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -79,7 +80,8 @@ void HistoryFiles::append(const HistorySave& save, std::uint64_t free_wanted) {
   // A nearly full disk is reported elsewhere, and would be logged at each save.
   if (status.code() == StatusCode::kBusy) {
     drop_through(UINT64_MAX);
-  } else if (!status.ok()) {
+  } else if (!status.ok() &&
+             !drop_if_removed(file_with(UINT64_MAX, false).value_or(NumberedFile()))) {
     lose(UINT64_MAX, status);
   }
   const std::lock_guard lock(mutex_);
@@ -177,24 +179,27 @@ void HistoryFiles::drop_through(Position first) {
   for (const Position each : dropped) folder_.remove(history_name(each));
 }
 
-// A listing may fail, and trim() may remove a file meanwhile. So each loss is confirmed.
+// first() is read last, because drop_through() may remove the file meanwhile.
+bool HistoryFiles::drop_if_removed(const NumberedFile& file) {
+  if (file.size == 0) return false;
+  const std::string name = history_name(file.first);
+  const Result<std::string> head = folder_.read(name, 0, 1);
+  if (!head.ok() || !head.value().empty() || first() > file.first) return false;
+  removed_ = file.first;
+  lose(file.first, Status::internal(name + " is gone"));
+  return true;
+}
+
 std::string HistoryFiles::drop_removed_files() {
   const auto no_purge = lock_for_page();
-  std::unique_lock lock(mutex_);
-  const std::deque<NumberedFile> known = files_;
-  lock.unlock();
-  if (known.empty()) return {};
-  const std::vector<env::Folder::File> present = folder_.list();
-  for (auto each = known.rbegin(); each != known.rend(); ++each) {
-    std::string name = history_name(each->first);
-    if (each->size == 0 || std::ranges::count(present, name, &env::Folder::File::name) > 0)
-      continue;
-    const Result<std::string> head = folder_.read(name, 0, 1);
-    if (!head.ok() || !head.value().empty() || first() > each->first) continue;
-    lose(each->first, Status::internal(name + " is gone"));
-    return name;
+  std::set<std::string> present;
+  for (env::Folder::File& file : folder_.list()) present.insert(std::move(file.name));
+  std::optional<NumberedFile> file = file_with(UINT64_MAX, false);
+  while (file && (present.contains(history_name(file->first)) || !drop_if_removed(*file))) {
+    file = file_with(file->first - 1, false);
   }
-  return {};
+  const Position removed = removed_.exchange(0);
+  return removed == 0 ? std::string() : history_name(removed);
 }
 
 void HistoryFiles::lose(Position first, const Status& why) {
@@ -249,7 +254,7 @@ bool HistoryFiles::is_read(const NumberedFile& file, const Status& status) {
   if (status.ok()) return true;
   if (first() > file.first) return false;  // it was removed meanwhile
   if (status.code() == StatusCode::kInternal) {
-    lose(file.first, status);
+    if (!drop_if_removed(file)) lose(file.first, status);
   } else if (unreadable_.exchange(file.first) != file.first && options_.warn) {
     options_.warn("cannot read the history: " + status.reason());
   }

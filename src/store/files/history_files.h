@@ -66,7 +66,8 @@ class HistoryFiles final : public kv::SavedHistory {
   std::uint64_t written_by_s(Position position) const;
 
   // Looks for files that another program has removed. The history then begins behind the newest of
-  // them. Returns its name; empty: none is gone. Not for the thread of purge().
+  // them. Returns its name once, also if a read or a save has met the loss first; else "". Not for
+  // the thread of purge().
   std::string drop_removed_files();
 
   // Another thread than that of purge() must have this lock for all the reads of one page.
@@ -90,6 +91,8 @@ class HistoryFiles final : public kv::SavedHistory {
                                  std::uint64_t free_wanted);
   // Removes the files that begin at or below this position.
   void drop_through(Position first);
+  // Whether another program has removed this file. The history then begins behind it.
+  bool drop_if_removed(const NumberedFile& file);
   void lose(Position first, const Status& why);
   std::optional<NumberedFile> file_with(Position position, bool is_after) const;
   bool visit_blocks(Position first, Position last, FunctionRef<bool(HistoryReader& block)> visit);
@@ -106,6 +109,7 @@ class HistoryFiles final : public kv::SavedHistory {
   std::shared_mutex pages_;
   std::uint64_t generation_ = 0;          // under pages_
   std::atomic<Position> unreadable_ = 0;  // the file of the last I/O error
+  std::atomic<Position> removed_ = 0;     // the file that drop_removed_files() returns next
   mutable std::mutex mutex_;
   // Under mutex_:
   bool is_open_ = false;

@@ -31,6 +31,7 @@ class HistoryFilesTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_file_of_format_1_stays_readable);
   CPPUNIT_TEST(old_files_go_by_size_by_compaction_and_by_age);
   CPPUNIT_TEST(no_damaged_byte_gives_a_wrong_event);
+  CPPUNIT_TEST(a_removed_file_is_named_once_whoever_meets_the_loss);
   CPPUNIT_TEST(a_nearly_full_disk_ends_the_history);
   CPPUNIT_TEST(a_save_above_the_limit_ends_the_history);
   CPPUNIT_TEST(a_long_value_is_written_once_and_compressed);
@@ -260,6 +261,23 @@ class HistoryFilesTest : public CppUnit::TestFixture {
       warnings_ = 0;
       CPPUNIT_ASSERT(!is_whole_from(1));
       CPPUNIT_ASSERT(warnings_ == 1 && files_->first() == 9 && is_whole_from(9));
+    }
+  }
+
+  void a_removed_file_is_named_once_whoever_meets_the_loss() {
+    for (const std::string_view first_to_meet : {"look", "read", "save"}) {
+      start();
+      put_and_save(1);
+      CPPUNIT_ASSERT(files_->drop_removed_files().empty());
+      const std::string name = folder_.files().rbegin()->first;
+      folder_.files().erase(name);
+      if (first_to_meet == "read") CPPUNIT_ASSERT(!is_whole_from(model_.last));
+      if (first_to_meet == "save") put_and_save(1);
+      CPPUNIT_ASSERT_EQUAL(name, files_->drop_removed_files());
+      CPPUNIT_ASSERT(files_->drop_removed_files().empty() && std::exchange(warnings_, 0) == 1);
+      const Position next = model_.last + 1;
+      put_and_save(1);
+      CPPUNIT_ASSERT(files_->first() == next && is_whole_from(next));
     }
   }
 
