@@ -13,6 +13,7 @@
 #include "client/core/witness.h"
 #include "model/cluster/features.h"
 #include "model/cluster/reasons.h"
+#include "model/cluster/remedies.h"
 #include "model/cluster/roles.h"
 #include "model/cluster/write_counters.h"
 
@@ -214,6 +215,28 @@ std::string describe_stopped_roles(const ReplicaStatus& status) {
   }
   if (roles.empty()) return {};
   return fmt::format("--fail has stopped {} of replica {}", roles, status.replica.value);
+}
+
+std::string advice_without_quorum(const ReplicaStatus& status, ReplicaId also_down) {
+  const auto is_down = [also_down](const auto& peer) { return !peer.up || peer.id == also_down; };
+  const auto down = static_cast<std::size_t>(std::ranges::count_if(status.peers, is_down));
+  const bool is_lost = status.paxos ? status.leader == ReplicaId() && 2 * down > status.peers.size()
+                                    : write_needs_all(status) && down > 1;
+  if (!is_lost) return {};
+  return fmt::format(
+      "{} of {} members are down, so none can be removed or replaced. If they never come back, {}",
+      down, status.peers.size() + 1, kRecoverAloneAdvice);
+}
+
+// A replica that does not serve sees all others down, so its count is not shown.
+std::string advice_without_quorum(const std::vector<StatusRow>& rows) {
+  std::string shown;
+  for (const ReplicaStatus* status : answers_in(rows)) {
+    std::string advice = advice_without_quorum(*status);
+    if (advice.empty()) return {};
+    if (status->keys > 0 && Witness::of(*status).serves) shown = std::move(advice);
+  }
+  return shown;
 }
 
 std::string why_two_clusters(const std::vector<StatusRow>& rows) {

@@ -28,6 +28,12 @@ std::vector<std::string> stopped_roles_of(const ReplicaStatus& status);
 // "--fail has stopped the acceptor and the learner of replica 3"; empty if all roles run.
 std::string describe_stopped_roles(const ReplicaStatus& status);
 
+// Advice if this replica sees too many members down to remove one; else empty. A removal needs a
+// majority under paxos, and else all other members. `also_down` counts as down.
+std::string advice_without_quorum(const ReplicaStatus& status, ReplicaId also_down = {});
+// The same if each replica that has answered sees that, and one of them serves keys.
+std::string advice_without_quorum(const std::vector<StatusRow>& rows);
+
 // A line with advice if the rows name two clusters; else empty. A former self is no second cluster.
 std::string why_two_clusters(const std::vector<StatusRow>& rows);
 

@@ -325,6 +325,8 @@ ExitStatus run_status(const Options& options, Session& session) {
   if (options.all && options.format != OutputFormat::kJson) {
     write_output(describe_features(rows) + describe_way_back(rows));
   }
+  if (const std::string advice = advice_without_quorum(rows); has_verdict && !advice.empty())
+    write_error("status: " + advice);
   const ExitStatus status = exit_status_after(rows, judged, read);
   return has_hashes ? status : kExitUnavailable;
 }

@@ -6,9 +6,9 @@
 #include <cstddef>
 #include <string>
 
+#include "client/core/cluster_verdict.h"
 #include "client/core/restore_call.h"
 #include "model/cluster/cluster.h"
-#include "model/cluster/remedies.h"
 #include "rkv/admin/replica_survey.h"
 #include "rkv/io/stop_signals.h"
 
@@ -17,18 +17,11 @@ namespace {
 
 constexpr Duration kMemberRetryPause = milliseconds(100);
 
-// A removal needs a majority under paxos, and else all other members.
 std::string way_on_without(ReplicaId missing, const client::ReplicaStatus& status) {
-  const auto is_down = [missing](const auto& peer) { return !peer.up || peer.id == missing; };
-  const auto down = static_cast<std::size_t>(std::ranges::count_if(status.peers, is_down));
-  const bool can_remove =
-      status.paxos ? status.leader != ReplicaId() || 2 * down <= status.peers.size() : down < 2;
-  if (can_remove) {
-    return fmt::format("If it cannot come back now, run 'rkv member remove {}{}' first",
-                       missing.value, status.paxos ? "" : " --lost");
-  }
-  return fmt::format("With {} of {} members down, none can be removed. If they never come back, {}",
-                     down, status.peers.size() + 1, kRecoverAloneAdvice);
+  std::string advice = advice_without_quorum(status, missing);
+  if (!advice.empty()) return advice;
+  return fmt::format("If it cannot come back now, run 'rkv member remove {}{}' first",
+                     missing.value, status.paxos ? "" : " --lost");
 }
 
 }  // namespace

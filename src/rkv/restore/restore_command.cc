@@ -23,6 +23,7 @@
 #include "base/duration_text.h"
 #include "base/json.h"
 #include "client/core/client_id.h"
+#include "client/core/cluster_verdict.h"
 #include "formats/backup/backup_file.h"
 #include "model/cluster/cluster.h"
 #include "os/posix/first_revision.h"
@@ -70,6 +71,7 @@ class RestoreCommand {
   Status prepare();
   Status check_file();
   Status make_draft();
+  Status with_way_out(const Status& not_ready);
   void describe_origin();
   void describe();
   Status replace_data();
@@ -130,8 +132,16 @@ Status RestoreCommand::make_draft() {
     const Result<restore::Plan> draft = restore::make_draft(file_->contents(), source_, states);
     if (draft.ok()) draft_ = draft.value();
     const bool may_pass = draft.status().code() == StatusCode::kUnavailable;
-    if (!may_pass || net::EventLoop::read_clock() >= end) return draft.status();
+    if (!may_pass) return draft.status();
+    if (net::EventLoop::read_clock() >= end) return with_way_out(draft.status());
   }
+}
+
+// A member advises the removal of one that it does not reach. That needs a quorum.
+Status RestoreCommand::with_way_out(const Status& not_ready) {
+  const auto status = client_.call(client::AskStatus(), {.timeout = options_.timeout});
+  const std::string advice = status.ok() ? advice_without_quorum(status.value()) : "";
+  return advice.empty() ? not_ready : not_ready.with_reason(advice);
 }
 
 void RestoreCommand::describe_origin() {

@@ -79,7 +79,7 @@ class Circumstances(Case):
                     kill(each)
                 del cluster.replicas[1:]
                 removal = ['member', 'remove', '2'] + ['--lost'] * (replication != 'paxos')
-                for command in ['restore', '--yes', BACKUP], removal:
+                for command in ['restore', '--yes', BACKUP], removal, ['status']:
                     [advice] = wait_until(lambda: re.findall(
                         'rkvd (--recover-alone --data-dir) DIR',
                         self.try_rkv(left, '--timeout', '1', *command).stderr)[:1], left.log)
@@ -89,6 +89,19 @@ class Circumstances(Case):
                 self.wait_for_writes(left.start())
                 self.assertEqual(cluster.data(), cluster.old.data)
                 cluster.restore()
+
+    def test_too_many_empty_disks(self):
+        for replication in 'paxos', '2pc':
+            with self.subTest(replication):
+                cluster = Cluster.with_backup(self, replication)
+                for each in cluster.replicas[:2]:
+                    kill(each)
+                    shutil.rmtree(each.data)
+                    each.start().wait_for_log('this replica does not serve')
+                for command in ['status'], ['restore', '--yes', BACKUP]:
+                    wait_until(lambda: re.search(
+                        '2 of 3 members are down.*--recover-alone',
+                        self.try_rkv(cluster.replicas, *command).stderr), str(command))
 
     def test_unfinished_change_of_members(self):
         cluster = Cluster.with_backup(self)
@@ -167,16 +180,23 @@ class Disks(Case):
         os.remove(f'{replica.data}/.filler')
         wait_until(lambda: take_step(replica).disk_room > 64 << 20, replica.log)
 
-    def write_until_full(self, replica):
-        """Returns the keys."""
-        keys = []
+    def refusal_when_full(self, replica, keys):
+        """Adds keys until the disk is full. Returns the refusal of a restore.
+
+        Returns None if a save has meanwhile given back the room that was held for it.
+        """
         while True:
             key = f'junk/{len(keys)}'
             ended = self.try_rkv(replica, 'put', key, '@' + write('junk', os.urandom(900000)))
             if ended.returncode != 0:
                 self.assertRegex(ended.stderr, 'nearly full')
-                return keys
+                return self.refusal_for_room(replica, '--dry-run')
             keys.append(key)
+
+    def refusal_for_room(self, replica, *options):
+        ended = self.try_rkv(replica, 'restore', *options, BACKUP)
+        self.assertIn(ended.returncode, (0, 6), ended.stderr)
+        return ended.stderr if ended.returncode == 6 else None
 
     def test_no_room_at_a_member(self):
         replicas = self.members(3)
@@ -213,14 +233,14 @@ class Disks(Case):
                 cluster = Cluster(self, [replica])
                 cluster.load([('key', 'saved')])
                 cluster.save()
-                junk = self.write_until_full(replica)
-                said = cluster.rkv('restore', '--yes', BACKUP, status=6)
+                junk = []
+                said = wait_until(lambda: self.refusal_when_full(replica, junk), replica.log)
                 words = {'P': ['junk/'], 'KEY...': junk}
                 advice = re.search(r"'rkv (del [^']*)'", said)[1].split()
                 cluster.rkv(*(each for word in advice for each in words.get(word, [word])))
-                wait_until(lambda: self.try_rkv(replica, 'restore', '--dry-run', BACKUP).returncode
-                           == 0, replica.log)
-                cluster.restore()
+                wait_until(lambda: not self.refusal_for_room(replica, '--yes', '--no-backup'),
+                           replica.log)
+                cluster.expect_new()
                 replica.stop()
                 subprocess.run(['umount', replica.data], check=True)
 
