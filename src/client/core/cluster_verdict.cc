@@ -222,19 +222,19 @@ std::string advice_without_quorum(const ReplicaStatus& status, ReplicaId also_do
   const auto down = static_cast<std::size_t>(std::ranges::count_if(status.peers, is_down));
   const bool is_lost = status.paxos ? status.leader == ReplicaId() && 2 * down > status.peers.size()
                                     : write_needs_all(status) && down > 1;
-  if (!is_lost) return {};
+  if (!is_lost || !Witness::of(status).serves) return {};
   return fmt::format(
       "{} of {} members are down, so none can be removed or replaced. If they never come back, {}",
       down, status.peers.size() + 1, kRecoverAloneAdvice);
 }
 
-// A replica that does not serve sees all others down, so its count is not shown.
 std::string advice_without_quorum(const std::vector<StatusRow>& rows) {
   std::string shown;
   for (const ReplicaStatus* status : answers_in(rows)) {
+    if (!Witness::of(*status).serves) continue;
     std::string advice = advice_without_quorum(*status);
     if (advice.empty()) return {};
-    if (status->keys > 0 && Witness::of(*status).serves) shown = std::move(advice);
+    if (status->keys > 0) shown = std::move(advice);
   }
   return shown;
 }

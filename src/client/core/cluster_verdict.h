@@ -28,10 +28,11 @@ std::vector<std::string> stopped_roles_of(const ReplicaStatus& status);
 // "--fail has stopped the acceptor and the learner of replica 3"; empty if all roles run.
 std::string describe_stopped_roles(const ReplicaStatus& status);
 
-// Advice if this replica sees too many members down to remove one; else empty. A removal needs a
-// majority under paxos, and else all other members. `also_down` counts as down.
+// Returns advice if this replica sees too many members down to remove one; else "". A removal needs
+// a majority under paxos, and else all other members. `also_down` counts as down. A replica that
+// does not serve sees all others down, so it gives no advice.
 std::string advice_without_quorum(const ReplicaStatus& status, ReplicaId also_down = {});
-// The same if each replica that has answered sees that, and one of them serves keys.
+// Returns that advice if each replica that serves gives it, and one of them has keys.
 std::string advice_without_quorum(const std::vector<StatusRow>& rows);
 
 // A line with advice if the rows name two clusters; else empty. A former self is no second cluster.

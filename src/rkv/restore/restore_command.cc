@@ -27,6 +27,7 @@
 #include "formats/backup/backup_file.h"
 #include "model/cluster/cluster.h"
 #include "os/posix/first_revision.h"
+#include "rkv/admin/replica_survey.h"
 #include "rkv/bulk/backup.h"
 #include "rkv/handlers.h"
 #include "rkv/io/output.h"
@@ -137,10 +138,13 @@ Status RestoreCommand::make_draft() {
   }
 }
 
-// A member advises the removal of one that it does not reach. That needs a quorum.
+// The reason of a member advises a change of members. Without a quorum, other advice replaces it.
 Status RestoreCommand::with_way_out(const Status& not_ready) {
-  const auto status = client_.call(client::AskStatus(), {.timeout = options_.timeout});
-  const std::string advice = status.ok() ? advice_without_quorum(status.value()) : "";
+  const auto list = client_.call(client::AskReplicas(), {.timeout = options_.timeout});
+  if (!list.ok()) return not_ready;
+  std::vector<StatusRow> rows = ask_all(list.value().replicas, options_, client_.target());
+  ask_named(client_.target(), options_, rows);
+  const std::string advice = advice_without_quorum(rows);
   return advice.empty() ? not_ready : not_ready.with_reason(advice);
 }
 

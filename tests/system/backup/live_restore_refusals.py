@@ -13,6 +13,12 @@ from live_restore_harness import BACKUP, Cluster, kill, take_step
 from tls_harness import DEADLINE_S, Case, Replica, main, read, wait_until, write
 
 
+def empty_disk(replica):
+    kill(replica)
+    shutil.rmtree(replica.data)
+    replica.start().wait_for_log('this replica does not serve')
+
+
 class Files(Case):
     def test_bad_files(self):
         cluster = Cluster.with_backup(self)
@@ -94,10 +100,12 @@ class Circumstances(Case):
         for replication in 'paxos', '2pc':
             with self.subTest(replication):
                 cluster = Cluster.with_backup(self, replication)
-                for each in cluster.replicas[:2]:
-                    kill(each)
-                    shutil.rmtree(each.data)
-                    each.start().wait_for_log('this replica does not serve')
+                first, second = cluster.replicas[:2]
+                empty_disk(first)
+                said = self.rkv(3, first, 'restore', '--yes', BACKUP)
+                self.assertIn('rkv member replace 1', said)
+                self.assertNotIn('--recover-alone', said)
+                empty_disk(second)
                 for command in ['status'], ['restore', '--yes', BACKUP]:
                     wait_until(lambda: re.search(
                         '2 of 3 members are down.*--recover-alone',
