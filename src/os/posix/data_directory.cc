@@ -122,7 +122,7 @@ Result<DataDirectory::Content> look_at(const std::string& path) {
   std::filesystem::directory_iterator entries(path, error);
   if (error) return directory_failure(path, error.message());
   bool others = false;
-  bool has_store = false;
+  bool has_replica = false;
   for (const std::filesystem::directory_entry& entry : entries) {
     const std::string name = entry.path().filename().string();
     if (name == kUnfinishedName) {
@@ -134,12 +134,12 @@ Result<DataDirectory::Content> look_at(const std::string& path) {
       return directory_failure(path, "the target of the link " + name +
                                          " is missing: mount its disk, or remove the link");
     }
-    has_store = has_store || name == kStoreName || name == kNextStoreName || name == kDecidedName ||
-                name == kStartedName;
+    has_replica = has_replica || name == kStoreName || name == kNextStoreName ||
+                  name == kDecidedName || name == kStartedName;
     // Hidden files such as .keep do not belong to a replica, and do no harm.
     others = others || (name != kLockName && name != "lost+found" && !name.starts_with('.'));
   }
-  if (has_store) return DataDirectory::Content::kReplica;
+  if (has_replica) return DataDirectory::Content::kReplica;
   if (others) return directory_failure(path, "holds files, but not those of a replica");
   return DataDirectory::Content::kEmpty;
 }
