@@ -22,9 +22,10 @@ class MemoryFolder final : public env::Folder {
   void remove(const std::string& name) override;
   Status sync() override;
   Status rename(const std::string& from, const std::string& to) override;
-  Space space() const override { return {UINT64_MAX, UINT32_MAX}; }
+  Space space() const override { return {UINT64_MAX, free_bytes_}; }
   std::string path() const override { return "memory"; }
 
+  void set_free_bytes(std::uint64_t bytes) { free_bytes_ = bytes; }
   // Something now relies on all writes so far, so no cut of the power has come during them.
   void settle() { unsettled_.clear(); }
   // The power has failed at some moment since then. What was written after that moment is missing
@@ -39,6 +40,7 @@ class MemoryFolder final : public env::Folder {
   std::map<std::string, std::uint64_t> unsettled_;  // the offsets of the first such writes
   std::map<std::string, std::string> removed_;
   mutable std::uint64_t read_bytes_ = 0;
+  std::uint64_t free_bytes_ = UINT32_MAX;
 };
 
 }  // namespace rkv::sim

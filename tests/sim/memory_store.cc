@@ -120,9 +120,9 @@ Result<bool> MemoryStore::purge(const Purge& purge) {
   return true;
 }
 
-Position MemoryStore::open_history(bool is_wanted, TimeSpan& last) {
+Position MemoryStore::open_history(bool is_wanted, HistoryClock::Saved& saved) {
   history_.open(durable(), is_wanted && durable() == applied());
-  last = history_.time_of(durable());
+  saved = {history_.time_of(durable()), disk_->jumps};
   return history_.first();
 }
 

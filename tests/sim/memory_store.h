@@ -32,6 +32,7 @@ struct SavedState {
   sim::MemoryFolder counts;
   std::uint64_t history_bytes_max = 0;  // of the next start; 0: saves write no history
   std::uint64_t clock_s = 0;
+  ClockJumps jumps;
 };
 
 // The product's cache, journal and files on a disk that is in memory. For tests and simulation. By
@@ -83,7 +84,12 @@ class MemoryStore : public CachedStore {
   void read_history(const EventQuery& query, Position last,
                     std::function<void(std::optional<EventPage>)> done) override;
   void read_saved_times(const TimeQuery& query, std::function<void(TimeSpans)> done) override;
-  Position open_history(bool is_wanted, TimeSpan& last) override;
+  Position open_history(bool is_wanted, HistoryClock::Saved& saved) override;
+  void expire_history(Position last) override { history_.expire(last); }
+  void save_jumps(const ClockJumps& jumps, const std::string& /*warning*/) override {
+    disk_->jumps = jumps;
+  }
+  std::uint64_t steady_s() const override { return clock_s(); }
   std::uint64_t clock_s() const override { return disk_->clock_s; }
   void drop_kept_state(Position at) override { kept_.erase(at); }
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+
 #include "base/time.h"
 
 namespace rkv {
@@ -11,5 +13,8 @@ namespace rkv {
 constexpr Duration by_slow_clock(Duration span) { return span / 12 * 11; }
 // The most time that passes on any clock during the true time `span`.
 constexpr Duration by_fast_clock(Duration span) { return span + span / 12 + Duration{1}; }
+
+// Two times of day agree if they differ by no more than this. A larger step of a clock is a jump.
+constexpr std::int64_t kClockSkewMaxS = 5;
 
 }  // namespace rkv

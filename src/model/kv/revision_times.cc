@@ -5,7 +5,27 @@
 
 namespace rkv::kv {
 
+void ClockJumps::add(const Jump& jump) {
+  if (jumps_.size() == kCountMax) {
+    jumps_[1].back_s = std::min(jumps_[0].back_s + jumps_[1].back_s, kAnyS);
+    jumps_[1].ahead_s = std::min(jumps_[0].ahead_s + jumps_[1].ahead_s, kAnyS);
+    jumps_.erase(jumps_.begin());
+  }
+  jumps_.push_back(jump);
+}
+
+TimeSpan ClockJumps::widened(TimeSpan span) const {
+  for (const Jump& jump : jumps_) {
+    if (span.first <= jump.last) span.earliest_s -= std::min(span.earliest_s, jump.back_s);
+    if (span.last > jump.last) continue;
+    span.latest_s = std::min(std::min(span.latest_s, jump.to_s) + jump.ahead_s, jump.to_s);
+    span.earliest_s = std::min(span.earliest_s, span.latest_s);
+  }
+  return span;
+}
+
 bool TimeFinder::add(TimeSpan span) {
+  span = query_.jumps.widened(span);
   span.last = std::min(span.last, last_);
   if (span.last < query_.from || span.last < span.first) return span.last < last_;
   if (!spans_.empty()) {
@@ -30,7 +50,6 @@ RevisionTimes::RevisionTimes(const TimeSpan& saved, std::uint64_t now_s)
       taken_{{0, saved.last, 0, saved.latest_s == TimeSpan::kUnknown ? now_s : saved.latest_s}} {}
 
 void RevisionTimes::observe(Position learned, std::uint64_t now_s, bool is_current) {
-  if (now_s + kBehindMaxS < highest_s_) highest_s_ = current_at_s_ = 0;
   const bool is_clock_behind = now_s < highest_s_;
   highest_s_ = std::max(highest_s_, now_s);
   const bool is_sure = is_current && !is_clock_behind;
@@ -45,6 +64,11 @@ void RevisionTimes::observe(Position learned, std::uint64_t now_s, bool is_curre
   if (is_new && spans_.size() < kSpansMax) return spans_.push_back(span);
   spans_.back().last = learned;
   spans_.back().latest_s = span.latest_s;
+}
+
+void RevisionTimes::follow(const ClockJumps::Jump& jump) {
+  highest_s_ = jump.to_s;
+  current_at_s_ -= std::min(current_at_s_, jump.back_s);
 }
 
 TimeSpans RevisionTimes::take(Position last) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/xdr.h"
 
 namespace rkv::kv {
 
@@ -25,10 +26,38 @@ struct TimeSpan {
 };
 using TimeSpans = std::vector<TimeSpan>;
 
+// The jumps of a replica's clock. Either side of a jump may have been wrong, so a jump widens the
+// bounds of all earlier revisions.
+class ClockJumps {
+ public:
+  static constexpr std::size_t kCountMax = 32;  // beyond it, the two oldest count as one
+  static constexpr std::uint64_t kAnyS = std::uint64_t{1} << 40;  // a distance that is not known
+  struct Jump {
+    Position last = 0;       // the last revision before it
+    std::uint64_t to_s = 0;  // the clock after it
+    std::uint64_t back_s = 0;
+    std::uint64_t ahead_s = 0;
+
+    bool operator==(const Jump&) const = default;
+    static void fields(auto& io, auto& it) { io(it.last, it.to_s, it.back_s, it.ahead_s); }
+  };
+
+  void add(const Jump& jump);
+  // Takes a span as it was noted.
+  TimeSpan widened(TimeSpan span) const;
+
+  bool operator==(const ClockJumps&) const = default;
+  static void fields(auto& io, auto& it) { io(xdr::list(it.jumps_, kCountMax)); }
+
+ private:
+  std::vector<Jump> jumps_;  // the oldest first
+};
+
 // Asks for the times of revisions; kv_times_args in kv.x.
 struct TimeQuery {
   Position from = 0;
   std::uint64_t around_s = 0;
+  ClockJumps jumps = {};  // only the store sets them
 };
 
 // Its answer; kv_times_ok in kv.x.
@@ -45,7 +74,7 @@ struct TimePage {
 class TimeFinder {
  public:
   // It leaves out the revisions above `last`.
-  TimeFinder(const TimeQuery& query, Position last) : query_(query), last_(last) {}
+  TimeFinder(TimeQuery query, Position last) : query_(std::move(query)), last_(last) {}
 
   // Takes the next span. False: it needs no more.
   bool add(TimeSpan span);
@@ -63,8 +92,6 @@ class TimeFinder {
 class RevisionTimes {
  public:
   static constexpr std::size_t kSpansMax = 4096;  // beyond it, the last span gets wider bounds
-  // A clock that goes back by more than this was wrong before, and is believed from then on.
-  static constexpr std::uint64_t kBehindMaxS = std::uint64_t{24} * 3600;
 
   // `saved`: the last span of the history on disk, or one with only `last`.
   explicit RevisionTimes(const TimeSpan& saved, std::uint64_t now_s = TimeSpan::kUnknown);
@@ -72,6 +99,13 @@ class RevisionTimes {
   // The replica has learned all revisions up to `learned`. `is_current`: it would know of any later
   // one.
   void observe(Position learned, std::uint64_t now_s, bool is_current);
+  // The clock has jumped, and is believed from now on.
+  void follow(const ClockJumps::Jump& jump);
+  Position learned() const { return learned_; }
+  // The highest time that the clock has shown since its last jump.
+  std::uint64_t highest_s() const { return highest_s_; }
+  // The span that ends at learned().
+  const TimeSpan& last() const { return spans_.empty() ? taken_.back() : spans_.back(); }
   // Hands over the spans up to a position, for a save.
   TimeSpans take(Position last);
   // Answers from memory, up to `last`. All older revisions share one span, which begins at 0.
@@ -80,7 +114,7 @@ class RevisionTimes {
  private:
   Position learned_;
   std::uint64_t current_at_s_;
-  std::uint64_t highest_s_;  // that the clock has shown
+  std::uint64_t highest_s_;
   bool was_current_ = false;
   std::deque<TimeSpan> taken_;  // the latest kSpansMax
   TimeSpans spans_;

@@ -355,22 +355,32 @@ void CachedStore::end_split(const Scan& scan, const ScanPage& page) {
 // ---- Events ----
 
 void CachedStore::keep_history(std::size_t bytes_max) {
-  TimeSpan last;
-  journal_.keep_history(bytes_max, open_history(bytes_max != 0, last));
-  last.last = applied();
-  times_ = RevisionTimes(last, clock_s());
+  HistoryClock::Saved saved;
+  journal_.keep_history(bytes_max, open_history(bytes_max != 0, saved));
+  saved.last.last = applied();
+  clock_ = HistoryClock(saved, {clock_s(), steady_s()},
+                        static_cast<std::uint64_t>(memory_.history_age.ms() / 1000));
   past_ = PastListings(std::max(bytes_max / 2, thresholds().past_entries_bytes));
 }
 
 void CachedStore::note_time(Position learned, bool is_current) {
-  if (journal_.has_history()) times_.observe(learned, clock_s(), is_current);
+  if (!journal_.has_history()) return;
+  HistoryClock::Reading now = clock_.now();
+  if (const std::uint64_t now_s = clock_s(); now_s != now.clock_s) now = {now_s, steady_s()};
+  const HistoryClock::Effects effects =
+      clock_.observe(learned, journal_.changed(), now, is_current);
+  if (effects.saves_jumps) save_jumps(clock_.jumps(), effects.warning);
+  if (!journal_.expire(clock_.expired())) return;
+  past_.drop_before(journal_.first());
+  expire_history(std::min(clock_.expired(), durable_));
 }
 
 void CachedStore::find_times(const TimeQuery& query, TimesDone done) {
   const std::uint64_t now_s = clock_s();
-  TimePage page{times_.find(query, applied(), now_s), 0, applied(), now_s};
+  const TimeQuery with_jumps{query.from, query.around_s, clock_.jumps()};
+  TimePage page{clock_.times().find(with_jumps, applied(), now_s), 0, applied(), now_s};
   if (page.spans.empty() || page.spans.front().first != 0) return done(std::move(page));
-  read_saved_times(query,
+  read_saved_times(with_jumps,
                    [page = std::move(page), done = std::move(done)](TimeSpans saved) mutable {
                      if (!saved.empty()) page.spans = std::move(saved);
                      done(std::move(page));

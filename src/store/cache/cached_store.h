@@ -19,6 +19,7 @@
 #include "store/cache/key_gaps.h"
 #include "store/cache/store.h"
 #include "store/cache/summary.h"
+#include "store/history/history_clock.h"
 #include "store/history/journal.h"
 #include "store/history/past_entries.h"
 
@@ -45,6 +46,7 @@ class CachedStore : public Store {
     // If false, the table must be complete, and room() refuses puts at that limit.
     bool evicts = false;
     bool keeps_compacted = true;  // see Coordination::floor()
+    Duration history_age = {};    // after it, a change leaves the history; 0: never
   };
 
   CachedStore(const CachedStore&) = delete;
@@ -82,7 +84,7 @@ class CachedStore : public Store {
                        const OtherChanges& others);
   // A save writes the records since the last call, and the summary that they lead to.
   RecordSlices take_records() { return journal_.take(); }
-  TimeSpans take_times(Position last) { return times_.take(last); }
+  TimeSpans take_times(Position last) { return clock_.times().take(last); }
   CountChanges take_counts() { return counts_.take_changes(); }
   // The counts that a save has written for applied(), if any.
   void adopt_counts(const StretchTallies& saved) { counts_.adopt(saved); }
@@ -110,10 +112,16 @@ class CachedStore : public Store {
                             std::function<void(std::optional<EventPage>)> done) = 0;
   // By a TimeFinder. No spans if the history lacks them.
   virtual void read_saved_times(const TimeQuery& query, std::function<void(TimeSpans)> done) = 0;
-  // Returns the first position of the history on disk; 0 if saves will write none. Sets `last` to
-  // the time of its last revision, if that is known.
-  virtual Position open_history(bool is_wanted, TimeSpan& last) = 0;
-  virtual std::uint64_t clock_s() const = 0;  // since 1970
+  // Returns the first position of the history on disk; 0 if saves will write none. Sets
+  // `saved` as far as it is known.
+  virtual Position open_history(bool is_wanted, HistoryClock::Saved& saved) = 0;
+  // The files need not keep the records up to this position.
+  virtual void expire_history(Position last) = 0;
+  // Saves the jumps for the next start, in the background. Logs `warning` unless it is empty.
+  virtual void save_jumps(const ClockJumps& jumps, const std::string& warning) = 0;
+  // The two parts of a HistoryClock::Reading.
+  virtual std::uint64_t clock_s() const = 0;
+  virtual std::uint64_t steady_s() const = 0;
   virtual void drop_kept_state(Position at) = 0;
   // A key goes from one lease to another; 0 is none.
   virtual void note_lease(std::string_view /*key*/, LeaseId /*from*/, LeaseId /*to*/) {}
@@ -158,7 +166,7 @@ class CachedStore : public Store {
   StateMarks marks_;
   Journal journal_;
   const Coordination coordination_{leases_, marks_, journal_, memory_.keeps_compacted};
-  RevisionTimes times_{{}};
+  HistoryClock clock_;
   PastListings past_;
   // Reads of events that wait for the next save; their callers limit them.
   std::vector<std::pair<EventQuery, EventsDone>> unsaved_events_;

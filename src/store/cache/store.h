@@ -118,7 +118,7 @@ class Store {
   // keep earlier ones on disk. Then the changes of each position must be in the order of their
   // keys. Call it once, before the loop runs: it blocks on the disk.
   virtual void keep_history(std::size_t bytes_max) = 0;
-  // For the times in the history: see RevisionTimes::observe(). The store reads the clock.
+  // For the times in the history, and for its age: see HistoryClock. The store reads the clock.
   virtual void note_time(Position /*learned*/, bool /*is_current*/) {}
   // For how long the history on disk has had a position of Coordination::oldest(), at least.
   virtual Duration history_age(Position /*oldest*/) const { return {}; }

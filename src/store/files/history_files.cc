@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/byte_size.h"
+#include "base/duration_text.h"
 #include "base/failpoint.h"
 #include "base/thresholds.h"
 
@@ -15,6 +17,13 @@ namespace rkv::storage {
 namespace {
 
 constexpr int kHistoryFilesMin = 16;  // the history is dropped file by file
+// On a tight disk, the history keeps this part of the wanted room. While half of that room is free,
+// it may also keep this part of the missing room.
+constexpr std::uint64_t kKeptPartOfWanted = 64;
+constexpr std::uint64_t kKeptPartOfMissing = 8;
+constexpr std::uint64_t kRoomWarningIntervalS = 60;
+// A running replica removes an old file much sooner than this.
+constexpr std::uint64_t kOverdueMaxS = 300;
 
 std::string history_name(Position first) { return numbered_name(first, kHistoryEnding); }
 
@@ -62,7 +71,7 @@ HistoryWriter& HistoryFiles::writer_for_save() {
       std::min(thresholds().history_file_bytes, bytes_max_ / kHistoryFilesMin);
   const std::lock_guard lock(mutex_);
   if (writer_ && !files_.empty() && writer_->size() < size_max &&
-      writer_->blocks() < thresholds().history_file_blocks &&
+      writer_->blocks() < thresholds().history_file_blocks && now_s >= writer_begun_s_ &&
       now_s < writer_begun_s_ + age_max_s() / kHistoryFilesMin) {
     return *writer_;
   }
@@ -77,9 +86,8 @@ void HistoryFiles::append(const HistorySave& save, std::uint64_t free_wanted) {
   const Status status =
       writer.append(save, [&](std::uint64_t size) { return make_room(writer, size, free_wanted); });
   RKV_FAILPOINT(history_after_write);
-  // A nearly full disk is reported elsewhere, and would be logged at each save.
   if (status.code() == StatusCode::kBusy) {
-    drop_through(UINT64_MAX);
+    drop_for_room(UINT64_MAX, free_wanted);
   } else if (!status.ok() &&
              !drop_if_removed(file_with(UINT64_MAX, false).value_or(NumberedFile()))) {
     lose(UINT64_MAX, status);
@@ -96,10 +104,11 @@ Status HistoryFiles::make_room(const HistoryWriter& writer, std::uint64_t size,
                                std::uint64_t free_wanted) {
   while (true) {
     const std::uint64_t saved = file_with(writer.first(), false).value_or(NumberedFile()).size;
-    const bool is_disk_full = folder_.space().free < free_wanted;
-    if (!is_disk_full && bytes() + size <= bytes_max_ + saved) return {};
+    const std::uint64_t others = bytes() - std::min(bytes(), saved);
+    const bool is_disk_full = others + size > room_on_disk(others + writer.size(), free_wanted);
+    if (!is_disk_full && others + size <= bytes_max_) return {};
     if (const Position oldest = first(); oldest < writer.first()) {
-      drop_through(oldest);
+      is_disk_full ? drop_for_room(oldest, free_wanted) : drop_through(oldest);
     } else if (is_disk_full) {
       return {StatusCode::kBusy, "the disk is nearly full"};
     } else {
@@ -109,16 +118,48 @@ Status HistoryFiles::make_room(const HistoryWriter& writer, std::uint64_t size,
   }
 }
 
+// The size that the free space allows a history which has `bytes` now.
+std::uint64_t HistoryFiles::room_on_disk(std::uint64_t bytes, std::uint64_t free_wanted) const {
+  const std::uint64_t free = folder_.space().free;
+  const std::uint64_t missing = free_wanted - std::min(free, free_wanted);
+  return std::max({bytes + free - std::min(bytes + free, free_wanted),
+                   free_wanted / kKeptPartOfWanted,
+                   missing <= free ? missing / kKeptPartOfMissing : 0});
+}
+
+void HistoryFiles::drop_for_room(Position first, std::uint64_t free_wanted) {
+  const std::uint64_t now_s = options_.clock_s();
+  if (now_s >= warned_of_room_s_ && now_s < warned_of_room_s_ + kRoomWarningIntervalS) {
+    return drop_through(first);
+  }
+  warned_of_room_s_ = now_s;
+  lose(first,
+       {StatusCode::kBusy, fmt::format("it must leave {} of the disk free, and {} are; make room",
+                                       size_text(free_wanted), size_text(folder_.space().free))});
+}
+
 void HistoryFiles::trim(Position compacted, std::uint64_t free_wanted) {
   if (first() == 0) return;
+  std::uint64_t longest_age_s = 0;
   while (const std::optional<NumberedFile> oldest = file_with(0, true)) {
     const std::optional<NumberedFile> next = file_with(oldest->first, true);
     const bool is_compacted = next && next->first <= compacted;
-    const bool is_kept = bytes() <= bytes_max_ && (options_.keeps_compacted || !is_compacted) &&
-                         options_.clock_s() < oldest->modified_s + age_max_s() &&
-                         folder_.space().free >= free_wanted;
-    if (is_kept) break;
-    drop_through(oldest->first);
+    const std::uint64_t age_s =
+        std::max(options_.clock_s(), oldest->modified_s) - oldest->modified_s;
+    longest_age_s = std::max(longest_age_s, age_s);
+    const bool is_old = age_s >= age_max_s() || (next ? next->first - 1 : end()) <= expired_;
+    if (is_old || bytes() > bytes_max_ || (is_compacted && !options_.keeps_compacted)) {
+      drop_through(oldest->first);
+    } else if (bytes() > room_on_disk(bytes(), free_wanted)) {
+      drop_for_room(oldest->first, free_wanted);
+    } else {
+      break;
+    }
+  }
+  if (longest_age_s > age_max_s() + kOverdueMaxS) {
+    lose(0, Status::unavailable(fmt::format(
+                "that is {} old by the clock, so the replica was stopped or its clock has jumped",
+                rough_age(longest_age_s))));
   }
   const std::array positions = {first(), std::max(first(), compacted)};
   for (std::size_t i = 0; i < positions.size(); ++i) {
@@ -317,7 +358,7 @@ kv::TimeSpan HistoryFiles::time_of(Position position) {
 kv::TimeSpans HistoryFiles::find_times(const kv::TimeQuery& query) {
   const Position last = end();
   std::optional<NumberedFile> file = query.around_s == 0 ? std::nullopt : file_with(last, false);
-  while (file && time_of(file->first).latest_s > query.around_s) {
+  while (file && query.jumps.widened(time_of(file->first)).latest_s > query.around_s) {
     file = file_with(file->first - 1, false);
   }
   kv::TimeFinder finder(query, last);

@@ -47,7 +47,8 @@ class HistoryFiles final : public kv::SavedHistory {
 
   // For the one thread that saves the state. Makes the next save durable; call it before the state
   // is written. Old files go first if they would exceed the limit, or leave less than `free_wanted`
-  // bytes on the disk. If that is not enough, it drops the whole history instead.
+  // bytes on the disk. If that is not enough, it drops the whole history instead. A history that is
+  // small beside the missing room stays.
   void append(const HistorySave& save, std::uint64_t free_wanted);
   // For the same thread. Removes old files for the same reasons, and for their age. Without
   // Options::keeps_compacted, it also removes those whose positions are all below `compacted`.
@@ -61,6 +62,8 @@ class HistoryFiles final : public kv::SavedHistory {
   // The first position whose records are there; 0 if it keeps nothing.
   Position first() const;
   std::uint64_t bytes() const;
+  // The next trim() removes the files that end up to here, whatever their times say.
+  void expire(Position last) { expired_ = last; }
   // By when a position was written. It knows only two, as of the last trim(): the first one, and
   // the first one that is not compacted. TimeSpan::kUnknown above these.
   std::uint64_t written_by_s(Position position) const;
@@ -87,6 +90,8 @@ class HistoryFiles final : public kv::SavedHistory {
   Status cut_last_file(Position position);
   HistoryWriter& writer_for_save();
   Status make_room(const HistoryWriter& writer, std::uint64_t size, std::uint64_t free_wanted);
+  std::uint64_t room_on_disk(std::uint64_t bytes, std::uint64_t free_wanted) const;
+  void drop_for_room(Position first, std::uint64_t free_wanted);
   Result<NumberedFile> copy_from(Position position, const NumberedFile& file,
                                  std::uint64_t free_wanted);
   // Removes the files that begin at or below this position.
@@ -104,12 +109,14 @@ class HistoryFiles final : public kv::SavedHistory {
   std::uint64_t bytes_max_ = 0;
   std::optional<HistoryWriter> writer_;  // of the last file, if that takes further saves
   std::uint64_t writer_begun_s_ = 0;
+  std::uint64_t warned_of_room_s_ = 0;
   std::uint64_t end_s_ = 0;  // by when the position of the last save was written
   std::mutex turnstile_;     // keeps further pages out while a purge waits for pages_
   std::shared_mutex pages_;
   std::uint64_t generation_ = 0;          // under pages_
   std::atomic<Position> unreadable_ = 0;  // the file of the last I/O error
   std::atomic<Position> removed_ = 0;     // the file that drop_removed_files() returns next
+  std::atomic<Position> expired_ = 0;
   mutable std::mutex mutex_;
   // Under mutex_:
   bool is_open_ = false;

@@ -59,7 +59,7 @@ char* Journal::allocate(std::size_t size) {
     bytes_ += chunk_size;
   }
   Chunk& chunk = chunks_.back();
-  chunk.last = last_;
+  chunk.last = changed_ = last_;
   chunk.starts.push_back(static_cast<std::uint32_t>(chunk.used));
   untaken_bytes_ += size;
   return chunk.bytes.get() + std::exchange(chunk.used, chunk.used + size);
@@ -85,6 +85,18 @@ void Journal::saved(Position position, Position on_disk) {
 void Journal::purge(Position position) {
   purged_ = std::max(purged_, position);
   first_ = std::max(first_, position + 1);
+}
+
+bool Journal::expire(Position position) {
+  position = std::min(position, saved_);
+  if (position < begun_) return false;
+  begun_ = position + 1;
+  first_ = std::max(first_, begun_);
+  for (; hidden_ < chunks_.size() && chunks_[hidden_].last <= position; ++hidden_) {
+    bytes_ -= chunks_[hidden_].size;
+  }
+  saved(saved_, on_disk_);
+  return true;
 }
 
 // With a history on disk, a chunk counts until it is saved, so that the history has no gap.

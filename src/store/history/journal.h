@@ -45,6 +45,10 @@ class Journal {
   // Ends the history in memory up to a saved position, since it has the replaced values.
   void purge(Position position);
   Position purged() const { return purged_; }
+  // Ends the history up to a position, as far as that is saved. Returns whether it is shorter now.
+  bool expire(Position position);
+  // The position of the last record; 0: there was none.
+  Position changed() const { return changed_; }
 
   bool has_history() const { return bytes_max_ != 0; }
   // The first position of the history: in memory, and with the disk. Above the last one if there is
@@ -95,10 +99,11 @@ class Journal {
   Position last_;
   Position saved_;
   Position dropped_;
-  Position begun_;  // the first position whose records have the replaced values
+  Position begun_;  // earlier records have expired, or lack the replaced values
   Position first_;
   Position on_disk_ = 0;
   Position purged_ = 0;
+  Position changed_ = 0;
   Position lacks_values_at_ = 0;
   std::deque<Chunk> chunks_;
   std::size_t hidden_ = 0;  // the first chunks, which are over the limit and wait for their save

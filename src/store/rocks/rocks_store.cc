@@ -22,6 +22,8 @@ constexpr std::uint64_t room_after_deletes(std::size_t longest_key) {
 }
 static_assert(room_after_deletes(kLargeBounds.key_size) < kDiskReserve);
 
+constexpr const char* kClockJumpsName = "clock_jumps";  // of the metadata
+
 std::uint64_t seconds_since_1970() { return static_cast<std::uint64_t>(std::time(nullptr)); }
 
 }  // namespace
@@ -33,7 +35,7 @@ Result<std::unique_ptr<RocksStore>> RocksStore::open(const Options& options) {
   if (!database.ok()) return database.status();
   const bool evicts = options.evicts && options.evicts(*database.value());
   const Memory memory{evicts ? options.limits.cache_bytes : options.limits.all_keys_bytes, evicts,
-                      options.limits.keeps_compacted};
+                      options.limits.keeps_compacted, options.limits.history_age};
   Result<RocksDatabase::Content> content = database.value()->load(options.table_seed, memory);
   if (!content.ok()) return content.status();
   return std::unique_ptr<RocksStore>(
@@ -44,6 +46,7 @@ RocksStore::RocksStore(const Options& options, std::unique_ptr<RocksDatabase> da
                        RocksDatabase::Content& content, const Memory& memory)
     : CachedStore(std::move(static_cast<Content&>(content)), memory),
       post_(options.post),
+      warn_(options.warn),
       replies_(std::move(content.replies)),
       notes_leased_keys_((coordination().marks().level & kFeatureLarge) != 0),
       alive_(std::make_shared<bool>(true)),
@@ -114,13 +117,37 @@ void RocksStore::keep_counts(const ClusterId& cluster) {
   if (evicts()) adopt_counts(count_files_.open(cluster, applied()));
 }
 
-Position RocksStore::open_history(bool is_wanted, kv::TimeSpan& last) {
+Position RocksStore::open_history(bool is_wanted, kv::HistoryClock::Saved& saved) {
   history_.open(durable(), is_wanted && durable() == applied());
-  last = history_.time_of(durable());
+  saved.last = history_.time_of(durable());
+  const Result<std::optional<std::string>> jumps = metadata(kClockJumpsName);
+  if (jumps.ok() && !xdr::decode(jumps.value().value_or(""), saved.jumps).ok()) saved.jumps = {};
   return history_.first();
 }
 
+// A failed write of metadata is fatal, so a full disk gets none.
+void RocksStore::save_jumps(const kv::ClockJumps& jumps, const std::string& warning) {
+  if (warn_ && !warning.empty()) warn_(warning);
+  if (room() != Room::kNone) put_metadata(kClockJumpsName, xdr::encode(jumps), [] {});
+}
+
+// A save under way may have removed files. The answer must say where the history begins now.
+void RocksStore::read_history(const kv::EventQuery& query, Position last,
+                              std::function<void(std::optional<kv::EventPage>)> done) {
+  reader_->read_history(query, last, [this, done = std::move(done)](auto page) {
+    if (!page) follow_history();
+    done(std::move(page));
+  });
+}
+
 std::uint64_t RocksStore::clock_s() const { return seconds_since_1970(); }
+
+// This clock goes on while the host sleeps.
+std::uint64_t RocksStore::steady_s() const {
+  timespec time{};
+  clock_gettime(CLOCK_BOOTTIME, &time);
+  return static_cast<std::uint64_t>(time.tv_sec);
+}
 
 Duration RocksStore::history_age(Position oldest) const {
   const std::uint64_t now_s = clock_s();

@@ -53,7 +53,7 @@ class RocksStore final : public kv::CachedStore {
     std::function<void(const Status& failure)> fatal;
     // Gets the time of each write with its sync, on a thread of the store. May be empty.
     std::function<void(Duration took)> synced;
-    // Gets a line about a loss of history, on any thread. May be empty.
+    // Gets a line about a loss of history or a jump of the clock, on any thread. May be empty.
     std::function<void(const std::string& line)> warn;
     // Whether entries may leave the memory; it may read metadata to decide. Empty: they may not.
     std::function<bool(RocksDatabase& database)> evicts;
@@ -116,15 +116,16 @@ class RocksStore final : public kv::CachedStore {
     reader_->read_page(std::move(request), std::move(done));
   }
   void read_history(const kv::EventQuery& query, Position last,
-                    std::function<void(std::optional<kv::EventPage>)> done) override {
-    reader_->read_history(query, last, std::move(done));
-  }
+                    std::function<void(std::optional<kv::EventPage>)> done) override;
   void read_saved_times(const kv::TimeQuery& query,
                         std::function<void(kv::TimeSpans)> done) override {
     reader_->read_times(query, std::move(done));
   }
-  Position open_history(bool is_wanted, kv::TimeSpan& last) override;
+  Position open_history(bool is_wanted, kv::HistoryClock::Saved& saved) override;
+  void expire_history(Position last) override { history_.expire(last); }
+  void save_jumps(const kv::ClockJumps& jumps, const std::string& warning) override;
   std::uint64_t clock_s() const override;
+  std::uint64_t steady_s() const override;
   void drop_kept_state(Position at) override { reader_->drop_kept_state(at); }
   void note_lease(std::string_view key, kv::LeaseId from, kv::LeaseId to) override;
 
@@ -141,6 +142,7 @@ class RocksStore final : public kv::CachedStore {
   Position history_from(Position saved) const;
 
   const std::function<void(std::function<void()>)> post_;
+  const std::function<void(const std::string& line)> warn_;
   std::map<kv::ReplyId, kv::Reply> replies_;
   bool notes_leased_keys_;  // the state has the level kFeatureLarge
   ChangeParts unfrozen_;    // changes applied since the last freeze()

@@ -10,7 +10,6 @@ class RevisionTimesTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_replay_has_bounds_and_later_revisions_have_their_second);
   CPPUNIT_TEST(catching_up_has_bounds);
   CPPUNIT_TEST(a_clock_that_is_behind_gives_no_time);
-  CPPUNIT_TEST(a_clock_that_was_far_ahead_is_believed_again);
   CPPUNIT_TEST(too_many_spans_get_wider);
   CPPUNIT_TEST(saved_spans_are_found_until_they_are_too_many);
   CPPUNIT_TEST(a_gap_between_spans_gets_bounds);
@@ -60,12 +59,6 @@ class RevisionTimesTest : public CppUnit::TestFixture {
     times_.observe(13, 101, true);
     CPPUNIT_ASSERT(
         (times_.take(13) == TimeSpans{{11, 12, 100, TimeSpan::kUnknown}, {13, 13, 101, 101}}));
-  }
-
-  void a_clock_that_was_far_ahead_is_believed_again() {
-    times_.observe(10, 201 + RevisionTimes::kBehindMaxS, true);
-    times_.observe(11, 200, true);
-    CPPUNIT_ASSERT((times_.take(11) == TimeSpans{{11, 11, 200, 200}}));
   }
 
   void too_many_spans_get_wider() {

@@ -33,6 +33,9 @@ class HistoryFilesTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(no_damaged_byte_gives_a_wrong_event);
   CPPUNIT_TEST(a_removed_file_is_named_once_whoever_meets_the_loss);
   CPPUNIT_TEST(a_nearly_full_disk_ends_the_history);
+  CPPUNIT_TEST(a_history_that_is_small_beside_the_missing_room_stays);
+  CPPUNIT_TEST(overdue_files_go_with_a_warning);
+  CPPUNIT_TEST(a_file_of_a_clock_that_was_ahead_expires);
   CPPUNIT_TEST(a_save_above_the_limit_ends_the_history);
   CPPUNIT_TEST(a_long_value_is_written_once_and_compressed);
   CPPUNIT_TEST(a_quiet_range_between_busy_ones_reads_no_records);
@@ -283,11 +286,46 @@ class HistoryFilesTest : public CppUnit::TestFixture {
 
   void a_nearly_full_disk_ends_the_history() {
     put_and_save(10);
-    put_some();
-    save({}, UINT64_MAX);
-    CPPUNIT_ASSERT(files_->first() == 45 && folder_.files().empty());
+    folder_.set_free_bytes(50'000);
+    for (int i = 0; i < 2; ++i) {
+      put_some();
+      save({}, 110'000);
+    }
+    CPPUNIT_ASSERT(files_->first() == 49 && folder_.files().empty() && warnings_ == 1);
     put_and_save(1);
-    CPPUNIT_ASSERT(is_whole_from(45));
+    CPPUNIT_ASSERT(is_whole_from(49));
+  }
+
+  void a_history_that_is_small_beside_the_missing_room_stays() {
+    for (const auto& [free, wanted] : {std::pair(0U, 64U), std::pair(8U, 16U)}) {
+      put_and_save(10);
+      const std::uint64_t bytes = files_->bytes();
+      folder_.set_free_bytes(free * bytes);
+      warnings_ = 0;
+      files_->trim(0, wanted * bytes);
+      CPPUNIT_ASSERT(files_->bytes() == bytes && warnings_ == 0);
+      files_->trim(0, wanted * bytes - 1);
+      CPPUNIT_ASSERT(files_->bytes() == 0 && warnings_ == 1);
+      folder_.set_free_bytes(UINT32_MAX);
+      now_s_ += 60;
+    }
+  }
+
+  void overdue_files_go_with_a_warning() {
+    put_and_save(1);
+    now_s_ += 86'400;
+    files_->trim(0, 0);
+    CPPUNIT_ASSERT(folder_.files().empty() && warnings_ == 1);
+  }
+
+  void a_file_of_a_clock_that_was_ahead_expires() {
+    now_s_ += 86'400;
+    put_and_save(1);
+    now_s_ -= 86'400;
+    put_and_save(1);
+    files_->expire(7);
+    files_->trim(0, 0);
+    CPPUNIT_ASSERT_EQUAL(Position{5}, files_->first());
   }
 
   void a_save_above_the_limit_ends_the_history() {
