@@ -15,8 +15,11 @@
 
 namespace rkv::kv {
 
-// The pages that a store reads from disk at once, besides the one of a write. A request that waited
-// for a thread would become too old.
+// A page of the far past may read the whole history on disk. So it waits in a lane of its own.
+enum PageLane : std::size_t { kPresentLane, kPastLane, kPageLanes };
+
+// The pages of a lane that a store reads from disk at once, besides the one of a write. A request
+// that waited for a thread would become too old.
 constexpr std::size_t kDiskPagesAtOnce = 2;
 
 // A request for a page of a range of keys.
@@ -47,6 +50,8 @@ struct Scan {
   bool reads_compacted = false;              // with as_of: see Coordination::floor()
 
   Range range() const { return {first, end}; }
+  // Also true for a key of the greatest length, whose range is shortened.
+  bool is_of_one_key() const;
 };
 
 // The order in which a scan meets the keys.

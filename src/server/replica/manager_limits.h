@@ -24,7 +24,7 @@ struct Limits {
   // While this many commands or bytes wait to be applied, the protocol takes no further ones.
   std::size_t backlog_max = thresholds().backlog_commands;
   std::size_t backlog_bytes_max = thresholds().backlog_bytes;
-  // The most pages of listings that are being read or wait for their answer. A request of a few
+  // The most pages of a lane that are being read or wait for their answer. A request of a few
   // bytes makes this replica read up to kEntriesMax keys, which takes a few milliseconds. More
   // pages at once would delay all other calls until the end of the turn, and fill the memory. Pages
   // that still wait for their state do not count.

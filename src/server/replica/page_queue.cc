@@ -20,43 +20,48 @@ PageQueue::PageQueue(kv::StateMachine& state_machine, kv::Store& store, SyncGate
 
 void PageQueue::add(Page page) {
   queue_.want_turn();
-  std::deque<Page>& of_caller = pages_[Listings::with_caller(0, page.scan.listing)];
+  Lane& lane = lanes_[store_.lane_of(page.scan)];
+  std::deque<Page>& of_caller = lane.pages[Listings::with_caller(0, page.scan.listing)];
   of_caller.push_back(std::move(page));
   ++size_;
 }
 
-PageQueue::Page PageQueue::take_next() {
-  auto next = pages_.upper_bound(last_caller_);
-  if (next == pages_.end()) next = pages_.begin();
-  last_caller_ = next->first;
+PageQueue::Page PageQueue::take_next(Lane& lane) {
+  auto next = lane.pages.upper_bound(lane.last_caller);
+  if (next == lane.pages.end()) next = lane.pages.begin();
+  lane.last_caller = next->first;
   Page page = std::move(next->second.front());
   next->second.pop_front();
-  if (next->second.empty()) pages_.erase(next);
+  if (next->second.empty()) lane.pages.erase(next);
   --size_;
   return page;
 }
 
 void PageQueue::end_turn(TimePoint now) {
   now_ = now;
-  for (std::size_t begun = 0; begun < at_once_ && has_work();) {
-    Page page = take_next();
+  for (Lane& lane : lanes_) begin_pages(lane);
+  listings_.tick(now);
+}
+
+void PageQueue::begin_pages(Lane& lane) {
+  for (std::size_t begun = 0; begun < at_once_ && has_work(lane);) {
+    Page page = take_next(lane);
     if (page.is_wanted && !page.is_wanted()) {
       page.done(Status::unavailable("nobody waits for this page any more"), {});
       continue;
     }
     // A page at a revision may read the whole history, so it is the last one of its turn.
     begun = page.scan.as_of != 0 ? at_once_ : begun + 1;
-    read(std::move(page));
+    read(std::move(page), lane);
   }
-  listings_.tick(now);
 }
 
-void PageQueue::read(Page&& page) {
-  ++under_way_;
+void PageQueue::read(Page&& page, Lane& lane) {
+  ++lane.under_way;
   const kv::Scan scan = std::move(page.scan);
   const bool pins = page.pins;
   auto shared = std::make_shared<Done>(std::move(page.done));
-  state_machine_.scan(scan, pins, [this, scan, pins, shared](kv::ScanPage&& read) {
+  state_machine_.scan(scan, pins, [this, &lane, scan, pins, shared](kv::ScanPage&& read) {
     Status status = pins ? was_read(scan, read) : Status();
     if (read.gone && scan.as_of > read.present) {
       status =
@@ -70,12 +75,13 @@ void PageQueue::read(Page&& page) {
                     " is not kept at this replica any more; list again from the beginning"};
     }
     // Any write may have removed a key that is missing from the page.
-    gate_.run_after(waits_for_disk_ ? read.position : 0,
-                    [this, shared, status = std::move(status), read = std::move(read)]() mutable {
-                      if (!pages_.empty()) queue_.want_turn();
-                      --under_way_;
-                      (*shared)(status, std::move(read));
-                    });
+    gate_.run_after(
+        waits_for_disk_ ? read.position : 0,
+        [this, &lane, shared, status = std::move(status), read = std::move(read)]() mutable {
+          if (!lane.pages.empty()) queue_.want_turn();
+          --lane.under_way;
+          (*shared)(status, std::move(read));
+        });
   });
 }
 

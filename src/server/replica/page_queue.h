@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <deque>
 #include <map>
@@ -17,7 +19,7 @@
 
 namespace rkv::replica {
 
-// The pages of listings whose state has been reached. They wait for one another
+// The pages of listings whose state has been reached. Those of a kv::PageLane wait for one another
 // (Limits::pages_at_once), and their callers take turns. For one thread.
 class PageQueue {
  public:
@@ -41,13 +43,23 @@ class PageQueue {
   void last_page_sent(const kv::Scan& scan);
 
   std::size_t size() const { return size_; }
-  bool has_work() const { return !pages_.empty() && under_way_ < at_once_; }
+  bool has_work() const {
+    return std::ranges::any_of(lanes_, [this](const Lane& lane) { return has_work(lane); });
+  }
   void end_turn(TimePoint now);
   TimePoint next_turn() const { return listings_.next_tick(); }
 
  private:
-  Page take_next();
-  void read(Page&& page);
+  struct Lane {
+    std::map<Listings::Number, std::deque<Page>> pages;  // by caller; none is empty
+    Listings::Number last_caller = 0;
+    std::size_t under_way = 0;  // being read, or waiting for their answer
+  };
+
+  bool has_work(const Lane& lane) const { return !lane.pages.empty() && lane.under_way < at_once_; }
+  Page take_next(Lane& lane);
+  void begin_pages(Lane& lane);
+  void read(Page&& page, Lane& lane);
   Status was_read(const kv::Scan& scan, kv::ScanPage& page);
 
   kv::StateMachine& state_machine_;
@@ -57,11 +69,9 @@ class PageQueue {
   const std::size_t at_once_;
   const bool waits_for_disk_;
   Listings listings_;
-  std::map<Listings::Number, std::deque<Page>> pages_;  // by caller; none is empty
-  Listings::Number last_caller_ = 0;
+  std::array<Lane, kv::kPageLanes> lanes_;
   std::size_t size_ = 0;
-  std::size_t under_way_ = 0;  // being read, or waiting for their answer
-  TimePoint now_;              // of the last turn
+  TimePoint now_;  // of the last turn
 };
 
 }  // namespace rkv::replica

@@ -79,13 +79,12 @@ void CachedStore::fill_cache() {
 
 void CachedStore::fill_from(const Scan& scan) {
   cache_.begin_page();
-  pages_.push_back({scan, [this, scan](ScanPage&& page) {
-                      cache_.fill(page, table_bytes_max());
-                      evict();
-                      is_fill_under_way_ = cache_.is_filling();
-                      if (is_fill_under_way_) fill_from(rest_of(scan, page));
-                    }});
-  begin_pages();
+  read_from_disk({scan, [this, scan](ScanPage&& page) {
+                    cache_.fill(page, table_bytes_max());
+                    evict();
+                    is_fill_under_way_ = cache_.is_filling();
+                    if (is_fill_under_way_) fill_from(rest_of(scan, page));
+                  }});
 }
 
 // ---- Changes ----
@@ -177,8 +176,11 @@ void CachedStore::scan(const Scan& scan, ScanDone done) {
   if (std::optional<ScanPage> page = page_in_memory(scan)) {
     return end_page(waiting, std::move(*page));
   }
-  pages_.insert(scan.is_for_write ? pages_.begin() : pages_.end(), std::move(waiting));
-  begin_pages();
+  read_from_disk(std::move(waiting));
+}
+
+PageLane CachedStore::lane_of(const Scan& scan) const {
+  return scan.as_of != 0 && is_far_behind(scan.as_of) ? kPastLane : kPresentLane;
 }
 
 std::optional<ScanPage> CachedStore::page_in_memory(const Scan& scan) const {
@@ -202,9 +204,9 @@ std::optional<ScanPage> CachedStore::page_in_memory(const Scan& scan) const {
     if (wanted + 1 < journal_.first_in_memory()) return std::nullopt;
     if ((scan.as_of == 0 || journal_.is_on_disk(wanted + 1)) && is_far_behind(wanted))
       return std::nullopt;
-    journal_.visit_above(wanted, [&overlay](std::string_view records) {
+    journal_.visit_above(wanted, [&](std::string_view records) {
       overlay.add(records);
-      return true;
+      return !range.is_one_key() || overlay.is_empty();
     });
   }
   return cache_.table().page(overlay);
@@ -245,21 +247,28 @@ PageRequest CachedStore::request_for(const Scan& scan) {
   return request;
 }
 
-void CachedStore::begin_pages() {
-  while (!pages_.empty() &&
-         (pages_under_way_ < kDiskPagesAtOnce || pages_.front().scan.is_for_write)) {
-    const auto waiting = std::make_shared<WaitingPage>(std::move(pages_.front()));
-    pages_.pop_front();
-    ++pages_under_way_;
+void CachedStore::read_from_disk(WaitingPage waiting) {
+  Lane& lane = lanes_[lane_of(waiting.scan)];
+  const auto place = waiting.scan.is_for_write ? lane.pages.begin() : lane.pages.end();
+  lane.pages.insert(place, std::move(waiting));
+  begin_pages(lane);
+}
+
+void CachedStore::begin_pages(Lane& lane) {
+  while (!lane.pages.empty() &&
+         (lane.under_way < kDiskPagesAtOnce || lane.pages.front().scan.is_for_write)) {
+    const auto waiting = std::make_shared<WaitingPage>(std::move(lane.pages.front()));
+    lane.pages.pop_front();
+    ++lane.under_way;
     PageRequest request = request_for(waiting->scan);
-    auto done = [this, waiting, past = request.past,
+    auto done = [this, &lane, waiting, past = request.past,
                  listed = request.listed()](std::optional<ScanPage> page) {
-      --pages_under_way_;
+      --lane.under_way;
       if (past != nullptr && (!page || page->more)) past_.keep(past);
       if (page) note_gaps(page->gaps, listed);
       if (page && waiting->scan.is_for_write) note_search(waiting->scan, *page);
-      page ? end_page(*waiting, std::move(*page)) : pages_.push_front(std::move(*waiting));
-      begin_pages();
+      page ? end_page(*waiting, std::move(*page)) : lane.pages.push_front(std::move(*waiting));
+      begin_pages(lane);
     };
     read_page(std::move(request), std::move(done));
   }
@@ -338,12 +347,11 @@ void CachedStore::split_stretches() {
   const std::optional<Scan> next = may_fill_ && evicts() ? counts_.next_split() : std::nullopt;
   if (!next) return;
   is_split_under_way_ = true;
-  pages_.push_back({*next, [this, scan = *next](ScanPage&& page) {
-                      is_split_under_way_ = false;
-                      end_split(scan, page);
-                      split_stretches();
-                    }});
-  begin_pages();
+  read_from_disk({*next, [this, scan = *next](ScanPage&& page) {
+                    is_split_under_way_ = false;
+                    end_split(scan, page);
+                    split_stretches();
+                  }});
 }
 
 void CachedStore::end_split(const Scan& scan, const ScanPage& page) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -56,6 +57,7 @@ class CachedStore : public Store {
   bool knows_all_keys() const override { return cache_.is_complete(); }
   void load(Wanted wanted, UniqueFunction<void()> done) override;
   void scan(const Scan& scan, ScanDone done) override;
+  PageLane lane_of(const Scan& scan) const override;
   Position pin() override;
   void unpin(Position at) override;
   Room room() const override;
@@ -130,6 +132,10 @@ class CachedStore : public Store {
     Scan scan;
     ScanDone done;
   };
+  struct Lane {
+    std::deque<WaitingPage> pages;  // their callers limit them
+    std::size_t under_way = 0;
+  };
   // A range that the next write may remove, with all its keys. The cache holds them.
   struct Searched {
     Range range;
@@ -145,7 +151,8 @@ class CachedStore : public Store {
   std::optional<CountPlan> plan_of(const Scan& scan) const;
   bool is_far_behind(Position wanted) const;
   PageRequest request_for(const Scan& scan);
-  void begin_pages();
+  void read_from_disk(WaitingPage waiting);
+  void begin_pages(Lane& lane);
   void end_page(const WaitingPage& waiting, ScanPage page) const;
   void note_gaps(const std::vector<Range>& gaps, Position at);
   void note_search(const Scan& scan, const ScanPage& page);
@@ -175,8 +182,7 @@ class CachedStore : public Store {
   KeyGaps gaps_;
   std::vector<Searched> searched_;        // the limits of a command bound it
   std::map<Position, std::size_t> pins_;  // with their counts
-  std::deque<WaitingPage> pages_;         // for the disk; their callers limit them
-  std::size_t pages_under_way_ = 0;
+  std::array<Lane, kPageLanes> lanes_;    // for the disk
   bool may_fill_ = false;
   bool is_fill_under_way_ = false;
   bool is_split_under_way_ = false;

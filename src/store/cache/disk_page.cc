@@ -66,11 +66,22 @@ std::optional<ScanPage> page_by_records(Overlay overlay, const PageRequest& requ
   return overlay.page(entries, thresholds().page_read_bytes);
 }
 
+// Whether the page is of one key, and its entry shows that no later record has changed it.
+bool is_unchanged(const PageRequest& request, EntryCursor& entries) {
+  if (!request.scan.is_of_one_key()) return false;
+  entries.seek(request.scan.range(), false);
+  const EntryInRange* const entry = entries.next();
+  return entry != nullptr && entry->modified <= request.wanted;
+}
+
 // Nothing if the history lacks a record or a value.
 std::optional<ScanPage> listed_page(const PageRequest& request, Position base, PartsCursor& entries,
                                     SavedHistory& history) {
   const Scan& scan = request.scan;
   const bool is_past = request.wanted < base;
+  if (is_past && is_unchanged(request, entries)) {
+    return Overlay(scan, request.wanted, base).page(entries);
+  }
   if (is_past && request.past != nullptr && request.past->extend(history, scan, base)) {
     Overlay overlay(scan, request.wanted, base);
     request.past->fill(scan, overlay);

@@ -84,6 +84,7 @@ class Store {
   // present one at some moment before `done` runs. The caller must limit the pages under way.
   using ScanDone = std::function<void(ScanPage&& page)>;
   virtual void scan(const Scan& scan, ScanDone done) = 0;
+  virtual PageLane lane_of(const Scan& scan) const = 0;
   // Keeps the state at applied(), which is returned, for later scans. It is kept until unpin() has
   // been called as often for this position. On a nearly full disk it is kept only as long as the
   // history is; scans then return ScanPage::gone. Pins are not durable.

@@ -25,6 +25,7 @@ class Overlay {
   // Takes records, those of each key in the order of their positions. It ignores those that it does
   // not need. Their bytes must outlive the object.
   void add(std::string_view records);
+  bool is_empty() const { return kept_.empty(); }
   // It has not got the records from this key on. It must have one of an earlier key.
   void end_at(std::string_view key) { end_ = key; }
   // `entries` are those of the base. The page ends early after `read_max` of their bytes.

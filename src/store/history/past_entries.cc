@@ -39,10 +39,11 @@ bool PastEntries::extend(SavedHistory& history, const Scan& scan, Position last)
   listed_ = scan.range();
   kept_ = is_used_up ? listed_ : kept_.common_with(listed_);
   if (is_used_up) last_ = wanted_;
-  // The history sees how kept_ shrinks, and then skips more.
-  const bool is_read = history.read(last_ + 1, last, kept_, [this](const Record& record) {
+  // The history sees how kept_ shrinks, and then skips more. One key needs only its next change.
+  const bool is_one_key = scan.is_of_one_key();
+  const bool is_read = history.read(last_ + 1, last, kept_, [&](const Record& record) {
     add(record);
-    return true;
+    return !is_one_key || record.key() != scan.first;
   });
   last_ = std::max(last_, last);
   has_failed_ =

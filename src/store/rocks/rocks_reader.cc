@@ -16,7 +16,8 @@ constexpr std::size_t kEntryReaders = 8;
 // so such reads go in batches.
 constexpr Duration kQuickRead = microseconds(50);
 constexpr std::size_t kBatchKeysMax = 16;
-constexpr std::size_t kPageReaders = kv::kDiskPagesAtOnce + 1;  // one is for writes
+constexpr std::size_t kPageReaders =
+    kv::kPageLanes * kv::kDiskPagesAtOnce + 1;  // one is for writes
 
 }  // namespace
 
@@ -94,7 +95,10 @@ void RocksReader::read_page(kv::PageRequest request,
                             std::function<void(std::optional<kv::ScanPage>)> done) {
   pages_.run([this, request = std::move(request), done = keep(std::move(done))] {
     RKV_FAILPOINT(reader_before_page);
-    const auto lock = history_.lock_for_page();
+    // A purge waits for the readers of the history. Other pages must not wait behind it.
+    const bool reads_history = request.past != nullptr || request.wanted < request.records_above;
+    const auto lock =
+        reads_history ? history_.lock_for_page() : std::shared_lock<std::shared_mutex>();
     const Duration before = posix::thread_time();
     Result<std::optional<kv::ScanPage>> page = database_.snapshots().read_page(request, history_);
     if (page.ok() && page.value()) page.value()->reader_time = posix::thread_time() - before;
