@@ -49,9 +49,11 @@ struct Thresholds {
   std::size_t page_read_bytes = scaled(8 * kMib);
   // A page of events ends at the first position after this many records.
   std::size_t page_records = scaled(50'000);
-  // The journal keeps this much of the values that one position replaces. The rest goes from the
-  // state on disk to the history there.
+  // The journal keeps this much of the values that one position replaces, and a small journal down
+  // to a quarter of it. The rest goes from the state on disk to the history there.
   std::size_t old_value_bytes = scaled(8 * kMib);
+  // A range delete loads these values only for so many bytes of keys.
+  std::size_t loaded_key_bytes = scaled(kMib);
   // Listings of the past keep half as much between their pages as the journal, or at least this.
   std::size_t past_entries_bytes = scaled(4 * kMib, kKib);
   // Small enough for the allocator to reuse the memory.

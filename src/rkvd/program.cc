@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/log.h"
+#include "os/posix/allocator.h"
 #include "os/posix/log_sink.h"
 #include "os/posix/service_manager.h"
 #include "os/posix/system.h"
@@ -16,10 +17,6 @@
 #include "rkvd/setup.h"
 #include "server/datadir/recover_alone.h"
 
-// Of jemalloc; null with another allocator.
-extern "C" [[gnu::weak]] int mallctl(const char* name, void* old_value, std::size_t* old_size,
-                                     void* value, std::size_t size) noexcept;
-
 namespace rkv::daemon {
 namespace {
 
@@ -27,12 +24,7 @@ namespace {
 // is about 40 MiB, and a small --memory-mb has no room for it.
 void free_memory_sooner(std::size_t memory_bytes) {
   constexpr std::size_t kSmallMemoryBytes = std::size_t{512} << 20;
-  if (mallctl == nullptr || memory_bytes > kSmallMemoryBytes) return;
-  ssize_t decay_ms = 200;
-  for (const char* name :
-       {"arenas.dirty_decay_ms", "arena.0.dirty_decay_ms", "arena.1.dirty_decay_ms"}) {
-    mallctl(name, nullptr, nullptr, &decay_ms, sizeof decay_ms);  // fails for an unused arena
-  }
+  if (memory_bytes <= kSmallMemoryBytes) posix::keep_freed_memory_for(milliseconds(200));
 }
 
 // A start within the process keeps the set-up that is in force, whatever its files say by then.

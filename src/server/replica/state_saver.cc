@@ -15,6 +15,15 @@ StateSaver::StateSaver(kv::Store& store, const kv::StateMachine& state_machine, 
       queue_(queue),
       saving_(store.applied()) {}
 
+// One range delete can exceed the limit many times, if its keys are long. The next one then waits
+// for the end of its save. On a nearly full disk, that save may need the later deletes.
+std::uint64_t StateSaver::changes_max() const {
+  if (log_ == nullptr) return UINT64_MAX;
+  const bool waits =
+      removes_much_ && store_.durable() < saving_ && store_.room() == kv::Store::Room::kForAll;
+  return saving_changes_ + (waits ? 0 : 2 * limits_.unsaved_bytes_max);
+}
+
 void StateSaver::end_turn(TimePoint now) {
   begin_hashes();
   if (log_ == nullptr) {
@@ -54,6 +63,9 @@ void StateSaver::begin_save(TimePoint now) {
   store_.freeze();
   saving_ = store_.applied();
   saving_changes_ = changes;
+  removes_much_ =
+      state_machine_.removed_key_bytes() - saving_removed_ > 2 * limits_.unsaved_bytes_max;
+  saving_removed_ = state_machine_.removed_key_bytes();
   unsaved_bytes_ = 0;
   unsaved_since_ = kNever;
 }

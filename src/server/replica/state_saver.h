@@ -28,10 +28,8 @@ class StateSaver {
   // A command of this many bytes is applied.
   void applied(std::size_t size) { unsaved_bytes_ += size; }
 
-  // The limit of kv::StateMachine::Costs::changes until the next save begins.
-  std::uint64_t changes_max() const {
-    return log_ == nullptr ? UINT64_MAX : saving_changes_ + 2 * limits_.unsaved_bytes_max;
-  }
+  // The limit of kv::StateMachine::Costs::changes until the next save begins or ends.
+  std::uint64_t changes_max() const;
   // Saves what is applied in the next turn, or as soon as the present save has ended.
   void save_soon();
   // After the last turn: hands the store all that is applied, if its log is durable. The store
@@ -69,6 +67,8 @@ class StateSaver {
   TurnQueue& queue_;
   Position saving_;                   // the last position of the present or latest save
   std::uint64_t saving_changes_ = 0;  // kv::StateMachine::Costs::changes at that position
+  std::uint64_t saving_removed_ = 0;  // kv::StateMachine::removed_key_bytes() there
+  bool removes_much_ = false;         // that save does
   std::optional<protocol::SyncPoint> save_after_;  // when to start it; nothing: it has started
   std::size_t unsaved_bytes_ = 0;                  // of commands applied since
   TimePoint unsaved_since_ = kNever;               // when the first of them was applied

@@ -137,9 +137,20 @@ void Cache::finish(const LoadPointer& load) {
   if (!long_loads_.empty()) give_turn();
 }
 
-void Cache::hold(const EntryInRange& entry) {
-  ++holds_[std::string(entry.key)].loads;
-  if (!find(entry.key).is_whole()) table_.put(entry);
+void Cache::hold(const Range& range, const std::vector<ScannedEntry>& entries) {
+  if (held_ranges_.empty() || range.first.empty() || held_ranges_.back().range.end != range.first) {
+    held_ranges_.push_back({range});
+  }
+  held_ranges_.back().range.end = range.end;
+  held_ranges_.back().keys += entries.size();
+  for (const ScannedEntry& each : entries) {
+    if (!find(each.key).is_whole()) table_.put(each.view());
+  }
+}
+
+bool Cache::is_in_held_range(std::string_view key) const {
+  return std::ranges::any_of(held_ranges_,
+                             [key](const auto& it) { return it.range.contains(key); });
 }
 
 void Cache::release(std::string_view key) {
@@ -171,22 +182,26 @@ void Cache::change(const Change& change, Position position,
 }
 
 void Cache::note_missing(const std::string& key, Position position) {
-  missing_.insert_or_assign(key, position);
-  if (position != 0) return void(removed_.emplace_back(position, key));
-  not_found_.push_back(key);
-  for (; not_found_.size() > not_found_max_; not_found_.pop_front()) {
-    const auto found = missing_.find(not_found_.front());
-    if (found != missing_.end() && found->second == 0) missing_.erase(found);
+  const std::string& note =
+      position != 0 ? removed_.emplace_back(position, key).second : not_found_.emplace_back(key);
+  if (const auto [found, is_new] = missing_.insert(note); !is_new) {
+    missing_.insert(missing_.erase(found), note);
   }
+  for (; not_found_.size() > not_found_max_; not_found_.pop_front())
+    forget_note(not_found_.front());
+}
+
+// The key stays missing if it has a later note.
+void Cache::forget_note(const std::string& key) {
+  const auto found = missing_.find(key);
+  if (found != missing_.end() && found->data() == key.data()) missing_.erase(found);
 }
 
 // A page under way may still have a key that was removed since.
 void Cache::forget_missing(std::size_t count) {
   if (is_page_under_way_) return;
   for (; count > 0 && !removed_.empty() && removed_.front().first <= saved_; --count) {
-    const auto& [position, key] = removed_.front();
-    const auto found = missing_.find(key);
-    if (found != missing_.end() && found->second == position) missing_.erase(found);
+    forget_note(removed_.front().second);
     removed_.pop_front();
   }
 }
@@ -223,7 +238,8 @@ Table::Verdict Cache::judge(const EntryInRange& entry) const {
   const auto hold = holds_.find(entry.key);
   if (hold != holds_.end() && hold->second.value_loads > 0) return Table::Verdict::kKeep;
   const bool keeps_head = hold != holds_.end() || is_complete_ || is_filling_;
-  return keeps_head ? Table::Verdict::kDropValue : Table::Verdict::kDropRow;
+  return keeps_head || is_in_held_range(entry.key) ? Table::Verdict::kDropValue
+                                                   : Table::Verdict::kDropRow;
 }
 
 void Cache::fill(const ScanPage& page, std::size_t bytes_max) {

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -58,9 +59,16 @@ class Cache {
   void load(Store::Wanted wanted, UniqueFunction<void()> done);
   // The entry that the disk had at some moment since the read began.
   void take(const std::string& key, const std::optional<Entry>& entry);
-  // Takes a present entry, perhaps without its value. find() knows its key until release().
-  void hold(const EntryInRange& entry);
-  void release(std::string_view key);
+  // Takes all present entries of a range, perhaps without their values. find() knows their keys
+  // until release_ranges(). A range that goes on from the last one is joined with it.
+  struct HeldRange {
+    Range range;
+    std::size_t keys = 0;
+  };
+  void hold(const Range& range, const std::vector<ScannedEntry>& entries);
+  const std::vector<HeldRange>& held_ranges() const { return held_ranges_; }
+  bool is_in_held_range(std::string_view key) const;
+  void release_ranges() { held_ranges_.clear(); }
 
   // Makes a change. `note` sees the entry before it; null if the cache has none.
   void change(const Change& change, Position position,
@@ -96,11 +104,13 @@ class Cache {
   bool hold_values(const LoadPointer& load);
   void wait_for(const LoadPointer& load, const std::string& key, const Found& found);
   void finish(const LoadPointer& load);
+  void release(std::string_view key);
   void give_turn();
   void begin_reads();
   void end_wait(Hold& hold);
   void note_missing(const std::string& key, Position position);
   void forget_missing(std::size_t count);
+  void forget_note(const std::string& key);
   Table::Verdict judge(const EntryInRange& entry) const;
 
   Table table_;
@@ -109,12 +119,13 @@ class Cache {
   bool is_complete_;
   bool is_filling_ = false;
   bool is_page_under_way_ = false;
-  // Keys that do not exist, with the position that has removed them; 0 for those of reads.
-  std::map<std::string, Position, std::less<>> missing_;
+  // Keys that do not exist. Each refers to its latest note in one of the next two queues.
+  std::set<std::string_view> missing_;
   std::deque<std::pair<Position, std::string>> removed_;  // in the order of their positions
   std::deque<std::string> not_found_;                     // by the latest reads
   std::size_t not_found_max_ = 0;
   std::map<std::string, Hold, std::less<>> holds_;  // bounded by the calls that wait
+  std::vector<HeldRange> held_ranges_;              // bounded by the steps of a command
   std::deque<std::string> reads_for_writes_;        // have not begun; these go first
   std::deque<std::string> other_reads_;
   std::size_t reads_under_way_ = 0;

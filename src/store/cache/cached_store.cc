@@ -97,8 +97,8 @@ void CachedStore::apply_in_memory(Position position, const std::vector<Change>& 
   if (others.marks) marks_ = *others.marks;
   if (others.epoch) epoch_ = *others.epoch;
   if (others.members) members_ = *others.members;
-  for (const auto& [range, keys] : searched_) {
-    if (keys.size() >= thresholds().gap_deleted_keys) gaps_.add(range, position);
+  for (const auto& [range, keys] : cache_.held_ranges()) {
+    if (keys >= thresholds().gap_deleted_keys) gaps_.add(range, position);
   }
   journal_.begin(position);
   for (const Change& change : changes) {
@@ -235,9 +235,9 @@ PageRequest CachedStore::request_for(const Scan& scan) {
                       has_history && journal_.has_history()};
   request.count = std::move(plan);
   // The first page of a write brings the values that the journal will keep.
-  if (scan.is_for_write && searched_.empty() && journal_.has_history()) {
+  if (scan.is_for_write && cache_.held_ranges().empty() && journal_.has_history()) {
     request.scan.what = RangeWhat::kEntries;
-    request.scan.size_max = thresholds().old_value_bytes;
+    request.scan.size_max = std::min(journal_.old_values_max(), thresholds().old_value_bytes);
   }
   request.parts = gaps_.parts_of(scan.range(), request.listed());
   if (!request.count && journal_.is_on_disk(wanted + 1) &&
@@ -299,25 +299,15 @@ void CachedStore::note_gaps(const std::vector<Range>& gaps, Position at) {
 // The write need not read these keys again. Its range becomes a gap, as far as it removes them.
 void CachedStore::note_search(const Scan& scan, const ScanPage& page) {
   if (page.position != applied()) return;
-  if (searched_.empty() || scan.first.empty() || searched_.back().range.end != scan.first) {
-    searched_.push_back({scan.range(), {}});
-  }
-  searched_.back().range.end = page.more ? rest_of(scan, page).first : scan.end;
-  for (const ScannedEntry& each : page.entries) {
-    cache_.hold(each.view());
-    searched_.back().keys.push_back(each.key);
-  }
+  cache_.hold({scan.first, page.more ? rest_of(scan, page).first : scan.end}, page.entries);
   evict();
 }
 
 void CachedStore::end_search() {
-  for (const Searched& each : searched_) {
-    for (const std::string& key : each.keys) {
-      if (find(key).entry) gaps_.fill(key);
-      cache_.release(key);
-    }
+  for (const auto& [range, keys] : cache_.held_ranges()) {
+    cache_.table().visit_keys(range, [this](std::string_view key) { gaps_.fill(key); });
   }
-  searched_.clear();
+  cache_.release_ranges();
 }
 
 // ---- Counts ----

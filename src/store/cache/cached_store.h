@@ -55,6 +55,7 @@ class CachedStore : public Store {
 
   Found find(std::string_view key) const override { return cache_.find(key); }
   bool knows_all_keys() const override { return cache_.is_complete(); }
+  bool is_searched(std::string_view key) const override { return cache_.is_in_held_range(key); }
   void load(Wanted wanted, UniqueFunction<void()> done) override;
   void scan(const Scan& scan, ScanDone done) override;
   PageLane lane_of(const Scan& scan) const override;
@@ -136,11 +137,6 @@ class CachedStore : public Store {
     std::deque<WaitingPage> pages;  // their callers limit them
     std::size_t under_way = 0;
   };
-  // A range that the next write may remove, with all its keys. The cache holds them.
-  struct Searched {
-    Range range;
-    std::vector<std::string> keys;
-  };
   void note(const Change& change, const EntryInRange* before);
   std::size_t table_bytes_max() const;
   void evict() { cache_.evict(table_bytes_max()); }
@@ -180,7 +176,6 @@ class CachedStore : public Store {
   Cache cache_;
   KeyCounts counts_{{summary_.keys, summary_.key_bytes + summary_.value_bytes}};
   KeyGaps gaps_;
-  std::vector<Searched> searched_;        // the limits of a command bound it
   std::map<Position, std::size_t> pins_;  // with their counts
   std::array<Lane, kPageLanes> lanes_;    // for the disk
   bool may_fill_ = false;

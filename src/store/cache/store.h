@@ -58,6 +58,8 @@ class Store {
   virtual Found find(std::string_view key) const = 0;
   // If true, every find() has Found::is_known.
   virtual bool knows_all_keys() const { return false; }
+  // Whether a Scan::is_for_write keeps this key in memory until the next apply(), if it exists.
+  virtual bool is_searched(std::string_view key) const = 0;
   // Brings keys into memory. While `done` runs, find() knows all of them. It also has the values of
   // the first `values` keys, as far as these have `bytes_max` together.
   static constexpr std::size_t kLoadedBytesMax = std::size_t{32} << 20;

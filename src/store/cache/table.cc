@@ -105,6 +105,13 @@ void Table::sweep(std::size_t rows, std::size_t bytes_max,
   hand_ = at == rows_.end() ? std::string_view() : at->row->key();
 }
 
+void Table::visit_keys(const Range& range, FunctionRef<void(std::string_view key)> visit) const {
+  for (auto each = rows_.lower_bound(std::string_view(range.first));
+       each != rows_.end() && range.contains(each->row->key()); ++each) {
+    visit(each->row->key());
+  }
+}
+
 std::optional<ScanPage> Table::page(const Overlay& overlay) const {
   SortedCursor cursor(rows_, [](const Owner& owner) { return owner.row->view(); });
   return overlay.page(cursor);

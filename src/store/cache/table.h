@@ -51,6 +51,7 @@ class Table {
   void sweep(std::size_t rows, std::size_t bytes_max,
              FunctionRef<Verdict(const EntryInRange& entry)> judge);
 
+  void visit_keys(const Range& range, FunctionRef<void(std::string_view key)> visit) const;
   // Overlay::page() with these rows as the base. Marks none as used.
   std::optional<ScanPage> page(const Overlay& overlay) const;
 

@@ -26,7 +26,8 @@ void Journal::begin(Position position) {
 
 std::size_t Journal::old_values_max() const {
   constexpr std::size_t kLeastWithoutDisk = std::size_t{32} << 20;
-  return on_disk_ != 0 ? thresholds().old_value_bytes : std::max(kLeastWithoutDisk, bytes_max_ / 2);
+  if (on_disk_ == 0) return std::max(kLeastWithoutDisk, bytes_max_ / 2);
+  return std::clamp(bytes_max_ / 4, thresholds().old_value_bytes / 4, thresholds().old_value_bytes);
 }
 
 Record Journal::add(const Change& change, const EntryInRange* before) {

@@ -34,6 +34,24 @@ Store::Wanted wanted_by(const Transaction& transaction, bool is_write, CallerPro
   return wanted;
 }
 
+// The entries that these changes replace. A load copies each key three times. So of a searched
+// range, it takes only the first keys. The history on disk gets the other values from the state.
+Store::Wanted wanted_for(const std::vector<Change>& changes, const Store& store) {
+  const Journal& journal = store.coordination().journal();
+  const bool needs_all = journal.has_history() && !journal.is_on_disk(store.applied() + 1);
+  Store::Wanted wanted{.keys = {}, .is_for_write = true, .bytes_max = journal.old_values_max()};
+  std::size_t key_bytes = 0;
+  for (const Change& each : changes) {
+    key_bytes += each.key.size();
+    if (needs_all || key_bytes <= thresholds().loaded_key_bytes || each.entry ||
+        !store.is_searched(each.key)) {
+      wanted.keys.push_back(each.key);
+    }
+  }
+  if (journal.has_history()) wanted.values = wanted.keys.size();
+  return wanted;
+}
+
 // How much a transaction needs of a value of this size. A compare is decided at the first byte
 // beyond its operand.
 std::size_t needed_size(const Transaction& transaction, const std::string& key, std::size_t size) {
@@ -145,6 +163,7 @@ void StateMachine::store(Position position, std::vector<Change> changes, OtherCh
   std::size_t bytes = others.leases.size() * kChangeOverhead;
   for (const Change& each : changes) {
     bytes += kChangeOverhead + each.key.size() + (each.entry ? each.entry->value.size() : 0);
+    if (!each.entry) removed_key_bytes_ += each.key.size();
   }
   for (const ReplyChange& each : others.replies) {
     if (each.reply && each.reply->applied.result != nullptr)
@@ -442,6 +461,7 @@ void StateMachine::begin_transaction(const std::shared_ptr<const Transaction>& t
              const Command& command = waiting_.front().command;
              Evaluation result =
                  evaluate(*transaction, read_set, position, command.caller, command.is_large);
+             read_set = {};
              finish_when_loaded(std::move(result.applied), std::move(result.changes));
            });
   };
@@ -521,9 +541,7 @@ void StateMachine::finish_when_loaded(Applied applied, std::vector<Change> chang
   if (std::ranges::all_of(changes, is_loaded)) {
     return finish(std::move(applied), std::move(changes), std::move(others));
   }
-  Store::Wanted wanted{{}, store_.coordination().keeps_history() ? changes.size() : 0, true};
-  wanted.bytes_max = store_.coordination().journal().old_values_max();
-  for (const Change& each : changes) wanted.keys.push_back(each.key);
+  Store::Wanted wanted = wanted_for(changes, store_);
   load(std::move(wanted), [this, applied = std::move(applied), changes = std::move(changes),
                            others = std::move(others)]() mutable {
     finish(std::move(applied), std::move(changes), std::move(others));

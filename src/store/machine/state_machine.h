@@ -64,6 +64,7 @@ class StateMachine {
     std::uint64_t changes = 0;  // keys, values and results that the store keeps until it saves them
   };
   const Costs& costs() const { return costs_; }
+  std::uint64_t removed_key_bytes() const { return removed_key_bytes_; }  // since the start
   // Goes on with all that waits. From now on no command begins while either cost is at its limit,
   // and no read while the work is. So one of them at most exceeds a limit. At first there is none.
   // Short reads that pass have Thresholds::work_per_turn of their own.
@@ -180,6 +181,7 @@ class StateMachine {
   Observer observer_;
   std::function<void()> on_progress_;
   Costs costs_;
+  std::uint64_t removed_key_bytes_ = 0;
   Costs limits_{UINT64_MAX, UINT64_MAX};
   std::uint64_t added_bytes_ = 0;    // of all commands so far
   Position last_position_;           // of the last apply()

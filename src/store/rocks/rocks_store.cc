@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "model/cluster/features.h"
+#include "os/posix/allocator.h"
 #include "store/files/format.h"
 #include "store/rocks/rocks_hasher.h"
 #include "store/rocks/rocks_writer.h"
@@ -250,8 +251,16 @@ void RocksStore::freeze() {
   if (!unfrozen_.empty()) frozen_.append(std::exchange(unfrozen_, ChangeParts()));
 }
 
+// The search for such keys and their save run on different threads. Neither could use the memory
+// that the other one has freed.
+bool RocksStore::removes_much() const {
+  constexpr std::size_t kPartOfCache = 4;
+  return unwritten_delete_bytes_ > memory_use().bytes_max / kPartOfCache;
+}
+
 void RocksStore::write_frozen() {
   if (frozen_.empty()) return;
+  if (removes_much()) posix::return_freed_memory();
   frozen_.join([this](Position at) { return !is_pinned(at); });
   writer_->write(std::exchange(frozen_, ChangeParts()));
 }
@@ -276,11 +285,13 @@ bool RocksStore::wants_write() const {
 }
 
 void RocksStore::finish_write(Position position) {
+  const bool has_removed_much = removes_much();
   while (!unwritten_deletes_.empty() && unwritten_deletes_.front().first <= position) {
     unwritten_delete_bytes_ -= unwritten_deletes_.front().second;
     unwritten_deletes_.pop_front();
   }
   become_durable(position, history_from(position));
+  if (has_removed_much) posix::return_freed_memory();
 }
 
 void RocksStore::hash(HashDone done, CallerProbe caller) { hasher_->hash(std::move(done), caller); }

@@ -137,6 +137,7 @@ class RocksStore final : public kv::CachedStore {
   void note_all_leased_keys();
   void apply(const kv::ReplyChange& change);
   void count_deletes(Position position, const std::vector<kv::Change>& changes);
+  bool removes_much() const;
   void finish_write(Position position);
   void follow_history();
   Position history_from(Position saved) const;
