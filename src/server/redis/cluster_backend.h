@@ -47,6 +47,7 @@ class ClusterBackend final : public RedisBackend {
  private:
   struct PartialPage;
 
+  std::optional<std::uint64_t> redis_clock_s() const override { return shards_.clock_s(); }
   void ask_about_store(const Arguments& command, Link::Done done);
   void gather(const std::shared_ptr<PartialPage>& partial);
   void gathered(const std::shared_ptr<PartialPage>& partial);

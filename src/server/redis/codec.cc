@@ -92,8 +92,8 @@ std::string refusal_of(std::string_view what, std::string_view key, std::string_
     return "the results of the transaction's steps have more than " +
            std::to_string(kStepsResultSizeMax) + " bytes";
   }
-  return "the operation's sequence is of a session that begins later; SESSION returns the present "
-         "one";
+  return "the operation's sequence is of a session that begins later by the clock of Redis; "
+         "SESSION returns the present one";
 }
 
 Status listed_without_data(std::string_view key) {

@@ -47,6 +47,7 @@ class PrimaryBackend final : public RedisBackend {
   void add_metrics(Metrics& metrics) const override;
 
  private:
+  std::optional<std::uint64_t> redis_clock_s() const override { return servers_.clock_s(); }
   void primary_changed();
   void ask_primary(const Arguments& command, Link::Done done);
 

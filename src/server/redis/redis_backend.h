@@ -1,7 +1,8 @@
 #pragma once
 
-#include <chrono>
 #include <cstdint>
+#include <ctime>
+#include <optional>
 
 #include "base/ids.h"
 #include "base/metrics.h"
@@ -27,12 +28,15 @@ class RedisBackend : public api::Backend {
     return Status::invalid(
         "needs paxos, 2pc or forward: a state hash; Redis compares its replicas itself");
   }
-  // The time, at which a session begins. The scripts count its duration from there.
+  // Redis's time, at which a session begins. The scripts count its duration from there. This host's
+  // clock stands in only until Redis has answered once.
   std::uint64_t epoch() const final {
-    const auto since = std::chrono::system_clock::now().time_since_epoch();
-    return static_cast<std::uint64_t>(
-        std::chrono::duration_cast<std::chrono::seconds>(since).count());
+    return redis_clock_s().value_or(static_cast<std::uint64_t>(std::time(nullptr)));
   }
+
+ private:
+  // In seconds since 1970.
+  virtual std::optional<std::uint64_t> redis_clock_s() const = 0;
 };
 
 }  // namespace rkv::redis

@@ -145,6 +145,7 @@ void Server::look() {
     writes_->send({"TIME"}, options_.answer_timeout, [](const Reply& /*reply*/) {});
   }
   if (!denied_ || !denied_->empty()) ask_rights();
+  ask_time();
   ask_state();
   reads_->send({"INFO", "replication", "memory"}, options_.answer_timeout,
                [this](const Reply& reply) {
@@ -154,6 +155,19 @@ void Server::look() {
                  if (reply.is_error()) return fail(reason_of(reply.text()));
                  take_info(reply.text());
                });
+}
+
+void Server::ask_time() {
+  reads_->send({"TIME"}, options_.answer_timeout, [this](const Reply& reply) {
+    if (reply.size() == 0) return;
+    reported_s_ = static_cast<std::uint64_t>(reply[0].number());
+    reported_at_ = loop_.now() + microseconds(-(reply[1].number() % 1'000'000));
+  });
+}
+
+std::optional<std::uint64_t> Server::clock_s() const {
+  if (!reported_s_) return std::nullopt;
+  return *reported_s_ + static_cast<std::uint64_t>((loop_.now() - reported_at_).ms() / 1000);
 }
 
 // A script that is refused a command half way would leave a part of a write.

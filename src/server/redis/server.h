@@ -53,6 +53,9 @@ class Server {
   std::uint64_t keys() const { return keys_; }          // how many it has
   std::uint32_t replicas() const { return replicas_; }  // those that are connected to it
 
+  // Its clock in seconds since 1970, counted on from its last report. Nothing before the first.
+  std::optional<std::uint64_t> clock_s() const;
+
   const std::string& node_id() const { return node_id_; }  // in a Redis Cluster
   // Whether it lacks the write at this position, which a primary has made.
   bool lacks(Position seen) const;
@@ -87,6 +90,7 @@ class Server {
   void ask_version();
   void load_scripts();
   void look();
+  void ask_time();
   void ask_rights();
   void ask_state();
   void take_info(std::string_view info);
@@ -104,6 +108,8 @@ class Server {
   std::unique_ptr<Link> former_reads_;          // it gets its last replies
   std::optional<net::Address> wanted_address_;  // for the next look
   TimePoint follow_at_;
+  std::optional<std::uint64_t> reported_s_;  // by its clock
+  TimePoint reported_at_;
   std::uint64_t connections_ = 0;  // pairs so far
   net::EventLoop::TimerId timer_ = 0;
   std::array<std::string, kScripts> script_ids_;

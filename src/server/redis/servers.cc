@@ -106,6 +106,14 @@ Server* Servers::next_replica() {
   return nullptr;
 }
 
+std::optional<std::uint64_t> Servers::clock_s() const {
+  if (primary_ != nullptr) return primary_->clock_s();
+  for (const auto& server : servers_) {
+    if (const auto time_s = server->clock_s()) return time_s;
+  }
+  return std::nullopt;
+}
+
 bool Servers::is_starting() const {
   if (sentinels_ != nullptr && sentinels_->is_new()) return true;
   return primary_ == nullptr && std::any_of(servers_.begin(), servers_.end(),

@@ -30,6 +30,8 @@ class Servers {
   const Server* primary() const { return primary_; }
   // A replica that is up, another one each time; null if there is none.
   Server* next_replica();
+  // Server::clock_s() of the primary, or else of any server.
+  std::optional<std::uint64_t> clock_s() const;
 
   // Whether it is too early to say that there is no primary.
   bool is_starting() const;

@@ -169,6 +169,17 @@ void Shards::take(const Server& from, const Reply& slots) {
   changed_();
 }
 
+std::optional<std::uint64_t> Shards::clock_s() const {
+  std::vector<std::uint64_t> times_s;
+  for (const auto& [name, node] : nodes_) {
+    const std::optional<std::uint64_t> time_s = node.server->clock_s();
+    if (time_s && node.slots > 0) times_s.push_back(*time_s);
+  }
+  if (times_s.empty()) return std::nullopt;
+  std::ranges::sort(times_s);
+  return times_s[times_s.size() / 2];
+}
+
 bool Shards::is_starting() const {
   return std::ranges::any_of(nodes_, [this](const auto& each) {
     const Server& server = *each.second.server;

@@ -47,6 +47,8 @@ class Shards {
   // Why some or all keys have no owner, or what else an operator should know; mostly empty.
   const std::string& problem() const;
   bool is_starting() const;
+  // The median of Server::clock_s() among the owners of slots.
+  std::optional<std::uint64_t> clock_s() const;
   // Sends what waits, at all servers. Not from within a callback of a command.
   void flush();
 
