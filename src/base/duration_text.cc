@@ -7,7 +7,6 @@
 #include <charconv>
 #include <cmath>
 #include <system_error>
-#include <utility>
 
 #include "base/parse_number.h"
 
@@ -15,17 +14,20 @@ namespace rkv {
 namespace {
 
 constexpr double kTypedNsMax = 200 * 365 * 86'400e9;
-// A name stands before the names with which it begins.
-constexpr auto kNsOfUnits = std::to_array<std::pair<std::string_view, double>>({{"ns", 1},
-                                                                                {"us", 1e3},
-                                                                                {"\u00b5s", 1e3},
-                                                                                {"ms", 1e6},
-                                                                                {"sec", 1e9},
-                                                                                {"s", 1e9},
-                                                                                {"min", 60e9},
-                                                                                {"m", 60e9},
-                                                                                {"h", 3600e9},
-                                                                                {"d", 86'400e9}});
+struct TypedUnit {
+  double ns;
+  std::array<std::string_view, 5> names;
+};
+constexpr auto kTypedUnits = std::to_array<TypedUnit>({
+    {1, {"ns"}},
+    {1e3, {"us", "\u00b5s"}},
+    {1e6, {"ms"}},
+    {1e9, {"s", "sec", "secs", "second", "seconds"}},
+    {60e9, {"m", "min", "mins", "minute", "minutes"}},
+    {3600e9, {"h", "hr", "hrs", "hour", "hours"}},
+    {86'400e9, {"d", "day", "days"}},
+    {7 * 86'400e9, {"w", "week", "weeks"}},
+});
 
 // Removes a number and its unit from the front of `text`, and returns their nanoseconds.
 std::optional<double> take_term_ns(std::string_view& text) {
@@ -34,12 +36,13 @@ std::optional<double> take_term_ns(std::string_view& text) {
   if (error != std::errc() || count < 0) return std::nullopt;
   text = {end, text.end()};
   if (text.starts_with(' ')) text.remove_prefix(1);
+  const std::string_view name = text.substr(0, text.find_first_of(" .0123456789"));
   const auto* const unit = std::ranges::find_if(
-      kNsOfUnits, [text](const auto& it) { return text.starts_with(it.first); });
-  if (unit == kNsOfUnits.end()) return std::nullopt;
-  text.remove_prefix(unit->first.size());
+      kTypedUnits, [name](const TypedUnit& it) { return std::ranges::count(it.names, name) > 0; });
+  if (name.empty() || unit == kTypedUnits.end()) return std::nullopt;
+  text.remove_prefix(name.size());
   if (text.starts_with(' ')) text.remove_prefix(1);
-  return count * unit->second;
+  return count * unit->ns;
 }
 
 std::optional<Duration> typed_duration(double ns) {

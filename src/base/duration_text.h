@@ -9,7 +9,7 @@
 
 namespace rkv {
 
-// Reads a time as people type it: "500ms", "1.5h", "1h30m", "30min" or "7d". A plain number counts
+// Reads a time as people type it: "500ms", "1.5h", "1h30m", "2 days" or "1w". A plain number counts
 // in `plain_unit`, and is refused if that is 0. Nothing if the text is no time from 0 to 200 years.
 std::optional<Duration> parse_duration(std::string_view text, Duration plain_unit = seconds(1));
 

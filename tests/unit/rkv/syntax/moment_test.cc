@@ -15,6 +15,8 @@ class MomentTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_number_is_a_revision_and_with_units_an_age);
   CPPUNIT_TEST(a_time_is_local_unless_it_names_a_zone);
   CPPUNIT_TEST(a_change_of_the_clocks_needs_an_offset);
+  CPPUNIT_TEST(days_and_names_of_the_local_zone);
+  CPPUNIT_TEST(an_unknown_zone_is_refused);
   CPPUNIT_TEST(other_text_is_refused);
   CPPUNIT_TEST_SUITE_END();
 
@@ -40,7 +42,8 @@ class MomentTest : public CppUnit::TestFixture {
 
   void a_number_is_a_revision_and_with_units_an_age() {
     CPPUNIT_ASSERT((parse_moment("1405", kNow).value() == Moment{Moment::Kind::kRevision, 1405}));
-    for (const char* text : {"5400s", "90m", "90min", "1.5h", "1h30m", "0d1h29m60s"}) {
+    for (const char* text : {"5400s", "90m", "90min", "1.5h", "1h30m", "0d1h29m60s",
+                             "90 minutes ago", "0w 1 hour 30 mins"}) {
       CPPUNIT_ASSERT((parse_moment(text, kNow).value() == Moment{Moment::Kind::kAge, 5400}));
     }
   }
@@ -62,10 +65,52 @@ class MomentTest : public CppUnit::TestFixture {
     expect_time("2025-10-26T02:30:00+02:00", "2025-10-26 02:30+02");
   }
 
+  void days_and_names_of_the_local_zone() {
+    expect_time("2025-07-01T00:00:00+02:00", "2025-07-01");
+    expect_time("2026-03-01T00:00:00+01:00", "today");
+    expect_time("2026-02-28T14:05:00+01:00", "yesterday 14:05");
+    expect_time("2026-02-27T01:00:00+01:00", "yesterday UTC");
+    expect_time("2026-02-28T20:00:00+01:00", "09:00 -10:00");
+    expect_time("2025-10-26T02:30:00+01:00", "Sun 2025-10-26 02:30:00 CET");
+    expect_time("2025-10-26T02:30:00+02:00", "2025-10-26 02:30 CEST");
+    expect_time("2025-07-01T14:05:00+02:00", "~2025-07-01T14:05:00+02:00");
+  }
+
+  void an_unknown_zone_is_refused() {
+    for (const char* zone : {"Europe/Nowhere", ":Berlin", "Europe", "Etc/GMT+99"}) {
+      setenv("TZ", zone, 1);
+      CPPUNIT_ASSERT(parse_moment("today", kNow).status().reason().find("TZ") != std::string::npos);
+      CPPUNIT_ASSERT(parse_moment("0:05Z", kNow).ok() && parse_moment("1h", kNow).ok());
+    }
+    for (const char* zone : {"", "UTC", "<+03>-3", "EST5EDT"}) {
+      setenv("TZ", zone, 1);
+      CPPUNIT_ASSERT(parse_moment("today", kNow).ok());
+    }
+  }
+
   void other_text_is_refused() {
-    for (const char* text :
-         {"", "0", "-5m", "10ms", "1h30", "m", "14.05", "24:00", "14:60", "2:05 pm", "14:05 CET",
-          "2026-03-01", "2026-02-30 14:05", "26-03-01 14:05", "@", "99999999999999999999"}) {
+    for (const char* text : {"",
+                             "0",
+                             "-5m",
+                             "10ms",
+                             "1h30",
+                             "m",
+                             "14.05",
+                             "24:00",
+                             "14:60",
+                             "2:05 pm",
+                             "14:05 EST",
+                             "14:05 CEST",
+                             "09:00-10:00",
+                             "5 ago",
+                             "1 month",
+                             "14:05 ago",
+                             "2026-03-01-14:05",
+                             "2026-03-01 14",
+                             "2026-02-30 14:05",
+                             "26-03-01 14:05",
+                             "@",
+                             "99999999999999999999"}) {
       CPPUNIT_ASSERT_MESSAGE(text, !parse_moment(text, kNow).ok());
     }
   }
