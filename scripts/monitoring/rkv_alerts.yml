@@ -156,13 +156,31 @@ groups:
             Check the disk, the processor and the network of that replica. If rkv status shows that
             it fetches the state, wait for the end.
 
+      # Each clock is compared with the time of its scrape, so that of Prometheus may be wrong.
+      - alert: RkvClocksDiffer
+        expr: >-
+          max by (cluster) ((rkv_clock_seconds - timestamp(rkv_clock_seconds))
+            * on (job, instance) group_left (cluster) rkv_info)
+          - min by (cluster) ((rkv_clock_seconds - timestamp(rkv_clock_seconds))
+            * on (job, instance) group_left (cluster) rkv_info) > 5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "the clocks of the replicas differ by {{ $value | humanizeDuration }}"
+          description: >-
+            Check NTP at the hosts. The status page and rkv status name them. Until then, rkv undo
+            may refuse a time and ask for a revision.
+
+      # The history of a large state gives way when a fifth of that size is free.
       - alert: RkvDiskLow
-        expr: rkv_disk_free_bytes < 2 ^ 30
+        expr: rkv_disk_free_bytes < 2 ^ 30 or rkv_disk_free_bytes < rkv_disk_state_bytes / 4
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "the disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B free"
-          description: Make room on the disk of the data directory, before the replica refuses puts.
+          description: >-
+            Make room on the disk of the data directory, before the replica drops its history and
+            refuses puts.
 
       - alert: RkvDiskFull
         expr: rkv_disk_has_room == 0

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstring>
+#include <ctime>
 #include <string>
 #include <utility>
 
@@ -142,6 +143,7 @@ struct Description<AskStatus> {
   static ReplicaStatus read(const kv_status_ok& ok, const std::string& server) {
     ReplicaStatus status;
     status.server = server;
+    status.answered_s = static_cast<std::uint64_t>(std::time(nullptr));
     std::memcpy(status.cluster.bytes.data(), ok.cluster, status.cluster.bytes.size());
     status.replica = ReplicaId{ok.replica};
     status.incarnation = ok.incarnation;

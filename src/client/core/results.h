@@ -254,6 +254,7 @@ struct ReplicaStatus {
   std::optional<StateHash> state_hash;  // if it was asked for
   std::optional<Lineage> lineage;       // only from ask_status_and_lineage()
   std::string server;                   // that has answered
+  std::uint64_t answered_s = 0;         // when, by the clock of this host
 };
 
 // A trial of HEALTH that has not failed.

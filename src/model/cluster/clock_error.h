@@ -15,6 +15,6 @@ constexpr Duration by_slow_clock(Duration span) { return span / 12 * 11; }
 constexpr Duration by_fast_clock(Duration span) { return span + span / 12 + Duration{1}; }
 
 // Two times of day agree if they differ by no more than this. A larger step of a clock is a jump.
-constexpr std::int64_t kClockSkewMaxS = 5;
+constexpr std::uint64_t kClockSkewMaxS = 5;
 
 }  // namespace rkv

@@ -49,6 +49,9 @@ constexpr const char* kSizeLimitCounter = "size_limit_bytes";
 constexpr const char* kKeptOldestCounter = "history_kept_oldest";
 constexpr const char* kKeptAgeCounter = "history_kept_age_ms";
 
+// The counter with the time of day, in seconds since 1970.
+constexpr const char* kClockCounter = "clock_seconds";
+
 // The counters of the cache: its bytes, its reads from disk, and their milliseconds.
 constexpr const char* kCacheCounter = "cache_bytes";
 constexpr const char* kCacheMissesCounter = "cache_misses";

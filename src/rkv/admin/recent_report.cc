@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/core/procedures.h"
+#include "client/status/clock_notes.h"
 #include "client/status/status_query.h"
 #include "model/cluster/features.h"
 #include "rkv/io/output.h"
@@ -51,7 +52,9 @@ client::NotesView ask_notes(const std::vector<client::StatusRow>& rows,
     return !row.status.ok() ||
            (counter_of(row.status.value(), kFeaturesCounter).value_or(0) & kFeatureNotes) == 0;
   });
-  return client::NotesView::of(ask_those_up<client::ShareNotes, Notes>(able, target, timeout));
+  auto view = client::NotesView::of(ask_those_up<client::ShareNotes, Notes>(able, target, timeout));
+  client::add_clock_warning(rows, view.warnings);
+  return view;
 }
 
 Json with_notes(Json status, const std::vector<client::StatusRow>& rows,

@@ -14,6 +14,7 @@
 #include "base/json.h"
 #include "base/latency_counts.h"
 #include "client/core/procedures.h"
+#include "client/status/clock_notes.h"
 #include "client/status/notes_view.h"
 #include "client/status/recent_view.h"
 #include "client/status/security_notes.h"
@@ -303,7 +304,8 @@ ClusterView view_of(const Cluster& cluster, const Survey& survey, Past& past, Ti
       {"gateways", recent.gateways_json()},
       {"events", recent.events_json()},
       {"past", past.json(now)}};
-  const client::NotesView notes = client::NotesView::of(rows.notes);
+  client::NotesView notes = client::NotesView::of(rows.notes);
+  client::add_clock_warning(rows.judged, notes.warnings);
   json.update(notes.json());
   for (const std::string& each : notes.warnings) json["advice"].push_back("Warning: " + each + ".");
   return {to_line(json), rows.chosen};

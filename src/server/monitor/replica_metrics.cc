@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <ctime>
 #include <optional>
 #include <string>
 #include <vector>
@@ -97,6 +98,9 @@ void add_cache_metrics(const datadir::ReplicaFiles& files, Metrics& metrics) {
 }
 
 void add_peer_metrics(const peers::Peers& peers, const rpc::Server& peer_port, Metrics& metrics) {
+  metrics.add_gauge(
+      kClockCounter, "the time of day at this replica, in seconds since 1970",
+      [] { return static_cast<std::uint64_t>(std::time(nullptr)); }, Metric::Shown::kOverTcp);
   metrics.add_counter(
       "peer_received_bytes", "bytes that other replicas have sent to this one",
       [&] { return peers.traffic().received + peer_port.counters().bytes_received; }, kNotInStatus);

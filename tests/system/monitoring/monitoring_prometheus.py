@@ -80,6 +80,12 @@ SITUATIONS = {
     'a follower is stuck in an idle cluster': (['RkvReplicaLags'], {
         'rkv_peer_lag_writes{peer="2"}': '3x30', 'rkv_chosen_revision': '7x30'}),
     'little room': (['RkvDiskLow'], {'rkv_disk_free_bytes': f'{GIB // 2}x30'}),
+    'little room for a large state': (['RkvDiskLow'], {
+        'rkv_disk_free_bytes': f'{7 * GIB}x30', 'rkv_disk_state_bytes': f'{32 * GIB}x30'}),
+    **{f'clocks differ by {apart_s} s': (alerts, {
+        **INFO, 'rkv_clock_seconds': '1000+60x30', 'rkv_info{instance="kv2",cluster="c"}': '1x30',
+        'rkv_clock_seconds{instance="kv2"}': f'{1000 + apart_s}+60x30'})
+       for apart_s, alerts in ((5, []), (6, ['RkvClocksDiffer']))},
     'no room': (['RkvDiskFull'], {'rkv_disk_has_room': '1x5 0x24'}),
     'near the limit of size': (['RkvNearSizeLimit'], {
         'rkv_size_bytes': '800x30', 'rkv_size_limit_bytes': '1000x30'}),

@@ -1,0 +1,14 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "client/core/cluster_verdict.h"
+
+namespace rkv::client {
+
+// Adds a sentence without its full stop, if a replica's clock is more than kClockSkewMaxS away from
+// the median. Releases before 0.5.0 do not report their clocks. Pure.
+void add_clock_warning(const std::vector<StatusRow>& rows, std::vector<std::string>& warnings);
+
+}  // namespace rkv::client
