@@ -584,6 +584,8 @@ const KV_FEATURE_COUNTS = 4096;     /* since 0.4.0: RANGE counts a whole range *
 const KV_FEATURE_UNDO = 8192;       /* since 0.4.0: TIMES, PURGE, and reads behind a compaction */
 const KV_FEATURE_LINEAGE = 16384;   /* since 0.5.0: LINEAGE and PEER_LINEAGE */
 const KV_FEATURE_MANY_TTLS = 32768; /* since 0.5.0: LEASE_READ of the TTLs of many leases */
+const KV_FEATURE_REPLACED = 65536;  /* since 0.5.0: a WATCH of the replaced entries of one state */
+const KV_FEATURE_ROOM = 131072;     /* since 0.5.0: TIMES tells the room of the history */
 
 struct kv_counter {
     kv_name name;
@@ -1095,6 +1097,9 @@ case 0:
     void;
 case 1:
     kv_watch_review review;         /* KV_FEATURE_UNDO */
+case 2:
+    kv_watch_review replaced;       /* KV_FEATURE_REPLACED: only the events whose `previous` is of a
+                                       revision below `values_below` */
 };
 
 struct kv_watch_args {
@@ -1296,7 +1301,7 @@ default:
 const KV_TIME_SPANS_MAX = 256;
 
 /* When revisions were written, in seconds since 1970 by this replica's clock. The bounds differ if
- * it has learned of them late, as after a restart. */
+ * it has learned of them late, as after a restart, or if its clock has jumped since. */
 struct kv_time_span {
     unsigned hyper first;
     unsigned hyper last;
@@ -1304,12 +1309,26 @@ struct kv_time_span {
     unsigned hyper latest_s;        /* 2^64 - 1: that of any later revision */
 };
 
+union kv_times_extension switch (unsigned int revision) {
+case 0:
+    void;
+case 1:                             /* KV_FEATURE_ROOM: asks for `room_bytes` */
+    void;
+};
+
+union kv_times_ok_extension switch (unsigned int revision) {
+case 0:
+    void;
+case 1:
+    unsigned hyper room_bytes;      /* the most that the history of this replica could hold now */
+};
+
 struct kv_times_args {
     unsigned int replica;           /* 0: any */
     unsigned hyper from;            /* the spans that end below this revision are not wanted */
     unsigned hyper around_s;        /* not 0: nor are those before the last one whose latest_s is at
                                        most this */
-    kv_extension extension;
+    kv_times_extension extension;
 };
 
 struct kv_times_ok {
@@ -1317,7 +1336,7 @@ struct kv_times_ok {
     unsigned hyper oldest;          /* the first revision that this caller can review here */
     unsigned hyper position;        /* the present revision */
     unsigned hyper clock_s;         /* the present time */
-    kv_extension extension;
+    kv_times_ok_extension extension;
 };
 
 union kv_times_result switch (kv_status status) {

@@ -85,6 +85,7 @@ class MemoryStore : public CachedStore {
                     std::function<void(std::optional<EventPage>)> done) override;
   void read_saved_times(const TimeQuery& query, std::function<void(TimeSpans)> done) override;
   Position open_history(bool is_wanted, HistoryClock::Saved& saved) override;
+  std::uint64_t history_room() const override { return history_.room(); }
   void expire_history(Position last) override { history_.expire(last); }
   void save_jumps(const ClockJumps& jumps, const std::string& /*warning*/) override {
     disk_->jumps = jumps;

@@ -53,6 +53,8 @@ struct Description<Watch> {
     const EventQuery& query = watch.query;
     const bool is_one_key = query.range.is_one_key();
     const kv::Review review = query.review.value_or(kv::Review());
+    kv_watch_extension extension{query.review ? 1U : 0U, {{review.last, review.values_below}}};
+    if (review.is_of_replaced) extension = {2, {.replaced = {review.last, review.values_below}}};
     return {refer<kv_bound>(query.range.first),
             is_one_key ? kv_bound{} : refer<kv_bound>(query.range.end),
             is_one_key ? TRUE : FALSE,
@@ -63,7 +65,7 @@ struct Description<Watch> {
             query.wants_previous ? TRUE : FALSE,
             query.wants_puts ? FALSE : TRUE,
             query.wants_dels ? FALSE : TRUE,
-            {query.review ? 1U : 0U, {{review.last, review.values_below}}}};
+            extension};
   }
   static void read(const kv_watch_ok& ok, EventsOutcome& outcome) {
     outcome.position = ok.position;

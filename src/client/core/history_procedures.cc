@@ -22,11 +22,17 @@ template <>
 struct Description<AskTimes> : AtReplicaDescription {
   static constexpr auto kProcedure = procedure(TIMES, xdr_kv_times_args, xdr_kv_times_result);
   static kv_times_args args(const AskTimes& request, const Copy& /*copy*/) {
-    return {request.replica.id.value, request.query.from, request.query.around_s, {}};
+    return {request.replica.id.value,
+            request.query.from,
+            request.query.around_s,
+            {request.wants_room ? 1U : 0U, {}}};
   }
   static void read(const kv_times_ok& ok, TimesOutcome& outcome) {
     outcome.position = ok.position;
     outcome.page = {{}, ok.oldest, ok.position, ok.clock_s};
+    if (ok.extension.revision != 0) {
+      outcome.page.room_bytes = ok.extension.kv_times_ok_extension_u.room_bytes;
+    }
     for (const kv_time_span& each : items_of(ok.spans)) {
       outcome.page.spans.push_back({each.first, each.last, each.earliest_s, each.latest_s});
     }

@@ -125,6 +125,7 @@ struct AskTimes {
   using Answer = TimesOutcome;
   AtReplica replica;
   kv::TimeQuery query;
+  bool wants_room = false;  // needs kFeatureRoom
 };
 
 // Begins a purge, or asks whether it is done.

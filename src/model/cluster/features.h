@@ -25,13 +25,15 @@ constexpr Features kFeatureCounts = 4096;     // RANGE counts a whole range
 constexpr Features kFeatureUndo = 8192;       // TIMES, PURGE, and reads behind a compaction
 constexpr Features kFeatureLineage = 16384;   // LINEAGE and PEER_LINEAGE
 constexpr Features kFeatureManyTtls = 32768;  // LEASE_READ of the TTLs of many leases
+constexpr Features kFeatureReplaced = 65536;  // a WATCH of the replaced entries of one state
+constexpr Features kFeatureRoom = 131072;     // TIMES tells the room of the history
 
 // Those of this program.
-constexpr Features kOwnFeatures = kFeatureFeatures | kFeatureStateChanges | kFeatureWatch |
-                                  kFeatureLeases | kFeatureAccess | kFeatureReport | kFeatureLarge |
-                                  kFeatureRecent | kFeatureTrace | kFeatureLeaseTtl |
-                                  kFeatureNotes | kFeatureRestore | kFeatureCounts | kFeatureUndo |
-                                  kFeatureLineage | kFeatureManyTtls;
+constexpr Features kOwnFeatures =
+    kFeatureFeatures | kFeatureStateChanges | kFeatureWatch | kFeatureLeases | kFeatureAccess |
+    kFeatureReport | kFeatureLarge | kFeatureRecent | kFeatureTrace | kFeatureLeaseTtl |
+    kFeatureNotes | kFeatureRestore | kFeatureCounts | kFeatureUndo | kFeatureLineage |
+    kFeatureManyTtls | kFeatureReplaced | kFeatureRoom;
 
 // The counters of STATUS with the features of a server, and with those that it shares with all its
 // peers.

@@ -38,7 +38,8 @@ struct Event {
 // Asks for past changes without their values; kv_watch_review in kv.x.
 struct Review {
   Position last = 0;
-  Position values_below = 0;  // a previous entry has its value if that is of a lower position
+  Position values_below = 0;    // a previous entry has its value if that is of a lower position
+  bool is_of_replaced = false;  // only changes with such an entry are wanted
 };
 
 // Asks for the changes of a range; kv_watch_args in kv.x.

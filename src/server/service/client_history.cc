@@ -14,7 +14,7 @@ static_assert(static_cast<int>(kv::Purge::Scope::kAll) == KV_PURGE_ALL);
 void find_times(api::Requests& requests, const kv_times_args& args,
                 rpc::Reply<kv_times_result> reply) {
   const api::Caller caller = caller_of(reply);
-  auto answer = [self = requests.cluster().self,
+  auto answer = [self = requests.cluster().self, extension = args.extension.revision,
                  reply = std::move(reply)](const Result<kv::TimePage>& found) mutable {
     if (!found.ok()) {
       return send_failure(reply, &kv_times_result::kv_times_result_u, found.status(), self);
@@ -31,7 +31,7 @@ void find_times(api::Requests& requests, const kv_times_args& args,
                                    page.oldest,
                                    page.position,
                                    page.clock_s,
-                                   {}};
+                                   {extension, {page.room_bytes}}};
     reply.send(result);
   };
   requests.history().find_times(caller, {args.replica}, {args.from, args.around_s},

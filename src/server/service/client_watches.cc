@@ -43,8 +43,10 @@ api::Watch watch_from_wire(const kv_watch_args& args) {
   if (args.extension.revision == 0) {
     watch.wait = milliseconds(args.wait_ms);
   } else {
-    const kv_watch_review& review = args.extension.kv_watch_extension_u.review;
-    query.review = {review.last, review.values_below};
+    const bool is_of_replaced = args.extension.revision == 2;
+    const auto& arms = args.extension.kv_watch_extension_u;
+    const kv_watch_review& review = is_of_replaced ? arms.replaced : arms.review;
+    query.review = {review.last, review.values_below, is_of_replaced};
   }
   return watch;
 }

@@ -377,6 +377,7 @@ void CachedStore::find_times(const TimeQuery& query, TimesDone done) {
   const std::uint64_t now_s = clock_s();
   const TimeQuery with_jumps{query.from, query.around_s, clock_.jumps()};
   TimePage page{clock_.times().find(with_jumps, applied(), now_s), 0, applied(), now_s};
+  page.room_bytes = journal_.is_on_disk(applied() + 1) ? history_room() : journal_.bytes_max();
   if (page.spans.empty() || page.spans.front().first != 0) return done(std::move(page));
   read_saved_times(with_jumps,
                    [page = std::move(page), done = std::move(done)](TimeSpans saved) mutable {

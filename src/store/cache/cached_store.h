@@ -118,6 +118,8 @@ class CachedStore : public Store {
   // Returns the first position of the history on disk; 0 if saves will write none. Sets
   // `saved` as far as it is known.
   virtual Position open_history(bool is_wanted, HistoryClock::Saved& saved) = 0;
+  // The bytes that those files may have now.
+  virtual std::uint64_t history_room() const = 0;
   // The files need not keep the records up to this position.
   virtual void expire_history(Position last) = 0;
   // Saves the jumps for the next start, in the background. Logs `warning` unless it is empty.

@@ -35,7 +35,7 @@ HistoryFiles::HistoryFiles(env::Folder& folder, Options options)
 // ---- The start ----
 
 void HistoryFiles::open(Position position, bool is_wanted) {
-  bytes_max_ = is_wanted ? std::min(options_.bytes_max, folder_.space().capacity / 10) : 0;
+  room_ = bytes_max_ = is_wanted ? std::min(options_.bytes_max, folder_.space().capacity / 10) : 0;
   std::ranges::copy(keep_files_through(position, folder_, kHistoryEnding),
                     std::back_inserter(files_));
   keep_files_through(0, folder_, kUnfinishedEnding);
@@ -156,6 +156,7 @@ void HistoryFiles::trim(Position compacted, std::uint64_t free_wanted) {
       break;
     }
   }
+  room_ = std::min(bytes_max_, room_on_disk(bytes(), free_wanted));
   if (longest_age_s > age_max_s() + kOverdueMaxS) {
     lose(0, Status::unavailable(fmt::format(
                 "that is {} old by the clock, so the replica was stopped or its clock has jumped",

@@ -25,8 +25,8 @@ namespace rkv::storage {
 
 // The history of a state on disk: the records of its saves, in files that FORMAT.txt describes. It
 // removes old files by itself. A failed write or damage only shortens the history, and a failed
-// read fails only its call. All are reported to Options::warn. Every function but first(), bytes()
-// and written_by_s() blocks on the disk.
+// read fails only its call. All are reported to Options::warn. Every function but first(), bytes(),
+// room(), expire() and written_by_s() blocks on the disk.
 class HistoryFiles final : public kv::SavedHistory {
  public:
   struct Options {
@@ -62,6 +62,8 @@ class HistoryFiles final : public kv::SavedHistory {
   // The first position whose records are there; 0 if it keeps nothing.
   Position first() const;
   std::uint64_t bytes() const;
+  // The most bytes that it may have, as of the last trim().
+  std::uint64_t room() const { return room_; }
   // The next trim() removes the files that end up to here, whatever their times say.
   void expire(Position last) { expired_ = last; }
   // By when a position was written. It knows only two, as of the last trim(): the first one, and
@@ -116,6 +118,7 @@ class HistoryFiles final : public kv::SavedHistory {
   std::uint64_t generation_ = 0;          // under pages_
   std::atomic<Position> unreadable_ = 0;  // the file of the last I/O error
   std::atomic<Position> removed_ = 0;     // the file that drop_removed_files() returns next
+  std::atomic<std::uint64_t> room_ = 0;
   std::atomic<Position> expired_ = 0;
   mutable std::mutex mutex_;
   // Under mutex_:

@@ -37,6 +37,10 @@ bool EventFinder::add(const Record& record) {
   page_.work += kWorkOfRecord;
   const bool is_wanted = record.is_put() ? query_.wants_puts : query_.wants_dels;
   if (!is_wanted || !query_.range.contains(record.key())) return true;
+  if (query_.review && query_.review->is_of_replaced) {
+    const std::optional<EntryInRange> before = record.before();
+    if (!before || before->modified >= query_.review->values_below) return true;
+  }
   if (position == query_.from && to_skip_ > 0) {
     --to_skip_;
     return true;

@@ -56,6 +56,7 @@ class Journal {
   Position first_in_memory() const { return first_; }
   Position first() const { return on_disk_ == 0 ? first_ : std::min(first_, on_disk_); }
   std::size_t bytes() const { return bytes_; }
+  std::size_t bytes_max() const { return bytes_max_; }
   // Whether the history on disk has the saved records from this position on.
   bool is_on_disk(Position from) const { return on_disk_ != 0 && from >= on_disk_; }
   // One position keeps this many bytes of the replaced values that the saved state has. Its further

@@ -122,6 +122,7 @@ class RocksStore final : public kv::CachedStore {
     reader_->read_times(query, std::move(done));
   }
   Position open_history(bool is_wanted, kv::HistoryClock::Saved& saved) override;
+  std::uint64_t history_room() const override { return history_.room(); }
   void expire_history(Position last) override { history_.expire(last); }
   void save_jumps(const kv::ClockJumps& jumps, const std::string& warning) override;
   std::uint64_t clock_s() const override;
