@@ -55,6 +55,8 @@ class ClockJumps {
 
 // Asks for the times of revisions; kv_times_args in kv.x.
 struct TimeQuery {
+  static constexpr Position kNoSpans = UINT64_MAX;  // as `from`
+
   Position from = 0;
   std::uint64_t around_s = 0;
   ClockJumps jumps = {};  // only the store sets them

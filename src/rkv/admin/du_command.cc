@@ -18,6 +18,7 @@
 #include "rkv/handlers.h"
 #include "rkv/history/cluster_history.h"
 #include "rkv/io/output.h"
+#include "rkv/syntax/shell_quoting.h"
 
 namespace rkv::cli {
 namespace {
@@ -72,15 +73,17 @@ class DuCommand {
   Status find_sizes();
   Status find_writes(Session& session);
   void print() const;
+  void advise_separator() const;
 
  private:
-  Status add_busiest(client::Client& client, Revisions revisions);
+  Status add_busiest(ClusterHistory& history, Revisions revisions);
   std::vector<std::string> cells_of(const Usage& usage, std::string name) const;
   Json json_of(const Usage& usage) const;
 
   const Options& options_;
   KeySpace& keys_;
-  const Grouping grouping_{options_.arguments.empty() ? "" : options_.arguments[0], options_.depth};
+  const Grouping grouping_{options_.arguments.empty() ? "" : options_.arguments[0], options_.depth,
+                           options_.separators};
   const kv::Range range_ = kv::Range::of_prefix(grouping_.prefix);
   Usages listed_;
   Usage total_;
@@ -98,40 +101,56 @@ Status DuCommand::find_sizes() {
 }
 
 // Counts the writes of the listed groups. Of the others it finds the frequent ones in bounded
-// memory, as Misra and Gries do ("Finding repeated elements", 1982), and then reads these again.
-Status DuCommand::add_busiest(client::Client& client, Revisions revisions) {
+// memory, as Misra and Gries do ("Finding repeated elements", 1982). That may miss a thousandth of
+// the writes. Then it reads those groups again, if the history still has them.
+Status DuCommand::add_busiest(ClusterHistory& history, Revisions revisions) {
   constexpr std::size_t kCandidatesMax = 1000;
-  std::map<std::string, std::uint64_t> candidates;
-  Status status = review_changes(client, range_, revisions, [&](const client::Event& change) {
+  struct Candidate {
+    std::uint64_t votes = 0;
+    Usage usage;
+  };
+  std::map<std::string, Candidate> candidates;
+  bool is_exact = true;
+  Status status = history.review_rest(range_, revisions, [&](const client::Event& change) {
     total_.add(change);
     const std::string name = grouping_.group_of(change.key).first;
-    const auto listed = listed_.find(name);
-    listed != listed_.end() ? listed->second.add(change) : void(++candidates[name]);
+    if (const auto listed = listed_.find(name); listed != listed_.end()) {
+      listed->second.add(change);
+      return Status();
+    }
+    Candidate& candidate = candidates[name];
+    ++candidate.votes;
+    candidate.usage.add(change);
     if (candidates.size() <= kCandidatesMax) return Status();
-    for (auto& [each, count] : candidates) --count;
-    std::erase_if(candidates, [](const auto& each) { return each.second == 0; });
+    is_exact = false;
+    for (auto& each : candidates) --each.second.votes;
+    std::erase_if(candidates, [](const auto& each) { return each.second.votes == 0; });
     return Status();
   });
-  for (const auto& [name, count] : candidates) {
-    if (!status.ok() || count * kPartOfBusyPrefix < total_.writes) continue;
+  if (!status.ok()) return status;
+  for (auto& [name, candidate] : candidates) {
+    if (candidate.usage.writes * kPartOfBusyPrefix < total_.writes) continue;
     const kv::Range group = grouping_.group_of(name);
     const Result<kv::Tally> tally = keys_.count(group);
     if (!tally.ok()) return tally.status();
-    Usage& usage = listed_[name] = {tally.value()};
-    status = review_changes(client, group, revisions, [&usage](const client::Event& change) {
-      usage.add(change);
+    Usage again;
+    const auto add = [&again](const client::Event& change) {
+      again.add(change);
       return Status();
-    });
+    };
+    const bool is_read = !is_exact && review_changes(history.client(), group, revisions, add).ok();
+    Usage& usage = listed_[name] = is_read ? again : candidate.usage;
+    usage.tally = tally.value();
   }
-  return status;
+  return {};
 }
 
 Status DuCommand::find_writes(Session& session) {
   Result<ClusterHistory> history = ClusterHistory::open(options_, session);
   if (!history.ok()) return history.status();
-  const Result<Revisions> revisions = history.value().readable_since(options_.since, "du");
+  const Result<Revisions> revisions = history.value().readable_since(options_.since);
   if (!revisions.ok()) return revisions.status();
-  return history.value().with_reach(add_busiest(history.value().client(), revisions.value()));
+  return add_busiest(history.value(), revisions.value());
 }
 
 std::vector<std::string> DuCommand::cells_of(const Usage& usage, std::string name) const {
@@ -187,6 +206,35 @@ void DuCommand::print() const {
           : render_table(table, options_.format));
 }
 
+// The largest of the other groups stands for all of them.
+void DuCommand::advise_separator() const {
+  if (is_given(options_.given, "separator")) return;
+  const Grouping first_level{grouping_.prefix};
+  std::map<char, std::uint64_t> keys_by_separator;
+  std::uint64_t without_slash = 0;
+  const auto add = [&](const std::string& name, std::uint64_t keys) {
+    if (!first_level.group_of(name).is_one_key()) return;
+    without_slash += keys;
+    for (const char each : std::string_view(":|#._-")) {
+      if (name.find(each, grouping_.prefix.size() + 1) == name.npos) continue;
+      keys_by_separator[each] += keys;
+      return;
+    }
+  };
+  kv::Tally rest = total_.tally;
+  for (const auto& [name, usage] : listed_) {
+    add(name, usage.tally.keys);
+    rest = without(rest, usage.tally);
+  }
+  if (largest_other_) add(largest_other_->range.first, rest.keys);
+  if (without_slash * 2 <= total_.tally.keys || keys_by_separator.empty()) return;
+  const char usual =
+      std::ranges::max_element(keys_by_separator, {}, [](auto& it) { return it.second; })->first;
+  flush_output();
+  write_error("du: most keys have no / to group them by; try --separator " +
+              shell_word({&usual, 1}));
+}
+
 // Without paxos, a listing shows the state of one replica.
 Result<client::CallOptions> options_for_counts(const Options& options, client::Client& client) {
   client::CallOptions call{options.timeout};
@@ -216,6 +264,7 @@ ExitStatus run_du(const Options& options, Session& session) {
   if (status.ok() && options.since) status = command.find_writes(session);
   if (!status.ok()) return report("du", status);
   command.print();
+  if (options.format != OutputFormat::kJson) command.advise_separator();
   return kExitOk;
 }
 

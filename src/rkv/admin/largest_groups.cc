@@ -95,7 +95,7 @@ Result<LargestGroups> GroupSearch::run(std::size_t limit) {
 kv::Range Grouping::group_of(std::string_view key) const {
   std::size_t end = prefix.size();
   for (std::uint64_t level = 0; level < depth; ++level) {
-    end = key.find('/', key.find_first_not_of('/', end));
+    end = key.find_first_of(separators, key.find_first_not_of(separators, end));
     if (end == key.npos) return kv::Range::of_key(key);
   }
   return kv::Range::of_prefix(key.substr(0, end + 1));

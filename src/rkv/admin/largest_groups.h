@@ -13,11 +13,12 @@
 
 namespace rkv::cli {
 
-// Sorts the keys below a prefix into groups, by their next `depth` levels. A level ends with a "/",
-// and has another byte before that. A key with fewer levels is a group of its own.
+// Sorts the keys below a prefix into groups, by their next `depth` levels. A level ends with one of
+// the separators, and has another byte before that. A key with fewer levels is a group of its own.
 struct Grouping {
   std::string prefix;
   std::uint64_t depth = 1;
+  std::string separators = "/";
 
   // The keys of the group of a key. Its name is their `first`.
   kv::Range group_of(std::string_view key) const;

@@ -30,7 +30,7 @@ constexpr std::chrono::milliseconds kPurgePollInterval{100};
 // keep a replica from answering for the time of `patience`.
 Status purge_at_all(ClusterHistory& history, Position revision, Duration patience) {
   std::vector<std::pair<client::AtReplica, TimePoint>> unfinished;  // with their last answers
-  for (const client::AtReplica& each : history.replicas()) {
+  for (const client::AtReplica& each : history.times().replicas()) {
     unfinished.emplace_back(each, net::EventLoop::read_clock());
   }
   Status failure;
@@ -87,7 +87,7 @@ ExitStatus run_purge(const Options& options, Session& session) {
     return report("purge", {StatusCode::kPartlyApplied,
                             fmt::format("{}; repeat 'rkv purge {}'", status.reason(), revision)});
   }
-  const std::size_t replicas = history.replicas().size();
+  const std::size_t replicas = history.times().replicas().size();
   write_done(options.format == OutputFormat::kJson
                  ? to_text(Json{{"revision", revision}, {"replicas", replicas}})
                  : fmt::format("ok, purged up to revision {} at {}\n", revision,

@@ -3,11 +3,13 @@
 namespace rkv::cli {
 
 Status review_changes(client::Client& client, const client::Range& range, Revisions revisions,
-                      FunctionRef<Status(client::Event& change)> visit, Position values_below) {
-  client::EventQuery query{.range = {},
-                           .from = revisions.first,
-                           .wants_previous = true,
-                           .review = kv::Review{revisions.last, values_below}};
+                      ChangeVisitor visit, const ReviewFilter& filter) {
+  client::EventQuery query{
+      .range = {},
+      .from = revisions.first,
+      .wants_previous = true,
+      .wants_puts = !filter.only_deletes,
+      .review = kv::Review{revisions.last, filter.values_below, filter.is_of_replaced}};
   while (query.from <= revisions.last) {
     if (query.skip == 0) {
       query.range = range.is_one_key() ? range : range.shortened(client.bounds().key_size);

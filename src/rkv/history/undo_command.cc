@@ -171,7 +171,7 @@ void UndoCommand::show(const UndoKey& key, UndoVerdict verdict) {
 Status UndoCommand::find_revisions(const std::optional<Revisions>& named,
                                    const std::vector<client::Range>& ranges) {
   const Moment since = options_.since.value_or(Moment{.number = named ? named->first : 0});
-  const Result<Position> first = history_.first_since(since, ranges);
+  const Result<Position> first = history_.first_since(since, ranges, {});
   if (!first.ok()) return first.status();
   revisions_ = {first.value(), named ? named->last : history_.present()};
   Status status = history_.check_is_past(std::max(revisions_.first - 1, revisions_.last));
@@ -180,7 +180,7 @@ Status UndoCommand::find_revisions(const std::optional<Revisions>& named,
   if (revisions_.first <= revisions_.last) text = history_.describe(revisions_.first);
   if (revisions_.first < revisions_.last) text += " to " + history_.describe(revisions_.last);
   if (since.kind != Moment::Kind::kRevision)
-    say("Since " + time_text(history_.seconds_of(since)) + ":");
+    say("Since " + time_text(history_.times().seconds_of(since)) + ":");
   say("Undo of " + text);
   flush_output();
   return {};

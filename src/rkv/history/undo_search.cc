@@ -41,8 +41,8 @@ Status UndoWindow::read(client::Client& client, Revisions revisions, Position pr
   status = review_changes(client, found, {revisions.last + 1, present},
                           [&](auto& it) { return add_later(it); });
   if (!status.ok()) return status;
-  return review_changes(
-      client, found, revisions, [&](auto& it) { return hand_over(it, take); }, revisions.first);
+  return review_changes(client, found, revisions, [&](auto& it) { return hand_over(it, take); },
+                        {.values_below = revisions.first});
 }
 
 Status UndoWindow::add(const client::Event& change) {

@@ -67,6 +67,7 @@ struct Options : CommonOptions {
   std::optional<Moment> at;
   std::optional<Moment> since;
   std::uint64_t depth = 1;            // du
+  std::string separators = "/";       // du
   bool with_leases = false;           // undo
   std::vector<std::string> prefixes;  // undo: in place of `prefix`
   Position from_revision = 0;

@@ -144,7 +144,7 @@ upper bound, where no replica knows the exact time. Only an admin sees what lies
 behind a compaction. Needs replication paxos. See docs/undo.txt.
 )",
                 R"(rkv log --since 1h
-rkv log --prefix user/
+rkv log --prefix user/ --reverse --limit 10
 )"},
     CommandSpec{Place::kCommandLine, "undo", "", "[REV[..REV]]", 0, 1, false,
                 "take back what some revisions have changed",
@@ -175,6 +175,7 @@ paxos. It needs the right to read PREFIX. Not under replication redis.
 )",
                 R"(rkv du
 rkv du /registry/ --depth 2 --since 1h
+rkv du --separator :
 )"},
     CommandSpec{Place::kEverywhere, "load", "", "DIR|FILE|-", 1, 1, true, "put many keys, fast",
                 R"(Loads the files under a DIR, with their paths as keys. A FILE, or standard input

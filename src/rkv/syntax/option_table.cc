@@ -150,6 +150,15 @@ Status take_further_prefix(const GivenOption& given, Options* options) {
   return {};
 }
 
+Status take_separators(const GivenOption& given, Options* options) {
+  const auto is_ascii = [](unsigned char c) { return c < 0x80; };
+  if (given.value.empty() || !std::ranges::all_of(given.value, is_ascii)) {
+    return must_be(given.shown, given.value, "ASCII characters, such as : or :/");
+  }
+  options->separators = given.value;
+  return {};
+}
+
 constexpr std::string_view kReadCommands = "get ls txn dump shell";
 constexpr std::string_view kRangeCommands = "get del dump watch log undo";
 constexpr std::string_view kListCommands = "get ls";
@@ -214,6 +223,8 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
      "also keys on leases that still live, but no locks"},
     {"depth", '\0', "N", "", "du", true, take_number<&Options::depth, 1, kLargeBounds.key_size>,
      "levels below PREFIX; the default is 1"},
+    {"separator", '\0', "CHARS", "", "du", true, take_separators,
+     "each of these ends a level; the default is /"},
     {"from-revision", '\0', "R", "", "watch", false, take_number<&Options::from_revision, 1>,
      "begin with the changes of R, not with the next one"},
     {"initial", '\0', "", "", "watch", false, take_flag<&Options::initial>,
@@ -235,11 +246,15 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
      "the first N keys only"},
     {"limit", '\0', "N", "", "du", true, take_number<&Options::limit, 1, kEntriesMax>,
      "the N largest prefixes; the default is 20"},
+    {"limit", '\0', "N", "", "log", true, take_number<&Options::limit, 1>,
+     "the first N lines only"},
     {"keys-only", '\0', "", "", "get", true, take_flag<&Options::keys_only>, "without the values"},
     {"count-only", '\0', "", "", kListCommands, true, take_flag<&Options::count_only>,
      "only how many keys there are"},
     {"reverse", '\0', "", "", kListCommands, true, take_flag<&Options::reverse>,
      "from the last key to the first"},
+    {"reverse", '\0', "", "", "log", true, take_flag<&Options::reverse>,
+     "the newest revision first"},
     {"null", '0', "", "", "ls", true, take_flag<&Options::null_ends_keys>,
      "each key as it is, and a NUL byte behind it"},
     {"resume", '\0', "", "", "dump load", true, take_flag<&Options::resume>,
