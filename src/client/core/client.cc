@@ -183,26 +183,26 @@ ReadManyOutcome Client::get_many(const std::vector<std::string>& keys, const Cal
   return outcome;
 }
 
-RemoveRangeOutcome Client::delete_range(const Range& range, const CallOptions& options) {
+RemoveRangeOutcome Client::delete_range(const Range& range, const CallOptions& options,
+                                        const std::function<Status()>& may_go_on) {
   RemoveRangeOutcome outcome;
   const Transaction transaction{{}, {Step::del_range(range.first, range.end)}, {}};
   // Each round removes kDelRangeMax keys, so the loop ends unless others write faster than that.
-  while (true) {
+  while (outcome.status.ok()) {
     const TransactOutcome transacted = call(Transact{transaction}, options);
     static_cast<Outcome&>(outcome) = transacted;
-    if (!outcome.status.ok()) {
-      if (outcome.removed > 0) {
-        outcome.status =
-            Status::unknown(fmt::format("it removed {}; then: {}", counted(outcome.removed, "key"),
-                                        outcome.status.to_string()));
-      }
-      return outcome;
-    }
+    if (!outcome.status.ok()) break;
     if (outcome.at_once) outcome.first_position = transacted.position;
     outcome.removed += transacted.results.front().removed;
     if (!transacted.results.front().more) return outcome;
     outcome.at_once = false;
+    if (may_go_on) outcome.status = may_go_on();
   }
+  if (outcome.removed > 0) {
+    outcome.status = Status::unknown(fmt::format(
+        "it removed {}; then: {}", counted(outcome.removed, "key"), outcome.status.to_string()));
+  }
+  return outcome;
 }
 
 RenewOutcome Client::renew(LeaseId id, const CallOptions& options) {

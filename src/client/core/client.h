@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -91,8 +92,9 @@ class Client {
 
   // Removes every key of the range, in transactions of at most kDelRangeMax keys. Each transaction
   // has the whole timeout. After a failure `removed` is the number of keys that were certainly
-  // removed.
-  RemoveRangeOutcome delete_range(const Range& range, const CallOptions& options = {});
+  // removed. `may_go_on` runs between two transactions, and its failure ends the delete.
+  RemoveRangeOutcome delete_range(const Range& range, const CallOptions& options = {},
+                                  const std::function<Status()>& may_go_on = {});
 
   // kNotFound: there is no such lease.
   RenewOutcome renew(LeaseId id, const CallOptions& options = {});

@@ -21,11 +21,16 @@ struct AtReplicaDescription {
 template <>
 struct Description<AskTimes> : AtReplicaDescription {
   static constexpr auto kProcedure = procedure(TIMES, xdr_kv_times_args, xdr_kv_times_result);
-  static kv_times_args args(const AskTimes& request, const Copy& /*copy*/) {
+  static Traits traits(const AskTimes& request, const CallOptions& options) {
+    Traits traits = AtReplicaDescription::traits(request, options);
+    traits.can_forgo_extension = request.wants_room;
+    return traits;
+  }
+  static kv_times_args args(const AskTimes& request, const Copy& copy) {
     return {request.replica.id.value,
             request.query.from,
             request.query.around_s,
-            {request.wants_room ? 1U : 0U, {}}};
+            {request.wants_room && !copy.is_for_older_server ? 1U : 0U, {}}};
   }
   static void read(const kv_times_ok& ok, TimesOutcome& outcome) {
     outcome.position = ok.position;

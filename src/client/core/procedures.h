@@ -125,7 +125,7 @@ struct AskTimes {
   using Answer = TimesOutcome;
   AtReplica replica;
   kv::TimeQuery query;
-  bool wants_room = false;  // needs kFeatureRoom
+  bool wants_room = false;  // a server without kFeatureRoom does not tell it
 };
 
 // Begins a purge, or asks whether it is done.

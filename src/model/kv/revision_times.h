@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -70,7 +71,7 @@ struct TimePage {
   Position oldest = 0;
   Position position = 0;
   std::uint64_t clock_s = 0;
-  std::uint64_t room_bytes = 0;  // a client has it only if it has asked
+  std::optional<std::uint64_t> room_bytes = {};  // a client has it only if it has asked
 };
 
 // Makes the spans of a TimePage from those of a history, which may overlap or have gaps.

@@ -327,9 +327,7 @@ ExitStatus dump_to_folder(Dump& dump, const Options& options, std::uint64_t kept
   Status status;
   {
     const StopSignals signals;
-    status = dump.to_file_or_nothing(file, [] {
-      return StopSignals::count() == 0 ? Status() : Status::unavailable("a signal has stopped it");
-    });
+    status = dump.to_file_or_nothing(file, StopSignals::check);
   }
   dump.erase_progress();
   StopSignals::raise_last();

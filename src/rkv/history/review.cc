@@ -25,4 +25,15 @@ Status review_changes(client::Client& client, const client::Range& range, Revisi
   return {};
 }
 
+std::optional<client::Range> readable_around(const client::Range& range,
+                                             const client::Identity& caller) {
+  if (caller.is_admin) return client::Range();
+  std::optional<client::Range> widest;
+  for (const client::Identity::Grant& grant : caller.grants) {
+    const client::Range granted = client::Range::of_prefix(grant.prefix);
+    if (grant.may_read && granted.contains(widest.value_or(range))) widest = granted;
+  }
+  return widest;
+}
+
 }  // namespace rkv::cli

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <optional>
+
 #include "base/function_ref.h"
 #include "base/ids.h"
 #include "base/status.h"
@@ -30,5 +32,9 @@ using ChangeVisitor = FunctionRef<Status(client::Event& change)>;
 // kRevisionGone: no replica has them. kDenied also behind a compaction, except for an admin.
 Status review_changes(client::Client& client, const client::Range& range, Revisions revisions,
                       ChangeVisitor visit, const ReviewFilter& filter = {});
+
+// The widest range around this one that the caller may read. Nothing if it may not read this one.
+std::optional<client::Range> readable_around(const client::Range& range,
+                                             const client::Identity& caller);
 
 }  // namespace rkv::cli

@@ -1,7 +1,5 @@
 // rkv undo: shows, asks and tells. undo_run.h has the steps.
 
-#include "rkv/history/undo_command.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -11,16 +9,18 @@
 #include <utility>
 #include <vector>
 
-#include "base/byte_size.h"
 #include "base/bytes.h"
 #include "base/counted.h"
 #include "base/json.h"
 #include "base/parse_number.h"
 #include "rkv/handlers.h"
 #include "rkv/history/cluster_history.h"
+#include "rkv/history/delete_search.h"
+#include "rkv/history/undo_list.h"
+#include "rkv/history/undo_report.h"
 #include "rkv/history/undo_run.h"
+#include "rkv/history/undo_words.h"
 #include "rkv/io/output.h"
-#include "rkv/io/progress.h"
 #include "rkv/io/question.h"
 #include "rkv/io/stop_signals.h"
 #include "rkv/syntax/selection.h"
@@ -29,26 +29,43 @@
 namespace rkv::cli {
 namespace {
 
-using UndoVerdict = UndoKey::Verdict;
-
-constexpr std::uint64_t kShownWritesMax = 20;  // puts, and as many removals; --dry-run shows all
+// A run with --plan remembers this many of the deletes since that plan, in 8 bytes each.
+constexpr std::size_t kLaterDeletesMax = std::size_t{4} << 20;
 
 // ---- The arguments ----
 
-// Nothing with --since.
-Result<std::optional<Revisions>> revisions_to_undo(const Options& options) {
-  if (options.arguments.empty() != options.since.has_value()) {
-    return Status::invalid("it takes either REVISION[..REVISION] or --since; 'rkv log' shows both");
+bool wants_list(const Options& options) {
+  return options.arguments.empty() && !options.since && !options.plan_file;
+}
+
+Status check_undo(const Options& options) {
+  if (wants_list(options) ? options.yes : options.since && !options.arguments.empty()) {
+    return Status::invalid(
+        "it takes either REVISION[..REVISION] or --since; 'rkv undo' lists the latest deletes, and "
+        "'rkv log' all changes");
   }
-  if (options.since) return std::optional<Revisions>();
+  if (options.limit && !wants_list(options)) {
+    return Status::invalid("--limit is for the list, without a revision, --since and --plan");
+  }
+  const bool selects = options.since || !options.arguments.empty() || options.deleted ||
+                       !range_words(options).empty();
+  if (!options.plan_file || !selects) return {};
+  return Status::invalid(
+      "a plan has its revisions and keys: --plan goes only with --yes or --dry-run");
+}
+
+// Nothing without that argument.
+Result<std::optional<Revisions>> revisions_to_undo(const Options& options) {
+  if (options.arguments.empty()) return std::optional<Revisions>();
   const std::string_view text = options.arguments[0];
   const std::size_t dots = text.find("..");
   const auto first = parse_number<Position>(text.substr(0, dots), 1);
   const auto last = dots == text.npos ? first : parse_number<Position>(text.substr(dots + 2));
   if (first && last && *first <= *last) return std::optional(Revisions{*first, *last});
-  return Status::invalid(fmt::format(
-      "'{}' is neither a revision such as 1041 nor a span such as 1041..1050; --since takes a time",
-      printable(text)));
+  return Status::invalid(
+      fmt::format("'{}' is neither a revision such as 1041 nor a span such as 1041..1050; --since "
+                  "takes a time, and 'rkv undo' lists the latest deletes",
+                  printable(text)));
 }
 
 // In their order, and none overlaps another. An empty bound is usually an unset variable.
@@ -71,223 +88,253 @@ Result<std::vector<client::Range>> ranges_to_undo(Options options) {
   return ranges;
 }
 
-// ---- The report ----
+// ---- The run ----
 
-struct VerdictWords {
-  const char* name;      // in JSON
-  const char* why = "";  // the key is left alone
-};
-
-VerdictWords words_of(UndoVerdict verdict) {
-  switch (verdict) {
-    case UndoVerdict::kPut:
-      return {"put"};
-    case UndoVerdict::kRemove:
-      return {"del"};
-    case UndoVerdict::kDone:
-      return {"done"};
-    case UndoVerdict::kChanged:
-      return {"changed", "it has changed since"};
-    case UndoVerdict::kOnLease:
-      return {"on_lease", "it is or was on a lease; see --with-leases"};
-    case UndoVerdict::kLeaseIsLost:
-      return {"lease_lost", "its lease has ended, or is of another owner"};
-    case UndoVerdict::kOfLock:
-      return {"lock", "it belongs to a lock"};
-  }
-  RKV_CHECK(false, "a verdict out of range");
+// It has no disks if the server does not tell them.
+Lineage lineage_for_plan(ClusterHistory& history) {
+  const Result<Lineage> told = history.client().call(client::AskLineage());
+  return told.ok() && told.value().cluster == history.cluster() ? told.value()
+                                                                : Lineage{history.cluster()};
 }
 
-struct UndoCounts {
-  std::uint64_t puts = 0;
-  std::uint64_t put_bytes = 0;
-  std::uint64_t removals = 0;
-  std::uint64_t done = 0;
-  std::uint64_t left_alone = 0;
-
-  // Returns the count that has grown.
-  std::uint64_t add(const UndoKey& key, UndoVerdict verdict) {
-    if (verdict == UndoVerdict::kRemove) return ++removals;
-    if (verdict == UndoVerdict::kDone) return ++done;
-    if (verdict != UndoVerdict::kPut) return ++left_alone;
-    put_bytes += key.value.size();
-    return ++puts;
-  }
-  std::uint64_t writes() const { return puts + removals; }
-  std::uint64_t keys() const { return writes() + done + left_alone; }
-  std::string rest_text() const {
-    return (done == 0 ? "" : fmt::format(", {} already as wanted", done)) +
-           (left_alone == 0 ? "" : fmt::format(", {} left alone", left_alone));
-  }
-};
-
-// One run of the command.
+// One run of the command: make_plan() or take_plan(), and then carry_out().
 class UndoCommand {
  public:
-  UndoCommand(const Options& options, Session& session, ClusterHistory& history)
-      : options_(options), session_(session), history_(history) {}
+  // For make_plan(), `summary` needs only what the options say.
+  UndoCommand(const Options& options, Session& session, ClusterHistory& history, UndoPlan& plan,
+              UndoPlan::Summary summary)
+      : options_(options),
+        session_(session),
+        history_(history),
+        plan_(plan),
+        summary_(std::move(summary)) {}
 
-  ExitStatus run(const std::optional<Revisions>& named, const std::vector<client::Range>& ranges);
+  Status make_plan(const std::optional<Revisions>& named);
+  Status take_plan();
+  ExitStatus carry_out();
 
  private:
-  Status find_revisions(const std::optional<Revisions>& named,
-                        const std::vector<client::Range>& ranges);
-  Status plan(const std::vector<client::Range>& ranges);
+  Status find_revisions(const std::optional<Revisions>& named);
+  void name_whole_deletes();
+  Result<std::vector<std::size_t>> hash_later_deletes();
+  void keep_plan();
+  std::string line_to_go_on() const;
   ExitStatus write();
   ExitStatus finish();
-  void show(const UndoKey& key, UndoVerdict verdict);
-  void say(const std::string& line);
 
   const Options& options_;
   Session& session_;
   ClusterHistory& history_;
-  const bool is_json_ = options_.format == OutputFormat::kJson;
-  UndoRun run_{history_.client(), {options_.with_leases, options_.dry_run}};
-  Revisions revisions_;
-  UndoCounts counts_;
-  Progress progress_;
+  UndoPlan& plan_;
+  UndoPlan::Summary summary_;
+  UndoRun run_{history_.client(), plan_, {summary_.with_leases, options_.dry_run}};
+  UndoReport report_{options_};
+  const UndoCounts& counts_ = report_.counts();
 };
 
-// With -w json, standard output has objects alone.
-void UndoCommand::say(const std::string& line) {
-  progress_.erase();
-  is_json_ ? write_error("undo: " + line) : write_output(line + "\n");
-}
-
-void UndoCommand::show(const UndoKey& key, UndoVerdict verdict) {
-  const auto [name, why] = words_of(verdict);
-  progress_.erase();
-  if (is_json_) {
-    Json object{{"verdict", name}};
-    add_bytes(object, "key", key.key);
-    write_output(to_line(object) + "\n");
-  } else if (verdict > UndoVerdict::kDone) {
-    say(fmt::format("  left alone: {}: {}", on_one_line(key.key), why));
-  } else {
-    say(fmt::format("  {} {}", name, on_one_line(key.key)));
-  }
-}
-
-Status UndoCommand::find_revisions(const std::optional<Revisions>& named,
-                                   const std::vector<client::Range>& ranges) {
+Status UndoCommand::find_revisions(const std::optional<Revisions>& named) {
   const Moment since = options_.since.value_or(Moment{.number = named ? named->first : 0});
-  const Result<Position> first = history_.first_since(since, ranges, {});
-  if (!first.ok()) return first.status();
-  revisions_ = {first.value(), named ? named->last : history_.present()};
-  Status status = history_.check_is_past(std::max(revisions_.first - 1, revisions_.last));
-  if (!status.ok()) return status;
-  std::string text = "no revision";
-  if (revisions_.first <= revisions_.last) text = history_.describe(revisions_.first);
-  if (revisions_.first < revisions_.last) text += " to " + history_.describe(revisions_.last);
+  const Result<Position> found =
+      history_.first_since(since, summary_.ranges, {.only_deletes = options_.deleted});
+  if (!found.ok()) return found.status();
+  summary_.present = history_.present();
+  summary_.revisions = {found.value(), named ? named->last : summary_.present};
+  const auto [first, last] = summary_.revisions;
+  if (Status status = history_.check_is_past(std::max(first - 1, last)); !status.ok())
+    return status;
+  std::string text = first <= last ? history_.describe(first) : "no revision";
+  if (first < last) text += " to " + history_.describe(last);
   if (since.kind != Moment::Kind::kRevision)
-    say("Since " + time_text(history_.times().seconds_of(since)) + ":");
-  say("Undo of " + text);
+    report_.say("Since " + time_text(history_.times().seconds_of(since)) + ":");
+  report_.say((options_.deleted ? "Undo of the deletes of " : "Undo of ") + text);
   flush_output();
   return {};
 }
 
-Status UndoCommand::plan(const std::vector<client::Range>& ranges) {
-  std::uint64_t hidden = 0;
-  const auto listen = [&](const UndoKey& key, UndoVerdict verdict) {
-    const bool is_shown = counts_.add(key, verdict) <= kShownWritesMax || options_.dry_run ||
-                          is_json_ || verdict > UndoVerdict::kDone;
-    if (verdict != UndoVerdict::kDone) is_shown ? show(key, verdict) : void(++hidden);
-    progress_.show(0, 0, counts_.keys());
-  };
-  for (const client::Range& range : ranges) {
-    const Status status = run_.plan(range, revisions_, history_.present(), listen);
-    progress_.erase();
+Status UndoCommand::make_plan(const std::optional<Revisions>& named) {
+  if (Status status = find_revisions(named); !status.ok()) return status;
+  const UndoSpan span{summary_.revisions, summary_.present, options_.deleted};
+  for (const client::Range& range : summary_.ranges) {
+    const Status status =
+        run_.plan(range, span, [this](auto& key, auto verdict) { report_.planned(key, verdict); });
+    report_.erase_progress();
     if (!status.ok()) return history_.with_reach(status);
   }
-  if (hidden > 0) say(fmt::format("  and {} more, which --dry-run shows", hidden));
-  say(counts_.writes() == 0
-          ? "Nothing to write" + counts_.rest_text()
-          : fmt::format("{} to put ({}), {} to remove{}", counted(counts_.puts, "key"),
-                        size_text(counts_.put_bytes), counts_.removals, counts_.rest_text()));
-  return flush_output() ? Status() : Status::internal("the output cannot be written");
+  report_.end_plan(0);
+  if (counts_.changed > 0) {
+    report_.say("To take back all later changes too: " +
+                undo_line(session_,
+                          fmt::format("--since {}{}", span.revisions.first, summary_.range_words)));
+  }
+  if (counts_.keys() > counts_.removals) name_whole_deletes();
+  return {};
+}
+
+// The revisions may begin or end between two rounds of a delete.
+void UndoCommand::name_whole_deletes() {
+  flush_output();
+  DeleteSearch search(history_, summary_.ranges, summary_.with_leases);
+  for (const Position edge : {summary_.revisions.first - 1, summary_.revisions.last}) {
+    const std::optional<Deletion> whole = search.find_across(edge);
+    if (!whole) continue;
+    report_.say(fmt::format(
+        "This is only a part of a delete of {} keys. To bring back all: {}", whole->keys,
+        undo_line(session_, deletion_words(*whole, options_, summary_.ranges))));
+    if (whole->revisions.last > summary_.revisions.last) return;
+  }
+}
+
+// In ascending order. A collision only leaves a key alone, and names it.
+Result<std::vector<std::size_t>> UndoCommand::hash_later_deletes() {
+  const Revisions later{std::max(summary_.present + 1, history_.times().oldest()),
+                        history_.present()};
+  std::vector<std::size_t> hashes;
+  const auto add = [&hashes](const client::Event& change) {
+    if (hashes.size() < kLaterDeletesMax) hashes.push_back(std::hash<std::string>()(change.key));
+    return Status();
+  };
+  for (const client::Range& range : summary_.ranges) {
+    Status status = history_.review_rest(range, later, add, {.only_deletes = true});
+    if (!status.ok() && status.code() != StatusCode::kRevisionGone) return status;
+  }
+  if (later.first > summary_.present + 1 || hashes.size() == kLaterDeletesMax) {
+    write_error(
+        "undo: warning: not all changes since the plan are known, so a key that was put and "
+        "deleted meanwhile may come back");
+  }
+  std::ranges::sort(hashes);
+  return hashes;
+}
+
+Status UndoCommand::take_plan() {
+  const Lineage here = lineage_for_plan(history_);
+  if (here.cluster != summary_.lineage.cluster || here.contradicts(summary_.lineage.disks()) ||
+      history_.present() < summary_.present) {
+    return Status::invalid("the plan is of another cluster, or from before a restore");
+  }
+  report_.say("The rest of the undo of " + span_word(summary_.revisions) + summary_.range_words);
+  const Result<std::vector<std::size_t>> deleted = hash_later_deletes();
+  if (!deleted.ok()) return deleted.status();
+  const auto was_deleted = [&deleted](const std::string& key) {
+    return std::ranges::binary_search(deleted.value(), std::hash<std::string>()(key));
+  };
+  Status status = run_.plan_again(
+      was_deleted, [this](auto& key, auto verdict) { report_.planned(key, verdict); });
+  report_.erase_progress();
+  if (status.ok()) report_.end_plan(summary_.left_alone);
+  return status;
+}
+
+std::string UndoCommand::line_to_go_on() const {
+  const std::string by_history =
+      (options_.deleted ? "--deleted " : "") + span_word(summary_.revisions) + summary_.range_words;
+  return undo_line(session_,
+                   plan_.path().empty() ? by_history : "--plan " + shell_word(plan_.path())) +
+         (options_.yes ? " --yes" : "");
+}
+
+void UndoCommand::keep_plan() {
+  summary_.lineage = lineage_for_plan(history_);
+  summary_.left_alone = counts_.left_alone;
+  if (const Status kept = plan_.keep(summary_); !kept.ok()) {
+    write_error(
+        "undo: warning: the plan is not saved, so an interrupted run can go on only while the "
+        "history lasts: " +
+        kept.reason());
+  }
+  write_error("undo: after an interruption, to go on: " + line_to_go_on());
 }
 
 ExitStatus UndoCommand::write() {
-  const std::uint64_t planned = counts_.writes();
-  counts_.puts = counts_.put_bytes = counts_.removals = 0;
+  const std::uint64_t planned = report_.begin_writes();
   Status status;
   {
     const StopSignals signals;
-    status = run_.write([&](const UndoKey& key, UndoVerdict verdict) {
-      counts_.add(key, verdict);
-      if (verdict > UndoVerdict::kDone) show(key, verdict);
-      progress_.show(counts_.writes(), planned, counts_.writes());
-    });
+    if (!options_.plan_file) keep_plan();
+    status = run_.write([this](auto& key, auto verdict) { report_.written(key, verdict); });
   }
-  progress_.erase();
+  report_.erase_progress();
   if (status.ok()) return finish();
   if (counts_.writes() > 0) {
     status = Status::unknown(fmt::format("{} of {} written; then: {}", counts_.writes(),
                                          counted(planned, "key"), status.to_string()));
   }
   const ExitStatus exit_status = report("undo", status);
-  write_error("undo: to go on: " + undo_command_line(revisions_, options_, session_) +
-              (options_.yes ? " --yes" : ""));
+  if (!plan_.path().empty())
+    write_error("undo: the plan has the old values; remove it if you give up");
+  write_error("undo: to go on: " + line_to_go_on());
   flush_output();
   StopSignals::raise_last();
   return exit_status;
 }
 
+// The names of the keys that are left alone must be out before the plan goes.
 ExitStatus UndoCommand::finish() {
   const Revisions written = run_.written();
-  if (is_json_) {
-    const Json span{{"first", written.first}, {"last", written.last}};
-    write_done(to_line({{"revisions", {{"first", revisions_.first}, {"last", revisions_.last}}},
+  if (options_.format == OutputFormat::kJson) {
+    const auto json_of = [](Revisions it) { return Json{{"first", it.first}, {"last", it.last}}; };
+    write_done(to_line({{"revisions", json_of(summary_.revisions)},
                         {"puts", counts_.puts},
                         {"dels", counts_.removals},
                         {"done", counts_.done},
                         {"left_alone", counts_.left_alone},
-                        {"written", written.last == 0 ? Json() : span}}) +
+                        {"written", written.last == 0 ? Json() : json_of(written)}}) +
                "\n");
   } else if (written.last != 0) {
-    write_done(fmt::format("ok, {} put, {} removed{}\nTo take it back{}: {}\n",
+    write_done(fmt::format("ok, {} put, {} removed{}\nTo take {} back{}: {}\n",
                            counted(counts_.puts, "key"), counts_.removals, counts_.rest_text(),
+                           options_.plan_file ? "this run" : "it",
                            written.first < written.last ? ", with what others wrote meanwhile" : "",
-                           undo_command_line(written, options_, session_)));
+                           undo_line(session_, span_word(written) + summary_.range_words)));
+  }
+  flush_output();
+  if (const Status removed = options_.dry_run ? Status() : plan_.remove_file(); !removed.ok()) {
+    write_error(fmt::format("undo: warning: {} stays: {}", plan_.path(), removed.reason()));
   }
   return counts_.left_alone == 0 ? kExitOk : kExitNotFound;
 }
 
-ExitStatus UndoCommand::run(const std::optional<Revisions>& named,
-                            const std::vector<client::Range>& ranges) {
-  Status status = find_revisions(named, ranges);
-  if (status.ok()) status = plan(ranges);
+ExitStatus UndoCommand::carry_out() {
+  Status status = flush_output() ? Status() : Status::internal("the output cannot be written");
   if (status.ok() && (options_.dry_run || counts_.writes() == 0)) return finish();
   if (status.ok() && !options_.yes) status = ask_for_yes("write this");
   if (status.ok()) status = history_.check_is_same_cluster();
   return status.ok() ? write() : report_not_tried("undo", status);
 }
 
-}  // namespace
-
-std::string undo_command_line(Revisions revisions, const Options& options, const Session& session) {
-  std::string line = "rkv";
-  const auto add = [&line](const Options& of, std::initializer_list<std::string_view> names) {
-    for (const GivenOption& each : of.given) {
-      if (std::ranges::count(names, each.spec->name) == 0) continue;
-      line += " " + each.shown + (each.spec->value.empty() ? "" : " " + shell_word(each.value));
-    }
-  };
-  add(session.options(), {"servers", "replicas", "ca", "cert", "key", "timeout"});
-  line += fmt::format(" undo {}", revisions.first);
-  if (revisions.last != revisions.first) line += fmt::format("..{}", revisions.last);
-  add(options, {"prefix", "from", "to", "with-leases"});
-  return line;
+// Opens the file of --plan, or else takes the options.
+Result<UndoPlan::Summary> summary_to_undo(const Options& options, UndoPlan& plan) {
+  if (options.plan_file) {
+    Result<UndoPlan::Summary> opened = plan.open(*options.plan_file);
+    if (opened.ok()) return opened;
+    return opened.status().with_reason(fmt::format(
+        "the plan {}: {}", printable(*options.plan_file, 300), opened.status().reason()));
+  }
+  Result<std::vector<client::Range>> ranges = ranges_to_undo(options);
+  if (!ranges.ok()) return ranges.status();
+  return UndoPlan::Summary{
+      {}, {}, 0, std::move(ranges).value(), range_words(options), options.with_leases};
 }
 
+}  // namespace
+
 ExitStatus run_undo(const Options& options, Session& session) {
+  if (const Status status = check_undo(options); !status.ok())
+    return report_not_tried("undo", status);
   const Result<std::optional<Revisions>> named = revisions_to_undo(options);
   if (!named.ok()) return report_not_tried("undo", named.status());
-  const Result<std::vector<client::Range>> ranges = ranges_to_undo(options);
-  if (!ranges.ok()) return report_not_tried("undo", ranges.status());
+  UndoPlan plan;
+  Result<UndoPlan::Summary> summary = summary_to_undo(options, plan);
+  if (!summary.ok()) return report_not_tried("undo", summary.status());
   Result<ClusterHistory> history = ClusterHistory::open(options, session);
   if (!history.ok()) return report_not_tried("undo", history.status());
-  return UndoCommand(options, session, history.value()).run(named.value(), ranges.value());
+  if (wants_list(options)) {
+    const Status listed = list_deletes(options, session, history.value(), summary.value().ranges);
+    return listed.ok() ? kExitOk : report("undo", listed);
+  }
+  UndoCommand command(options, session, history.value(), plan, std::move(summary).value());
+  const Status planned = options.plan_file ? command.take_plan() : command.make_plan(named.value());
+  return planned.ok() ? command.carry_out() : report_not_tried("undo", planned);
 }
 
 }  // namespace rkv::cli

@@ -17,11 +17,9 @@ UndoKey::Head take_head(const std::optional<kv::Entry>& entry, std::size_t missi
 
 }  // namespace
 
-UndoKey UndoKey::before(const kv::Event& first_change) {
-  UndoKey made;
-  made.key = first_change.key;
-  made.wanted = take_head(first_change.previous, first_change.previous_missing_bytes, made);
-  return made;
+void UndoKey::take_back(const kv::Event& change) {
+  key = change.key;
+  wanted = take_head(change.previous, change.previous_missing_bytes, *this);
 }
 
 void UndoKey::see_change(const kv::Event& change, bool is_later) {

@@ -18,7 +18,7 @@ struct UndoKey {
   enum class Verdict {
     kPut,
     kRemove,
-    kDone,  // the key is as it was before the revisions
+    kDone,  // the key is as wanted
     // These leave the key alone.
     kChanged,
     kOnLease,
@@ -43,10 +43,11 @@ struct UndoKey {
   bool is_changed = false;
   bool had_lease = false;
   bool was_of_lock = false;
+  std::uint64_t number = 0;  // in its plan, from 0
 
-  // Begins with its first change in the revisions. The value is not set.
-  static UndoKey before(const kv::Event& first_change);
-  // Takes each change from that one on. `is_later`: it came after the revisions.
+  // Wants the entry before this change. The value is not set.
+  void take_back(const kv::Event& change);
+  // Takes each change from that one on. `is_later`: the undo must not overwrite it.
   void see_change(const kv::Event& change, bool is_later);
   // Whether the verdict needs see_entry().
   bool may_have_value() const {

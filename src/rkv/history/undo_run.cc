@@ -3,7 +3,6 @@
 #include <optional>
 #include <string>
 
-#include "rkv/history/undo_search.h"
 #include "rkv/io/stop_signals.h"
 
 namespace rkv::cli {
@@ -11,6 +10,17 @@ namespace {
 
 UndoKey::Verdict write_of(const UndoKey& key) {
   return key.wanted.exists() ? UndoKey::Verdict::kPut : UndoKey::Verdict::kRemove;
+}
+
+// `source` gets a function that takes each key. The last batch may be empty.
+Status in_batches(const auto& source, FunctionRef<Status(UndoBatch batch)> take) {
+  UndoBatch batch;
+  const Status found = source([&](UndoKey key) {
+    Status status = batch.has_room_for(key) ? Status() : take(std::exchange(batch, {}));
+    batch.keys.push_back(std::move(key));
+    return status;
+  });
+  return found.ok() ? take(std::move(batch)) : found;
 }
 
 }  // namespace
@@ -60,16 +70,9 @@ Status UndoRun::judge(UndoBatch& batch, bool reads_all, Listener listener) {
 
 // ---- The plan ----
 
-Status UndoRun::plan(const client::Range& range, Revisions revisions, Position present,
-                     Listener listener) {
-  UndoBatch batch;
-  const Status found = find_undo_keys(client_, range, revisions, present, [&](UndoKey key) {
-    Status status =
-        batch.has_room_for(key) ? Status() : plan_batch(std::exchange(batch, {}), listener);
-    batch.keys.push_back(std::move(key));
-    return status;
-  });
-  return found.ok() ? plan_batch(std::move(batch), listener) : found;
+Status UndoRun::plan(const client::Range& range, const UndoSpan& span, Listener listener) {
+  return in_batches([&](const auto& add) { return find_undo_keys(client_, range, span, add); },
+                    [&](UndoBatch batch) { return plan_batch(std::move(batch), listener); });
 }
 
 Status UndoRun::plan_batch(UndoBatch batch, Listener listener) {
@@ -77,27 +80,43 @@ Status UndoRun::plan_batch(UndoBatch batch, Listener listener) {
   for (const UndoKey& each : batch.keys) {
     if (!status.ok()) break;
     listener(each, write_of(each));
-    if (!settings_.is_dry) status = planned_.write(xdr::encode(each));
+    if (!settings_.is_dry) status = plan_.add(each);
   }
   return status;
+}
+
+// A read cannot tell that a key has come back and was deleted again.
+Status UndoRun::plan_again(FunctionRef<bool(const std::string& key)> was_deleted,
+                           Listener listener) {
+  const auto take = [&](UndoBatch batch) {
+    for (UndoKey& each : batch.keys) {
+      each.is_changed = each.number < plan_.finished() || was_deleted(each.key);
+      is_dropped_.push_back(true);
+    }
+    if (Status status = judge(batch, true, listener); !status.ok()) return status;
+    for (const UndoKey& each : batch.keys) {
+      is_dropped_[each.number] = false;
+      listener(each, write_of(each));
+    }
+    return Status();
+  };
+  return in_batches([this](const auto& add) { return plan_.visit(add); }, take);
 }
 
 // ---- The writes ----
 
 Status UndoRun::write(Listener listener) {
-  for (UndoBatch batch;;) {
-    const Result<std::optional<std::string>> read = planned_.read();
-    if (!read.ok()) return read.status();
-    const std::optional<std::string>& record = read.value();
-    if (!record) return write_batch(std::move(batch), listener);
-    UndoKey key;
-    Status status = xdr::decode(*record, key);
-    if (status.ok() && !batch.has_room_for(key)) {
-      status = write_batch(std::exchange(batch, {}), listener);
-    }
-    if (!status.ok()) return status;
-    batch.keys.push_back(std::move(key));
-  }
+  const auto take = [&](UndoBatch batch) {
+    std::erase_if(batch.keys, [this](const UndoKey& each) {
+      return each.number < is_dropped_.size() && is_dropped_[each.number];
+    });
+    if (batch.keys.empty()) return Status();
+    const std::uint64_t end = batch.keys.back().number + 1;
+    Status status = write_batch(std::move(batch), listener);
+    if (status.ok()) plan_.note_finished(end);
+    return status;
+  };
+  return in_batches([this](const auto& add) { return plan_.visit(add); }, take);
 }
 
 // A transaction fails if a key has changed or a lease has ended, and judge() then drops that key.
@@ -105,7 +124,7 @@ Status UndoRun::write(Listener listener) {
 Status UndoRun::write_batch(UndoBatch batch, Listener listener) {
   constexpr int kIdleRoundsMax = 100;
   for (int idle_rounds = 0; !batch.keys.empty();) {
-    if (StopSignals::count() > 0) return Status::unavailable("a signal has stopped it");
+    if (Status status = StopSignals::check(); !status.ok()) return status;
     client::Transact request;
     for (const UndoKey& each : batch.keys) each.add_to(request.transaction);
     const client::TransactOutcome outcome = client_.call(std::move(request));

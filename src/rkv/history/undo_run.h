@@ -10,7 +10,8 @@
 #include "client/core/client.h"
 #include "rkv/history/review.h"
 #include "rkv/history/undo_key.h"
-#include "rkv/io/spool.h"
+#include "rkv/history/undo_plan.h"
+#include "rkv/history/undo_search.h"
 
 namespace rkv::cli {
 
@@ -25,11 +26,15 @@ class UndoRun {
     bool is_dry = false;  // write() will not be called
   };
 
-  // `client` must outlive the object.
-  UndoRun(client::Client& client, Settings settings) : client_(client), settings_(settings) {}
+  // Both references must outlive the object.
+  UndoRun(client::Client& client, UndoPlan& plan, Settings settings)
+      : client_(client), plan_(plan), settings_(settings) {}
 
-  // Judges the keys of a range as of `present` or later. Call it for ranges that do not overlap.
-  Status plan(const client::Range& range, Revisions revisions, Position present, Listener listener);
+  // Judges the keys of a range, and adds their writes to the plan. Call it for ranges that do not
+  // overlap.
+  Status plan(const client::Range& range, const UndoSpan& span, Listener listener);
+  // In its place: judges the keys of an earlier run's plan anew. `was_deleted`: since that plan.
+  Status plan_again(FunctionRef<bool(const std::string& key)> was_deleted, Listener listener);
   // Makes the planned writes, and judges a key anew if it has changed meanwhile. `listener` gets
   // kPut and kRemove once they are done. A stop signal ends it as kUnavailable.
   Status write(Listener listener);
@@ -45,9 +50,10 @@ class UndoRun {
   Status write_batch(UndoBatch batch, Listener listener);
 
   client::Client& client_;
+  UndoPlan& plan_;
   const Settings settings_;
   std::map<kv::LeaseId, bool> usable_leases_;  // of one batch
-  Spool planned_;
+  std::vector<bool> is_dropped_;               // by plan_again(), for each number of a key
   Revisions written_{1, 0};
 };
 

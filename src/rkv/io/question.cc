@@ -19,4 +19,9 @@ Status ask_for_yes(std::string_view action) {
   return answer == "yes" ? Status() : Status::unavailable("the answer was not yes");
 }
 
+bool is_input_typed() {
+  const pid_t foreground = tcgetpgrp(STDIN_FILENO);
+  return isatty(STDIN_FILENO) != 0 && (foreground < 0 || foreground == getpgrp());
+}
+
 }  // namespace rkv::cli

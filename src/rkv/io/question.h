@@ -10,4 +10,7 @@ namespace rkv::cli {
 // any other answer.
 Status ask_for_yes(std::string_view action);
 
+// Whether standard input is a terminal, and a read of it would not stop this process.
+bool is_input_typed();
+
 }  // namespace rkv::cli

@@ -40,6 +40,10 @@ StopSignals::~StopSignals() {
 
 int StopSignals::count() { return signal_count; }
 
+Status StopSignals::check() {
+  return signal_count == 0 ? Status() : Status::unavailable("a signal has stopped it");
+}
+
 void StopSignals::raise_last() {
   if (last_signal != 0) std::raise(last_signal);
 }

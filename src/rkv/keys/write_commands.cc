@@ -1,7 +1,9 @@
 #include <fmt/format.h>
 
 #include <cstdint>
+#include <functional>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <utility>
 
 #include "base/bytes.h"
@@ -12,8 +14,9 @@
 #include "model/kv/command.h"
 #include "model/kv/lease.h"
 #include "rkv/handlers.h"
-#include "rkv/history/undo_command.h"
+#include "rkv/history/delete_guard.h"
 #include "rkv/io/output.h"
+#include "rkv/io/stop_signals.h"
 #include "rkv/keys/entry_output.h"
 #include "rkv/syntax/selection.h"
 #include "rkv/syntax/value_argument.h"
@@ -108,31 +111,29 @@ ExitStatus show_removal(const Options& options, const client::RemoveRangeOutcome
   return kExitOk;
 }
 
-// The advice needs a history, and the right to read it. A first look at the history shows both.
-ExitStatus remove_range(const Options& options, const client::Range& range, Session& session) {
-  client::Client& client = *session.client().value();
-  const client::RemoveRangeOutcome outcome = client.delete_range(range, options.call());
-  const ExitStatus status = show_removal(options, outcome);
-  const bool is_for_person = output_is_terminal() && options.format != OutputFormat::kJson;
-  if (status != kExitOk || outcome.removed == 0 || !is_for_person) return status;
-  const Revisions revisions{outcome.first_position, outcome.position};
-  const client::EventQuery look{
-      .range = range, .from = revisions.first, .size_max = 1, .review = kv::Review{revisions.last}};
-  if (client.call(client::Watch{look}, options.call()).status.ok()) {
-    write_done("To take it back: " + undo_command_line(revisions, options, session) + "\n");
-  }
-  return status;
+// A delete of several calls. Each sets the revisions that have removed keys; 0 is not known.
+// `may_go_on` runs between two calls.
+using MayGoOn = std::function<Status()>;
+
+ExitStatus remove_range(const Options& options, const client::Range& range, client::Client& client,
+                        const MayGoOn& may_go_on, Revisions& revisions) {
+  const client::RemoveRangeOutcome outcome = client.delete_range(range, options.call(), may_go_on);
+  if (outcome.removed > 0) revisions = {outcome.first_position, outcome.position};
+  return show_removal(options, outcome);
 }
 
 // Removes each key with a call of its own, because that works under every replication.
-ExitStatus remove_several(const Options& options, client::Client& client) {
+ExitStatus remove_several(const Options& options, client::Client& client, const MayGoOn& may_go_on,
+                          Revisions& revisions) {
   client::WriteOutcome outcome;
   std::uint64_t removed = 0;
   Json missing = Json::array();
   for (const std::string& key : options.arguments) {
-    outcome = client.del(key, options.call());
+    outcome.status = may_go_on();
+    if (outcome.status.ok()) outcome = client.del(key, options.call());
+    if (outcome.certainty() == Certainty::kUnknown) revisions.last = 0;
     if (outcome.status.ok()) {
-      ++removed;
+      revisions = {++removed == 1 ? outcome.position : revisions.first, outcome.position};
     } else if (outcome.status.code() == StatusCode::kNotFound) {
       Json absent;
       add_bytes(absent, "key", key);
@@ -152,6 +153,39 @@ ExitStatus remove_several(const Options& options, client::Client& client) {
     return status;
   }
   write_done(json_text({{"removed", removed}, {"missing", std::move(missing)}}, outcome));
+  return status;
+}
+
+// On a terminal, a signal ends the delete only after the call under way, so that its undo is known.
+ExitStatus remove_guarded(const Options& options, const std::optional<client::Range>& range,
+                          const Session& session, client::Client& client) {
+  DeleteGuard guard(options, session, client);
+  Status allowed = guard.look(range ? *range : client::Range::of_key(options.arguments[0]));
+  if (allowed.ok() && range) allowed = guard.ask_if_too_large(*range);
+  if (!allowed.ok()) return report_not_tried("del", allowed);
+  std::optional<StopSignals> signals;
+  if (guard.is_active()) signals.emplace();
+  const MayGoOn may_go_on = [&signals] { return signals ? StopSignals::check() : Status(); };
+  Revisions revisions;
+  const ExitStatus status = range ? remove_range(options, *range, client, may_go_on, revisions)
+                                  : remove_several(options, client, may_go_on, revisions);
+  if (!guard.is_active()) return status;
+  if (revisions.first != 0 || status == kExitUnknown) guard.print_undo(revisions);
+  flush_output();
+  signals.reset();
+  StopSignals::raise_last();
+  return status;
+}
+
+// One call cannot end half way, so the look at the history comes after it.
+ExitStatus remove_one(const Options& options, const Session& session, client::Client& client) {
+  const std::string& key = options.arguments[0];
+  const client::WriteOutcome outcome = client.del(key, conditions_of(options), options.call());
+  const ExitStatus status = show_outcome(options, outcome, "ok\n");
+  DeleteGuard guard(options, session, client);
+  if (status == kExitOk && guard.look(client::Range::of_key(key)).ok()) {
+    guard.print_undo({outcome.position, outcome.position});
+  }
   return status;
 }
 
@@ -222,11 +256,8 @@ ExitStatus run_del(const Options& options, Session& session) {
   }
   const Result<client::Client*> client = session.client();
   if (!client.ok()) return report_not_tried("del", client.status());
-  if (range.value()) return remove_range(options, *range.value(), session);
-  if (options.arguments.size() > 1) return remove_several(options, *client.value());
-  return show_outcome(
-      options, client.value()->del(options.arguments[0], conditions_of(options), options.call()),
-      "ok\n");
+  if (options.arguments.size() == 1) return remove_one(options, session, *client.value());
+  return remove_guarded(options, range.value(), session, *client.value());
 }
 
 ExitStatus run_incr(const Options& options, Session& session) {

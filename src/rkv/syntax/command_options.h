@@ -66,10 +66,12 @@ struct Options : CommonOptions {
   kv::LeaseId lease = 0;
   std::optional<Moment> at;
   std::optional<Moment> since;
-  std::uint64_t depth = 1;            // du
-  std::string separators = "/";       // du
-  bool with_leases = false;           // undo
-  std::vector<std::string> prefixes;  // undo: in place of `prefix`
+  std::uint64_t depth = 1;               // du
+  std::string separators = "/";          // du
+  bool deleted = false;                  // undo
+  std::optional<std::string> plan_file;  // undo
+  bool with_leases = false;              // undo
+  std::vector<std::string> prefixes;     // undo: in place of `prefix`
   Position from_revision = 0;
   bool initial = false;
   std::optional<std::uint64_t> count;

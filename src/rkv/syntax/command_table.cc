@@ -56,6 +56,7 @@ rkv ls -0 old/ | xargs -0 -r -n 1000 rkv del --
 status is 1 if a key does not exist or a condition does not hold. Conditions and
 --prev are for one key. A range needs replication paxos or redis. Its keys are
 removed in groups of 10,000, each at one moment. An empty P, A or B is refused.
+On a terminal it prints its undo, and asks first if the history is too small.
 )",
                 R"(rkv del color size
 rkv del --if-value red color
@@ -147,15 +148,16 @@ behind a compaction. Needs replication paxos. See docs/undo.txt.
 rkv log --prefix user/ --reverse --limit 10
 )"},
     CommandSpec{Place::kCommandLine, "undo", "", "[REV[..REV]]", 0, 1, false,
-                "take back what some revisions have changed",
-                R"(Shows what it will put and remove, and asks. It makes ordinary writes, which can
-be undone too. It leaves a key alone that was changed later, or that is or was
-on a lease. Then it names that key, and the exit status is 1. It writes nothing
-unless the history has all that it needs. If it is interrupted, it prints the
-command that goes on. Needs replication paxos. See docs/undo.txt.
+                "bring back deleted keys, or take back any change",
+                R"(Without REV or --since, it lists the latest deletes, each with its command.
+Else it shows its plan, and asks. With --deleted, a missing key gets the value
+of its last delete. Without, each changed key becomes as it was before. A key
+that was changed later, or is or was on a lease, is left alone and named; the
+exit status is then 1. Needs replication paxos. See docs/undo.txt.
 )",
-                R"(rkv undo 1041
-rkv undo --since 10m --prefix app/ --prefix user/
+                R"(rkv undo
+rkv undo --deleted --since 1h --prefix app/ --prefix user/
+rkv undo 1041
 )"},
     CommandSpec{Place::kCommandLine, "purge", "", "[REVISION]", 0, 1, false,
                 "remove old values from the disks",
@@ -391,6 +393,10 @@ std::string to_command_name(std::string_view given, bool in_shell) {
 
 const CommandSpec* nearest_command(std::string_view typed, bool in_shell) {
   const std::string name = to_lower(typed);
+  // By its letters, "undelete" is nearest to the opposite.
+  for (const char* const word : {"undel", "unrm", "unremove", "revert", "rollback"}) {
+    if (name.starts_with(word)) return find_command("undo", false);
+  }
   const CommandSpec* nearest = nullptr;
   std::size_t least = (name.size() + 1) / 3 + 1;  // about every third letter may be wrong
   for (const CommandSpec& command : kCommands) {

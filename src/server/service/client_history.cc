@@ -31,7 +31,7 @@ void find_times(api::Requests& requests, const kv_times_args& args,
                                    page.oldest,
                                    page.position,
                                    page.clock_s,
-                                   {extension, {page.room_bytes}}};
+                                   {extension, {page.room_bytes.value_or(0)}}};
     reply.send(result);
   };
   requests.history().find_times(caller, {args.replica}, {args.from, args.around_s},
