@@ -24,6 +24,7 @@
 #include "rkv/bulk/dump_leases.h"
 #include "rkv/handlers.h"
 #include "rkv/history/cluster_history.h"
+#include "rkv/history/past_pages.h"
 #include "rkv/io/output.h"
 #include "rkv/io/progress.h"
 #include "rkv/io/stop_signals.h"
@@ -70,6 +71,8 @@ class Dump {
   using Write = std::function<Status(std::string_view)>;
 
   Status begin();
+  void read_past();
+  client::PageOutcome next_page();
   Status write_pages(const Write& write, const std::function<Status()>& note);
   Result<std::string> lines_of(const client::PageOutcome& page);
   Status write_to_output(std::string_view lines);
@@ -85,6 +88,7 @@ class Dump {
   const std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
   client::RangeQuery query_;                       // for the next page
   std::optional<client::PageOutcome> page_ahead_;  // the answer to it, if it was read early
+  std::optional<PastPages> past_;                  // if it is there, it makes the pages
   bool has_last_page_ = false;
   client::ReplicaStatus described_;  // the source of the header
   Json header_;
@@ -150,10 +154,27 @@ Result<std::string> Dump::lines_of(const client::PageOutcome& page) {
   return lines;
 }
 
+// After a failure, the replica makes the pages, or says why it cannot.
+void Dump::read_past() {
+  const Features features = counter_of(described_, kFeaturesCounter).value_or(0);
+  if (query_.revision == 0 || !is_one_revision_ || (features & kFeatureReplaced) == 0) return;
+  const Status status = past_.emplace(client_, query_, call_).read_history();
+  if (status.code() == StatusCode::kInternal) {
+    write_error("dump: warning: it may be slow without " + status.reason());
+  }
+  if (!status.ok()) past_.reset();
+}
+
+client::PageOutcome Dump::next_page() {
+  if (past_) return past_->next_page();
+  if (page_ahead_) return *std::exchange(page_ahead_, {});
+  return client_.call(client::ReadPage{query_}, call_);
+}
+
 Status Dump::write_pages(const Write& write, const std::function<Status()>& note) {
+  read_past();
   while (true) {
-    client::PageOutcome page = page_ahead_ ? *std::exchange(page_ahead_, {})
-                                           : client_.call(client::ReadPage{query_}, call_);
+    client::PageOutcome page = next_page();
     if (!page.status.ok()) return point_.explain(page.status);
     // A server that lags or does not serve still answers STATUS. The client has left it by now.
     if (!has_begun_ && (page.server != described_.server || !described_.problem.empty())) {
@@ -177,7 +198,7 @@ Status Dump::write_pages(const Write& write, const std::function<Status()>& note
 // Asks for the next page, for the first time or again. It keeps the answer, because the replica
 // drops the revision soon after the last page. A failure is left to the call that needs the page.
 void Dump::keep_revision() {
-  if (!is_one_revision_ || has_last_page_) return;
+  if (!is_one_revision_ || has_last_page_ || past_) return;
   client::PageOutcome page = client_.call(client::ReadPage{query_}, call_);
   if (!page.status.ok()) return;
   has_last_page_ = page.next.empty();
