@@ -107,7 +107,11 @@ $(GEN)/kv_refusals.c: $(GEN)/kv.h
 	echo '__attribute__((weak)) int kv_prog_2_freeresult(SVCXPRT* transport, xdrproc_t routine,' \
 	  'caddr_t result) { return kv_prog_1_freeresult(transport, routine, result); }' >>$@
 
-QUICK_PROGRAMS := $(addprefix $(BUILD)/,tests failpoints/rkvd stock_client)
+$(BUILD)/shifted_clock.so: tests/system/lib/shifted_clock.c | $(BUILD)/packages
+	$(call SAY,C)
+	$(CC) -Wall -Wextra $(AS_ERRORS) $(CFLAGS) -shared -fPIC -o $@ $<
+
+QUICK_PROGRAMS := $(addprefix $(BUILD)/,tests failpoints/rkvd stock_client shifted_clock.so)
 CHECK_PROGRAMS := $(QUICK_PROGRAMS) $(addprefix $(BUILD)/,stock_threads stock_server \
                   service_launcher attacks_stock_server simulator fuzz_targets.so network_relay)
 # Programs of releases; a tree without history does without them. The tests of upgrades begin at the

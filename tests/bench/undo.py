@@ -3,10 +3,13 @@
 import contextlib
 import json
 import os
+import random
 import shutil
 import subprocess
+import sys
 import time
 
+import access_calls as calls
 import store_cluster as store
 
 PATIENCE_S = 600
@@ -31,9 +34,9 @@ def measure(replicas, *arguments):
     began = time.monotonic()
     output = subprocess.check_output(['prlimit', f'--data={128 << 20}', os.environ['RKV'], '-s',
                                       replicas[0].address, *arguments], text=True)
-    read_mb = (sum(each.read_bytes() for each in replicas) - read_before) // 10**6
+    read_mb = (sum(each.read_bytes() for each in replicas) - read_before) / 10**6
     peak_mib = max(each.peak_mib() for each in replicas)
-    print(f'{" ".join(arguments):<40}{time.monotonic() - began:6.1f} s, {read_mb} MB read, '
+    print(f'{" ".join(arguments):<40}{time.monotonic() - began:6.2f} s, {read_mb:.1f} MB read, '
           f'{len(output.splitlines())} lines; rkvd: {peak_mib} MiB')
     return output
 
@@ -68,6 +71,24 @@ def du_and_purge():
         measure(replicas, 'purge', '--yes')
 
 
+def past_reads():
+    for count in 100_000, 1_000_000:
+        print(f'one replica, {count:,} keys of 500 bytes, overwritten in random order')
+        with cluster(1) as replicas:
+            keys = random.Random(1).sample(store.names('app/', count), count)
+            replicas[0].run(store.puts(keys, 500))
+            before = json.loads(replicas[0].rkv('-w', 'json', 'dump', 'file').stdout)
+            replicas[0].run(store.in_transactions(
+                calls.words(2) + calls.opaque(key, os.urandom(500)) + calls.words(False)
+                for key in keys))
+            replicas[0].restart()
+            past = f'--timeout={PATIENCE_S}', f'--at={before["revision"]}'
+            for key in keys[0], keys[count // 2], keys[-1]:
+                measure(replicas, 'get', *past, key, '-wjson')
+            assert before['xxh3_128'] in measure(replicas, 'dump', *past, 'file')
+
+
 if __name__ == '__main__':
-    undo_after_a_crash()
-    du_and_purge()
+    for part in undo_after_a_crash, du_and_purge, past_reads:
+        if part.__name__ in sys.argv or len(sys.argv) == 1:
+            part()

@@ -150,10 +150,9 @@ rkv log --prefix user/ --reverse --limit 10
     CommandSpec{Place::kCommandLine, "undo", "", "[REV[..REV]]", 0, 1, false,
                 "bring back deleted keys, or take back any change",
                 R"(Without REV or --since, it lists the latest deletes, each with its command.
-Else it shows its plan, and asks. With --deleted, a missing key gets the value
-of its last delete. Without, each changed key becomes as it was before. A key
-that was changed later, or is or was on a lease, is left alone and named; the
-exit status is then 1. Needs replication paxos. See docs/undo.txt.
+Else it shows what it will write, and asks. A key that was changed later, or is
+or was on a lease, is left alone and named; the exit status is then 1. Needs
+replication paxos. See docs/undo.txt.
 )",
                 R"(rkv undo
 rkv undo --deleted --since 1h --prefix app/ --prefix user/

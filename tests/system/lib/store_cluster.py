@@ -159,9 +159,10 @@ class Replica(launcher.Server):
         return shutil.disk_usage(self.data).free
 
     def leave_free(self, size):
-        """Fills its disk. The history and the old logs give way, so it takes their room too."""
+        """Fills its disk. The old logs and a large history give way, and it takes that room."""
         def is_filled():
-            is_bare = not [*self.store.glob('history/*'), *self.store.glob('../log/old/*')]
+            is_bare = sum(self.files('history/*').values()) <= max(4 * MIB, size // 12)
+            is_bare = is_bare and not [*self.store.glob('../log/old/*')]
             if (excess := self.free_bytes() - size) > MIB:
                 with open(f'{self.data}/filler', 'ab') as file:
                     os.posix_fallocate(file.fileno(), file.tell(), excess)

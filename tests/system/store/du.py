@@ -29,6 +29,16 @@ class Du(Case):
         self.assertIn("'rkv du'", self.rkv(replica, 'status'))
         self.assertIn("'rkv du'", self.ends_with(6, replica, 'put', 'one', 'more'))
 
+    def test_it_advises_a_separator_where_most_keys_have_no_slash(self):
+        replica = self.single()
+        replica.run(puts(names('user:', 500), 10))
+        self.assertNotIn('--separator', self.ends_with(0, replica, 'du'))
+        replica.run(puts(names('session:', 3000), 10))
+        self.assertIn('try --separator :', self.ends_with(0, replica, 'du'))
+        self.assertEqual([(row[0], row[2]) for row in self.rows(replica, '--separator', ':/')],
+                         [('ballast/', 2000), ('session:', 3000), ('user:', 500)])
+        self.ends_with(2, replica, 'du', '--separator=')
+
     def test_since_adds_the_busy_and_the_deleted(self):
         replica = self.single()
         replica.run(puts(names('gone/', 300), 24))

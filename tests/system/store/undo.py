@@ -3,7 +3,6 @@
 import os
 import pathlib
 import re
-import shlex
 import signal
 import subprocess
 import unittest
@@ -13,15 +12,7 @@ import access_calls as calls
 import store_cluster as store
 from launcher import DEADLINE_S, wait_until
 from store_cluster import names, puts
-from undo_harness import Case, Terminal, quiet_second
-
-
-def run_advice(text, lead, *options):
-    """Runs the command that rkv has printed behind these words."""
-    words = shlex.split(re.search(f'{lead}: rkv (.*)', text)[1])
-    result = subprocess.run([os.environ['RKV'], *words, *options], capture_output=True, text=True)
-    assert result.returncode == 0, result.stderr
-    return result.stdout
+from undo_harness import Case, Terminal, quiet_second, run_advice
 
 
 class Undo(Case):
@@ -126,6 +117,7 @@ class Undo(Case):
     def test_wrong_arguments(self):
         replica = self.single()
         for arguments in ('', '0', '5..4', '5..', '10m', '1 --since=1', '99999', '--since=99999',
+                          '1 --limit=1', '--deleted', '--plan=missing', '1 --plan=p', 'last',
                           '1 --prefix=', '1 --prefix=a --to=b', '--since=2999-01-01T00:00'):
             self.ends_with(2, replica, 'undo', '--yes', *arguments.split())
         self.assertIn('--since takes a time', self.ends_with(2, replica, 'undo', '14:05'))

@@ -4,11 +4,25 @@ import contextlib
 import json
 import os
 import pty
+import re
 import select
+import shlex
+import subprocess
 import time
 
 import store_promises
 from launcher import DEADLINE_S, wait_until
+
+
+def advice_in(text, lead):
+    """The first command that rkv has printed behind these words."""
+    return [os.environ['RKV'], *shlex.split(re.search(f'{lead}: rkv (.*)', text)[1])]
+
+
+def run_advice(text, lead, *options, status=0):
+    result = subprocess.run([*advice_in(text, lead), *options], capture_output=True, text=True)
+    assert result.returncode == status, result.stdout + result.stderr
+    return result.stdout
 
 
 def next_second():
@@ -61,6 +75,9 @@ class Case(store_promises.Case):
 
     def json(self, replica, *arguments):
         return json.loads(self.rkv(replica, '-w', 'json', *arguments))
+
+    def json_lines(self, replica, *arguments):
+        return [*map(json.loads, self.rkv(replica, '-w', 'json', *arguments).splitlines())]
 
     def write(self, replica, *arguments):
         """Returns the revision."""

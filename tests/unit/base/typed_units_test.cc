@@ -36,7 +36,7 @@ class TypedUnitsTest : public CppUnit::TestFixture {
 
   void doubtful_times_are_refused() {
     for (const char* text : {"", "s", "-1", "1h-5m", "1h30", "1M", "1,5h", "nan", "nans", "infs",
-                             "1e30", "73001d", "1days", "1:30"}) {
+                             "1e30", "73001d", "1month", "1:30"}) {
       CPPUNIT_ASSERT_MESSAGE(text, !parse_duration(text));
     }
     CPPUNIT_ASSERT(parse_duration("73000d"));
