@@ -181,7 +181,7 @@ po::options_description replication_options(Options& options) {
       "paxos: MiB of disk for earlier changes, and a tenth of the disk at most; 0: none");
   add("history-hours",
       config::duration(&options.store_limits.history_age, kUnitHours, {24, 1, 100'000}),
-      "paxos: changes leave the disk after this time");
+      "paxos: changes leave the disk and the memory after this time");
   add("compacted-history",
       config::word(&options.store_limits.keeps_compacted, "keep|drop", "it is keep or drop",
                    {{"keep", true}, {"drop", false}}),

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import pathlib
 import random
 import shutil
 import subprocess
@@ -31,6 +32,8 @@ def cluster(count):
 def measure(replicas, *arguments):
     """Runs rkv in 128 MiB, and returns its output."""
     read_before = sum(each.wait_for_rest(PATIENCE_S) for each in replicas)
+    for each in replicas:
+        pathlib.Path(f'/proc/{each.process.pid}/clear_refs').write_text('5')  # resets the peak
     began = time.monotonic()
     output = subprocess.check_output(['prlimit', f'--data={128 << 20}', os.environ['RKV'], '-s',
                                       replicas[0].address, *arguments], text=True)
@@ -52,7 +55,7 @@ def undo_after_a_crash():
         for each in replicas:
             each.kill()
         store.start_all(replicas, PATIENCE_S)
-        assert replicas[0].status().keys == 0
+        assert replicas[0].rkv('ls', '--count-only', f'--timeout={PATIENCE_S}').stdout == '0\n'
         measure(replicas, 'undo', '--yes', f'--since={before["revision"] + 1}')
         assert dump()['xxh3_128'] == before['xxh3_128']
         store.equal_hash(replicas, PATIENCE_S)

@@ -142,7 +142,7 @@ rkv lock --wait 60 -E 75 deploy -- ./deploy.sh
                 R"(Prints a line for each revision in the history, the oldest first: its time, its
 number and its changes, with tabs between them. It prints no value. A ~ marks an
 upper bound, where no replica knows the exact time. Only an admin sees what lies
-behind a compaction. Needs replication paxos. See docs/undo.txt.
+behind a compaction. Needs replication paxos. See docs/history.txt.
 )",
                 R"(rkv log --since 1h
 rkv log --prefix user/ --reverse --limit 10

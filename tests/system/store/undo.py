@@ -1,4 +1,4 @@
-"""rkv log, rkv undo, and reads at a time, as docs/undo.txt describes them."""
+"""rkv log, rkv undo, and reads at a time, as docs/history.txt and undo.txt describe them."""
 
 import os
 import pathlib
