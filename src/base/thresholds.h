@@ -142,5 +142,7 @@ inline std::uint64_t disk_reserve_for(std::uint64_t state_bytes) {
       static_cast<double>(state_bytes) / static_cast<double>(thresholds().large_state_bytes);
   return static_cast<std::uint64_t>(std::max(growth, 1.0) * kDiskReserve);
 }
+// The history leaves so many reserves free, and thus goes long before a put is refused.
+constexpr std::uint64_t kReservesBesideHistory = 4;
 
 }  // namespace rkv

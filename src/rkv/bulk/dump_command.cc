@@ -158,7 +158,8 @@ Result<std::string> Dump::lines_of(const client::PageOutcome& page) {
 void Dump::read_past() {
   const Features features = counter_of(described_, kFeaturesCounter).value_or(0);
   if (query_.revision == 0 || !is_one_revision_ || (features & kFeatureReplaced) == 0) return;
-  const Status status = past_.emplace(client_, query_, call_).read_history();
+  const std::uint64_t state_bytes = counter_of(described_, kSizeCounter).value_or(0);
+  const Status status = past_.emplace(client_, query_, call_, state_bytes).read_history();
   if (status.code() == StatusCode::kInternal) {
     write_error("dump: warning: it may be slow without " + status.reason());
   }

@@ -5,14 +5,19 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/thresholds.h"
 #include "base/xdr.h"
 #include "rkv/history/review.h"
 
 namespace rkv::cli {
 
 PastPages::PastPages(client::Client& client, client::RangeQuery query,
-                     const client::CallOptions& call)
-    : client_(client), call_(call), wanted_(query.revision), query_(std::move(query)) {}
+                     const client::CallOptions& call, std::uint64_t state_bytes)
+    : client_(client),
+      call_(call),
+      wanted_(query.revision),
+      query_(std::move(query)),
+      replaced_((kReservesBesideHistory + 1) * disk_reserve_for(state_bytes)) {}
 
 // A page of an empty range costs nothing, and fails unless the caller can read the wanted revision.
 Result<Position> PastPages::find_present() {

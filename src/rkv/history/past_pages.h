@@ -14,8 +14,10 @@ namespace rkv::cli {
 // once, sorts them here, and merges them with the unchanged entries. Every function blocks.
 class PastPages {
  public:
-  // `client` must outlive the object. `query` has only a range and a revision.
-  PastPages(client::Client& client, client::RangeQuery query, const client::CallOptions& call);
+  // `client` must outlive the object. `query` has only a range and a revision. Its file leaves the
+  // room that a replica with a state of `state_bytes` needs to keep its history.
+  PastPages(client::Client& client, client::RangeQuery query, const client::CallOptions& call,
+            std::uint64_t state_bytes);
 
   // Call it first. It needs kFeatureReplaced. kInternal: see Spool.
   Status read_history();

@@ -16,7 +16,9 @@ class SortedSpool {
  public:
   static constexpr std::size_t kRunBytes = std::size_t{16} << 20;
 
-  explicit SortedSpool(std::size_t run_bytes = kRunBytes) : run_bytes_(run_bytes) {}
+  // `free_bytes`: see Spool.
+  explicit SortedSpool(std::uint64_t free_bytes, std::size_t run_bytes = kRunBytes)
+      : run_bytes_(run_bytes), spool_(free_bytes) {}
 
   Status add(std::string key, std::string value);
   // The lowest key that is left, until take(); null at the end.

@@ -12,6 +12,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/byte_size.h"
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "base/xdr.h"
@@ -23,8 +24,7 @@ namespace {
 constexpr mode_t kOnlyOwner = S_IRUSR | S_IWUSR;
 constexpr std::size_t kSpooledHeadSize = 8;
 
-Status spool_failure() {
-  const char* const why = std::strerror(errno);
+Status spool_failure(std::string_view why = std::strerror(errno)) {
   return Status::internal(
       fmt::format("a temporary file in {}: {}; TMPDIR names another folder", spool_folder(), why));
 }
@@ -67,6 +67,11 @@ Status Spool::write(std::string_view record) {
 Status Spool::flush() {
   if (file_ < 0) file_ = open_nameless_file();
   if (file_ < 0) return spool_failure();
+  if (std::error_code error;
+      free_bytes_ != 0 &&
+      std::filesystem::space(spool_folder(), error).available < free_bytes_ + unwritten_.size()) {
+    return spool_failure("it would leave less than " + size_text(free_bytes_) + " free");
+  }
   for (std::size_t done = 0; done < unwritten_.size();) {
     const ssize_t size = pwrite(file_, &unwritten_[done], unwritten_.size() - done,
                                 static_cast<off_t>(file_size_ + done));

@@ -19,7 +19,8 @@ class Spool {
   static constexpr std::size_t kMemoryBytes = std::size_t{10} << 20;
   static constexpr std::size_t kRecordBytesMax = std::size_t{16} << 20;
 
-  Spool() = default;
+  // A write fails if it would leave less than `free_bytes` on the disk.
+  explicit Spool(std::uint64_t free_bytes = 0) : free_bytes_(free_bytes) {}
   ~Spool();
   Spool(const Spool&) = delete;
   Spool& operator=(const Spool&) = delete;
@@ -44,6 +45,7 @@ class Spool {
   Status flush();
   bool copy_to(const std::string& path);
 
+  const std::uint64_t free_bytes_;
   int file_ = -1;
   std::uint64_t file_size_ = 0;
   std::string unwritten_;  // whole records behind those of the file

@@ -1,9 +1,11 @@
 #include "store/rocks/rocks_writer.h"
-#include "store/files/format.h"
 
 #include <chrono>
 #include <utility>
 #include <vector>
+
+#include "base/thresholds.h"
+#include "store/files/format.h"
 
 namespace rkv::storage {
 
@@ -104,8 +106,9 @@ Status RocksWriter::save(RocksChanges changes) {
   return written;
 }
 
-// The history goes long before a put is refused.
-std::uint64_t RocksWriter::free_for_history() const { return 4 * database_.reserve(); }
+std::uint64_t RocksWriter::free_for_history() const {
+  return kReservesBesideHistory * database_.reserve();
+}
 
 void RocksWriter::make_room() {
   purger_.step(summary_.position, free_for_history());
