@@ -154,17 +154,21 @@ Status UndoCommand::find_revisions(const std::optional<Revisions>& named) {
 Status UndoCommand::make_plan(const std::optional<Revisions>& named) {
   if (Status status = find_revisions(named); !status.ok()) return status;
   const UndoSpan span{summary_.revisions, summary_.present, options_.deleted};
+  Position first_change = span.revisions.last;
+  const auto listen = [&](const UndoKey& key, UndoKey::Verdict verdict) {
+    first_change = std::min(first_change, key.replaced_at);
+    report_.planned(key, verdict);
+  };
   for (const client::Range& range : summary_.ranges) {
-    const Status status =
-        run_.plan(range, span, [this](auto& key, auto verdict) { report_.planned(key, verdict); });
+    const Status status = run_.plan(range, span, listen);
     report_.erase_progress();
     if (!status.ok()) return history_.with_reach(status);
   }
   report_.end_plan(0);
   if (counts_.changed > 0) {
-    report_.say("To take back all later changes too: " +
-                undo_line(session_,
-                          fmt::format("--since {}{}", span.revisions.first, summary_.range_words)));
+    report_.say(
+        "To overwrite the changed keys, and lose all later writes: " +
+        undo_line(session_, fmt::format("--since {}{}", first_change, summary_.range_words)));
   }
   if (counts_.keys() > counts_.removals) name_whole_deletes();
   return {};

@@ -19,6 +19,7 @@ UndoKey::Head take_head(const std::optional<kv::Entry>& entry, std::size_t missi
 
 void UndoKey::take_back(const kv::Event& change) {
   key = change.key;
+  replaced_at = change.position;
   wanted = take_head(change.previous, change.previous_missing_bytes, *this);
 }
 

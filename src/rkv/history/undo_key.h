@@ -43,6 +43,7 @@ struct UndoKey {
   bool is_changed = false;
   bool had_lease = false;
   bool was_of_lock = false;
+  Position replaced_at = 0;  // the revision of take_back()
   std::uint64_t number = 0;  // in its plan, from 0
 
   // Wants the entry before this change. The value is not set.

@@ -28,7 +28,8 @@ class Deletes(Case):
         last = self.write(replica, 'put', 'k/taken', 'default')
         replica.run([calls.put('k/later'), calls.delete('k/later')], 1)
         text = self.ends_with(1, replica, 'undo', '--deleted', f'{first}..{last}', '--dry-run')
-        self.assertIn('del k/kept', run_advice(text, 'later changes too', '--dry-run'))
+        wider = run_advice(text, 'all later writes', '--dry-run')
+        self.assertTrue('put k/taken' in wider and 'k/kept' not in wider, wider)
         self.assertEqual(
             self.undo(replica, '--deleted', f'{first}..{last}')[0],
             {'k/twice': 'put', 'k/taken': 'changed', 'k/later': 'changed', 'k/leased': 'on_lease'})
