@@ -365,6 +365,7 @@ void CachedStore::note_time(Position learned, bool is_current) {
   if (!journal_.has_history()) return;
   HistoryClock::Reading now = clock_.now();
   if (const std::uint64_t now_s = clock_s(); now_s != now.clock_s) now = {now_s, steady_s()};
+  clock_.forget_before(journal_.first());
   const HistoryClock::Effects effects =
       clock_.observe(learned, journal_.changed(), now, is_current);
   if (effects.saves_jumps) save_jumps(clock_.jumps(), effects.warning);

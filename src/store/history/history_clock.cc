@@ -12,7 +12,13 @@ HistoryClock::HistoryClock(const Saved& saved, Reading now, std::uint64_t age_ma
       now_(now),
       jumps_(saved.jumps),
       times_(jumps_.widened(saved.last), now.clock_s),
-      groups_{{saved.last.last, {times_.last().latest_s, now.steady_s}}} {}
+      groups_{{saved.last.last, {std::max(saved.last.earliest_s, now.clock_s), now.steady_s}}} {}
+
+void HistoryClock::forget_before(Position first) {
+  for (; !groups_.empty() && groups_.front().last < first; groups_.pop_front()) {
+    expired_ = groups_.front().last;
+  }
+}
 
 HistoryClock::Effects HistoryClock::observe(Position learned, Position changed, Reading now,
                                             bool is_current) {

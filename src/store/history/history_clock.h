@@ -31,9 +31,12 @@ class HistoryClock {
   };
 
   HistoryClock() = default;
-  // `age_max_s` 0: no change expires.
+  // `age_max_s` 0: no change expires. The saved changes count as new, since their files have
+  // their own times.
   HistoryClock(const Saved& saved, Reading now, std::uint64_t age_max_s);
 
+  // The history begins at this position.
+  void forget_before(Position first);
   // See RevisionTimes::observe(). `changed`: the last revision that has changed a key.
   [[nodiscard]] Effects observe(Position learned, Position changed, Reading now, bool is_current);
 

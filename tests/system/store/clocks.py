@@ -123,6 +123,8 @@ class Age(ClockCase):
         set_clock(replica, 3 * DAY_S + 60)
         replica.launch().wait_for_log('loses its older part: that is 3 d old')
         replica.wait_to_serve()
+        wait_until(lambda: replica.status().counters['history_oldest'] > 1, 'the history stays')
+        replica.wait_to_serve()
         for _ in range(2):
             replica.restart()
             self.assertEqual(self.rkv(replica, 'get', '--at', '1 hour ago', 'k'), 'old')
