@@ -37,8 +37,8 @@ Status DeleteGuard::look(const client::Range& keys) {
       options_.transport != net::Transport::kTcp) {
     return {};
   }
-  // xargs and loops over a file get no line for each key.
-  if (!options_.arguments.empty() && !is_input_typed()) return {};
+  // xargs, loops over a file, and rkv's own shell get no line for each key.
+  if (!options_.arguments.empty() && (session_.in_shell() || !is_input_typed())) return {};
   const client::CallOptions call = options_.call();
   const Result<client::ReplicaStatus> status = client_.call(client::AskStatus(), call);
   if (!status.ok()) return only_if_unserved(status.status());

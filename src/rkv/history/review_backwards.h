@@ -11,6 +11,7 @@
 namespace rkv::cli {
 
 constexpr std::size_t kWindowSummariesMax = 1024;
+constexpr Position kWindowGrowthMax = 8;  // a window with few summaries widens the next one
 
 // Sums up each revision that has changed a range, the newest one first. A replica reads only
 // forwards, so this goes back window by window. It ends where the history does.
@@ -23,7 +24,8 @@ Status review_backwards(ClusterHistory& history, const client::Range& range, Rev
                         FunctionRef<void(Summary& summary, client::Event& change)> add,
                         FunctionRef<bool(std::deque<Summary>& summaries, Position reached)> take) {
   const std::uint64_t gaps = history.gaps();
-  for (Position width = 16; revisions.first <= revisions.last && history.gaps() == gaps;) {
+  for (Position width = kWindowSummariesMax / 4;
+       revisions.first <= revisions.last && history.gaps() == gaps;) {
     Position reached = revisions.last - std::min(width, revisions.last - revisions.first);
     std::deque<Summary> summaries;
     const auto visit = [&](client::Event& change) {
@@ -38,7 +40,8 @@ Status review_backwards(ClusterHistory& history, const client::Range& range, Rev
       return Status();
     };
     Status status = history.review_rest(range, {reached, revisions.last}, visit, filter);
-    width = (revisions.last - reached) * (summaries.size() < kWindowSummariesMax / 2 ? 2 : 1);
+    width = (revisions.last - reached) *
+            std::clamp<Position>(kWindowSummariesMax / (summaries.size() + 1), 1, kWindowGrowthMax);
     if (!status.ok() || !take(summaries, reached)) return status;
     revisions.last = reached - 1;
   }

@@ -192,6 +192,7 @@ void UndoCommand::name_whole_deletes() {
 Result<std::vector<std::size_t>> UndoCommand::hash_later_deletes() {
   const Revisions later{std::max(summary_.present + 1, history_.times().oldest()),
                         history_.present()};
+  bool has_gap = later.first > summary_.present + 1;
   std::vector<std::size_t> hashes;
   const auto add = [&hashes](const client::Event& change) {
     if (hashes.size() < kLaterDeletesMax) hashes.push_back(std::hash<std::string>()(change.key));
@@ -200,8 +201,9 @@ Result<std::vector<std::size_t>> UndoCommand::hash_later_deletes() {
   for (const client::Range& range : summary_.ranges) {
     Status status = history_.review_rest(range, later, add, {.only_deletes = true});
     if (!status.ok() && status.code() != StatusCode::kRevisionGone) return status;
+    has_gap = has_gap || !status.ok() || history_.gaps() > 0;
   }
-  if (later.first > summary_.present + 1 || hashes.size() == kLaterDeletesMax) {
+  if (has_gap || hashes.size() == kLaterDeletesMax) {
     write_error(
         "undo: warning: not all changes since the plan are known, so a key that was put and "
         "deleted meanwhile may come back");
