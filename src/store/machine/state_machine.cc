@@ -461,7 +461,7 @@ void StateMachine::begin_transaction(const std::shared_ptr<const Transaction>& t
              const Command& command = waiting_.front().command;
              Evaluation result =
                  evaluate(*transaction, read_set, position, command.caller, command.is_large);
-             read_set = {};
+             read_set = {};  // frees the keys of its ranges
              finish_when_loaded(std::move(result.applied), std::move(result.changes));
            });
   };

@@ -25,8 +25,8 @@ for wrong in 'claimed-version 3.6 3.5.24' 'claimed-version 4.0.0 3.5.24' 'memory
   expect_status 2 "$RKV_ETCD" --check "--$option" "$value"
   expect_match 'the refusal' "$error" "--$option: $value .*$example"
 done
-expect_status 2 "$RKVD" --check --data-dir none --history-hours 1week
-expect_match 'the refusal' "$error" '--history-hours 1week: .*7d'
+expect_status 2 "$RKVD" --check --data-dir none --history-hours 1month
+expect_match 'the refusal' "$error" '--history-hours 1month: .*7d'
 expect_status 2 "$RKVD" --check --data-dir none --history-mb 5K
 expect_status 2 rkv put --ttl 1h30 a b
 expect_match 'the refusal' "$error" 1h30m

@@ -63,7 +63,8 @@ class Deletes(Case):
                 self.assertEqual(terminal.finish(), 4, terminal.text)
             self.assertEqual('--since' in terminal.text, not is_interrupted)
             replica.launch().wait_to_serve()
-            self.assertIn(keys - replica.status().keys, (10_000, 20_000, 30_000, 40_000))
+            left = int(self.rkv(replica, 'ls', '--count-only'))  # waits for the replay
+            self.assertIn(keys - left, (10_000, 20_000, 30_000, 40_000))
             run_advice(terminal.text, 'take it back', '--yes')
             self.assertEqual(replica.status().keys, keys)
 
