@@ -31,12 +31,14 @@ std::string Deletion::folder() const {
 void DeleteRound::add(const kv::Event& change, bool is_wanted) {
   const Deletion one{{change.position, change.position}, 1, change.key, change.key};
   all.add(one);
+  if (all.keys == kDelRangeMax / 2) half_key = change.key;
   if (is_wanted) wanted.add(one);
   if (change.previous) first_created = std::min(first_created, change.previous->created);
 }
 
-// Only a full round has a successor. That removes the next keys that were there, and perhaps new
-// ones before them. A delete of a single key in between is more likely that of another client.
+// Only a full round has a successor. That removes the next keys that were there, and perhaps some
+// new ones before them. Thousands of those show a second delete after an undo. A delete of a single
+// key in between is more likely that of another client.
 void join_round(DeleteRound round, std::deque<DeleteRound>& later,
                 FunctionRef<bool(Position revision)> is_near) {
   if (round.all.keys != kDelRangeMax) return later.push_back(std::move(round));
@@ -49,6 +51,7 @@ void join_round(DeleteRound round, std::deque<DeleteRound>& later,
   for (auto each = later.end(); each != later.begin();) {
     --each;
     if (each->all.last_key <= round.all.last_key || each->first_created >= round.revision) continue;
+    if (!each->half_key.empty() && each->half_key <= round.all.last_key) continue;
     if (!rank_of(*each).second.starts_with(folder)) continue;
     if (best != later.end() && rank_of(*each) >= rank_of(*best)) continue;
     if (!is_near(each->revision)) break;

@@ -33,6 +33,7 @@ struct DeleteRound {
   Deletion all = {};
   Deletion wanted = {};  // the part that the reader asks for; also of the joined later rounds
   Position first_created = UINT64_MAX;
+  std::string half_key = {};  // after half of a full round; empty if it has fewer keys
 
   void add(const kv::Event& change, bool is_wanted);
 };

@@ -44,8 +44,11 @@ class DeleteRoundsTest : public CppUnit::TestFixture {
 
   void other_deletes_stay_apart() {
     CPPUNIT_ASSERT_EQUAL(Position{10}, end_after({removal(11, 9, "k/4", "k/5")}, kDelRangeMax - 1));
-    for (const DeleteRound& other : {removal(11, 9, "m/1", "m/9"), removal(100, 9, "k/4", "k/5"),
-                                     removal(12, 9, "k/1", "k/5", 11)}) {
+    DeleteRound after_undo = removal(12, kDelRangeMax, "k/1", "k/4");
+    after_undo.half_key = "k/2";
+    for (const DeleteRound& other :
+         {after_undo, removal(11, 9, "m/1", "m/9"), removal(100, 9, "k/4", "k/5"),
+          removal(12, 9, "k/1", "k/5", 11)}) {
       CPPUNIT_ASSERT_EQUAL(Position{10}, end_after({other}));
     }
   }
