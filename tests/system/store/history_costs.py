@@ -42,7 +42,7 @@ class Past(Case):
         self.rkv(replica, 'put', '--ttl', 6000, keys[0], 'leased')
         revision, before = replica.status().applied, self.rkv(replica, 'dump')
         replica.run(puts(keys[:20_000] + names('k/0005000/new', 100) + keys[:1000], 10))
-        self.rkv(replica, 'del', '--prefix', 'k/00170')  # more keys would make the dump start a merge
+        self.rkv(replica, 'del', '--prefix', 'k/00170')  # with more, the dump starts a merge
         replica.restart()  # it would keep the state of the first dump for a while
         dump, cost = self.cost(replica, 'dump', '--at', revision)
         self.assertTrue(dump == before)
