@@ -71,6 +71,15 @@ bool ClusterGuard::is_of_cluster(Index index) {
 
 bool ClusterGuard::trusts(Index index) { return is_of_cluster(index) && !is_doubt_old(); }
 
+// The client never follows a removed replica. But that may be the last server that it knows, and
+// the only one that names the new members.
+bool ClusterGuard::trusts_members(Index index) {
+  if (!known_.is_chosen()) return !is_torn();
+  if (is_of_cluster(index)) return true;
+  const Witness& witness = link_of(index).witness;
+  return has_answered(index) && witness.is_closed() && witness.continues(known_.witness);
+}
+
 void ClusterGuard::forget(Index index) {
   Link& link = link_of(index);
   link.connection = kNoConnection;

@@ -52,8 +52,7 @@ class ClusterGuard {
   void identify(Index index, TimePoint until);
   // The cluster at the other end of the present connection; all 0: not known.
   ClusterId cluster(Index index);
-  // Whether that is the client's cluster, and whether the server there is known not to work.
-  bool is_of_cluster(Index index);
+  // Whether the server there is known not to work.
   bool is_odd(Index index) { return has_answered(index) && links_[index].witness.is_odd(); }
   // Whether calls may go over the present connection, and its answers count.
   bool trusts(Index index);
@@ -63,6 +62,8 @@ class ClusterGuard {
   rpc::CallOutcome unchecked_within(Index index, Duration time);
   // Whether the client has found two clusters, and so trusts no server.
   bool is_torn() const { return !known_.why_torn.empty(); }
+  // Whether the client may learn the members that this server names. Each is checked before use.
+  bool trusts_members(Index index);
   // The pool replaces the channel of this server.
   void forget(Index index);
 
@@ -90,6 +91,7 @@ class ClusterGuard {
 
   Link& link_of(Index index);
   bool has_answered(Index index);
+  bool is_of_cluster(Index index);
   void ask_status(Index index, TimePoint until);
   void take_status(Index index, const rpc::CallOutcome& outcome,
                    const Result<ReplicaStatus>& status);

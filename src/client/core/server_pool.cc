@@ -193,7 +193,7 @@ void ServerPool::ask(Index index, bool is_probe) {
           entry.has_failed = guard_.is_odd(index);
           if (entry.has_failed) failed(index);
         }
-        if (known_.is_chosen() ? !guard_.is_of_cluster(index) : guard_.is_torn()) return;
+        if (!guard_.trusts_members(index)) return;
         entry.ask_after = timers_.now() + options_.ask_again;
         if (list.ok()) take_replicas(index, list.value());
       });

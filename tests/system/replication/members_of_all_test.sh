@@ -8,11 +8,6 @@
 . "$(dirname "$0")/../lib/chaos/lib.sh"
 . "$(dirname "$0")/../lib/chaos/members.sh"
 
-says_removed() {   # id
-  [[ $("$RKV" -s "${address_of_replica[$1]}" --timeout 1 get first 2>&1) == \
-    *"replica $1 was removed from this cluster"* ]]
-}
-
 member() {   # arguments of rkv member...
   "$RKV" -s "$(present_servers)" --timeout "$deadline" member "$@"
 }

@@ -8,11 +8,6 @@
 . "$(dirname "$0")/../lib/chaos/lib.sh"
 . "$(dirname "$0")/../lib/chaos/members.sh"
 
-says_removed() {   # id
-  [[ $("$RKV" -s "${address_of_replica[$1]}" --timeout 1 get first 2>&1) == \
-    *"replica $1 was removed from this cluster"* ]]
-}
-
 # Its clients have heard that it is not a member, and ask it which replicas are.
 has_answered_all() {   # id
   [[ $("$RKV" -s "${address_of_replica[$1]}" -w json status 2>/dev/null | tr -d ' ') == \

@@ -64,6 +64,11 @@ add_member() {   # id, by way of, arguments of rkv member...
   await_member "$1" "${@:3}"
 }
 
+says_removed() {   # id
+  [[ $("$RKV" -s "${address_of_replica[$1]}" --timeout 1 get first 2>&1) == \
+    *"replica $1 was removed from this cluster"* ]]
+}
+
 # Ends a replica that was removed from the cluster.
 forget_member() {   # id
   kill_replicas "$1"
