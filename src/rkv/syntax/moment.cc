@@ -75,8 +75,8 @@ Result<std::time_t> local_time_of(const std::tm& fields, const std::string& zone
     return Status::invalid("followed by an offset such as +01:00, because the clocks changed then");
   }
   return Status::invalid(
-      "a time of 24 hours; only UTC, an offset such as +01:00, or the local zone's name at that "
-      "time may follow");
+      "a time such as 14:05. Only UTC, an offset such as +01:00, or the name of the local zone at "
+      "that time may follow it");
 }
 
 // `fields` has today, and gets the day with which the text begins. False if there is none.
