@@ -71,8 +71,8 @@ bool ClusterGuard::is_of_cluster(Index index) {
 
 bool ClusterGuard::trusts(Index index) { return is_of_cluster(index) && !is_doubt_old(); }
 
-// The client never follows a removed replica. But that may be the last server that it knows, and
-// the only one that names the new members.
+// A removed replica may have a later list that shares no member with the client's. That list counts
+// too, because the client may know no other server that still runs.
 bool ClusterGuard::trusts_members(Index index) {
   if (!known_.is_chosen()) return !is_torn();
   if (is_of_cluster(index)) return true;

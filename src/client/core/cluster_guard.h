@@ -62,7 +62,8 @@ class ClusterGuard {
   rpc::CallOutcome unchecked_within(Index index, Duration time);
   // Whether the client has found two clusters, and so trusts no server.
   bool is_torn() const { return !known_.why_torn.empty(); }
-  // Whether the client may learn the members that this server names. Each is checked before use.
+  // Whether the client may learn the members that this server names. The guard still checks each
+  // connection to them.
   bool trusts_members(Index index);
   // The pool replaces the channel of this server.
   void forget(Index index);
