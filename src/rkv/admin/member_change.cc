@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/parse_number.h"
 #include "os/net/address.h"
+#include "os/net/member_address.h"
 
 namespace rkv::cli {
 namespace {
@@ -18,16 +19,6 @@ using Kind = ChangeStage::Kind;
 
 constexpr std::string_view kForms =
     "use list, add HOST, remove ID, replace ID HOST, move ID HOST or move-leader [ID]";
-
-// The place of the colon before the peer port, or the end of the text.
-std::size_t find_peer_port(std::string_view text) {
-  const std::size_t bracket = text.starts_with('[') ? text.find(']') : 0;
-  const std::string_view ports = text.substr(std::min(bracket, text.size()));
-  // An IPv6 address with two colons has them side by side.
-  const bool has_both = std::count(ports.begin(), ports.end(), ':') == 2 &&
-                        ports.find("::") == std::string_view::npos;
-  return has_both ? text.rfind(':') : text.size();
-}
 
 Result<ReplicaId> parse_id(const std::string& text) {
   const std::optional<std::uint32_t> id = parse_number<std::uint32_t>(text, 1);
@@ -77,30 +68,6 @@ ChangeStage stage_in_list(const MemberChange& change, ReplicaId id, const client
 
 }  // namespace
 
-Result<ReplicaAddress> parse_member_address(std::string_view text) {
-  const std::size_t end = find_peer_port(text);
-  const Result<net::HostPort> split = net::split_host_port(text.substr(0, end), kDefaultClientPort);
-  if (!split.ok()) return Status::invalid(printable(split.status().reason(), 300));
-  const auto& [host, port] = split.value();
-  const std::string peer_port =
-      end < text.size() ? std::string(text.substr(end + 1)) : std::to_string(port + 1);
-  if (peer_port.empty() || peer_port.find_first_not_of("0123456789") != std::string::npos) {
-    return Status::invalid(
-        fmt::format("peer port {} is not a number from 1 to 65535", printable(peer_port)));
-  }
-  // A member must fit into a replicas file, so it is read like a line of one.
-  constexpr std::string_view kPlace = "address:1: ";
-  const Result<std::vector<ReplicaAddress>> read =
-      parse_replicas(fmt::format("1 {} {} {}", host, port, peer_port), "address");
-  if (!read.ok()) return Status::invalid(read.status().reason().substr(kPlace.size()));
-  ReplicaAddress address = read.value().front();
-  if (address.host != host) {
-    return Status::invalid(fmt::format("{} is not a host name or address", printable(host)));
-  }
-  address.id = {};
-  return address;
-}
-
 Result<MemberChange> parse_change(const std::vector<std::string>& arguments) {
   const std::string& action = arguments.front();
   if (action == "move-leader" && arguments.size() == 1) {
@@ -123,7 +90,7 @@ Result<MemberChange> parse_change(const std::vector<std::string>& arguments) {
     change.id = id.value();
   }
   if (has_address) {
-    Result<ReplicaAddress> address = parse_member_address(arguments.back());
+    Result<ReplicaAddress> address = net::parse_member_address(arguments.back());
     if (!address.ok()) return address.status();
     change.address = std::move(address).value();
   }

@@ -13,10 +13,6 @@ namespace rkv::cli {
 
 // The changes of `rkv member`, without servers, clock and output.
 
-// Parses HOST[:PORT[:PEER_PORT]]. An IPv6 address with ports is in brackets. PEER_PORT is PORT + 1
-// if it is not given. kInvalid, with a reason for the user, for what a replicas file cannot have.
-Result<ReplicaAddress> parse_member_address(std::string_view text);
-
 // Parses "add HOST", "remove ID", "replace ID HOST", "move ID HOST" or "move-leader [ID]". kInvalid
 // with a reason for the user.
 Result<client::MemberChange> parse_change(const std::vector<std::string>& arguments);

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "os/net/member_address.h"
+
 namespace rkv::cli {
 namespace {
 
@@ -86,7 +88,7 @@ class MemberChangeTest : public CppUnit::TestFixture {
         {"[2001:db8::4]:7421:9000", {{}, "2001:db8::4", 7421, 9000}},
     };
     for (const auto& [text, expected] : cases) {
-      const Result<ReplicaAddress> address = parse_member_address(text);
+      const Result<ReplicaAddress> address = net::parse_member_address(text);
       CPPUNIT_ASSERT_MESSAGE(text, address.ok());
       CPPUNIT_ASSERT_MESSAGE(text, address.value() == expected);
     }
@@ -99,12 +101,12 @@ class MemberChangeTest : public CppUnit::TestFixture {
           "kv4 # x", "kv4\n", "[::1", "[::1]7411",
 
           "http://kv4:7411"}) {
-      const Result<ReplicaAddress> address = parse_member_address(text);
+      const Result<ReplicaAddress> address = net::parse_member_address(text);
       CPPUNIT_ASSERT_MESSAGE(text, address.status().code() == StatusCode::kInvalid);
       CPPUNIT_ASSERT_MESSAGE(text, address.status().reason().size() > 10);
     }
     assert_text("invalid: peer port x is not a number from 1 to 65535",
-                parse_member_address("kv4:7411:x").status());
+                net::parse_member_address("kv4:7411:x").status());
   }
 
   void reads_changes() {
