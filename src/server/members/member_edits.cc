@@ -30,11 +30,6 @@ bool share_a_port(const ReplicaAddress& a, const ReplicaAddress& b) {
   return plain(a.host) == plain(b.host) && (has(a.client_port) || has(a.peer_port));
 }
 
-bool is_down(ReplicaId id, const std::vector<env::PeerState>& peers) {
-  return std::any_of(peers.begin(), peers.end(),
-                     [id](const env::PeerState& it) { return it.id == id && !it.up; });
-}
-
 // The member that is to take the place of this one; null if there is none.
 const Member* successor_of(ReplicaId id, const MemberList& list) {
   const auto found = std::find_if(list.members.begin(), list.members.end(),
@@ -80,6 +75,11 @@ bool is_local(const std::string& host) {
 }
 
 }  // namespace
+
+bool is_down(ReplicaId id, const std::vector<env::PeerState>& peers) {
+  return std::any_of(peers.begin(), peers.end(),
+                     [id](const env::PeerState& it) { return it.id == id && !it.up; });
+}
 
 Result<bool> add_member(const ReplicaAddress& address, ReplicaId replaces,
                         const std::vector<env::PeerState>& peers, MemberList& list, ReplicaId& id) {

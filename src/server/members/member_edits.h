@@ -32,6 +32,9 @@ Result<bool> let_lead(ReplicaId present, const std::vector<env::PeerState>& peer
 // `joined` to its number.
 Result<bool> join_member(ReplicaId id, const DiskId& disk, MemberList& list, ReplicaId& joined);
 
+// False for this replica itself, and for one that is not among `peers` yet.
+bool is_down(ReplicaId id, const std::vector<env::PeerState>& peers);
+
 // The list in which a member has its vote. The one that it replaces is gone.
 MemberList with_vote(MemberList list, ReplicaId id);
 

@@ -1,0 +1,122 @@
+#include "server/joining/applicant.h"
+
+#include <algorithm>
+#include <set>
+
+namespace rkv::joining {
+namespace {
+
+using Answer = Applicant::Answer;
+using Step = Applicant::Step;
+
+bool is(HostStanding::Kind kind, const Answer& answer) {
+  return answer.standing.ok() && answer.standing.value().kind == kind;
+}
+
+// The hosts without a replica. A host with several addresses answers several times.
+std::map<std::string, std::set<DiskId>> disks_by_name(const std::vector<Answer>& answers) {
+  std::map<std::string, std::set<DiskId>> disks;
+  for (const Answer& each : answers) {
+    if (!each.standing.ok() || is(HostStanding::Kind::kReplica, each)) continue;
+    disks[each.standing.value().name].insert(each.standing.value().disk);
+  }
+  return disks;
+}
+
+std::string why_nothing_to_join(const std::vector<Answer>& answers) {
+  std::string empty;
+  std::string failures;
+  for (const Answer& each : answers) {
+    if (each.standing.ok()) {
+      empty += (empty.empty() ? " Empty: " : ", ") + each.host;
+    } else {
+      failures += " " + each.host + ": " + each.standing.status().reason() + ".";
+    }
+  }
+  return "no cluster answers." + (empty.empty() ? "" : empty + ".") + failures +
+         " If the cluster is new, run rkvd --init once, at one host, with its --data-dir";
+}
+
+Step join_or_wait(const std::vector<Answer>& answers) {
+  Step step;
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    if (!is(HostStanding::Kind::kReplica, answers[i])) continue;
+    const HostStanding& standing = answers[i].standing.value();
+    const Answer& first = answers[step.replicas.empty() ? i : step.replicas.front()];
+    if (const ClusterId& other = first.standing.value().cluster; other != standing.cluster) {
+      step = {};
+      step.why_waiting = "two clusters answer, and this host joins neither: " + other.to_string() +
+                         " at " + first.host + ", and " + standing.cluster.to_string() + " at " +
+                         answers[i].host + ". Stop one, or take its hosts out of --join";
+      return step;
+    }
+    step.kind = Step::Kind::kJoin;
+    step.replicas.push_back(i);
+    step.last_id = std::max(step.last_id, standing.last_id);
+  }
+  if (step.replicas.empty()) step.why_waiting = why_nothing_to_join(answers);
+  return step;
+}
+
+}  // namespace
+
+HostStanding Applicant::greeted(const Greeting& greeting, TimePoint now) {
+  if (!greeting.founder.empty()) founders_[greeting.founder] = now;
+  if (founders_.size() > kFoundersMax) {
+    founders_.erase(
+        std::ranges::min_element(founders_, {}, [](const auto& each) { return each.second; }));
+  }
+  HostStanding standing;
+  standing.kind = is_founding_ ? HostStanding::Kind::kFounding : HostStanding::Kind::kEmpty;
+  standing.name = name_;
+  standing.disk = disk_;
+  return standing;
+}
+
+Greeting Applicant::begin_round(bool is_told_to_found) {
+  is_founding_ = is_told_to_found;
+  return {is_founding_ ? name_ : ""};
+}
+
+Step Applicant::end_round(const std::vector<Answer>& answers, TimePoint now) {
+  Step step = join_or_wait(answers);
+  if (!is_founding_) return step;
+  step.why_not_founded = why_not_to_found(answers, now);
+  is_founding_ = step.why_not_founded.empty();
+  if (!is_founding_) return step;
+  step = {};
+  step.kind = Step::Kind::kFound;
+  for (const auto& [name, disks] : disks_by_name(answers)) step.hosts.push_back(name);
+  return step;
+}
+
+std::string Applicant::why_not_to_found(const std::vector<Answer>& answers, TimePoint now) const {
+  for (const Answer& each : answers) {
+    if (!is(HostStanding::Kind::kReplica, each)) continue;
+    return each.host + " has a replica of cluster " + each.standing.value().cluster.to_string() +
+           " already";
+  }
+  for (const Answer& each : answers) {
+    if (!each.standing.ok()) {
+      return each.host + " has not answered that it is empty: " + each.standing.status().reason();
+    }
+    if (is(HostStanding::Kind::kFounding, each) && each.standing.value().disk != disk_) {
+      return each.host + " has an --init under way too";
+    }
+  }
+  const auto hosts = disks_by_name(answers);
+  for (const auto& [name, disks] : hosts) {
+    if (disks.size() > 1) return "two hosts have the --name " + name;
+  }
+  // An answer of the name server that lacks this host is older than this host, and may lack others.
+  if (!hosts.contains(name_) || !hosts.at(name_).contains(disk_)) {
+    return "--join does not lead to this host, " + name_ + ". A new name may need some seconds";
+  }
+  for (const auto& [name, asked_at] : founders_) {
+    if (hosts.contains(name) || now >= asked_at + kFounderMemory) continue;
+    return name + " has just had an --init too, and --join does not lead to it now";
+  }
+  return {};
+}
+
+}  // namespace rkv::joining
