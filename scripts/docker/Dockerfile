@@ -9,12 +9,15 @@
 ARG BASE=debian:12-slim
 FROM $BASE
 COPY *.deb client.sh health.sh /packages/
-RUN install="apt-get install -q -y --no-install-recommends" \
+# Kubernetes needs the user as a number. The volumes of older images belong to these numbers too.
+RUN groupadd --system --gid 101 rkvd \
+    && useradd --system --uid 100 --gid rkvd --home-dir /var/lib/rkvd -s /usr/sbin/nologin rkvd \
+    && install="apt-get install -q -y --no-install-recommends" \
     && { $install /packages/*.deb || { apt-get update -q && $install /packages/*.deb; }; } \
     && install -m 755 /packages/client.sh /usr/bin/rkv-client \
     && install -m 755 /packages/health.sh /usr/bin/rkv-health \
     && rm -rf /packages /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log
-USER rkvd
+USER 100:101
 VOLUME /var/lib/rkvd
 EXPOSE 7411/tcp 7411/udp 7412/tcp 2379/tcp 8411/tcp
 ENV RKVD_DATA_DIR=/var/lib/rkvd/data RKVD_RPCBIND=off RKV_ETCD_LISTEN=*:2379
