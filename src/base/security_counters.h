@@ -18,11 +18,12 @@ constexpr const char* kSecurityProblemsCounter = "security_problems";
 constexpr const char* kSecurityProblemsHelp =
     "the sum of 1: the last reload of certificates failed, 2: that of the access rules failed, 4: "
     "a revocation list has expired, or has the own certificate, 8: a renewed certificate lacks the "
-    "own host";
+    "own host, 16: a file of rules or users is newer than what is in force";
 constexpr std::uint64_t kCertificatesNotReloaded = 1;
 constexpr std::uint64_t kRulesNotReloaded = 2;
 constexpr std::uint64_t kRevocationNeedsCare = 4;
 constexpr std::uint64_t kRenewalLacksHost = 8;
+constexpr std::uint64_t kRulesAreNewer = 16;
 // The options that a new member needs too, as the sum of the bits below. Release 0.3.0 lacks it.
 constexpr const char* kTlsOptionsCounter = "tls_options";
 constexpr const char* kTlsOptionsHelp =

@@ -82,7 +82,8 @@ Daemon::Daemon(const Options& options, const Setup& setup, Logger& logger,
                          [this] { security_.check_expiry(); }),
       resolver_(loop_),
       client_server_(loop_, logger, "client port", options.client_limits),
-      peer_server_(loop_, logger, "peer port", options.peer_limits) {
+      peer_server_(loop_, logger, "peer port", options.peer_limits),
+      rules_watch_(security_.watch_rules(loop_, [this] { apply_new_rules(); })) {
   cluster_.replicas = setup.replicas;
   options_.join_tls = security_.to_client_ports();
 }
@@ -227,10 +228,7 @@ void Daemon::restart_at_once(const char* why) {
 
 void Daemon::take_signal(int signal) {
   if (signal == SIGHUP) {
-    // A call that waits was checked by the old rules.
-    if (!security_.reload()) return;
-    client_server_.end_waiting_calls();
-    security_.tell_rights(client_server_);
+    if (security_.reload()) apply_new_rules();
   } else if (node_ == nullptr) {
     // The start waits for a member or a disk. It has taken no call, and may end at any point.
     logger_.info("told to stop while starting: stopping at once");
@@ -238,6 +236,11 @@ void Daemon::take_signal(int signal) {
   } else {
     stop("told to stop");
   }
+}
+
+void Daemon::apply_new_rules() {
+  client_server_.end_waiting_calls();  // they were checked by the old rules
+  security_.tell_rights(client_server_);
 }
 
 void Daemon::stop(const char* why) {

@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "model/cluster/cluster.h"
 #include "os/config/certificate_watch.h"
+#include "os/config/rules_watch.h"
 #include "os/net/event_loop.h"
 #include "os/net/resolver.h"
 #include "os/posix/service_manager.h"
@@ -64,6 +65,7 @@ class Daemon {
   void check_certificates();
   void tell_manager(const Status& status);
   void take_signal(int signal);
+  void apply_new_rules();
   void stop(const char* why);
   void restart(const char* why);
   void restart_at_once(const char* why);
@@ -86,6 +88,7 @@ class Daemon {
   net::Resolver resolver_;
   rpc::Server client_server_;
   rpc::Server peer_server_;
+  config::RulesWatch rules_watch_;
   Ports ports_;  // where the servers listen
   Metrics metrics_;
   std::unique_ptr<Node> node_;

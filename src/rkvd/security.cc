@@ -29,12 +29,8 @@ std::uint64_t tls_option_bits(const SecurityOptions& options) {
          (options.peer_crl.path.empty() ? 0 : kWithPeerCrl);
 }
 
-Result<access::AccessRules> read_rules(const std::string& path, Logger& logger) {
-  access::Doubts doubts;
-  Result<access::AccessRules> rules = access::AccessRules::read(path, doubts);
-  if (!rules.ok()) return rules;
+void log_doubts(const access::Doubts& doubts, Logger& logger) {
   for (const std::string& each : doubts.warnings) logger.warning("{}", each);
-  return rules;
 }
 
 }  // namespace
@@ -43,8 +39,11 @@ Result<std::unique_ptr<Security>> Security::load(const SecurityOptions& options,
   std::unique_ptr<Security> security(new Security(options, logger));
   if (const Status status = security->read_certificates(); !status.ok()) return status;
   if (options.access_file.empty()) return security;
-  Result<access::AccessRules> rules = read_rules(options.access_file, logger);
+  security->rule_files_ = config::RuleFiles({options.access_file});
+  access::Doubts doubts;
+  Result<access::AccessRules> rules = access::AccessRules::read(options.access_file, doubts);
   if (!rules.ok()) return rules.status();
+  log_doubts(doubts, logger);
   const bool takes_names = options.tls != net::TlsMode::kOff && !options.files.ca.path.empty();
   if (rules.value().has_names() && !takes_names) {
     logger.warning("{}: its 'name' and 'cn' lines match nobody without --tls and --ca",
@@ -89,13 +88,32 @@ bool Security::reload() {
   }
   if (certificates_.reload(logger_)) check_expiry();
   if (!access_) return false;
-  Result<access::AccessRules> rules = read_rules(options_.access_file, logger_);
+  rule_files_ = config::RuleFiles({options_.access_file});
+  access::Doubts doubts;
+  Result<access::AccessRules> rules = access::AccessRules::read(options_.access_file, doubts);
+  return take_rules(std::move(rules), doubts);
+}
+
+config::RulesWatch Security::watch_rules(net::EventLoop& loop, std::function<void()> on_changed) {
+  const auto read = [this, on_changed = std::move(on_changed)]() -> config::RulesWatch::Take {
+    access::Doubts doubts;
+    Result<access::AccessRules> rules = access::AccessRules::read(options_.access_file, doubts);
+    return [this, on_changed, doubts, rules = std::move(rules)]() mutable {
+      if (take_rules(std::move(rules), doubts)) on_changed();
+    };
+  };
+  return {loop, logger_, rule_files_, read};
+}
+
+// Returns whether the rules have changed.
+bool Security::take_rules(Result<access::AccessRules> rules, const access::Doubts& doubts) {
   has_rules_reload_failed_ = !rules.ok();
   if (!rules.ok()) {
     logger_.note(Logger::Tone::kTrouble, "a reload of the access rules has failed");
     logger_.error("reload failed: {}; the old access rules stay in force", rules.status().reason());
     return false;
   }
+  log_doubts(doubts, logger_);
   const bool is_same = rules.value() == *access_;
   *access_ = std::move(rules).value();
   logger_.announce(Logger::Tone::kPlain, std::string("reloaded the access rules: they ") +
@@ -153,7 +171,8 @@ void Security::protect(rpc::Server& clients, rpc::Server& peers, Metrics& metric
   metrics.add_gauge(
       kSecurityProblemsCounter, kSecurityProblemsHelp,
       [this] {
-        return certificates_.problems() | (has_rules_reload_failed_ ? kRulesNotReloaded : 0);
+        return certificates_.problems() | (has_rules_reload_failed_ ? kRulesNotReloaded : 0) |
+               (rule_files_.are_newer() ? kRulesAreNewer : 0);
       },
       kShown);
   if (!has_tls) return;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,6 +12,7 @@
 #include "base/replicas_config.h"
 #include "base/status.h"
 #include "model/access/access_rules.h"
+#include "os/config/rules_watch.h"
 #include "os/net/event_loop.h"
 #include "os/net/listen_address.h"
 #include "os/net/tls_contexts.h"
@@ -31,6 +33,9 @@ class Security {
   // Reads the files again, and logs the outcome. If a certificate or the rules are wrong, the old
   // ones of that kind stay in force. Returns whether the rules have changed.
   bool reload();
+  // Reloads the rules in the same way when a link on their path is swapped, and then calls
+  // `on_changed` if they have changed. This object must outlive the watch.
+  config::RulesWatch watch_rules(net::EventLoop& loop, std::function<void()> on_changed);
   // Logs a warning if a certificate expires soon, or a revocation list has.
   void check_expiry() const;
   // Logs a warning unless the peer certificate names this host.
@@ -62,6 +67,7 @@ class Security {
   Security(SecurityOptions options, Logger& logger)
       : options_(std::move(options)), logger_(logger) {}
   Status read_certificates();
+  bool take_rules(Result<access::AccessRules> rules, const access::Doubts& doubts);
 
   const SecurityOptions options_;
   Logger& logger_;
@@ -70,6 +76,7 @@ class Security {
   std::shared_ptr<const net::TlsContext> client_port_;  // it also takes peer certificates, for JOIN
   std::shared_ptr<const net::TlsContext> peers_;
   std::shared_ptr<const net::TlsContext> caller_;  // shows the peer certificate at a client port
+  config::RuleFiles rule_files_;
   std::optional<access::AccessRules> access_;
   bool has_rules_reload_failed_ = false;  // the last one
 };

@@ -73,7 +73,8 @@ Status SecurityOptions::check_for_cluster() const {
 po::options_description security_options(SecurityOptions& options) {
   const auto timeout_s = static_cast<std::uint32_t>(options.handshakes.timeout.ms() / 1000);
   po::options_description group(
-      "TLS and access rules (changed rules need SIGHUP; changed certificates do not)");
+      "TLS and access rules (rules edited in place need SIGHUP; certificates and swapped links do "
+      "not)");
   po::options_description_easy_init add = group.add_options();
   add("tls", tls_mode(&options.tls),
       "at the client port: off (the default), offer, or require, which closes UDP");

@@ -56,6 +56,7 @@ std::string describe_security_problems(const ReplicaStatus& status) {
   add(kCertificatesNotReloaded, "failed to reload its certificates, and uses the old ones");
   add(kRenewalLacksHost, "has refused a renewed certificate that does not name its host");
   add(kRulesNotReloaded, "failed to reload its access rules, and uses the old ones");
+  add(kRulesAreNewer, "has a file of access rules that is newer than the rules in force");
   add(kRevocationNeedsCare, "has a revocation list that has expired, or has its own certificate");
   return text;
 }
