@@ -511,6 +511,15 @@ default:
     kv_failure failure;
 };
 
+/* A host with rkvd --name asks for its place. The member finds or makes the row of that name, and
+   replaces one that is down: src/server/joining/PROTOCOL.txt. No refusal is final. */
+struct kv_named_join {
+    kv_features features;           /* as in case 1 below */
+    kv_member_address name;
+    unsigned int last_id;           /* the highest one in the answers to GREET */
+    unsigned int lease_ms;
+};
+
 /* A new replica, whose address KV_MEMBER_ADD has named, shows its disk. It receives the state from
    another member, and gets its vote, by itself. */
 union kv_join_extension switch (unsigned int revision) {
@@ -520,10 +529,14 @@ case 1:
     kv_features features;           /* KV_FEATURE_LEASES. In the arguments: those of the new
                                        replica, which is KV_DENIED if it lacks one of the level (see
                                        RAISE_LEVEL). In the answer to such arguments: the level */
+case 2:
+    kv_named_join named;            /* KV_FEATURE_HOST_NAMES, under paxos. Only in the
+                                       arguments, with a disk and id 0. The answer has case 1 */
 };
 
 struct kv_join_args {
-    unsigned int id;                /* its number; 0: that of the only one that is to join */
+    unsigned int id;                /* its number; 0: that of the only one that is to join, unless
+                                       its host has only other addresses than the caller's */
     opaque disk[KV_DISK_ID_SIZE];   /* all 0: nothing changes, and the answer is the same */
     kv_join_extension extension;
 };
@@ -541,6 +554,40 @@ struct kv_join_ok {
 union kv_join_result switch (kv_status status) {
 case KV_OK:
     kv_join_ok ok;
+default:
+    kv_failure failure;
+};
+
+/* ---- GREET (KV_FEATURE_HOST_NAMES) -----------------------------------------------------------
+ *
+ * A host with rkvd --name and an empty data directory asks the hosts of its --join what they are.
+ * Such a host answers GREET too, and all other calls with KV_UNAVAILABLE. GREET needs no right, and
+ * a replica answers also while it does not serve. A name here is HOST:PORT.
+ */
+
+struct kv_greet_args {
+    kv_reason founder;              /* the caller's name, if it is founding; else empty */
+    kv_extension extension;
+};
+
+enum kv_host_kind {
+    KV_HOST_EMPTY = 1,              /* it has no replica */
+    KV_HOST_FOUNDING = 2,           /* the same, but rkvd --init has told it to found a cluster */
+    KV_HOST_REPLICA = 3
+};
+
+struct kv_greet_ok {
+    kv_host_kind kind;
+    kv_reason name;                 /* this and the disk: only of a host without a replica */
+    opaque disk[KV_DISK_ID_SIZE];
+    opaque cluster[KV_CLUSTER_ID_SIZE];     /* this and last_id: only of a replica */
+    unsigned int last_id;           /* of its newest member list; 0: it has none */
+    kv_extension extension;
+};
+
+union kv_greet_result switch (kv_status status) {
+case KV_OK:
+    kv_greet_ok ok;
 default:
     kv_failure failure;
 };
@@ -586,6 +633,7 @@ const KV_FEATURE_LINEAGE = 16384;   /* since 0.5.0: LINEAGE and PEER_LINEAGE */
 const KV_FEATURE_MANY_TTLS = 32768; /* since 0.5.0: LEASE_READ of the TTLs of many leases */
 const KV_FEATURE_REPLACED = 65536;  /* since 0.5.0: a WATCH of the replaced entries of one state */
 const KV_FEATURE_ROOM = 131072;     /* since 0.5.0: TIMES tells the room of the history */
+const KV_FEATURE_HOST_NAMES = 262144; /* since 0.5.0: GREET, and JOIN with a name */
 
 struct kv_counter {
     kv_name name;
@@ -1484,7 +1532,7 @@ struct kv_notes {
     unsigned hyper backup_age_s;
     unsigned hyper restored_at_s;   /* since 1970; 0: never */
     kv_reason restored_from;
-    kv_reason restore_warning;      /* about the option --restore; mostly empty */
+    kv_reason restore_warning;      /* about an option, such as --restore; mostly empty */
     kv_gateway failing_gateways<KV_GATEWAYS_MAX>;
 };
 
@@ -2740,6 +2788,7 @@ program KV_PROG {
         kv_times_result TIMES(kv_times_args) = 26;
         kv_purge_result PURGE(kv_purge_args) = 27;
         kv_lineage_result LINEAGE(kv_lineage_args) = 28;
+        kv_greet_result GREET(kv_greet_args) = 29;
     } = 1;
     version KV_V2 {
         kv_put_result PUT(kv_put_args) = 1;
@@ -2770,6 +2819,7 @@ program KV_PROG {
         kv_times_result TIMES(kv_times_args) = 26;
         kv_purge_result PURGE(kv_purge_args) = 27;
         kv_lineage_result LINEAGE(kv_lineage_args) = 28;
+        kv_greet_result GREET(kv_greet_args) = 29;
     } = 2;
 } = 0x20006b76;
 

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/log.h"
 #include "base/status.h"
@@ -61,8 +62,9 @@ struct ChannelOptions {
   // The time of a call begins again while the other machine takes its bytes or those before it, and
   // while a long reply arrives. So its deadline limits a stall, and not a slow transfer.
   bool renews_deadlines = false;
-  std::size_t server_number = 0;  // see net::begin_with_server()
-  SourceChoice source;            // empty: the system's choice
+  std::size_t server_number = 0;        // see net::begin_with_server()
+  std::vector<net::Address> addresses;  // of the host; empty: each connection looks it up
+  SourceChoice source;                  // empty: the system's choice
   // If either side refuses TLS, that is a failed attempt with the error RPC_AUTHERROR.
   ChannelTls tls;
   std::shared_ptr<Traffic> traffic = nullptr;  // is added to, unless it is null

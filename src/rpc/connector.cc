@@ -31,7 +31,8 @@ Connector::Connector(net::EventLoop& loop, net::Resolver& resolver, std::string 
       port_(port),
       name_(net::join_host_port(host_, port)),
       source_(options.source),
-      server_number_(options.server_number) {}
+      server_number_(options.server_number),
+      given_addresses_(options.addresses) {}
 
 Connector::~Connector() { cancel(); }
 
@@ -40,9 +41,12 @@ void Connector::start(Duration timeout, Done done) {
   attempt_ = std::make_shared<bool>(true);
   done_ = std::move(done);
   timeout_ = timeout;
-  resolver_.resolve(host_, port_, [this, attempt = std::weak_ptr<bool>(attempt_)](auto addresses) {
-    if (!attempt.expired()) resolved(std::move(addresses));
-  });
+  auto found =
+      [this, attempt = std::weak_ptr<bool>(attempt_)](Result<std::vector<net::Address>> addresses) {
+        if (!attempt.expired()) resolved(std::move(addresses));
+      };
+  if (given_addresses_.empty()) return resolver_.resolve(host_, port_, std::move(found));
+  loop_.post([found, given = given_addresses_] { found(given); });
 }
 
 void Connector::cancel() {

@@ -66,6 +66,7 @@ class Connector final : public net::EventLoop::Handler {
   const std::string name_;
   const SourceChoice source_;
   const std::size_t server_number_;
+  const std::vector<net::Address> given_addresses_;
 
   // Marks the attempt under way. Look-ups hold a weak pointer to it, so that a late result is
   // dropped.

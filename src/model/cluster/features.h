@@ -9,31 +9,32 @@ namespace rkv {
 // meaning. Nobody sends a server what it has not named.
 using Features = std::uint64_t;
 
-constexpr Features kFeatureFeatures = 1;      // it names its features
-constexpr Features kFeatureStateChanges = 2;  // a new replica catches up before writes pause
-constexpr Features kFeatureWatch = 4;         // WATCH, and reads at a revision
-constexpr Features kFeatureLeases = 8;        // leases and COMPACT: new commands and records
-constexpr Features kFeatureAccess = 16;       // WHOAMI and HEALTH
-constexpr Features kFeatureReport = 32;       // it tells its peers what the status page shows
-constexpr Features kFeatureLarge = 64;        // kLargeBounds, the limit of size, and CANCEL
-constexpr Features kFeatureRecent = 128;      // RECENT and PEER_RECENT
-constexpr Features kFeatureTrace = 256;       // TRACE
-constexpr Features kFeatureLeaseTtl = 512;    // LEASE_READ of a TTL alone
-constexpr Features kFeatureNotes = 1024;      // NOTES and PEER_NOTES
-constexpr Features kFeatureRestore = 2048;    // RESTORE and PEER_RESTORE
-constexpr Features kFeatureCounts = 4096;     // RANGE counts a whole range
-constexpr Features kFeatureUndo = 8192;       // TIMES, PURGE, and reads behind a compaction
-constexpr Features kFeatureLineage = 16384;   // LINEAGE and PEER_LINEAGE
-constexpr Features kFeatureManyTtls = 32768;  // LEASE_READ of the TTLs of many leases
-constexpr Features kFeatureReplaced = 65536;  // a WATCH of the replaced entries of one state
-constexpr Features kFeatureRoom = 131072;     // TIMES tells the room of the history
+constexpr Features kFeatureFeatures = 1;        // it names its features
+constexpr Features kFeatureStateChanges = 2;    // a new replica catches up before writes pause
+constexpr Features kFeatureWatch = 4;           // WATCH, and reads at a revision
+constexpr Features kFeatureLeases = 8;          // leases and COMPACT: new commands and records
+constexpr Features kFeatureAccess = 16;         // WHOAMI and HEALTH
+constexpr Features kFeatureReport = 32;         // it tells its peers what the status page shows
+constexpr Features kFeatureLarge = 64;          // kLargeBounds, the limit of size, and CANCEL
+constexpr Features kFeatureRecent = 128;        // RECENT and PEER_RECENT
+constexpr Features kFeatureTrace = 256;         // TRACE
+constexpr Features kFeatureLeaseTtl = 512;      // LEASE_READ of a TTL alone
+constexpr Features kFeatureNotes = 1024;        // NOTES and PEER_NOTES
+constexpr Features kFeatureRestore = 2048;      // RESTORE and PEER_RESTORE
+constexpr Features kFeatureCounts = 4096;       // RANGE counts a whole range
+constexpr Features kFeatureUndo = 8192;         // TIMES, PURGE, and reads behind a compaction
+constexpr Features kFeatureLineage = 16384;     // LINEAGE and PEER_LINEAGE
+constexpr Features kFeatureManyTtls = 32768;    // LEASE_READ of the TTLs of many leases
+constexpr Features kFeatureReplaced = 65536;    // a WATCH of the replaced entries of one state
+constexpr Features kFeatureRoom = 131072;       // TIMES tells the room of the history
+constexpr Features kFeatureHostNames = 262144;  // GREET, and JOIN with a name
 
 // Those of this program.
 constexpr Features kOwnFeatures =
     kFeatureFeatures | kFeatureStateChanges | kFeatureWatch | kFeatureLeases | kFeatureAccess |
     kFeatureReport | kFeatureLarge | kFeatureRecent | kFeatureTrace | kFeatureLeaseTtl |
     kFeatureNotes | kFeatureRestore | kFeatureCounts | kFeatureUndo | kFeatureLineage |
-    kFeatureManyTtls | kFeatureReplaced | kFeatureRoom;
+    kFeatureManyTtls | kFeatureReplaced | kFeatureRoom | kFeatureHostNames;
 
 // The counters of STATUS with the features of a server, and with those that it shares with all its
 // peers.

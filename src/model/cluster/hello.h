@@ -6,7 +6,7 @@
 
 namespace rkv {
 
-// The question of a host with --name and an empty data directory to a host of its --join: HELLO in
+// The question of a host with --name and an empty data directory to a host of its --join: GREET in
 // kv.x. A name here is HOST:PORT, with the client port.
 struct Greeting {
   std::string founder;  // the caller's name, if --init has told it to found a cluster; else empty

@@ -29,7 +29,7 @@ class Applicant {
   // `name` is HOST:PORT. `disk` is drawn at random for this start.
   Applicant(std::string name, const DiskId& disk) : name_(std::move(name)), disk_(disk) {}
 
-  // The answer to a HELLO, at any time.
+  // The answer to a GREET, at any time.
   HostStanding greeted(const Greeting& greeting, TimePoint now);
 
   // `is_told_to_found`: the owner has taken a mark of --init. It holds for this round alone.
@@ -37,7 +37,7 @@ class Applicant {
 
   struct Answer {
     std::string host;  // for people: the name that was asked, with its address if it has several
-    // A failure: silence, a refusal, a failed look-up, or a release without HELLO.
+    // A failure: silence, a refusal, a failed look-up, or a release without GREET.
     Result<HostStanding> standing;
   };
   struct Step {

@@ -109,6 +109,24 @@ void Editor::join(ReplicaId id, const DiskId& disk, Done done) {
           {}, std::move(done));
 }
 
+void Editor::join(const NamedJoin& join, const JoinEvidence& evidence, Done done) {
+  const auto make_change = [&](MemberList& list, ReplicaId& id) {
+    return join_by_name(join, evidence, environment_.peers.states(), list, id);
+  };
+  propose(make_change, {}, std::move(done));
+}
+
+void Editor::write_first_list(const ReplicaAddress& name, Done done) {
+  const auto make_change = [&](MemberList& list, ReplicaId& id) -> Result<bool> {
+    id = environment_.cluster.self;
+    if (slot() != 0) return false;
+    Status status = check_disks_known({});
+    if (status.ok() && list.members.size() == 1) status = move_member(id, name, list).status();
+    return status.ok() ? Result<bool>(true) : status;
+  };
+  propose(make_change, {}, std::move(done));
+}
+
 Result<ReplicaAddress> Editor::member_to_join(ReplicaId id, const DiskId& disk) const {
   Result<MemberList> list = present();
   if (!list.ok()) return list.status();

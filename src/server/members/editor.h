@@ -12,6 +12,7 @@
 #include "model/cluster/member_list.h"
 #include "replication/admission/admission.h"
 #include "server/members/changes.h"
+#include "server/members/named_join.h"
 #include "server/replica/manager.h"
 #include "server/transfer/peer_calls.h"
 
@@ -63,6 +64,10 @@ class Editor {
   void join(ReplicaId id, const DiskId& disk, Done done);
   // The member that such a join() would be about, or why it would fail.
   Result<ReplicaAddress> member_to_join(ReplicaId id, const DiskId& disk) const;
+  // See join_by_name().
+  void join(const NamedJoin& join, const JoinEvidence& evidence, Done done);
+  // Makes present() the first list, unless there is one. A single replica gets this name in it.
+  void write_first_list(const ReplicaAddress& name, Done done);
 
  private:
   Status check_disks_known(ReplicaId leaving) const;

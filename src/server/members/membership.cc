@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "os/net/member_address.h"
+
 namespace rkv::members {
 namespace {
 
@@ -31,6 +33,22 @@ std::string describe(const MemberList& list) {
     if (!member.votes) text += member.has_joined() ? " (no vote yet)" : " (to join)";
   }
   return text;
+}
+
+// Who has joined or was replaced between the two lists. The first list has no news of its voters.
+std::vector<std::string> news_of(const MemberList& before, const MemberList& after) {
+  std::vector<std::string> news;
+  for (const Member& member : after.members) {
+    const Member* const old = before.find(member.address.id);
+    const std::string host = net::member_address_text(member.address);
+    const std::string name = name_of(member.address.id);
+    const bool is_new = old != nullptr ? !old->has_joined() : !before.members.empty();
+    if (is_new && member.has_joined()) news.push_back(host + " has joined as " + name);
+    if (old != nullptr && old->replaces != ReplicaId{} && member.votes) {
+      news.push_back(name + " at " + host + " has replaced " + name_of(old->replaces));
+    }
+  }
+  return news;
 }
 
 }  // namespace
@@ -103,11 +121,13 @@ void Membership::publish() {
   Cluster& cluster = environment_.cluster;
   View now = view();
   const bool is_new = cluster.members != newest_.list;
+  const std::vector<std::string> news = news_of(cluster.members, newest_.list);
   cluster.members = newest_.list;
   cluster.replicas = addresses_of(now.to_meet);
   const bool was_member = std::exchange(is_member_, newest_.list.find(cluster.self) != nullptr);
   now.has_just_left = was_member && !is_member_;
   for (const Listener& listener : listeners_) listener(now);
+  for (const std::string& each : news) environment_.logger.announce(Logger::Tone::kPlain, each);
   if (is_new)
     environment_.logger.announce(Logger::Tone::kPlain,
                                  "the replicas of this cluster are now " + describe(newest_.list));

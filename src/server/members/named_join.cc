@@ -53,6 +53,12 @@ Result<bool> take_row(const NamedJoin& join, Member& row) {
 
 }  // namespace
 
+Status refuse_unlisted() {
+  return {StatusCode::kDenied,
+          "a member takes a host by itself only if it runs with --name, and its own --join leads "
+          "to that host. Else 'rkv member add' must name the host"};
+}
+
 Result<bool> join_by_name(const NamedJoin& join, const JoinEvidence& evidence,
                           const std::vector<env::PeerState>& peers, MemberList& list,
                           ReplicaId& id) {
@@ -63,11 +69,7 @@ Result<bool> join_by_name(const NamedJoin& join, const JoinEvidence& evidence,
     id = row->address.id;
     return take_row(join, *row);
   }
-  if (!evidence.is_listed) {
-    return Status(StatusCode::kDenied,
-                  "a member takes a host by itself only if it runs with --name, and has the host "
-                  "in its own --join. Else 'rkv member add' must name the host");
-  }
+  if (!evidence.is_listed) return refuse_unlisted();
   if (list.after == 0) return Status::unavailable("the first member list is not written yet");
   if (row == nullptr && evidence.alias != ReplicaId{}) {
     return Status::unavailable(name_of(evidence.alias) +

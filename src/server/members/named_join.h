@@ -31,6 +31,9 @@ struct JoinEvidence {
   ReplicaId alias;  // a member of another name at such an address; none: there is none
 };
 
+// The refusal of a host that is not listed, and that no admin has added.
+Status refuse_unlisted();
+
 // Gives the host a row with its disk, as the functions of member_edits.h change a list. The row is
 // the one that has this disk or none yet, or else a new one. A new row replaces that of the same
 // name, if that member is down. Sets `id` to the number of the row. `list.after` is the slot of the

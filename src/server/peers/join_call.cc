@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "base/bytes.h"
 #include "os/net/resolver.h"
 #include "rpc/channel.h"
 #include "server/wire/wire.h"
@@ -18,6 +19,8 @@ namespace {
 
 constexpr rpc::Procedure<kv_join_args, kv_join_result> kJoin = {
     KV_PROG, KV_V1, JOIN, xdr_kv_join_args, xdr_kv_join_result};
+constexpr rpc::Procedure<kv_greet_args, kv_greet_result> kGreet = {
+    KV_PROG, KV_V1, GREET, xdr_kv_greet_args, xdr_kv_greet_result};
 constexpr Duration kPause = milliseconds(200);  // between two rounds of attempts
 
 MemberList list_from_wire(const kv_member_list& wire) {
@@ -62,6 +65,45 @@ Result<Joined> result_of(const rpc::CallOutcome& outcome, const kv_join_result& 
   const Status valid = joined.members.list.validate();
   if (!valid.ok()) return Status::unavailable("its member list is wrong: " + valid.reason());
   return joined;
+}
+
+Result<HostStanding> standing_of(const rpc::CallOutcome& outcome, const kv_greet_result& result) {
+  if (outcome.error.re_status == RPC_PROCUNAVAIL) {
+    return Status::unavailable("it runs a release without --name: upgrade it");
+  }
+  if (!outcome.answered()) return Status::unavailable(outcome.reason);
+  if (result.status != KV_OK) {
+    return Status::unavailable("it refuses: " +
+                               printable(result.kv_greet_result_u.failure.reason, KV_REASON_MAX));
+  }
+  const kv_greet_ok& ok = result.kv_greet_result_u.ok;
+  const auto kind = rpc::number_of(ok.kind);
+  if (kind < KV_HOST_EMPTY || kind > KV_HOST_REPLICA) {
+    return Status::unavailable("its answer is one of a later release");
+  }
+  HostStanding standing;
+  standing.kind = static_cast<HostStanding::Kind>(kind);
+  standing.name = printable(ok.name, KV_REASON_MAX);
+  std::memcpy(standing.disk.bytes.data(), ok.disk, sizeof ok.disk);
+  std::memcpy(standing.cluster.bytes.data(), ok.cluster, sizeof ok.cluster);
+  standing.last_id = {ok.last_id};
+  return standing;
+}
+
+kv_join_args join_args_of(ReplicaId id, const DiskId& disk) {
+  kv_join_args args{};
+  args.id = id.value;
+  args.extension = {1, {kOwnFeatures}};
+  std::memcpy(args.disk, disk.bytes.data(), disk.bytes.size());
+  return args;
+}
+
+void send_join(rpc::Channel& channel, const kv_join_args& args, TimePoint deadline, JoinDone done) {
+  channel.call<kv_join_args, kv_join_result>(
+      kJoin, args, deadline,
+      [done = std::move(done)](const rpc::CallOutcome& outcome, kv_join_result& result) {
+        done(result_of(outcome, result));
+      });
 }
 
 // One attempt. Fails with kInvalid if another one would fail in the same way.
@@ -113,10 +155,7 @@ Result<Joined> join(const std::vector<net::HostPort>& members, ReplicaId id, con
     asked.push_back(
         {std::make_unique<rpc::Channel>(loop, resolver, logger, host, port, options), Status()});
   }
-  kv_join_args args{};
-  args.id = id.value;
-  args.extension = {1, {kOwnFeatures}};
-  std::memcpy(args.disk, disk.bytes.data(), disk.bytes.size());
+  const kv_join_args args = join_args_of(id, disk);
   const auto now = net::EventLoop::read_clock;
   const TimePoint deadline = now() + time_max;
   // A member that hangs must leave time for the others.
@@ -135,6 +174,35 @@ Result<Joined> join(const std::vector<net::HostPort>& members, ReplicaId id, con
     }
     loop.run_until([] { return false; }, now() + kPause);
   }
+}
+
+void ask_for_members(rpc::Channel& channel, ReplicaId id, const DiskId& disk, TimePoint deadline,
+                     JoinDone done) {
+  send_join(channel, join_args_of(id, disk), deadline, std::move(done));
+}
+
+void apply(rpc::Channel& channel, const Application& application, TimePoint deadline,
+           JoinDone done) {
+  const auto& [name, disk, last_id, lease_ms] = application;
+  kv_join_args args = join_args_of({}, disk);
+  args.extension.revision = 2;
+  args.extension.kv_join_extension_u.named = {
+      kOwnFeatures,
+      {wire::string_to_wire(name.host), name.client_port, name.peer_port},
+      last_id.value,
+      lease_ms};
+  send_join(channel, args, deadline, std::move(done));
+}
+
+void greet(rpc::Channel& channel, const Greeting& greeting, TimePoint deadline,
+           std::function<void(Result<HostStanding> standing)> done) {
+  kv_greet_args args{};
+  args.founder = wire::string_to_wire(greeting.founder);
+  channel.call<kv_greet_args, kv_greet_result>(
+      kGreet, args, deadline,
+      [done = std::move(done)](const rpc::CallOutcome& outcome, kv_greet_result& result) {
+        done(standing_of(outcome, result));
+      });
 }
 
 }  // namespace rkv::peers

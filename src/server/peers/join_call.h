@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "base/ids.h"
@@ -9,6 +10,7 @@
 #include "base/time.h"
 #include "model/cluster/cluster.h"
 #include "model/cluster/features.h"
+#include "model/cluster/hello.h"
 #include "model/cluster/member_list.h"
 #include "os/net/address.h"
 #include "os/net/event_loop.h"
@@ -34,5 +36,26 @@ struct Joined {
 Result<Joined> join(const std::vector<net::HostPort>& members, ReplicaId id, const DiskId& disk,
                     Duration time_max, const rpc::ChannelTls& tls, net::EventLoop& loop,
                     Logger& logger);
+
+// Single calls, for a host with --name. `done` runs once, as for rpc::Channel::call(). A failure
+// has a reason for people.
+
+using JoinDone = std::function<void(Result<Joined> joined)>;
+// Asks for the present members, as the member with this id and disk.
+void ask_for_members(rpc::Channel& channel, ReplicaId id, const DiskId& disk, TimePoint deadline,
+                     JoinDone done);
+
+struct Application {  // kv_named_join
+  ReplicaAddress name;
+  DiskId disk;
+  ReplicaId last_id;
+  std::uint32_t lease_ms = 0;
+};
+// Only for a server that has answered greet() as a replica.
+void apply(rpc::Channel& channel, const Application& application, TimePoint deadline,
+           JoinDone done);
+
+void greet(rpc::Channel& channel, const Greeting& greeting, TimePoint deadline,
+           std::function<void(Result<HostStanding> standing)> done);
 
 }  // namespace rkv::peers

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "base/metrics.h"
 #include "os/net/event_loop.h"
@@ -37,8 +38,8 @@ class ClientService {
   ClientService& operator=(const ClientService&) = delete;
 
   // Without this, the procedures about members are refused.
-  void serve_members(members::Editor& editor, net::Resolver& resolver, JoinProof proof) {
-    members_.emplace(requests_, editor, resolver, proof);
+  void serve_members(members::Editor& editor, net::Resolver& resolver, JoinTerms terms) {
+    members_.emplace(requests_, editor, resolver, std::move(terms));
   }
 
   api::Requests& requests() { return requests_; }

@@ -11,6 +11,7 @@
 #include "base/replicas_config.h"
 #include "model/cluster/features.h"
 #include "server/service/client_call.h"
+#include "server/service/waiting_service.h"
 #include "server/wire/wire.h"
 
 namespace rkv::service {
@@ -157,16 +158,59 @@ void MemberService::change(const kv_change_members_args& args,
   });
 }
 
+void MemberService::greet(const kv_greet_args& /*args*/, rpc::Reply<kv_greet_result> reply) {
+  HostStanding standing;
+  standing.kind = HostStanding::Kind::kReplica;
+  standing.cluster = cluster_.id;
+  standing.last_id = cluster_.members.last_id;
+  send_standing(reply, standing);
+}
+
 void MemberService::join(const kv_join_args& args, rpc::Reply<kv_join_result> reply) {
-  const bool names_features = args.extension.revision == 1;
-  const Features features = names_features ? args.extension.kv_join_extension_u.features : 0;
+  const auto& arms = args.extension.kv_join_extension_u;
+  const u_int revision = args.extension.revision;
   const bool is_admin =
       requests_.authorizer().has_rules() && requests_.authorizer().is_admin(caller_of(reply));
-  auto joining = std::make_unique<Joining>(
-      Joining{{{args.id}, {}}, {}, names_features, features, std::move(reply)});
+  auto joining =
+      std::make_unique<Joining>(Joining{{{args.id}, {}}, {}, revision != 0, 0, std::move(reply)});
   std::memcpy(joining->disk.bytes.data(), args.disk, joining->disk.bytes.size());
-  if (proof_ == JoinProof::kNone || is_admin) return let_join(*joining);
+  if (revision == 2) return join_by_name(arms.named, std::move(joining));
+  if (revision == 1) joining->features = arms.features;
+  joining->needs_proof = proof_ != JoinProof::kNone && !is_admin;
+  const bool is_guess = args.id == 0 && editor_.member_to_join({}, joining->disk).ok();
+  if (!joining->needs_proof && !is_guess) return let_join(*joining);
   prove_host(std::move(joining));
+}
+
+// A reason here tells a caller without proof nothing but what is wrong with itself.
+void MemberService::join_by_name(const kv_named_join& named, JoiningPtr joining) {
+  joining->features = named.features;
+  const Result<ReplicaAddress> name = address_from_wire(named.name);
+  Status status = name.ok() ? check_features(*joining) : name.status();
+  if (cluster_.replication != Replication::kPaxos) {
+    status = needs("paxos", "--name", "use rkv member add", cluster_);
+  } else if (named.lease_ms != cluster_.lease_ms) {
+    status = Status::invalid(fmt::format(
+        "the cluster runs with --election-ms {}: start this host with it too", cluster_.lease_ms));
+  } else if (joining->reply.transport() != net::Transport::kTcp) {
+    status = Status::invalid("a JOIN with a name needs TCP");
+  }
+  if (!status.ok()) return answer_to(*joining)(status, {}, {});
+  const members::NamedJoin join{name.value(), joining->disk, {named.last_id}};
+  const api::Caller caller = caller_of(joining->reply);
+  auto done = [this, join, from = caller.address, who = requests_.authorizer().describe(caller),
+               answer = answer_to(*joining)](const Status& outcome, ReplicaId id,
+                                             const members::EndedTransactions& ended) mutable {
+    if (outcome.code() != StatusCode::kDenied) return answer(outcome, id, ended);
+    const std::string refused = fmt::format("JOIN as {} is refused to {}: ", join.name.host, who);
+    answer(requests_.audit().denied(from, {outcome.code(), refused + outcome.reason()}), id, ended);
+  };
+  witness_.examine(
+      join.name, caller,
+      [this, join, done = std::move(done)](const Result<members::JoinEvidence>& evidence) mutable {
+        if (!evidence.ok()) return done(evidence.status(), {}, {});
+        editor_.join(join, evidence.value(), std::move(done));
+      });
 }
 
 void MemberService::prove_host(JoiningPtr joining) {
@@ -175,12 +219,12 @@ void MemberService::prove_host(JoiningPtr joining) {
   joining->member = std::move(member).value();
   const std::string host = joining->member.host;
   const api::Caller caller = caller_of(joining->reply);
-  if (caller.is_replica()) {
-    if (caller.tls->is_named(host)) return let_join(*joining);
+  if (caller.is_replica() && caller.tls->is_named(host)) return let_join(*joining);
+  if (caller.is_replica() && joining->needs_proof) {
     return refuse_join(*joining, "its certificate has the wrong name: it names " +
                                      net::list_of_names(caller.tls->names));
   }
-  if (proof_ == JoinProof::kCertificate) {
+  if (proof_ == JoinProof::kCertificate && joining->needs_proof) {
     return refuse_join(*joining, "it has shown no peer certificate (--peer-cert, with --tls)");
   }
   looked_up_[++look_ups_] = std::move(joining);
@@ -191,18 +235,27 @@ void MemberService::prove_host(JoiningPtr joining) {
                     });
 }
 
-// Every program of a host can call from each of its loopback addresses.
 void MemberService::prove_address(std::uint64_t number,
                                   const Result<std::vector<net::Address>>& addresses) {
   const JoiningPtr joining = std::move(looked_up_.extract(number).mapped());
   const net::Address from = joining->reply.sender();
+  const auto is_caller = [&from](const net::Address& each) { return may_call_from(each, from); };
+  const bool is_there = addresses.ok() && std::ranges::any_of(addresses.value(), is_caller);
+  if (!joining->needs_proof) {
+    // A caller on this machine may have any of its addresses.
+    const ReplicaAddress* const own = cluster_.find(cluster_.self);
+    const bool is_here = from.raw_size() > 0 && net::is_loopback(from) && own != nullptr &&
+                         joining->member.host == own->host;
+    if (is_there || is_here || !addresses.ok()) return let_join(*joining);
+    const std::uint32_t id = joining->member.id.value;
+    return deny_join(*joining,
+                     {StatusCode::kDenied,
+                      fmt::format("replica {} is to join from {}, which has another address than "
+                                  "the caller. If the caller is that replica, give it --id {}",
+                                  id, joining->member.host, id)});
+  }
   if (!addresses.ok()) return refuse_join(*joining, addresses.status().reason());
-  const auto is_caller = [&from](const net::Address& each) {
-    return each.host() == from.host() || (net::is_loopback(each) && net::is_loopback(from));
-  };
-  const bool is_proved = joining->reply.transport() == net::Transport::kTcp &&
-                         from.raw_size() > 0 && std::ranges::any_of(addresses.value(), is_caller);
-  if (is_proved) return let_join(*joining);
+  if (is_there && joining->reply.transport() == net::Transport::kTcp) return let_join(*joining);
   refuse_join(*joining, "it does not call from an address of that host over TCP");
 }
 
@@ -232,36 +285,42 @@ void MemberService::deny_join(Joining& joining, const Status& cause) {
   send_failure(joining.reply, &kv_join_result::kv_join_result_u, status, cluster_.self);
 }
 
+Status MemberService::check_features(const Joining& joining) const {
+  const Features lacking = requests_.coordination().level() & ~joining.features;
+  if (lacking == 0) return {};
+  return {StatusCode::kDenied, "the cluster uses what this version of rkvd lacks (" +
+                                   names_of_features(lacking) + "): upgrade it first"};
+}
+
 void MemberService::let_join(Joining& joining) {
-  if (const Features lacking = requests_.coordination().level() & ~joining.features; lacking != 0) {
-    const Status too_old(StatusCode::kDenied, "the cluster uses what this version of rkvd lacks (" +
-                                                  names_of_features(lacking) +
-                                                  "): upgrade it first");
-    return send_failure(joining.reply, &kv_join_result::kv_join_result_u, too_old, cluster_.self);
-  }
+  const Status status = check_features(joining);
+  if (!status.ok()) return answer_to(joining)(status, {}, {});
+  editor_.join(joining.member.id, joining.disk, answer_to(joining));
+}
+
+// The result takes the reply over.
+members::Editor::Done MemberService::answer_to(Joining& joining) {
   const std::string caller = requests_.authorizer().describe(caller_of(joining.reply));
-  editor_.join(
-      joining.member.id, joining.disk,
-      [this, caller, names_features = joining.names_features, reply = std::move(joining.reply)](
-          const Status& status, ReplicaId id, const members::EndedTransactions&) mutable {
-        if (!status.ok()) {
-          return send_failure(reply, &kv_join_result::kv_join_result_u, status, cluster_.self);
-        }
-        requests_.audit().log_members(fmt::format("{} joins as {}", caller, name_of(id)));
-        const MemberList list = editor_.present().value();
-        const WireList wire(list);
-        kv_join_result result{};
-        result.status = KV_OK;
-        kv_join_ok& ok = result.kv_join_result_u.ok;
-        std::memcpy(ok.cluster, cluster_.id.bytes.data(), sizeof ok.cluster);
-        ok.id = id.value;
-        ok.replication = static_cast<kv_replication>(cluster_.replication);
-        ok.lease_ms = cluster_.lease_ms;
-        ok.slot = editor_.slot();
-        ok.list = wire.list();
-        if (names_features) ok.extension = {1, {requests_.coordination().level()}};
-        reply.send(result);
-      });
+  return [this, caller, names_features = joining.names_features, reply = std::move(joining.reply)](
+             const Status& status, ReplicaId id, const members::EndedTransactions&) mutable {
+    if (!status.ok()) {
+      return send_failure(reply, &kv_join_result::kv_join_result_u, status, cluster_.self);
+    }
+    requests_.audit().log_members(fmt::format("{} joins as {}", caller, name_of(id)));
+    const MemberList list = editor_.present().value();
+    const WireList wire(list);
+    kv_join_result result{};
+    result.status = KV_OK;
+    kv_join_ok& ok = result.kv_join_result_u.ok;
+    std::memcpy(ok.cluster, cluster_.id.bytes.data(), sizeof ok.cluster);
+    ok.id = id.value;
+    ok.replication = static_cast<kv_replication>(cluster_.replication);
+    ok.lease_ms = cluster_.lease_ms;
+    ok.slot = editor_.slot();
+    ok.list = wire.list();
+    if (names_features) ok.extension = {1, {requests_.coordination().level()}};
+    reply.send(result);
+  };
 }
 
 }  // namespace rkv::service

@@ -62,6 +62,8 @@ enum ProcedureTraits : unsigned {
          MemberService::change, kShortResult, needs_standing(Standing::kAdmin))                   \
   METHOD(JOIN, join, kv_join_args, kv_join_result, MemberService::join,                           \
          kOrdinary, needs_standing(Standing::kNone))                                              \
+  METHOD(GREET, greet, kv_greet_args, kv_greet_result, MemberService::greet,                      \
+         kAlwaysServed | kShortResult, needs_standing(Standing::kNone))                           \
   FUNCTION(WATCH, watch, kv_watch_args, kv_watch_result, watch,                                   \
            kOrdinary, needs_range(Right::kRead, args.first, args.end, args.one_key != FALSE))     \
   FUNCTION(LEASE_GRANT, lease_grant, kv_lease_grant_args, kv_number_result, grant_lease,          \

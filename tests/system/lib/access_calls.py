@@ -161,6 +161,10 @@ def join(number):
     return 'JOIN', words(number) + bytes(range(1, 17)) + words(1) + hypers(0xff)
 
 
+def greet(founder=''):
+    return 'GREET', opaque(founder) + END
+
+
 def grant(lease=0):
     return 'LEASE_GRANT', NO_OPERATION + hypers(lease, 3600_000) + END
 

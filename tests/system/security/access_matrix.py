@@ -121,6 +121,7 @@ OTHER_CALLS = [
     (calls.bare('MEMBERS'), {'look'}),
     (calls.remove_member(9), {'admin'}),
     (calls.join(2), {'member'}),
+    (calls.greet(), set()),
     (calls.watch('a/', 'a0'), {'read'}),
     (calls.watch('a/k', one_key=True), {'read'}),
     (calls.watch(''), {'read all'}),
