@@ -14,6 +14,7 @@
 #include "rkvd/daemon_redis_options.h"
 #include "rkvd/redis_node.h"
 #include "rkvd/replica_node.h"
+#include "rkvd/waiting_node.h"
 #include "server/datadir/open.h"
 
 namespace rkv::daemon {
@@ -105,6 +106,14 @@ Node::Environment Daemon::environment() {
 }
 
 Status Daemon::make_node(const Status& fits_file) {
+  if (options_.name && !options_.place) {
+    Result<posix::DataDirectory> directory = posix::DataDirectory::open(options_.data_dir, true);
+    if (!directory.ok()) return directory.status();
+    if (directory.value().content() != posix::DataDirectory::Content::kReplica) {
+      node_ = std::make_unique<WaitingNode>(environment(), std::move(directory).value());
+      return {};
+    }
+  }
   if (uses_redis(options_)) {
     if (!fits_file.ok()) return fits_file;
     node_ = std::make_unique<RedisNode>(environment());
@@ -147,7 +156,7 @@ Status Daemon::listen() {
                                     {client_server_, has_peers ? &peer_server_ : nullptr});
   if (!opened.ok()) return opened.status();
   ports_ = std::move(opened).value();
-  if (has_peers || cluster_.replicas.size() > 1) return {};
+  if (has_peers || cluster_.replicas.size() > 1 || options_.name) return {};
   Result<ReplicaAddress> reported = address_from_ports(options_, ports_, cluster_.replicas.front());
   if (!reported.ok()) return reported.status();
   cluster_.replicas.front() = std::move(reported).value();
@@ -185,7 +194,7 @@ Status Daemon::register_with_rpcbind() {
 // From now on it serves, as soon as the loop runs.
 void Daemon::announce() {
   const ReplicaAddress* const own = cluster_.find(cluster_.self);
-  if (own != nullptr && node_->has_peers()) security_.check_own_host(own->host);
+  if (own != nullptr && (node_->has_peers() || options_.name)) security_.check_own_host(own->host);
   if (own != nullptr) security_.certificates().set_own_hosts({own->host});
   net::log_single_family(logger_, "--listen", options_.listen);
   net::log_single_family(logger_, "--peer-listen", options_.peer_listen);
@@ -194,8 +203,10 @@ void Daemon::announce() {
   check_certificates();
   limit_watch_.emplace(metrics_, loop_, logger_);
   loop_.post([this] {
-    tell_manager(service_manager_.ready("replica " + std::to_string(cluster_.self.value) +
-                                        " takes clients at " + list_of(ports_.clients)));
+    const std::string doing = node_->service() == nullptr
+                                  ? "it has no replica yet, and waits"
+                                  : name_of(cluster_.self) + " takes clients";
+    tell_manager(service_manager_.ready(doing + " at " + list_of(ports_.clients)));
     watchdog_.emplace(loop_, logger_, service_manager_);
   });
 }

@@ -43,8 +43,10 @@ class Daemon {
 
   // Serves until SIGTERM or SIGINT, then answers the calls under way. A second signal stops it at
   // once. Returns true if the replica must be started again instead, because it has received the
-  // state of another one, or is restored.
+  // state of another one, is restored, or has found its place().
   bool run();
+  // For the options of the next start.
+  std::optional<datadir::Place> place() const { return node_->place(); }
 
  private:
   // The stages of run(). A stop drains clients first and peers afterwards, because clients wait for

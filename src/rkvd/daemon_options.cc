@@ -13,6 +13,7 @@
 #include "os/config/values.h"
 #include "os/http/probes.h"
 #include "os/net/listen_address.h"
+#include "os/net/member_address.h"
 #include "os/posix/memory_allowed.h"
 #include "rkvd/daemon_redis_options.h"
 #include "rkvd/memory_shares.h"
@@ -28,7 +29,9 @@ constexpr const char* kUsage =
     "rkvd - a replica of rkv, a replicated key-value store that speaks ONC RPC\n"
     "\n"
     "  rkvd --data-dir DIR                                        a single replica on this host\n"
-    "  rkvd --id N --replicas FILE --data-dir DIR                 a replica of a cluster\n"
+    "  rkvd --data-dir DIR --name HOST --join HOST,...            a replica of a cluster\n"
+    "  rkvd --data-dir DIR --init                                 founds that cluster, once\n"
+    "  rkvd --id N --replicas FILE --data-dir DIR                 a replica of a replicas file\n"
     "  rkvd --id N --replicas FILE --data-dir DIR --create --cluster-id ID\n"
     "                                                             the same, newly created\n"
     "  rkvd --data-dir DIR --join HOST:PORT                       a new replica of a running "
@@ -82,10 +85,18 @@ po::options_description identity_options(Options& options) {
       "with --restore: the first revision, the same at all replicas. Without it, a single replica "
       "takes 2^20 times the seconds since 2020. Otherwise, and if the dump has reached N, it is "
       "the dump's revision plus 2^40");
+  add("name", po::value<std::string>()->value_name("HOST[:PORT[:PEER_PORT]]"),
+      "paxos: the address of this host, as the others call it. With an empty data directory, rkvd "
+      "waits for a cluster at the hosts of --join, and joins it or takes its own place again. "
+      "Needs --join, and --id is ignored");
+  add("init", po::bool_switch(&options.inits),
+      "do not serve, but tell the rkvd that waits in the data directory to found a cluster with "
+      "the hosts of its --join. All must be empty. Ends when all of them vote");
   add("join", config::text(&options.join, "HOST:PORT,..."),
-      "create a replica that joins a running cluster, by way of the first of these members that "
-      "answers; first name this host with rkv member add. Needs no --replicas, and has precedence "
-      "over --create. Later starts ask them for the present members");
+      "with --name: all hosts of the cluster, or a name with all their addresses; these may join "
+      "by themselves. Without: create a replica that joins by way of the first of these members "
+      "that answers; first name this host with rkv member add. Needs no --replicas, and has "
+      "precedence over --create and --restore. Later starts ask them for the present members");
   add("recover-alone", po::bool_switch(&options.recover_alone),
       "do not serve, but make the replica in the data directory the only one of a new cluster: for "
       "clusters that have lost too many replicas");
@@ -297,6 +308,23 @@ Status check_restore(const Options& options) {
                          std::to_string(posix::kFirstRevisionMax));
 }
 
+Status take_name(const po::variables_map& values, Options& options) {
+  const std::string text = values.count("name") == 0 ? "" : values["name"].as<std::string>();
+  if (text.empty()) return {};
+  Result<ReplicaAddress> name = net::parse_member_address(text);
+  if (!name.ok()) return Status::invalid("--name: " + name.status().reason());
+  if (!options.replication.empty() && options.replication != "paxos") {
+    return Status::invalid("--name is for replication paxos only, not for " + options.replication +
+                           ": use --replicas FILE");
+  }
+  if (options.join.empty()) {
+    return Status::invalid("--name needs --join: all hosts of the cluster, with this one");
+  }
+  options.name = std::move(name).value();
+  options.id.reset();
+  return {};
+}
+
 Status complete(const po::variables_map& values, Options& options) {
   options.replication = in_lower_case(options.replication);
   if (Status status = check_redis_options_apply(values, options); !status.ok()) return status;
@@ -306,6 +334,7 @@ Status complete(const po::variables_map& values, Options& options) {
   // The output of uuidgen has dashes.
   std::erase(options.cluster_id, '-');
   Status status = take_replication(options);
+  if (status.ok()) status = take_name(values, options);
   if (status.ok()) status = check_restore(options);
   if (status.ok()) status = check_listen("--listen", options.listen);
   if (status.ok()) status = check_listen("--peer-listen", options.peer_listen);

@@ -32,6 +32,7 @@ enum class RpcbindUse {
 struct Options : datadir::DataOptions {
   bool recover_alone = false;  // run datadir::recover_alone() instead of serving
   bool checks = false;         // run check_setup() instead of serving
+  bool inits = false;          // run joining::run_init() instead of serving
   std::string listen;          // empty: the address in the replicas file
   std::string peer_listen;     // the same
   std::string http;            // empty: there is no such port

@@ -7,8 +7,10 @@
 namespace rkv::daemon {
 namespace {
 
-http::Probes::Trial trial_of(api::Requests& requests, std::function<bool()> is_stopping) {
-  return [&requests, is_stopping = std::move(is_stopping)](http::Probes::TrialDone done) {
+http::Probes::Trial trial_of(Node& node, std::function<bool()> is_stopping) {
+  return [&node, is_stopping = std::move(is_stopping)](http::Probes::TrialDone done) {
+    if (node.service() == nullptr) return done(node.check_ready());
+    api::Requests& requests = node.service()->requests();
     const Status open = is_stopping() ? Status::unavailable("it is stopping") : requests.admit();
     if (!open.ok()) return done(open);
     requests.try_health({}, false, std::move(done));
@@ -22,11 +24,15 @@ HttpPort::HttpPort(const Node::Environment& environment, Node& node,
     : server_(environment.loop, environment.logger, environment.options.http_limits,
               environment.security.for_https()),
       probes_(server_, environment.loop, "rkv_", environment.metrics,
-              trial_of(node.service().requests(), std::move(is_stopping))),
-      page_(server_,
-            {environment.cluster, node.peers(), [&node] { return node.report(); },
-             [&node] { return node.service().recent().report(); },
-             [&node] { return node.service().recent().own_notes(); }, probes_, environment.loop}) {}
+              trial_of(node, std::move(is_stopping))) {
+  probes_.set_gate([&node] { return node.check_ready(); });
+  if (node.service() == nullptr) return;
+  service::RecentService& recent = node.service()->recent();
+  page_.emplace(server_, monitor::StatusPage::Environment{
+                             environment.cluster, node.peers(), [&node] { return node.report(); },
+                             [&recent] { return recent.report(); },
+                             [&recent] { return recent.own_notes(); }, probes_, environment.loop});
+}
 
 Result<std::unique_ptr<HttpPort>> HttpPort::open(const Node::Environment& environment, Node& node,
                                                  std::function<bool()> is_stopping) {
@@ -36,8 +42,9 @@ Result<std::unique_ptr<HttpPort>> HttpPort::open(const Node::Environment& enviro
   std::unique_ptr<HttpPort> port(new HttpPort(environment, node, std::move(is_stopping)));
   const Result<std::string> url = port->server_.listen(addresses.value());
   if (!url.ok()) return Status(url.status().code(), "--http " + url.status().reason());
-  node.service().recent().show_http_port(addresses.value().front().address.port(),
-                                         environment.security.for_https() != nullptr);
+  if (node.service() == nullptr) return port;
+  node.service()->recent().show_http_port(addresses.value().front().address.port(),
+                                          environment.security.for_https() != nullptr);
   environment.logger.info("the status page is at {0}, and the metrics at {0}metrics", url.value());
   return port;
 }

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "base/status.h"
 #include "os/http/probes.h"
@@ -23,7 +24,7 @@ class HttpPort {
 
   http::Server server_;
   http::Probes probes_;
-  monitor::StatusPage page_;
+  std::optional<monitor::StatusPage> page_;  // unless the node has no service
 };
 
 }  // namespace rkv::daemon

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "base/log.h"
@@ -20,8 +21,9 @@
 
 namespace rkv::daemon {
 
-// What a daemon runs behind its ports: a replica (ReplicaNode), or the way to Redis
-// (RedisNode). Its constructor adds its programs to the servers. For the loop's thread.
+// What a daemon runs behind its ports: a replica (ReplicaNode), the way to Redis (RedisNode), or a
+// host that has no replica yet (WaitingNode). Its constructor adds its programs to the servers. For
+// the loop's thread.
 class Node {
  public:
   // The parts of the daemon. All of them outlive the node.
@@ -47,13 +49,18 @@ class Node {
   // The features that this server and all its peers have.
   virtual Features common_features() const = 0;
   // For the port of --http.
-  virtual service::ClientService& service() = 0;
-  virtual peers::Peers* peers() = 0;  // null under redis
+  virtual service::ClientService* service() = 0;  // null without a replica or Redis
+  virtual peers::Peers* peers() { return nullptr; }
+  // Only with a service.
   virtual wire::Report report() {
-    const api::LatencyMeter& latency = service().requests().latency();
-    return {service().status().encoded_status(), latency.of(api::LatencyMeter::kRead).counts,
+    const api::LatencyMeter& latency = service()->requests().latency();
+    return {service()->status().encoded_status(), latency.of(api::LatencyMeter::kRead).counts,
             latency.of(api::LatencyMeter::kWrite).counts};
   }
+  // Why /readyz fails, whatever a read shows.
+  virtual Status check_ready() { return {}; }
+  // Where the next start in this process is to create the replica.
+  virtual std::optional<datadir::Place> place() const { return std::nullopt; }
   // The servers listen now. Begins the node's own work, and logs that it has started.
   virtual Status begin(const Ports& ports) = 0;
   // The end of each turn of the loop: processes the calls and messages that came in.

@@ -60,18 +60,20 @@ Status no_use_for(const posix::InheritedSocket& socket) {
 }
 
 Status take_inherited(const std::vector<posix::InheritedSocket>& sockets,
-                      const PortServers& servers, bool requires_tls, Ports& ports) {
+                      const PortServers& servers, const Options& options, Ports& ports) {
   Status status;
   for (const posix::InheritedSocket& socket : sockets) {
     const bool is_client = socket.name == kClientSocketName;
-    const bool is_peer =
-        socket.name == kPeerSocketName && servers.peers != nullptr && !socket.is_datagram;
+    const bool is_peer = socket.name == kPeerSocketName && !socket.is_datagram &&
+                         (servers.peers != nullptr || options.name);
     if (!status.ok() || (!is_client && !is_peer)) {
       close(socket.descriptor);
       if (status.ok()) status = no_use_for(socket);
       continue;
     }
-    if (socket.is_datagram && requires_tls) {
+    // A host with --name has its peers after a later start in this process.
+    if ((socket.is_datagram && options.security.tls == net::TlsMode::kRequire) ||
+        (is_peer && servers.peers == nullptr)) {
       close(socket.descriptor);
       continue;
     }
@@ -139,8 +141,7 @@ Result<Ports> open_ports(const Options& options, const ReplicaAddress& own,
                          const std::vector<posix::InheritedSocket>& inherited,
                          const PortServers& servers) {
   Ports ports;
-  const Status taken =
-      take_inherited(inherited, servers, options.security.tls == net::TlsMode::kRequire, ports);
+  const Status taken = take_inherited(inherited, servers, options, ports);
   if (!taken.ok()) return taken;
   if (ports.clients.empty()) {
     const Result<std::vector<net::ListenAddress>> addresses =

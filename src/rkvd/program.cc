@@ -16,6 +16,7 @@
 #include "rkvd/ports.h"
 #include "rkvd/setup.h"
 #include "server/datadir/recover_alone.h"
+#include "server/joining/init_file.h"
 
 namespace rkv::daemon {
 namespace {
@@ -39,7 +40,16 @@ int serve(Options options, Logger& logger, posix::ServiceManager& manager) {
     }
     options.restore_file.clear();  // the replica has data now
     if (!daemon.value()->run()) return EXIT_SUCCESS;
+    options.place = daemon.value()->place();
   }
+}
+
+int found_cluster(const Options& options) {
+  const Status founded = joining::run_init(options.data_dir, [](const std::string& line) {
+    std::puts(line.c_str());
+    std::fflush(stdout);
+  });
+  return founded.ok() ? EXIT_SUCCESS : refuse_to_start(founded);
 }
 
 }  // namespace
@@ -66,6 +76,7 @@ int run_program(int argument_count, char** arguments, char** environment) {
     std::puts(fine.value().c_str());
     return EXIT_SUCCESS;
   }
+  if (options.inits) return found_cluster(options);
   if (options.recover_alone) {
     const Status recovered = datadir::recover_alone(options, *logger);
     return recovered.ok() ? EXIT_SUCCESS : refuse_to_start(recovered);

@@ -17,8 +17,7 @@ class RedisNode final : public Node {
 
   bool has_peers() const override { return false; }
   Features common_features() const override { return kOwnFeatures; }
-  service::ClientService& service() override { return service_; }
-  peers::Peers* peers() override { return nullptr; }
+  service::ClientService* service() override { return &service_; }
   Status begin(const Ports& ports) override;
   void turn() override;
   bool quiet() const override { return backend_->quiet(); }

@@ -11,6 +11,7 @@
 #include "base/version.h"
 #include "model/cluster/election_times.h"
 #include "os/posix/system.h"
+#include "server/datadir/join.h"
 #include "server/monitor/replica_metrics.h"
 #include "server/service/client_metrics.h"
 
@@ -37,6 +38,7 @@ std::vector<Member> describe_cluster(const Options& options, const datadir::Repl
   if (identity.single && data.members.at_start().slot == 0) {
     // After --recover-alone, only its own line of the replicas file counts.
     if (const ReplicaAddress* const own = cluster.find(cluster.self)) cluster.replicas = {*own};
+    if (options.name) cluster.replicas = {*options.name};
     cluster.replicas.front().id = cluster.self;
   }
   std::vector<Member> in_force = data.members.in_force(cluster.replicas, data.record);
@@ -49,6 +51,14 @@ std::vector<Member> describe_cluster(const Options& options, const datadir::Repl
   }
   cluster.coordinator.value = options.coordinator.value_or(0);
   return in_force;
+}
+
+service::JoinTerms join_terms_of(const Node::Environment& environment) {
+  const Options& options = environment.options;
+  service::JoinTerms terms{
+      environment.security.join_proof(), options.security.takes_any_peer_address, {}};
+  if (options.name) terms.listed = datadir::members_to_ask(options.join).value();
+  return terms;
 }
 
 std::unique_ptr<peers::MemberAddresses> make_addresses(const Node::Environment& environment,
@@ -96,10 +106,14 @@ ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir
   }
   if (const std::string removal = data_->members.removal(data_->record.disk); !removal.empty())
     meetings_.removed(removal);
-  client_service_.serve_members(editor_, environment.resolver, environment.security.join_proof());
+  client_service_.serve_members(editor_, environment.resolver, join_terms_of(environment));
   if (protocol_.paxos != nullptr) serve_coordination();
   serve_status();
   serve_notes();
+  if (environment.options.name) {
+    named_member_.emplace(NamedMember::Parts{environment_, *data_, meetings_.admission(), editor_,
+                                             client_service_.recent(), timers_});
+  }
   file_watch_.emplace(data_->files, manager_, environment.metrics);
   client_service_.restores().serve(restore_host_.participant());
   client_service_.traces().observe(manager_, protocol_.paxos);
@@ -292,9 +306,9 @@ std::uint64_t ReplicaNode::batches() const {
   return is_new && data_->files.log() == nullptr ? 0 : data_->files.batches();
 }
 
-// A replica that is alone has no port for others yet.
+// A replica that is alone has no port for others yet. One with --name was started for a cluster.
 Status ReplicaNode::check_own_address(const ReplicaAddress& own) const {
-  if (addresses_ != nullptr) return {};
+  if (addresses_ != nullptr || environment_.options.name) return {};
   if (const Status secured = environment_.options.security.check_for_cluster(); !secured.ok()) {
     return Status::invalid("restart this replica first: " + secured.reason());
   }

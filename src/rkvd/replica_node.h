@@ -11,7 +11,9 @@
 #include "rkvd/lineage_keeper.h"
 #include "rkvd/list_wiring.h"
 #include "rkvd/make_protocol.h"
+#include "rkvd/named_member.h"
 #include "rkvd/node.h"
+#include "rkvd/readiness.h"
 #include "rkvd/restore_host.h"
 #include "rkvd/role_failures.h"
 #include "rkvd/role_log.h"
@@ -46,9 +48,10 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
 
   bool has_peers() const override { return addresses_ != nullptr; }
   Features common_features() const override { return peers_.common_features(); }
-  service::ClientService& service() override { return client_service_; }
+  service::ClientService* service() override { return &client_service_; }
   peers::Peers* peers() override { return &peers_; }
   wire::Report report() override;
+  Status check_ready() override { return readiness_.check(); }
   Status begin(const Ports& ports) override;
   void turn() override;
   void end() override;
@@ -106,6 +109,8 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   RestoreHost restore_host_;
   LineageKeeper lineage_keeper_;
   net::LoopTimers timers_{environment_.loop};
+  Readiness readiness_{environment_.cluster, peers_, timers_};
+  std::optional<NamedMember> named_member_;           // with --name
   std::optional<members::LevelRaiser> level_raiser_;  // under paxos
   std::unique_ptr<RoleFailures> role_failures_;       // null without --fail
   RoleLog role_log_;

@@ -28,7 +28,8 @@ const ReplicaAddress* replica_in(const Setup& setup, std::uint32_t id) {
 
 Status read_replicas(const Options& options, Setup& setup) {
   if (options.replicas_file.empty()) {
-    setup.replicas = {{ReplicaId{options.id.value_or(1)}, "localhost"}};
+    setup.replicas = {options.name.value_or(ReplicaAddress{{}, "localhost"})};
+    setup.replicas.front().id.value = options.id.value_or(1);
     return {};
   }
   Result<std::vector<ReplicaAddress>> replicas = net::read_replicas_file(options.replicas_file);
@@ -39,9 +40,11 @@ Status read_replicas(const Options& options, Setup& setup) {
     return Status::invalid(
         fmt::format("{}: there is no replica {} ({}) in it", options.replicas_file, id, option));
   };
-  setup.fits_file = options.id
-                        ? check_listed(*options.id, "--id")
-                        : Status::invalid("--id N is missing: which replica of the file this is");
+  if (options.id) {
+    setup.fits_file = check_listed(*options.id, "--id");
+  } else if (!options.name) {
+    setup.fits_file = Status::invalid("--id N is missing: which replica of the file this is");
+  }
   return options.coordinator ? check_listed(*options.coordinator, "--coordinator") : Status();
 }
 
@@ -121,7 +124,7 @@ Status check_ports_differ(const Options& options, const ReplicaAddress* in_file)
 Result<Setup> Setup::read(const Options& options, Logger& logger) {
   Setup setup;
   Status status = read_replicas(options, setup);
-  if (status.ok() && setup.replicas.size() > 1 && !uses_redis(options)) {
+  if (status.ok() && (setup.replicas.size() > 1 || options.name) && !uses_redis(options)) {
     status = options.security.check_for_cluster();
   }
   if (!status.ok()) return status;
@@ -136,7 +139,8 @@ Result<std::string> check_setup(const Options& options, Logger& logger) {
   if (!read.ok()) return read.status();
   const Setup& setup = read.value();
   const bool has_file = !options.replicas_file.empty();
-  const ReplicaAddress* const own = has_file ? replica_in(setup, options.id.value_or(0)) : nullptr;
+  const ReplicaAddress* own = has_file ? replica_in(setup, options.id.value_or(0)) : nullptr;
+  if (options.name) own = &*options.name;
   const auto listen = net::listen_addresses(options.listen, net::kEveryHost, kDefaultClientPort);
   for (const Status& status :
        {options.join.empty() ? setup.fits_file : Status(),

@@ -65,7 +65,8 @@ Probes::Probes(Server& server, net::EventLoop& loop, std::string prefix, Metrics
   });
   server.add("/livez", [](const Server::Respond& respond) { respond({.body = "ok\n"}); });
   server.add("/readyz", [this](Server::Respond respond) {
-    when_tried([respond = std::move(respond)](const Status& status) {
+    when_tried([this, respond = std::move(respond)](const Status& tried) {
+      const Status status = tried.ok() && gate_ ? gate_() : tried;
       if (status.ok()) return respond({.body = "ok\n"});
       respond({.status = kServiceUnavailable, .body = "not ready: " + status.reason() + '\n'});
     });

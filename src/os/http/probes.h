@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/metrics.h"
@@ -38,6 +39,9 @@ class Probes {
   Probes(const Probes&) = delete;
   Probes& operator=(const Probes&) = delete;
 
+  // /readyz fails with the status of `gate` too. A failure of the trial comes first.
+  void set_gate(std::function<Status()> gate) { gate_ = std::move(gate); }
+
   // `done` gets the outcome of a trial within kTrialTime. All who wait share one trial.
   void when_tried(TrialDone done);
 
@@ -46,6 +50,7 @@ class Probes {
 
   net::EventLoop& loop_;
   const Trial trial_;
+  std::function<Status()> gate_;
   std::vector<TrialDone> waiting_;  // each has a connection, or had one within kTrialTime
   std::uint64_t trials_ = 0;
   net::EventLoop::TimerId timer_ = 0;

@@ -117,7 +117,9 @@ Status check_room(const std::string& path, std::uint64_t needed_bytes) {
                                      std::to_string(needed_mib));
 }
 
-Result<DataDirectory::Content> look_at(const std::string& path) {
+}  // namespace
+
+Result<DataDirectory::Content> DataDirectory::look_at(const std::string& path) {
   std::error_code error;
   std::filesystem::directory_iterator entries(path, error);
   if (error) return directory_failure(path, error.message());
@@ -143,8 +145,6 @@ Result<DataDirectory::Content> look_at(const std::string& path) {
   if (others) return directory_failure(path, "holds files, but not those of a replica");
   return DataDirectory::Content::kEmpty;
 }
-
-}  // namespace
 
 Result<DataDirectory> DataDirectory::open(const std::string& path, bool may_create) {
   struct stat about {};

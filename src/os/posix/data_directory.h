@@ -22,6 +22,9 @@ class DataDirectory {
   // names the directory and the remedy.
   static Result<DataDirectory> open(const std::string& path, bool may_create);
 
+  // The content of an existing directory, without a lock. Fails as open() does for other files.
+  static Result<Content> look_at(const std::string& path);
+
   DataDirectory(DataDirectory&& other) noexcept;
   DataDirectory& operator=(DataDirectory&&) = delete;
   ~DataDirectory();

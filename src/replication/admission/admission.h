@@ -102,6 +102,11 @@ class Admission {
   }
   bool is_founded() const { return durable_.is_founded; }
   bool is_removed() const { return !why_removed_.empty() || !why_told_removed_.empty(); }
+  // Whether the cluster will never take this directory again: it is removed, an old copy, or a new
+  // disk under an old number.
+  bool is_shut_out() const {
+    return is_removed() || !record_.refused.empty() || problem_ == new_disk_refusal(options_.self);
+  }
   // Whether the last meeting with this peer has taken place.
   bool meets(ReplicaId peer) const { return peers_.contains(peer) && !peers_.at(peer).is_lost; }
   // Whether the problem is a normal part of a start: it ends when the other replicas have answered.

@@ -18,11 +18,25 @@ namespace {
 constexpr Duration kFirstWriteTime = seconds(30);  // for the first batch of a new log
 
 // A new member may have the options of the first ones, whose cluster was restored since.
-Status note_joining(const DataOptions& options, ReplicaFiles& files) {
+Status note_given_cluster(const DataOptions& options, ReplicaFiles& files) {
   const std::optional<ClusterId> given = ClusterId::parse(options.cluster_id);
-  Status status = files.store().put_metadata(kJoinedKey, xdr::encode(MembersAt()));
-  if (!status.ok() || !given) return status;
+  if (!given) return {};
   return files.store().put_metadata(kRestoredKey, restored_value(*given, files.identity().cluster));
+}
+
+// How the replica has come to be: it joins, or it is one of the first.
+Status note_origin(const DataOptions& options, ReplicaFiles& files) {
+  storage::RocksStore& store = files.store();
+  const bool is_init = options.place && !options.place->joined;
+  Status status = options.join.empty() ? Status() : note_given_cluster(options, files);
+  if (status.ok() && is_init) status = store.put_metadata(kInitKey, "yes");
+  if (!status.ok()) return status;
+  if (!options.join.empty() && !is_init) {
+    const MembersAt joined = options.place ? options.place->joined->members : MembersAt();
+    return store.put_metadata(kJoinedKey, xdr::encode(joined));
+  }
+  if (!files.has_common_log() || RKV_FAILPOINT_FAILS(members_before_founding)) return {};
+  return store.put_metadata(kFounderKey, "yes");
 }
 
 admission::Record first_record(const Identity& identity) {
@@ -67,12 +81,7 @@ Status create_replica(const DataOptions& options, ReplicaFiles& files) {
   if (!status.ok()) return status;
   storage::RocksStore& store = files.store();
   status = store.put_metadata(kRecordKey, first_record(files.identity()).encode());
-  if (status.ok() && !options.join.empty()) {
-    status = note_joining(options, files);
-  } else if (status.ok() && files.has_common_log() &&
-             !RKV_FAILPOINT_FAILS(members_before_founding)) {
-    status = store.put_metadata(kFounderKey, "yes");
-  }
+  if (status.ok()) status = note_origin(options, files);
   if (status.ok()) status = store.put_metadata(kIdentityKey, files.identity().encode());
   return status.ok() ? files.directory().finish_replica() : status;
 }

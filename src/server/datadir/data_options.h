@@ -5,12 +5,20 @@
 #include <string>
 
 #include "base/ids.h"
+#include "base/replicas_config.h"
 #include "base/status.h"
 #include "replication/paxos/paxos_options.h"
 #include "rpc/channel.h"
+#include "server/peers/join_call.h"
 #include "store/rocks/store_limits.h"
 
 namespace rkv::datadir {
+
+// The place that a host with --name has found while its directory was empty.
+struct Place {
+  DiskId disk;
+  std::optional<peers::Joined> joined;  // the answer to its JOIN; none: it founds a cluster
+};
 
 // The options of rkvd that decide how a data directory is opened, created or recovered.
 struct DataOptions {
@@ -23,7 +31,9 @@ struct DataOptions {
   Position restore_revision = 0;  // the first revision of that replica; 0: not given
   std::string join;               // HOST:PORT,... of members of the cluster to join; empty: none
   rpc::ChannelTls join_tls;       // of the calls to them
-  bool yes = false;               // do not ask for confirmation
+  std::optional<ReplicaAddress> name;  // --name, without an id
+  std::optional<Place> place;          // only for the start that creates that replica
+  bool yes = false;                    // do not ask for confirmation
   std::string replication;  // empty: not given; then that of the data directory, or paxos for a
                             // new one
   // 2pc: the replica that coordinates all writes. Not given: each replica coordinates those that it

@@ -185,7 +185,8 @@ Status check_identity(const Identity& identity, const DataOptions& options,
         options, "is half recovered: repeat rkvd --recover-alone --data-dir " + options.data_dir);
   }
   const std::string replica = "replica " + std::to_string(identity.replica.value);
-  if (identity.single && !is_recovered && !identity.has_members && !options.replicas_file.empty()) {
+  const bool is_of_file = !options.replicas_file.empty() && !options.name;
+  if (identity.single && !is_recovered && !identity.has_members && is_of_file) {
     return wrong_directory(options,
                            "holds a single replica, not one of a cluster: start it "
                            "without --replicas");

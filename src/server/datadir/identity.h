@@ -52,6 +52,8 @@ constexpr const char* kNewestMembersKey = "told";
 constexpr const char* kListKey = "list";
 // Not empty: the replica was created with its cluster, which is to raise its level at once.
 constexpr const char* kFounderKey = "founder";
+// Not empty: rkvd --init has made the replica.
+constexpr const char* kInitKey = "init";
 // When the last backup ended: seconds since 1970, in decimal digits.
 constexpr const char* kLastBackupKey = "last_backup";
 // Not empty: --recover-alone has made the replica, which may keep --replicas in its options.

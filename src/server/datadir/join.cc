@@ -1,11 +1,13 @@
 #include "server/datadir/join.h"
 
+#include <cstddef>
 #include <string>
 #include <utility>
 
 #include "os/net/host_list.h"
 #include "os/net/listen_address.h"
 #include "os/posix/system.h"
+#include "server/peers/host_calls.h"
 #include "server/peers/join_call.h"
 
 namespace rkv::datadir {
@@ -46,6 +48,53 @@ Status join(const DataOptions& options, ReplicaFiles& files, const DiskId& disk,
   return members.note_joined(cluster.value().members);
 }
 
+Identity identity_in(const peers::Joined& cluster, const DiskId& disk) {
+  Identity identity;
+  identity.cluster = cluster.cluster;
+  identity.replica = cluster.id;
+  identity.replication = cluster.replication;
+  identity.has_members = true;
+  identity.level = cluster.level;
+  identity.disk = disk;
+  return identity;
+}
+
+Result<Identity> identity_of_place(const DataOptions& options) {
+  if (!options.place) return in_directory(options, " has an unfinished replica: empty it");
+  const auto& [disk, joined] = *options.place;
+  if (joined) return identity_in(*joined, disk);
+  Result<Identity> founder = new_identity({});
+  if (founder.ok()) founder.value().disk = disk;
+  return founder;
+}
+
+// Asks all hosts at once, and each only once: all of them may be starting, as this one is.
+void ask_all_for_members(const DataOptions& options, ReplicaFiles& files, const DiskId& disk,
+                         StoredMembers& members) {
+  const TimePoint deadline = net::EventLoop::read_clock() + kAskTime;
+  rpc::ChannelOptions channel_options;
+  channel_options.tls = options.join_tls;
+  net::Resolver resolver(files.loop());
+  std::size_t unanswered = 0;
+  bool is_told = false;
+  const auto take = [&](const Result<peers::Joined>& cluster) {
+    --unanswered;
+    if (!cluster.ok() || cluster.value().cluster != files.identity().cluster) return;
+    members.learn(cluster.value().members);
+    is_told = true;
+  };
+  const peers::HostCalls calls(members_to_ask(options.join).value(), channel_options, deadline,
+                               files.loop(), resolver, [&](std::size_t number) {
+                                 rpc::Channel* const channel = calls.hosts()[number].channel.get();
+                                 if (channel == nullptr) return;
+                                 ++unanswered;
+                                 peers::ask_for_members(*channel, files.identity().replica, disk,
+                                                        deadline, take);
+                               });
+  files.loop().run_until([&] { return is_told || (calls.is_complete() && unanswered == 0); },
+                         deadline);
+}
+
 }  // namespace
 
 Result<std::vector<net::HostPort>> members_to_ask(const std::string& option) {
@@ -60,17 +109,13 @@ Result<std::vector<net::HostPort>> members_to_ask(const std::string& option) {
 }
 
 Result<Identity> identity_to_join(const DataOptions& options, ReplicaFiles& files) {
+  if (options.name) return identity_of_place(options);
   const Result<peers::Joined> cluster =
       ask_to_join(options, {options.id.value_or(0)}, DiskId(), kJoinTime, files);
   if (!cluster.ok()) return cluster.status();
-  Identity identity;
-  identity.cluster = cluster.value().cluster;
-  identity.replica = cluster.value().id;
-  identity.replication = cluster.value().replication;
-  identity.has_members = true;
-  identity.level = cluster.value().level;
-  identity.disk.emplace();
-  posix::fill_random(identity.disk->bytes.data(), identity.disk->bytes.size());
+  DiskId disk;
+  posix::fill_random(disk.bytes.data(), disk.bytes.size());
+  const Identity identity = identity_in(cluster.value(), disk);
   const Member* const member = cluster.value().members.list.find(identity.replica);
   if (member == nullptr || !member->has_joined()) return identity;
   // The cluster refuses a second disk. Asking now keeps the directory free for a new member.
@@ -83,7 +128,11 @@ Result<Identity> identity_to_join(const DataOptions& options, ReplicaFiles& file
 Status meet_cluster(const DataOptions& options, ReplicaFiles& files, const DiskId& disk,
                     StoredMembers& members) {
   if (members.must_join()) return join(options, files, disk, members);
-  if (options.join.empty()) return {};
+  if (options.join.empty() || options.place) return {};
+  if (options.name) {
+    ask_all_for_members(options, files, disk, members);
+    return {};
+  }
   const Result<peers::Joined> cluster =
       ask_to_join(options, files.identity().replica, disk, kAskTime, files);
   if (!cluster.ok()) {

@@ -22,7 +22,8 @@ Result<std::vector<net::HostPort>> members_to_ask(const std::string& option);
 
 // The identity of a new replica. The cluster knows its number. Its disk gets an id here, which
 // meet_cluster() shows when the directory is complete: so an interrupted start can be repeated.
-// Fails if that member has joined with another disk.
+// Fails if that member has joined with another disk. With --name it makes no call, and returns the
+// identity of DataOptions::place.
 Result<Identity> identity_to_join(const DataOptions& options, ReplicaFiles& files);
 
 // Joins the cluster with this disk, if the replica has not done so yet. Else, with --join, it asks

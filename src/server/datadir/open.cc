@@ -10,6 +10,7 @@
 #include "os/posix/system.h"
 #include "server/datadir/create.h"
 #include "server/datadir/join.h"
+#include "server/datadir/named_start.h"
 #include "server/datadir/restore_option.h"
 #include "server/datadir/swap.h"
 #include "store/files/format.h"
@@ -210,6 +211,29 @@ Status check_replicas(const DataOptions& options, const std::vector<ReplicaAddre
       "; put the file back as it was, and add or remove replicas with 'rkv member'");
 }
 
+Status check_named_start(const DataOptions& options, const std::vector<ReplicaAddress>& replicas,
+                         const ReplicaData& data) {
+  auto known = data.files.store().database().own_metadata();
+  if (!known.ok()) return known.status();
+  const Identity& identity = data.files.identity();
+  StoredReplica stored{identity.replica, identity.replication, std::nullopt};
+  if (data.members.newest().slot != 0) {
+    const Member* const member = data.members.newest().list.find(stored.id);
+    if (member != nullptr) stored.row = member->address;
+  } else if (identity.single) {
+    stored.is_stray = !known.value().contains(kInitKey) && !known.value().contains(kRecoveredKey);
+  } else {
+    const auto row = std::ranges::find(replicas, stored.id, &ReplicaAddress::id);
+    if (row == replicas.end()) {
+      return in_directory(options, " holds " + rkv::name_of(stored.id) + ", which is not in " +
+                                       options.replicas_file);
+    }
+    stored.row = *row;
+  }
+  const Status fits = check_name(*options.name, stored);
+  return fits.ok() ? fits : in_directory(options, fits.reason());
+}
+
 // Once there is a member list, the replicas file does not count.
 void warn_of_other_addresses(const DataOptions& options,
                              const std::vector<ReplicaAddress>& replicas, const ReplicaData& data) {
@@ -302,6 +326,7 @@ Result<std::unique_ptr<ReplicaData>> try_to_open(const DataOptions& options,
   if (status.ok() && !data->is_just_restored) {
     status = meet_cluster(options, data->files, data->record.disk, data->members);
   }
+  if (status.ok() && options.name) status = check_named_start(options, replicas, *data);
   if (status.ok() && data->members.newest().slot == 0) {
     status = fits.ok() ? check_replicas(options, replicas, *data) : fits;
   }

@@ -25,7 +25,8 @@ constexpr storage::StoreLimits kStagedLimits = {.cache_bytes = std::size_t{1} <<
 
 // The metadata that outlasts a restore.
 constexpr std::array kKeptKeys = {kIncarnationKey,  kFounderKey,    kRestoredFromKey,
-                                  kRestoredFileKey, kLastBackupKey, kRecoveredKey};
+                                  kRestoredFileKey, kLastBackupKey, kRecoveredKey,
+                                  kInitKey};
 
 Identity identity_after(const StagedReplica::Options& options) {
   Identity identity;

@@ -445,6 +445,7 @@ void Peers::probe(const ReplicaAddress& address, std::function<void(bool answers
 void Peers::heard_from(ReplicaId peer) {
   const auto found = peers_.find(peer);
   if (found == peers_.end() || found->second.channel == nullptr) return;
+  found->second.has_called = true;
   for (PeerChannel* channel : {found->second.channel.get(), found->second.large_channel.get()}) {
     if (!channel->connected()) channel->connect_now();
   }

@@ -118,6 +118,10 @@ class Peers final : public env::Transport<protocol::Message>, private FailureDet
 
   std::vector<env::PeerState> states() const;
   bool is_up(ReplicaId peer) const;
+  // Whether the peer has called since this replica has started.
+  bool has_called(ReplicaId peer) const {
+    return peers_.contains(peer) && peers_.at(peer).has_called;
+  }
   // Of the connections that this replica has opened.
   const rpc::Traffic& traffic() const { return *traffic_; }
   const FailureDetector& detector() const { return detector_; }
@@ -147,6 +151,7 @@ class Peers final : public env::Transport<protocol::Message>, private FailureDet
     bool is_wrong_party = false;  // another replica or cluster has answered on `channel`
     bool is_large_wrong = false;  // the same may hold for `large_channel`
     bool is_hanging_up = false;
+    bool has_called = false;
     bool has_news = false;             // another meeting must follow at once
     bool is_older_release = false;     // that knows only KV_PHASE_HELLO
     std::optional<Features> features;  // as it has named them on this connection

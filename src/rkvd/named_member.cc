@@ -1,0 +1,86 @@
+#include "rkvd/named_member.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/counted.h"
+#include "base/plain_text.h"
+#include "os/net/address.h"
+
+namespace rkv::daemon {
+namespace {
+
+// Between two looks: while a founding or the first list is under way, and afterwards.
+constexpr Duration kBusyLookInterval = milliseconds(100);
+constexpr Duration kIdleLookInterval = seconds(1);
+
+}  // namespace
+
+NamedMember::NamedMember(const Parts& parts)
+    : parts_(parts), init_file_(parts.node.options.data_dir), founding_hosts_(init_file_.hosts()) {
+  if (founding_hosts_.empty() && init_file_.is_taken()) {
+    init_file_.end(Status::unavailable("this host has joined the cluster " +
+                                       parts.node.cluster.id.to_string()));
+  }
+  timer_.start(Duration{}, [this] { look(); });
+}
+
+void NamedMember::look() {
+  const bool lacks_list = parts_.editor.slot() == 0;
+  if (lacks_list) write_first_list();
+  if (!founding_hosts_.empty()) tell_init();
+  advise();
+  const bool is_busy = lacks_list || !founding_hosts_.empty();
+  timer_.start(is_busy ? kBusyLookInterval : kIdleLookInterval, [this] { look(); });
+}
+
+// A failure passes, or is one that the log and the status name anyway.
+void NamedMember::write_first_list() {
+  if (is_proposing_ || !parts_.admission.problem().empty()) return;
+  is_proposing_ = true;
+  parts_.editor.write_first_list(
+      *parts_.node.options.name,
+      [this](const Status&, ReplicaId, const members::EndedTransactions&) {
+        is_proposing_ = false;
+      });
+}
+
+void NamedMember::tell_init() {
+  const Cluster& cluster = parts_.node.cluster;
+  std::string missing;
+  for (const std::string& host : founding_hosts_) {
+    const bool votes = std::ranges::any_of(cluster.members.members, [&](const Member& each) {
+      const std::string name = net::join_host_port(each.address.host, each.address.client_port);
+      return each.votes && in_lower_case(name) == in_lower_case(host);
+    });
+    if (!votes) missing += (missing.empty() ? "" : ", ") + host;
+  }
+  // A single replica starts again when it has its first list.
+  if (missing.empty() && parts_.editor.is_finished() && parts_.data.files.identity().has_members) {
+    init_file_.end({}, "ok: cluster " + cluster.id.to_string() + " has " +
+                           counted(cluster.members.voters().size(), "voter"));
+    founding_hosts_.clear();
+    return;
+  }
+  init_file_.touch();
+  if (missing.empty() || std::exchange(told_init_, missing) == missing) return;
+  init_file_.say("founded; waiting for the vote of " + missing);
+}
+
+void NamedMember::advise() {
+  const Options& options = parts_.node.options;
+  std::string advice;
+  if (parts_.admission.is_shut_out()) {
+    advice = "to bring this host back, stop rkvd, empty " + options.data_dir +
+             ", and start it again: with --name it then joins under a new id";
+  } else if (!options.replicas_file.empty() && parts_.data.files.identity().has_members) {
+    advice = "it has the member list now, so --replicas and its file may go";
+  }
+  if (advice.empty() || std::exchange(advice_, advice) == advice) return;
+  parts_.node.logger.warning("{}", advice);
+  const auto& [restored_at_s, source] = parts_.data.last_restore;
+  const std::string& other = parts_.data.restore_warning;
+  parts_.recent.show_restore({restored_at_s, source, advice + (other.empty() ? "" : "; ") + other});
+}
+
+}  // namespace rkv::daemon
