@@ -1,0 +1,9 @@
+#!/bin/bash
+# Clusters of 0.4.0 take --name under load, one host after the other, and go back.
+# needs: root unshare nsenter mount ip python3
+# timeout: 300
+# shellcheck disable=SC2154 # variables of lib.sh
+. "$(dirname "$0")/lib.sh"
+
+needs_release 0.4.0 '--name and release 0.4.0' || skip_test
+RELEASED_BUILD=$released_build run_cases upgrade.py "$@"
