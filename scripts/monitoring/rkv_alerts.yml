@@ -249,8 +249,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses old certificates, rules or revocation lists"
           description: >-
-            A reload has failed, or a revocation list has expired or has the server's certificate.
-            The server's log names the file. Correct it, and send SIGHUP.
+            A reload has failed, edited rules or users wait for one, or a revocation list has
+            expired or has the server's certificate. The server's log names the file. Correct it
+            if it is wrong, and send SIGHUP.
 
       # Such as writes that fail, or a gateway without its Redis.
       - alert: RkvProblem

@@ -68,7 +68,9 @@ constexpr auto kGatewayOptions = std::to_array<OptionText>({
     {"trusted-ca-file", "FILE", "etcd's name of --tls-ca", "tls-ca"},
     {"client-crl-file", "FILE", "etcd's name of --tls-crl", "tls-crl"},
     {"client-cert-auth", nullptr, "as in etcd: it does not start without --tls-ca"},
-    {"access", "FILE", "each client has only the rights that these rules grant it, as at rkvd"},
+    {"access", "FILE",
+     "each client has only the rights that these rules grant it, as at rkvd. An edit of this file "
+     "or of --users needs SIGHUP; a swapped link does not"},
     {"users", "FILE", "lines NAME:HASH, as of htpasswd -B; these users may log in. Needs --access"},
     {"ca", "FILE", "use TLS towards rkvd, whose certificates must come from these roots"},
     {"cert", "FILE", "the certificate that rkvd sees; its name bounds the rights of all clients"},
@@ -83,7 +85,9 @@ constexpr auto kGatewayOptions = std::to_array<OptionText>({
      "MiB for replies that are being read from rkv, and as much for those that wait for their "
      "clients; a list may have 3/4 of it, another reply half (default 512, or a quarter of what "
      "its cgroup, ulimit and the machine allow)"},
-    {"spool-dir", "DIR", "a snapshot needs room for all data there (default /var/tmp)"},
+    {"spool-dir", "DIR",
+     "a snapshot needs room for all data there (default /var/tmp); name another one if the root is "
+     "read-only"},
     {"connections-max", "N", "further connections are closed (default 16384)"},
     {"log-level", "LEVEL", "error, warning or info (default)"},
 });
@@ -270,7 +274,10 @@ Status read_progress_interval(const std::string& text, Duration& interval) {
 }
 
 Status read_auth(Given& given, GatewayOptions& options) {
-  Result<AuthConfig> auth = AuthConfig::load(given["access"], given["users"]);
+  options.access_file = given["access"];
+  options.users_file = given["users"];
+  options.auth_files = config::RuleFiles({options.access_file, options.users_file});
+  Result<AuthConfig> auth = AuthConfig::load(options.access_file, options.users_file);
   if (auth.ok()) options.auth = auth.value();
   return auth.status();
 }
@@ -278,8 +285,7 @@ Status read_auth(Given& given, GatewayOptions& options) {
 Status read_spool_dir(const std::string& path, GatewayOptions& options) {
   if (path.empty()) return {};
   options.spool_dir = path;
-  if (::access((path + "/.").c_str(), W_OK) == 0) return {};
-  return wrong_option("spool-dir", printable(path) + ": " + std::strerror(errno));
+  return check_spool_dir(path);
 }
 
 Status read_log_level(const std::string& text, LogLevel& level) {
@@ -354,6 +360,12 @@ Result<std::string> check_gateway_setup(const GatewayOptions& options) {
   if (options.rkvd_tls.context() != nullptr) fine += ", certificates towards rkvd";
   if (options.auth.rules() != nullptr) fine += ", access rules";
   return options.auth.users().empty() ? fine : fine + ", users";
+}
+
+Status check_spool_dir(const std::string& path) {
+  if (::access((path + "/.").c_str(), W_OK) == 0) return {};
+  const std::string reason = std::strerror(errno);
+  return wrong_option("spool-dir", printable(path) + ": " + reason);
 }
 
 std::string fit_port_limits(std::uint64_t descriptors, GatewayOptions& options) {

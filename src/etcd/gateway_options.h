@@ -11,6 +11,7 @@
 #include "etcd/proto/api_options.h"
 #include "etcd/services/cluster_calls.h"
 #include "etcd/transport/server.h"
+#include "os/config/rules_watch.h"
 #include "os/http/server.h"
 #include "os/net/listen_address.h"
 #include "os/net/tls_contexts.h"
@@ -33,6 +34,9 @@ struct GatewayOptions {
   http::Server::Limits http_limits;
   net::TlsContexts client_tls;  // towards the clients; one context, or none
   net::TlsContexts rkvd_tls;    // towards rkvd; the same
+  std::string access_file;      // empty: not given, as the next one
+  std::string users_file;
+  config::RuleFiles auth_files;  // those two
   AuthConfig auth;
   std::string spool_dir = "/var/tmp";
   LogLevel log_level = LogLevel::kInfo;
@@ -46,6 +50,9 @@ Result<GatewayOptions> read_gateway_options(int argument_count, const char* cons
 // The rest of --check: fails unless --tls-cert names a host of --listen or --advertise, and each
 // user can log in. Returns a line that says what is fine.
 Result<std::string> check_gateway_setup(const GatewayOptions& options);
+
+// Fails, with the system's reason, if the gateway may not make files in that directory.
+Status check_spool_dir(const std::string& path);
 
 // Lowers the limits of both ports until they leave a reserve of the process's `descriptors`.
 // Returns a line for the log if it has lowered one.

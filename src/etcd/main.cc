@@ -20,6 +20,7 @@
 #include "etcd/posix_environment.h"
 #include "etcd/transport/server.h"
 #include "os/config/certificate_watch.h"
+#include "os/config/rules_watch.h"
 #include "os/http/probes.h"
 #include "os/posix/log_sink.h"
 #include "os/posix/memory_allowed.h"
@@ -66,6 +67,14 @@ void warn_of_open_port(const GatewayOptions& options, Logger& logger) {
   logger.warning("without --tls-ca, every client has this gateway's rights at rkvd");
 }
 
+// Only the default can fail here. It does not stop the start, because only snapshots need it.
+void warn_of_spool(const GatewayOptions& options, Logger& logger) {
+  const Status status = check_spool_dir(options.spool_dir);
+  if (status.ok()) return;
+  logger.warning("{}; every snapshot will fail until that option names a writable directory",
+                 status.reason());
+}
+
 void warn_of_expiry(const net::TlsContexts& side, Logger& logger) {
   if (const auto warning = side.revocation_warning()) logger.warning("{}", *warning);
   const std::optional<std::string> left = side.short_time_left();
@@ -79,6 +88,7 @@ int run_check(const GatewayOptions& options) {
   if (!fine.ok()) return refuse(fine.status(), kExitUsage);
   const std::unique_ptr<Logger> logger = posix::make_stderr_logger(options.log_level);
   warn_of_open_port(options, *logger);
+  warn_of_spool(options, *logger);
   options.auth.log_doubts(*logger);
   warn_of_expiry(options.client_tls, *logger);
   warn_of_expiry(options.rkvd_tls, *logger);
@@ -102,6 +112,7 @@ class Program final : public net::EventLoop::Handler {
     loop_.watch(signals_, EPOLLIN, this);
     add_metrics();
     warn_of_open_port(options_, *logger_);
+    warn_of_spool(options_, *logger_);
     options_.auth.log_doubts(*logger_);
     options_.client_tls.set_own_hosts(own_hosts_of(options_));
     check_certificates();
@@ -148,8 +159,10 @@ class Program final : public net::EventLoop::Handler {
     for (net::TlsContexts* const side : {&options_.client_tls, &options_.rkvd_tls}) {
       if (side->reload(*logger_)) warn_of_expiry(*side, *logger_);
     }
-    options_.auth.reload(*logger_);
-    gateway_.on_new_rules();
+    if (options_.auth.rules() == nullptr) return;
+    options_.auth_files = config::RuleFiles({options_.access_file, options_.users_file});
+    const config::RulesWatch::Take take = read_auth();
+    take();
   }
 
  private:
@@ -157,6 +170,14 @@ class Program final : public net::EventLoop::Handler {
 
   config::CertificateWatch watch_files_of(net::TlsContexts& side) {
     return {loop_, *logger_, side, [this, &side] { warn_of_expiry(side, *logger_); }};
+  }
+
+  // For any thread. The result puts the rules and the users in force.
+  config::RulesWatch::Take read_auth() {
+    return [this, next = AuthConfig::load(options_.access_file, options_.users_file)]() mutable {
+      options_.auth.take(std::move(next), *logger_);
+      gateway_.on_new_rules();
+    };
   }
 
   Status open_http_port() {
@@ -192,7 +213,8 @@ class Program final : public net::EventLoop::Handler {
     }
     metrics_.add_gauge(kSecurityProblemsCounter, kSecurityProblemsHelp, [this] {
       return options_.client_tls.problems() | options_.rkvd_tls.problems() |
-             (options_.auth.has_reload_failed() ? kRulesNotReloaded : 0);
+             (options_.auth.has_reload_failed() ? kRulesNotReloaded : 0) |
+             (options_.auth_files.are_newer() ? kRulesAreNewer : 0);
     });
     if (!has_tls) return;
     metrics_.add_gauge(
@@ -249,6 +271,8 @@ class Program final : public net::EventLoop::Handler {
   Server server_;
   std::optional<http::Server> http_server_;  // with --http, as the next one
   std::optional<http::Probes> probes_;
+  config::RulesWatch auth_watch_{loop_, *logger_, options_.auth_files,
+                                 [this] { return read_auth(); }};
 };
 
 // Without this, protobuf logs each bad request.

@@ -34,8 +34,6 @@ Result<AuthConfig> AuthConfig::load(const std::string& access_file, const std::s
   Result<access::AccessRules> rules = access::AccessRules::read(access_file, doubts);
   if (!rules.ok()) return rules.status();
   AuthConfig auth(std::move(rules).value(), std::move(users).value());
-  auth.access_file_ = access_file;
-  auth.users_file_ = users_file;
   auth.doubtful_rules_ = std::move(doubts.warnings);
   return auth;
 }
@@ -49,9 +47,7 @@ void AuthConfig::log_doubts(Logger& logger) const {
   for (const std::string& each : doubtful_rules_) logger.warning("{}", each);
 }
 
-void AuthConfig::reload(Logger& logger) {
-  if (!rules_) return;
-  Result<AuthConfig> next = load(access_file_, users_file_);
+void AuthConfig::take(Result<AuthConfig> next, Logger& logger) {
   const Status status = next.ok() ? next.value().check_users() : next.status();
   has_reload_failed_ = !status.ok();
   if (!status.ok()) {

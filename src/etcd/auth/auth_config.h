@@ -21,8 +21,9 @@ class AuthConfig {
       : rules_(std::move(rules)), users_(std::move(users)) {}
   // An empty path: there is no such file. kInvalid, with a reason that names the option.
   static Result<AuthConfig> load(const std::string& access_file, const std::string& users_file);
-  // Reads both files again, and logs the outcome. After a failure both stay as they were.
-  void reload(Logger& logger);
+  // Puts in force what load() has read again, and logs the outcome. After a failure the rules and
+  // the users stay as they were.
+  void take(Result<AuthConfig> next, Logger& logger);
   // kInvalid if a line of the users can never match. A reload refuses such a file. A start takes
   // it, as earlier releases did.
   Status check_users() const;
@@ -35,8 +36,6 @@ class AuthConfig {
   bool has_reload_failed() const { return has_reload_failed_; }
 
  private:
-  std::string access_file_;
-  std::string users_file_;
   std::optional<access::AccessRules> rules_;
   Users users_;
   std::vector<std::string> doubtful_rules_;

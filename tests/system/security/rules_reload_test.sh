@@ -1,6 +1,7 @@
 #!/bin/bash
 # rkvd reloads its access rules when a link on their path is swapped, as in a volume of Kubernetes.
 # An edit waits for SIGHUP, and `rkv status` says so.
+# needs: python3
 # shellcheck disable=SC2154 # variables of the libraries
 . "$(dirname "$0")/../lib/lib.sh"
 . "$(dirname "$0")/../lib/coordination.sh"
@@ -47,10 +48,30 @@ eventually can_put c/key
 status_lacks 'access rules' || fail 'the problem stays'
 expect_equal 'the failures' "$(grep -c 'reload failed' replicas/1/log)" 1
 
+step 'a file that hangs holds up no call'
+mkdir volume/..slow
+echo 'net 127.0.0.1 read,write d/' >volume/..slow/access
+# The lease blocks each open() of the file, and SIGIO tells of the first one.
+start_process lease.log python3 -uc '
+import fcntl, os, signal
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGIO])
+fcntl.fcntl(os.open("volume/..slow/access", os.O_RDWR), fcntl.F_SETLEASE, fcntl.F_WRLCK)
+print("held")
+signal.sigwait([signal.SIGIO])
+print("wanted")
+signal.pause()'
+holder=$pid
+eventually grep -q held lease.log
+ln -sfn ..slow volume/..data
+eventually grep -q wanted lease.log
+expect_status 0 rkv put c/key value
+end_processes "$holder"
+eventually can_put d/key
+
 write_in_place() { echo "$1" >volume/access; }
 rename_over_file() { echo "$1" >new && mv new volume/..data/access; }
 rename_over_link() { echo "$1" >new && mv new volume/access; }
-reloads=2
+reloads=3
 for edit in write_in_place rename_over_file rename_over_link; do
   step "$edit: the edit waits for SIGHUP"
   "$edit" "net 127.0.0.1 read,write $edit/"
