@@ -9,6 +9,7 @@
 
 #include "base/json.h"
 #include "client/core/client.h"
+#include "client/core/witness.h"
 #include "client/recipes/health.h"
 #include "client/status/security_notes.h"
 #include "client/status/status_query.h"
@@ -189,9 +190,10 @@ std::string describe_lagging_voters(const std::vector<StatusRow>& rows,
   for (const client::PeerStatus& peer : status.peers) {
     if (std::ranges::count(learners, peer.id) > 0) continue;
     ++voters;
+    if (!peer.up) continue;  // it is not catching up
     if (std::ranges::count(lagging, peer.id) > 0) {
       needed.push_back(peer.id.value);
-    } else if (peer.up) {
+    } else {
       ++current;
     }
   }
@@ -220,6 +222,29 @@ client::Verdict verdict_on(const std::vector<StatusRow>& rows, const Status& rea
   trials.reserve(tried.size());
   for (std::size_t i = 0; i < tried.size(); ++i) trials.push_back({tried[i], results[i]});
   return judge_trials(verdict, trials);
+}
+
+// Whether the read has gone only to replicas that do not serve, while another one works.
+bool has_missed_cluster(const std::vector<StatusRow>& rows, const client::Target& target) {
+  bool works_elsewhere = false;
+  std::size_t named_and_closed = 0;
+  for (const StatusRow& row : rows) {
+    if (!row.status.ok()) continue;
+    const client::Witness witness = client::Witness::of(row.status.value());
+    works_elsewhere |= witness.works();
+    const bool is_named =
+        std::ranges::count(target.servers(), row.address, &client::Server::name) > 0;
+    if (is_named && !witness.serves) ++named_and_closed;
+  }
+  return works_elsewhere && named_and_closed == target.servers().size();
+}
+
+std::string verdict_line(const std::vector<StatusRow>& rows, const Status& read,
+                         const client::Target& target, const Options& options) {
+  if (!read.ok() && why_two_clusters(rows).empty() && has_missed_cluster(rows, target)) {
+    return "no server that was named serves: name another replica";
+  }
+  return without_repeated_advice(verdict_on(rows, read, target, options).words, rows);
 }
 
 Status try_to_read(const Options& options, Session& session) {
@@ -307,11 +332,11 @@ ExitStatus run_status(const Options& options, Session& session) {
   if (options.format == OutputFormat::kJson) {
     write_output(to_text(with_notes(status_json(rows, options.state_hash), rows, notes)));
   } else if (output_is_terminal()) {
-    write_output(verdict_on(judged, read, cluster.target, options).words + "\n");
+    write_output(verdict_line(judged, read, cluster.target, options) + "\n");
     write_output((options.all ? status_table : short_status_table)(rows, options.format,
                                                                    options.state_hash));
   } else {
-    write_error("status: " + verdict_on(judged, read, cluster.target, options).words);
+    write_error("status: " + verdict_line(judged, read, cluster.target, options));
     write_output(status_table(rows, options.format, options.state_hash));
   }
   if (options.format != OutputFormat::kJson)

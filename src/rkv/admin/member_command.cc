@@ -16,6 +16,7 @@
 #include "model/cluster/election_times.h"
 #include "os/net/event_loop.h"
 #include "rkv/admin/member_change.h"
+#include "rkv/admin/replica_survey.h"
 #include "rkv/admin/status_report.h"
 #include "rkv/handlers.h"
 #include "rkv/io/output.h"
@@ -31,6 +32,9 @@ constexpr Duration kAskTime = seconds(1);
 constexpr int kRestartPauses = 5;
 // For changes that need nothing from a person meanwhile.
 constexpr Duration kWaitingTime = seconds(30);
+constexpr const char* kRejoinNote =
+    "if its host runs with --name, it joins again once its directory is emptied, unless you take\n"
+    "it out of the members' --join or revoke its certificate\n";
 
 std::string_view state_of(const Member& member) {
   if (member.votes) return "votes";
@@ -58,7 +62,9 @@ Json members_json(const client::Members& members) {
   return json;
 }
 
-std::string members_text(const client::Members& members, OutputFormat format) {
+// `witness`: the status of the server that has told the members.
+std::string members_text(const client::Members& members,
+                         const Result<client::ReplicaStatus>& witness, OutputFormat format) {
   std::vector<std::vector<std::string>> table = {{"id", "address", "peer-port", "state"}};
   for (const Member& member : members.list.members) {
     const auto& [id, host, client_port, peer_port] = member.address;
@@ -66,6 +72,8 @@ std::string members_text(const client::Members& members, OutputFormat format) {
     if (member.replaces != ReplicaId{}) {
       state += fmt::format(", will replace {}", member.replaces.value);
     }
+    const std::string_view trouble = witness.ok() ? trouble_of_peer(witness.value(), id) : "";
+    if (member.has_joined() && !trouble.empty()) state += fmt::format(" ({})", trouble);
     table.push_back({std::to_string(id.value), client::Server{host, client_port}.name(),
                      std::to_string(peer_port), std::move(state)});
   }
@@ -79,9 +87,13 @@ ExitStatus run_member_list(const Options& options, Session& session) {
   const Result<client::Members> members =
       client.value()->call(client::AskMembers(), options.call());
   if (!members.ok()) return report("member list", members.status());
-  write_output(options.format == OutputFormat::kJson
-                   ? to_text(members_json(members.value()))
-                   : members_text(members.value(), options.format));
+  if (options.format == OutputFormat::kJson) {
+    write_output(to_text(members_json(members.value())));
+  } else {
+    const auto witness = client.value()->call(client::AskStatus(),
+                                              {.timeout = std::min(options.timeout, kTrialTime)});
+    write_output(members_text(members.value(), witness, options.format));
+  }
   return kExitOk;
 }
 
@@ -242,6 +254,7 @@ void print_accepted(const MemberChange& change, const client::ChangedMembers& ch
   } else {
     write_done(fmt::format("ok replica {}\n", changed.id.value));
     write_done(in_doubt_text(changed));
+    if (change.kind == MemberChange::Kind::kRemove) write_done(kRejoinNote);
     if (!join.empty()) {
       write_done(fmt::format("start it on {}:\n  rkvd --join {} --id {} --data-dir DIR{}\n",
                              change.address.host, shell_word(join), changed.id.value, shared.text));

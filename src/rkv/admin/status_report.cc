@@ -14,6 +14,7 @@
 #include "base/byte_size.h"
 #include "base/bytes.h"
 #include "base/counted.h"
+#include "client/core/witness.h"
 #include "model/cluster/election_times.h"
 #include "model/cluster/features.h"
 #include "rkv/admin/paxos_progress.h"
@@ -223,6 +224,22 @@ std::string describe_in_doubt(const std::vector<StatusRow>& rows) {
   return text + rest;
 }
 
+// A replica that does not serve also calls the peers down that it reaches.
+bool is_seen_down(const client::PeerStatus& peer) {
+  return !peer.up && !peer.reason.starts_with("this replica does not serve");
+}
+
+// The word of a replica that does not serve does not count against one that does.
+bool is_word_against(const client::PeerStatus& peer, const client::ReplicaStatus& witness,
+                     const std::vector<StatusRow>& rows) {
+  if (!is_seen_down(peer)) return false;
+  if (!client::Witness::of(witness).is_closed()) return true;
+  return std::ranges::none_of(rows, [&peer](const StatusRow& row) {
+    return row.replica.id == peer.id && row.status.ok() &&
+           client::Witness::of(row.status.value()).serves;
+  });
+}
+
 // For each replica that others cannot reach: the replicas that report it, and the reason.
 std::string describe_down_peers(const std::vector<StatusRow>& rows) {
   struct Down {
@@ -233,7 +250,7 @@ std::string describe_down_peers(const std::vector<StatusRow>& rows) {
   for (const StatusRow& row : rows) {
     if (!row.status.ok()) continue;
     for (const client::PeerStatus& peer : row.status.value().peers) {
-      if (peer.up) continue;
+      if (!is_word_against(peer, row.status.value(), rows)) continue;
       Down& down = downs[peer.id];
       down.seen_by += fmt::format("{}{}", down.seen_by.empty() ? "" : ", ", row.replica.id.value);
       if (down.first == nullptr) down.first = &peer;
@@ -242,7 +259,8 @@ std::string describe_down_peers(const std::vector<StatusRow>& rows) {
   std::string text;
   for (const auto& [id, down] : downs) {
     text += fmt::format("replica {} is down as seen by {}, for {}: {}\n", id.value, down.seen_by,
-                        short_duration(down.first->since), down.first->reason);
+                        short_duration(down.first->since),
+                        without_repeated_advice(down.first->reason, rows));
   }
   return text;
 }
@@ -253,9 +271,11 @@ std::string describe_problems(const std::vector<StatusRow>& rows) {
     if (!row.status.ok()) continue;
     const std::string stopped = describe_stopped_roles(row.status.value());
     if (!stopped.empty()) text += stopped + "\n";
-    if (row.status.value().problem.empty()) continue;
+    const std::string& problem = row.status.value().problem;
+    if (problem.empty()) continue;
+    const bool serves = client::Witness::of(row.status.value()).serves;
     text += fmt::format("replica {} has a problem: {}\n", row.replica.id.value,
-                        row.status.value().problem);
+                        serves ? without_repeated_advice(problem, rows) : problem);
   }
   return text;
 }
@@ -358,6 +378,29 @@ std::string short_status_table(const std::vector<StatusRow>& rows, OutputFormat 
     table.push_back(std::move(cells));
   }
   return render_table(table, format) + describe_silent(rows) + describe_below(rows);
+}
+
+// The first sentence of a problem is its cause, and the rest is advice.
+std::string without_repeated_advice(std::string line, const std::vector<StatusRow>& rows) {
+  for (const StatusRow& row : rows) {
+    if (!row.status.ok() || client::Witness::of(row.status.value()).serves) continue;
+    const std::string& problem = row.status.value().problem;
+    const std::size_t cause_size = problem.find(". ");
+    if (cause_size == std::string::npos) continue;
+    for (auto at = line.find(problem); at != std::string::npos; at = line.find(problem, at)) {
+      line.erase(at + cause_size, problem.size() - cause_size);
+    }
+  }
+  return line;
+}
+
+std::string_view trouble_of_peer(const client::ReplicaStatus& witness, ReplicaId id) {
+  const auto peer = std::ranges::find(witness.peers, id, &client::PeerStatus::id);
+  if (peer == witness.peers.end() || !is_seen_down(*peer)) return {};
+  const auto says = [&peer](const char* words) {
+    return peer->reason.find(words) != std::string::npos;
+  };
+  return says("has a new disk") || says("is an old copy") ? "refused" : "down";
 }
 
 std::string describe_history(const std::vector<StatusRow>& rows) {

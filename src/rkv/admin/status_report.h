@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "client/core/cluster_verdict.h"
@@ -21,6 +22,13 @@ std::string status_table(const std::vector<StatusRow>& rows, OutputFormat format
 // it there are also the reasons why replicas do not answer.
 std::string short_status_table(const std::vector<StatusRow>& rows, OutputFormat format,
                                bool with_hash);
+
+// The tables give the advice for a replica that does not serve once, with its problem. This cuts
+// that advice from another line that quotes the problem.
+std::string without_repeated_advice(std::string line, const std::vector<StatusRow>& rows);
+
+// "down" or "refused", as this replica sees that member; else empty.
+std::string_view trouble_of_peer(const client::ReplicaStatus& witness, ReplicaId id);
 
 // How far the longest history reaches back. Empty if no replica of 0.4.0 or later has one.
 std::string describe_history(const std::vector<StatusRow>& rows);
