@@ -26,7 +26,12 @@ HttpPort::HttpPort(const Node::Environment& environment, Node& node,
       probes_(server_, environment.loop, "rkv_", environment.metrics,
               trial_of(node, std::move(is_stopping))) {
   probes_.set_gate([&node] { return node.check_ready(); });
-  if (node.service() == nullptr) return;
+  if (node.service() == nullptr) {
+    server_.add("/", [&node](const http::Server::Respond& respond) {
+      respond({.body = node.check_ready().reason() + '\n'});
+    });
+    return;
+  }
   service::RecentService& recent = node.service()->recent();
   page_.emplace(server_, monitor::StatusPage::Environment{
                              environment.cluster, node.peers(), [&node] { return node.report(); },

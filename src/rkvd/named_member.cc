@@ -13,6 +13,7 @@ namespace {
 // Between two looks: while a founding or the first list is under way, and afterwards.
 constexpr Duration kBusyLookInterval = milliseconds(100);
 constexpr Duration kIdleLookInterval = seconds(1);
+constexpr Duration kHintDelay = seconds(15);
 
 }  // namespace
 
@@ -46,6 +47,8 @@ void NamedMember::write_first_list() {
 }
 
 void NamedMember::tell_init() {
+  init_file_.touch();
+  if (!had_list_at_start_) return;  // a single replica starts again when it has its first list
   const Cluster& cluster = parts_.node.cluster;
   std::string missing;
   for (const std::string& host : founding_hosts_) {
@@ -55,29 +58,38 @@ void NamedMember::tell_init() {
     });
     if (!votes) missing += (missing.empty() ? "" : ", ") + host;
   }
-  // A single replica starts again when it has its first list.
-  if (missing.empty() && parts_.editor.is_finished() && parts_.data.files.identity().has_members) {
+  if (missing.empty() && parts_.editor.is_finished()) {
     init_file_.end({}, "ok: cluster " + cluster.id.to_string() + " has " +
                            counted(cluster.members.voters().size(), "voter"));
     founding_hosts_.clear();
     return;
   }
-  init_file_.touch();
-  if (missing.empty() || std::exchange(told_init_, missing) == missing) return;
-  init_file_.say("founded; waiting for the vote of " + missing);
+  if (missing.empty()) return;
+  if (std::exchange(told_init_, missing) != missing) {
+    init_file_.say("founded; waiting for the vote of " + missing);
+    hint_at_ = parts_.timers.now() + kHintDelay;
+  } else if (parts_.timers.now() >= hint_at_) {
+    init_file_.say("still waiting. The log and /readyz of each such host say why");
+    hint_at_ = kNever;
+  }
 }
 
 void NamedMember::advise() {
   const Options& options = parts_.node.options;
   std::string advice;
   if (parts_.admission.is_shut_out()) {
-    advice = "to bring this host back, stop rkvd, empty " + options.data_dir +
+    // The advice of admission is for a host without --name.
+    const std::string& problem = parts_.admission.problem();
+    advice = problem.substr(0, problem.find(". The others go on")) +
+             ". To bring this host back, stop rkvd, empty " + options.data_dir +
              ", and start it again: with --name it then joins under a new id";
+    if (!parts_.admission.is_removed()) parts_.peers.refuse_clients(advice);
   } else if (!options.replicas_file.empty() && parts_.data.files.identity().has_members) {
     advice = "it has the member list now, so --replicas and its file may go";
   }
   if (advice.empty() || std::exchange(advice_, advice) == advice) return;
   parts_.node.logger.warning("{}", advice);
+  if (parts_.peers.problem() == advice) return;  // the status has it already
   const auto& [restored_at_s, source] = parts_.data.last_restore;
   const std::string& other = parts_.data.restore_warning;
   parts_.recent.show_restore({restored_at_s, source, advice + (other.empty() ? "" : "; ") + other});

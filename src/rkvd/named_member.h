@@ -22,6 +22,7 @@ class NamedMember {
     const Node::Environment& node;
     const datadir::ReplicaData& data;
     const admission::Admission& admission;
+    peers::Peers& peers;
     members::Editor& editor;
     service::RecentService& recent;
     env::Timers& timers;
@@ -35,9 +36,11 @@ class NamedMember {
   void advise();
 
   const Parts parts_;
+  const bool had_list_at_start_ = !parts_.node.cluster.members.members.empty();
   const joining::InitFile init_file_;
   std::vector<std::string> founding_hosts_;  // for which --init waits; empty: it does not
   std::string told_init_;
+  TimePoint hint_at_ = kNever;  // when to tell --init where to look for the cause
   std::string advice_;
   bool is_proposing_ = false;
   env::Timer timer_{parts_.timers};

@@ -55,8 +55,10 @@ std::vector<Member> describe_cluster(const Options& options, const datadir::Repl
 
 service::JoinTerms join_terms_of(const Node::Environment& environment) {
   const Options& options = environment.options;
-  service::JoinTerms terms{
-      environment.security.join_proof(), options.security.takes_any_peer_address, {}};
+  service::JoinTerms terms{environment.security.join_proof(),
+                           options.security.takes_any_peer_address,
+                           options.security.has_one_root,
+                           {}};
   if (options.name) terms.listed = datadir::members_to_ask(options.join).value();
   return terms;
 }
@@ -111,8 +113,8 @@ ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir
   serve_status();
   serve_notes();
   if (environment.options.name) {
-    named_member_.emplace(NamedMember::Parts{environment_, *data_, meetings_.admission(), editor_,
-                                             client_service_.recent(), timers_});
+    named_member_.emplace(NamedMember::Parts{environment_, *data_, meetings_.admission(), peers_,
+                                             editor_, client_service_.recent(), timers_});
   }
   file_watch_.emplace(data_->files, manager_, environment.metrics);
   client_service_.restores().serve(restore_host_.participant());

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/version.h"
+#include "os/net/last_addresses.h"
 #include "os/posix/system.h"
 #include "server/datadir/join.h"
 #include "server/peers/join_call.h"
@@ -50,6 +51,9 @@ WaitingNode::WaitingNode(const Environment& environment, posix::DataDirectory di
           "the data directory is empty, and this host looks for a cluster. A new one needs rkvd "
           "--init") {
   environment.cluster.replicas = {*environment.options.name};
+  // After a total loss all hosts run, and no other figure would raise an alert.
+  environment.metrics.add_gauge("has_leader", "0: this host has no replica yet", [] { return 0; });
+  environment.metrics.add_gauge("has_problem", "1: /readyz shows it", [] { return 1; });
   init_file_.end(Status::unavailable("rkvd was restarted before it could found. Run --init again"));
 }
 
@@ -80,13 +84,19 @@ void WaitingNode::begin_round() {
   round_->greeting = applicant_.begin_round(is_founding);
   round_->deadline =
       timers_.now() + (is_founding ? std::max(patience_, kFoundingRoundTime) : patience_);
+  const std::vector<net::HostPort> names =
+      datadir::members_to_ask(environment_.options.join).value();
+  // A look-up that fails or is late would return the last answer, which may lack hosts.
+  if (is_founding) {
+    for (const net::HostPort& name : names) net::remember_addresses(name.host, {});
+  }
   rpc::ChannelOptions options;
   options.connect_timeout = kRoundTimeMax;
   options.tls = environment_.options.join_tls;
   options.source = [this](const net::Address& to) { return own_address_.source_for(to); };
-  round_->calls = std::make_unique<peers::HostCalls>(
-      datadir::members_to_ask(environment_.options.join).value(), options, round_->deadline,
-      environment_.loop, environment_.resolver, [this](std::size_t number) { greet(number); });
+  round_->calls = std::make_unique<peers::HostCalls>(names, options, round_->deadline,
+                                                     environment_.loop, environment_.resolver,
+                                                     [this](std::size_t number) { greet(number); });
 }
 
 void WaitingNode::greet(std::size_t number) {
@@ -128,7 +138,7 @@ void WaitingNode::end_round() {
       return apply(0);
     case Step::Kind::kFound:
       init_file_.add_hosts(step.hosts);
-      return leave({disk_, std::nullopt}, "to found a cluster");
+      return leave({disk_, std::nullopt}, "to start again as the founder of a cluster");
   }
 }
 
@@ -145,9 +155,13 @@ void WaitingNode::apply(std::size_t tried) {
       [this, round = std::weak_ptr(round_), tried, &host](Result<peers::Joined> joined) {
         if (round.expired()) return;
         if (joined.ok() && joined.value().members.list.find(joined.value().id) != nullptr) {
-          return leave({disk_, std::move(joined).value()}, "to join the cluster");
+          return leave({disk_, std::move(joined).value()}, "to start again as a new member");
         }
-        round_->refusals += " " + host.text + ": " + joined.status().reason() + ".";
+        // Equal refusals of several members are said once.
+        const std::string& why = joined.status().reason();
+        if (round_->refusals.find(why) == std::string::npos) {
+          round_->refusals += " At " + host.text + ": " + why + ".";
+        }
         next_step_.start({}, [this, tried] { apply(tried + 1); });
       });
 }

@@ -23,17 +23,25 @@ std::map<std::string, std::set<DiskId>> disks_by_name(const std::vector<Answer>&
   return disks;
 }
 
+// The reason of a failed call mostly begins with the host.
+std::string failure_of(const Answer& answer) {
+  const std::string& reason = answer.standing.status().reason();
+  const std::string host = answer.host.substr(0, answer.host.find(' '));
+  return reason.starts_with(host) ? reason : answer.host + ": " + reason;
+}
+
 std::string why_nothing_to_join(const std::vector<Answer>& answers) {
   std::string empty;
   std::string failures;
   for (const Answer& each : answers) {
     if (each.standing.ok()) {
-      empty += (empty.empty() ? " Empty: " : ", ") + each.host;
+      empty += (empty.empty() ? " These hosts are empty: " : ", ") + each.host;
     } else {
-      failures += " " + each.host + ": " + each.standing.status().reason() + ".";
+      failures += (failures.empty() ? " These have not answered: " : "; ") + failure_of(each);
     }
   }
-  return "no cluster answers." + (empty.empty() ? "" : empty + ".") + failures +
+  return "no cluster answers." + (empty.empty() ? "" : empty + ".") +
+         (failures.empty() ? "" : failures + ".") +
          " If the cluster is new, run rkvd --init once, at one host, with its --data-dir";
 }
 

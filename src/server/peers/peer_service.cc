@@ -7,10 +7,22 @@
 #include <utility>
 
 #include "base/failpoint.h"
+#include "os/net/member_address.h"
 #include "server/peers/peer_checks.h"
 #include "server/wire/wire.h"
 
 namespace rkv::peers {
+namespace {
+
+// All members call the one that this replica replaces at the same address, until it has left.
+bool is_for_predecessor(const Cluster& cluster, const wire::Envelope& envelope) {
+  const ReplicaAddress* const meant = cluster.find(envelope.recipient);
+  const ReplicaAddress* const own = cluster.find(cluster.self);
+  return envelope.cluster == cluster.id && envelope.recipient < cluster.self && meant != nullptr &&
+         own != nullptr && net::have_same_name(*meant, *own);
+}
+
+}  // namespace
 
 template <typename Wanted, typename Answer>
 void PeerService::add_without_owner(const wire::PeerProcedure<Wanted, Answer>& procedure) {
@@ -83,8 +95,10 @@ void PeerService::meet(const wire::MeetArgs& args, rpc::Reply<wire::MeetResult> 
   if (args.envelope.cluster != cluster_.id) check = check_former_self(lineage_(), args);
   if (check.status == KV_OK) check = check_envelope(cluster_, args.envelope);
   if (check.status != KV_OK) {
-    log_refusal(fmt::format("refused to meet a program that claims to be replica {}: {}",
-                            sender.value, check.reason));
+    if (!is_for_predecessor(cluster_, args.envelope)) {
+      log_refusal(fmt::format("refused to meet a program that claims to be replica {}: {}",
+                              sender.value, check.reason));
+    }
     reply.send(refusal<admission::Meeting>(check.status, check.reason));
     return;
   }
@@ -108,8 +122,10 @@ void PeerService::rput(const wire::RputArgs& args, rpc::Reply<wire::RputResult> 
   };
   const EnvelopeCheck check = check_envelope(cluster_, args.envelope);
   if (check.status != KV_OK) {
-    log_refusal(fmt::format("refused a message that claims to be from replica {}: {}", sender.value,
-                            check.reason));
+    if (!is_for_predecessor(cluster_, args.envelope)) {
+      log_refusal(fmt::format("refused a message that claims to be from replica {}: {}",
+                              sender.value, check.reason));
+    }
     return refuse(check.status, check.reason);
   }
   const std::uint32_t phase = args.content.phase;

@@ -44,12 +44,16 @@ void JoinWitness::examine(const ReplicaAddress& name, const api::Caller& caller,
   members::JoinEvidence evidence;
   evidence.needs_certificate = terms_.proof == JoinProof::kCertificate;
   evidence.takes_any_address = terms_.takes_any_address;
-  if (caller.is_replica()) {
+  // With one root, the peer port takes each certificate that has a member's name.
+  const bool shares_root = terms_.has_one_root && evidence.needs_certificate &&
+                           caller.tls != nullptr && caller.tls->has_certificate;
+  if (caller.is_replica() || shares_root) {
     evidence.certificate =
         caller.tls->is_named(name.host) ? Certificate::kOfName : Certificate::kOfOtherName;
   }
-  const bool is_refuted = evidence.certificate == Certificate::kOfOtherName ||
-                          (evidence.needs_certificate && !caller.is_replica());
+  const bool is_refuted =
+      evidence.certificate == Certificate::kOfOtherName ||
+      (evidence.needs_certificate && evidence.certificate == Certificate::kNone);
   if (is_refuted) return done(evidence);
   const auto added = std::make_shared<Case>(
       Case{name, caller.address, evidence, std::move(done), terms_.listed.size(), {}});

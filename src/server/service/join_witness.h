@@ -23,6 +23,7 @@ enum class JoinProof { kNone, kCertificateOrAddress, kCertificate };
 struct JoinTerms {
   JoinProof proof = JoinProof::kNone;
   bool takes_any_address = false;     // --peer-any-address
+  bool has_one_root = false;          // --one-root
   std::vector<net::HostPort> listed;  // its --join; empty without --name
 };
 

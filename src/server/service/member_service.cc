@@ -242,21 +242,29 @@ void MemberService::prove_address(std::uint64_t number,
   const auto is_caller = [&from](const net::Address& each) { return may_call_from(each, from); };
   const bool is_there = addresses.ok() && std::ranges::any_of(addresses.value(), is_caller);
   if (!joining->needs_proof) {
-    // A caller on this machine may have any of its addresses.
-    const ReplicaAddress* const own = cluster_.find(cluster_.self);
-    const bool is_here = from.raw_size() > 0 && net::is_loopback(from) && own != nullptr &&
-                         joining->member.host == own->host;
-    if (is_there || is_here || !addresses.ok()) return let_join(*joining);
-    const std::uint32_t id = joining->member.id.value;
-    return deny_join(*joining,
-                     {StatusCode::kDenied,
-                      fmt::format("replica {} is to join from {}, which has another address than "
-                                  "the caller. If the caller is that replica, give it --id {}",
-                                  id, joining->member.host, id)});
+    return is_there ? let_join(*joining) : doubt_guess(*joining, addresses.status());
   }
   if (!addresses.ok()) return refuse_join(*joining, addresses.status().reason());
   if (is_there && joining->reply.transport() == net::Transport::kTcp) return let_join(*joining);
   refuse_join(*joining, "it does not call from an address of that host over TCP");
+}
+
+// The caller has named no id, and the only new member has not its address. A name that is unknown
+// now may be that of a host which has not started yet, so the caller may ask again.
+void MemberService::doubt_guess(Joining& joining, const Status& look_up) {
+  const net::Address from = joining.reply.sender();
+  const auto& [id, host, client_port, peer_port] = joining.member;
+  // A caller on this machine may have any of its addresses.
+  const ReplicaAddress* const own = cluster_.find(cluster_.self);
+  if (from.raw_size() > 0 && net::is_loopback(from) && own != nullptr && host == own->host) {
+    return let_join(joining);
+  }
+  const std::string why =
+      look_up.ok() ? "which has another address than the caller" : "and " + look_up.reason();
+  deny_join(joining, {look_up.ok() ? StatusCode::kDenied : StatusCode::kUnavailable,
+                      fmt::format("{} is to join from {}, {}. If the caller is that replica, give "
+                                  "it --id {}",
+                                  name_of(id), host, why, id.value)});
 }
 
 void MemberService::refuse_join(Joining& joining, const std::string& why) {

@@ -43,11 +43,12 @@ class MemberService {
     bool names_features = false;
     Features features = 0;
     rpc::Reply<kv_join_result> reply;
-    bool needs_proof = true;  // if not, only a look-up that leads elsewhere refuses it
+    bool needs_proof = true;  // if not, its address only confirms the guess of its id
   };
   using JoiningPtr = std::unique_ptr<Joining>;
   void prove_host(JoiningPtr joining);
   void prove_address(std::uint64_t number, const Result<std::vector<net::Address>>& addresses);
+  void doubt_guess(Joining& joining, const Status& look_up);
   void refuse_join(Joining& joining, const std::string& why);
   void deny_join(Joining& joining, const Status& cause);
   void join_by_name(const kv_named_join& named, JoiningPtr joining);
