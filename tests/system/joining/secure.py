@@ -1,4 +1,4 @@
-"""The cases of joining_tls_test.sh. No host has the key of an admin."""
+"""The cases of joining_tls_test.sh. Only under --one-root is a host an admin."""
 
 import tls_harness as tls
 from named_hosts import DENIED, Case, Host
@@ -40,6 +40,16 @@ class Secure(Case):
         for command in ('get', 'first'), ('member', 'add', 'other.test', '--no-wait'):
             self.rkv(DENIED, hosts[1], *command)
 
+    def test_founding_and_a_lost_disk_under_one_root(self):
+        hosts = self.hosts()
+        tls.write(self.rules, ''.join(f'name {name} admin\n' for name in
+                                      ('admin.test', *(each.name for each in hosts))))
+        for each in hosts:
+            self.secure(each, ['--one-root', '--peer-tls', 'require', '--peer-ca', tls.root(),
+                               *tls.identity(peer_certificate(each.name, 'ca'), '--peer-')])
+        self.replace_disk(self.found(hosts)[0], hosts)
+        self.expect_keys(hosts)
+
     def test_one_name_for_all_hosts_and_a_lost_disk_after_a_restore(self):
         hosts = self.found(self.with_one_name(self.hosts(), SERVICE))
         before = self.status_of(hosts[0])['cluster']
@@ -61,11 +71,10 @@ class Secure(Case):
                                   *tls.identity(peer_certificate(third.name, 'other-ca'),
                                                 '--peer-')]),
                 ('JOIN as kv3.test is refused', ['--peer-tls', 'off'])):
-            with self.subTest(reason):
-                self.secure(third, options).up().wait_until_it_says(reason)
-                self.expect_empty(third)
-                self.assertEqual(self.rows(first), rows)
-                third.lose_disk()
+            self.secure(third, options).up().wait_until_it_says(reason)
+            self.expect_empty(third)
+            self.assertEqual(self.rows(first), rows)
+            third.lose_disk()
         self.secure(third).up()
         self.wait_for_voters(hosts)
 
