@@ -1,8 +1,8 @@
 # Five replicas on a private network; their data is in volumes. deploy.sh does the same without
 # compose, and builds the image.
 #
-#   export CLUSTER_ID=$(uuidgen | tr -d -)      once: it must stay the same
 #   docker compose -p rkv -f scripts/docker/compose.yaml up -d
+#   docker compose -p rkv -f scripts/docker/compose.yaml exec rkv1 rkvd --init      once
 #   docker compose -p rkv -f scripts/docker/compose.yaml exec rkv1 rkv put greeting hello
 #
 # The status page is at http://127.0.0.1:8411/. Within the network, each container has port 8411.
@@ -18,33 +18,35 @@ x-replica: &replica
   image: rkv
   restart: unless-stopped
   labels: [rkv.compose]   # for deploy.sh status and run_client.sh
+  # A cluster of 0.4.0 or earlier was made with CLUSTER_ID, and its volumes lack the members'
+  # addresses. It needs the replicas file until rkv status says that the file may go.
+  entrypoint: [sh, -c, 'exec rkvd $${CLUSTER_ID:+--replicas /etc/rkv/replicas.conf} "$$@"', rkvd]
   environment:
-    RKVD_REPLICAS: /etc/rkv/replicas.conf
+    RKVD_JOIN: rkv1,rkv2,rkv3,rkv4,rkv5
     RKVD_HTTP: "8411"
-    RKVD_CREATE: "yes"
-    RKVD_CLUSTER_ID: ${CLUSTER_ID:?32 hexadecimal digits, the same for the life of the cluster}
+    CLUSTER_ID: ${CLUSTER_ID:-}
 
 services:
   rkv1:
     <<: *replica
-    command: --id 1
+    command: --name rkv1
     ports: ["127.0.0.1:7411:7411/tcp", "127.0.0.1:7411:7411/udp", "127.0.0.1:8411:8411"]
     volumes: ["./replicas.conf:/etc/rkv/replicas.conf:ro", "rkv1:/var/lib/rkvd"]
   rkv2:
     <<: *replica
-    command: --id 2
+    command: --name rkv2
     volumes: ["./replicas.conf:/etc/rkv/replicas.conf:ro", "rkv2:/var/lib/rkvd"]
   rkv3:
     <<: *replica
-    command: --id 3
+    command: --name rkv3
     volumes: ["./replicas.conf:/etc/rkv/replicas.conf:ro", "rkv3:/var/lib/rkvd"]
   rkv4:
     <<: *replica
-    command: --id 4
+    command: --name rkv4
     volumes: ["./replicas.conf:/etc/rkv/replicas.conf:ro", "rkv4:/var/lib/rkvd"]
   rkv5:
     <<: *replica
-    command: --id 5
+    command: --name rkv5
     volumes: ["./replicas.conf:/etc/rkv/replicas.conf:ro", "rkv5:/var/lib/rkvd"]
   etcd:
     profiles: [etcd]   # the host may have an etcd at this port

@@ -139,7 +139,7 @@ take_settings() {
   local had name at
   had=$(label replicas)
   [[ -z $count || -z $had || $count == "$had" ]] || fail "the cluster was created with --replicas \
-$had. docs/install.txt says how to change its members; deploy.sh clean removes it and its data" 2
+$had. docs/operating.txt has changes of members; deploy.sh clean removes it and its data" 2
   count=${had:-${count:-$(volume_ids | tail -n 1)}}
   take_tls_setting
   for name in $(replicas); do

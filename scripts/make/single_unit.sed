@@ -9,7 +9,8 @@
 s/^Description=.*/Description=The rkv key-value store/
 /rkvd@%i\.socket/d
 /^# Without rkvd@\.socket/d
-s| --id %i --replicas [^ ]*||
+s/ --id %i//
+/^Environment=RKVD_REPLICAS=/d
 s/rkvd-%i\.env/rkvd.env/
 /^EnvironmentFile=-.etc.rkv.rkvd.env/a\
 EnvironmentFile=-/etc/rkv/joined.env

@@ -12,6 +12,8 @@ of that cluster, and HOST a name or address of this host, under which all member
 
     rkvd-join kv1.example.org kv4.example.org
 
+A host with RKVD_NAME joins by itself, and needs no rkvd-join (docs/install.txt).
+
 The replica begins with the data of the cluster. So rkvd-join refuses if the local replica has keys;
 --discard-local-data removes them for good. The command ends when the new member votes. If it is
 interrupted, run it again. If HOST was wrong and the replica does not vote yet, run it again with
@@ -247,7 +249,7 @@ property() {   # name
 # rkvd.service would lack the options of such a host.
 refuse_instances() {
   compgen -G '/etc/systemd/system/*.wants/rkvd@*.service' >/dev/null || return 0
-  systemctl is-enabled --quiet rkvd.service || fail "this host uses rkvd@N: see \"Add or replace a \
+  systemctl is-enabled --quiet rkvd.service || fail "this host uses rkvd@N: see \"Add a \
 replica under rkvd@N\" in docs/install.txt. To use rkvd.service too, run systemctl enable rkvd"
 }
 

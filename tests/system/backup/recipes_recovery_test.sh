@@ -63,8 +63,18 @@ lose_disk 3
 expect_status 0 kv_r.sh stop
 expect_status 0 kv_r.sh restart 1
 run_recipe 'kv_r.sh restart 2'
-name_host_of HOST 3
-run_recipe_with_newcomer '* member replace 3 HOST'
+in_place_of[kv1]=${address_of_replica[1]}
+name_host_of kv3 3
+run_recipe_with_newcomer '* member replace 3 kv3 --no-wait'
+
+for replication in 2pc forward; do
+  step "$replication: a lost disk"
+  begin_cluster --replication "$replication"
+  lose_disk 3
+  in_place_of[kv1]=${address_of_replica[1]}
+  name_new_host kv3
+  run_recipe_with_newcomer '* member replace 3 kv3 --no-wait --lost'
+done
 
 for replication in paxos 2pc forward; do
   step "$replication: too many lost disks, after a change of members"

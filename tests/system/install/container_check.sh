@@ -1,7 +1,8 @@
 #!/bin/bash
 # container_check.sh: scripts/docker with a real engine, which has a network and folders of its own.
 # Five containers; clients over TCP and UDP; one container is killed, one is cut off, one comes back
-# with another address, all are restarted, and one is replaced. For make check-containers, as root.
+# with another address, all are restarted, and one is replaced. Then the same by compose, also with
+# volumes of --create. For make check-containers, as root.
 # shellcheck disable=SC2154 # variables of the sourced files
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
 scratch=$(mktemp -d -p "$top/build") && cd "$scratch" || exit
@@ -15,7 +16,7 @@ export DOCKER_HOST=unix://$scratch/engine/sock DOCKER_CONFIG=$scratch/config
 fail() {
   echo "FAILED: $*"
   local name
-  for name in $(docker ps --all --filter label=rkv.replica --format '{{.Names}}'); do
+  for name in $(docker ps --all --format '{{.Names}}'); do
     echo "== $name"
     docker logs --tail 10 "$name" 2>&1
   done
@@ -76,7 +77,9 @@ step 'deploy.sh'
 expect_status 0 deploy --packages context
 expect_equal 'the addresses' "$output" "$(printf 'rkv%s 127.0.0.1:741%s\n' 1 1 2 2 3 3 4 4 5 5)"
 expect_equal 'what others can reach' "$(there ss -Hltun | grep -v '127\.0\.0\.')" ''
-expect_equal 'the user' "$(docker exec rkv1 whoami)" rkvd
+expect_equal 'the user' "$(docker exec rkv1 id)" \
+  'uid=100(rkvd) gid=101(rkvd) groups=101(rkvd)'
+expect_equal 'its numbers' "$(docker image inspect --format '{{.Config.User}}' rkv)" 100:101
 for name in rkv1 rkv2 rkv3 rkv4 rkv5; do
   expect_equal "errors of $name" "$(docker logs "$name" 2>&1 | grep -i ' error ')" ''
 done
@@ -163,8 +166,9 @@ done
 step 'one loses its data and is replaced'
 docker rm --force rkv4 >/dev/null && docker volume rm rkv4 >/dev/null || fail 'docker rm'
 expect_status 0 rkv_in rkv1 member replace 4 rkv6 --no-wait
-recipe=$(sed -n '/^    docker volume create/,/--id 6$/p' "$top/docs/install.txt")
+recipe=$(sed -nE 's/^    (docker volume create .* rkv6)  .*/\1/p' "$top/docs/recovery.txt")
 expect_status 0 bash -ec "$recipe"
+expect_status 0 deploy --packages context
 expect_status 0 docker exec rkv1 rkv --timeout "$deadline" member replace 4 rkv6
 wait_until "$deadline" has_key rkv6 cut 2 || fail 'rkv6 does not have the data'
 expect_status 0 run_client client-of-rkv6 7416 UDP <<<'get cut'
@@ -249,13 +253,26 @@ expect_status 5 there "$RKV" -s localhost:7412 get greeting
 expect_status 0 deploy clean
 
 step 'five replicas by the compose file'
-export CLUSTER_ID=000102030405060708090a0b0c0d0e0f
-compose() { there docker-compose -p five -f "$top/scripts/docker/compose.yaml" "$@"; }
-compose up -d >compose.log 2>&1 || fail "docker-compose: $(<compose.log)"
-mapfile -t names < <(docker ps --filter label=rkv.compose --format '{{.Names}}' | sort)
+compose_file=$top/scripts/docker/compose.yaml
+compose() { there docker-compose -p five -f "$compose_file" "$@"; }
+compose_up() {   # sets $names
+  expect_status 0 compose up -d
+  mapfile -t names < <(docker ps --filter label=rkv.compose --format '{{.Names}}' | sort)
+  expect_equal 'the number of containers' "${#names[@]}" 5
+}
+expect_all_to_serve() {
+  for name in "${names[@]}"; do
+    wait_until "$deadline" is_healthy "$name" || fail "$name does not serve"
+  done
+}
+waits_for_init() { docker logs "$1" 2>&1 | grep -e --init >/dev/null; }
+compose_up
 for name in "${names[@]}"; do
-  wait_until "$deadline" is_healthy "$name" || fail "$name does not serve"
+  wait_until "$deadline" waits_for_init "$name" || fail "$name does not wait for --init"
 done
+read -ra recipe < <(sed -n 's/^    docker compose .* exec //p' "$top/docs/install.txt")
+expect_status 0 compose exec -T "${recipe[@]}"
+expect_all_to_serve
 expect_status 0 run_client client-of-compose 7411 TCP <<<'put greeting hello'
 expect_status 0 rkv_in "${names[4]}" get greeting
 expect_equal 'the value' "$output" hello
@@ -266,6 +283,19 @@ expect_status 0 fetch http://127.0.0.1:8411/readyz
 expect_status 1 deploy stop
 expect_match 'stderr' "$error" 'those of compose.yaml'
 
+step 'a container of compose loses its volume, and takes its own place again'
+votes_anew() {
+  rkv_in "${names[0]}" member list | tr '\n' ' ' | grep -E ' 6 +rkv4:7411 [ 0-9]*votes.*is finished'
+}
+expect_to_replace_itself() {
+  expect_status 0 compose rm --stop --force rkv4
+  expect_status 0 docker volume rm five_rkv4
+  compose_up
+  wait_until "$deadline" votes_anew >/dev/null || fail "$(rkv_in "${names[0]}" member list)"
+  wait_until "$deadline" has_key "${names[3]}" greeting hello || fail 'rkv4 does not have the data'
+}
+expect_to_replace_itself
+
 step 'the gateway of the compose file'
 expect_status 0 compose --profile etcd up -d
 wait_until "$deadline" etcd_reads greeting hello || fail "the gateway: $(compose logs etcd)"
@@ -274,4 +304,24 @@ expect_match 'the metrics' "$(fetch http://127.0.0.1:8379/metrics)" rkv_etcd_
 gateway_is_healthy() { [[ -n $(docker ps --quiet -f name=etcd -f health=healthy) ]]; }
 wait_until "$deadline" gateway_is_healthy || fail 'the health check of the gateway fails'
 compose --profile etcd down --volumes >compose.log 2>&1 || fail "docker-compose: $(<compose.log)"
+
+step 'volumes of --create, as the compose file of 0.4.0 made them, go on under this one'
+export CLUSTER_ID=000102030405060708090a0b0c0d0e0f
+cp "$top/scripts/docker/replicas.conf" .
+sed -E "/RKVD_JOIN/d; s/--name rkv(.)/--id \1 --create --cluster-id $CLUSTER_ID/" \
+  "$compose_file" >older.yaml
+compose_file=$PWD/older.yaml compose_up
+expect_all_to_serve
+expect_status 0 rkv_in "${names[0]}" put greeting hello
+compose_up
+expect_all_to_serve
+says_file_may_go() { rkv_in "$1" status 2>&1 | grep -e '--replicas .* may go' >/dev/null; }
+for name in "${names[@]}"; do
+  wait_until "$deadline" says_file_may_go "$name" || fail "$name: $(rkv_in "$name" status)"
+done
+unset CLUSTER_ID
+compose_up
+expect_all_to_serve
+expect_to_replace_itself
+expect_status 0 compose down --volumes
 echo 'passed: deploy.sh, run_client.sh and compose.yaml'

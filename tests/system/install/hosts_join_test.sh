@@ -1,5 +1,5 @@
 #!/bin/bash
-# rkvd-join, and the recipes of docs/install.txt for rkvd.service.
+# rkvd-join and its recipes in the manual; such a cluster takes --name.
 # needs: root ip pgrep python3
 # timeout: 600
 # shellcheck source=tests/system/install/hosts/light.sh

@@ -4,8 +4,9 @@
 #
 #     contents    lintian, files, dependencies and sizes
 #     units       installation, restarts, the timer, upgrade, removal and purge
+#     names       --name and --init: a new cluster, a further host, lost disks, TLS
 #     join        rkvd-join: from one host to a cluster, a restore, lost disks
-#     tls         the same with TLS, and the gateway
+#     tls         rkvd-join with TLS, and the gateway
 #     instances   rkvd@N: adding and replacing replicas; backups under each protocol
 #     move        docs/migration.txt with a real etcd
 set -uo pipefail
@@ -15,7 +16,8 @@ repository=${here%/tests/system/install}
 . "$here/bare_debian.sh"
 
 declare -A file_of=([contents]=packages/contents.sh [units]=packages/units.sh [tls]=packages/tls.sh
-  [join]=hosts/check_join.sh [instances]=hosts/check_instances.sh [move]=hosts/check_move.sh)
+  [names]=hosts/check_names.sh [join]=hosts/check_join.sh [instances]=hosts/check_instances.sh
+  [move]=hosts/check_move.sh)
 
 # A host that has what the packages depend on. Its apt asks no questions.
 make_template() {   # folder
@@ -37,7 +39,7 @@ run_part() {   # name
     echo "passed: $1, in $((SECONDS - began)) s"
 }
 
-(($# > 0)) || set -- contents units join tls instances move
+(($# > 0)) || set -- contents units names join tls instances move
 for part; do
   [[ -n ${file_of[$part]:-} ]] || { echo "the parts are: ${!file_of[*]}" >&2; exit 2; }
 done

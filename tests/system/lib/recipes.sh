@@ -148,7 +148,7 @@ join_as_told() {
   start_process joined.log "${words[@]/#DIR/joined/${words[4]}}"
 }
 
-# Runs a recipe that waits for a new replica at $new_address, and starts that replica.
+# Runs a recipe that calls for a new replica at $new_address, and starts that replica.
 run_recipe_with_newcomer() {   # glob pattern, command that starts the replica (join_as_told)...
   local change
   start_recipe change.log "$1"

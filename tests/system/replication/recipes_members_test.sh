@@ -39,16 +39,13 @@ name_new_host kv5
 run_recipe_with_newcomer '* member replace 3 kv5'
 expect_voters "$new_address" '1 4 5'
 
-step 'a lost disk; kv_r.sh adds replicas'
+step 'kv_r.sh adds replicas'
 begin_cluster
-lose_disk 3
-name_host_of kv3 3
-run_recipe_with_newcomer '* member replace 3 kv3'
 name_new_host HOST
 run_recipe 'kv_r.sh add HOST'
 name_new_host HOST
 run_recipe 'kv_r.sh --ssh add HOST'
-expect_voters "$new_address" '1 2 4 5 6'
+expect_voters "$new_address" '1 2 3 4 5'
 
 for replication in 2pc forward; do
   step "$replication: a lost replica"
@@ -56,11 +53,6 @@ for replication in 2pc forward; do
   lose_disk 3
   run_recipe '* member remove 3 --lost'
   expect_status 0 rkv_at 1 --timeout "$deadline" put after change
-  begin_cluster --replication "$replication"
-  lose_disk 3
-  name_new_host kv5
-  run_recipe_with_newcomer '* member replace 3 kv5 --lost'
-  expect_voters "$new_address" '1 2 4'
 done
 
 step 'a single replica'

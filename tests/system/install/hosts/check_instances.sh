@@ -33,10 +33,10 @@ expect_backup() {   # replication
   expect_value_on 3 protocol "$1"
 }
 
-replace_third() {   # options of rkv member replace
+replace_third() {   # further options of rkv member replace, each after a blank
   lose_disk 3
-  find_block install 'disable --now rkvd@3'
-  expect_status 0 shell_at 3 "$block $1"
+  expect_status 0 at_host 3 systemctl disable --now rkvd@3
+  follow_line recovery "rkv .* replace 3 kv3 --no-wait$1" 3
   follow install rkvd-4.env 3
   expect_soon has_voters '1 2 4'
 }
@@ -62,7 +62,7 @@ expect_value_on 3 protocol paxos
 
 step '2pc: a lost disk, a backup and a restore'
 begin_cluster 2pc
-replace_third --lost
+replace_third ' --lost'
 expect_backup 2pc
 
 step 'forward: a backup, a restore, a reload, and a further host'
@@ -70,7 +70,9 @@ begin_cluster forward
 expect_backup forward
 expect_status 5 rkv_on 4 -s kv1 get protocol
 for number in 1 2 3 4; do echo 'name kv4 admin' >>"host-$number$tls/access"; done
-follow install try-reload 1 2 3
+for number in 1 2 3; do
+  expect_status 0 at_host "$number" systemctl try-reload-or-restart 'rkvd*.service'
+done
 for number in 1 2 3; do expect_soon rkv_on 4 -s "kv$number" get protocol; done
 cp host-3/etc/rkv/{replicas.conf,rkvd-3.env} host-4/etc/rkv
 follow install 'member add kv4' 4
@@ -78,10 +80,36 @@ follow install rkvd-4.env 4
 expect_soon has_voters '1 2 3 4'
 expect_value_on 4 protocol forward
 
+step 'a cluster of a replicas file takes --name, and then replaces a disk by itself'
+begin_cluster paxos
+find_block install 'NAME=kv1 .*/rkvd-1.env'
+for number in 1 2 3; do
+  expect_status 0 shell_at "$number" "$(sed -E "s/(NAME=kv|rkvd[-@])1/\1$number/g" <<<"$block")"
+  expect_value_on "$number" protocol paxos
+done
+advises_on_file() { rkv_on 1 status 2>&1 | grep -e '--replicas .* may go'; }
+expect_soon advises_on_file
+for number in 1 2 3; do
+  echo RKVD_REPLICAS= >>"host-$number/etc/rkv/rkvd-$number.env"
+  expect_status 0 at_host "$number" systemctl restart "rkvd@$number"
+  expect_value_on "$number" protocol paxos
+done
+! succeeds advises_on_file || fail "the unit still names the file: $output"
+expect_to_replace_itself 3 'kv1 kv2 kv3'
+
+step 'it goes on without --name'
+follow install 'RKVD_NAME=/d' 1 2 3
+expect_status 0 shell_at 3 'systemctl disable --now rkvd@3
+  mv /etc/rkv/rkvd-{3,4}.env; mv -T /var/lib/rkvd/{3,4}; systemctl enable rkvd@4'
+reboot_all
+for number in 1 2 3; do expect_value_on "$number" protocol paxos; done
+
 step 'too many lost disks, in a cluster whose members never changed'
 begin_cluster paxos
 for number in 2 3; do expect_status 0 at_host "$number" systemctl disable --now "rkvd@$number"; done
-follow_and_agree install 'recover-alone --data-dir /var/lib/rkvd/1' 1
+find_block install recover-alone
+block=${block/single/1}
+expect_status 0 shell_at 1 "$(sed 's/ rkvd$/&@1/; s/--recover-alone/& --yes/' <<<"$block")"
 expect_value_on 1 protocol paxos
 cp host-3/etc/rkv/rkvd-3.env host-4/etc/rkv
 follow install 'member add kv4' 4

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2016,SC2154 # scripts of sed; what lib.sh sets
-# rkvd-join and the recipes of docs/install.txt for rkvd.service. For either kind of hosts.
+# rkvd-join and its recipes in the manual; then the cluster takes --name. For either kind of hosts.
 
 expect_refusal() {   # number, pattern of the reason, arguments of rkvd-join...
   expect_status 1 at_host "$1" timeout $((2 * deadline)) rkvd-join "${@:3}"
@@ -21,7 +21,7 @@ make_hosts_with_rkv 1 2 3
 expect_status 0 rkv_on 1 put greeting hello
 expect_status 3 at_host 2 rkvd-join kv1 kv2
 expect_match 'stderr' "$error" 'rkv member move 1 kv1$'
-follow install 'member move 1' 1
+follow_line install 'rkv member move 1 kv1' 1
 expect_status 0 rkv_on 2 put mine 1
 expect_refusal 2 'has keys \(1\).*--discard-local-data' kv1 kv2
 expect_refusal 2 "cannot look up 'kv22', and nothing is changed" --discard-local-data kv1 kv22
@@ -32,7 +32,7 @@ step 'it does not wait for a unit that has failed, or that fails again and again
 echo RKVD_TLS=require >>host-2/etc/rkv/rkvd.env
 expect_refusal 2 '--cert.*does not start' --discard-local-data kv1 kv2
 sed -i '$d' host-2/etc/rkv/rkvd.env
-follow install 'rkvd-join kv1 kv2' 2
+follow_line install 'rkvd-join kv1 kv2' 2
 expect_refusal 3 "$network.33 is no address of this host.*does not start" kv1 "$network.33"
 expect_to_join 3 4 kv1 kv3
 expect_match 'stderr' "$error" 'replica 3 at .* is removed'
@@ -47,7 +47,7 @@ expect_status 0 shell_at 1 'systemctl stop rkvd; rm -r /var/lib/rkvd/single'
 mv host-1/var/lib/rkvd/{away,single}
 
 step 'after the recipe, the first host does not start without its disk'
-follow install 'rkvd-join kv2 kv1' 1
+follow_line install 'rkvd-join kv2 kv1' 1
 expect_status 0 shell_at 1 'systemctl stop rkvd; mv /var/lib/rkvd/{single,away}'
 expect_status 1 at_host 1 systemctl start rkvd
 expect_status 0 shell_at 1 'systemctl stop rkvd; rm -r /var/lib/rkvd/single'
@@ -81,19 +81,21 @@ expect_greetings
 
 step 'all disks are lost but one, which belongs to the old cluster'
 for number in 1 2; do lose_disk "$number"; done
-follow install 'rm -f /etc/rkv/joined.env' 1
-follow install 'member move 1' 1
+rm host-1/etc/rkv/joined.env
+empty_directories 1
+follow_line install 'rkv member move 1 kv1' 1
 expect_to_join 2 2 --discard-local-data kv1 kv2
 expect_refusal 3 'data of replica 4 of the cluster .*--discard-local-data' kv1 kv3
 expect_to_join 3 3 --discard-local-data kv1 kv3
-follow install 'rkvd-join kv2 kv1' 1
+follow_line install 'rkvd-join kv2 kv1' 1
 expect_status 0 rkv_on 1 restore --yes "/$backup"
 expect_greetings
 
 step 'a lost disk'
 lose_disk 3
 expect_refusal 3 'rkv -s kv1 member replace 3 kv3 --no-wait$' kv1 kv3
-follow install 'replace 3 .*rkvd-join' 3
+follow_line recovery 'rkv .* replace 3 kv3 --no-wait' 3
+follow_line recovery 'rkvd-join .* kv3' 3
 expect_status 0 has_voters '1 2 4'
 expect_greetings
 
@@ -113,6 +115,21 @@ step 'too many lost disks'
 for number in 2 3; do lose_disk "$number"; done
 follow_and_agree install 'recover-alone --data-dir /var/lib/rkvd/single' 1
 expect_value_on 1 after restore
-follow install '^ *rkvd-join --discard-local-data kv1 kv2' 2
+expect_to_join 2 6 --discard-local-data kv1 kv2
 expect_to_join 3 7 --discard-local-data kv1 kv3
+expect_greetings
+
+step 'the cluster takes --name, and then replaces a disk by itself'
+for number in 1 2 3; do
+  give_names kv1,kv2,kv3 "$number"
+  follow install 'rm /etc/rkv/joined.env' "$number"
+  expect_value_on "$number" greeting hello
+done
+expect_status 0 has_voters '1 6 7'
+expect_to_replace_itself 3 'kv1 kv2 kv3'
+expect_greetings
+
+step 'it goes on without --name'
+follow install 'RKVD_NAME=/d' 1 2 3
+reboot_all
 expect_greetings

@@ -59,10 +59,9 @@ reboot_all
 expect_phase moved
 for number in 1 2 3; do expect_status 1 at_host "$number" pgrep -x etcd; done
 
-step 'the disk of the first host is lost'
-lose_disk 1
+step 'the disk of the founder is lost'
+lose_disk 2
 expect_phase moved
-follow migration LOST= 1
 expect_soon has_voters '2 3 4'
 
 step 'a cut-off backup changes nothing'

@@ -27,11 +27,11 @@ expect_status 1 shell_at 2 'rkvd-join --tls tls kv1 kv2'
 expect_match 'stderr' "$error" 'run: rkv -s kv1 member add kv2 --no-wait$'
 expect_status 0 as_operator -s kv1 member add kv2 --no-wait
 expect_status 0 shell_at 2 'rkvd-join --tls tls kv1 kv2'
-follow install 'rkvd-join kv1 kv2' 2   # it may be repeated
+follow_line install 'rkvd-join kv1 kv2' 2   # it may be repeated
 cp "$tls"/clients/operator.* host-3/root
 expect_status 0 shell_at 3 \
   'RKV_TLS_CERT=operator.pem RKV_TLS_KEY=operator.key rkvd-join --tls tls kv1 kv3'
-follow install 'rkvd-join kv2 kv1' 1
+follow_line install 'rkvd-join kv2 kv1' 1
 for number in 2 3; do expect_status 0 as_operator -s "kv$number" get greeting; done
 
 step 'the backup fails without its rule, and systemctl reload passes the rule on'

@@ -129,12 +129,65 @@ follow() {   # name of the page, extended regular expression, numbers of hosts..
   for number in "${@:3}"; do expect_status 0 shell_at "$number" "$block"; done
 }
 
+# The same for a line of a table, up to its explanation.
+follow_line() {   # name of the page, extended regular expression for the whole command, number
+  local line
+  line=$(sed -nE "s/^    ($2)  .*/\1/p" "$repository/docs/$1.txt")
+  [[ -n $line && $line != *$'\n'* ]] || fail "docs/$1.txt has no line, or several, like '$2'"
+  expect_status 0 shell_at "$3" "$line"
+}
+
 # The same at a terminal, where the operator answers yes.
 follow_and_agree() {   # name of the page, extended regular expression, number of the host
   local block
   find_block "$1" "$2"
   printf '%s\n' "${preamble_of[$3]:-}" "$block" >"host-$3/root/pasted"
   expect_status 0 shell_at "$3" 'script -qec "bash -e pasted" /dev/null' <<<yes
+}
+
+# Step 1 of "A cluster" in docs/install.txt, with each host's own name.
+give_names() {   # names of all, numbers of hosts...
+  local number block
+  find_block install 'NAME=kv1 .*/rkvd.env'
+  for number in "${@:2}"; do
+    expect_status 0 shell_at "$number" "${block/NAME=kv1 JOIN=kv1,kv2,kv3/NAME=kv$number JOIN=$1}"
+  done
+}
+
+# Step 2.
+empty_directories() {   # numbers of hosts...
+  follow install 'old\.XXXX' "$@"
+}
+
+# Waits until the members are these hosts, and all vote.
+expect_voting_hosts() {   # names with blanks between them
+  expect_soon has_voting_hosts "$1"
+}
+
+has_voting_hosts() {   # names with blanks between them
+  local list
+  list=$(rkv_on 1 member list) && echo "$list" && [[ $list == *'is finished' &&
+    $(awk '$4 == "votes" { sub(/:.*/, "", $2); print $2 }' <<<"$list" | sort | xargs) == "$1" ]]
+}
+
+id_at() {   # number; prints the id of the newest member at that host
+  rkv_on 1 member list | awk -v address="kv$1:7411" '$2 == address { id = $1 } END { print id }'
+}
+
+has_other_id() {   # number, old id
+  local id
+  id=$(id_at "$1")
+  ((${id:-0} > $2))
+}
+
+# The host loses its disk, and must vote again under a new id, with no command of the operator.
+expect_to_replace_itself() {   # number, names of all with blanks between them
+  local before
+  before=$(id_at "$1")
+  expect_match "the id of kv$1" "$before" '^[0-9]+$'
+  lose_disk "$1"
+  expect_soon has_other_id "$1" "$before"
+  expect_voting_hosts "$2"
 }
 
 # ---- certificates -------------------------------------------------------------------------------

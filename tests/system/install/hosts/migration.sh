@@ -9,8 +9,8 @@ name_hosts() {   # count
   all=$(seq -s, -f "$network.%g" "$1")
   find_block migration ' HOSTS='
   for number in $(seq "$1"); do
-    preamble_of[number]=$(sed -E "s/ HOST=[^ ]+/ HOST=$network.$number/; s/ HOSTS=.*/ HOSTS=$all/
-      s/ OTHER=[^ ]+/ OTHER=$network.$((number == 1 ? 2 : 1))/" <<<"$block")
+    preamble_of[number]=$(sed -E "s/ HOST=[^ ]+/ HOST=$network.$number/; s/ HOSTS=.*/ HOSTS=$all/" \
+      <<<"$block")
   done
 }
 
@@ -39,8 +39,8 @@ prepare_for_rkv() {   # numbers...
 
 set_rkv_up() {
   prepare_for_rkv 1 2 3
-  follow migration 'member move' 1
-  follow migration '^ *rkvd-join' 2 3 1
+  follow migration 'single --init' 2
+  follow migration 'enable --now rkv-etcd' 1 2 3
 }
 
 move_to_rkv() {   # the block that turns etcd off, as a pattern
@@ -60,9 +60,14 @@ move_to_rkv() {   # the block that turns etcd off, as a pattern
 
 # Host 4 has its certificates.
 add_fourth_host() {
-  follow migration 'for each in' 1 2 3
+  local number
+  for number in 1 2 3; do
+    follow migration 'for each in' "$number"
+    expect_soon rkv_on "$number" -s "$network.$number" health
+  done
   prepare_for_rkv 4
-  follow migration '^ *rkvd-join' 4
+  follow migration 'enable --now rkv-etcd' 4
+  expect_voting_hosts "$(echo "$network".{1..4})"
   follow migration 'endpoint health' 4
 }
 
