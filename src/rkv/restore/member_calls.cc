@@ -16,6 +16,7 @@ namespace rkv::cli {
 namespace {
 
 constexpr Duration kMemberRetryPause = milliseconds(100);
+constexpr int kBalancerTrials = 16;  // connections; chance hides a balancer once in 65,536 at most
 
 std::string way_on_without(ReplicaId missing, const client::ReplicaStatus& status) {
   std::string advice = advice_without_quorum(status, missing);
@@ -30,6 +31,17 @@ MemberCalls::Member MemberCalls::connect(const client::Server& server) {
   Member member{{}, server};
   member.channel = target_.open_channel(server, {timeout_}, loop_, resolver_, logger_);
   return member;
+}
+
+// Whether new connections to a server that has answered lead to other members too.
+bool MemberCalls::is_balancer(const Member& named) {
+  for (int i = 0; i < kBalancerTrials; ++i) {
+    Member again = connect(named.server);
+    call_once({&again, 1}, {}, std::min(timeout_, kTrialTime));
+    if (!again.report.ok()) return false;
+    if (again.report.value().member.id != named.report.value().member.id) return true;
+  }
+  return false;
 }
 
 Status MemberCalls::find_members(client::Client& client) {
@@ -48,8 +60,10 @@ Status MemberCalls::find_members(client::Client& client) {
              each.report.value().member.configuration.cluster == meant.value().cluster;
     };
     const auto found = std::ranges::find_if(named, is_it);
-    Member& member = members_.emplace_back(connect(
-        found != named.end() ? found->server : client::Server{address.host, address.client_port}));
+    const client::Server own{address.host, address.client_port};
+    const bool is_alias = found != named.end() && found->server.name() != own.name() &&
+                          (list.value().replicas.size() == 1 || !is_balancer(*found));
+    Member& member = members_.emplace_back(connect(is_alias ? found->server : own));
     member.id = address.id;
     call_once({&member, 1}, {}, timeout_);
     if (is_it(member)) continue;

@@ -30,7 +30,8 @@ class MemberCalls {
       : target_(std::move(target)), timeout_(timeout) {}
 
   // Finds all members of the cluster that `client` works with, and gets their reports. This host
-  // may know them by other addresses than they do, so the servers that were named come first.
+  // may know them by other addresses than they do, so the servers that were named come first. A
+  // load balancer is no address of a member.
   Status find_members(client::Client& client);
   // In the order of their numbers, so the driver is the first.
   std::span<Member> all() { return members_; }
@@ -44,6 +45,7 @@ class MemberCalls {
 
  private:
   Member connect(const client::Server& server);
+  bool is_balancer(const Member& named);
 
   const client::Target target_;
   const Duration timeout_;

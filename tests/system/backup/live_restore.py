@@ -11,7 +11,7 @@ import threading
 import urllib.request
 
 import access_calls as calls
-from live_restore_harness import BACKUP, SAVED_KEYS, Cluster, Gate, Run, kill
+from live_restore_harness import BACKUP, SAVED_KEYS, Balancer, Cluster, Gate, Run, kill
 from tls_harness import (CLUSTER_ID, DEADLINE_S, LOCAL, Case, free_port, main, read, wait_until,
                          write)
 
@@ -43,6 +43,12 @@ class Protocols(Case):
 
     def test_single_replica(self):
         self.check('paxos', 1)
+
+    def test_through_a_load_balancer(self):
+        cluster = Cluster.with_backup(self)
+        balancer = Balancer(self, cluster.replicas)
+        Run(self, balancer.address, 'restore', '--yes', BACKUP).expect_end(0, 'restored')
+        cluster.expect_new()
 
 
 class Options(Case):

@@ -1,6 +1,7 @@
 """What the tests of `rkv restore` share: a cluster with a backup, and a gate that stops rkv."""
 
 import contextlib
+import itertools
 import json
 import os
 import re
@@ -246,8 +247,9 @@ class Gate:
                                  daemon=True).start()
 
     def relay(self, client):
+        replica = self.next_replica()
         with contextlib.suppress(OSError), client, client.makefile('rb') as stream, \
-                socket.create_connection((self.replica.host, self.replica.port)) as server:
+                socket.create_connection((replica.host, replica.port)) as server:
             threading.Thread(target=self.relay_answers, args=(server, client), daemon=True).start()
             begins_call = True
             while mark := stream.read(4):
@@ -267,6 +269,9 @@ class Gate:
         with contextlib.suppress(OSError):
             client.shutdown(socket.SHUT_RDWR)
 
+    def next_replica(self):
+        return self.replica
+
     def lets_pass(self, call):
         procedure, step = struct.unpack('>20xI16xI', call[:44].ljust(44))
         if self.awaited and (step == self.awaited[0] if procedure == PROCEDURES['RESTORE']
@@ -277,3 +282,15 @@ class Gate:
         self.reached.set()
         self.opened.wait()
         return self.passes_call
+
+
+class Balancer(Gate):
+    """A relay that gives each new connection to the next replica."""
+
+    def __init__(self, case, replicas):
+        self.turns = itertools.cycle(replicas)
+        super().__init__(case, None)
+        self.open(passes_call=True)
+
+    def next_replica(self):
+        return next(self.turns)
