@@ -158,7 +158,7 @@ void WaitingNode::apply(std::size_t tried) {
           return leave({disk_, std::move(joined).value()}, "to start again as a new member");
         }
         // Equal refusals of several members are said once.
-        const std::string& why = joined.status().reason();
+        const std::string why = joined.status().reason();
         if (round_->refusals.find(why) == std::string::npos) {
           round_->refusals += " At " + host.text + ": " + why + ".";
         }

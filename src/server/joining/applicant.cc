@@ -25,7 +25,7 @@ std::map<std::string, std::set<DiskId>> disks_by_name(const std::vector<Answer>&
 
 // The reason of a failed call mostly begins with the host.
 std::string failure_of(const Answer& answer) {
-  const std::string& reason = answer.standing.status().reason();
+  const std::string reason = answer.standing.status().reason();
   const std::string host = answer.host.substr(0, answer.host.find(' '));
   return reason.starts_with(host) ? reason : answer.host + ": " + reason;
 }
