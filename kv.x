@@ -516,7 +516,8 @@ default:
 struct kv_named_join {
     kv_features features;           /* as in case 1 below */
     kv_member_address name;
-    unsigned int last_id;           /* the highest one in the answers to GREET */
+    opaque cluster[KV_CLUSTER_ID_SIZE];     /* of the answers to GREET */
+    unsigned hyper slot;            /* the highest in them. After a later list, no row is made */
     unsigned int lease_ms;
 };
 
@@ -580,8 +581,8 @@ struct kv_greet_ok {
     kv_host_kind kind;
     kv_reason name;                 /* this and the disk: only of a host without a replica */
     opaque disk[KV_DISK_ID_SIZE];
-    opaque cluster[KV_CLUSTER_ID_SIZE];     /* this and last_id: only of a replica */
-    unsigned int last_id;           /* of its newest member list; 0: it has none */
+    opaque cluster[KV_CLUSTER_ID_SIZE];     /* this and the slot: only of a replica */
+    unsigned hyper slot;            /* of its member list; 0: it has none */
     kv_extension extension;
 };
 

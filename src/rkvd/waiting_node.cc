@@ -148,7 +148,8 @@ void WaitingNode::apply(std::size_t tried) {
   }
   const peers::HostCalls::Host& host = round_->calls->hosts()[round_->step.replicas[tried]];
   const Options& options = environment_.options;
-  const peers::Application application{*options.name, disk_, round_->step.last_id,
+  const peers::Application application{*options.name, disk_, round_->step.cluster,
+                                       round_->step.slot,
                                        static_cast<std::uint32_t>(options.paxos.lease.ms())};
   peers::apply(
       *host.channel, application, timers_.now() + kApplicationTime,

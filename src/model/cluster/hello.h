@@ -25,7 +25,7 @@ struct HostStanding {
   DiskId disk;
   // Of a replica.
   ClusterId cluster;
-  ReplicaId last_id;  // of its newest member list; none: the members never changed
+  Position slot = 0;  // of its member list in force; 0: the members never changed
 };
 
 }  // namespace rkv

@@ -60,7 +60,8 @@ Step join_or_wait(const std::vector<Answer>& answers) {
     }
     step.kind = Step::Kind::kJoin;
     step.replicas.push_back(i);
-    step.last_id = std::max(step.last_id, standing.last_id);
+    step.cluster = standing.cluster;
+    step.slot = std::max(step.slot, standing.slot);
   }
   if (step.replicas.empty()) step.why_waiting = why_nothing_to_join(answers);
   return step;

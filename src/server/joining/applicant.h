@@ -49,9 +49,10 @@ class Applicant {
     Kind kind = Kind::kWait;
     std::string why_waiting;            // of kWait: a line for a person
     std::vector<std::size_t> replicas;  // of kJoin: indexes of answers
-    ReplicaId last_id;                  // of kJoin: for members::NamedJoin
-    std::vector<std::string> hosts;     // of kFound: the names of all hosts, with this one
-    std::string why_not_founded;        // not empty: --init has failed in this round
+    ClusterId cluster;                  // of kJoin: for members::NamedJoin, as the next one
+    Position slot = 0;
+    std::vector<std::string> hosts;  // of kFound: the names of all hosts, with this one
+    std::string why_not_founded;     // not empty: --init has failed in this round
   };
   // `answers` has one for each address, with those of this host.
   Step end_round(const std::vector<Answer>& answers, TimePoint now);

@@ -110,6 +110,9 @@ void Editor::join(ReplicaId id, const DiskId& disk, Done done) {
 }
 
 void Editor::join(const NamedJoin& join, const JoinEvidence& evidence, Done done) {
+  if (join.cluster != environment_.cluster.id) {
+    return done(Status::unavailable("the call is for another cluster"), {}, {});
+  }
   const auto make_change = [&](MemberList& list, ReplicaId& id) {
     return join_by_name(join, evidence, environment_.peers.states(), list, id);
   };

@@ -64,7 +64,7 @@ class Editor {
   void join(ReplicaId id, const DiskId& disk, Done done);
   // The member that such a join() would be about, or why it would fail.
   Result<ReplicaAddress> member_to_join(ReplicaId id, const DiskId& disk) const;
-  // See join_by_name().
+  // See join_by_name(). It also refuses a call for another cluster.
   void join(const NamedJoin& join, const JoinEvidence& evidence, Done done);
   // Makes present() the first list, unless there is one. A single replica gets this name in it.
   void write_first_list(const ReplicaAddress& name, Done done);

@@ -34,15 +34,6 @@ Member* newest_row_of(const ReplicaAddress& name, MemberList& list) {
   return row;
 }
 
-Status check_replaceable(const Member& row, const NamedJoin& join,
-                         const std::vector<env::PeerState>& peers) {
-  const ReplicaId id = row.address.id;
-  // The call may be a late one of an earlier start, and the row that of the present start.
-  if (id > join.last_id) return Status::unavailable(name_of(id) + " has just taken this name");
-  if (is_down(id, peers)) return {};
-  return Status::unavailable(name_of(id) + " has this name, and is up");
-}
-
 Result<bool> take_row(const NamedJoin& join, Member& row) {
   if (row.address.peer_port != join.name.peer_port) {
     return Status::invalid(name_of(row.address.id) + " was added with the peer port " +
@@ -75,9 +66,11 @@ Result<bool> join_by_name(const NamedJoin& join, const JoinEvidence& evidence,
     return Status::unavailable(name_of(evidence.alias) +
                                " has this address under another name: give that name in --name");
   }
-  if (row != nullptr) {
-    if (const Status free = check_replaceable(*row, join, peers); !free.ok()) return free;
+  if (row != nullptr && !is_down(row->address.id, peers)) {
+    return Status::unavailable(name_of(row->address.id) + " has this name, and is up");
   }
+  // The call may be a late one of an earlier start, and the row that of the present start.
+  if (list.after > join.slot) return Status::unavailable("the members have just changed");
   const ReplicaId replaces = row == nullptr ? ReplicaId{} : row->address.id;
   const Result<bool> is_added = add_member(join.name, replaces, peers, list, id);
   if (!is_added.ok()) return is_added;

@@ -16,7 +16,9 @@ namespace rkv::members {
 struct NamedJoin {
   ReplicaAddress name;  // without an id
   DiskId disk;          // that the host will have
-  ReplicaId last_id;    // of the newest list that a member has told the host before this call
+  // What members have told the host just before this call: their cluster, and the newest list.
+  ClusterId cluster;
+  Position slot = 0;
 };
 
 // What the member has found out about the caller.

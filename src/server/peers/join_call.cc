@@ -86,7 +86,7 @@ Result<HostStanding> standing_of(const rpc::CallOutcome& outcome, const kv_greet
   standing.name = printable(ok.name, KV_REASON_MAX);
   std::memcpy(standing.disk.bytes.data(), ok.disk, sizeof ok.disk);
   std::memcpy(standing.cluster.bytes.data(), ok.cluster, sizeof ok.cluster);
-  standing.last_id = {ok.last_id};
+  standing.slot = ok.slot;
   return standing;
 }
 
@@ -183,14 +183,16 @@ void ask_for_members(rpc::Channel& channel, ReplicaId id, const DiskId& disk, Ti
 
 void apply(rpc::Channel& channel, const Application& application, TimePoint deadline,
            JoinDone done) {
-  const auto& [name, disk, last_id, lease_ms] = application;
+  const auto& [name, disk, cluster, slot, lease_ms] = application;
   kv_join_args args = join_args_of({}, disk);
   args.extension.revision = 2;
-  args.extension.kv_join_extension_u.named = {
-      kOwnFeatures,
-      {wire::string_to_wire(name.host), name.client_port, name.peer_port},
-      last_id.value,
-      lease_ms};
+  kv_named_join& named = args.extension.kv_join_extension_u.named;
+  named = {kOwnFeatures,
+           {wire::string_to_wire(name.host), name.client_port, name.peer_port},
+           {},
+           slot,
+           lease_ms};
+  std::memcpy(named.cluster, cluster.bytes.data(), sizeof named.cluster);
   send_join(channel, args, deadline, std::move(done));
 }
 

@@ -48,7 +48,8 @@ void ask_for_members(rpc::Channel& channel, ReplicaId id, const DiskId& disk, Ti
 struct Application {  // kv_named_join
   ReplicaAddress name;
   DiskId disk;
-  ReplicaId last_id;
+  ClusterId cluster;
+  Position slot = 0;
   std::uint32_t lease_ms = 0;
 };
 // Only for a server that has answered greet() as a replica.

@@ -162,7 +162,7 @@ void MemberService::greet(const kv_greet_args& /*args*/, rpc::Reply<kv_greet_res
   HostStanding standing;
   standing.kind = HostStanding::Kind::kReplica;
   standing.cluster = cluster_.id;
-  standing.last_id = cluster_.members.last_id;
+  standing.slot = editor_.slot();
   send_standing(reply, standing);
 }
 
@@ -196,7 +196,8 @@ void MemberService::join_by_name(const kv_named_join& named, JoiningPtr joining)
     status = Status::invalid("a JOIN with a name needs TCP");
   }
   if (!status.ok()) return answer_to(*joining)(status, {}, {});
-  const members::NamedJoin join{name.value(), joining->disk, {named.last_id}};
+  members::NamedJoin join{name.value(), joining->disk, {}, named.slot};
+  std::memcpy(join.cluster.bytes.data(), named.cluster, sizeof named.cluster);
   const api::Caller caller = caller_of(joining->reply);
   auto done = [this, join, from = caller.address, who = requests_.authorizer().describe(caller),
                answer = answer_to(*joining)](const Status& outcome, ReplicaId id,

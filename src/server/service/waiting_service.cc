@@ -54,7 +54,7 @@ void send_standing(rpc::Reply<kv_greet_result>& reply, const HostStanding& stand
   ok.name = wire::string_to_wire(standing.name);
   std::memcpy(ok.disk, standing.disk.bytes.data(), sizeof ok.disk);
   std::memcpy(ok.cluster, standing.cluster.bytes.data(), sizeof ok.cluster);
-  ok.last_id = standing.last_id.value;
+  ok.slot = standing.slot;
   reply.send(result);
 }
 
