@@ -5,7 +5,7 @@
 #   etcd    also to compile rkv-etcd         demo    also rpcinfo, for kv_r.sh demo
 #   lint    to run make lint                 fuzz    to run make fuzz
 #   bench   what make bench compares with    deb     to run make deb
-#   check-packages, check-containers         to run the targets of make with these names
+#   check-packages, check-containers, check-kubernetes    for the targets of make with these names
 #   monitoring                               to run make check-monitoring
 #   all     what build, check, lint and fuzz need (the default)
 # As root, or through sudo where there is one; otherwise it says what to install and fails. When
@@ -32,6 +32,8 @@ deb_packages="debhelper build-essential $etcd_packages"
 bare_hosts_packages="$deb_packages mmdebstrap iproute2 procps etcd-client openssl"
 check_packages_packages="$bare_hosts_packages lintian systemd-container"
 check_containers_packages="$bare_hosts_packages docker.io docker-compose curl"
+check_kubernetes_packages='containerd runc containernetworking-plugins iptables iproute2 procps
+  openssl curl etcd-client python3'
 # From Debian 13 on, the command docker has a package of its own.
 if grep -qsE '^(1[3-9]|[2-9][0-9])\.' /etc/debian_version; then
   check_containers_packages="$check_containers_packages docker-cli"
@@ -60,6 +62,7 @@ for set_name; do
     monitoring) wanted="$wanted $monitoring_packages" ;;
     check-packages) wanted="$wanted $check_packages_packages" ;;
     check-containers) wanted="$wanted $check_containers_packages" ;;
+    check-kubernetes) wanted="$wanted $check_kubernetes_packages" ;;
     all)
       wanted="$wanted $build_packages $etcd_packages $check_packages $lint_packages $fuzz_packages"
       ;;

@@ -22,6 +22,8 @@
 #   make check-packages   make deb, and the packages on bare hosts with systemd, as root
 #   make check-containers make deb, and scripts/docker with a real engine, as root. These two need
 #                         the sets of scripts/deps.sh that have their names
+#   make check-kubernetes docs/kubernetes.txt on a real, rootless kubelet; start it as root. It
+#                         needs micromamba. IMAGE=FILE takes the archive of docker save rkv
 #   make check-newest     the demos and etcdctl with the newest libraries of conda-forge; it needs
 #                         micromamba
 #   make check-arm64      CRC-32C with the instruction of arm64, under qemu-user
@@ -238,6 +240,12 @@ check-packages: current-deb
 	bash tests/system/install/package_check.sh
 check-containers: current-deb
 	bash tests/system/install/container_check.sh
+
+# ---- Kubernetes ----------------------------------------------------------------------------------
+
+.PHONY: check-kubernetes
+check-kubernetes: all etcd
+	BUILD=$(BUILD) IMAGE='$(IMAGE)' bash tests/system/kubernetes/run.sh
 
 # ---- other libraries and processors --------------------------------------------------------------
 
