@@ -31,9 +31,7 @@ void Gate::check() {
   after(peers::FailureDetector::kCheckInterval, [this] { check(); });
 }
 
-std::uint64_t Gate::bytes_from(ReplicaId id) {
-  return environment_.network.bytes_arrived(id, self_);
-}
+std::uint64_t Gate::bytes_from(ReplicaId id) { return environment_.bytes_from(id); }
 
 void Gate::send_probe(ReplicaId id) {
   if (std::exchange(peers_.at(id).is_probing, true)) return;

@@ -38,7 +38,7 @@ class Gate final : private peers::FailureDetector::Links {
  public:
   struct Environment {
     Tasks& tasks;
-    Network& network;
+    std::function<std::uint64_t(ReplicaId peer)> bytes_from;  // see Network::bytes_arrived()
     Counters& counters;
     Network::Transport& transport;
     Random& random;

@@ -151,8 +151,9 @@ void Replica::make_gate(bool has_log, std::vector<ReplicaId> replicas) {
   gate_ = std::make_unique<Gate>(
       options, record_,
       Gate::Environment{
-          tasks_, world_.network, world_.counters, *transport_, random_,
-          [this] { return local_now(); }, [this] { return manager_->role().has_room; },
+          tasks_, [this](ReplicaId peer) { return world_.network.bytes_arrived(peer, id()); },
+          world_.counters, *transport_, random_, [this] { return local_now(); },
+          [this] { return manager_->role().has_room; },
           [this, has_log] { return batches(has_log); },
           [this](const admission::Record& record) { record_ = record; },
           [this](ReplicaId peer, const std::string& why_down) {
