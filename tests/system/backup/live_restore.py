@@ -47,7 +47,7 @@ class Protocols(Case):
     def test_through_a_load_balancer(self):
         cluster = Cluster.with_backup(self)
         balancer = Balancer(self, cluster.replicas)
-        Run(self, balancer.address, 'restore', '--yes', BACKUP).expect_end(0, 'restored')
+        Run(self, balancer.address, 'restore', '--yes', BACKUP).expect_end(0, 'Restored')
         cluster.expect_new()
 
 
