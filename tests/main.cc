@@ -20,6 +20,7 @@ constexpr std::array kPrograms = {
     Program{"gateway-sim", rkv::tests::run_gateway_simulator, "simulates rkv-etcd, by seed"},
     Program{"client-sim", rkv::tests::run_client_simulator, "simulates clients and overload"},
     Program{"restore-sim", rkv::tests::run_restore_simulator, "simulates restores, by seed"},
+    Program{"join-sim", rkv::tests::run_join_simulator, "simulates --name and --init, by seed"},
     Program{"scenario", rkv::tests::run_scenarios, "compares scenarios with their transcripts"},
     Program{"check-history", rkv::tests::check_recording, "whether a history is linearizable"},
     Program{"load", rkv::tests::run_load, "a load for a cluster to which things happen"},

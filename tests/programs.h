@@ -10,6 +10,7 @@ int run_simulator(int argc, char** argv);          // sim/main.cc
 int run_gateway_simulator(int argc, char** argv);  // sim/gateways/main.cc
 int run_client_simulator(int argc, char** argv);   // sim/patience/main.cc
 int run_restore_simulator(int argc, char** argv);  // sim/restores/main.cc
+int run_join_simulator(int argc, char** argv);     // sim/joins/main.cc
 int run_scenarios(int argc, char** argv);          // sim/scenario/main.cc
 int check_recording(int argc, char** argv);        // sim/linearizability/check_recording.cc
 int run_load(int argc, char** argv);               // system/lib/chaos/load_main.cc

@@ -80,8 +80,8 @@ check_seeds() {
   local all=(FROM=1 SEED=1 "COUNT=$seeds" "WORKERS=$(nproc)")
   needs_packages && run_make sim-many REPLICATION=paxos "${all[@]}" &&
     run_make sim-many REPLICATION=2pc "${all[@]}" &&
-    run_make sim-gateways sim-restores sim-clients "${all[@]}" &&
-    echo "$seeds seeds each of paxos, 2pc, gateways, restores and clients"
+    run_make sim-gateways sim-restores sim-clients sim-joins "${all[@]}" &&
+    echo "$seeds seeds each of paxos, 2pc, gateways, restores, clients and joins"
 }
 
 check_analyzer() { needs_packages lint && run_make analyze; }

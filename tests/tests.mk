@@ -9,6 +9,7 @@
 #   make sim-gateways SEED=n       simulates rkv-etcd and its clients; also COUNT=n TRACE=1
 #   make sim-restores SEED=n       simulates rkv restore; the same
 #   make sim-clients SEED=n        simulates clients, slow links and overload; the same
+#   make sim-joins SEED=n          simulates hosts with --name, --join and --init; the same
 #   make mutants          plants bugs in what is simulated, and says how each is found;
 #                         BUGS="..." for some of them
 #   make chaos            kills, pauses, cut links, power cuts, bad disks, failing roles, as root:
@@ -134,7 +135,7 @@ include-rules:
 	python3 tests/include_rules.py
 
 .PHONY: unit scenarios sim sim-many mutants chaos failover redis-nemesis attacks heavy-caller
-.PHONY: sim-gateways sim-restores sim-clients release-check check-network
+.PHONY: sim-gateways sim-restores sim-clients sim-joins release-check check-network
 .PHONY: large-store fuzz fuzz-run fuzz-merge bench bench-disks bench-rpc bench-replicated
 
 release-check:
@@ -176,7 +177,7 @@ sim: $(BUILD)/tests
 sim-many: $(BUILD)/tests
 	$< sim --from $(or $(FROM),1) --count $(or $(COUNT),100) --workers $(or $(WORKERS),2) \
 	  $(SIM_FLAGS)
-sim-gateways sim-restores sim-clients: sim-%s: $(BUILD)/tests
+sim-gateways sim-restores sim-clients sim-joins: sim-%s: $(BUILD)/tests
 	$< $*-sim $(or $(SEED),1) $(or $(COUNT),1) $(if $(TRACE),--trace)
 
 # The simulator as a program of its own. make check links it, to notice when make mutants could not.

@@ -2,7 +2,7 @@
 # Runs the simulator with each bug of planted.patch in turn, until it finds a failure. Prints the
 # failure and the number of seeds that it took. Fails if a bug is not found within $SEEDS seeds
 # (2000) of 3 and as many of 5 replicas, or if the first seeds fail with no bug planted.
-# The bugs of gateway.patch, restore.patch and client.patch have their own simulators.
+# The bugs of gateway.patch, restore.patch, client.patch and join.patch have their own simulators.
 #
 # Some bugs harm only replicas that have another bug too, or have effects that the simulator cannot
 # see: live records that are not carried forward, old votes taken for chosen after a second start
@@ -51,7 +51,7 @@ protocol_of() {
 
 # Prints the first failure within the seeds of a chunk.
 first_failure() {   # bug, replicas, from
-  if [[ $1 == gateway_* || $1 == restore_* || $1 == client_* ]]; then
+  if [[ $1 == gateway_* || $1 == restore_* || $1 == client_* || $1 == join_* ]]; then
     (($2 == 3)) && RKV_PLANTED=$1 "$sim" "${1%%_*}-sim" "$3" $chunk 2>/dev/null | grep -m 1 FAILED
     return
   fi
@@ -79,6 +79,7 @@ found_within() {   # bug: prints the failure, or fails
 # A failure without a bug would be taken for each of the bugs.
 RKV_PLANTED='' "$sim" gateway-sim 1 500 | grep FAILED && exit 1
 RKV_PLANTED='' "$sim" restore-sim 1 500 | grep FAILED && exit 1
+RKV_PLANTED='' "$sim" join-sim 1 500 | grep FAILED && exit 1
 for log in fast disk; do
   for protocol in paxos 2pc; do
     for replicas in 3 5; do

@@ -12,3 +12,4 @@ for protocol in paxos 2pc forward; do
 done
 "$BUILD/tests" gateway-sim $first 100
 "$BUILD/tests" restore-sim $first 100
+"$BUILD/tests" join-sim $first 100
