@@ -16,9 +16,8 @@ namespace rkv::sim::joins {
 // uses none of the product's rules.
 //
 //   - Only --init founds a cluster.
-//   - It founds none beside another one, unless the names have hidden the hosts of that one. Late
-//   or
-//     stale names hide no founder, unless one of the two stops or an address leaves a name.
+//   - It founds none beside another one, unless the names have hidden the hosts of that one.
+//     Late or stale names hide no founder, unless one of the two stops or an address leaves a name.
 //   - An id has one disk, in all lists and all directories.
 //   - A host gets a replica only if it is in --join or an admin has added it, and if it has proved
 //     its name.
