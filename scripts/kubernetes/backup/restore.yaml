@@ -45,9 +45,7 @@ spec:
           envFrom:
             - configMapRef: {name: rkv-tls, optional: true}
           env:
-            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
-            # A restore calls each member, and takes this address for that of one member.
-            - {name: RKV_SERVERS, value: rkv-0.rkv.$(NAMESPACE).svc}
+            - {name: RKV_SERVERS, value: rkv-client}
           resources:
             requests: {cpu: 100m, memory: 128Mi}
           securityContext:

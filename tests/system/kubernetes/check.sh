@@ -216,7 +216,7 @@ lose_all_volumes() {
   wait_for_running 3
   for ordinal in 0 1 2; do
     eventually "rkv-$ordinal does not wait for --init" \
-      waits_for $ordinal 'Empty: [^,]+, [^,]+, .*--init'
+      waits_for $ordinal 'are empty: [^,]+, [^,]+, .*--init'
   done
   expect_no_write
 }
