@@ -24,7 +24,7 @@ groups:
           summary: "{{ $value }} of the others cannot reach replica {{ $labels.peer }}"
           description: >-
             Start the replica, or check the network to its peer port. Under 2pc and forward, writes
-            fail until it is back. If it is lost for good, see docs/operating.txt.
+            fail until it is back. If it is lost for good, see docs/recovery.txt.
 
       # Nobody else reports a single replica, or a gateway to Redis. A target counts as rkv if it has
       # had metrics of rkv in the last week. While another replica of its cluster answers, that one

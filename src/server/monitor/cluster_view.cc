@@ -157,7 +157,7 @@ std::string advice_for_down(const Cluster& cluster, const Voters& voters) {
                                  is_one ? "" : "s", fmt::join(names, ", "), is_one ? "it" : "them");
   if (!voters.are_all) return text;
   if (cluster.replication != Replication::kPaxos) {
-    return text + " A write needs all replicas. If one is lost for good, see docs/operating.txt.";
+    return text + " A write needs all replicas. If one is lost for good, see docs/recovery.txt.";
   }
   if (!has_enough) {
     return text + fmt::format(
