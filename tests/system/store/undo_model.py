@@ -10,6 +10,7 @@ import random
 import unittest
 
 import access_calls as calls
+from launcher import wait_until
 from undo_harness import Case
 
 PREFIXES = 'm/a/', 'm/a/1', 'm/b/', 'm/c/'
@@ -26,6 +27,19 @@ def draw_step(dice):
     return calls.words(2) + calls.opaque(key, dice.choice(VALUES)) + calls.words(False)
 
 
+def revision_of(answer):
+    """Of a transaction."""
+    return int.from_bytes(answer.result.data[-12:-4], 'big')
+
+
+def last_revision(replica):
+    """Of the cluster. STATUS may tell less: a read passes writes that wait for the disk."""
+    def read():
+        answer = replica.ask(calls.txn(then=[calls.get_step('none')]))
+        return answer.status == 'OK' and revision_of(answer)
+    return wait_until(read, replica.log)
+
+
 def write_some(replica, dice, goes_on):
     """Returns the revisions."""
     revisions = set()
@@ -36,7 +50,7 @@ def write_some(replica, dice, goes_on):
             while (answer := calls.ask(client, call)).status in ('BUSY', 'UNAVAILABLE', 'UNKNOWN'):
                 replica.wait_to_serve()
             if answer.status == 'OK':  # else it has two range deletes
-                revisions.add(int.from_bytes(answer.result.data[-12:-4], 'big'))
+                revisions.add(revision_of(answer))
     return revisions
 
 
@@ -51,8 +65,7 @@ class Model:
             result.take(8)
             return entry[0] if entry else None
 
-        replica.wait_to_serve()
-        present = replica.status().applied
+        present = last_revision(replica)
         while self.next <= present:
             result = replica.ask(calls.watch('m/', 'm0', start=self.next)).result
             for _ in range(result.uint()):
