@@ -283,10 +283,9 @@ others wait for up to 30 s. With --timeout, each waits that long at most. The
 exit status is 4 if the change is not finished then. It goes on, and the command
 may be repeated. docs/operating.txt explains it.
 
-list marks a member as (down) or (refused) if the server that answers sees it
-so; `rkv status` says why. A removed host that runs with --name joins again once
-its directory is emptied, unless you take it out of the members' --join or
-revoke its certificate.
+list adds (down) or (refused) as its server sees them; `rkv status` says why. A
+removed host that runs with --name joins again once its directory is emptied,
+unless you take it out of the members' --join or revoke its certificate.
 )",
                 R"(rkv member list
 rkv member add kv4.example.org
