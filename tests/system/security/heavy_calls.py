@@ -158,7 +158,7 @@ def reads_of_a_lease(scene):
 def small_questions(scene):
     names = 'REPLICAS', 'SESSION', 'MEMBERS', 'WHOAMI', 'LINEAGE'
     return [*map(calls.bare, names), calls.status(), calls.health(True), calls.recent(),
-            calls.notes(), calls.notes(2, scene.random.randrange(1, 65536)),
+            calls.greet(), calls.notes(), calls.notes(2, scene.random.randrange(1, 65536)),
             calls.recent(scene.random.randrange(1, 65536)), calls.cancel(1)] * scene.times(512)
 
 
