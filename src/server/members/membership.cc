@@ -1,5 +1,7 @@
 #include "server/members/membership.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <optional>
 #include <string>
@@ -43,9 +45,10 @@ std::vector<std::string> news_of(const MemberList& before, const MemberList& aft
     const std::string host = net::member_address_text(member.address);
     const std::string name = name_of(member.address.id);
     const bool is_new = old != nullptr ? !old->has_joined() : !before.members.empty();
-    if (is_new && member.has_joined()) news.push_back(host + " has joined as " + name);
+    if (is_new && member.has_joined())
+      news.push_back(fmt::format("{} has joined as {}", host, name));
     if (old != nullptr && old->replaces != ReplicaId{} && member.votes) {
-      news.push_back(name + " at " + host + " has replaced " + name_of(old->replaces));
+      news.push_back(fmt::format("{} at {} has replaced {}", name, host, name_of(old->replaces)));
     }
   }
   return news;

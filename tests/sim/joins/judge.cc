@@ -55,7 +55,7 @@ void Judge::check_rival(const Machine& founder, const Round& round, const Machin
 }
 
 void Judge::joined(const Machine& machine) {
-  using enum Machine::Certificate;
+  using enum members::JoinEvidence::Certificate;
   const Machine::Certificate certificate = machine.certificate();
   const bool is_stranger = machine.role() == Machine::Role::kStranger;
   world_.expect(machine.role() != Machine::Role::kGuest || added_.contains(machine.name().host),
