@@ -130,12 +130,25 @@ try_init() {
   [[ ! $said =~ 'cannot look up'|'does not lead to this host' ]]
 }
 
-# Deletes the pods, and the claims of some. It returns when these are gone.
+uids_of() {   # arguments of kubectl get...
+  kubectl get "$@" --output 'jsonpath={range .items[*]}{.metadata.uid}{"\n"}{end}'
+}
+
+are_gone() {   # uids, one in a line
+  local present
+  present=$(uids_of pods,pvc) && ! grep -xF "$1" <<<"$present"
+}
+
+# Deletes the pods, and the claims of some. It returns when these are gone. kubectl 1.34 cannot wait
+# for that: it may take the new pod for the old one, and then never ends.
 delete_pods() {   # ordinals that lose their volumes, ordinals that keep them
-  local ordinal objects=''
-  for ordinal in $1; do objects+=" pvc/data-rkv-$ordinal"; done
-  for ordinal in $1 ${2:-}; do objects+=" pod/rkv-$ordinal"; done
-  follow 'kubectl delete pvc/' "s| pvc/.*|$objects|"
+  local ordinal uids objects=()
+  for ordinal in $1; do objects+=("pvc/data-rkv-$ordinal"); done
+  for ordinal in $1 ${2:-}; do objects+=("pod/rkv-$ordinal"); done
+  uids=$(uids_of "${objects[@]}")
+  expect_equal 'the count of the objects' "$(wc -w <<<"$uids")" ${#objects[@]}
+  follow 'kubectl delete --wait=false pvc/' "s| pvc/.*| ${objects[*]}|"
+  eventually 'these objects stay' are_gone "$uids"
 }
 
 # The pods that have lost their volumes must come back under new ids, and the others under the old.
