@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <chrono>
 #include <mutex>
 #include <set>
 #include <thread>
@@ -73,6 +74,7 @@ CountersResult increment_counters(const CountersOptions& options) {
       for (std::size_t i = number; !is_over(); ++i) {
         const std::size_t counter = i % options.counters;
         tally.add(counter, client.incr(key_of(counter), 1));
+        std::this_thread::sleep_for(std::chrono::milliseconds(options.pause.ms()));
       }
     });
   }

@@ -19,6 +19,7 @@ struct CountersOptions {
   Duration run_time = seconds(5);
   const std::atomic<bool>* stop = nullptr;  // ends the run early once it is true
   Duration timeout = seconds(2);            // for one increment, with all its retries
+  Duration pause;                           // of each client, after each increment
   bool discover = false;                    // learn further servers from those given
 };
 

@@ -156,6 +156,7 @@ int run(int argc, char** argv) {
   add("counters", po::value<std::size_t>()->default_value(4));
   add("seconds", po::value<double>()->default_value(5));
   add("timeout", po::value<double>()->default_value(2), "seconds, of one operation");
+  add("pause", po::value<double>()->default_value(0), "seconds, after each increment of a client");
   add("udp", po::bool_switch());
   add("to-the-end", po::bool_switch());
   add("lose-reply-every", po::value<std::uint32_t>()->default_value(0));
@@ -192,6 +193,7 @@ int run(int argc, char** argv) {
   options.run_time = seconds_of(given, "seconds");
   options.timeout = seconds_of(given, "timeout");
   if (command == "counters") {
+    options.pause = seconds_of(given, "pause");
     options.stop = &stop_asked;
     std::signal(SIGTERM, [](int) { stop_asked = true; });
     return count(options, given);
