@@ -79,8 +79,7 @@ void ClusterProbe::on_status(const Mark& mark, const Result<client::ReplicaStatu
   if (health_.is_ready || has_written_) {
     has_written_ = false;
     health_.is_ready = health_.is_ready || has_revision;
-    return end_probe(health_.is_ready ? Status()
-                                      : Status::unavailable("it has applied no write yet"));
+    return health_.is_ready ? end_probe({}) : leave_empty_replica();
   }
   upstream_.call(Channel::kCalls, client::TryHealth{true},
                  [this, has_revision](const auto& trial) { on_first_write(trial, has_revision); },
@@ -124,6 +123,15 @@ void ClusterProbe::on_first_write(const Result<client::HealthTrial>& trial, bool
   // A cluster with a full disk must serve reads and deletes.
   health_.is_ready = has_revision && view_.seen() > 0;
   end_probe(health_.is_ready ? Status() : failed_probe(trial.status()));
+}
+
+// A replica that waits for a state knows the leader and answers STATUS, but applies nothing. A
+// linearizable read leads the next probe to a replica that serves.
+void ClusterProbe::leave_empty_replica() {
+  const auto on_answer = [this](const Result<client::HealthTrial>& /*read*/) {
+    end_probe(Status::unavailable("it has applied no write yet"));
+  };
+  upstream_.call(Channel::kRenewals, client::TryHealth(), on_answer, {kStatusTimeout});
 }
 
 // A history is empty after a start too, but only until the next write.

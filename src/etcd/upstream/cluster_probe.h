@@ -30,6 +30,7 @@ class ClusterProbe {
   void try_read(const Mark& mark, const client::ReplicaStatus& status);
   void ask_after_read(const Mark& mark, const client::ReplicaStatus& before);
   void on_first_write(const Result<client::HealthTrial>& trial, bool has_revision);
+  void leave_empty_replica();
   void check_history(const client::ReplicaStatus& status);
   void end_probe(const Status& status);
 

@@ -6,6 +6,7 @@ import os
 import re
 import shlex
 import shutil
+import time
 import unittest
 import uuid
 
@@ -20,6 +21,7 @@ LACKING = {'paxos': set(), '2pc': {'paxos'}, 'forward': {'paxos', 'txn'}}[REPLIC
 LOST = [] if IS_PAXOS else ['--lost']
 TWO_CLUSTERS = 'two clusters answer'
 DOUBT_S = 10 * FACTOR
+PROBE_S = 1.5   # the timeout of the gateway's probes
 
 
 class Commands(Case):
@@ -207,13 +209,36 @@ class BadDay(Case):
         self.cluster.restore()
         self.test_empty_disk()
 
-    @unittest.skipUnless(IS_PAXOS, 'only paxos repairs a state')
-    def test_fetching_a_state(self):
+    def begin_fetching(self):
         self.stop_first()
         write(f'{self.odd.data}/store/DAMAGED', '')
         launch_with_failpoint(self.odd, 'import_before_ready=delay:60000')
         self.odd.wait_for_log('its state is damaged')
+
+    @unittest.skipUnless(IS_PAXOS, 'only paxos repairs a state')
+    def test_fetching_a_state(self):
+        self.begin_fetching()
         self.check(remedy=self.finish_fetching)
+
+    @unittest.skipUnless(IS_PAXOS, 'only paxos repairs a state')
+    def test_gateway_that_knows_only_the_fetching_replica(self):
+        """That replica learns of the leader between two probes of the gateway."""
+        self.begin_fetching()
+        self.odd.wait_for_log('the leader is')
+        for each in self.good:
+            each.stop()
+        gateways = [Gateway(self, self.all) for _ in range(3)]
+        for each in gateways:
+            each.pause()
+        probes_end, logged = time.monotonic() + PROBE_S, len(self.odd.log())
+        for each in self.good:
+            each.launch()
+        self.odd.wait_for_log('the leader is', logged)
+        wait_until(lambda: time.monotonic() > probes_end, 'the probes have not timed out')
+        for each in gateways:
+            each.resume()
+        for each in gateways:
+            self.check_client(each)
 
     def finish_fetching(self):
         kill(self.odd)
