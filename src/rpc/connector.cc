@@ -13,15 +13,6 @@
 #include "rpc/call_outcome.h"
 
 namespace rkv::rpc {
-namespace {
-
-bool is_connected_with_itself(int descriptor) {
-  const Result<net::Address> local = net::Address::local_of(descriptor);
-  const Result<net::Address> remote = net::Address::remote_of(descriptor);
-  return local.ok() && remote.ok() && local.value().to_string() == remote.value().to_string();
-}
-
-}  // namespace
 
 Connector::Connector(net::EventLoop& loop, net::Resolver& resolver, std::string host,
                      std::uint16_t port, const ChannelOptions& options)
@@ -92,10 +83,7 @@ void Connector::try_next_address() {
 
 void Connector::on_ready(std::uint32_t) {
   int error = net::connect_outcome(descriptor_);
-  // TCP may connect a socket with itself: if no server listens on a port of this machine, the
-  // kernel may choose that port for the outgoing connection. The server could then never listen
-  // there again.
-  if (error == 0 && is_connected_with_itself(descriptor_)) error = ECONNREFUSED;
+  if (error == 0 && net::is_connected_with_itself(descriptor_)) error = ECONNREFUSED;
   if (error != 0) {
     address_failed(error);
     return;

@@ -39,8 +39,9 @@ int open_socket(const net::Address& address) {
   const bool is_v6 = address.family() == AF_INET6;
   setsockopt(descriptor, is_v6 ? IPPROTO_IPV6 : IPPROTO_IP, is_v6 ? IPV6_RECVERR : IP_RECVERR, &on,
              sizeof on);
-  if (connect(descriptor, address.raw(), address.raw_size()) == 0) return descriptor;
-  const int error = errno;
+  int error = connect(descriptor, address.raw(), address.raw_size()) == 0 ? 0 : errno;
+  if (error == 0 && net::is_connected_with_itself(descriptor)) error = ECONNREFUSED;
+  if (error == 0) return descriptor;
   close(descriptor);
   errno = error;
   return -1;

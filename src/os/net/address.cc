@@ -66,6 +66,12 @@ bool is_loopback(const Address& address) {
   return IN6_IS_ADDR_LOOPBACK(&reinterpret_cast<const sockaddr_in6*>(address.raw())->sin6_addr);
 }
 
+bool is_connected_with_itself(int descriptor) {
+  const Result<Address> local = Address::local_of(descriptor);
+  const Result<Address> remote = Address::remote_of(descriptor);
+  return local.ok() && remote.ok() && local.value().to_string() == remote.value().to_string();
+}
+
 std::uint16_t Address::port() const {
   if (family() == AF_INET) {
     return ntohs(reinterpret_cast<const sockaddr_in*>(&storage_)->sin_port);

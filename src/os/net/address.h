@@ -42,6 +42,11 @@ class Address {
 // True for an address that reaches this machine only: 127.0.0.0/8 or ::1.
 bool is_loopback(const Address& address);
 
+// True if the socket is its own peer. The kernel may give a client the very port of this machine
+// that it connects to, if no server has that port. The caller must close such a socket, or else the
+// server can never listen there again.
+bool is_connected_with_itself(int descriptor);
+
 // Splits "host", "host:port", "[v6]:port" or a bare IPv6 address into host and port. A missing port
 // is `default_port`. Fails on an empty host and on a port that is not 1 to 65535.
 struct HostPort {
