@@ -125,8 +125,8 @@ void ClusterProbe::on_first_write(const Result<client::HealthTrial>& trial, bool
   end_probe(health_.is_ready ? Status() : failed_probe(trial.status()));
 }
 
-// A replica that waits for a state knows the leader and answers STATUS, but applies nothing. A
-// linearizable read leads the next probe to a replica that serves.
+// Makes a linearizable read, which leads the next probe to a replica that serves. STATUS alone does
+// not: a replica that waits for a state knows the leader and answers it, but applies nothing.
 void ClusterProbe::leave_empty_replica() {
   const auto on_answer = [this](const Result<client::HealthTrial>& /*read*/) {
     end_probe(Status::unavailable("it has applied no write yet"));

@@ -283,8 +283,8 @@ others wait for up to 30 s. With --timeout, each waits that long at most. The
 exit status is 4 if the change is not finished then. It goes on, and the command
 may be repeated. docs/operating.txt explains it.
 
-list adds (down) or (refused) as its server sees them; `rkv status` says why. A
-removed host that runs with --name joins again once its directory is emptied,
+list marks a member that the answering replica cannot reach: see `rkv status`.
+A removed host that runs with --name joins again once its directory is emptied,
 unless you take it out of the members' --join or revoke its certificate.
 )",
                 R"(rkv member list

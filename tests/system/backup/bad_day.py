@@ -21,7 +21,7 @@ LACKING = {'paxos': set(), '2pc': {'paxos'}, 'forward': {'paxos', 'txn'}}[REPLIC
 LOST = [] if IS_PAXOS else ['--lost']
 TWO_CLUSTERS = 'two clusters answer'
 DOUBT_S = 10 * FACTOR
-PROBE_S = 1.5   # the timeout of the gateway's probes
+PROBE_S = 1.5   # kStatusTimeout of cluster_probe.cc; a paused gateway cannot show that it is over
 
 
 class Commands(Case):
