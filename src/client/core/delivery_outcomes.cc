@@ -182,12 +182,14 @@ void Delivery::answered(const OpenCopy& copy, const Operation::Answer& answer) {
   operation.was_busy = code == StatusCode::kBusy || lacks_cluster;
   operation.was_unavailable |= operation.was_busy || code == StatusCode::kUnavailable;
   pool_->answered(server);
-  if (operation.was_busy) {
+  // A replica that stops waits until its clients are silent, so they must leave it.
+  const bool leaves = answer.status.cause() == Cause::kStopping && !operation.is_of_first_server;
+  if (operation.was_busy && !leaves) {
     busy(operation, server);
     return;
   }
   operation.busy_in_a_row = 0;
-  if (code == StatusCode::kUnavailable) {
+  if (code == StatusCode::kUnavailable || leaves) {
     pool_->failed(server);
     send(operation);
     return;

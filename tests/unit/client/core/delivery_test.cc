@@ -31,6 +31,7 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
   CPPUNIT_TEST(awaits_a_single_server_beyond_its_patience);
   CPPUNIT_TEST(keeps_time_for_the_other_servers);
   CPPUNIT_TEST(asks_a_busy_server_three_times);
+  CPPUNIT_TEST(leaves_a_stopping_server_at_once);
   CPPUNIT_TEST(repeats_a_write_in_doubt_only_if_its_id_protects);
   CPPUNIT_TEST(an_expired_write_needs_a_new_id_unless_a_copy_may_have_run);
   CPPUNIT_TEST(an_expired_write_over_udp_has_ended);
@@ -76,6 +77,17 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
     }
     CPPUNIT_ASSERT(servers_of(read) ==
                    (Names{first_name_, first_name_, first_name_, second_name_}));
+  }
+
+  void leaves_a_stopping_server_at_once() {
+    Delivery delivery(environment_, both(), options(), ids_, *this);
+    FakeOperation first(Effect::kReads);
+    send(delivery, first);
+    first.answer({StatusCode::kBusy, "for the test", Cause::kStopping});
+    CPPUNIT_ASSERT(servers_of(first) == (Names{first_name_, second_name_}));
+    FakeOperation later(Effect::kReads);
+    send(delivery, later);
+    CPPUNIT_ASSERT(servers_of(later) == (Names{second_name_}));
   }
 
   void repeats_a_write_in_doubt_only_if_its_id_protects() {
