@@ -2,7 +2,8 @@
 # container_check.sh: scripts/docker with a real engine, which has a network and folders of its own.
 # Five containers; clients over TCP and UDP; one container is killed, one is cut off, one comes back
 # with another address, all are restarted, and one is replaced. Then the same by compose, also with
-# volumes of --create. For make check-containers, as root.
+# volumes of --create. Last, it builds the image of docs/kubernetes.txt, and saves it as
+# build/image.tar for make check-kubernetes. For make check-containers, as root.
 # shellcheck disable=SC2154 # variables of the sourced files
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
 scratch=$(mktemp -d -p "$top/build") && cd "$scratch" || exit
@@ -324,4 +325,12 @@ compose_up
 expect_all_to_serve
 expect_to_replace_itself
 expect_status 0 compose down --volumes
+
+step 'the image of docs/kubernetes.txt'
+mkdir -p page/build/image && cp "$debian"/needed/*.deb page/build/image &&
+  ln -s "$packages" page/build/deb && ln -s "$top/scripts" page/scripts || fail 'no tree'
+lines=$(sed -nE 's/^    (mkdir -p build.image|docker build)/\1/p' "$top/docs/kubernetes.txt")
+expect_status 0 env -C page bash -ec "${lines//debian:12-slim/$base_image}"
+expect_status 0 docker tag registry.example/rkv:1 rkv
+expect_status 0 docker save --output "$top/build/image.tar" rkv
 echo 'passed: deploy.sh, run_client.sh and compose.yaml'
