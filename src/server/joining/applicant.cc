@@ -1,6 +1,7 @@
 #include "server/joining/applicant.h"
 
 #include <algorithm>
+#include <numeric>
 #include <set>
 
 namespace rkv::joining {
@@ -23,6 +24,14 @@ std::map<std::string, std::set<DiskId>> disks_by_name(const std::vector<Answer>&
   return disks;
 }
 
+// Returns the indexes of the answers, sorted by host. So equal rounds give equal lines for the log.
+std::vector<std::size_t> order_by_host(const std::vector<Answer>& answers) {
+  std::vector<std::size_t> order(answers.size());
+  std::iota(order.begin(), order.end(), std::size_t{0});
+  std::ranges::stable_sort(order, {}, [&](std::size_t i) { return answers[i].host; });
+  return order;
+}
+
 // The reason of a failed call mostly begins with the host.
 std::string failure_of(const Answer& answer) {
   const std::string reason = answer.standing.status().reason();
@@ -33,7 +42,8 @@ std::string failure_of(const Answer& answer) {
 std::string why_nothing_to_join(const std::vector<Answer>& answers) {
   std::string empty;
   std::string failures;
-  for (const Answer& each : answers) {
+  for (const std::size_t i : order_by_host(answers)) {
+    const Answer& each = answers[i];
     if (each.standing.ok()) {
       empty += (empty.empty() ? " These hosts are empty: " : ", ") + each.host;
     } else {
@@ -47,7 +57,7 @@ std::string why_nothing_to_join(const std::vector<Answer>& answers) {
 
 Step join_or_wait(const std::vector<Answer>& answers) {
   Step step;
-  for (std::size_t i = 0; i < answers.size(); ++i) {
+  for (const std::size_t i : order_by_host(answers)) {
     if (!is(HostStanding::Kind::kReplica, answers[i])) continue;
     const HostStanding& standing = answers[i].standing.value();
     const Answer& first = answers[step.replicas.empty() ? i : step.replicas.front()];

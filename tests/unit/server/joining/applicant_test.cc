@@ -53,16 +53,16 @@ class ApplicantTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(round(false, {empty("kv2", 2)}).kind == Kind::kWait);
     const Applicant::Step step = round(false, {empty("kv2", 2), silent("kv3")});
     CPPUNIT_ASSERT(step.kind == Kind::kWait);
-    for (const char* part : {"empty: kv2, kv1.", "kv3: silence.", "rkvd --init"}) {
+    for (const char* part : {"empty: kv1, kv2.", "kv3: silence.", "rkvd --init"}) {
       expect_in(part, step.why_waiting);
     }
   }
 
   void it_joins_the_replicas_that_answer() {
     const Applicant::Step step =
-        round(false, {replica("kv2", 1, 5), silent("kv3"), replica("kv4", 1, 4)});
+        round(false, {replica("kv4", 1, 4), silent("kv3"), replica("kv2", 1, 5)});
     CPPUNIT_ASSERT(step.kind == Kind::kJoin);
-    CPPUNIT_ASSERT(step.replicas == std::vector<std::size_t>({0, 2}));
+    CPPUNIT_ASSERT(step.replicas == std::vector<std::size_t>({2, 0}));
     CPPUNIT_ASSERT(step.cluster == ClusterId{{1}} && step.slot == 5);
   }
 
