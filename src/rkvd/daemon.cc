@@ -25,6 +25,7 @@ constexpr Duration kClosingTime = milliseconds(200);
 // A stop waits this long for the log, because the last save of the state needs a durable one.
 constexpr Duration kLastSyncTimeMax = seconds(2);
 constexpr Duration kSilence = milliseconds(100);
+constexpr int kSilenceWaitsInStop = 5;  // the wait for silence gets a fifth of --stop-timeout-ms
 
 }  // namespace
 
@@ -267,6 +268,8 @@ void Daemon::stop(const char* why) {
   if (!restarts_) tell_manager(service_manager_.stopping(why));
   if (registration_ != nullptr) registration_->withdraw();
   client_server_.stop_taking_calls();
+  loop_.add_timer(loop_.now() + options_.stop_timeout / kSilenceWaitsInStop,
+                  [this] { awaits_silence_ = false; });
   loop_.add_timer(loop_.now() + options_.stop_timeout, [this] {
     if (stage_ == Stage::kClosing) return;
     logger_.error("not every call could be answered within {} ms; stopping anyway",
@@ -278,8 +281,9 @@ void Daemon::stop(const char* why) {
 
 // Whether no call has come for a while. A call that crosses the end of its connection gets no
 // answer. Only a client that has seen KV_CAUSE_STOPPING knows that such a call was not run.
+// Clients that never fall silent count as silent in the end, so that the stop can go on in order.
 bool Daemon::clients_are_silent() {
-  if (client_server_.counters().connections == 0) return true;
+  if (client_server_.counters().connections == 0 || !awaits_silence_) return true;
   const std::uint64_t calls = client_server_.counters().calls;
   if (calls != calls_seen_ || calls_grew_ == TimePoint()) {
     calls_seen_ = calls;

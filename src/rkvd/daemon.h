@@ -102,6 +102,7 @@ class Daemon {
   // While clients are drained: the number of calls that they have made, and when it last grew.
   std::uint64_t calls_seen_ = 0;
   TimePoint calls_grew_;
+  bool awaits_silence_ = true;
 };
 
 }  // namespace rkv::daemon

@@ -71,4 +71,23 @@ step 'calls that are on their way when the replica hangs up'
 start_process relay.log python3 -B "$(dirname "$0")/late_calls_relay.py" "${ports[1]}" "${ports[0]}"
 wait_until "$deadline" grep -qs listening relay.log || fail "$(<relay.log)"
 stop_under_load 4 "127.0.0.1:${ports[1]}"
+
+# Calls the procedure NULL again and again, over one connection.
+chatter='
+import socket, struct, sys
+with socket.create_connection(("127.0.0.1", int(sys.argv[1]))) as server:
+    while True:
+        server.sendall(struct.pack(">11I", 0x80000028, 1, 0, 2, 536898422, 1, 0, 0, 0, 0, 0))
+        if not server.recv(4096):
+            break
+        print("answered", flush=True)'
+
+step 'a client that never falls silent'
+start
+rkvd=$pid
+start_process chatter.log python3 -c "$chatter" "${ports[0]}"
+wait_until "$deadline" grep -qs answered chatter.log || fail "$(<chatter.log)"
+kill -TERM "$rkvd"
+wait "$rkvd" || fail "exit status $? after SIGTERM"
+expect_match 'the end of the log' "$(tail -n 1 log)" 'stopped: every call was answered'
 echo ok
