@@ -98,7 +98,7 @@ check_fuzzers() {
 }
 
 check_upgrade() {
-  needs_root && needs_packages && skips_nothing '^$' run_make check TESTS=upgrade_test
+  needs_root && needs_packages && skips_nothing '^$' run_make check-upgrade
 }
 
 check_bad_day() {

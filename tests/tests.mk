@@ -16,6 +16,7 @@
 #                         ROUNDS=n, CHAOS_TESTS="crash pause ..." for some of them
 #   make redis-nemesis    gateways to real Redis servers under resharding, failovers, kills and
 #                         pauses: MINUTES=5 REDIS=redis-server SEED=n
+#   make check-upgrade    the upgrade from an optimized build of the last release, at full load
 #   make check-clients    Kubernetes, Patroni, CoreDNS and Traefik on rkv-etcd, as root;
 #                         CLIENTS="..." for some of them
 #   make check-monitoring promtool, a real Prometheus, and the status page in Chromium, after
@@ -130,6 +131,13 @@ build/released/%/rkv: tests/system/upgrade/released/build.sh \
                       $(wildcard tests/system/upgrade/released/*.names)
 	$(call SAY,old)
 	bash $< $* $(@D)
+
+.PHONY: check-upgrade
+check-upgrade: build/released/$(RELEASED)/optimized/rkv
+	FULL_LOAD=1 $(MAKE) check TESTS=upgrade_test
+build/released/$(RELEASED)/optimized/rkv: build/released/$(RELEASED)/rkv
+	$(call SAY,old)
+	bash tests/system/upgrade/released/build.sh $(RELEASED) $(@D) -O2
 
 include-rules:
 	python3 tests/include_rules.py

@@ -13,6 +13,11 @@
 . "$(dirname "$0")/../lib/coordination.sh"
 
 needs_release last 'the upgrade of a released cluster' || skip_test
+# The load is at most 500 increments a second. The released rkvd is built without optimization, so
+# on a busy machine it could never catch up with two present replicas at their full speed.
+# make check-upgrade builds an optimized one, and sets FULL_LOAD.
+pause_s=0.016
+[[ -z ${FULL_LOAD:-} ]] || pause_s=0 released_build=$released_build/optimized
 old_rkvd=$released_build/rkvd old_rkv=$released_build/rkv
 present_rkvd=$RKVD
 declare -A rkv_of=([released]=$old_rkv [present]=$RKV)
@@ -184,8 +189,6 @@ upgrade_all() {
 }
 
 # Clients of the present version retry each increment of the load until it succeeds.
-# The load is at most 500 increments a second. The released rkvd is built without optimization, so
-# on a busy machine it could never catch up with two present replicas at their full speed.
 for replication in paxos 2pc; do
   step "a cluster of $released_commit is upgraded under load, $replication"
   rm -rf replicas counters.log
@@ -193,7 +196,8 @@ for replication in paxos 2pc; do
   RKVD=$old_rkvd
   launch_all
   start_process counters.log "$BUILD/tests" exactly-once counters --servers "$servers" \
-    --clients 8 --pause 0.016 --seconds 86400 --timeout $((60 * ${TIMEOUT_FACTOR:-1})) --to-the-end
+    --clients 8 --pause $pause_s --seconds 86400 --timeout $((60 * ${TIMEOUT_FACTOR:-1})) \
+    --to-the-end
   counters=$pid
   [[ $replication != paxos ]] || is_from_0_1 || begin_holding
   restart_with 1 "$present_rkvd"

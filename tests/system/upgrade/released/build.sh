@@ -3,7 +3,7 @@
 # upgrades: DIRECTORY/rkvd and DIRECTORY/rkv. Every clean run of the tests does this, so it must be
 # quick: the sources are compiled in large units, which are not optimized.
 #
-#   build.sh COMMIT DIRECTORY
+#   build.sh COMMIT DIRECTORY [OPTION]       an option of the compiler, such as -O2
 set -euo pipefail
 commit=$1
 rm -rf "$2"
@@ -18,7 +18,7 @@ cd "$directory/source"
 # clang comes with the packages of the lint, and is quicker. The format strings of a release need no
 # check by the compiler.
 compiler=clang++-14
-quick=(-O0 -w -DFMT_CONSTEVAL=)
+quick=("${3:--O0}" -w -DFMT_CONSTEVAL=)
 if ! command -v $compiler >/dev/null; then
   compiler=g++
   quick+=(--param ggc-min-heapsize=750000 --param ggc-min-expand=20)   # as in the Makefile
@@ -28,7 +28,7 @@ fi
 if [[ ! -f $names ]]; then
   cp "$here/compile_in_parts.sh" scripts/compile_as_one.sh
   env -u MAKEFLAGS -u MFLAGS make -s build/rkvd build/rkv UNITY=1 SAN= WERROR=0 CXX=$compiler \
-    CXXFLAGS="${quick[*]}" CFLAGS=-O0 >log 2>&1 || { cat log; exit 1; }
+    CXXFLAGS="${quick[*]}" CFLAGS="${quick[0]}" >log 2>&1 || { cat log; exit 1; }
   mv build/rkvd build/rkv "$directory"
   rm -rf "$directory/source"
   exit
