@@ -25,7 +25,7 @@
 #   make check-containers make deb, and scripts/docker with a real engine, as root. These two need
 #                         the sets of scripts/deps.sh that have their names
 #   make check-kubernetes docs/kubernetes.txt on a real, rootless kubelet; start it as root. It
-#                         needs micromamba. IMAGE=FILE takes the archive of docker save rkv
+#                         needs micromamba. IMAGE=build/image.tar takes the one of check-containers
 #   make check-newest     the demos and etcdctl with the newest libraries of conda-forge; it needs
 #                         micromamba
 #   make check-arm64      CRC-32C with the instruction of arm64, under qemu-user

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The steps of make check-kubernetes; run.sh starts them. They take their commands from
-# docs/kubernetes.txt, but build no image with it. The namespaces enforce the standard "restricted".
+# docs/kubernetes.txt, but build no image. The namespaces enforce the standard "restricted".
 #
 # A client writes during the steps with TLS. After each of them, all its acknowledged writes must be
 # there. It pauses only while the cluster has no majority.
@@ -131,6 +131,27 @@ lose_volume_twice() {
 
 seconds_of() {   # ordinal, path of a time
   date +%s --date "$(kubectl get pod "rkv-$1" --output "jsonpath={$2}")"
+}
+
+is_past() {   # seconds since 1970
+  ((EPOCHSECONDS > $1))
+}
+
+# There is only one node. So all pods go with it, and it comes back as the new node.
+lose_node() {
+  local old_id uids
+  old_id=$(id_of 1) || fail 'rkv-1 is no member'
+  uids=$(uids_of pvc/data-rkv-1 pod/rkv-{0,1,2})
+  turn_node_off
+  follow 'kubectl delete --wait=false pvc/'
+  eventually 'the grace period does not end' is_past "$(seconds_of 1 .metadata.deletionTimestamp)"
+  expect_equal 'what stays' "$(uids_of pvc/data-rkv-1 pod/rkv-{0,1,2})" "$uids"
+  follow 'kubectl delete node' s/NODE/node/
+  eventually 'these objects stay' are_gone "$uids"
+  start_kubelet
+  wait_for_members 3
+  (($(id_of 1) > old_id)) || fail 'rkv-1 has an old id'
+  expect_all_writes
 }
 
 roll_out() {
@@ -274,6 +295,9 @@ expect_equal 'the count of failed writes' "$(failed_writes)" 0
 
 step 'rkv-0, the founder, loses its volume'
 lose_volumes 3 0
+
+step 'rkv-1 loses its node'
+lose_node
 
 step 'all restart'
 lose_volumes 3 '' '0 1 2'

@@ -164,6 +164,22 @@ keep_logs_of_pods() {
   while sleep 2; do cp -aln "$node/var/log/pods/." "$test_directory/pods"; done
 }
 
+start_kubelet() {
+  start_service kubelet --config "$node/kubelet.yaml" --kubeconfig "$KUBECONFIG" \
+    --node-ip $node_address
+  kubelet=$pid
+}
+
+# Ends the kubelet and all containers, as a power cut does.
+turn_node_off() {
+  local task
+  kill -KILL "$kubelet"
+  wait_for_end "$kubelet" 2>/dev/null
+  for task in $(ctr --namespace k8s.io tasks list --quiet); do
+    ctr --namespace k8s.io tasks kill --signal KILL "$task" 2>/dev/null
+  done
+}
+
 start_node() {
   isolate_node || fail 'the node cannot get its mounts and its network'
   write_access_files
@@ -173,8 +189,7 @@ start_node() {
   start_control_plane
   eventually 'containerd does not answer' ctr version
   make_image localhost/pause:1 sleep
-  start_service kubelet --config "$node/kubelet.yaml" --kubeconfig "$KUBECONFIG" \
-    --node-ip $node_address
+  start_kubelet
   start_service coredns -conf "$node/Corefile"
   # The zeros keep it from settings of the kernel.
   start_service kube-proxy --kubeconfig "$KUBECONFIG" --conntrack-max-per-core 0 \
