@@ -35,7 +35,9 @@ std::size_t RpcbindCheck::registered() const {
       states.begin(), states.end(), [](const RpcbindState& state) { return state.is_registered; }));
 }
 
-bool RpcbindCheck::has_held() const { return std::ranges::any_of(states, &RpcbindState::is_held); }
+bool RpcbindCheck::is_settled() const {
+  return std::ranges::none_of(states, [](const auto& at) { return at.is_held || at.was_set; });
+}
 
 RpcbindRegistrar::RpcbindRegistrar(Options options, const std::vector<net::Endpoint>& endpoints,
                                    const std::atomic<bool>& stopping)
@@ -54,12 +56,16 @@ RpcbindCheck RpcbindRegistrar::check() const {
   RpcbindCheck done;
   for (std::uint32_t version = options_.version; version <= last_version(); ++version) {
     const bool is_first = version == options_.version;
-    if (!is_first && (stopping_ || done.registered() == 0)) break;
+    if (!is_first && stopping_) break;
     const Result<Entries> entries = client_.entries(options_.program, version);
     if (!entries.ok()) return {entries.status(), {}};
     for (std::size_t i = 0; i < endpoints_.size() && !stopping_; ++i) {
       if (is_first) done.states.emplace_back();
-      if (!is_first && !done.states[i].is_registered) continue;
+      if (!is_first && !done.states[i].is_registered) {
+        const Status left = remove_own(entry_of(endpoints_[i], version), entries.value());
+        if (!left.ok()) return {left, {}};
+        continue;
+      }
       Result<RpcbindState> state = check_endpoint(endpoints_[i], version, entries.value());
       if (!state.ok()) return {state.status(), {}};
       state.value().was_set |= done.states[i].was_set;
@@ -75,12 +81,14 @@ void RpcbindRegistrar::withdraw() const {
     const Result<Entries> entries = client_.entries(options_.program, above - 1);
     if (!entries.ok()) return;
     for (const net::Endpoint& endpoint : endpoints_) {
-      const RpcbindEntry own = entry_of(endpoint, above - 1);
-      const RpcbindEntry* const entry = find_in(entries.value(), own.netid);
-      if (entry == nullptr || entry->address != own.address) continue;
-      if (!client_.unset(own).ok()) return;
+      if (!remove_own(entry_of(endpoint, above - 1), entries.value()).ok()) return;
     }
   }
+}
+
+Status RpcbindRegistrar::remove_own(const RpcbindEntry& own, const Entries& entries) const {
+  const RpcbindEntry* const entry = find_in(entries, own.netid);
+  return entry == nullptr || entry->address != own.address ? Status() : client_.unset(own).status();
 }
 
 Result<RpcbindState> RpcbindRegistrar::check_endpoint(const net::Endpoint& endpoint,

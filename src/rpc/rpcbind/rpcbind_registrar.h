@@ -28,7 +28,8 @@ struct RpcbindCheck {
   Status reached;                    // if not ok, rpcbind could not be asked, and `states` is empty
   std::vector<RpcbindState> states;  // one for each netid
   std::size_t registered() const;
-  bool has_held() const;
+  // False if another server holds an entry, or may have raced for one that this check has set.
+  bool is_settled() const;
 };
 
 // Adds the endpoints of a program to rpcbind's table, and removes them. Never
@@ -50,7 +51,8 @@ class RpcbindRegistrar {
     std::uint32_t program = 0;
     std::uint32_t version = 0;
     // The versions above `version`, up to this one, are registered too. A server takes them only
-    // for the netids whose first version it holds, so that all versions lead to one server.
+    // for the netids whose first version it holds, so that all versions lead to one server. It
+    // gives them up if it has lost the first one.
     std::uint32_t last_version = 0;
     std::string socket_path = RpcbindClient::kSocketPath;
     Duration call_timeout = seconds(1);   // for each call of rpcbind
@@ -75,6 +77,7 @@ class RpcbindRegistrar {
   std::uint32_t last_version() const { return std::max(options_.version, options_.last_version); }
   Result<RpcbindState> check_endpoint(const net::Endpoint& endpoint, std::uint32_t version,
                                       const Entries& entries) const;
+  Status remove_own(const RpcbindEntry& own, const Entries& entries) const;
   Result<RpcbindState> set(const RpcbindEntry& own) const;
   Result<RpcbindState> replace(const RpcbindEntry& own, const RpcbindEntry& stale) const;
   // The present entry with the version and netid of `own`.

@@ -62,7 +62,7 @@ void RpcbindRegistration::work(bool check_first, const std::weak_ptr<bool>& aliv
     Duration interval = options_.check_interval;
     if (check_now) {
       const RpcbindCheck check = registrar_.check();
-      if (check.has_held()) interval = std::min(interval, options_.standby_interval);
+      if (!check.is_settled()) interval = std::min(interval, options_.standby_interval);
       loop_.post([this, alive, check] {
         if (!alive.expired()) report(check);
       });

@@ -30,7 +30,8 @@ class RpcbindRegistration {
   struct Options {
     RpcbindRegistrar::Options registrar;
     Duration check_interval = seconds(30);
-    // At most this, while another server holds an entry. So its death leaves only a short gap.
+    // At most this, after a check that is not settled. So the death of the server that holds an
+    // entry leaves only a short gap, and so does a race for one.
     Duration standby_interval = seconds(2);
   };
 

@@ -105,6 +105,7 @@ class RpcbindRegistrarTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(entry_of_another_owner_is_named);
   CPPUNIT_TEST(entry_that_came_while_the_old_one_was_probed_is_left);
   CPPUNIT_TEST(entry_that_came_before_set_is_left);
+  CPPUNIT_TEST(gives_up_the_later_version_after_it_has_lost_the_first);
   CPPUNIT_TEST(udp_is_probed_over_udp);
   CPPUNIT_TEST(netid_that_rpcbind_refuses);
   CPPUNIT_TEST(no_rpcbind);
@@ -309,6 +310,22 @@ class RpcbindRegistrarTest : public CppUnit::TestFixture {
     const RpcbindCheck check = make_tcp().check();
     CPPUNIT_ASSERT_EQUAL(std::size_t{0}, check.registered());
     expect_contains(check.states[0].reason, "is held by 127.0.0.1:51400");
+  }
+
+  void gives_up_the_later_version_after_it_has_lost_the_first() {
+    options_.last_version = kVersion + 1;
+    const RpcbindRegistrar registrar = make_tcp();
+    CPPUNIT_ASSERT(!registrar.check().is_settled());
+    CPPUNIT_ASSERT(registrar.check().is_settled());
+    ServerThread other;
+    other.answer_all([](const ScriptedServer::Call&) { return std::string(); });
+    const RpcbindEntry later = rpcbind_->entries().at(1);
+    rpcbind_->clear();
+    add("tcp", universal_address(parsed_address("127.0.0.1", other.port())), "superuser");
+    const std::vector<RpcbindEntry> of_other = rpcbind_->entries();
+    rpcbind_->add(later);
+    CPPUNIT_ASSERT(!registrar.check().is_settled());
+    CPPUNIT_ASSERT(of_other == rpcbind_->entries());
   }
 
   void udp_is_probed_over_udp() {
