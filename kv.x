@@ -635,6 +635,7 @@ const KV_FEATURE_MANY_TTLS = 32768; /* since 0.5.0: LEASE_READ of the TTLs of ma
 const KV_FEATURE_REPLACED = 65536;  /* since 0.5.0: a WATCH of the replaced entries of one state */
 const KV_FEATURE_ROOM = 131072;     /* since 0.5.0: TIMES tells the room of the history */
 const KV_FEATURE_HOST_NAMES = 262144; /* since 0.5.0: GREET, and JOIN with a name */
+const KV_FEATURE_STEPS = 524288;    /* since 0.5.0: WATCH names the step of each event */
 
 struct kv_counter {
     kv_name name;
@@ -1149,6 +1150,8 @@ case 1:
 case 2:
     kv_watch_review replaced;       /* KV_FEATURE_REPLACED: only the events whose `previous` is of a
                                        revision below `values_below` */
+case 3:
+    void;                           /* KV_FEATURE_STEPS: as case 0, and return `steps` too */
 };
 
 struct kv_watch_args {
@@ -1182,11 +1185,16 @@ struct kv_missing_bytes {
     unsigned int previous;
 };
 
+/* A byte of `steps` is the place of the step in its branch of a TXN, from 0, that has changed the
+ * key last. It is 0 for other writes, and for what a replica has applied with a release before
+ * 0.5.0. The events stay in the order of their keys: sort each whole revision by these bytes. */
 union kv_watch_ok_extension switch (unsigned int revision) {
 case 0:
     void;
 case 1:
     kv_missing_bytes missing<KV_ENTRIES_MAX>;   /* when the arguments have case 1: for each event */
+case 2:
+    opaque steps<KV_ENTRIES_MAX>;               /* when they have case 3: for each event */
 };
 
 struct kv_watch_ok {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "client/core/description.h"
 #include "model/kv/command.h"
@@ -45,6 +46,7 @@ struct Description<Watch> {
     const Duration wait = std::clamp(watch.wait, Duration(), kv::kWatchWaitMax);
     return {.reads_history = true,
             .needs_features = true,
+            .can_forgo_extension = watch.query.wants_steps,
             .wait = watch.query.from == 0 ? Duration() : wait,
             .tag = watch.tag,
             .needs_undo = watch.query.review.has_value()};
@@ -55,6 +57,7 @@ struct Description<Watch> {
     const kv::Review review = query.review.value_or(kv::Review());
     kv_watch_extension extension{query.review ? 1U : 0U, {{review.last, review.values_below}}};
     if (review.is_of_replaced) extension = {2, {.replaced = {review.last, review.values_below}}};
+    if (query.wants_steps && !copy.is_for_older_server) extension = {3, {}};
     return {refer<kv_bound>(query.range.first),
             is_one_key ? kv_bound{} : refer<kv_bound>(query.range.end),
             is_one_key ? TRUE : FALSE,
@@ -77,11 +80,21 @@ struct Description<Watch> {
                                 entry_on_lease(each.entry, each.lease),
                                 entry_on_lease(each.previous, each.previous_lease)});
     }
-    if (ok.extension.revision == 0) return;
-    const auto missing = items_of(ok.extension.kv_watch_ok_extension_u.missing);
-    for (std::size_t i = 0; i < std::min(missing.size(), outcome.events.size()); ++i) {
-      outcome.events[i].missing_bytes = missing[i].entry;
-      outcome.events[i].previous_missing_bytes = missing[i].previous;
+    read_extension(ok.extension, outcome.events);
+  }
+  static void read_extension(const kv_watch_ok_extension& extension, std::vector<Event>& events) {
+    const auto& arms = extension.kv_watch_ok_extension_u;
+    if (extension.revision == 1) {
+      const auto missing = items_of(arms.missing);
+      for (std::size_t i = 0; i < std::min(missing.size(), events.size()); ++i) {
+        events[i].missing_bytes = missing[i].entry;
+        events[i].previous_missing_bytes = missing[i].previous;
+      }
+    } else if (extension.revision == 2) {
+      const auto steps = items_of(arms.steps);
+      for (std::size_t i = 0; i < std::min(steps.size(), events.size()); ++i) {
+        events[i].step = static_cast<std::uint8_t>(steps[i]);
+      }
     }
   }
   static bool fits(const Watch& watch, const EventsOutcome& outcome) {

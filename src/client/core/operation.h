@@ -33,7 +33,7 @@ struct Traits {
   bool reads_history = false;   // of which each server has another amount
   bool needs_features = false;  // release 0.1.0 cannot execute it
   // It can be sent without its extension to a server that does not know it. Release 0.1.0 lacks the
-  // one that asks for leases, and 0.3.0 the one that asks for a lease's TTL alone.
+  // one that asks for leases, 0.3.0 that for a lease's TTL alone, and 0.4.0 that for steps.
   bool can_forgo_extension = false;
   // It changes something, but a second copy succeeds and changes nothing. So it is sent as a read
   // is, without an operation id. Without a clear answer its outcome is unknown.

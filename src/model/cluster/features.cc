@@ -8,10 +8,10 @@ namespace rkv {
 namespace {
 
 // By the number of the bit.
-constexpr std::array<std::string_view, 19> kFeatureNames = {
-    "features", "state-changes", "watch",     "leases", "access",    "report", "large",
-    "recent",   "trace",         "lease-ttl", "notes",  "restore",   "counts", "undo",
-    "lineage",  "many-ttls",     "replaced",  "room",   "host-names"};
+constexpr std::array<std::string_view, 20> kFeatureNames = {
+    "features", "state-changes", "watch",     "leases", "access",     "report", "large",
+    "recent",   "trace",         "lease-ttl", "notes",  "restore",    "counts", "undo",
+    "lineage",  "many-ttls",     "replaced",  "room",   "host-names", "steps"};
 static_assert(kOwnFeatures >> kFeatureNames.size() == 0, "each feature has a name");
 
 }  // namespace

@@ -28,13 +28,14 @@ constexpr Features kFeatureManyTtls = 32768;    // LEASE_READ of the TTLs of man
 constexpr Features kFeatureReplaced = 65536;    // a WATCH of the replaced entries of one state
 constexpr Features kFeatureRoom = 131072;       // TIMES tells the room of the history
 constexpr Features kFeatureHostNames = 262144;  // GREET, and JOIN with a name
+constexpr Features kFeatureSteps = 524288;      // WATCH names the step of each event
 
 // Those of this program.
 constexpr Features kOwnFeatures =
     kFeatureFeatures | kFeatureStateChanges | kFeatureWatch | kFeatureLeases | kFeatureAccess |
     kFeatureReport | kFeatureLarge | kFeatureRecent | kFeatureTrace | kFeatureLeaseTtl |
     kFeatureNotes | kFeatureRestore | kFeatureCounts | kFeatureUndo | kFeatureLineage |
-    kFeatureManyTtls | kFeatureReplaced | kFeatureRoom | kFeatureHostNames;
+    kFeatureManyTtls | kFeatureReplaced | kFeatureRoom | kFeatureHostNames | kFeatureSteps;
 
 // The counters of STATUS with the features of a server, and with those that it shares with all its
 // peers.

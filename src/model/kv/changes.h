@@ -19,6 +19,7 @@ namespace rkv::kv {
 struct Change {
   std::string key;
   std::optional<Entry> entry;
+  std::uint8_t step = 0;  // of a transaction: the last one of its branch that has changed the key
 };
 
 // Identifies a reply that is kept for retries: a client, and the write that the reply is for.

@@ -27,6 +27,7 @@ struct Event {
   // The bytes of the two values, as far as a Review has left them out.
   std::uint32_t missing_bytes = 0;
   std::uint32_t previous_missing_bytes = 0;
+  std::uint8_t step = 0;  // if it was wanted: see kv_watch_ok_extension in kv.x
 
   // The bytes of its key and values.
   std::size_t size() const {
@@ -53,6 +54,7 @@ struct EventQuery {
   bool wants_dels = true;
   std::optional<Review> review = {};
   bool reads_compacted = false;  // only the server sets it: see Coordination::floor()
+  bool wants_steps = false;      // not with a review. A server without kFeatureSteps gives 0
 };
 
 // All events of a query up to below `next`, and `next_skip` events of that position.

@@ -40,7 +40,8 @@ api::Watch watch_from_wire(const kv_watch_args& args) {
   query.wants_previous = args.wants_previous != FALSE;
   query.wants_puts = args.no_puts == FALSE;
   query.wants_dels = args.no_dels == FALSE;
-  if (args.extension.revision == 0) {
+  query.wants_steps = args.extension.revision == 3;
+  if (args.extension.revision == 0 || query.wants_steps) {
     watch.wait = milliseconds(args.wait_ms);
   } else {
     const bool is_of_replaced = args.extension.revision == 2;
@@ -77,24 +78,30 @@ Status cut_to_plain_events(const kv::EventQuery& query, kv::EventPage& page) {
   return {};
 }
 
-void send_events(const kv::EventPage& page, bool is_review, rpc::Reply<kv_watch_result>& reply) {
+void send_events(const kv::EventQuery& query, const kv::EventPage& page,
+                 rpc::Reply<kv_watch_result>& reply) {
   std::vector<kv_event> events;
   std::vector<kv_missing_bytes> missing;
+  std::string steps;
   events.reserve(page.events.size());
   for (const kv::Event& each : page.events) {
     events.push_back({each.position, wire::key_to_wire(each.key), wire::to_wire(each.entry),
                       each.entry ? each.entry->lease : 0, wire::to_wire(each.previous),
                       each.previous ? each.previous->lease : 0});
-    if (is_review) missing.push_back({each.missing_bytes, each.previous_missing_bytes});
+    if (query.review) missing.push_back({each.missing_bytes, each.previous_missing_bytes});
+    if (query.wants_steps) steps += static_cast<char>(each.step);
   }
+  kv_watch_ok_extension extension{};
+  if (query.review) extension = {1, {{static_cast<u_int>(missing.size()), missing.data()}}};
+  if (query.wants_steps)
+    extension = {2, {.steps = {static_cast<u_int>(steps.size()), steps.data()}}};
   kv_watch_result result{};
   result.status = KV_OK;
-  result.kv_watch_result_u.ok = {
-      {static_cast<u_int>(events.size()), events.data()},
-      page.next,
-      page.next_skip,
-      page.position,
-      {is_review ? 1U : 0U, {{static_cast<u_int>(missing.size()), missing.data()}}}};
+  result.kv_watch_result_u.ok = {{static_cast<u_int>(events.size()), events.data()},
+                                 page.next,
+                                 page.next_skip,
+                                 page.position,
+                                 extension};
   reply.send(result);
 }
 
@@ -121,7 +128,7 @@ void run_watch(api::Requests& requests, api::Watch request,
             takes_large(reply) ? Status() : cut_to_plain_events(request.query, page);
         if (!fits.ok()) return send_failure(reply, kWatchArms, fits, self);
         if (page.events.empty() || reply.has_room(size_of_events(page)))
-          return send_events(page, request.query.review.has_value(), reply);
+          return send_events(request.query, page, reply);
         request.query.skip =
             page.events.front().position == request.query.from ? request.query.skip : 0;
         request.query.from = page.events.front().position;

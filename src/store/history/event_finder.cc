@@ -56,6 +56,7 @@ bool EventFinder::add_event(const Record& record) {
   const bool has_new_value = !query_.review;
   const bool has_old_value = !query_.review || before.modified < query_.review->values_below;
   Event event{record.position(), std::string(record.key()), {}, {}};
+  if (query_.wants_steps) event.step = record.step();
   if (!has_new_value) event.missing_bytes = static_cast<std::uint32_t>(entry.value_size());
   if (!has_old_value)
     event.previous_missing_bytes = static_cast<std::uint32_t>(before.value_size());

@@ -31,8 +31,8 @@ std::size_t Journal::old_values_max() const {
 }
 
 Record Journal::add(const Change& change, const EntryInRange* before) {
-  Record::Content content{last_, change.key, change.entry ? &*change.entry : nullptr, before,
-                          has_history()};
+  Record::Content content{last_,  change.key,    change.entry ? &*change.entry : nullptr,
+                          before, has_history(), change.step};
   if (before != nullptr && has_history()) {
     replaced_bytes_ += before->value_size();
     content.keeps_old_value = before->missing_bytes == 0 &&

@@ -28,14 +28,17 @@ std::size_t Record::size_of(const Content& content) {
 }
 
 void Record::write(const Content& content, char* to) {
-  const auto& [position, key, entry, before, keeps_old_value] = content;
+  const auto& [position, key, entry, before, keeps_old_value, step] = content;
   const std::string_view old_value = has_old_value(content) ? before->value : std::string_view();
   const bool lacks_old_value = before != nullptr && old_value.size() != before->value_size();
   const int flags = (entry != nullptr ? kHasEntry : 0) | (before != nullptr ? kHasBefore : 0) |
                     (lacks_old_value ? kLacksOldValue : 0);
-  const Head head{position, static_cast<std::uint32_t>(entry == nullptr ? 0 : entry->value.size()),
+  const Head head{position,
+                  static_cast<std::uint32_t>(entry == nullptr ? 0 : entry->value.size()),
                   static_cast<std::uint32_t>(before == nullptr ? 0 : before->value_size()),
-                  static_cast<std::uint16_t>(key.size()), static_cast<std::uint16_t>(flags)};
+                  static_cast<std::uint16_t>(key.size()),
+                  static_cast<std::uint8_t>(flags),
+                  step};
   to = copy_bytes(key, copy_object(head, to));
   if (entry != nullptr) {
     to = copy_object(Numbers{entry->version, entry->created, entry->modified, entry->lease}, to);
@@ -72,8 +75,8 @@ std::optional<ValuePlace> Record::place_of(Side side) const {
 void Record::append_apart(const ValuePlace& of_new, const std::optional<ValuePlace>& of_old,
                           std::string& to) const {
   Head head = head_;
-  head.flags = static_cast<std::uint16_t>((head_.flags & (kHasEntry | kHasBefore)) | kIsApart |
-                                          (has(Side::kOld) && !of_old ? kLacksOldValue : 0));
+  head.flags = static_cast<std::uint8_t>((head_.flags & (kHasEntry | kHasBefore)) | kIsApart |
+                                         (has(Side::kOld) && !of_old ? kLacksOldValue : 0));
   const std::size_t start = to.size();
   to.resize(start + sizeof head + head.key_size + 2 * (sizeof(Numbers) + sizeof(ValuePlace)));
   char* end = copy_bytes(key(), copy_object(head, &to[start]));

@@ -36,6 +36,7 @@ class Record {
     const Entry* entry = nullptr;
     const EntryInRange* before = nullptr;
     bool keeps_old_value = true;
+    std::uint8_t step = 0;  // see Change
   };
   static std::size_t size_of(const Content& content);
   static void write(const Content& content, char* to);
@@ -47,6 +48,7 @@ class Record {
   std::size_t size() const { return offset_of(Side::kOld) + size_of(Side::kOld); }
   Position position() const { return head_.position; }
   std::string_view key() const { return {bytes_ + sizeof head_, head_.key_size}; }
+  std::uint8_t step() const { return head_.step; }
   bool is_put() const { return has(Side::kNew); }
   bool creates_key() const { return is_put() && !has(Side::kOld); }
   // What it adds to the state.
@@ -65,13 +67,14 @@ class Record {
 
  private:
   static_assert(std::endian::native == std::endian::little, "the files have these bytes");
-  enum Flags : std::uint16_t { kHasEntry = 1, kHasBefore = 2, kLacksOldValue = 4, kIsApart = 8 };
+  enum Flags : std::uint8_t { kHasEntry = 1, kHasBefore = 2, kLacksOldValue = 4, kIsApart = 8 };
   struct [[gnu::packed]] Head {
     Position position;
     std::uint32_t value_size;
     std::uint32_t old_value_size;
     std::uint16_t key_size;
-    std::uint16_t flags;
+    std::uint8_t flags;
+    std::uint8_t step;
   };
   // Comes before each of the two values.
   struct Numbers {

@@ -71,7 +71,9 @@ class Branch {
 
   const Entry* current(const std::string& key) const {
     const auto changed = changed_.find(key);
-    if (changed != changed_.end()) return changed->second ? &*changed->second : nullptr;
+    if (changed != changed_.end()) {
+      return changed->second.entry ? &*changed->second.entry : nullptr;
+    }
     const auto found = read_set_.entries.find(key);
     return found == read_set_.entries.end() || !found->second ? nullptr : &*found->second;
   }
@@ -107,17 +109,30 @@ class Branch {
   std::vector<Change> take_changes() {
     std::vector<Change> changes;
     while (!changed_.empty()) {
-      auto change = changed_.extract(changed_.begin());
-      if (!change.mapped()) {
-        const auto found = read_set_.entries.find(change.key());
+      auto node = changed_.extract(changed_.begin());
+      auto& [entry, step] = node.mapped();
+      if (!entry) {
+        const auto found = read_set_.entries.find(node.key());
         if (found != read_set_.entries.end() && !found->second) continue;
       }
-      changes.push_back({std::move(change.key()), std::move(change.mapped())});
+      changes.push_back({std::move(node.key()), std::move(entry), step});
     }
     return changes;
   }
 
  private:
+  struct Changed {
+    std::optional<Entry> entry;  // nothing: the key is removed
+    std::uint8_t step = 0;
+  };
+  static_assert(kLargeBounds.steps - 1 <= UINT8_MAX);
+
+  std::uint8_t present_step() const { return static_cast<std::uint8_t>(results_.size()); }
+  // Returns the key as changed_ keeps it.
+  std::string_view change(const std::string& key, std::optional<Entry> entry) {
+    return changed_.insert_or_assign(key, Changed{std::move(entry), present_step()}).first->first;
+  }
+
   bool run(const Step& step, StepResult* result) {
     switch (step.kind) {
       case Step::Kind::kGet:
@@ -156,8 +171,8 @@ class Branch {
       return refuse(Outcome::kDenied, lease_of_another(id, caller_).reason());
     }
     std::size_t keys = row->keys.size();
-    for (const auto& [key, entry] : changed_) {
-      keys += entry && entry->lease == id ? 1 : 0;
+    for (const auto& [key, changed] : changed_) {
+      keys += changed.entry && changed.entry->lease == id ? 1 : 0;
       keys -= row->keys.count(key);
     }
     return keys <= kLeaseKeysMax ||
@@ -173,8 +188,8 @@ class Branch {
       entry.created = before->created;
     }
     const std::uint64_t version = entry.version;
-    const auto changed = changed_.insert_or_assign(key, std::move(entry)).first;
-    if (has_ranges_) left_.insert(changed->first);
+    const std::string_view kept_key = change(key, std::move(entry));
+    if (has_ranges_) left_.insert(kept_key);
     return version;
   }
 
@@ -182,7 +197,7 @@ class Branch {
     const Entry* before = current(key);
     if (before == nullptr) return 0;
     const std::uint64_t version = before->version;
-    changed_.insert_or_assign(key, std::nullopt);
+    change(key, std::nullopt);
     left_.erase(key);
     return version;
   }
@@ -218,9 +233,10 @@ class Branch {
     result->size = size;
     // A value that an earlier step has written grows in place: 64 steps do not copy it 64 times.
     const auto written = changed_.find(step.key);
-    if (written != changed_.end() && written->second) {
-      written->second->value += step.value;
-      result->version = ++written->second->version;
+    if (written != changed_.end() && written->second.entry) {
+      written->second.entry->value += step.value;
+      written->second.step = present_step();
+      result->version = ++written->second.entry->version;
       return true;
     }
     result->version = before == nullptr ? put(step.key, step.value, 0)
@@ -237,7 +253,7 @@ class Branch {
       return key != left_.end() && (range.end.empty() || *key < range.end);
     };
     for (; is_in_range() && removed_ < kDelRangeMax; key = left_.erase(key)) {
-      changed_.insert_or_assign(std::string(*key), std::nullopt);
+      change(std::string(*key), std::nullopt);
       ++removed_;
       ++result->removed;
     }
@@ -259,7 +275,7 @@ class Branch {
   bool has_ranges_ = false;
   std::set<std::string_view> left_;  // with ranges: the keys of range_ and changed_ that exist
   std::size_t removed_ = 0;          // by ranges
-  std::map<std::string, std::optional<Entry>, std::less<>> changed_;
+  std::map<std::string, Changed, std::less<>> changed_;
   std::vector<StepResult> results_;
   std::size_t result_size_ = 0;
   Applied refusal_;

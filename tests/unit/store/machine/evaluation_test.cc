@@ -178,6 +178,7 @@ class EvaluationTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(append_makes_longer);
   CPPUNIT_TEST(steps_see_those_before_them);
   CPPUNIT_TEST(a_key_that_comes_and_goes_is_no_change);
+  CPPUNIT_TEST(a_change_names_the_last_step_that_made_it);
   CPPUNIT_TEST(what_is_only_read_is_no_change);
   CPPUNIT_TEST(incr_of_what_is_no_number_is_refused_as_a_whole);
   CPPUNIT_TEST(incr_over_64_bits_is_refused_as_a_whole);
@@ -364,6 +365,16 @@ class EvaluationTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(changes_of({put("k", "1"), del_range("k", "l")}).empty());
     const std::vector<Change> changes = changes_of({put("a", "1"), put("a", "2"), del("a")});
     CPPUNIT_ASSERT(changes.size() == 1 && changes[0].key == "a" && !changes[0].entry);
+  }
+
+  void a_change_names_the_last_step_that_made_it() {
+    const Step append{Step::Kind::kAppend, "x", "+"};
+    std::string steps;
+    for (const Change& each : changes_of({put("z", "1"), put("x", "1"), put("y", "1"), get("z"),
+                                          del_range("a", "b"), append, put("y", "2")})) {
+      steps += each.key + std::to_string(each.step) + ' ';
+    }
+    CPPUNIT_ASSERT_EQUAL(std::string("a4 x5 y6 z0 "), steps);
   }
 
   void what_is_only_read_is_no_change() {
