@@ -7,15 +7,15 @@
 namespace rkv::etcd {
 
 // A watch may have two polls, so the page may be older than the cursor.
-void WatchCursor::on_page(const client::EventsOutcome& page, const ReplyParts& events) {
+void WatchCursor::on_page(const client::EventsOutcome& page, const EventParts& events) {
   RKV_CHECK(state_ != State::kDeferred, "a deferred watch has no poll");
   if (page.next >= query_.from) {
     query_.from = page.next;
     query_.skip = page.next_skip;
   }
   read_ = std::max(progress_, std::min(page.next - 1, page.position));
-  for (const auto& part : events) {
-    held_.grow(part->bytes.size());
+  for (const EventPart& part : events) {
+    held_.grow(part.fields->bytes.size());
     events_.push_back(part);
   }
   if (events_.empty()) {
@@ -31,7 +31,7 @@ ReplyParts WatchCursor::take_events() {
   progress_ = told_ = read_;
   unsent_from_ = query_.from;
   held_.resize(0);
-  return std::exchange(events_, {});
+  return merge_parts(std::exchange(events_, {}));
 }
 
 void WatchCursor::defer() {

@@ -6,6 +6,7 @@
 #include "client/core/results.h"
 #include "etcd/proto/encoded_fields.h"
 #include "etcd/proto/memory_budget.h"
+#include "etcd/watch/event_parts.h"
 
 namespace rkv::etcd {
 
@@ -41,8 +42,8 @@ class WatchCursor {
 
   // Takes the answer to a poll. If the watch then holds events in kPolling, take_events() or
   // defer() must follow.
-  void on_page(const client::EventsOutcome& page, const ReplyParts& events);
-  // Returns the events. They must be sent, with the revision progress().
+  void on_page(const client::EventsOutcome& page, const EventParts& events);
+  // Returns the events in etcd's order. They must be sent, with the revision progress().
   ReplyParts take_events();
   // A message without events is sent with this revision.
   void tell(Position revision) { told_ = revision; }
@@ -56,7 +57,7 @@ class WatchCursor {
   Position read_ = 0;     // all changes up to here have been read
   Position progress_ = 0;
   Position told_;
-  ReplyParts events_;
+  EventParts events_;
   Reservation held_;  // their bytes
 };
 

@@ -3,41 +3,12 @@
 #include <optional>
 #include <utility>
 
-#include "etcd/proto/ranges.h"
+#include "model/cluster/features.h"
 
 namespace rkv::etcd {
 namespace {
 
 constexpr Duration kPollTimeout = seconds(5);
-
-void fill_event(pb::Event& change, client::Event& event) {
-  if (event.previous)
-    fill_key_value(*change.mutable_prev_kv(), event.key, std::move(*event.previous));
-  if (!event.entry) change.set_type(pb::Event::DELETE);
-  fill_key_value(*change.mutable_kv(), std::move(event.key),
-                 event.entry ? std::move(*event.entry) : kv::Entry{{}, 0, 0, event.position});
-}
-
-WatchPolls::Answer encode_events(client::EventsOutcome outcome, std::size_t part_bytes_max) {
-  constexpr std::size_t kFieldHeadSizeMax = 5;  // the number and the size of a field
-  ReplyParts parts;
-  pb::WatchResponse part;
-  std::size_t bytes = 0;
-  for (client::Event& event : std::exchange(outcome.events, {})) {
-    pb::Event change;
-    fill_event(change, event);
-    const std::size_t size = kFieldHeadSizeMax + change.ByteSizeLong();
-    if (bytes != 0 && bytes + size > part_bytes_max) {
-      parts.push_back(std::make_shared<EncodedFields>(part));
-      part.Clear();
-      bytes = 0;
-    }
-    part.add_events()->Swap(&change);
-    bytes += size;
-  }
-  if (bytes != 0) parts.push_back(std::make_shared<EncodedFields>(part));
-  return {std::move(outcome), std::move(parts)};
-}
 
 }  // namespace
 
@@ -55,7 +26,10 @@ class WatchPolls::SharedCall : public std::enable_shared_from_this<SharedCall> {
   SharedCall& operator=(const SharedCall&) = delete;
 
   void begin(const Request& request) {
-    polls_.upstream_.call(Channel::kWatches, client::Watch{request.query, request.wait, tag_},
+    client::Watch watch{request.query, request.wait, tag_};
+    watch.query.wants_steps = polls_.upstream_.view().has(kFeatureSteps);
+    begun_within_ = request.query.skip == 0 ? 0 : request.query.from;
+    polls_.upstream_.call(Channel::kWatches, std::move(watch),
                           [weak = weak_from_this()](client::EventsOutcome outcome) {
                             if (const auto self = weak.lock()) self->end(std::move(outcome));
                           },
@@ -68,13 +42,17 @@ class WatchPolls::SharedCall : public std::enable_shared_from_this<SharedCall> {
   void end(client::EventsOutcome outcome) {
     if (place_) polls_.calls_.erase(*place_);
     place_.reset();
-    const Answer answer = encode_events(std::move(outcome), polls_.part_bytes_max_);
+    const SplitRevisions split{begun_within_, outcome.next_skip == 0 ? 0 : outcome.next};
+    EventParts events =
+        encode_events(std::exchange(outcome.events, {}), split, polls_.part_bytes_max_);
+    const Answer answer{std::move(outcome), std::move(events)};
     while (!waiting.empty()) waiting.extract(waiting.begin()).mapped()(answer);
   }
 
   WatchPolls& polls_;
   std::optional<Calls::iterator> place_;  // its entry, while others may join it
   const std::uint64_t tag_;
+  Position begun_within_ = 0;  // see SplitRevisions
 };
 
 WatchPolls::TicketPointer WatchPolls::poll(const Request& request, Done done) {

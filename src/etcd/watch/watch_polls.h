@@ -9,8 +9,8 @@
 #include <tuple>
 
 #include "base/time.h"
-#include "etcd/proto/encoded_fields.h"
 #include "etcd/upstream/upstream.h"
+#include "etcd/watch/event_parts.h"
 
 namespace rkv::etcd {
 
@@ -30,7 +30,7 @@ class WatchPolls {
   };
   struct Answer {
     client::EventsOutcome outcome;  // without its events
-    ReplyParts events;              // fields of a WatchResponse
+    EventParts events;
   };
   using Done = std::function<void(const Answer& answer)>;
 
@@ -38,8 +38,8 @@ class WatchPolls {
   class Ticket;
   using TicketPointer = std::unique_ptr<Ticket>;
 
-  // `upstream` must outlive the object, and the object its tickets. Each part of an answer
-  // has one event, or at most `part_bytes_max`. So fragments share their bytes too.
+  // `upstream` must outlive the object, and the object its tickets. `part_bytes_max`: see
+  // encode_events().
   WatchPolls(Upstream& upstream, std::size_t part_bytes_max)
       : upstream_(upstream), part_bytes_max_(part_bytes_max) {}
 

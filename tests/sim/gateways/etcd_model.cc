@@ -79,6 +79,7 @@ struct ModelRun {
   void run(const pb::PutRequest& request, pb::PutResponse& response) {
     *response.mutable_header() = call.header;
     result.writes = true;
+    result.changed.push_back(request.key());
     kv::Entry& entry = result.keys[request.key()];
     const bool is_new = entry.version == 0;
     if (is_new && (request.ignore_value() || request.ignore_lease())) {
@@ -101,6 +102,7 @@ struct ModelRun {
     result.writes = true;
     std::erase_if(result.keys, [&](const auto& each) {
       if (!is_in_range(each.first, request.key(), request.range_end())) return false;
+      result.changed.push_back(each.first);
       response.set_deleted(response.deleted() + 1);
       if (request.prev_kv()) *response.add_prev_kvs() = key_value_of(each.first, each.second);
       return true;

@@ -36,7 +36,8 @@ struct ModelResult {
   std::vector<Error> errors;  // not empty: etcd gives one of them, and the rest is void
   pb::TxnResponse response;
   Keys keys;
-  bool writes = false;  // a put or a delete has run, perhaps without a change
+  std::vector<std::string> changed = {};  // the keys of its events, in their order
+  bool writes = false;                    // a put or a delete has run, perhaps without a change
 };
 ModelResult run_model(const Revisions& revisions, const ModelCall& call);
 

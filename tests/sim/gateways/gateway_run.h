@@ -7,8 +7,8 @@
 namespace rkv::sim::gateways {
 
 // Simulates two or three gateways with their clients, under faults. Three rules are checked:
-//  1. Each answer fits a sequential model of etcd. Events come once and in order, and a lock never
-//     has two holders.
+//  1. Each answer fits a sequential model of etcd. Events come once and in order, those of a Txn
+//     in the order of its steps. A lock never has two holders.
 //  2. When all is quiet, nothing of an ended call is left.
 //  3. A client that behaves well is then served.
 // The gateways have the product's services, over three replica managers and state machines.

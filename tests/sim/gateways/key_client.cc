@@ -66,6 +66,12 @@ class KeyClient final : public EtcdClient {
     for (int i = world_.between(0, 2); i > 0; --i) draw(*txn.add_compare());
     for (int i = world_.between(0, 3); i > 0; --i) draw(*txn.add_success(), depth);
     for (int i = world_.between(0, 2); i > 0; --i) draw(*txn.add_failure(), depth);
+    shuffle(*txn.mutable_success());
+    shuffle(*txn.mutable_failure());
+  }
+
+  void shuffle(google::protobuf::RepeatedPtrField<pb::RequestOp>& steps) {
+    for (int i = 1; i < steps.size(); ++i) steps.SwapElements(i, world_.between(0, i));
   }
 
   void draw(pb::Compare& compare) {
@@ -80,7 +86,7 @@ class KeyClient final : public EtcdClient {
     if (compare.target() == pb::Compare::LEASE) compare.set_lease(1);
   }
 
-  // The writes of a call take keys in their order, so that none comes twice.
+  // The writes of a call draw keys in their order, so that none comes twice.
   void draw(pb::RequestOp& op, int depth) {
     if (depth < 2 && world_.chance(0.08)) return draw(*op.mutable_request_txn(), depth + 1);
     if (next_key_ >= kSharedKeys || world_.chance(0.3)) return draw(*op.mutable_request_range());
@@ -275,7 +281,7 @@ class KeyClient final : public EtcdClient {
     world_.expect(false, kErrorFitsModel, "{} for {}", error.text, call.txn.ShortDebugString());
   }
 
-  // Each change of the keys is the end of a lease, or the whole effect of a call.
+  // Each change of the keys is the end of a lease, or the whole effect of a call in its order.
   void explain_revision() {
     const RkvCluster& cluster = clusters_.present();
     const Revision& last = cluster.revisions.back();
@@ -293,12 +299,17 @@ class KeyClient final : public EtcdClient {
       if (call->written_in == cluster.number) continue;
       const ModelResult model =
           run_model(cluster.revisions, {call->txn, before, call->compacted_in(cluster)});
-      if (model.errors.empty() && model.keys == *last.keys) causes.push_back(call);
+      const bool has_same_order = std::ranges::equal(
+          model.changed, last.events, {}, {}, [](const pb::Event& it) { return it.kv().key(); });
+      if (model.errors.empty() && model.keys == *last.keys && has_same_order)
+        causes.push_back(call);
     }
     // A call that was prepared for one cluster may arrive at the next one.
     if (std::ranges::any_of(writers_,
                             [&](const auto& it) { return it->begun.cluster != cluster.number; }))
       return;
+    if (!std::ranges::is_sorted(last.events, {}, [](const pb::Event& it) { return it.kv().key(); }))
+      world_.count("steps against the order of keys");
     if (causes.size() == 1) causes[0]->written_in = cluster.number;
     world_.expect(!causes.empty(), "each write is one that etcd would make", "revision {}",
                   before + 1);

@@ -180,6 +180,7 @@ void ReplicaService::serve(const client::AskStatus&, Done<client::AskStatus> don
   status.leader = manager.role().leader;
   status.applied = manager.store().applied();
   status.paxos = client::PaxosStatus();
+  status.counters = {{kFeaturesCounter, kFeatureSteps}};
   status.server = std::to_string(index);
   done(status);
 }

@@ -131,7 +131,9 @@ void RkvCluster::wake_all() {
   for (const auto& node : nodes_) node->wake_at({});
 }
 
-void RkvCluster::record(const std::vector<kv::Change>& changes, const kv::OtherChanges& others) {
+// The client of keys checks the order of the events against the model.
+void RkvCluster::record(std::vector<kv::Change> changes, const kv::OtherChanges& others) {
+  std::ranges::stable_sort(changes, {}, &kv::Change::step);
   const Revision& last = revisions.back();
   Revision next{last.keys, last.lease_ttls_s, last.compacted, {}};
   const auto keys = changes.empty() ? nullptr : std::make_shared<Keys>(*last.keys);

@@ -54,7 +54,7 @@ class RkvCluster {
   };
 
   void wake_all();
-  void record(const std::vector<kv::Change>& changes, const kv::OtherChanges& others);
+  void record(std::vector<kv::Change> changes, const kv::OtherChanges& others);
 
   World& world_;
   const std::function<void()> on_revision_;

@@ -85,12 +85,6 @@ class KnownDifferences:
                 KnownDifferences.headers_of_steps(result)
 
     @staticmethod
-    def order_in_a_revision(events_of_etcd):
-        """rkv has the events of a revision in the order of keys, etcd in that of the steps."""
-        events_of_etcd.sort(key=lambda event: (int(event['kv']['mod_revision']),
-                                               event['kv']['key']))
-
-    @staticmethod
     def events_of_the_compacted_revision(events, compacted):
         """etcd 3.4 has lost their prev_kv, and those that are deletes."""
         kept = []
@@ -208,7 +202,6 @@ class WatchOfBoth:
         expected = self.etcd.events_until(last_revision)
         events = rewritten(self.rkv.events_until(revisions.to_rkv('revision', last_revision)),
                            revisions.to_etcd)
-        KnownDifferences.order_in_a_revision(expected)
         events, expected = (
             KnownDifferences.events_of_the_compacted_revision(each, self.oracle.compacted)
             for each in (events, expected))

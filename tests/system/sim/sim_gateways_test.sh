@@ -20,7 +20,8 @@ divisor=1
 for counter in 'answers checked' 'errors checked' 'compactions repeated' 'events checked' \
   'progress checked' 'watches compacted' 'watches of a former cluster' 'revisions too large' \
   renewals 'locks won by a repeated call' 'leaders observed' snapshots logins 'stalled calls' \
-  fragments 'streamed pages' 'streams compacted' 'snapshots without a majority'; do
+  fragments 'streamed pages' 'streams compacted' 'snapshots without a majority' \
+  'steps against the order of keys'; do
   grep -q "[0-9] $counter\$" summary && continue
   echo "the counter \"$counter\" is missing, so its check has had no work"
   exit 1
