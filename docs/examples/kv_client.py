@@ -1,563 +1,418 @@
 #!/usr/bin/env python3
-"""A client of rkv in plain Python, written only from kv.x, RFC 5531 (RPC) and RFC 4506 (XDR).
+"""A client of rkv in plain Python 3.10. Copy this file and kv_wire.py into your program.
 
-It is an example: it asks one replica, and has no conditions, transactions or ranges. It needs
-Python 3.10. It has three layers: Encoder and Decoder for XDR, TcpTransport and UdpTransport for the
-bytes of a call and of its reply, and KvClient for the procedures of kv.x. As rkv does, the command
+KvClient reads, writes and counts keys. It has no conditions, transactions, ranges or watches. It
+keeps the rules of docs/clients.txt for retries, epochs and other clusters. As rkv does, the command
 uses TLS if RKV_TLS_CA is set, and reads RKV_TLS_CERT and RKV_TLS_KEY.
 
-    kv_client.py [--udp] HOST PORT put KEY VALUE | get KEY | del KEY | replicas | status
+    kv_client.py [--udp] HOST,... PORT put KEY VALUE | get KEY | del KEY | replicas | status
 """
 
 from __future__ import annotations
 
-import builtins  # int, bool and bytes are also names of methods here
+import collections
+import math
 import os
+import random
+import re
 import secrets
-import socket
 import ssl
-import struct
 import sys
 import time
-from typing import Callable, NamedTuple, Sequence, TypeVar
-
-T = TypeVar("T")
-
-# ---- kv.x ----------------------------------------------------------------------------------------
-
-KV_PROG = 0x20006B76
-KV_V1 = 1
-NULL, PUT, GET, DEL, REPLICAS, STATUS, TXN, RANGE, SESSION = range(9)
-
-KV_KEY_MAX = 1024
-KV_VALUE_MAX = 1048576
-KV_REASON_MAX = 511
-KV_HOST_MAX = 255
-KV_NAME_MAX = 63
-KV_REPLICAS_MAX = 16
-KV_COUNTERS_MAX = 64
-KV_CLUSTER_ID_SIZE = KV_STATE_HASH_SIZE = 16
-
-KV_OK, KV_NOT_FOUND, KV_INVALID = range(3)
-KV_PARTLY_APPLIED = 8
-KV_USE_TCP = 13
-KV_EXPIRED = 14
-
-KV_REPLICATION_PAXOS, KV_REPLICATION_2PC = 2, 3
-KV_IN_DOUBT_MAX = 16
-STATUS_NAMES = (
-    "KV_OK KV_NOT_FOUND KV_INVALID KV_UNAVAILABLE KV_UNKNOWN KV_DENIED KV_OVER_LIMIT KV_ERROR "
-    "KV_PARTLY_APPLIED KV_BUSY KV_WRONG_CLUSTER KV_WRONG_REPLICA KV_WRONG_REPLICATION KV_USE_TCP "
-    "KV_EXPIRED KV_REVISION_GONE"
-).split()
-
-# ---- RFC 5531, sections 9 and 11 -----------------------------------------------------------------
-
-RPC_VERSION = 2
-CALL, REPLY = 0, 1
-MSG_ACCEPTED, MSG_DENIED = 0, 1
-SUCCESS, PROG_UNAVAIL, PROG_MISMATCH, PROC_UNAVAIL, GARBAGE_ARGS, SYSTEM_ERR = range(6)
-ACCEPT_NAMES = "SUCCESS PROG_UNAVAIL PROG_MISMATCH PROC_UNAVAIL GARBAGE_ARGS SYSTEM_ERR".split()
-RPC_MISMATCH, AUTH_ERROR = 0, 1
-AUTH_NONE, AUTH_TLS = 0, 7
-AUTH_BODY_MAX = 400
-
-LAST_FRAGMENT = 0x80000000
-RECORD_MAX = KV_VALUE_MAX + 65536  # longest reply that is accepted, in bytes
-DATAGRAM_MAX = 65507  # longest reply over UDP, in bytes; rkvd sends shorter ones
-
-
-class WireError(Exception):
-    """The received bytes do not follow kv.x or RFC 5531."""
-
-
-class RpcError(Exception):
-    """The server's RPC layer refused the call: it was not run, except perhaps after SYSTEM_ERR."""
-
-    def __init__(self, name: str, low: int | None = None, high: int | None = None) -> None:
-        super().__init__(name if low is None else f"{name}, {low} to {high} would do")
-        self.name, self.low, self.high = name, low, high
-
-
-class KvError(Exception):
-    """The status of the result is not KV_OK."""
-
-    def __init__(self, status: int, reason: str = "", replica: int = 0,
-                 missing: Sequence[int] = ()) -> None:
-        name = STATUS_NAMES[status] if 0 <= status < len(STATUS_NAMES) else f"status {status}"
-        super().__init__(f"{name}: {reason}")
-        self.status, self.reason, self.replica, self.missing = status, reason, replica, missing
-
-
-# ---- XDR -----------------------------------------------------------------------------------------
-
-
-class Encoder:
-    """Appends XDR items: big-endian, each a multiple of 4 bytes long."""
-
-    def __init__(self) -> None:
-        self.parts: list[bytes] = []
-
-    def uint(self, number: int) -> Encoder:
-        self.parts.append(struct.pack(">I", number))
-        return self
-
-    def uhyper(self, number: int) -> Encoder:
-        self.parts.append(struct.pack(">Q", number))
-        return self
-
-    def opaque(self, data: builtins.bytes) -> Encoder:
-        """Opaque data of variable length: the length, the bytes, zeros up to a multiple of 4."""
-        self.parts.append(struct.pack(">I", len(data)) + data + bytes(-len(data) % 4))
-        return self
-
-    def extension(self) -> Encoder:
-        """kv_extension in this version: revision 0 without further data."""
-        return self.uint(0)
-
-    def bytes(self) -> builtins.bytes:
-        return b"".join(self.parts)
-
-
-class Decoder:
-    """Reads XDR items from untrusted bytes: every length has a limit."""
-
-    def __init__(self, data: bytes) -> None:
-        self.data, self.offset = data, 0
-
-    def take(self, count: builtins.int) -> bytes:
-        if count > len(self.data) - self.offset:
-            raise WireError(f"{count} bytes wanted at {self.offset}, of {len(self.data)}")
-        self.offset += count
-        return self.data[self.offset - count:self.offset]
-
-    def uint(self) -> builtins.int:
-        return struct.unpack(">I", self.take(4))[0]
-
-    def int(self) -> builtins.int:
-        """A signed number, or an enum."""
-        return struct.unpack(">i", self.take(4))[0]
-
-    def uhyper(self) -> builtins.int:
-        return struct.unpack(">Q", self.take(8))[0]
-
-    def bool(self) -> builtins.bool:
-        number = self.uint()
-        if number > 1:
-            raise WireError(f"{number} is neither TRUE nor FALSE")
-        return number == 1
-
-    def fixed(self, count: builtins.int) -> bytes:
-        """opaque NAME[count]"""
-        data = self.take(count)
-        if any(self.take(-count % 4)):
-            raise WireError("the padding is not zero")
-        return data
-
-    def opaque(self, limit: builtins.int) -> bytes:
-        count = self.uint()
-        if count > limit:
-            raise WireError(f"{count} bytes, where there may be {limit}")
-        return self.fixed(count)
-
-    def string(self, limit: builtins.int) -> str:
-        return self.opaque(limit).decode("utf-8", "replace")
-
-    def array(self, limit: builtins.int, item: Callable[[], T]) -> list[T]:
-        count = self.uint()
-        if count > limit:
-            raise WireError(f"{count} items, where there may be {limit}")
-        return [item() for _ in range(count)]
-
-    def extension(self) -> None:
-        if self.uint() != 0:
-            raise WireError("an extension that this client has not asked for")
-
-    def end(self) -> None:
-        if self.offset != len(self.data):
-            raise WireError(f"{len(self.data) - self.offset} bytes too many")
-
-
-# ---- calls and replies ---------------------------------------------------------------------------
-
-
-def encode_call(xid: int, program: int, version: int, procedure: int, args: bytes,
-                rpc_version: int = RPC_VERSION, flavor: int = AUTH_NONE) -> bytes:
-    """A call with an empty credential of this flavor and an empty verifier."""
-    head = Encoder().uint(xid).uint(CALL).uint(rpc_version)
-    head.uint(program).uint(version).uint(procedure)
-    head.uint(flavor).opaque(b"").uint(AUTH_NONE).opaque(b"")
-    return head.bytes() + args
-
-
-def decode_reply(message: bytes) -> tuple[int, Decoder | RpcError]:
-    """Returns the xid of a reply, and a Decoder at its result, or an RpcError if the call was not
-    run."""
-    reply = Decoder(message)
-    xid = reply.uint()
-    if reply.uint() != REPLY:
-        raise WireError("this is not a reply")
-    if reply.int() == MSG_DENIED:
-        if reply.int() == RPC_MISMATCH:
-            return xid, RpcError("RPC_MISMATCH", reply.uint(), reply.uint())
-        return xid, RpcError(f"AUTH_ERROR {reply.int()}")
-    reply.uint()  # the verifier's flavor
-    reply.opaque(AUTH_BODY_MAX)
-    how = reply.int()
-    if how == SUCCESS:
-        return xid, reply
-    name = ACCEPT_NAMES[how] if 0 < how < len(ACCEPT_NAMES) else f"accept_stat {how}"
-    if how == PROG_MISMATCH:
-        return xid, RpcError(name, reply.uint(), reply.uint())
-    return xid, RpcError(name)
-
-
-class TcpTransport:
-    """Messages as records of a TCP connection (RFC 5531, section 11). For one thread."""
-
-    def __init__(self, host: str, port: int, timeout_s: float) -> None:
-        self.socket = socket.create_connection((host, port), timeout_s)
-        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-
-    def close(self) -> None:
-        self.socket.close()
-
-    def start_tls(self, context: ssl.SSLContext, host: str) -> None:
-        """RFC 9289, before the first call. The context must offer the ALPN protocol "sunrpc"."""
-        reply = self.exchange(encode_call(1, KV_PROG, KV_V1, NULL, b"", flavor=AUTH_TLS))
-        if reply[8:28] != struct.pack(">III", MSG_ACCEPTED, AUTH_NONE, 8) + b"STARTTLS":
-            raise WireError("the server does not offer TLS")
-        self.socket = context.wrap_socket(self.socket, server_hostname=host)
-
-    def exchange(self, message: bytes) -> bytes:
-        """Sends a call and returns its reply."""
-        self.send(message)
-        while True:
-            if (reply := self.receive())[:4] == message[:4]:
-                return reply
-
-    def send(self, message: bytes) -> None:
-        self.socket.sendall(struct.pack(">I", LAST_FRAGMENT | len(message)) + message)
-
-    def receive(self) -> bytes:
-        """The next record, which may have several fragments."""
-        fragments, total, last = [], 0, False
-        while not last:
-            (mark,) = struct.unpack(">I", self.receive_bytes(4))
-            last, size = bool(mark & LAST_FRAGMENT), mark & ~LAST_FRAGMENT
-            total += size
-            if total > RECORD_MAX:
-                raise WireError(f"a record of more than {RECORD_MAX} bytes")
-            fragments.append(self.receive_bytes(size))
-        return b"".join(fragments)
-
-    def receive_bytes(self, count: int) -> bytes:
-        parts = []
-        while count > 0:
-            if not (part := self.socket.recv(min(count, 65536))):
-                raise ConnectionError("the server has closed the connection")
-            parts.append(part)
-            count -= len(part)
-        return b"".join(parts)
-
-
-class UdpTransport:
-    """Messages as datagrams. A call is sent again until its reply comes: the same bytes from the
-    same port, so that the replica recognises it, within the limits that kv.x states. For one
-    thread."""
-
-    FIRST_RETRY_S = 0.5
-
-    def __init__(self, host: str, port: int, timeout_s: float) -> None:
-        found = socket.getaddrinfo(host, port, type=socket.SOCK_DGRAM)[0]
-        self.socket = socket.socket(*found[:3])
-        self.socket.connect(found[4])
-        self.timeout_s = timeout_s
-
-    def close(self) -> None:
-        self.socket.close()
-
-    def exchange(self, message: bytes) -> bytes:
-        """Sends a call and returns its reply. Other replies are late ones to earlier calls."""
-        end = time.monotonic() + self.timeout_s
-        retry_s = self.FIRST_RETRY_S
-        while time.monotonic() < end:
-            self.socket.send(message)
-            resend = min(end, time.monotonic() + retry_s)
-            retry_s *= 2
-            while (left := resend - time.monotonic()) > 0:
-                self.socket.settimeout(left)
-                try:
-                    reply = self.socket.recv(DATAGRAM_MAX)
-                except TimeoutError:
-                    break
-                if reply[:4] == message[:4]:
-                    return reply
-        raise TimeoutError(f"no reply within {self.timeout_s} s")
-
-
-Transport = type[TcpTransport] | type[UdpTransport]
-
-# ---- the procedures of kv.x ----------------------------------------------------------------------
-
-
-class Written(NamedTuple):
-    key_version: int
-    position: int
-
-
-class Value(NamedTuple):
-    value: bytes
-    key_version: int
-    position: int
-
-
-class Replica(NamedTuple):
-    id: int
-    host: str
-    client_port: int
-    peer_port: int
-
-
-class Peer(NamedTuple):
-    id: int
-    up: bool
-    reason: str
-    since_ms: int
-
-
-class Ballot(NamedTuple):
-    round: int
-    replica: int
-
-
-class PaxosStatus(NamedTuple):
-    ballot: Ballot
-    promised: Ballot
-    chosen: int
-    synced: int
-    cut: int
-    lease_ms: int
-    elections: int
-    election_age_ms: int
-    log_bytes: int
-
-
-class TransactionId(NamedTuple):
-    coordinator: int
-    incarnation: int
-    number: int
-
-
-class InDoubt(NamedTuple):
-    id: TransactionId
-    key: bytes
-    since_ms: int
-
-
-class TwoPcStatus(NamedTuple):
-    coordinator: int
-    waiting: int
-    voting: int
-    unfinished: int
-    prepared: int
-    in_doubt_count: int
-    in_doubt: list
-    conflicts: int
-    aborted: int
-    log_bytes: int
-
-
-class Status(NamedTuple):
-    cluster: bytes
-    replica: int
-    incarnation: int
-    replication: str
-    role: str
-    leader: int
-    applied: int
-    durable: int
-    protocol: PaxosStatus | TwoPcStatus | None  # None for another protocol
-    trouble: str
-    keys: int
-    software: str
-    uptime_ms: int
-    peers: list
-    counters: dict
-    state_hash: bytes | None  # None if it was not asked for
-
-
-def encode_key(args: Encoder, key: bytes) -> Encoder:
-    if not 1 <= len(key) <= KV_KEY_MAX:
-        raise ValueError(f"a key has 1 to {KV_KEY_MAX} bytes, this one {len(key)}")
-    return args.opaque(key)
-
-
-def decode_written(result: Decoder) -> Written:
-    written = Written(result.uhyper(), result.uhyper())
-    result.extension()
-    return written
-
-
-def decode_session(result: Decoder) -> int:
-    first_sequence = result.uhyper()
-    result.uint()  # the replication of the cluster
-    result.extension()
-    return first_sequence
-
-
-def decode_value(result: Decoder) -> Value:
-    value = Value(result.opaque(KV_VALUE_MAX), result.uhyper(), result.uhyper())
-    result.extension()
-    return value
-
-
-def decode_replicas(result: Decoder) -> tuple[int, list[Replica]]:
-    """Returns the id of the replica that answers, and all replicas."""
-    self_id = result.uint()
-    replicas = result.array(KV_REPLICAS_MAX, lambda: Replica(
-        result.uint(), result.string(KV_HOST_MAX), result.uint(), result.uint()))
-    result.extension()
-    return self_id, replicas
-
-
-def decode_peer(result: Decoder) -> Peer:
-    return Peer(result.uint(), result.bool(), result.string(KV_REASON_MAX), result.uhyper())
-
-
-def decode_state_hash(result: Decoder) -> bytes:
-    state_hash = result.fixed(KV_STATE_HASH_SIZE)
-    result.take(16)  # its position and its number of keys
-    return state_hash
-
-
-def decode_in_doubt(result: Decoder) -> InDoubt:
-    transaction = TransactionId(result.uint(), result.uhyper(), result.uhyper())
-    return InDoubt(transaction, result.opaque(KV_KEY_MAX), result.uhyper())
-
-
-def decode_protocol(result: Decoder) -> PaxosStatus | TwoPcStatus | None:
-    replication = result.int()
-    if replication == KV_REPLICATION_PAXOS:
-        ballot, promised = (Ballot(result.uhyper(), result.uint()) for _ in range(2))
-        return PaxosStatus(ballot, promised, *(result.uhyper() for _ in range(7)))
-    if replication == KV_REPLICATION_2PC:
-        return TwoPcStatus(
-            result.uint(),
-            result.uhyper(), result.uhyper(), result.uhyper(), result.uhyper(), result.uhyper(),
-            result.array(KV_IN_DOUBT_MAX, lambda: decode_in_doubt(result)),
-            result.uhyper(), result.uhyper(), result.uhyper(),
-        )
-    return None
-
-
-def decode_status(result: Decoder) -> Status:
-    status = Status(  # in the order of the bytes
-        cluster=result.fixed(KV_CLUSTER_ID_SIZE),
-        replica=result.uint(),
-        incarnation=result.uhyper(),
-        replication=result.string(KV_NAME_MAX),
-        role=result.string(KV_NAME_MAX),
-        leader=result.uint(),
-        applied=result.uhyper(),
-        durable=result.uhyper(),
-        protocol=decode_protocol(result),
-        trouble=result.string(KV_REASON_MAX),
-        keys=result.uhyper(),
-        software=result.string(KV_NAME_MAX),
-        uptime_ms=result.uhyper(),
-        peers=result.array(KV_REPLICAS_MAX, lambda: decode_peer(result)),
-        counters=dict(
-            result.array(KV_COUNTERS_MAX, lambda: (result.string(KV_NAME_MAX), result.uhyper()))),
-        state_hash=decode_state_hash(result) if result.bool() else None,
-    )
-    result.extension()
-    return status
-
-
-def decode_result(result: Decoder, decode_ok: Callable[[Decoder], T]) -> T:
-    """Decodes a result union; raises KvError for every status except KV_OK."""
-    status = result.int()
-    if status == KV_OK:
-        answer = decode_ok(result)
-        result.end()
-        return answer
-    if status == KV_PARTLY_APPLIED:
-        missing = result.array(KV_REPLICAS_MAX, result.uint)
-        error = KvError(status, result.string(KV_REASON_MAX), missing=missing)
-    else:
-        error = KvError(status, result.string(KV_REASON_MAX), result.uint())
-    result.extension()
-    result.end()
-    raise error
+from typing import Callable
+
+if __name__ == "__main__":
+    sys.dont_write_bytecode = True  # the command leaves no __pycache__ in the manual's folder
+
+import kv_wire as wire
+from kv_wire import *  # noqa: F401,F403 - programs find all names of kv_wire here too
+from kv_wire import Decoder, Encoder, KvError, RpcError, T, TcpTransport, UdpTransport, WireError
+
+DEFAULT_PORT = 7411
+FIRST_TRY_S = 2.0  # the time for one of several servers; it doubles whenever it runs out
+PAUSE_MIN_S, PAUSE_MAX_S = 0.01, 0.5  # between tries; shortened at random by up to half
+BUSY_TRIES = 3  # at one server, before the next one is asked
+TIMEOUT_MAX_S = 1e6  # stands for a timeout of None
+EPOCH_SHIFT = 32  # the upper half of a sequence is its epoch
+# A write asks SESSION first if the last answer is older. Its id so lasts for about an epoch. And
+# SESSION, which is safe to repeat, is the call that finds an idle connection closed.
+SESSION_AGE_MAX_S = 1.0
+
+FAILURES = OSError, KvError, RpcError, WireError
+EMPTY_ARGS = Encoder().extension().bytes()
+
+
+class UnknownOutcome(KvError, OSError):
+    """The write may have happened, or may yet. The status is KV_UNKNOWN. It is an OSError too,
+    because its usual cause is a lost connection."""
+
+
+class Tries:
+    """Decides from the failures of one call whether it is sent again, and whether it may have run.
+    It uses no clock and no network."""
+
+    REFUSED = -1  # stands for the status if the RPC layer has not run the call
+    RESULTS = wire.KV_NOT_FOUND, wire.KV_PARTLY_APPLIED  # true for all copies of a write
+    UNCLEAR = wire.KV_UNKNOWN, wire.KV_ERROR
+    TEMPORARY = wire.KV_UNAVAILABLE, wire.KV_UNKNOWN, wire.KV_BUSY, wire.KV_EXPIRED
+    OF_ONE_SERVER = REFUSED, wire.KV_ERROR  # each server is asked once
+
+    def __init__(self, server_count: int) -> None:
+        self.in_doubt = False  # a copy of the write may have run
+        self.status = wire.KV_OK  # of the last failure
+        self.pause_s = PAUSE_MIN_S / 2
+        self.busy_count = 0
+        self.refusals_left = server_count
+        self.last_round: collections.deque[Exception] = collections.deque(maxlen=server_count)
+
+    @staticmethod
+    def status_of(error: Exception) -> int:
+        if isinstance(error, KvError):
+            return error.status
+        if isinstance(error, RpcError):
+            return wire.KV_UNKNOWN if error.name == "SYSTEM_ERR" else Tries.REFUSED
+        is_bad_tls = isinstance(error, ssl.SSLError) and error.errno == ssl.SSL_ERROR_SSL
+        return wire.KV_ERROR if is_bad_tls or isinstance(error, WireError) else wire.KV_UNKNOWN
+
+    def failed(self, error: Exception, writes_sent: int) -> None:
+        """`error` has ended a try that has sent this many copies of a write."""
+        self.status = self.status_of(error)
+        self.last_round.appendleft(error)
+        if writes_sent > 0 and self.status in self.RESULTS:
+            self.in_doubt = False
+        elif writes_sent > 1 or (writes_sent == 1 and self.status in self.UNCLEAR):
+            self.in_doubt = True
+        self.pause_s = min(2 * self.pause_s, PAUSE_MAX_S)
+        self.busy_count += self.status == wire.KV_BUSY
+        self.refusals_left -= self.status in self.OF_ONE_SERVER
+
+    def leaves_server(self) -> bool:
+        if self.status == wire.KV_BUSY:
+            return self.busy_count % BUSY_TRIES == 0
+        return self.status in self.TEMPORARY + self.OF_ONE_SERVER
+
+    def may_go_on(self, ids_protect: bool) -> bool:
+        if self.in_doubt and (self.status == wire.KV_EXPIRED or not ids_protect):
+            return False
+        if self.status in self.OF_ONE_SERVER:
+            return self.refusals_left > 0
+        return self.status in self.TEMPORARY
+
+    def outcome(self) -> Exception:
+        """What the call raises in the end. The reason of a server says more than a lost one."""
+        error = next((each for each in self.last_round if not isinstance(each, OSError)),
+                     self.last_round[0])
+        if self.in_doubt:
+            return UnknownOutcome(wire.KV_UNKNOWN, f"the write may have happened ({error})")
+        return error
+
+
+class ClusterGuard:
+    """Keeps a client with one cluster, although a host with an empty disk may answer at the address
+    of a member. It uses no clock and no network."""
+
+    def __init__(self, server_count: int) -> None:
+        self.server_count = server_count
+        self.cluster = b""  # empty until one is chosen
+        self.disks: dict[int, bytes] = {}
+        self.members = server_count
+        self.seen = math.inf  # the highest position in the chosen cluster
+        # How many servers the client has left since one of the chosen cluster has answered, and
+        # since one has had a quorum.
+        self.since_answer = self.since_quorum = 0
+
+    def served(self, position: int) -> None:
+        self.seen = max(self.seen, position)
+        self.since_answer = self.since_quorum = 0
+
+    def left_server(self) -> None:
+        self.since_answer += 1
+        self.since_quorum += 1
+
+    def why_not(self, status: wire.Status, disks: dict[int, bytes]) -> str:
+        """Judges a new connection. Returns "" if the client may use it."""
+        if status.replication.startswith("redis"):
+            return ""  # such a server has no data of its own
+        members = len(status.peers) + 1
+        has_quorum = status.leader != 0 or 2 * (sum(peer.up for peer in status.peers) + 1) > members
+        # A restore, and --recover-alone, lead to higher positions.
+        if 2 * members <= self.members and status.applied < self.seen:
+            return (f"its cluster has {members} of the {self.members} members that were expected. "
+                    "Start the others. If they are gone, leave them out and restart this program")
+        if status.cluster == self.cluster and all(
+                self.disks.get(member, disk) == disk for member, disk in disks.items()):
+            self.seen = max(self.seen, status.applied)
+            self.disks.update(disks)
+        elif self.may_choose(members, has_quorum):
+            self.cluster, self.disks, self.seen = status.cluster, dict(disks), status.applied
+        else:
+            return "it may be of another cluster"
+        self.members, self.since_answer = members, 0
+        if has_quorum:
+            self.since_quorum = 0
+        return ""
+
+    def may_choose(self, members: int, has_quorum: bool) -> bool:
+        """Another cluster is taken only after all servers were asked for a better one. A member
+        without a quorum may be left over from a restore: it counts only against a smaller one."""
+        if not self.cluster and members >= self.server_count:
+            return True
+        asked = self.since_answer if members < self.members else self.since_quorum
+        return has_quorum and asked >= self.server_count
+
+
+def address_of(server: str, default_port: int) -> tuple[str, int]:
+    """Splits HOST, HOST:PORT or [HOST]:PORT."""
+    if found := re.fullmatch(r"(\[.+\]|[^:]+):([0-9]+)", server):
+        return found[1].strip("[]"), int(found[2])
+    return server.strip("[]"), default_port
 
 
 class KvClient:
-    """The procedures of kv.x at one replica, one call at a time. For one thread: other threads
-    need clients of their own. Raises KvError, RpcError and WireError, and OSError for network
-    failures."""
+    """The procedures of kv.x, one call at a time. For one thread of one process.
 
-    def __init__(self, host: str, port: int, transport: Transport = TcpTransport,
-                 timeout_s: float = 20.0) -> None:
-        self.transport = transport(host, port, timeout_s)
+    `host` names one or more servers of a cluster: "kv1,kv2,kv3:7000". The constructor connects to
+    one, and fails at once if it reaches none. `tls` is a context from tls_context().
+
+    A method tries the servers in turn for `timeout_s`, and then raises KvError, RpcError,
+    WireError, or OSError for the network. A write that may have happened raises UnknownOutcome
+    instead. The client can be used again after each of them.
+
+    call(), null(), session() and operation() send at most once, on the present connection. With
+    repeats=False all methods do so, and raise each failure as it is.
+    """
+
+    def __init__(self, host: str, port: int = DEFAULT_PORT,
+                 transport: wire.Transport = TcpTransport, timeout_s: float | None = 20.0, *,
+                 tls: ssl.SSLContext | None = None, repeats: bool = True) -> None:
         self.xid = secrets.randbits(32)
         self.client_id = secrets.randbits(63) | 1  # below 2^63; 0 would mean: no identity
         self.sequence: int | None = None  # of the last write; SESSION returns the first one
         self.calls = 0
+        self._servers = collections.deque(  # the present one is first
+            address_of(server.strip(), port) for server in host.split(","))
+        self._open, self._tls, self._tls_name, self._repeats = transport, tls, "", repeats
+        self._timeout_s = self._first_try_s = timeout_s or TIMEOUT_MAX_S
+        if len(self._servers) > 1:
+            self._first_try_s = min(FIRST_TRY_S, self._timeout_s / len(self._servers))
+        self._guard = ClusterGuard(len(self._servers))
+        self._session_end = -math.inf  # of time.monotonic()
+        self._ids_protect = False
+        self._is_left = self._is_checked = False  # of the present connection
+        self._connect_to_any()
 
     def __enter__(self) -> KvClient:
         return self
 
     def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        self._repeats = False
         self.transport.close()
 
-    def call(self, procedure: int, args: bytes = b"", program: int = KV_PROG, version: int = KV_V1,
-             **head: int) -> Decoder:
+    # ---- calls that are repeated ----
+
+    def get(self, key: bytes) -> wire.Value:
+        args = wire.encode_key(Encoder(), key).extension()
+        return self.request(wire.GET, args, wire.decode_value)
+
+    def put(self, key: bytes, value: bytes) -> wire.Written:
+        if len(value) > wire.KV_VALUE_MAX:
+            raise ValueError(f"a value has 0 to {wire.KV_VALUE_MAX} bytes, this one {len(value)}")
+        args = wire.encode_key(Encoder(), key).opaque(value).extension()
+        return self.request(wire.PUT, args, wire.decode_written, writes=True)
+
+    def delete(self, key: bytes) -> wire.Written:
+        args = wire.encode_key(Encoder(), key).extension()
+        return self.request(wire.DEL, args, wire.decode_written, writes=True)
+
+    def incr(self, key: bytes, amount: int = 1) -> wire.Counted:
+        """Adds to a decimal number of 64 bits. A missing key counts as 0."""
+        args = wire.encode_incr(Encoder(), key, amount)
+        return self.request(wire.TXN, args, wire.decode_counted, writes=True)
+
+    def replicas(self) -> tuple[int, list[wire.Replica]]:
+        return self.request(wire.REPLICAS, Encoder().extension(), wire.decode_replicas)
+
+    def status(self, state_hash: bool = False) -> wire.Status:
+        args = Encoder().uint(int(state_hash)).extension()
+        return self.request(wire.STATUS, args, wire.decode_status)
+
+    def request(self, procedure: int, args: Encoder, decode_ok: Callable[[Decoder], T],
+                writes: bool = False) -> T:
+        """Calls any procedure by the rules above. If it writes, `args` lacks the operation id."""
+        if not self._repeats:
+            operation = self.operation().bytes() if writes else b""
+            return self._ask(procedure, operation + args.bytes(), decode_ok)
+        end, try_s = time.monotonic() + self._timeout_s, self._first_try_s
+        tries, operation = Tries(len(self._servers)), b""
+        while True:
+            is_write_sent = False
+            try:
+                self._prepare(min(try_s, time_until(end)))
+                if writes and not tries.in_doubt:
+                    operation = self.operation().bytes()
+                if writes and not self._ids_protect:  # no other server can take over
+                    self._set_timeout(time_until(end))
+                is_write_sent = writes
+                answer = self._ask(procedure, operation + args.bytes(), decode_ok)
+                self._guard.served(getattr(answer, "position", 0))
+                return answer
+            except FAILURES as error:
+                has_resent = isinstance(self.transport, UdpTransport) and self.transport.has_resent
+                tries.failed(error, is_write_sent * (1 + has_resent))
+                if tries.leaves_server():
+                    self._leave()
+                if isinstance(error, TimeoutError):
+                    try_s *= 2
+                if not tries.may_go_on(self._ids_protect) or time_until(end) <= 2 * tries.pause_s:
+                    raise tries.outcome()
+            except BaseException:  # such as KeyboardInterrupt: half a message may be under way
+                self._leave()
+                raise
+            finally:
+                self._set_timeout(self._timeout_s)
+            time.sleep(tries.pause_s * random.uniform(0.5, 1))
+
+    # ---- calls that are sent once ----
+
+    def call(self, procedure: int, args: bytes = b"", program: int = wire.KV_PROG,
+             version: int = wire.KV_V1, **head: int) -> Decoder:
         """Calls a procedure with encoded arguments; returns a Decoder at its result."""
         self.xid = (self.xid + 1) & 0xFFFFFFFF
         self.calls += 1
-        message = encode_call(self.xid, program, version, procedure, args, **head)
-        _, result = decode_reply(self.transport.exchange(message))
+        message = wire.encode_call(self.xid, program, version, procedure, args, **head)
+        _, result = wire.decode_reply(self.transport.exchange(message))
         if isinstance(result, RpcError):
             raise result
         return result
 
-    def operation(self) -> Encoder:
-        """The next kv_operation_id; with one call at a time, it is the first outstanding too."""
-        self.sequence = self.session() if self.sequence is None else self.sequence + 1
-        return Encoder().uhyper(self.client_id).uhyper(self.sequence).uhyper(self.sequence)
-
     def null(self) -> None:
-        self.call(NULL).end()
-
-    def put(self, key: bytes, value: bytes) -> Written:
-        if len(value) > KV_VALUE_MAX:
-            raise ValueError(f"a value has 0 to {KV_VALUE_MAX} bytes, this one {len(value)}")
-        args = encode_key(self.operation(), key).opaque(value).extension()
-        return decode_result(self.call(PUT, args.bytes()), decode_written)
-
-    def get(self, key: bytes) -> Value:
-        args = encode_key(Encoder(), key).extension()
-        return decode_result(self.call(GET, args.bytes()), decode_value)
-
-    def delete(self, key: bytes) -> Written:
-        args = encode_key(self.operation(), key).extension()
-        return decode_result(self.call(DEL, args.bytes()), decode_written)
+        self.call(wire.NULL).end()
 
     def session(self) -> int:
         """The sequence of a client's first write."""
-        return decode_result(self.call(SESSION, Encoder().extension().bytes()), decode_session)
+        return self._ask(wire.SESSION, EMPTY_ARGS, wire.decode_session)
 
-    def replicas(self) -> tuple[int, list[Replica]]:
-        return decode_result(self.call(REPLICAS, Encoder().extension().bytes()), decode_replicas)
+    def operation(self) -> Encoder:
+        """The next kv_operation_id; with one call at a time, it is the first outstanding too."""
+        sequence = 0 if self.sequence is None else self.sequence + 1
+        now = time.monotonic()
+        if self.sequence is None or (self._repeats and now >= self._session_end):
+            first, replication = self._ask(wire.SESSION, EMPTY_ARGS, wire.decode_session_ok)
+            if sequence >> EPOCH_SHIFT > (first >> EPOCH_SHIFT) + 1:
+                # A new cluster refuses sequences so far ahead, and no id may be used twice.
+                self.client_id, sequence = secrets.randbits(63) | 1, 0
+            sequence = max(sequence, first)
+            self._session_end = now + SESSION_AGE_MAX_S
+            self._ids_protect = replication != wire.KV_REPLICATION_FORWARD
+        self.sequence = sequence
+        return Encoder().uhyper(self.client_id).uhyper(sequence).uhyper(sequence)
 
-    def status(self, state_hash: bool = False) -> Status:
-        args = Encoder().uint(int(state_hash)).extension()
-        return decode_result(self.call(STATUS, args.bytes()), decode_status)
+    def _ask(self, procedure: int, args: bytes, decode_ok: Callable[[Decoder], T]) -> T:
+        return wire.decode_result(self.call(procedure, args), decode_ok)
+
+    # ---- connections ----
+
+    def _connect_to_any(self) -> None:
+        for _ in range(len(self._servers) - 1):
+            try:
+                self._connect(self._first_try_s)
+                self._set_timeout(self._timeout_s)
+                return
+            except FAILURES:
+                self._servers.rotate(-1)
+        self._connect(self._timeout_s)
+
+    def _connect(self, timeout_s: float) -> None:
+        host, port = self._servers[0]
+        transport = self._open(host, port, timeout_s)
+        try:
+            if self._tls and not isinstance(transport, TcpTransport):
+                raise ValueError("TLS needs TCP")
+            if self._tls and isinstance(transport, TcpTransport) and not transport.tls:
+                transport.start_tls(self._tls, self._tls_name or host)
+        except BaseException:
+            transport.close()
+            raise
+        self.transport = transport
+
+    def _leave(self) -> None:
+        """The next try goes to the next server."""
+        self._servers.rotate(-1)
+        self._guard.left_server()
+        self._is_left = True
+
+    def _prepare(self, timeout_s: float) -> None:
+        """Makes sure of a connection to the right cluster, and sets its timeout."""
+        if self._is_left:
+            self._keep_tls()
+            self.transport.close()
+            self._connect(timeout_s)
+            self._is_left = self._is_checked = False
+            self._session_end = -math.inf
+        self._set_timeout(timeout_s)
+        if not self._is_checked:
+            self._check_cluster()
+            self._is_checked = True
+
+    def _keep_tls(self) -> None:
+        """A program may have called transport.start_tls() itself. It must not fall back to TCP."""
+        if not self._tls and isinstance(self.transport, TcpTransport) and self.transport.tls:
+            self._tls, name = self.transport.tls
+            self._tls_name = name if len(self._servers) == 1 else ""
+
+    def _check_cluster(self) -> None:
+        """A server that does not name its cluster is trusted: its rules deny that, or the answer is
+        too long for UDP. Releases before 0.5.0 name no disks."""
+        status, disks = None, {}
+        try:
+            status = self._ask(wire.STATUS, Encoder().uint(0).extension().bytes(),
+                               wire.decode_status)
+            disks = self._ask(wire.LINEAGE, EMPTY_ARGS, wire.decode_disks)
+        except (KvError, RpcError) as error:
+            if Tries.status_of(error) not in (wire.KV_DENIED, wire.KV_USE_TCP, Tries.REFUSED):
+                raise
+        if status and (reason := self._guard.why_not(status, disks)):
+            host, port = self._servers[0]
+            raise KvError(wire.KV_UNAVAILABLE, f"{host}, port {port}: {reason}", status.replica)
+
+    def _set_timeout(self, timeout_s: float) -> None:
+        if isinstance(self.transport, UdpTransport):
+            self.transport.timeout_s = timeout_s
+        elif self.transport.socket.fileno() >= 0:
+            self.transport.socket.settimeout(timeout_s)
+
+
+def time_until(end: float) -> float:
+    """In seconds. It is never 0, which is no timeout to a socket."""
+    return max(end - time.monotonic(), PAUSE_MIN_S)
+
+
+def tls_context(ca: str, certificate: str | None = None, key: str | None = None) -> ssl.SSLContext:
+    """The arguments name PEM files, as rkv's --ca, --cert and --key do."""
+    context = ssl.create_default_context(cafile=ca)
+    context.minimum_version = ssl.TLSVersion.TLSv1_3
+    context.set_alpn_protocols(["sunrpc"])
+    if certificate:
+        context.load_cert_chain(certificate, key)
+    return context
+
+
+def run_command(client: KvClient, command: str, words: list[bytes]) -> None:
+    if command == "get":
+        sys.stdout.buffer.write(client.get(*words).value + b"\n")
+    elif command == "replicas":
+        print(*client.replicas()[1], sep="\n")
+    elif command == "status":
+        print(client.status())
+    else:
+        print(client.put(*words) if command == "put" else client.delete(*words))
 
 
 def main(arguments: list[str]) -> int:
-    transport: Transport = TcpTransport
+    transport: wire.Transport = TcpTransport
     if arguments[:1] == ["--udp"]:
         transport, arguments = UdpTransport, arguments[1:]
     commands = {"put": 2, "get": 1, "del": 1, "replicas": 0, "status": 0}
@@ -567,30 +422,15 @@ def main(arguments: list[str]) -> int:
     host, port, command = arguments[:3]
     words = [word.encode("utf-8", "surrogateescape") for word in arguments[3:]]
     try:
-        with KvClient(host, int(port), transport) as client:
-            if roots := os.environ.get("RKV_TLS_CA"):
-                if not isinstance(client.transport, TcpTransport):
-                    raise ValueError("RKV_TLS_CA is set, and TLS needs TCP")
-                context = ssl.create_default_context(cafile=roots)
-                context.minimum_version = ssl.TLSVersion.TLSv1_3
-                context.set_alpn_protocols(["sunrpc"])
-                if certificate := os.environ.get("RKV_TLS_CERT"):
-                    context.load_cert_chain(certificate, os.environ.get("RKV_TLS_KEY"))
-                client.transport.start_tls(context, host)
-            if command == "get":
-                sys.stdout.buffer.write(client.get(*words).value + b"\n")
-            elif command == "replicas":
-                print(*client.replicas()[1], sep="\n")
-            elif command == "status":
-                print(client.status())
-            else:
-                print(client.put(*words) if command == "put" else client.delete(*words))
-    except KvError as error:
+        tls = None
+        if ca := os.environ.get("RKV_TLS_CA"):
+            tls = tls_context(ca, os.environ.get("RKV_TLS_CERT"), os.environ.get("RKV_TLS_KEY"))
+        with KvClient(host, int(port), transport, tls=tls) as client:
+            run_command(client, command, words)
+    except (*FAILURES, ValueError) as error:
         print(f"kv_client.py: {error}", file=sys.stderr)
-        return error.status if error.status <= KV_PARTLY_APPLIED else 7
-    except (OSError, RpcError, WireError, ValueError) as error:
-        print(f"kv_client.py: {error}", file=sys.stderr)
-        return 7
+        status = error.status if isinstance(error, KvError) else wire.KV_ERROR
+        return status if status <= wire.KV_PARTLY_APPLIED else wire.KV_ERROR
     return 0
 
 

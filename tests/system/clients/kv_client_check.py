@@ -15,6 +15,7 @@
                                                       many threads, each at all replicas
 """
 
+import functools
 import random
 import struct
 import sys
@@ -22,9 +23,10 @@ import threading
 import time
 
 import kv_client
-from kv_client import Encoder, KvClient, KvError, RpcError, TcpTransport, UdpTransport
+from kv_client import Encoder, KvError, RpcError, UdpTransport
 
-
+# These checks are about the replicas, so no retry may hide a failure.
+KvClient = functools.partial(kv_client.KvClient, repeats=False)
 VERSIONS = {"low": 1, "high": 2}   # the versions in a PROG_MISMATCH
 
 

@@ -36,6 +36,9 @@ expect_match 'replicas' "$output" "client_port=${port_of_replica[5]}"
 expect_status 1 python3 "$client" 127.0.0.1 "${port_of_replica[4]}" get 'no such key'
 expect_match 'stderr' "$error" KV_NOT_FOUND
 expect_status 2 python3 "$client" 127.0.0.1
+expect_status 0 python3 "$client" "127.0.0.1:$(free_ports 1),127.0.0.1" "${port_of_replica[2]}" \
+  get 'a key'
+expect_equal 'the value from the second server' "$output" 'a value'
 
 if [[ $("$RKVD" --help) == *--udp* ]]; then
   step 'the same over UDP'

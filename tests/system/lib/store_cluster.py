@@ -69,7 +69,7 @@ class Replica(launcher.Server):
         self.store = pathlib.Path(self.data, 'data', 'store')
 
     def client(self, timeout_s=3 * DEADLINE_S):
-        return kv_client.KvClient(self.host, self.port, timeout_s=timeout_s)
+        return kv_client.KvClient(self.host, self.port, timeout_s=timeout_s, repeats=False)
 
     def status(self, state_hash=False):
         """A hash also saves the state."""

@@ -146,7 +146,7 @@ def connect(host, port, context=None, source=None, udp=False):
             raise
         return transport
 
-    return kv_client.KvClient(host, port, open_transport)
+    return kv_client.KvClient(host, port, open_transport, repeats=False)
 
 
 class Replica(launcher.Server):

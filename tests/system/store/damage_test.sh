@@ -16,7 +16,7 @@ trouble_of() {   # id
   (cd "$repository/tests/system/lib" && "${python[@]}" -c '
 import sys
 from kv_client import KvClient
-with KvClient("127.0.0.1", int(sys.argv[1])) as client:
+with KvClient("127.0.0.1", int(sys.argv[1]), repeats=False) as client:
     print(client.status().trouble)' "${port_of_replica[$1]}") 2>/dev/null
 }
 

@@ -1,0 +1,1 @@
+../../../docs/examples/kv_wire.py
