@@ -11,7 +11,7 @@ expect_file() {   # package, path below /usr/share
 
 step 'the manual has the names by which it is cited, and the library has examples'
 for file in docs/{operating,migration}.txt src/replication/paxos/PROTOCOL.txt \
-  docs/examples/kv_client.py; do
+  docs/examples/kv_{client,wire}.py; do
   expect_file rkv "doc/rkv/$file"
 done
 dpkg-deb -c "$packages"/librkv-dev_*.deb | grep '/examples/visits\.cc$' >/dev/null ||
