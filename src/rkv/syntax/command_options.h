@@ -102,6 +102,8 @@ struct Options : CommonOptions {
   bool skip_hidden = false;    // load: leave out names that begin with a dot
   bool timed = false;          // shell: print a log of the commands
 
+  std::optional<std::string> users_folder;  // load: --users-to
+
   bool yes = false;         // do not ask
   bool no_backup = false;   // restore: do not save the present data
   bool new_leases = false;  // restore: the leases of a snapshot get new ids
