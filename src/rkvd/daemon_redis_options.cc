@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "os/config/values.h"
-#include "os/net/address.h"
+#include "os/net/host_list.h"
 
 namespace po = boost::program_options;
 
@@ -46,10 +46,10 @@ Result<std::vector<net::HostPort>> servers_in(const std::string& option, std::st
                            "database 0, and no TLS (rediss://)");
   }
   std::vector<net::HostPort> servers;
-  while (!list.empty()) {
-    const std::string_view text = list.substr(0, list.find(','));
-    list.remove_prefix(std::min(list.size(), text.size() + 1));
-    const Result<net::HostPort> server = net::split_host_port(text, default_port);
+  std::vector<std::string_view> items = net::list_items(list);
+  if (items.back().empty()) items.pop_back();  // the list may be empty, or end with a comma
+  for (const std::string_view item : items) {
+    const Result<net::HostPort> server = net::parse_host_port(item, default_port);
     if (!server.ok()) return Status::invalid(option + " " + server.status().reason());
     servers.push_back(server.value());
   }

@@ -2,6 +2,7 @@
 
 #include <cppunit/extensions/HelperMacros.h>
 
+#include <array>
 #include <string>
 #include <utility>
 #include <vector>
@@ -43,6 +44,7 @@ class OptionsTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(states_are_compared_unless_that_is_turned_off);
   CPPUNIT_TEST(words_are_taken_in_capitals_and_yes_and_no_in_every_form);
   CPPUNIT_TEST(a_wrong_port_is_refused);
+  CPPUNIT_TEST(servers_of_redis_are_a_list_like_any_other);
   CPPUNIT_TEST(an_empty_variable_is_as_none);
   CPPUNIT_TEST(words_without_an_option_are_refused);
   CPPUNIT_TEST(numbers_below_0_are_refused);
@@ -70,6 +72,29 @@ class OptionsTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(2U, *taken({}, {"RKVD_COORDINATOR=2"}).coordinator);
     CPPUNIT_ASSERT_EQUAL(3U, *taken({"--coordinator=3"}, {"RKVD_COORDINATOR=2"}).coordinator);
     assert_refused("coordinator", {"--coordinator", "one"});
+  }
+
+  void servers_of_redis_are_a_list_like_any_other() {
+    for (const char* option : {"--redis", "--redis-cluster"}) {
+      const auto read_list = [option](const char* list) {
+        const std::array all = {"rkvd", "--replication", "redis", option, list};
+        const char* const environment = nullptr;
+        const Result<OptionsOutcome> outcome =
+            read_options(static_cast<int>(all.size()), all.data(), &environment);
+        if (!outcome.ok()) return outcome.status().reason();
+        std::string text;
+        for (const net::HostPort& server : outcome.value().options.value().redis.servers) {
+          text += "<" + net::join_host_port(server.host, server.port) + ">";
+        }
+        return text;
+      };
+      for (const char* list : {"a,b:7000", "a, b:7000", " a ,\n b:7000\n", "a,b:7000,"}) {
+        CPPUNIT_ASSERT_EQUAL(std::string("<a:6379><b:7000>"), read_list(list));
+      }
+      for (const char* list : {"a b", "a;b", "a,,b", "6379"}) {
+        CPPUNIT_ASSERT_MESSAGE(list, read_list(list).starts_with(option + std::string(" '")));
+      }
+    }
   }
 
   void times_of_2pc_follow_the_request_timeout() {
