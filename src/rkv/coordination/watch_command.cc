@@ -22,6 +22,7 @@
 #include "rkv/coordination/passed_signals.h"
 #include "rkv/handlers.h"
 #include "rkv/io/output.h"
+#include "rkv/io/reader_watch.h"
 #include "rkv/keys/entry_output.h"
 #include "rkv/syntax/selection.h"
 
@@ -125,17 +126,22 @@ Result<int> run_for_event(const std::vector<std::string>& words, const client::E
 class EventConsumer {
  public:
   EventConsumer(const Options& options, std::vector<std::string> command)
-      : options_(options), command_(std::move(command)) {}
+      : options_(options), command_(std::move(command)) {
+    if (command_.empty()) reader_watch_.emplace();
+  }
 
   // False: the watch is over.
   bool take(const std::vector<client::Event>& events) {
     for (const client::Event& event : events) {
+      const bool is_last = ++taken_ == options_.count;
+      // A reader that leaves after the last line has missed nothing.
+      if (is_last) reader_watch_.reset();
       if (command_.empty()) {
         write_output(event_line(event, options_));
       } else if (!run(event)) {
         return false;
       }
-      if (++taken_ == options_.count) return false;
+      if (is_last) return false;
     }
     return flush_output();
   }
@@ -164,6 +170,7 @@ class EventConsumer {
 
   const Options& options_;
   const std::vector<std::string> command_;
+  std::optional<ReaderWatch> reader_watch_;
   std::uint64_t taken_ = 0;
   ExitStatus exit_status_ = kExitOk;
 };
@@ -173,11 +180,11 @@ class EventConsumer {
 ExitStatus run_watch(const Options& options, Session& session) {
   Result<Watched> watched = watched_of(options);
   if (!watched.ok()) return report("watch", watched.status());
+  EventConsumer consumer(options, std::move(watched.value().command));
   const Result<std::unique_ptr<client::Client>> client = session.lasting_client();
   if (!client.ok()) return report("watch", client.status());
   client::Watcher watcher(watched.value().range,
                           {options.from_revision, options.initial, options.prev});
-  EventConsumer consumer(options, std::move(watched.value().command));
   bool has_begun = false;
   // Each failed call has taken the whole timeout, so this loop does not spin.
   for (bool is_failing = false;;) {
