@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "rkv/commands.h"
+#include "rkv/coordination/first_process.h"
 #include "rkv/io/exit_status.h"
 #include "rkv/io/output.h"
 #include "rkv/io/session.h"
@@ -29,4 +30,7 @@ ExitStatus run(int argc, const char* const* argv) {
 // SIGPIPE keeps its default action: if the reader of the output exits, the command ends quietly, as
 // other tools do. If SIGPIPE is ignored, the failed write is reported instead. Sockets never raise
 // it.
-int main(int argc, char** argv) { return rkv::cli::close_output(rkv::cli::run(argc, argv)); }
+int main(int argc, char** argv) {
+  rkv::cli::leave_first_process();
+  return rkv::cli::close_output(rkv::cli::run(argc, argv));
+}
