@@ -59,6 +59,12 @@ ExitStatus run_handler(const CommandSpec& command, const Options& options, Sessi
   return handler->run(options, session);
 }
 
+bool reads_input(const CommandSpec& command, const Options& options) {
+  const bool takes_value = command.arguments.find("VALUE") != std::string_view::npos;
+  if (options.literal_value || (options.literal && takes_value)) return false;
+  return command.takes_input && !options.arguments.empty() && options.arguments.back() == "-";
+}
+
 // kInvalid with a reason for the user if the command does not have these arguments and options.
 Status check_command(const CommandSpec& command, const Options& options, bool in_shell) {
   const std::size_t count = options.arguments.size();
@@ -71,9 +77,7 @@ Status check_command(const CommandSpec& command, const Options& options, bool in
                                        usage_of(command)));
   }
   if (Status status = check_options(options); !status.ok()) return status;
-  const bool reads_input =
-      command.takes_input && count > 0 && options.arguments.back() == "-" && !options.literal_value;
-  if (in_shell && reads_input) {
+  if (in_shell && reads_input(command, options)) {
     return Status::invalid("'-' is not possible in the shell, which reads its commands from there");
   }
   return Status();

@@ -34,8 +34,9 @@ using Read = Result<std::optional<client::Transaction>>;
 // Reads up to the line `end`. `needs_end`: lines that do not belong to the transaction follow it.
 // Then a missing `end` is an error, and after a wrong line the rest is still read, so that it is
 // not taken for commands.
-Read read_transaction(LineSource& lines, const std::string& source, bool needs_end) {
-  TxnParser parser(source);
+Read read_transaction(const Options& options, LineSource& lines, const std::string& source,
+                      bool needs_end) {
+  TxnParser parser(source, options.literal);
   Status first_failure;
   std::size_t text_size = 0;
   while (!parser.ended() || !needs_end) {
@@ -67,34 +68,35 @@ Read read_transaction(LineSource& lines, const std::string& source, bool needs_e
   return std::optional(parser.transaction());
 }
 
-Read read_from_file(const std::string& path) {
+Read read_from_file(const Options& options, const std::string& path) {
   Result<std::unique_ptr<InputFile>> file = InputFile::open(path);
   if (!file.ok()) return file.status();
   FileLines lines(std::move(file).value());
-  return read_transaction(lines, printable(path, 300), false);
+  return read_transaction(options, lines, printable(path, 300), false);
 }
 
-Read read_from_input() {
+Read read_from_input(const Options& options) {
   FileLines lines(InputFile::standard_input());
-  return read_transaction(lines, "standard input", false);
+  return read_transaction(options, lines, "standard input", false);
 }
 
-Read read_from_terminal() {
+Read read_from_terminal(const Options& options) {
   LineEditor editor(kTxnPrompt, {});
-  if (!editor.ok()) return read_from_input();
+  if (!editor.ok()) return read_from_input(options);
   write_error("txn: 'end' sends the transaction, ^D drops it");
   TypedLines lines(editor);
-  return read_transaction(lines, "line", true);
+  return read_transaction(options, lines, "line", true);
 }
 
 Read read_asked_for(const Options& options, Session& session) {
   if (options.arguments.empty()) {
-    if (session.lines() != nullptr) return read_transaction(*session.lines(), "line", true);
-    return isatty(STDIN_FILENO) == 1 ? read_from_terminal() : read_from_input();
+    if (session.lines() != nullptr)
+      return read_transaction(options, *session.lines(), "line", true);
+    return isatty(STDIN_FILENO) == 1 ? read_from_terminal(options) : read_from_input(options);
   }
   const std::string& name = options.arguments[0];
-  if (name == "-" && !options.literal_value) return read_from_input();
-  return read_from_file(name);
+  if (name == "-" && !options.literal_value) return read_from_input(options);
+  return read_from_file(options, name);
 }
 
 }  // namespace

@@ -50,8 +50,8 @@ Result<Number> number_of(const Word& word) {
 }
 
 // A value, or the content of the file that @FILE names.
-Result<std::string> value_of(Word word) {
-  if (word.literal) return std::move(word.text);
+Result<std::string> value_of(Word word, bool is_literal) {
+  if (is_literal || word.literal) return std::move(word.text);
   if (word.text == "-") {
     return Status::invalid("'-' for standard input is not possible here; the text itself is \"-\"");
   }
@@ -103,7 +103,7 @@ Result<StepWords> split_step(const std::string& name, Words words) {
 
 Result<Step> put_step(StepWords step) {
   if (step.words.size() != 2) return usage("put KEY VALUE|@FILE [--prev] [--lease ID]");
-  Result<std::string> value = value_of(std::move(step.words[1]));
+  Result<std::string> value = value_of(std::move(step.words[1]), step.options.literal);
   if (!value.ok()) return value.status();
   Step put = Step::put(std::move(step.words[0].text), std::move(value).value(), step.options.prev);
   put.lease = step.options.lease;
@@ -139,7 +139,7 @@ Result<Step> incr_step(StepWords step) {
 
 Result<Step> append_step(StepWords step) {
   if (step.words.size() != 2) return usage("append KEY VALUE|@FILE");
-  Result<std::string> value = value_of(std::move(step.words[1]));
+  Result<std::string> value = value_of(std::move(step.words[1]), step.options.literal);
   if (!value.ok()) return value.status();
   return Step::append(std::move(step.words[0].text), std::move(value).value());
 }
@@ -221,7 +221,7 @@ Status TxnParser::take_condition(const Words& words) {
   compare.target = *target;
   compare.relation = *relation;
   if (*target == Compare::Target::kValue) {
-    Result<std::string> value = value_of(words[4]);
+    Result<std::string> value = value_of(words[4], is_literal_);
     if (!value.ok()) return value.status();
     compare.value = std::move(value).value();
   } else {
@@ -257,6 +257,7 @@ Status TxnParser::take_step(Words words) {
   words.erase(words.begin());
   Result<StepWords> step_words = split_step(name, std::move(words));
   if (!step_words.ok()) return step_words.status();
+  step_words.value().options.literal = is_literal_;
   Result<Step> step = found->parse(std::move(step_words).value());
   if (!step.ok()) return step.status();
   part_ = part_ == Part::kConditions ? Part::kThen : part_;

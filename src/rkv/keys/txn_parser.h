@@ -22,8 +22,9 @@ namespace rkv::cli {
 //   end
 class TxnParser {
  public:
-  // `source`: the name of the input in error messages.
-  explicit TxnParser(std::string source) : source_(std::move(source)) {}
+  // `source`: the name of the input in error messages. `is_literal`: no value names a file.
+  explicit TxnParser(std::string source, bool is_literal = false)
+      : source_(std::move(source)), is_literal_(is_literal) {}
 
   // Takes the next line, with the lines that its quotes span. kInvalid or kOverLimit with
   // "source:line: reason"; the line is then counted and ignored. Reads the files that the line
@@ -47,6 +48,7 @@ class TxnParser {
   Status take_step(Words words);
 
   const std::string source_;
+  const bool is_literal_;
   std::size_t line_ = 0;
   Part part_ = Part::kConditions;
   client::Transaction transaction_;

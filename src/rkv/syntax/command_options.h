@@ -34,6 +34,7 @@ struct CommonOptions {
   // Options::call() returns the options that apply. max_staleness: for kEventual; 0: no bound.
   client::Consistency consistency = client::Consistency::kLinearizable;
   Duration max_staleness;
+  bool literal = false;  // --literal: no VALUE means standard input or a file. A FILE still may
   std::optional<std::string> recording_file;  // every call is recorded there
   net::TlsFiles tls = {{"", "--ca"}, {"", "--cert"}, {"", "--key"}};
 
@@ -142,6 +143,7 @@ struct Cluster {
   client::Target target;
   std::vector<ReplicaAddress> replicas;  // all replicas of the cluster, if a file lists them; else
                                          // empty
+  bool is_file_bare = false;             // that file has hosts without ids
 };
 
 // Uses servers_text and replicas_file, and reads that file; 127.0.0.1 if neither is set. Reads the

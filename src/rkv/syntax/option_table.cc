@@ -202,6 +202,8 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
      "also show a hash of all data of each replica; equal hashes, equal data"},
     {"write", '\0', "", "", "health", true, take_flag<&Options::write>,
      "also try a write; it changes no key"},
+    {"literal", '\0', "", "", "put append txn shell", true, take_flag<&Options::literal>,
+     "take each VALUE as it is, also - and @FILE"},
     {"if-absent", '\0', "", "", "put", true, take_flag<&Options::if_absent>,
      "only if there is no such key"},
     {"if-version", '\0', "N", "", "put del", true, take_number<&Options::if_version, 0>,

@@ -8,7 +8,7 @@
 namespace rkv::cli {
 
 // The value that the last argument of a command means: the argument itself, standard input (-) or
-// the content of a file (@FILE).
+// the content of a file (@FILE). With --literal, it is always the argument itself.
 Result<std::string> value_of(const Options& options);
 
 // The content of the file that an argument @FILE names. The reason of a failure also says how to

@@ -1,6 +1,6 @@
 #!/bin/bash
-# What people and scripts give to rkv: input without an end, old line ends, lists of servers, keys
-# for xargs, and the client of the containers.
+# What people and scripts give to rkv: input without an end, old line ends, lists of servers,
+# literal values, keys for xargs, and the client of the containers.
 # timeout: 120
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib/lib.sh"
@@ -42,6 +42,24 @@ done
 step 'names of files stay text in errors'
 expect_status 7 "$RKV" --history $'no/\e[2J' get a
 [[ $error != *$'\e'* ]] || fail 'the error has an escape character'
+
+step '--literal takes each value as it is'
+echo content >file
+while read -r key value; do
+  expect_status 0 "$RKV" put --literal -- "$key" "$value"
+  expect_status 0 "$RKV" --literal append -- "$key" "$value"
+done < <(printf '%s\n' 'row/1 -' 'row/2 @file' 'row/3 --literal')
+expect_status 0 "$RKV" trace put --literal row/4 - <file
+expect_status 0 "$RKV" txn --literal - <<<$'if value row/4 = -\nthen\nput row/5 @\nappend row/5 -'
+expect_status 0 "$RKV" shell <<<$'put --literal row/6 -\nappend row/6 @file'
+expect_status 0 "$RKV" shell --literal <<<$'put row/7 -\ntxn\nappend row/7 @file\nend'
+expect_status 0 "$RKV" put -- row/8 - <file
+expect_status 0 "$RKV" get --prefix row/
+expect_equal 'the values' "$(cut -f 2 <<<"$output" | paste -sd ' ')" \
+  '-- @file@file --literal--literal - @- -content\x0a -@file content\x0a'
+expect_status 2 "$RKV" shell --literal <<<'load -'
+expect_match 'the reason' "$error" "'-' is not possible in the shell"
+expect_status 2 "$RKV" get --literal row/1
 
 step 'ls -0'
 for key in $'odd/a\nb' 'odd/c\d' $'odd/\xff' 'odd/e f' odd; do
