@@ -1,7 +1,7 @@
 #!/bin/bash
 # kv_r.sh: starts and drives the replicas of an rkv cluster, those on this host or, over ssh, all.
 # See --help. It sources kv_r_host.sh for one host, kv_r_ssh.sh for the others, kv_r_etcd.sh for the
-# gateways, kv_r_options.sh, kv_r_http.sh, kv_r_redis*.sh, kv_r_tls.sh and kv_r_certificates.sh.
+# gateways, and the other launcher/kv_r_*.sh for a topic each.
 
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"   # for: sh kv_r.sh
 set +o posix
@@ -152,12 +152,14 @@ here=${script%/*}
 for parts in "$here/launcher" "$here" "$here/../share/rkv"; do
   [[ ! -f $parts/kv_r_host.sh ]] || break
 done
-for part in host ssh etcd http redis redis_primary certificates tls; do
+for part in host bare ssh etcd http redis redis_primary certificates tls; do
   [[ -r $parts/kv_r_$part.sh ]] ||
     fail "kv_r_$part.sh and others are neither in $here nor in $parts: install rkv again"
 done
 # shellcheck source=scripts/launcher/kv_r_host.sh
 . "$parts/kv_r_host.sh"
+# shellcheck source=scripts/launcher/kv_r_bare.sh
+. "$parts/kv_r_bare.sh"
 # shellcheck source=scripts/launcher/kv_r_ssh.sh
 . "$parts/kv_r_ssh.sh"
 # shellcheck source=scripts/launcher/kv_r_etcd.sh
@@ -575,6 +577,7 @@ else
 fi
 read_replicas_file
 [[ -n $sent_replicas ]] || follow_additions
+[[ $command =~ ^(stop|clean)$ ]] || check_bare_ids
 find_unlisted
 [[ -z $sent_replicas ]] || ((${#local_ids[@]} > 0)) ||
   fail "none of the replicas of the file has an address of this host, $(hostname)"

@@ -61,10 +61,12 @@ quote_words() {
 
 # Prints the replicas file as an argument can carry it: UTF-16 has NUL bytes.
 replicas_text() {
-  if (($(tr -dc '\0' <"$replicas_file" | wc -c) > 0)); then
-    echo "$replicas_list"
-  else
+  if (($(tr -dc '\0' <"$replicas_file" | wc -c) == 0)); then
     cat "$replicas_file"
+  elif is_file_bare; then
+    awk '$1 !~ /^#/ { print $2 }' <<<"$replicas_list"
+  else
+    echo "$replicas_list"
   fi
 }
 

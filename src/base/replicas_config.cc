@@ -96,19 +96,33 @@ Result<std::uint16_t> parse_port(std::string_view text, std::string_view what) {
       fmt::format("{} {} is not a number from 1 to 65535", what, printable(text)));
 }
 
+Status wrong_form(std::string_view what) {
+  return Status::invalid(fmt::format(
+      "{}; a line is 'id host [client-port [peer-port]]', or each line is a host alone", what));
+}
+
+// A number alone is an id without its host.
+bool is_bare_line(const std::vector<std::string_view>& fields) {
+  return fields.size() == 1 && !std::ranges::all_of(fields[0], is_digit);
+}
+
+Result<ReplicaAddress> parse_bare_line(std::string_view text, std::size_t place) {
+  Result<std::string> host = parse_host(text);
+  if (!host.ok()) return wrong_form(host.status().reason());
+  return ReplicaAddress{{static_cast<std::uint32_t>(place)}, std::move(host).value()};
+}
+
 Result<ReplicaAddress> parse_line(const std::vector<std::string_view>& fields) {
   ReplicaAddress replica;
   const std::optional<std::uint32_t> id = parse_number<std::uint32_t>(fields[0], 1);
   if (!id) {
-    return Status::invalid(
+    return wrong_form(
         fmt::format("id {} is not a number from 1 to {}", printable(fields[0]), UINT32_MAX));
   }
   replica.id = ReplicaId{*id};
-  if (fields.size() < 2) return Status::invalid(fmt::format("replica {} has no host", *id));
+  if (fields.size() < 2) return wrong_form(fmt::format("replica {} has no host", *id));
   if (fields.size() > kFieldsMax) {
-    return Status::invalid(
-        fmt::format("{} is one field too many: id host [client-port [peer-port]]",
-                    printable(fields[kFieldsMax])));
+    return wrong_form(fmt::format("{} is one field too many", printable(fields[kFieldsMax])));
   }
   Result<std::string> host = parse_host(fields[1]);
   if (!host.ok()) return host.status();
@@ -147,11 +161,17 @@ std::uint16_t shared_port(const ReplicaAddress& a, const ReplicaAddress& b) {
 struct Numbered {
   ReplicaAddress replica;
   std::size_t line = 0;
+  bool is_bare = false;
 };
 
 // Checks that `added` does not conflict with the replicas read before it.
-Status check_against(const std::vector<Numbered>& before, const ReplicaAddress& added) {
+Status check_against(const std::vector<Numbered>& before, const ReplicaAddress& added,
+                     bool is_bare) {
   for (const Numbered& other : before) {
+    if (other.is_bare != is_bare) {
+      return wrong_form(fmt::format("this line has {} id, but line {} has {}",
+                                    is_bare ? "no" : "an", other.line, is_bare ? "one" : "none"));
+    }
     if (other.replica.id == added.id) {
       return Status::invalid(
           fmt::format("id {} was given before, in line {}", added.id.value, other.line));
@@ -170,7 +190,7 @@ Status check_against(const std::vector<Numbered>& before, const ReplicaAddress& 
 }  // namespace
 
 Result<std::vector<ReplicaAddress>> parse_replicas(std::string_view bytes,
-                                                   std::string_view file_name) {
+                                                   std::string_view file_name, bool* is_bare) {
   const Result<std::string> plain = to_plain_text(std::string(bytes));
   if (!plain.ok()) {
     return Status::invalid(fmt::format("{}: {}", file_name, plain.status().reason()));
@@ -182,20 +202,39 @@ Result<std::vector<ReplicaAddress>> parse_replicas(std::string_view bytes,
     text.remove_prefix(std::min(content.size() + 1, text.size()));
     const std::vector<std::string_view> fields = split_fields(content.substr(0, content.find('#')));
     if (fields.empty()) continue;
-    Result<ReplicaAddress> replica = parse_line(fields);
+    const bool has_no_id = is_bare_line(fields);
+    Result<ReplicaAddress> replica =
+        has_no_id ? parse_bare_line(fields[0], replicas.size() + 1) : parse_line(fields);
     const Status status =
-        replica.ok() ? check_against(replicas, replica.value()) : replica.status();
+        replica.ok() ? check_against(replicas, replica.value(), has_no_id) : replica.status();
     if (!status.ok()) {
       return Status::invalid(fmt::format("{}:{}: {}", file_name, line, status.reason()));
     }
-    replicas.push_back({std::move(replica).value(), line});
+    replicas.push_back({std::move(replica).value(), line, has_no_id});
   }
   if (replicas.empty()) return Status::invalid(fmt::format("{}: names no replica", file_name));
+  if (is_bare != nullptr) *is_bare = replicas.front().is_bare;
 
   std::vector<ReplicaAddress> addresses;
   addresses.reserve(replicas.size());
   for (Numbered& numbered : replicas) addresses.push_back(std::move(numbered.replica));
   return addresses;
+}
+
+Status check_bare_ids(const std::vector<ReplicaAddress>& in_file,
+                      const std::vector<ReplicaAddress>& known, std::string_view file_name) {
+  for (const ReplicaAddress& line : in_file) {
+    std::vector<ReplicaId> ids;
+    for (const ReplicaAddress& each : known) {
+      if (same_host(each.host, line.host)) ids.push_back(each.id);
+    }
+    if (ids.empty() || std::ranges::count(ids, line.id) > 0) continue;
+    return Status::invalid(fmt::format(
+        "{}: {} is replica {}, but its place among the hosts makes it replica {}; put the lines "
+        "back as they were, or write each host's id before it, as 'rkv replicas' prints them",
+        file_name, line.host, ids.front().value, line.id.value));
+  }
+  return Status();
 }
 
 }  // namespace rkv

@@ -87,6 +87,7 @@ Daemon::Daemon(const Options& options, const Setup& setup, Logger& logger,
       peer_server_(loop_, logger, "peer port", options.peer_limits),
       rules_watch_(security_.watch_rules(loop_, [this] { apply_new_rules(); })) {
   cluster_.replicas = setup.replicas;
+  options_.is_file_bare = setup.is_file_bare;
   options_.join_tls = security_.to_client_ports();
 }
 

@@ -32,7 +32,8 @@ Status read_replicas(const Options& options, Setup& setup) {
     setup.replicas.front().id.value = options.id.value_or(1);
     return {};
   }
-  Result<std::vector<ReplicaAddress>> replicas = net::read_replicas_file(options.replicas_file);
+  Result<std::vector<ReplicaAddress>> replicas =
+      net::read_replicas_file(options.replicas_file, &setup.is_file_bare);
   if (!replicas.ok()) return replicas.status();
   setup.replicas = std::move(replicas).value();
   const auto check_listed = [&](std::uint32_t id, const char* option) {

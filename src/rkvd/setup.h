@@ -15,6 +15,7 @@ namespace rkv::daemon {
 // What the process reads once, before it opens the data directory.
 struct Setup {
   std::vector<ReplicaAddress> replicas;  // of the replicas file, or the single one
+  bool is_file_bare = false;             // it has hosts without ids
   Status fits_file;  // whether the file has --id; a replica with a member list does not need that
   std::unique_ptr<Security> security;
 

@@ -38,10 +38,10 @@ std::string stamp_of_files(const std::vector<std::string>& paths) {
   return stamp;
 }
 
-Result<std::vector<ReplicaAddress>> read_replicas_file(const std::string& path) {
+Result<std::vector<ReplicaAddress>> read_replicas_file(const std::string& path, bool* is_bare) {
   constexpr std::size_t kFileSizeMax = 1 << 20;
   const Result<std::string> bytes = read_file(path, kFileSizeMax);
-  return bytes.ok() ? parse_replicas(bytes.value(), path) : bytes.status();
+  return bytes.ok() ? parse_replicas(bytes.value(), path, is_bare) : bytes.status();
 }
 
 }  // namespace rkv::net

@@ -20,7 +20,8 @@ Result<std::string> read_file(const std::string& path, std::size_t size_max);
 // followed. It is empty if a path names a pipe or a device, which cannot be read twice.
 std::string stamp_of_files(const std::vector<std::string>& paths);
 
-// The replicas in a file of at most 1 MiB. parse_replicas() describes the format.
-Result<std::vector<ReplicaAddress>> read_replicas_file(const std::string& path);
+// The replicas in a file of at most 1 MiB. parse_replicas() describes the format and `is_bare`.
+Result<std::vector<ReplicaAddress>> read_replicas_file(const std::string& path,
+                                                       bool* is_bare = nullptr);
 
 }  // namespace rkv::net

@@ -39,6 +39,17 @@ Result<std::vector<ReplicaAddress>> all_replicas(const Options& options, Session
   return replicas_of_servers(options, session);
 }
 
+// A table with wrong ids would lead an operator to remove or replace the wrong replica. If no
+// server answers, nothing speaks against the file.
+Status check_ids_of_file(Options options, Session& session) {
+  const Cluster& cluster = *session.cluster().value();
+  if (!cluster.is_file_bare) return {};
+  options.timeout = std::min(options.timeout, kTrialTime);
+  const Result<std::vector<ReplicaAddress>> known = replicas_of_servers(options, session);
+  if (!known.ok()) return {};
+  return check_bare_ids(cluster.replicas, known.value(), options.replicas_file.value_or(""));
+}
+
 Json replicas_json(const std::vector<ReplicaAddress>& replicas) {
   Json json = Json::array();
   for (const ReplicaAddress& replica : replicas) {
@@ -309,6 +320,8 @@ ExitStatus run_replicas(const Options& options, Session& session) {
 ExitStatus run_status(const Options& options, Session& session) {
   const Result<std::vector<ReplicaAddress>> replicas = all_replicas(options, session);
   if (!replicas.ok()) return report("status", replicas.status());
+  if (const Status ids = check_ids_of_file(options, session); !ids.ok())
+    return report("status", ids);
   const Cluster& cluster = *session.cluster().value();
   std::vector<StatusRow> rows = ask_all(replicas.value(), options, cluster.target);
   const bool has_other_addresses = ask_named(cluster.target, options, rows);

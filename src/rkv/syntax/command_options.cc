@@ -92,8 +92,10 @@ Status check_options(const Options& options) {
 
 Result<Cluster> find_cluster(const Options& options) {
   std::vector<ReplicaAddress> listed;
+  bool is_bare = false;
   if (options.replicas_file) {
-    Result<std::vector<ReplicaAddress>> replicas = net::read_replicas_file(*options.replicas_file);
+    Result<std::vector<ReplicaAddress>> replicas =
+        net::read_replicas_file(*options.replicas_file, &is_bare);
     if (!replicas.ok()) return Status::invalid(replicas.status().reason());
     listed = std::move(replicas).value();
   }
@@ -106,7 +108,7 @@ Result<Cluster> find_cluster(const Options& options) {
   if (asked.empty()) asked.push_back({"127.0.0.1", kDefaultClientPort});
   Result<client::Target> target = client::Target::load(asked, options.transport, options.tls);
   if (!target.ok()) return target.status();
-  return Cluster{std::move(target).value(), std::move(listed)};
+  return Cluster{std::move(target).value(), std::move(listed), is_bare};
 }
 
 }  // namespace rkv::cli

@@ -24,6 +24,7 @@ struct Place {
 struct DataOptions {
   std::optional<std::uint32_t> id;
   std::string replicas_file;  // empty: a single replica on this host
+  bool is_file_bare = false;  // that file has hosts without ids
   std::string data_dir;
   bool create = false;
   std::string cluster_id;         // empty: not given

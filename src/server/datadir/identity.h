@@ -64,6 +64,8 @@ constexpr const char* kIncarnationKey = "incarnation";
 constexpr const char* kLeaseTimesKey = "lease_times";
 // This replica, as it was in the last list that had it.
 constexpr const char* kSelfKey = "self";
+// The replicas file of the last start that had one, in the form with ids.
+constexpr const char* kReplicasFileKey = "replicas_file";
 
 // The admission record of a replica that is alone in its cluster.
 admission::Record record_of_single(const Identity& identity);

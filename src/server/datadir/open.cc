@@ -1,6 +1,9 @@
 #include "server/datadir/open.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <utility>
@@ -211,6 +214,42 @@ Status check_replicas(const DataOptions& options, const std::vector<ReplicaAddre
       "; put the file back as it was, and add or remove replicas with 'rkv member'");
 }
 
+// The members come first. The earlier file counts too: it may stay as it is when a host gets a new
+// replica. A new member has no earlier file, and may get a copy of that one.
+Status check_bare_file(const DataOptions& options, const std::vector<ReplicaAddress>& replicas,
+                       const ReplicaData& data) {
+  const MemberList& list = data.members.newest().list;
+  // Until the cluster is founded, the earlier file may be the wrong one.
+  if (!options.is_file_bare || (list.members.empty() && !data.record.is_founded)) return {};
+  const Result<std::optional<std::string>> noted = data.files.store().metadata(kReplicasFileKey);
+  if (!noted.ok()) return noted.status();
+  std::vector<ReplicaAddress> known;
+  known.reserve(list.members.size());
+  for (const Member& member : list.members) known.push_back(member.address);
+  if (const auto earlier = parse_replicas(noted.value().value_or(""), ""); earlier.ok()) {
+    known.insert(known.end(), earlier.value().begin(), earlier.value().end());
+  } else {
+    std::ranges::copy_if(replicas, std::back_inserter(known), [&list](const ReplicaAddress& it) {
+      return it.id <= list.last_id && list.find(it.id) == nullptr;
+    });
+  }
+  return check_bare_ids(replicas, known, options.replicas_file);
+}
+
+// A file with ids is noted too, because a bare one may follow it.
+Status note_replicas_file(const DataOptions& options, const std::vector<ReplicaAddress>& replicas,
+                          storage::RocksStore& store) {
+  if (options.replicas_file.empty()) return {};
+  std::string text;
+  for (const ReplicaAddress& each : replicas) {
+    text +=
+        fmt::format("{} {} {} {}\n", each.id.value, each.host, each.client_port, each.peer_port);
+  }
+  const Result<std::optional<std::string>> noted = store.metadata(kReplicasFileKey);
+  if (!noted.ok() || noted.value() == text) return noted.status();
+  return store.put_metadata(kReplicasFileKey, text);
+}
+
 Status check_named_start(const DataOptions& options, const std::vector<ReplicaAddress>& replicas,
                          const ReplicaData& data) {
   auto known = data.files.store().database().own_metadata();
@@ -326,11 +365,13 @@ Result<std::unique_ptr<ReplicaData>> try_to_open(const DataOptions& options,
   if (status.ok() && !data->is_just_restored) {
     status = meet_cluster(options, data->files, data->record.disk, data->members);
   }
+  if (status.ok()) status = check_bare_file(options, replicas, *data);
   if (status.ok() && options.name) status = check_named_start(options, replicas, *data);
   if (status.ok() && data->members.newest().slot == 0) {
     status = fits.ok() ? check_replicas(options, replicas, *data) : fits;
   }
   if (status.ok()) warn_of_other_addresses(options, replicas, *data);
+  if (status.ok()) status = note_replicas_file(options, replicas, data->files.store());
   if (status.ok()) status = count_start(options, *data);
   if (status.ok()) status = data->files.directory().note_start();
   if (status.ok()) status = data->metadata.begin_copy(data->record);

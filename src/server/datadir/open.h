@@ -17,7 +17,7 @@ namespace rkv::datadir {
 // left files behind. Runs turns of the loop. `loop` and `logger` must outlive the result.
 // `replicas` are those of the replicas file, and `fits` says whether this replica is in it. They
 // count as long as the members of the cluster never changed. A directory that knows other
-// replicas is then refused.
+// replicas is then refused. A bare file that gives a known host another id is always refused.
 Result<std::unique_ptr<ReplicaData>> open_replica(const DataOptions& options,
                                                   const std::vector<ReplicaAddress>& replicas,
                                                   const Status& fits, net::EventLoop& loop,

@@ -24,9 +24,9 @@ constexpr storage::StoreLimits kStagedLimits = {.cache_bytes = std::size_t{1} <<
                                                 .open_files_max = 32};
 
 // The metadata that outlasts a restore.
-constexpr std::array kKeptKeys = {kIncarnationKey,  kFounderKey,    kRestoredFromKey,
-                                  kRestoredFileKey, kLastBackupKey, kRecoveredKey,
-                                  kInitKey};
+constexpr std::array kKeptKeys = {kIncarnationKey,  kFounderKey,     kRestoredFromKey,
+                                  kRestoredFileKey, kLastBackupKey,  kRecoveredKey,
+                                  kInitKey,         kReplicasFileKey};
 
 Identity identity_after(const StagedReplica::Options& options) {
   Identity identity;

@@ -54,7 +54,8 @@ check 2 '' "rkv: help: there is no command frob; see 'rkv help'" help frob
 check 2 '' "rkv: get: invalid: servers: 'a:0': '0' is not a port from 1 to 65535" -s a:0 get k
 check 2 '' "rkv: get: invalid: absent.conf: No such file or directory" -f absent.conf get k
 echo '0 host' >bad.conf
-check 2 '' "rkv: get: invalid: bad.conf:1: id 0 is not a number from 1 to 4294967295" \
+check 2 '' "rkv: get: invalid: bad.conf:1: id 0 is not a number from 1 to 4294967295; a line \
+is 'id host [client-port [peer-port]]', or each line is a host alone" \
   -f bad.conf get k
 RKV_TIMEOUT=-1 check 2 '' \
   "rkv: RKV_TIMEOUT is -1, but must be $times; see 'rkv help'" version

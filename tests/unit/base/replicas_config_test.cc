@@ -10,6 +10,9 @@
 namespace rkv {
 namespace {
 
+constexpr const char* kForm =
+    "; a line is 'id host [client-port [peer-port]]', or each line is a host alone";
+
 std::string reason_of(std::string_view text) {
   const Result<std::vector<ReplicaAddress>> parsed = parse_replicas(text, "replicas.conf");
   if (parsed.ok()) return "parsed";
@@ -30,6 +33,10 @@ class ReplicasConfigTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(takes_names_and_addresses);
   CPPUNIT_TEST(reads_files_of_windows_editors);
   CPPUNIT_TEST(takes_comments_blank_lines_and_any_line_end);
+  CPPUNIT_TEST(bare_hosts_get_their_places_as_ids);
+  CPPUNIT_TEST(refuses_a_mixed_file);
+  CPPUNIT_TEST(refuses_bad_bare_lines);
+  CPPUNIT_TEST(a_bare_file_may_not_give_a_known_host_another_id);
   CPPUNIT_TEST(refuses_bad_ids);
   CPPUNIT_TEST(refuses_bad_hosts);
   CPPUNIT_TEST(refuses_bad_ports);
@@ -72,11 +79,55 @@ class ReplicasConfigTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(parsed("# all of them\r\n\r\n  \t\n\t1\ta # one\r\n 2  b#two") == expected);
   }
 
-  void refuses_bad_ids() {
-    CPPUNIT_ASSERT_EQUAL(std::string("replicas.conf:1: id 0 is not a number from 1 to 4294967295"),
-                         reason_of("0 a"));
+  void bare_hosts_get_their_places_as_ids() {
+    const std::string bare = "# ours\r\n\r\nkv9 # first\r\n# kv8\r\n 10.0.0.1\t\r\n[::1]\r\n2b";
+    const std::string with_ids = "1 kv9\n2 10.0.0.1\n3 ::1\n4 2b\n";
+    CPPUNIT_ASSERT(parsed(bare) == parsed(with_ids));
+    bool is_bare = false;
+    CPPUNIT_ASSERT(parse_replicas(bare, "f", &is_bare).ok() && is_bare);
+    CPPUNIT_ASSERT(parse_replicas(with_ids, "f", &is_bare).ok() && !is_bare);
+  }
+
+  void refuses_a_mixed_file() {
     CPPUNIT_ASSERT_EQUAL(
-        std::string("replicas.conf:2: id 4294967296 is not a number from 1 to 4294967295"),
+        std::string("replicas.conf:3: this line has no id, but line 2 has one") + kForm,
+        reason_of("\n1 a\nb"));
+    CPPUNIT_ASSERT_EQUAL(
+        std::string("replicas.conf:2: this line has an id, but line 1 has none") + kForm,
+        reason_of("a\n2 b"));
+  }
+
+  void refuses_bad_bare_lines() {
+    for (const char* line : {"b:7411", "b 7411", "b c", "b,c", "http://b", "10.0.0", "2"}) {
+      const std::string reason = reason_of(fmt::format("a\n{}\n", line));
+      CPPUNIT_ASSERT_MESSAGE(reason,
+                             reason.starts_with("replicas.conf:2: ") && reason.ends_with(kForm));
+    }
+    CPPUNIT_ASSERT_EQUAL(
+        std::string("replicas.conf:3: port 7411 of host A was given before, in line 1"),
+        reason_of("a\nb\nA"));
+  }
+
+  void a_bare_file_may_not_give_a_known_host_another_id() {
+    const auto verdict = [](std::string_view file, std::string_view known) {
+      const Status status = check_bare_ids(parsed(file), parsed(known), "f");
+      return status.ok() ? "fits" : status.reason().substr(0, status.reason().find(';'));
+    };
+    for (const char* file : {"a\nb\nc", "A\nb", "a\nnew\nc\nlast"}) {
+      CPPUNIT_ASSERT_EQUAL(std::string("fits"), verdict(file, "1 a\n2 b\n3 c 7501"));
+    }
+    CPPUNIT_ASSERT_EQUAL(std::string("fits"), verdict("a\nb", "4 b 7501 7502\n2 b"));
+    CPPUNIT_ASSERT_EQUAL(
+        std::string("f: C is replica 3, but its place among the hosts makes it replica 2"),
+        verdict("a\n# b\nC", "1 a\n2 b\n3 c"));
+  }
+
+  void refuses_bad_ids() {
+    CPPUNIT_ASSERT_EQUAL(
+        std::string("replicas.conf:1: id 0 is not a number from 1 to 4294967295") + kForm,
+        reason_of("0 a"));
+    CPPUNIT_ASSERT_EQUAL(
+        std::string("replicas.conf:2: id 4294967296 is not a number from 1 to 4294967295") + kForm,
         reason_of("1 a\n4294967296 b"));
     for (const char* id : {"-1", "+1", "1x", "x", "0x1", "1.0"}) {
       CPPUNIT_ASSERT(reason_of(fmt::format("{} a", id)).starts_with("replicas.conf:1: id "));
@@ -84,7 +135,8 @@ class ReplicasConfigTest : public CppUnit::TestFixture {
   }
 
   void refuses_bad_hosts() {
-    CPPUNIT_ASSERT_EQUAL(std::string("replicas.conf:1: replica 1 has no host"), reason_of("1"));
+    CPPUNIT_ASSERT_EQUAL(std::string("replicas.conf:1: replica 1 has no host") + kForm,
+                         reason_of("1"));
     CPPUNIT_ASSERT_EQUAL(std::string("replicas.conf:1: host 10.0.0.1:7411 has a port in it; the "
                                      "ports are fields of their own"),
                          reason_of("1 10.0.0.1:7411"));
@@ -119,8 +171,7 @@ class ReplicasConfigTest : public CppUnit::TestFixture {
   }
 
   void refuses_too_many_fields() {
-    CPPUNIT_ASSERT_EQUAL(std::string("replicas.conf:1: x is one field too many: id host "
-                                     "[client-port [peer-port]]"),
+    CPPUNIT_ASSERT_EQUAL(std::string("replicas.conf:1: x is one field too many") + kForm,
                          reason_of("1 a 1 2 x"));
   }
 
