@@ -33,6 +33,11 @@ class AsyncClient::State final : private Delivery::Listener {
   void cancel(std::uint64_t tag) {
     if (Operation* const operation = operations_.with_tag(tag)) delivery_.cancel(*operation);
   }
+  void abandon_all() {
+    session_.forget_waiting();
+    while (Operation* const left = operations_.any()) delivery_.abandon(*left);
+    operations_.end_refused();
+  }
 
   std::uint64_t id() const { return ids_.client(); }
   std::size_t count() const { return operations_.count(); }
@@ -134,6 +139,7 @@ void AsyncClient::start(std::unique_ptr<Operation> operation, const Status& refu
 }
 
 void AsyncClient::cancel(std::uint64_t tag) { state_->cancel(tag); }
+void AsyncClient::abandon_all() { state_->abandon_all(); }
 std::size_t AsyncClient::operations_under_way() const { return state_->count(); }
 std::size_t AsyncClient::bytes_under_way() const { return state_->bytes(); }
 std::uint64_t AsyncClient::id() const { return state_->id(); }

@@ -70,6 +70,9 @@ class AsyncClient {
   // Gives up the Watch with this tag, if it is under way. Its callback runs later, with
   // kUnavailable.
   void cancel(std::uint64_t tag);
+  // Ends all operations under way as the destructor does, but the client stays usable. Their
+  // callbacks must begin no operation.
+  void abandon_all();
 
   // The client in the operation ids of its writes.
   std::uint64_t id() const;

@@ -102,6 +102,17 @@ struct Batch {
 
 }  // namespace
 
+// Every operation ends by its deadline, so the loop needs none.
+void Client::await(AsyncClient& client, net::EventLoop& loop,
+                   const std::function<bool()>& has_ended) {
+  if (cancellation_ == nullptr) {
+    loop.run_until(has_ended, kNever);
+    return;
+  }
+  cancellation_->run_until(loop, has_ended);
+  if (!has_ended()) client.abandon_all();
+}
+
 WriteOutcome Client::put(std::string_view key, std::string_view value, const CallOptions& options) {
   return call(Put{std::string(key), std::string(value)}, options);
 }

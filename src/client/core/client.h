@@ -13,6 +13,7 @@
 #include "base/limits.h"
 #include "base/status.h"
 #include "client/core/async_client.h"
+#include "client/core/cancellation.h"
 #include "client/core/client_options.h"
 #include "client/core/procedures.h"
 #include "client/core/target.h"
@@ -51,15 +52,25 @@ class Client {
   // Makes one operation. procedures.h has the requests, and the answer to each.
   template <typename Request>
   typename Request::Answer call(Request request, const CallOptions& options = {}) {
+    return call_with(client_, loop_, std::move(request), options);
+  }
+  // The same with another client, whose loop no thread runs yet.
+  template <typename Request>
+  typename Request::Answer call_with(AsyncClient& client, net::EventLoop& loop, Request request,
+                                     const CallOptions& options) {
     using Answer = typename Request::Answer;
     // Shared, because the operation outlives this call if an exception ends the wait.
     const auto answer = std::make_shared<std::optional<Answer>>();
-    client_.call(
+    client.call(
         std::move(request), [answer](Answer ended) { *answer = std::move(ended); }, options);
-    // Every operation ends by its deadline, so the loop needs none.
-    loop_.run_until([&answer] { return answer->has_value(); }, kNever);
+    await(client, loop, [&answer] { return answer->has_value(); });
     return std::move(*answer).value();
   }
+
+  // While `cancellation` has a request, each call() fails at once, as in
+  // AsyncClient::abandon_all(). It is not owned, and may be null.
+  void heed(Cancellation* cancellation) { cancellation_ = cancellation; }
+  bool is_canceled() const { return cancellation_ != nullptr && cancellation_->is_requested(); }
 
   // The functions below are made of such calls.
 
@@ -110,8 +121,11 @@ class Client {
   const Bounds& bounds() const { return bounds_of(options().is_large); }
 
  private:
+  void await(AsyncClient& client, net::EventLoop& loop, const std::function<bool()>& has_ended);
+
   net::EventLoop loop_;
   AsyncClient client_;
+  Cancellation* cancellation_ = nullptr;
 };
 
 }  // namespace rkv::client

@@ -58,6 +58,13 @@ void Delivery::cancel(Operation& operation) {
   }
 }
 
+void Delivery::abandon(Operation& operation) {
+  withdraw_all(operation);
+  operation.answerer = {};
+  listener_.ended(operation, operation.may_have_run ? Status::unknown("canceled")
+                                                    : Status::unavailable("canceled"));
+}
+
 std::string Delivery::describe_open(const Operation& operation) {
   std::string text;
   for (const SharedCopy& copy : operation.copies) {

@@ -48,6 +48,8 @@ class Delivery {
   void send(Operation& operation);
   // The operation is sent no more, and its server is told. It ends later, as kUnavailable.
   void cancel(Operation& operation);
+  // The operation ends now: as kUnknown if it may have changed something, else as kUnavailable.
+  void abandon(Operation& operation);
   // Gives up every operation that awaits an answer. Must be called before the destructor if there
   // are any. Nothing may be sent afterwards.
   void close();

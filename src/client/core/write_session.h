@@ -34,6 +34,8 @@ class WriteSession {
   void send_again(Operation& write);
   // Sends the writes that need not wait any more. Must be called when any operation has ended.
   void go_on();
+  // Forgets the writes that wait. The caller must end them.
+  void forget_waiting() { waiting_.clear(); }
 
   // Asks for a session, unless that question is under way.
   void ask();
