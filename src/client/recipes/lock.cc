@@ -47,13 +47,6 @@ Result<bool> Lock::acquire(Client& client, Duration wait) {
   }
 }
 
-bool Lock::is_passing(const Status& status) {
-  using enum StatusCode;
-  const StatusCode code = status.code();
-  return code == kUnavailable || code == kBusy || code == kUnknown || code == kExpired ||
-         code == kRevisionGone;
-}
-
 // An earlier try may have created the key. A put leaves its revision as it is.
 Status Lock::join_queue(Client& client) {
   Transaction transaction{{}, {Step::put(key_, ""), Step::get(key_)}, {}};

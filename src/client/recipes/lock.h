@@ -17,7 +17,8 @@ namespace rkv::client {
 // The servers know nothing of locks. Each waiter creates the key NAME/<its lease in hexadecimal> on
 // its lease. The one that was created first holds the lock, and each other one watches the key just
 // before its own. So waiters are served in order, and one release wakes one. To release the lock or
-// to leave the queue, revoke the lease. etcd's clients have the same layout.
+// to leave the queue, revoke the lease. etcd's clients have the same layout. lock_value.h adds a
+// value.
 class Lock {
  public:
   // kInvalid or kOverLimit, with a reason, unless a lock may have this name.
@@ -31,7 +32,7 @@ class Lock {
   // key was removed. After any other failure the call may be repeated.
   Result<bool> acquire(Client& client, Duration wait);
   // Whether a failure of acquire() comes from an outage of the cluster.
-  static bool is_passing(const Status& status);
+  static bool is_passing(const Status& status) { return is_of_outage(status); }
 
   const std::string& key() const { return key_; }
   // The revision that created key(). Each holder has a higher one than all before it.

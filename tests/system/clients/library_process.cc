@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <librkv.h>
+#include <librkv_coordination.h>
 #include <malloc.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -13,9 +14,11 @@
 #include <cstdint>
 #include <cstdlib>
 #include <functional>
+#include <list>
 #include <new>
 #include <optional>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "library_expect.h"
@@ -110,6 +113,34 @@ void check_descriptors(const std::string& servers) {
   expect(client->put("a", "b"), Code::kOk, "a put when there are descriptors again");
 }
 
+// A lease needs three descriptors. So the last grant finds none, one or two of them.
+void check_leases(const std::string& servers, int taken_count) {
+  constexpr std::chrono::seconds kTtl{8};
+  librkv::Client client(servers);
+  expect(client.put("a", "b"), Code::kOk, "a put");
+  std::vector<int> taken(static_cast<std::size_t>(taken_count));
+  for (int& file : taken) file = open("/dev/null", O_RDONLY);
+  std::list<librkv::Lease> leases;
+  librkv::Result granted;
+  while (granted.ok()) granted = leases.emplace_back(client, kTtl).grant();
+  leases.pop_back();
+  expect(granted, Code::kUnavailable, "a grant without descriptors");
+  expect(granted.reason.find("oo many open files") != std::string::npos,
+         "it says so: " + granted.reason);
+  if (leases.empty()) return expect(false, "some leases are granted");
+  // The time for which the youngest lease is safe rises only by a renewal. A lease that is never
+  // renewed makes this loop end with 0.
+  auto before = leases.back().safe_for();
+  for (auto now = before; now.count() > 0 && now <= before; now = leases.back().safe_for()) {
+    before = now;
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  for (const librkv::Lease& lease : leases) {
+    expect(lease.safe_for().count() > 0, "each lease that was granted is renewed");
+  }
+  for (const int file : taken) close(file);
+}
+
 // Memory ends at each allocation of the call in turn.
 void check_memory(const std::string& servers, const std::string& what,
                   const std::function<Code(librkv::Client&)>& call) {
@@ -138,6 +169,7 @@ int main(int argument_count, char** arguments) {
   check_fork(servers, false);
   check_fork(servers, true);
   check_descriptors(servers);  // the limit stays, so a descriptor that leaks is noticed
+  for (int taken = 0; taken < 3; ++taken) check_leases(servers, taken);
   check_memory(servers, "a put", [](auto& client) { return client.put("a", "b").code; });
   check_memory(servers, "a list", [](auto& client) { return client.list({}).code; });
   const std::vector<librkv::Step> writes = {librkv::Step::put("a", std::string(100'000, 'v')),
