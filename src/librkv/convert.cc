@@ -19,6 +19,7 @@ constexpr std::chrono::milliseconds kTimeoutMax = std::chrono::hours(365 * 24);
 constexpr char kEndOfServer = ' ';
 
 // The codes of both sides. kConditionFailed has no partner: to src/client, that write went well.
+// Neither has kCanceled.
 constexpr std::array<std::pair<StatusCode, librkv::Code>, 12> kCodes = {{
     {StatusCode::kOk, librkv::Code::kOk},
     {StatusCode::kNotFound, librkv::Code::kNotFound},

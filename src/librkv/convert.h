@@ -15,7 +15,7 @@
 // with every release.
 namespace rkv::library {
 
-StatusCode status_code_of(librkv::Code code);  // kConditionFailed is kOk there
+StatusCode status_code_of(librkv::Code code);  // kOk for a code that src/client lacks
 
 // Less than 0 counts as a time that is over already, and more than a year as a year.
 Duration duration_of(std::chrono::milliseconds time);

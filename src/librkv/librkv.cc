@@ -56,6 +56,7 @@ std::string_view version() { return rkv::kSoftwareVersion; }
 
 std::string_view to_string(Code code) {
   if (code == Code::kConditionFailed) return "the condition does not hold";
+  if (code == Code::kCanceled) return "canceled";
   return rkv::to_string(rkv::library::status_code_of(code));
 }
 

@@ -10,10 +10,12 @@
 //
 //   c++ program.cc $(pkg-config --cflags --libs librkv)
 //
+// With CMake: find_package(librkv), and link the target librkv::librkv.
+//
 // Programs that were linked with one release go on with later ones as long as the soname is the
 // same. Build a program anew when the soname changes.
 //
-// librkv_coordination.h adds watchers, leases and locks.
+// librkv_coordination.h adds watchers, leases, locks and elections.
 //
 // Two things may surprise: ok() of a transaction does not say that its compares held, and a timeout
 // of 0 in ClientOptions makes every call fail.
@@ -59,6 +61,7 @@ enum class Code {
   kBusy = 10,            // too much to do; nothing happened
   kExpired = 11,         // not done now; it is not known whether an earlier try did it
   kRevisionGone = 12,    // a listing took too long, or the history or its cluster is gone
+  kCanceled = 13,        // cancel() has ended a wait (librkv_coordination.h)
 };
 // The name of a code: "not found", "outcome unknown", ...
 std::string_view to_string(Code code);
@@ -429,7 +432,8 @@ class Client {
   ReplicasResult replicas(std::chrono::milliseconds timeout = {});
 
  private:
-  friend class Lease;  // librkv_coordination.h
+  friend class LeaderWatcher;  // librkv_coordination.h
+  friend class Lease;
   friend class Lock;
   friend class Watcher;
   class State;

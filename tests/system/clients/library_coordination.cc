@@ -105,6 +105,56 @@ void check_lock(librkv::Client& client) {
   expect(!client.transact(fenced).succeeded, "nor may one without the lock");
 }
 
+#ifndef RELEASED_HEADERS
+void check_value(librkv::Client& client) {
+  librkv::LeaderWatcher leaders(client, "vote");
+  librkv::LeaderResult leader = leaders.next(kPatience);
+  expect(leader.ok() && leader.has_changed && !leader.value, "nobody leads at first");
+  librkv::Lock lock(client, "vote");
+  expect(lock.set_value("early"), Code::kConditionFailed, "a value without the lock");
+  expect(lock.acquire({}), Code::kOk, "an acquire");
+  leader = leaders.next(std::chrono::milliseconds(50));
+  expect(leader.ok() && !leader.has_changed, "a holder without a value is not shown");
+  for (const std::string value : {"one", "", "two"}) {
+    expect(lock.set_value(value), Code::kOk, "a set_value()");
+    leader = leaders.next(kPatience);
+    expect(leader.has_changed && leader.value == value && leader.fence == lock.fence(),
+           "the watcher shows '" + value + "'");
+  }
+  const std::string key = lock.is_mine().key;
+  expect(client.get(key).ok() && client.get(key).entry.value.empty(), "the holder's key is empty");
+
+  librkv::Lock inner(client, "vote/inner");
+  expect(inner.acquire({}).ok() && inner.set_value("inner").ok(), "a lock below it has a value");
+  leader = leaders.next({});
+  expect(!leader.has_changed && leader.value == "two", "that is no value of the outer lock");
+  expect(lock.release().ok() && lock.acquire({}).ok(), "the lock is taken again");
+  leader = leaders.next(kPatience);
+  expect(leader.has_changed && !leader.value, "the value has ended with the lock");
+
+  // Somebody removes the holder's key and puts it again.
+  expect(lock.set_value("three"), Code::kOk, "a set_value()");
+  librkv::WriteOptions again;
+  again.lease = client.get(lock.is_mine().key).entry.lease;
+  expect(client.del(lock.is_mine().key).ok() && client.put(lock.is_mine().key, "", again).ok(),
+         "the key is replaced");
+  expect(!leaders.next({}).value, "a former holder is not shown");
+  expect(lock.set_value("four"), Code::kConditionFailed, "a value of a former holder");
+}
+
+void check_names_with_value(librkv::Client& client) {
+  for (const std::size_t size : {974U, 975U}) {
+    const std::string name(size, 'n');
+    const Code code = size == 974 ? Code::kOk : Code::kOverLimit;
+    librkv::Lock lock(client, name);
+    expect(lock.acquire({}), Code::kOk, "an acquire with a long name");
+    expect(lock.set_value("v"), code, "a value with a long name");
+    expect(librkv::LeaderWatcher(client, name).next({}), code, "a look with a long name");
+  }
+  expect(librkv::LeaderWatcher(client, "").next({}), Code::kInvalid, "a look without a name");
+}
+#endif
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -114,5 +164,9 @@ int main(int argc, char** argv) {
   check_lease(client);
   check_fork(client);
   check_lock(client);
+#ifndef RELEASED_HEADERS
+  check_value(client);
+  check_names_with_value(client);
+#endif
   return failures == 0 ? 0 : 1;
 }

@@ -6,20 +6,8 @@
 # also with TLS
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib/lib.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/library_lib.sh"
 stretch_elections
-
-prefix=$test_directory/prefix
-make_there() {   # target; what has been built is installed as it is
-  make -s -C "$repository" -o all BUILD="$BUILD" DESTDIR= PREFIX="$prefix" "$1" || fail "make $1"
-}
-# Programs that use a library with a sanitizer need it too, from the same compiler.
-read -ra cxx <<<"${CXX:-g++}"
-read -ra cc <<<"${CC:-gcc}"
-sanitizer=()
-! sanitized || sanitizer=("-fsanitize=$(basename "$BUILD")")
-compile() {
-  "$@" "${sanitizer[@]}" >compiler.log 2>&1 || fail "$*: $(<compiler.log)"
-}
 
 step 'make install'
 make_there install
@@ -32,9 +20,7 @@ for unit in rkvd.service rkvd@.service; do
 done
 
 step 'programs are compiled outside of the source tree'
-examples=$prefix/share/doc/rkv/docs/examples
 read -ra flags < <(pkg-config --cflags --libs librkv)
-strict=(-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror)
 compile "${cxx[@]}" -std=c++17 "${strict[@]}" -o visits "$examples/visits.cc" "${flags[@]}"
 client=$repository/tests/system/clients/library_client.cc
 compile "${cxx[@]}" -std=c++17 "${strict[@]}" -o library_client "$client" "${flags[@]}"

@@ -49,6 +49,8 @@ void check_renewals(librkv::Client& client) {
   expect(client.put("app/leased", "v", on_lease), Code::kOk, "a put on the lease");
   librkv::Lock lock(client, "app/lock", kTtl);
   expect(lock.acquire({}), Code::kOk, "an acquire");
+  expect(lock.set_value("mine"), Code::kOk, "a value, with the rights for the lock");
+  expect(librkv::LeaderWatcher(client, "app/lock").next({}).value == "mine", "it is shown");
 
   librkv::Watcher watcher(client, librkv::Range::of_prefix("app/"));
   expect(watcher.next({}), Code::kOk, "the beginning of a watch");
@@ -57,6 +59,10 @@ void check_renewals(librkv::Client& client) {
   expect(!lease.has_ended() && client.get("app/leased").ok(), "the lease is renewed");
   expect(lock.safe_for().count() > 0, "the lock is renewed");
   expect(lock.release(), Code::kOk, "a release");
+
+  librkv::Lock exact(client, "app");
+  expect(exact.acquire({}).ok() && exact.set_value("mine").ok(), "the rights on NAME/ are enough");
+  expect(librkv::LeaderWatcher(client, "app").next({}).value == "mine", "also to read the value");
 }
 
 }  // namespace
