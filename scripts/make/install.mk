@@ -41,6 +41,9 @@ $(STATIC_LIBRARY): $(call objects,$(LIBRKV_SOURCES)) $(GEN)/kv_xdr.o
 
 # What depends on PREFIX, or is printed by a program, is made here first.
 STAGE := $(BUILD)/install$(PREFIX)
+# The way from the library to its headers.
+TO_INCLUDE = $(shell realpath -ms --relative-to=$(LIBDIR) $(PREFIX)/include)
+CMAKE_PACKAGE = $(LIBDIR)/cmake/librkv
 .PHONY: stage uninstall dist
 stage: all
 	@mkdir -p $(STAGE)
@@ -52,8 +55,11 @@ stage: all
 	    >$(STAGE)/$$unit.service || exit; \
 	done
 	sed -f scripts/make/single_unit.sed $(STAGE)/rkvd@.service >$(STAGE)/rkvd.service
-	sed 's|@PREFIX@|$(PREFIX)|; s|@LIBDIR@|$(LIBDIR)|; s|@VERSION@|$(VERSION)|' \
-	  src/librkv/librkv.pc.in >$(STAGE)/librkv.pc
+	for file in librkv.pc librkvConfig.cmake librkvConfigVersion.cmake; do \
+	  sed -e 's|@PREFIX@|$(PREFIX)|; s|@LIBDIR@|$(LIBDIR)|; s|@TO_INCLUDE@|$(TO_INCLUDE)|' \
+	    -e 's|@VERSION@|$(VERSION)|; s|@SONAME@|$(SONAME)|' \
+	    src/librkv/$$file.in >$(STAGE)/$$file || exit; \
+	done
 
 # The protocols and formats, to which the docs point.
 RULES := $(wildcard src/*/*/PROTOCOL.txt src/*/FORMAT.txt)
@@ -87,6 +93,8 @@ INSTALLED = \
     644:src/librkv/librkv.h:$(PREFIX)/include/librkv.h \
     644:src/librkv/librkv_coordination.h:$(PREFIX)/include/librkv_coordination.h \
     644:$(STAGE)/librkv.pc:$(LIBDIR)/pkgconfig/librkv.pc \
+    644:$(STAGE)/librkvConfig.cmake:$(CMAKE_PACKAGE)/librkvConfig.cmake \
+    644:$(STAGE)/librkvConfigVersion.cmake:$(CMAKE_PACKAGE)/librkvConfigVersion.cmake \
     644:$(STATIC_LIBRARY):$(LIBDIR)/librkv.a \
     644:$(SHARED_LIBRARY):$(LIBDIR)/librkv.so.$(VERSION) \
     $(foreach file,readme.txt LICENSE replicas.conf docs/rpc.sample $(RULES) \
@@ -114,14 +122,15 @@ install: stage
 	$(if $(DESTDIR)$(filter /usr /usr/local,$(PREFIX)),,printf '%s\n' \
 	  'Programs and librkv are found under this prefix after:' \
 	  '  export PATH=$(PREFIX)/bin:$(PREFIX)/sbin:$$PATH' \
-	  '  export PKG_CONFIG_PATH=$(LIBDIR)/pkgconfig LD_LIBRARY_PATH=$(LIBDIR)')
+	  '  export PKG_CONFIG_PATH=$(LIBDIR)/pkgconfig LD_LIBRARY_PATH=$(LIBDIR)' \
+	  '  export librkv_DIR=$(CMAKE_PACKAGE)')
 
 # Folders that other programs use as well stay.
 uninstall:
 	for each in $(INSTALLED) $(INSTALLED_ETCD) $(LIBRARY_LINKS); do \
 	  rm -f "$(DESTDIR)$${each##*:}" || exit; \
 	done
-	for folder in $(PREFIX)/share/rkv $(DOC); do \
+	for folder in $(PREFIX)/share/rkv $(DOC) $(CMAKE_PACKAGE); do \
 	  [ ! -d "$(DESTDIR)$$folder" ] || find "$(DESTDIR)$$folder" -type d -empty -delete; \
 	done
 	$(REFRESH_LINKER)

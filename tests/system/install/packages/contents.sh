@@ -16,6 +16,10 @@ for file in docs/{operating,migration}.txt src/replication/paxos/PROTOCOL.txt \
 done
 dpkg-deb -c "$packages"/librkv-dev_*.deb | grep '/examples/visits\.cc$' >/dev/null ||
   fail 'librkv-dev has no example'
+for file in librkvConfig.cmake librkvConfigVersion.cmake; do
+  dpkg-deb -c "$packages"/librkv-dev_*.deb | grep "/cmake/librkv/$file\$" >/dev/null ||
+    fail "librkv-dev has no $file"
+done
 expect_file rkvd rkv/rkv_alerts.yml
 
 step 'only rkv-etcd needs protobuf and nghttp2'
