@@ -5,13 +5,14 @@
 #include <utility>
 #include <vector>
 
+#include "model/access/users_file.h"
 #include "os/net/files.h"
 
 namespace rkv::etcd {
 namespace {
 
 Result<Users> read_users(const std::string& path) {
-  Result<std::string> bytes = net::read_file(path, Users::kFileSizeMax);
+  Result<std::string> bytes = net::read_file(path, access::kUsersFileSizeMax);
   if (!bytes.ok()) return Status::invalid("--users " + bytes.status().reason());
   struct stat facts = {};
   if (stat(path.c_str(), &facts) == 0 && (facts.st_mode & S_IROTH) != 0) {

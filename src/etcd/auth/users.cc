@@ -15,6 +15,7 @@
 #include "base/parse_number.h"
 #include "base/plain_text.h"
 #include "model/access/access_file.h"
+#include "model/access/users_file.h"
 
 namespace rkv::etcd {
 namespace {
@@ -73,9 +74,29 @@ Result<User> user_of_line(std::string_view line) {
     return Status::invalid(
         "this is no whole hash of bcrypt, yescrypt or SHA-2: make it with 'htpasswd -B -C 10'");
   }
-  user.token =
-      to_hex(user.name) + "." + to_hex(keyed_digest(user.hash, "rkv-etcd token 1" + user.name));
   return user;
+}
+
+// Takes the secret if the comment has its mark. A mistake in that line must not pass as a comment,
+// because the tokens would then follow from the hashes alone.
+Status take_secret(std::string_view comment, std::string& secret) {
+  using access::kTokenSecretMark;
+  if (in_lower_case(comment).find(kTokenSecretMark) == std::string::npos) return {};
+  if (!secret.empty()) return Status::invalid("the secret of the tokens comes twice");
+  const std::string_view words = without_blanks(comment.substr(1));
+  if (words.starts_with(kTokenSecretMark)) {
+    secret = from_hex(without_blanks(words.substr(kTokenSecretMark.size()))).value_or("");
+  }
+  if (secret.size() == access::kTokenSecretSize) return {};
+  return Status::invalid(
+      fmt::format("the line of the secret is '# {} HEX', with the output of 'openssl rand -hex {}'",
+                  kTokenSecretMark, access::kTokenSecretSize));
+}
+
+// `secret` is empty if the file has none.
+std::string token_of(const User& user, std::string_view secret) {
+  const std::string digest = keyed_digest(user.hash, "rkv-etcd token 1" + user.name);
+  return to_hex(user.name) + "." + to_hex(secret.empty() ? digest : keyed_digest(secret, digest));
 }
 
 }  // namespace
@@ -84,25 +105,38 @@ Result<Users> Users::parse(std::string bytes, const std::string& file_name) {
   const Result<std::string> text = to_plain_text(std::move(bytes));
   if (!text.ok()) return Status::invalid(file_name + ": " + text.status().reason());
   Users users;
+  std::string secret;
   std::istringstream lines(text.value());
   std::string whole;
   for (std::size_t number = 1; std::getline(lines, whole); ++number) {
     const std::string_view line = without_blanks(whole);
-    if (line.empty() || line.starts_with('#')) continue;
-    const Result<User> user = user_of_line(line);
-    if (user.ok() && !can_match(user.value().hash) &&
-        users.dead_lines_.size() < access::Doubts::kLinesMax) {
-      users.dead_lines_.push_back(
-          fmt::format("{}:{}: {}", file_name, number, why_dead(user.value())));
-    }
-    if (user.ok() && users.by_name_.emplace(user.value().name, user.value()).second) continue;
-    return Status::invalid(
-        fmt::format("{}:{}: {}", file_name, number,
-                    user.ok() ? "this user comes twice" : user.status().reason()));
+    if (line.empty()) continue;
+    const std::string place = fmt::format("{}:{}: ", file_name, number);
+    const Status status =
+        line.starts_with('#') ? take_secret(line, secret) : users.add(line, place);
+    if (!status.ok()) return Status::invalid(place + status.reason());
   }
   // An editor empties a file before it writes it.
   if (users.empty()) return Status::invalid(file_name + ": it has no user");
+  for (auto& [name, user] : users.by_name_) user.token = token_of(user, secret);
   return users;
+}
+
+Status Users::add(std::string_view line, const std::string& place) {
+  const Result<User> user = user_of_line(line);
+  if (!user.ok()) return user.status();
+  if (!can_match(user.value().hash) && dead_lines_.size() < access::Doubts::kLinesMax) {
+    dead_lines_.push_back(place + why_dead(user.value()));
+  }
+  if (by_name_.emplace(user.value().name, user.value()).second) return {};
+  return Status::invalid("this user comes twice");
+}
+
+std::vector<std::string> Users::names() const {
+  std::vector<std::string> all;
+  all.reserve(by_name_.size());
+  for (const auto& [name, user] : by_name_) all.push_back(name);
+  return all;
 }
 
 const User* Users::named(std::string_view name) const {

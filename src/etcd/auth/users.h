@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstddef>
 #include <functional>
 #include <map>
 #include <string>
@@ -14,21 +13,23 @@ namespace rkv::etcd {
 struct User {
   std::string name;
   std::string hash;  // of the password, for crypt(3)
-  // Follows from both, so each gateway with the same file takes it. It does not expire.
+  // Follows from both and from the file's secret, so each gateway with the same file takes it. It
+  // does not expire.
   std::string token;
 };
 
-// The file of --users: lines NAME:HASH, as htpasswd writes them. Pure.
+// The file of --users: lines NAME:HASH, as htpasswd writes them, and perhaps a secret for the
+// tokens (model/access/users_file.h). Without one, whoever knows a hash can make its token. Pure.
 class Users {
  public:
-  static constexpr std::size_t kFileSizeMax = std::size_t{4} << 20;
-
-  // kInvalid, with a reason that names the file and the line, and nothing of a hash.
+  // kInvalid, with a reason that names the file and the line, and nothing of a hash or the secret.
   static Result<Users> parse(std::string bytes, const std::string& file_name);
 
   bool empty() const { return by_name_.empty(); }
   // A reason for each of the first lines that look like a hash, but fit no password.
   const std::vector<std::string>& dead_lines() const { return dead_lines_; }
+  // In their bytewise order.
+  std::vector<std::string> names() const;
   // Null if there is none.
   const User* named(std::string_view name) const;
   const User* named_by(std::string_view token) const;  // which need not be valid
@@ -37,6 +38,9 @@ class Users {
   const User& first() const { return by_name_.begin()->second; }
 
  private:
+  // `place`: the file and the line, as a reason begins with them.
+  Status add(std::string_view line, const std::string& place);
+
   std::map<std::string, User, std::less<>> by_name_;
   std::vector<std::string> dead_lines_;
 };
