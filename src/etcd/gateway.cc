@@ -11,6 +11,7 @@
 #include "etcd/services/lock_calls.h"
 #include "etcd/services/move_leader.h"
 #include "etcd/services/range_stream.h"
+#include "etcd/services/user_calls.h"
 #include "etcd/transport/request_parser.h"
 #include "etcd/watch/refused_watch.h"
 #include "etcd/watch/watch_stream.h"
@@ -143,6 +144,10 @@ void Gateway::serve(const Method& method, Message& request, const UnaryCallPoint
       return serve_login(call, static_cast<pb::AuthenticateRequest&>(request));
     case kAuthStatus:
       return serve_auth_status(call, !parts_.auth.users().empty());
+    case kUserList:
+      return serve_user_list(call, parts_.auth.users());
+    case kRoleList:
+      return serve_role_list(call);
     default:
       RKV_CHECK(method.id == kHealth || method.id == kReady, "a method with one reply");
       return serve_health(call, method.id == kReady);

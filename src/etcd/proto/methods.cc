@@ -55,6 +55,8 @@ const std::vector<Method>& all_methods() {
       {kAuthenticate, "Auth/Authenticate", "auth/authenticate", empty<pb::AuthenticateRequest>(),
        kNone},
       {kAuthStatus, "Auth/AuthStatus", "auth/status", nothing, kNone},
+      {kUserList, "Auth/UserList", "auth/user/list", nothing, kAdmin},
+      {kRoleList, "Auth/RoleList", "auth/role/list", nothing, kAdmin},
       {kCheckServing, "grpc.health.v1.Health/Check", "", nothing, kNone},
       {kWatchServing, "grpc.health.v1.Health/Watch", "", nothing, kNone},
       {kVersion, "", "/version", nothing, kNone},

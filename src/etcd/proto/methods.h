@@ -43,6 +43,8 @@ struct Method {
     kMoveLeader,
     kAuthenticate,
     kAuthStatus,
+    kUserList,
+    kRoleList,
     kCheckServing,
     kWatchServing,
     kVersion,

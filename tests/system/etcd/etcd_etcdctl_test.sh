@@ -104,7 +104,9 @@ expect_status 0 ctl endpoint health
 expect_match 'the health' "$output$error" "$gateway is healthy"
 expect_status 0 ctl endpoint status
 expect_match 'the status' "$output" "^$gateway, [0-9a-f]+, 3\.6\.[0-9]+, "
-expect_status 1 ctl user list
+expect_ctl '' user list
+expect_ctl '' role list
+expect_status 1 ctl role add reader
 expect_match 'the error' "$error" Unimplemented
 
 step 'the lease that is kept alive outlives the longer one'

@@ -38,6 +38,7 @@ expect_status 0 "$RKVD" --check --data-dir none --access doubtful
 expect_one_line 'the warning of rkvd' "$error"
 expect_match 'that warning' "$error" doubtful:2:
 
+printf 'K\366ln:%s\n' "$(openssl passwd -6 'in Latin-1')" >>users
 guest_hash=$(openssl passwd -6 'of a guest')
 for name in guest{0..129}; do echo "$name:$guest_hash"; done >>users
 begin_replicas --replication paxos
@@ -60,6 +61,8 @@ expect_match 'a foreign key' "$(ctl --user 'ann:of ann' get bob/x 2>&1)" 'permis
 expect_match 'a wrong password' "$(ctl --user ann:wrong get ann/x 2>&1)" 'authentication failed'
 expect_match 'no login' "$(ctl get ann/color 2>&1)" 'user name is empty'
 expect_status 0 ctl --user 'root:of root' snapshot save all.db
+expect_status 0 ctl --user 'root:of root' user list
+expect_match 'the users' "$output" $'^K\\\\xf6ln\nann\nbob\nguest0\n.*\nroot\nwriter$'
 grep -q 'denied: KV/Range needs the right read on the key "bob/x".* user ann' gateway-1.log ||
   fail "the log does not name the right: $(<gateway-1.log)"
 

@@ -77,6 +77,8 @@ def calls_about(root, own):
         ('admin', 'kv/range', {'key': b'ann/', 'range_end': b'\0'}),
         ('admin', 'kv/range', {'key': b'ann', 'range_end': b'ano'}),
         ('admin', 'lease/leases', {}),
+        ('admin', 'auth/user/list', {}),
+        ('admin', 'auth/role/list', {}),
         ('admin', 'maintenance/defragment', {}),
         ('admin', 'maintenance/alarm', {'action': 'DEACTIVATE'}),
         ('admin', 'kv/compaction', {'revision': 1}),
@@ -131,9 +133,9 @@ def reload(address, pid):
                for name, key in (('ann', b'ann/x'), ('bob', b'bob/x'), ('root', b'x'))}
     for stream in streams.values():
         stream.readline()
-    for name, gone in ('rules', 'user ann '), ('users', 'bob:'):
+    for name, gone in ('rules', b'user ann '), ('users', b'bob:'):
         file = pathlib.Path(name)
-        file.write_text(file.read_text().replace(gone, f'# {gone}'))
+        file.write_bytes(file.read_bytes().replace(gone, b'# ' + gone))
     os.kill(int(pid), signal.SIGHUP)
     expect(b'permission denied' in streams['ann'].readline(), 'the watch of ann goes on')
     expect(b'"grpc_code":14' in streams['bob'].readline(), 'the stream of bob goes on')
