@@ -21,17 +21,32 @@ struct Ending {
   LoadChoice form;
 };
 
+// In lower case, without its folder and without the ending of a packed file.
+std::string plain_name_of(std::string_view path) {
+  std::string name = in_lower_case(path.substr(path.rfind('/') + 1));
+  if (name.ends_with(".gz") || name.ends_with(".zst")) name.erase(name.rfind('.'));
+  return name;
+}
+
 const Ending* ending_of(std::string_view path) {
   static constexpr std::array<Ending, 4> kEndings = {{{"env", LoadChoice::kEnv},
                                                       {"properties", LoadChoice::kProperties},
                                                       {"csv", LoadChoice::kCsv},
                                                       {"json", LoadChoice::kJson}}};
-  std::string name = in_lower_case(path.substr(path.rfind('/') + 1));
-  if (name.ends_with(".gz") || name.ends_with(".zst")) name.erase(name.rfind('.'));
+  const std::string name = plain_name_of(path);
   for (const Ending& ending : kEndings) {
     if (name.ends_with(fmt::format(".{}", ending.format))) return &ending;
   }
   return name.starts_with(".env.") ? kEndings.data() : nullptr;  // such as .env.local
+}
+
+// The ending of the file that a template such as env.example or app.properties.dist stands for.
+const Ending* ending_of_template(std::string_view path) {
+  const std::string name = '.' + plain_name_of(path);
+  for (const std::string_view last : {".example", ".sample", ".template", ".dist"}) {
+    if (name.ends_with(last)) return ending_of(name.substr(0, name.size() - last.size()));
+  }
+  return nullptr;
 }
 
 // Whether the text begins as ASCII does in UTF-16, in either byte order.
@@ -225,6 +240,8 @@ Result<std::optional<LoadChoice>> choose_load_form(std::string_view name,
   const std::string_view other_form = first.has_tab ? "" : other_form_of(line, rules);
   if (other_form.empty()) return chosen(LoadChoice::kLines);
   if (!is_final) return not_yet;
+  // A template's name counts only here, so that its lines with tabs keep their meaning.
+  if (const Ending* const original = ending_of_template(name)) return chosen(original->form);
   return Status::invalid(std::string(other_form));
 }
 

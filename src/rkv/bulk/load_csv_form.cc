@@ -56,6 +56,7 @@ class CsvForm : public TextForm {
     if (!is_in_row_) {
       if (line.find_first_not_of(" \t\r") == line.npos) return false;
       if (rules_.comments && line.starts_with('#')) return false;
+      has_comment_ = has_comment_ || line.starts_with('#');
       if (!has_separator_ && !find_separator(line)) return false;
     }
     is_in_row_ = true;
@@ -65,7 +66,11 @@ class CsvForm : public TextForm {
   }
 
   void take_end(bool is_open) override {
-    if (is_open) return refuse("a quote is not closed: \"");
+    if (is_open) return refuse_row("a quote is not closed: \"");
+    if (has_doubtful_row_) {
+      sink().note(
+          "the first row is stored as a key; say with --header yes or no whether it is a header");
+    }
     for (const Remark* each :
          {&header_, &two_separators_, &comments_, &blanks_, &quotes_, &controls_}) {
       each->tell(sink());
@@ -96,9 +101,10 @@ class CsvForm : public TextForm {
     if (csv_parse(&parser_, bytes.data(), bytes.size(), on_field, on_row, this) == bytes.size()) {
       return;
     }
-    refuse(csv_error(&parser_) == CSV_EPARSE
-               ? "a quote is misplaced: it must enclose a whole field, and is doubled within one"
-               : csv_strerror(csv_error(&parser_)));
+    refuse_row(
+        csv_error(&parser_) == CSV_EPARSE
+            ? "a quote is misplaced: it must enclose a whole field, and is doubled within one"
+            : csv_strerror(csv_error(&parser_)));
   }
 
   void take_field(std::string_view field) {
@@ -127,13 +133,13 @@ class CsvForm : public TextForm {
     std::string& key = row[key_column_];
     std::string& value = row[value_column_];
     if (rules_.header != false && names_keys(key) && names_values(value)) {
-      return refuse(
+      return refuse_row(
           "a header that is not the first row: remove the rows above it, or store all rows with "
           "--header no");
     }
     if (!rules_.comments && key.starts_with('#')) remark(comments_);
     if (without_blanks(key) != key || value.starts_with(' ')) remark(blanks_);
-    if (is_first && !rules_.header && looks_like_header(key, value)) remark(header_);
+    if (is_first && !rules_.header) doubt_first_row(key, value);
     if (is_in_single_quotes(key)) remark(quotes_);
     if (has_csv_controls(key) || has_csv_controls(value)) remark(controls_);
     check_encoding(key, value);
@@ -159,13 +165,25 @@ class CsvForm : public TextForm {
     return true;
   }
 
+  // No guess knows each header, such as "iso2,German". So the user always hears of this row.
+  void doubt_first_row(std::string_view key, std::string_view value) {
+    has_doubtful_row_ = !looks_like_header(key, value);
+    if (!has_doubtful_row_) remark(header_);
+  }
+
   void refuse_columns(std::size_t count) {
     const std::string_view advice =
         count < columns_ ? "a row needs all of them, with commas or semicolons between them"
         : has_names_     ? "put a value that has the separator between quotes"
                          : "put a value that has the separator between quotes, or name two "
                            "columns key and value in the first row";
-    refuse(fmt::format("{} and not {}: {}", counted(count, "column"), columns_, advice));
+    refuse_row(fmt::format("{} and not {}: {}", counted(count, "column"), columns_, advice));
+  }
+
+  // A comment may be the cause of a later row's mistake too, since it can hide the header.
+  void refuse_row(std::string_view why) {
+    refuse(fmt::format("{}{}", why,
+                       has_comment_ ? "; --comments leaves out the rows that begin with #" : ""));
   }
 
   const LoadRules rules_;
@@ -173,7 +191,9 @@ class CsvForm : public TextForm {
   bool has_separator_ = false;
   bool is_in_row_ = false;
   bool is_first_row_ = true;
-  bool has_names_ = false;  // the header has named the columns
+  bool has_comment_ = false;       // a row has begun with #, and was not left out
+  bool has_doubtful_row_ = false;  // the first row is stored, and looks like data
+  bool has_names_ = false;         // the header has named the columns
   std::vector<std::string> row_;
   std::size_t columns_ = 2;
   std::size_t key_column_ = 0;

@@ -28,6 +28,7 @@ gzip <settings >app.properties.gz
 expect_keys 'NAME=My App;host=db1;' app.properties.gz
 printf '\357\273\277id;mail\r\n7;"a;b"\r\n' >users.csv
 expect_keys '7=a;b;' --header yes users.csv
+expect_keys 'iso2=German;' --format csv --header no - <<<'iso2,German'
 echo '{"port": 8080, "stage": "prod"}' >app.json
 expect_keys 'port=8080;stage=prod;' app.json
 
@@ -39,6 +40,7 @@ printf 'a=1\ncity=K\366ln\n' >latin.properties
 expect_message 0 '1 line with bytes that are not text in UTF-8.*line 2' latin.properties
 expect_message 0 'does not continue the line.*line 1' --format env - <<<$'OPTS=-a \\\n-Dx=1'
 expect_message 0 'looks like a header.*line 1' --format csv - <<<$'Setting,Value\nhost,db1'
+expect_message 0 'first row is stored as a key.*--header' --format csv - <<<$'iso2,German\nde,Ja'
 
 step 'what get prints comes back the same'
 "$RKV" put $'a\tb' $'C:\\dir\n\377' >/dev/null

@@ -45,6 +45,8 @@ class LoadFormatsTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(LoadFormatsTest);
   CPPUNIT_TEST(keeps_known_forms_under_any_name);
   CPPUNIT_TEST(follows_the_ending);
+  CPPUNIT_TEST(reads_a_template_as_its_original);
+  CPPUNIT_TEST(names_comments_when_it_refuses_csv);
   CPPUNIT_TEST(warns_of_other_encodings);
   CPPUNIT_TEST(warns_of_other_dialects);
   CPPUNIT_TEST(warns_of_headers);
@@ -83,9 +85,38 @@ class LoadFormatsTest : public CppUnit::TestFixture {
     expect("f.env", "A=1\t# one\n", "A=1;");
     expect("f.env", "export\tA=1\n", "A=1;");
     expect("f.json", "{\"a\":\t1}\n", "a=1;");
-    expect("f.csv", "a,\"1\t2\"\n", "a=1\t2;");
+    expect("f.csv", "a,\"1\t2\"\n", "a=1\t2;", kFirstRow);
     expect("f.csv", "key\tvalue\na\t1\n", "a=1;");
-    expect("f.csv", "a\t1\nb\t\"2\"\n", "a=1;b=2;");
+    expect("f.csv", "a\t1\nb\t\"2\"\n", "a=1;b=2;", kFirstRow);
+  }
+
+  void reads_a_template_as_its_original() {
+    for (const char* name : {"env.example", "a/ENV.sample.gz", "app.env.template", "env.dist"}) {
+      expect(name, "# ports\nA='1'\n", "A=1;");
+    }
+    expect("app.properties.example", "a=\\u0031\n", "a=1;");
+    expect("t.csv.sample", "key,value\na,1\n", "a=1;");
+    expect("app.properties.example", "a\t= 1\n", "a== 1;");
+    for (const char* name : {"myenv.example", "env.py", "env.example/f", "example"}) {
+      expect_refused(name, "A=1\n", "--format env");
+    }
+  }
+
+  void names_comments_when_it_refuses_csv() {
+    const auto check = [this](const std::string& comment) {
+      const std::string text = comment + "\r\nKey,Value\r\na,1\r\n";
+      rules_.comments = false;
+      expect_refused("f.csv", text, "--comments leaves out");
+      rules_.comments = true;
+      expect("f.csv", text, "a=1;");
+    };
+    for (const char* each : {"#TYPE System.Object", "# one, two", "# a 5\" disk", "# a,\"b"}) {
+      check(each);
+    }
+    rules_.comments = false;
+    const std::string reason = load("f.csv", "a,\"\n#\"\nb\n", {}).refusal.reason();
+    CPPUNIT_ASSERT(reason.find("line 3") != reason.npos &&
+                   reason.find("--comments") == reason.npos);
   }
 
   void warns_of_other_encodings() {
@@ -97,7 +128,9 @@ class LoadFormatsTest : public CppUnit::TestFixture {
              "byte order mark");
     };
     check("f", '\t');
+    rules_.header = false;
     check("f.csv", ',');
+    rules_.header.reset();
     check("f.env", '=');
     check("f.properties", '=');
     expect("f.properties", "# \xf6\na=1\n", "a=1;");
@@ -131,7 +164,8 @@ class LoadFormatsTest : public CppUnit::TestFixture {
     expect("f.csv", "Name,Code\n", "Name=Code;", "a header");
     expect("f.csv", "Key,English\n", "Key=English;", "a header");
     expect("f", "\nuser_id\temail\n", "user_id=email;", "line 2 looks like a header");
-    expect("f.csv", "name,Ada\nid,code\n", "name=Ada;id=code;");
+    expect("f.csv", "name,Ada\nid,code\n", "name=Ada;id=code;", kFirstRow);
+    expect("f.csv", "iso2,German\nde,Deutsch\n", "iso2=German;de=Deutsch;", kFirstRow);
     rules_.header = false;
     expect("f.csv", "Name,Code\n", "Name=Code;");
   }
@@ -199,11 +233,12 @@ class LoadFormatsTest : public CppUnit::TestFixture {
   }
 
   void reads_csv() {
-    expect("f.csv", "a,1\r\n\r\n,\r\n\"b,\",\"x\"\"\n\ny\"\r\nc,,,", "a=1;b,=x\"\n\ny;c=;");
+    expect("f.csv", "a,1\r\n\r\n,\r\n\"b,\",\"x\"\"\n\ny\"\r\nc,,,", "a=1;b,=x\"\n\ny;c=;",
+           kFirstRow);
     expect("f.csv", "Key;Value\na;1,5\n", "a=1,5;");
     expect("f.csv", "id,value,name\n7,1,a\n", "a=1;");
-    expect("f.csv", "sep=|\na|1,2\n", "a=1,2;");
-    expect("f.csv", "a,1\rb,2\r", "a=1;b=2;");
+    expect("f.csv", "sep=|\na|1,2\n", "a=1,2;", kFirstRow);
+    expect("f.csv", "a,1\rb,2\r", "a=1;b=2;", kFirstRow);
     expect("f.csv", "a;1,5\n", "a=1,5;", "two kinds of separators");
     expect("f.csv", "a, 1\n", "a= 1;", "a blank");
     expect("f.csv", "a,\xfc\n", "a=\xfc;", "UTF-8");
@@ -321,6 +356,8 @@ class LoadFormatsTest : public CppUnit::TestFixture {
 
  private:
   static constexpr std::size_t kWhole = 64 * 1024;
+  static constexpr std::string_view kFirstRow =
+      "the first row is stored as a key; say with --header";
 
   struct Loaded {
     std::string entries;  // "KEY=VALUE;", or the name of what has failed and ";"
