@@ -42,7 +42,7 @@ HOUSE = {
     'store/rocks': 'store/reclaim',
     'formats/dump': 'base',
     'formats/input': 'base',
-    'formats/etcd_snapshot': 'model/kv os/posix',
+    'formats/etcd_snapshot': 'model/access os/posix',
     'formats/backup': 'formats/dump formats/input formats/etcd_snapshot model/restore',
     'client/core': 'rpc model/restore',
     'client/recipes': 'client/core',

@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
+#include "formats/backup/snapshot_source.h"
 #include "model/kv/lease.h"
 #include "model/kv/lease_table.h"
 
@@ -56,14 +57,10 @@ Status BackupFile::begin(const Options& options) {
 
 Status BackupFile::begin_text() {
   text_ = std::make_unique<input::TextInput>(*file_);
-  beginning_.assign(snapshot::kMarkedSize, '\0');
+  Result<std::string> beginning = read_beginning(*text_);
+  if (!beginning.ok()) return as_fault_of_file(beginning.status());
+  beginning_ = std::move(beginning).value();
   beginning_read_ = 0;
-  for (std::size_t size = 0; size < beginning_.size();) {
-    const Result<std::size_t> count = text_->read(&beginning_[size], beginning_.size() - size);
-    if (!count.ok()) return as_fault_of_file(count.status());
-    if (count.value() == 0) beginning_.resize(size);
-    size += count.value();
-  }
   return {};
 }
 
@@ -99,12 +96,8 @@ Status BackupFile::begin_dump() {
 }
 
 Status BackupFile::begin_snapshot(const std::string& spool_folder) {
-  Result<snapshot::Source> source = snapshot::Source::of_descriptor(file_->descriptor());
-  if (!file_->is_regular() || text_->is_packed()) {
-    const auto copy = input::InputFile::spool(beginning_, *text_, spool_folder);
-    if (!copy.ok()) return as_fault_of_file(copy.status());
-    source = snapshot::Source::of_descriptor(copy.value()->descriptor());
-  }
+  Result<snapshot::Source> source = source_of_snapshot(*file_, *text_, beginning_, spool_folder);
+  if (!source.ok()) return as_fault_of_file(source.status());
   Result<snapshot::Reader> reader = snapshot::Reader::open(std::move(source));
   if (!reader.ok()) return reader.status();
   snapshot_ = std::make_unique<snapshot::Reader>(std::move(reader).value());

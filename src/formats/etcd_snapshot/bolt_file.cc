@@ -17,7 +17,8 @@ namespace rkv::snapshot {
 namespace {
 
 constexpr std::size_t kBoltPageSizeMax = 65'536;
-constexpr std::array<std::string_view, 5> kReadBuckets = {"key", "lease", "meta", "auth", "alarm"};
+constexpr std::array<std::string_view, 7> kReadBuckets = {"key",  "lease",     "meta",     "alarm",
+                                                          "auth", "authUsers", "authRoles"};
 
 // `bytes` must be long enough.
 template <typename Struct>

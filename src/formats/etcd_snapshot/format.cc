@@ -7,41 +7,10 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "formats/etcd_snapshot/protobuf.h"
 
 namespace rkv::snapshot {
 namespace {
-
-constexpr std::uint64_t kNumberType = 0;
-constexpr std::uint64_t kBytesType = 2;
-constexpr unsigned kTypeBits = 3;
-constexpr unsigned kMoreBit = 0x80;
-
-void append_varint(std::string& out, std::uint64_t number) {
-  for (; number >= kMoreBit; number >>= 7U) out += static_cast<char>(number | kMoreBit);
-  out += static_cast<char>(number);
-}
-void append_field(std::string& out, std::uint64_t field, std::uint64_t number) {
-  if (number == 0) return;
-  append_varint(out, field << kTypeBits | kNumberType);
-  append_varint(out, number);
-}
-void append_field(std::string& out, std::uint64_t field, std::string_view bytes) {
-  if (bytes.empty()) return;
-  append_varint(out, field << kTypeBits | kBytesType);
-  append_varint(out, bytes.size());
-  out += bytes;
-}
-
-bool take_varint(std::string_view& bytes, std::uint64_t& number) {
-  number = 0;
-  for (unsigned shift = 0; shift < 64 && !bytes.empty(); shift += 7) {
-    const std::uint64_t byte = static_cast<unsigned char>(bytes.front());
-    bytes.remove_prefix(1);
-    number |= (byte & (kMoreBit - 1)) << shift;
-    if (byte < kMoreBit) return true;
-  }
-  return false;
-}
 
 // The first fields of a message, by their numbers. A field of the wrong type counts as missing.
 struct Fields {
@@ -53,16 +22,11 @@ struct Fields {
 std::optional<Fields> fields_of(std::string_view bytes) {
   Fields fields;
   while (!bytes.empty()) {
-    std::uint64_t tag = 0;
-    std::uint64_t number = 0;
-    if (!take_varint(bytes, tag) || !take_varint(bytes, number)) return std::nullopt;
-    const std::uint64_t field = tag >> kTypeBits;
-    const std::uint64_t type = tag - (field << kTypeBits);
-    if (type != kNumberType && (type != kBytesType || number > bytes.size())) return std::nullopt;
-    if (field < Fields::kCount && type == kNumberType) fields.numbers.at(field) = number;
-    if (type == kNumberType) continue;
-    if (field < Fields::kCount) fields.texts.at(field) = bytes.substr(0, number);
-    bytes.remove_prefix(number);
+    const std::optional<Field> field = take_field(bytes);
+    if (!field) return std::nullopt;
+    if (field->id >= Fields::kCount) continue;
+    if (field->is_number) fields.numbers.at(field->id) = field->number;
+    if (!field->is_number) fields.texts.at(field->id) = field->bytes;
   }
   return fields;
 }

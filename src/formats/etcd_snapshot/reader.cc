@@ -15,6 +15,7 @@
 #include "base/bytes.h"
 #include "base/counted.h"
 #include "base/limits.h"
+#include "formats/etcd_snapshot/accounts.h"
 #include "model/kv/lease.h"
 #include "os/posix/first_revision.h"
 
@@ -163,14 +164,14 @@ Status Reader::read_marks() {
     contents_.revision = std::max(contents_.revision, revision_at(value));
     return check_place(value, {});
   });
-  if (!status.ok() || !file_.has_bucket("auth")) return status;
-  return file_.visit("auth", [this](std::string_view name, std::string_view value) {
-    if (name == "authEnabled" && value == "\1") {
-      contents_.warnings.emplace_back(
-          "etcd had authentication on, and its users and roles are lost: see rkv-etcd --users");
-    }
-    return Status();
-  });
+  if (!status.ok()) return status;
+  const Result<bool> has_users = has_authentication(file_);
+  if (has_users.ok() && has_users.value()) {
+    contents_.warnings.emplace_back(
+        "etcd had authentication on, and its users and roles do not come with the keys: 'rkv load "
+        "--users-to DIR FILE' writes them as the files of rkv-etcd");
+  }
+  return has_users.status();
 }
 
 // The key of an alarm is a message of protobuf. Its last field, number 2, is 2 for CORRUPT.

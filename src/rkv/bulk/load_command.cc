@@ -22,6 +22,7 @@
 #include "rkv/bulk/load_snapshot.h"
 #include "rkv/bulk/load_source.h"
 #include "rkv/bulk/load_trial.h"
+#include "rkv/bulk/load_users.h"
 #include "rkv/bulk/replace_command.h"
 #include "rkv/handlers.h"
 #include "rkv/io/output.h"
@@ -349,6 +350,7 @@ class Load {
 }  // namespace
 
 ExitStatus run_load(const Options& options, Session& session) {
+  if (options.users_folder) return run_load_users(options);
   if (options.replace && (describes_file(options) || options.skip_hidden)) {
     return report_not_tried(
         "load", Status::invalid(

@@ -57,13 +57,15 @@ stop_gateway() {   # id
 }
 
 # Starts a real etcd. Sets $etcd to its address.
-start_etcd() {
+# shellcheck disable=SC2120 # the arguments are optional
+start_etcd() {   # [a further URL for clients, options...]
   local ports peer
   mapfile -t ports < <(free_ports 2)
   etcd=127.0.0.1:${ports[0]} peer=http://127.0.0.1:${ports[1]}
   start_process etcd.log etcd --name one --data-dir "$test_directory/etcd" --logger zap \
-    --log-level error --listen-client-urls "http://$etcd" --advertise-client-urls "http://$etcd" \
-    --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" --initial-cluster "one=$peer"
+    --log-level error --listen-client-urls "http://$etcd${1:+,$1}" \
+    --advertise-client-urls "http://$etcd" --listen-peer-urls "$peer" \
+    --initial-advertise-peer-urls "$peer" --initial-cluster "one=$peer" "${@:2}"
   wait_until "$deadline" is_healthy "$etcd" || fail "etcd does not start: $(tail etcd.log)"
 }
 
