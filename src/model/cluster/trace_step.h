@@ -13,6 +13,8 @@ namespace rkv {
 
 constexpr Duration kTraceTimeMax = seconds(600);
 constexpr std::size_t kTracePageMax = 4096;  // steps in one answer to TRACE
+// The text of a reply to a transaction whose compares do not all hold.
+constexpr const char* kConditionFailed = "the condition has failed, so the else branch has run";
 
 // One thing that a replica has done or seen: kv_trace_step in kv.x, which explains the kinds and
 // their links. It names keys and sizes, and never a value.

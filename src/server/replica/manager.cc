@@ -42,15 +42,13 @@ bool is_for_state(const protocol::Effect& effect) {
 }
 
 // How a call has ended, from the arguments of its callback.
-using Ending = std::pair<Status, kv::Applied::Outcome>;
-Ending ending_of(const WriteResult& result) { return {result.status, result.applied.outcome}; }
-Ending ending_of(const Status& status, const kv::Applied& read) { return {status, read.outcome}; }
-Ending ending_of(const Status& status, const kv::ScanPage& /*page*/) {
-  return {status, kv::Applied::Outcome::kApplied};
-}
+using Ending = std::pair<Status, kv::Applied>;
+Ending ending_of(const WriteResult& result) { return {result.status, result.applied}; }
+Ending ending_of(const Status& status, const kv::Applied& read) { return {status, read}; }
+Ending ending_of(const Status& status, const kv::ScanPage& /*page*/) { return {status, {}}; }
 Ending ending_of(const Status& status, const kv::Entry* entry, Position /*position*/) {
   using enum kv::Applied::Outcome;
-  return {status, entry == nullptr ? kNotFound : kApplied};
+  return {status, {entry == nullptr ? kNotFound : kApplied}};
 }
 
 }  // namespace
@@ -138,8 +136,8 @@ void Manager::observe(const Observer::Call& call, const CallerProbe& caller, Don
   const std::uint64_t number = ++observed_calls_;
   for (Observer* each : observers_) each->on_call(number, call, caller);
   done = [this, number, reply = std::move(done)](auto&&... result) mutable {
-    const auto [status, outcome] = ending_of(result...);
-    for (Observer* each : observers_) each->on_reply(number, status, outcome);
+    const auto [status, applied] = ending_of(result...);
+    for (Observer* each : observers_) each->on_reply(number, status, applied);
     reply(std::forward<decltype(result)>(result)...);
   };
 }

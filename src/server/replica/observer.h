@@ -26,9 +26,8 @@ class Observer {
       std::variant<const kv::Command*, std::string_view, const kv::Transaction*, const kv::Scan*>;
   // `caller` is that of a read. The reply does not come if that caller leaves.
   virtual void on_call(std::uint64_t number, const Call& call, const CallerProbe& caller) = 0;
-  // `outcome` counts if the status is ok.
-  virtual void on_reply(std::uint64_t number, const Status& status,
-                        kv::Applied::Outcome outcome) = 0;
+  // `applied` counts if the status is ok. For a read of a key or a page it has only the outcome.
+  virtual void on_reply(std::uint64_t number, const Status& status, const kv::Applied& applied) = 0;
 
   virtual void on_send(const protocol::Send& send, env::MessageId id) = 0;
   virtual void on_request(const protocol::Request& request, env::MessageId id) = 0;
@@ -38,6 +37,8 @@ class Observer {
   // The protocol has decided the effects of a turn, and none of them has run yet.
   virtual void on_role(const protocol::Role& role) = 0;
   virtual void on_role_switch(std::string_view role, bool is_running) = 0;
+  // A role starts again, and finds this hard state in the log.
+  virtual void on_recover(std::string_view hard_state) = 0;
   virtual void on_finish(const protocol::Finish& finish) = 0;
 
   virtual void on_persist(const LogBatch& batch, protocol::SyncPoint sync) = 0;

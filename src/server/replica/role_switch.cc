@@ -56,6 +56,7 @@ void RoleSwitch::turn(Position applied, TimePoint now, protocol::Effects& effect
     }
     states_.at(change.role) = State::kRunning;
     --stopped_;
+    for (Observer* each : observers) each->on_recover(change.log->hard_state);
     protocol_.start_role(change.role, {applied, incarnation_, std::move(*change.log)}, now,
                          effects);
   }

@@ -1,5 +1,7 @@
 #include "server/trace/filter.h"
 
+#include <algorithm>
+
 #include "base/bytes.h"
 
 namespace rkv::trace {
@@ -47,7 +49,7 @@ bool Filter::shows(const Phrase& phrase, ReplicaId peer, bool has_call) {
     case Phrase::Topic::kProgress:
       return is_news(phrase.slot, peer);
     case Phrase::Topic::kPromise:
-      return std::exchange(promised_, phrase.ballot) != phrase.ballot;
+      return std::exchange(promised_, std::max(promised_, phrase.ballot)) < phrase.ballot;
     case Phrase::Topic::kElection:
     case Phrase::Topic::kEvent:
       return true;

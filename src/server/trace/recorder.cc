@@ -26,6 +26,21 @@ std::string command_of(const kv::Transaction& read) {
   return kv::encode_command(command);
 }
 
+bool has_compares(const replica::Observer::Call& call) {
+  const kv::Transaction* transaction = nullptr;
+  if (const auto* read = std::get_if<const kv::Transaction*>(&call)) transaction = *read;
+  if (const auto* write = std::get_if<const kv::Command*>(&call))
+    transaction = (*write)->transaction.get();
+  return transaction != nullptr && !transaction->compares.empty();
+}
+
+// `applied`: the result of a transaction.
+bool has_run_else_branch(const kv::Applied& applied) {
+  if (applied.outcome != kv::Applied::Outcome::kApplied || applied.result == nullptr) return false;
+  const Result<kv::StepsResult> result = kv::decode_result(*applied.result);
+  return result.ok() && !result.value().succeeded;
+}
+
 template <typename Table>
 void forget_beyond_limit(Table& table) {
   if (table.size() > Recorder::kAwaitedMax) table.erase(table.begin());
@@ -66,14 +81,17 @@ void Recorder::on_call(std::uint64_t number, const Call& call, const CallerProbe
   if (read != nullptr && !filter_.shows_all() && start_.guarantees.checks_operations()) {
     filter_.follow_command(command_of(**read));
   }
-  calls_.insert(number);
+  calls_.emplace(number, has_compares(call));
   forget_beyond_limit(calls_);
   add(Kind::kCall, {.name = "call", .note = std::visit(CallText(), call)}, number);
 }
 
-void Recorder::on_reply(std::uint64_t number, const Status& status, kv::Applied::Outcome outcome) {
-  if (calls_.erase(number) == 0) return;
-  std::string result = status.ok() ? std::string(outcome_text(outcome)) : status.to_string();
+void Recorder::on_reply(std::uint64_t number, const Status& status, const kv::Applied& applied) {
+  const auto call = calls_.extract(number);
+  if (call.empty()) return;
+  std::string result =
+      status.ok() ? std::string(outcome_text(applied.outcome)) : status.to_string();
+  if (status.ok() && call.mapped() && has_run_else_branch(applied)) result = kConditionFailed;
   add(Kind::kReply, {.name = "reply", .note = std::move(result), .is_failure = !status.ok()},
       number);
 }
@@ -168,6 +186,14 @@ void Recorder::on_role(const protocol::Role& role) {
 void Recorder::on_role_switch(std::string_view role, bool is_running) {
   add_event(is_running ? "start" : "stop",
             fmt::format("the {} {}", role, is_running ? "runs again" : "is stopped by --fail"));
+}
+
+// A stopped acceptor does not tell its promise. So the filter learns it here, and does not take it
+// for a new one when the next batch repeats it.
+void Recorder::on_recover(std::string_view hard_state) {
+  LogBatch found;
+  found.hard_state = hard_state;
+  filter_.select(start_.vocabulary->of_batch(found), {}, false);
 }
 
 // ---- Decisions ----

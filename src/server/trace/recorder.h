@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <set>
 #include <string>
 #include <string_view>
 
@@ -50,13 +49,14 @@ class Recorder final : public replica::Observer {
   bool is_busy() const;
 
   void on_call(std::uint64_t number, const Call& call, const CallerProbe& caller) override;
-  void on_reply(std::uint64_t number, const Status& status, kv::Applied::Outcome outcome) override;
+  void on_reply(std::uint64_t number, const Status& status, const kv::Applied& applied) override;
   void on_send(const protocol::Send& send, env::MessageId id) override;
   void on_request(const protocol::Request& request, env::MessageId id) override;
   void on_respond(const protocol::Respond& respond) override;
   void on_event(const protocol::Event& event) override;
   void on_role(const protocol::Role& role) override;
   void on_role_switch(std::string_view role, bool is_running) override;
+  void on_recover(std::string_view hard_state) override;
   void on_finish(const protocol::Finish& finish) override;
   void on_persist(const LogBatch& batch, protocol::SyncPoint sync) override;
   void on_durable(protocol::SyncPoint sync) override;
@@ -96,8 +96,9 @@ class Recorder final : public replica::Observer {
   Filter filter_;
   bool is_campaigning_ = false;
   ReplicaId leader_;
-  paxos::Ballot promised_;         // the latest promise in this trace
-  std::set<std::uint64_t> calls_;  // of clients, without a reply
+  paxos::Ballot promised_;  // the latest promise in this trace
+  // The calls of clients that have no reply yet, and whether each has compares.
+  std::map<std::uint64_t, bool> calls_;
   Exchanges sent_;
   Exchanges received_;
   std::deque<Pending> syncing_;

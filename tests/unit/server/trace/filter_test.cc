@@ -15,6 +15,7 @@ class TraceFilterTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(follows_one_write_through_the_batches_of_others);
   CPPUNIT_TEST(shows_heartbeats_only_if_asked);
   CPPUNIT_TEST(forgets_the_lowest_slot_beyond_its_limit);
+  CPPUNIT_TEST(shows_only_a_higher_promise);
   CPPUNIT_TEST(each_category_has_its_own_quota);
   CPPUNIT_TEST_SUITE_END();
 
@@ -43,6 +44,15 @@ class TraceFilterTest : public CppUnit::TestFixture {
       CPPUNIT_ASSERT_EQUAL(slot <= Filter::kFollowedMax,
                            filter.shows_write({.name = "accepted", .slot = 1}));
     }
+  }
+
+  void shows_only_a_higher_promise() {
+    Filter filter({}, 0, {2, {2}});
+    const auto shows = [&filter](const paxos::Ballot& ballot) {
+      return !filter.select({{"promise", Phrase::Topic::kPromise, ballot}}, {}, false).empty();
+    };
+    CPPUNIT_ASSERT(!shows({1, {3}}) && !shows({2, {2}}));
+    CPPUNIT_ASSERT(shows({3, {1}}) && !shows({3, {1}}));
   }
 
   void each_category_has_its_own_quota() {
