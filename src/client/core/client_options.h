@@ -10,6 +10,7 @@ namespace rkv::client {
 
 class CallRecorder;
 struct KnownCluster;
+class TryLog;
 
 // kSequential: the read sees every write that this client has seen so far, in any answer of any
 // server.
@@ -57,6 +58,8 @@ struct ClientOptions {
   std::uint64_t process = 0;  // number of this client in the recording
   // For clients that must mean the same cluster; not owned. Null: the client has its own.
   KnownCluster* known = nullptr;
+  // Gets each call to a server while it is on; not owned. It must be off when the client ends.
+  TryLog* tries = nullptr;
 };
 
 }  // namespace rkv::client

@@ -149,6 +149,11 @@ void ClusterGuard::check(Index index, TimePoint until, Checked done) {
   has_answered(index) ? settle_soon() : identify(index, until);
 }
 
+Duration ClusterGuard::time_for_others(Index index, TimePoint since) {
+  if (!has_answered(index)) return {};
+  return timers_.now() - std::max(since, links_[index].answered_at);
+}
+
 rpc::CallOutcome ClusterGuard::unchecked_within(Index index, Duration time) {
   const char* what = has_answered(index) ? "its cluster was not confirmed" : "no answer";
   if (pool_.channel(index).flow().is_looking_up) what = "the name was not found";

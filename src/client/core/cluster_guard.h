@@ -58,6 +58,8 @@ class ClusterGuard {
   bool trusts(Index index);
   // Finds that out. `done` runs once, in a later turn and by `until`.
   void check(Index index, TimePoint until, Checked done);
+  // How long a check that has begun at `since` has gone on after its own server had answered.
+  Duration time_for_others(Index index, TimePoint since);
   // The outcome of a check that has lasted this long in vain.
   rpc::CallOutcome unchecked_within(Index index, Duration time);
   // Whether the client has found two clusters, and so trusts no server.

@@ -181,6 +181,7 @@ void Delivery::open_copy(Operation& operation, ServerPool::Index server) {
     return transmit(copy);
   guard.check(server, operation.deadline, [this, copy](const rpc::CallOutcome& checked) {
     if (!copy->is_open) return;
+    if (logs_tries()) copy->held = pool_->guard().time_for_others(copy->server, copy->opened_at);
     if (!checked.answered()) return distrusted(*copy, checked);
     copy->operation->is_canceled ? send(*copy->operation) : transmit(copy);
   });
@@ -240,6 +241,22 @@ void Delivery::looked_at(Operation& operation) {
 
 // ---- Ending ----
 
+void Delivery::log_try(const OpenCopy& copy, const rpc::CallOutcome& outcome,
+                       const Operation::Answer& answer) {
+  const bool is_answered = outcome.answered();
+  options_.tries->add(
+      {.server = pool_->name(copy.server),
+       .procedure = copy.operation->procedure_number,
+       .opened_at = copy.opened_at,
+       .ended_at = timers_.now(),
+       .held = copy.held,
+       .may_have_arrived = is_answered || outcome.kind == rpc::CallOutcome::Kind::kUnknown,
+       .is_answered = is_answered,
+       .was_silent = copy.is_silent,
+       .status = is_answered ? answer.status : Status::unavailable(outcome.reason),
+       .has_failed_condition = answer.has_failed_condition});
+}
+
 void Delivery::close_copy(OpenCopy& copy) {
   if (finder_) finder_->ended(copy.is_at_leader);
   copies_->close(copy);
@@ -259,6 +276,7 @@ void Delivery::drop_unsent(Operation& operation) {
     OpenCopy& copy = *operation.copies[i];
     if (copy.is_sent) continue;
     std::erase(operation.tried, copy.server);
+    if (logs_tries()) log_try(copy, withdraw(copy));
     close_copy(copy);
   }
 }
@@ -267,6 +285,7 @@ void Delivery::withdraw_all(Operation& operation) {
   while (!operation.copies.empty()) {
     const SharedCopy copy = operation.copies.back();
     rpc::CallOutcome outcome = withdraw(*copy);
+    if (logs_tries()) log_try(*copy, outcome);
     close_copy(*copy);
     operation.may_have_run |=
         operation.can_end_in_doubt() && outcome.kind == rpc::CallOutcome::Kind::kUnknown;

@@ -17,6 +17,7 @@
 #include "client/core/retry_budget.h"
 #include "client/core/server_pool.h"
 #include "client/core/target.h"
+#include "client/core/try_log.h"
 #include "client/core/write_ids.h"
 #include "rpc/call_channel.h"
 
@@ -94,6 +95,9 @@ class Delivery {
   void looked_at(Operation& operation);
 
   // Ending copies and operations.
+  bool logs_tries() const { return options_.tries != nullptr && options_.tries->wants_more(); }
+  void log_try(const OpenCopy& copy, const rpc::CallOutcome& outcome,
+               const Operation::Answer& answer = {});
   void close_copy(OpenCopy& copy);
   rpc::CallOutcome withdraw(const OpenCopy& copy);
   void drop_unsent(Operation& operation);

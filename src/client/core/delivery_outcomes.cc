@@ -55,8 +55,10 @@ void Delivery::judge_answer(OpenCopy& of_read, const Operation::Answer& answer) 
   const Operation& read = *of_read.operation;
   of_read.is_sent = false;
   auto judge = [this, copy = *std::ranges::find(read.copies, of_read.server, &OpenCopy::server),
-                answer, number = read.answers](const rpc::CallOutcome& checked) {
+                answer, number = read.answers,
+                since = timers_.now()](const rpc::CallOutcome& checked) {
     if (!copy->is_open) return;
+    if (logs_tries()) copy->held = pool_->guard().time_for_others(copy->server, since);
     if (!checked.answered()) return distrusted(*copy, checked);
     copy->operation->answers == number ? copy_ended(*copy, checked, answer) : transmit(copy);
   };
@@ -79,6 +81,7 @@ void Delivery::copy_ended(OpenCopy& copy, const rpc::CallOutcome& outcome,
                           const Operation::Answer& answer) {
   Operation& operation = *copy.operation;
   const ServerPool::Index server = copy.server;
+  if (logs_tries()) log_try(copy, outcome, answer);
   close_copy(copy);
   timers_.cancel(std::exchange(operation.timer, 0));
   if (is_closing_) {
@@ -182,7 +185,7 @@ void Delivery::answered(const OpenCopy& copy, const Operation::Answer& answer) {
   operation.was_busy = code == StatusCode::kBusy || lacks_cluster;
   operation.was_unavailable |= operation.was_busy || code == StatusCode::kUnavailable;
   pool_->answered(server);
-  // A replica that stops waits until its clients are silent, so they must leave it.
+  // The operation leaves a replica that stops, because that one waits until its clients are silent.
   const bool leaves = answer.status.cause() == Cause::kStopping && !operation.is_of_first_server;
   if (operation.was_busy && !leaves) {
     busy(operation, server);

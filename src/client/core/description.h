@@ -127,7 +127,9 @@ class DescribedOperation final : public Operation {
   DescribedOperation(Request request, Done<Request> done, const CallOptions& how)
       : Operation(traits_of(request, how), how),
         request_(std::move(request)),
-        done_(std::move(done)) {}
+        done_(std::move(done)) {
+    procedure_number = Described::kProcedure.number;
+  }
 
   void send(rpc::CallChannel& channel, std::shared_ptr<OpenCopy> copy, CopyDone done) override {
     std::optional<Request> shortened;
@@ -189,7 +191,9 @@ class DescribedOperation final : public Operation {
             Status::internal("the answer does not fit the call (" + answer_.server + ")");
       }
     }
-    if constexpr (IsOutcome<Kept>) {
+    if constexpr (requires { answer_.succeeded; }) {
+      return {answer_.status, answer_.position, answer_.status.ok() && !answer_.succeeded};
+    } else if constexpr (IsOutcome<Kept>) {
       return {answer_.status, answer_.position};
     } else {
       return {answer_.status(), 0};

@@ -63,6 +63,7 @@ class Operation : public Traits {
   struct Answer {
     Status status;
     Position position = 0;
+    bool has_failed_condition = false;  // of a transaction
   };
   // A copy from the choice of its server on. Its callbacks share it.
   struct OpenCopy {
@@ -84,6 +85,7 @@ class Operation : public Traits {
     Position seen = 0;                 // 0: the call does not need it
     bool is_large = false;             // it is a call of version 2
     bool is_for_older_server = false;  // it forgoes the extension
+    Duration held = {};                // see Try; only while tries are logged
   };
   using Looks = std::multimap<TimePoint, Operation*>;
   // `answer` is set if the outcome is kAnswered.
@@ -132,6 +134,7 @@ class Operation : public Traits {
   }
 
   const CallOptions options;
+  std::uint32_t procedure_number = 0;  // in kv.x
 
   // State that the AsyncClient keeps for it.
   TimePoint begun;
