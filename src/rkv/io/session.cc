@@ -30,7 +30,8 @@ Result<client::Client*> Session::client() {
                               .discover = false,
                               .prefers_leader = true,
                               .recorder = recorder.value(),
-                              .process = static_cast<std::uint64_t>(getpid())});
+                              .process = static_cast<std::uint64_t>(getpid()),
+                              .tries = &tries_});
   }
   return client_.get();
 }

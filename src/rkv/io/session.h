@@ -6,6 +6,7 @@
 #include "base/status.h"
 #include "client/core/call_recorder.h"
 #include "client/core/client.h"
+#include "client/core/try_log.h"
 #include "rkv/io/line_source.h"
 #include "rkv/syntax/command_options.h"
 
@@ -33,6 +34,8 @@ class Session {
   // The client of that cluster, which keeps its connections. It asks only the servers that were
   // named.
   Result<client::Client*> client();
+  // The log of that client's tries.
+  client::TryLog& tries() { return tries_; }
   // A new client for a command that runs long: it knows all replicas, and retries for its whole
   // timeout. Fails if no server answers now, or if the transport is UDP. `timeout`: of a line of
   // the shell, in place of the session's.
@@ -49,6 +52,7 @@ class Session {
   LineSource* lines_ = nullptr;
   std::optional<Cluster> cluster_;
   std::unique_ptr<client::CallRecorder> recorder_;
+  client::TryLog tries_;
   std::unique_ptr<client::Client> client_;
 };
 
