@@ -113,7 +113,8 @@ std::string capture_output(FunctionRef<void()> task) {
 }
 
 void write_output(std::string_view bytes) {
-  present_diversion != nullptr ? present_diversion->write(bytes) : write_undiverted(bytes);
+  const bool is_diverted = present_diversion != nullptr && !captured_output;
+  is_diverted ? present_diversion->write(bytes) : write_undiverted(bytes);
 }
 
 void write_done(std::string_view bytes) {
