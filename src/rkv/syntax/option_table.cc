@@ -345,12 +345,12 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
      "end after N operations"},
     {"key-prefix", '\0', "P", "", "bench", false, take_text<&BenchOptions::key_prefix>,
      "of its keys; the default is a random one"},
-    {"for", '\0', "SECONDS", "", "trace", false,
+    {"for", '\0', "SECONDS", "", "trace", true,
      take_seconds<&Options::trace_time, kTraceTimeMax.ms() / 1000>,
      "without a command: how long to record, up to 10m"},
-    {"heartbeats", '\0', "", "", "trace", false, take_flag<&Options::heartbeats>,
+    {"heartbeats", '\0', "", "", "trace", true, take_flag<&Options::heartbeats>,
      "also show the messages of an idle cluster"},
-    {"plot", '\0', "FILE", "", "bench trace", false, take_text<&Options::plot_file>,
+    {"plot", '\0', "FILE", "", "bench trace", true, take_text<&Options::plot_file>,
      "also draw the result, as SVG"},
 });
 
