@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "base/counted.h"
-#include "rpc/call_channel.h"
 
 namespace rkv::cli {
 namespace {
@@ -27,6 +26,9 @@ struct TraceCollector::Source {
   bool is_asked = false;
   bool is_busy = false;
   bool has_ended = false;
+  bool is_absent = false;
+  std::optional<Duration> heard_at;
+  std::vector<Absence> absences;  // those that have ended; at most kPartsMax
   std::vector<TracePart> parts;
   Duration round_trip;               // the shortest one for the last part
   std::uint64_t dropped = 0;         // by the replica
@@ -45,6 +47,7 @@ void TraceCollector::add_replica(ReplicaId id, const client::Server& server, Sta
   Source& source = *sources_.emplace_back(std::make_unique<Source>());
   source.id = id;
   source.is_up = reached.ok();
+  source.is_absent = !reached.ok();
   source.problem = std::move(reached);
   source.channel = target_.open_channel(server, {kTraceRestMax}, loop_, resolver_, logger_);
 }
@@ -55,9 +58,8 @@ void TraceCollector::ask(Source& source) {
   source.is_asked = true;
   client::Call<client::Trace>::send(
       *source.channel, request_, {}, net::EventLoop::read_clock() + kTraceTimeMax,
-      [this, &source, asked_at = now()](const rpc::CallOutcome& /*outcome*/,
-                                        Result<TracePage> page) {
-        source.is_asked = false;
+      [this, &source, asked_at = now()](const rpc::CallOutcome& outcome, Result<TracePage> page) {
+        on_outcome(source, outcome);
         source.is_up = page.ok();
         if (page.ok()) return on_page(source, std::move(page).value(), asked_at);
         source.problem = page.status();
@@ -65,6 +67,16 @@ void TraceCollector::ask(Source& source) {
         const StatusCode code = source.problem.code();
         source.has_ended = code == StatusCode::kInvalid || code == StatusCode::kDenied;
       });
+}
+
+void TraceCollector::on_outcome(Source& source, const rpc::CallOutcome& outcome) {
+  source.is_asked = false;
+  const bool is_heard = outcome.answered() || outcome.kind == rpc::CallOutcome::Kind::kRefused;
+  const bool was_absent = std::exchange(source.is_absent, !is_heard);
+  if (!is_heard) return;
+  if (was_absent && source.absences.size() < kPartsMax)
+    source.absences.push_back({source.heard_at, now()});
+  source.heard_at = now();
 }
 
 void TraceCollector::on_page(Source& source, TracePage page, Duration asked_at) {
@@ -162,6 +174,8 @@ std::vector<TracedReplica> TraceCollector::replicas() const {
     }
     if (it.dropped > 0)
       note(fmt::format("was too busy for a whole trace: {} dropped", counted(it.dropped, "step")));
+    it.absences = source->absences;
+    if (source->is_absent || source->is_asked) it.absences.push_back({source->heard_at, {}});
     replicas.push_back(std::move(it));
   }
   return replicas;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,8 +14,15 @@
 #include "os/net/event_loop.h"
 #include "os/net/resolver.h"
 #include "rkv/trace/trace_order.h"
+#include "rpc/call_channel.h"
 
 namespace rkv::cli {
+
+// A time in which a replica has not answered the collector, by the collector's clock.
+struct Absence {
+  std::optional<Duration> from;  // its last answer; nothing: there was none
+  std::optional<Duration> to;    // its next answer; the same
+};
 
 // What a trace has, and lacks, of one replica.
 struct TracedReplica {
@@ -22,6 +30,7 @@ struct TracedReplica {
   bool is_traced = false;  // for some of the time at least
   std::uint64_t dropped = 0;
   std::vector<std::string> notes = {};  // lines for the user
+  std::vector<Absence> absences = {};
 };
 
 // Runs a trace at each replica, and collects their steps. It begins again at a replica that comes
@@ -49,6 +58,7 @@ class TraceCollector {
 
   // The time since the object was made. It is the clock of the parts.
   Duration now() const { return net::EventLoop::read_clock() - made_at_; }
+  TimePoint made_at() const { return made_at_; }
   std::vector<TracedReplica> replicas() const;
   std::vector<TracePart> take_parts();
 
@@ -57,6 +67,7 @@ class TraceCollector {
 
   void ask_sources(Duration patience);
   void ask(Source& source);
+  void on_outcome(Source& source, const rpc::CallOutcome& outcome);
   void on_page(Source& source, TracePage page, Duration asked_at);
   void pause(Duration time);
   bool lags(const Source& source) const;

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <nlohmann/json.hpp>
+#include <string_view>
 #include <utility>
 
 #include "rkv/io/output.h"
@@ -52,6 +54,14 @@ std::string plain_lines(const std::vector<OrderedStep>& lines) {
   return text;
 }
 
+// rpcgen names the function of a procedure after it, in lower case.
+std::string served_by(std::string_view procedure) {
+  std::string function(procedure);
+  for (char& c : function) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return fmt::format("{0} of kv.x, which {1}_1_svc serves ({1}_2_svc in version 2)", procedure,
+                     function);
+}
+
 }  // namespace
 
 std::vector<OrderedStep> lines_of(std::vector<OrderedStep> steps, Duration zero) {
@@ -64,8 +74,21 @@ std::string time_of_line(const TraceStep& step) {
   return fmt::format("{:.3f}", in_trace_ms(step.time));
 }
 
+std::vector<std::string> legend_of(const std::vector<TracedTry>& tries) {
+  std::vector<std::string> legend;
+  for (const TracedTry& it : tries) {
+    if (!it.is_for_state()) continue;
+    std::string line = fmt::format("from the client: {}", served_by(it.name()));
+    if (std::ranges::count(legend, line) == 0) legend.push_back(std::move(line));
+  }
+  if (legend.empty()) legend.push_back("from a client, for example: " + served_by("PUT"));
+  legend.emplace_back("between replicas: each arrow is an rput (RPUT of kv.x), or its result");
+  return legend;
+}
+
 std::vector<std::string> footer_of(const TraceReport& report) {
   std::vector<std::string> footer;
+  if (!report.lines.empty()) footer = report.legend;
   for (const TracedReplica& it : report.replicas)
     footer.insert(footer.end(), it.notes.begin(), it.notes.end());
   footer.push_back(report.time.line);

@@ -9,6 +9,8 @@
 #include <span>
 #include <utility>
 
+#include "base/bytes.h"
+
 namespace rkv::cli {
 namespace {
 
@@ -99,7 +101,7 @@ Wait wait_of(const OrderedStep& step, Steps earlier) {
   return {since, gap_before(step, step.previous ? earlier[since] : step, earlier)};
 }
 
-// A failure at the replica of the last call, at the moment when the client gave up.
+// A failure at the replica of a call, at the moment when the client stopped waiting for it.
 OrderedStep missing_reply(Steps earlier, ReplicaId replica, Duration time) {
   OrderedStep reply{{time, StepKind::kReply, StepCategory::kFailure}, replica};
   for (std::size_t i = 0; i < earlier.size(); ++i) {
@@ -108,20 +110,106 @@ OrderedStep missing_reply(Steps earlier, ReplicaId replica, Duration time) {
   return reply;
 }
 
-std::vector<TimeShare> critical_path(const OrderedStep& reply, Steps earlier, Duration began_at) {
-  std::map<std::string, Duration> sums;
-  for (const OrderedStep* step = &reply; step->time > began_at;) {
-    const Wait wait = wait_of(*step, earlier);
-    const OrderedStep& cause = earlier[wait.since];
-    sums[wait.where] = sums[wait.where] + (step->time - std::max(cause.time, began_at));
-    step = &cause;
-    earlier = earlier.first(wait.since);
+class ShareSums {
+ public:
+  void add(const std::string& where, Duration time) {
+    if (time > Duration()) sums_[where] = sums_[where] + time;
   }
-  std::vector<TimeShare> shares;
-  shares.reserve(sums.size());
-  for (const auto& [where, time] : sums) shares.push_back({where, time});
-  std::ranges::stable_sort(shares, std::greater(), &TimeShare::time);
-  return shares;
+
+  // `began_at` must not lie before the first of the earlier steps.
+  void add_critical_path(const OrderedStep& reply, Steps earlier, Duration began_at) {
+    for (const OrderedStep* step = &reply; step->time > began_at;) {
+      const Wait wait = wait_of(*step, earlier);
+      const OrderedStep& cause = earlier[wait.since];
+      add(wait.where, step->time - std::max(cause.time, began_at));
+      step = &cause;
+      earlier = earlier.first(wait.since);
+    }
+  }
+
+  std::vector<TimeShare> longest_first() const {
+    std::vector<TimeShare> shares;
+    shares.reserve(sums_.size());
+    for (const auto& [where, time] : sums_) shares.push_back({where, time});
+    std::ranges::stable_sort(shares, std::greater(), &TimeShare::time);
+    return shares;
+  }
+
+ private:
+  std::map<std::string, Duration> sums_;
+};
+
+// A time in which the client has waited for one try.
+struct Stretch {
+  const TracedTry* awaited = nullptr;
+  Duration from;
+  Duration to;
+};
+
+// In the order of time. A try does not count if an older one has brought the result after all.
+std::vector<Stretch> stretches_of(const std::vector<TracedTry>& tries) {
+  std::vector<Stretch> stretches;
+  std::vector<const TracedTry*> open;  // the youngest last
+  Duration now = tries.front().opened;
+  const auto wait_until = [&](Duration end) {
+    for (; !open.empty() && now < end; open.pop_back()) {
+      const Duration to = std::min(open.back()->ended, end);
+      if (to > now) stretches.push_back({open.back(), std::exchange(now, to), to});
+      if (open.back()->ended > end) break;
+    }
+    now = end;
+  };
+  Duration served_at = now;
+  Duration last_end = now;
+  for (const TracedTry& it : tries) {
+    if (it.opened < served_at) continue;
+    wait_until(it.opened);
+    open.push_back(&it);
+    if (it.is_served()) served_at = it.ended;
+    last_end = std::max(last_end, it.ended);
+  }
+  wait_until(last_end);
+  return stretches;
+}
+
+// For a try without steps, or at a server that hangs.
+std::string wait_for_server(const TracedTry& it) {
+  const std::string server = it.replica == ReplicaId()
+                                 ? printable(it.server)
+                                 : fmt::format("replica {}", it.replica.value);
+  const bool has_session = it.asks_for_session() && it.status.ok() && !it.was_silent;
+  return (has_session ? "getting a session from " : "waiting for ") + server;
+}
+
+// A replica that hangs may be within a sync. Its steps would then blame its disk.
+void add_stretch(const Stretch& stretch, Steps steps, ShareSums& sums) {
+  auto [awaited, from, to] = stretch;
+  if (to == awaited->ended) {
+    const Duration held = std::min(awaited->held, to - from);
+    sums.add("asking the other servers for their cluster", held);
+    from = from + held;
+  }
+  if (!awaited->call || awaited->was_silent) return sums.add(wait_for_server(*awaited), to - from);
+  const OrderedStep& call = steps[*awaited->call];
+  const std::string way_there = fmt::format("on the way to replica {}", call.replica.value);
+  if (awaited->reply && awaited->is_answered && to == awaited->ended) {
+    const OrderedStep& reply = steps[*awaited->reply];
+    const Duration within = std::min(reply.time - call.time, to - from);
+    const Duration before = std::clamp(call.time - from, Duration(), to - from - within);
+    sums.add(way_there, before);
+    sums.add_critical_path(reply, steps.first(*awaited->reply), reply.time - within);
+    sums.add("on the way to the client", to - from - before - within);
+    return;
+  }
+  const Duration arrived_at = std::clamp(call.time, from, to);
+  const Steps earlier(steps.begin(), std::ranges::upper_bound(steps, to, {}, &OrderedStep::time));
+  sums.add(way_there, arrived_at - from);
+  sums.add_critical_path(missing_reply(earlier, call.replica, to), earlier, arrived_at);
+}
+
+// The time after a try, while none is open. `last` may be null.
+const char* pause_after(const TracedTry* last) {
+  return last == nullptr || last->is_served() ? "in the client" : "before retries";
 }
 
 std::string shares_text(const TimeSummary& summary) {
@@ -149,22 +237,24 @@ std::string slowest_text(Steps steps, StepKind end, std::string_view name) {
 
 }  // namespace
 
-TimeSummary summarize_command(const std::vector<OrderedStep>& steps, Duration ended_at) {
-  const auto call = std::ranges::find(steps, StepKind::kCall, &OrderedStep::kind);
-  if (call == steps.end()) {
-    return {
-        {},
-        {},
-        "no times: the call was refused before replication, or its replica is not in the trace"};
+TimeSummary summarize_command(const std::vector<TracedTry>& tries,
+                              const std::vector<OrderedStep>& steps, Duration ended_at) {
+  if (tries.empty()) return {{}, {}, "no times: the client has called no server"};
+  ShareSums sums;
+  Duration now = tries.front().opened;
+  const TracedTry* last = nullptr;
+  for (const Stretch& each : stretches_of(tries)) {
+    sums.add(pause_after(last), each.from - now);
+    add_stretch(each, steps, sums);
+    now = each.to;
+    // An overtaken try ends a moment after the one that has brought the result.
+    if (last == nullptr || !last->is_served() || each.awaited->opened >= last->ended)
+      last = each.awaited;
   }
-  const std::size_t last = last_of_client(steps).value_or(0);
-  ended_at = std::max(ended_at, call->time);
-  const bool is_answered = steps[last].kind == StepKind::kReply;
-  const auto end = std::ranges::upper_bound(steps, ended_at, {}, &OrderedStep::time);
-  const Steps earlier = is_answered ? Steps(steps).first(last) : Steps(steps.begin(), end);
-  const OrderedStep reply =
-      is_answered ? steps[last] : missing_reply(earlier, steps[last].replica, ended_at);
-  TimeSummary summary{reply.time - call->time, critical_path(reply, earlier, call->time)};
+  const bool is_cut = tries.size() == client::TryLog::kTriesMax;
+  sums.add(is_cut ? "in later calls" : pause_after(last), ended_at - now);
+  TimeSummary summary{std::max(ended_at, now) - tries.front().opened, sums.longest_first()};
+  const bool is_answered = last == nullptr || last->is_answered;
   summary.line = fmt::format("{} {}{}", is_answered ? "took" : "no reply after",
                              milliseconds_text(summary.total), shares_text(summary));
   return summary;

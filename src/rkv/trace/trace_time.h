@@ -5,6 +5,7 @@
 
 #include "base/time.h"
 #include "rkv/trace/trace_order.h"
+#include "rkv/trace/trace_tries.h"
 
 namespace rkv::cli {
 
@@ -21,10 +22,12 @@ struct TimeSummary {
   std::string line = {};
 };
 
-// For the steps of one command. It follows the critical path: from the last reply back to the first
-// call, through the steps that each one has waited for. So a slow replica outside the quorum does
-// not count. `ended_at`: when the command returned; it stands in for a missing reply.
-TimeSummary summarize_command(const std::vector<OrderedStep>& steps, Duration ended_at);
+// For one command, after match_tries(). The total is the time from its first try to `ended_at`,
+// when it returned. Each moment belongs to the youngest open try. Within a try, it follows the
+// critical path: from the reply back to the call, through the steps that each one has waited for.
+// So a slow replica outside the quorum does not count.
+TimeSummary summarize_command(const std::vector<TracedTry>& tries,
+                              const std::vector<OrderedStep>& steps, Duration ended_at);
 
 // For the steps of all clients. It names the slowest call and the slowest sync, and has no shares.
 TimeSummary summarize_period(const std::vector<OrderedStep>& steps, Duration period);
