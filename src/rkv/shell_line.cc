@@ -59,7 +59,9 @@ bool begins_transaction(std::string_view line) {
     const bool is_input = !word.literal && word.text == "-";
     if (is_stray_quote || is_input) continue;
     const bool is_option = !word.literal && word.text.front() == '-';
-    if (!is_option) (follows_option ? doubtful : arguments).push_back(std::move(word.text));
+    const bool is_trace = arguments.empty() && to_command_name(word.text, true) == "trace";
+    if (!is_option && !is_trace)
+      (follows_option ? doubtful : arguments).push_back(std::move(word.text));
     follows_option = is_option && word.text.find('=') == std::string::npos;
   }
   const auto is_txn = [](const std::string& word) { return to_command_name(word, true) == "txn"; };

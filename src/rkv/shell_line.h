@@ -15,9 +15,9 @@ namespace rkv::cli {
 Result<Options> parse_shell_line(std::string_view line, const CommonOptions& shell_options);
 
 // Whether a line that parse_shell_line() refuses was meant to begin a transaction on the following
-// lines: a `txn` without a FILE. In doubt the answer is yes, for example if a word may be a FILE or
-// the value of an unknown option: otherwise the following lines would run as commands, without the
-// conditions of the transaction.
+// lines: a `txn` or `trace txn` without a FILE. In doubt the answer is yes, for example if a word
+// may be a FILE or the value of an unknown option: otherwise the following lines would run as
+// commands, without the conditions of the transaction.
 bool begins_transaction(std::string_view line);
 
 }  // namespace rkv::cli

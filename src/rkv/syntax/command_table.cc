@@ -237,13 +237,14 @@ refuse the call. Each call has 3 s, or --timeout if that is less.
                 R"(rkv -f replicas.conf health || logger 'rkv does not serve'
 rkv -f replicas.conf health --write
 )"},
-    CommandSpec{Place::kCommandLine, "trace", "", "[put|get|del|incr|append|txn] ...", 0,
+    CommandSpec{Place::kEverywhere, "trace", "", "[put|get|del|incr|append|txn] ...", 0,
                 kKeysMax + 1, false, "show the steps of Paxos or two-phase commit",
-                R"(Runs the command, and prints its result and its way through all replicas. The
-last line says where the time went. The exit status is that of the command.
-With --for it prints all that happens in that time, or until Ctrl-C. The plot is
-a sequence diagram. Steps name keys and sizes, and never a value. Needs TCP and
-the right admin. Not under replication redis. See docs/trace.txt.
+                R"(Runs the command, and prints its result, the tries of the client, and the way
+through all replicas. The last line says how long the command took, and where
+the time went. The exit status is that of the command. With --for it prints all
+that happens in that time, or until Ctrl-C. The plot is a sequence diagram.
+Steps name keys and sizes, and never a value. Needs TCP and the right admin. Not
+under replication redis. See docs/trace.txt.
 )",
                 R"(rkv trace put color blue
 rkv trace --plot put.svg put color red

@@ -16,6 +16,7 @@ CLIENT = None
 SECRET = 'a-secret-value'
 CALM = '--election-ms', str(1000 * tls.FACTOR)
 TWO_PC = '--replication', '2pc'
+FAILED = 'the condition has failed'
 FOR_EVER = ':0.001:1000000'
 
 
@@ -25,6 +26,10 @@ def named(trace, name):
 
 def notes_of(trace):
     return [note for each in trace['replicas'] for note in each['notes']]
+
+
+def paths_in(picture, kind):
+    return [it.get('d') for it in ElementTree.parse(picture).iter() if it.get('class') == kind]
 
 
 class Case(http_harness.Case):
@@ -76,6 +81,17 @@ class Case(http_harness.Case):
         self.expect_order(trace, ('sync', 1), ('apply', 1), ('reply', 1, CLIENT))
         self.assertEqual(len({it['transaction'] for it in trace['steps']} - {None}), 1)
         self.assertEqual(notes_of(trace), [])
+
+    def expect_failed_conditions(self, replica):
+        self.rkv(0, replica, 'put', 'k', 'v')
+        reads = tls.write('reads', 'if value k = w\nthen\nget k\n')
+        writes = tls.write('writes', 'if value k = w\nthen\ndel k\nelse\nput other 1\n')
+        for command in (['put', '--if-absent', 'k', 'w'], ['del', '--if-version', '9', 'k'],
+                        ['txn', reads], ['txn', writes]):
+            reply, = named(self.trace(replica, *command, status=1), 'reply')
+            self.assertIn(FAILED, reply['text'])
+        reply, = named(self.trace(replica, 'put', '--if-value', 'v', 'k', 'x'), 'reply')
+        self.assertEqual(reply['text'], 'ok')
 
     def paxos_cluster(self):
         """The leader is the first."""
@@ -129,7 +145,7 @@ class Paxos(Case):
 
     def test_an_election_after_a_kill(self):
         old, *rest = self.paxos_cluster()
-        end = self.begin_trace(rest[0])
+        end = self.begin_trace(rest[0], '--plot', 'election.svg')
         self.kill(old)
         self.wait_for_writes(rest[0])
         trace = end()
@@ -141,8 +157,25 @@ class Paxos(Case):
         self.expect_order(trace, ('campaign', new), ('pre-vote', new, voter))
         self.assertIn(f'replica {old.id} is down', named(trace, 'campaign')[0]['text'])
         self.assertRegex(notes_of(trace)[0], f'^replica {old.id} is only partly in the trace: ')
+        self.assertEqual(len(paths_in('election.svg', 'cross')), 1)
         self.assertRegex(self.rkv(0, rest, 'trace', 'put', 'k', 'v'),
                          f'\nreplica {old.id} is not in the trace: .*refused\ntook .*\n$')
+
+    def test_a_restarted_acceptor_does_not_promise_anew(self):
+        leader, _, failing = replicas = self.paxos_cluster()
+        self.restart(replicas, failing, '--fail', 'acceptor:0.3:0.5')
+
+        def trace_with_a_vote_after_a_start():
+            failing.wait_for_log('the acceptor is stopped', len(failing.log()))
+            end = self.begin_trace(leader)
+            failing.wait_for_log('the acceptor starts again', len(failing.log()))
+            self.rkv(0, leader, 'bench', 'put', '--keys', '1', '--operations', '50')
+            steps = [it for it in end()['steps'] if it['from'] == it['to'] == failing.id]
+            names = [it['step'] for it in steps]
+            return names[:2] == ['stop', 'start'] and 'write' in names and steps
+
+        steps = wait_until(trace_with_a_vote_after_a_start, failing.log)
+        self.assertNotIn('promise', str(steps))
 
     def test_a_stopped_acceptor(self):
         leader, voter, stopped = replicas = self.paxos_cluster()
@@ -263,6 +296,89 @@ class EveryProtocol(Case):
                          {'svg', 'title', 'style', 'rect', 'text', 'path', 'g'})
 
 
+class Tries(Case):
+    def test_a_hung_first_server_is_blamed(self):
+        leader, hung, other = self.paxos_cluster()
+        hung.pause()
+        for command in ('put', 'k', 'v'), ('get', 'k'):
+            trace = self.trace([hung, leader, other], '--plot', 'hung.svg', *command)
+            self.expect_order(trace, ('try', CLIENT, hung.id), ('call', CLIENT, leader.id))
+            self.assertIn(hung.address, named(trace, 'no-answer')[0]['text'])
+            self.assertGreaterEqual(trace['total_ms'], named(trace, 'call')[0]['ms'])
+            waited = {it['where']: it['ms'] for it in trace['time']}
+            self.assertGreater(waited[f'waiting for replica {hung.id}'], 1000)
+            self.assertEqual(len(paths_in('hung.svg', 'cross')), 1)
+            self.assertEqual(len(paths_in('hung.svg', 'life')), 3)
+
+    def test_a_command_that_fails_shows_each_refusal(self):
+        leader, dead, alone = self.paxos_cluster()
+        self.kill(leader)
+        self.kill(dead)
+        wait_until(lambda: not alone.client().status().leader, alone.log)
+        trace = self.trace([dead, alone], '--plot', 'failed.svg', 'put', 'k', 'v', status=3)
+        self.expect_order(trace, ('try', CLIENT, dead.id), ('no-answer', CLIENT))
+        self.assertIn('refused', named(trace, 'no-answer')[0]['text'])
+        answers = [it['text'] for it in trace['steps'] if it['from'] and it['to'] is CLIENT]
+        self.assertIn('not available', answers[-1])
+        self.assertEqual(len(paths_in('failed.svg', 'cross')), 2)
+        self.assertTrue(paths_in('failed.svg', 'lost'))
+
+    def test_a_server_under_another_name(self):
+        replica = self.single()
+        for command in ('put', 'k', 'v'), ('get', 'k'):
+            trace = self.trace(f'localhost:{replica.port}', *command)
+            self.expect_order(trace, ('call', CLIENT, 1), ('reply', 1, CLIENT))
+            self.assertNotIn('waiting for', str(trace['time']))
+
+
+class Words(Case):
+    def test_a_failed_condition_is_named(self):
+        for options in CALM, TWO_PC:
+            replica, _ = self.cluster(2, *options)
+            end = self.begin_trace(replica)
+            self.expect_failed_conditions(replica)
+            self.assertEqual(str(named(end(), 'reply')).count(FAILED), 4)
+
+    def test_forward_refuses_a_condition(self):
+        trace = self.trace(self.single('--replication', 'forward'), 'put', '--if-absent', 'k', 'v',
+                           status=2)
+        self.assertRegex(named(trace, 'answer')[-1]['text'], '^TXN: .*forward')
+
+    def test_the_legend_names_the_procedures(self):
+        replica = self.single()
+        for command, function in (('put k v', 'put'), ('get k', 'get'), ('incr n', 'txn'),
+                                  ('get --prefix k', 'range'), ('del k', 'del')):
+            said = self.rkv(0, replica, 'trace', '--plot', 'legend.svg', *command.split())
+            for text in said, tls.read('legend.svg').decode():
+                self.assertEqual(re.findall(r'(\w+)_1_svc', text), [function])
+                self.assertIn(' rput ', text)
+
+    def shell(self, replica, script, *options):
+        return subprocess.run([os.environ['RKV'], '-s', replica.address, 'shell', *options],
+                              input=script, text=True, capture_output=True, check=False,
+                              timeout=DEADLINE_S)
+
+    def test_the_shell_has_trace(self):
+        replica = self.single()
+        ended = self.shell(replica, 'put k 1\nTRACE PUT k 2 --plot shell.svg\ntrace get k\n'
+                           'trace txn\nincr k\nend\ntrace --for 0.1\nhelp trace\n')
+        self.assertEqual(ended.returncode, 0, ended.stderr)
+        self.assertEqual(re.findall(r' call +(.*)', ended.stdout),
+                         ['put k (1 byte)', 'get k', 'txn incr k'])
+        self.assertRegex(ended.stdout, r'(?s)traced for 0.1 s.*--heartbeats')
+        self.assertIn(b'put k', tls.read('shell.svg'))
+        timed = self.shell(replica, 'trace -w json get k\n', '--timed')
+        self.assertNotRegex(timed.stdout, '"result": ?null')
+
+    def test_the_shell_does_not_run_the_lines_of_a_refused_trace(self):
+        replica = self.single()
+        for words in '--frob', '--plot none/a.svg', '--for 1':
+            ended = self.shell(replica, f'trace txn {words}\nput k v\nend\nput {len(words)} v\n')
+            self.assertIn("up to 'end' are dropped", ended.stderr)
+            self.rkv(1, replica, 'get', 'k')
+            self.rkv(0, replica, 'get', str(len(words)))
+
+
 class Limits(Case):
     def test_mistakes_write_nothing(self):
         replica = self.single()
@@ -362,6 +478,13 @@ class OlderReplica(Case):
         self.assertRegex(notes_of(trace)[0], 'replica 2 is not in the trace: .* before 0.4.0')
         self.expect_order(self.trace(replicas[1], 'put', 'k', 'v'), ('prepare', 2, 1),
                           ('vote', 1, 2))
+
+
+class FirstReleaseWithTrace(Case):
+    def test_the_client_names_a_failed_condition(self):
+        replicas = self.cluster(2, *TWO_PC)
+        self.restart(replicas, replicas[1], program=os.environ['OLD_RKVD'])
+        self.expect_failed_conditions(replicas[1])
 
 
 tls.main()

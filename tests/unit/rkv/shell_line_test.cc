@@ -92,14 +92,16 @@ class ShellLineTest : public CppUnit::TestFixture {
   }
 
   void knows_a_refused_line_that_begins_a_transaction() {
-    for (const char* line : {"txn --frob", " TXN -w", "txn --frob x", "txn --frob=x", "--frob txn",
-                             "--frob=x txn", "-w xml txn", "txn -w xml --timeout 'x", "'txn' -x",
-                             "txn '", "txn \"", "txn \\", "txn --prefix \"a b", "txn - -s x"}) {
+    for (const char* line :
+         {"txn --frob", " TXN -w", "txn --frob x", "txn --frob=x", "--frob txn", "--frob=x txn",
+          "-w xml txn", "txn -w xml --timeout 'x", "'txn' -x", "txn '", "txn \"", "txn \\",
+          "txn --prefix \"a b", "txn - -s x", "trace txn --frob", "TRACE --plot a txn -s x"}) {
       CPPUNIT_ASSERT_MESSAGE(line, why_no_line(line) != "parsed" && begins_transaction(line));
     }
-    for (const char* line : {"txn -w xml file", "txn 'a file", "txn \\file", "txn a\\ b\\c -w",
-                             "txn --frob x file", "--frob txn file", "put --frob txn",
-                             "put txn --frob", "get '", "--frob", "'", "txn '-' -w"}) {
+    for (const char* line :
+         {"txn -w xml file", "txn 'a file", "txn \\file", "txn a\\ b\\c -w", "txn --frob x file",
+          "--frob txn file", "put --frob txn", "put txn --frob", "get '", "--frob", "'",
+          "txn '-' -w", "trace txn file -x", "trace put txn -x"}) {
       CPPUNIT_ASSERT_MESSAGE(line, why_no_line(line) != "parsed" && !begins_transaction(line));
     }
   }

@@ -176,6 +176,10 @@ class CommandTableTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(std::string("ual "), complete("get --consistency event").inserted);
     CPPUNIT_ASSERT_EQUAL(std::string("on "), complete("put -w js").inserted);
     CPPUNIT_ASSERT_EQUAL(std::string("eplicas "), complete("HELP r").inserted);
+    CPPUNIT_ASSERT_EQUAL(std::string("ace "), complete("tr").inserted);
+    CPPUNIT_ASSERT_EQUAL(std::string("ut "), complete("trace --plot a.svg p").inserted);
+    CPPUNIT_ASSERT_EQUAL(std::string("ot "), complete("trace --pl").inserted);
+    CPPUNIT_ASSERT_EQUAL(std::string("bsent "), complete("trace put k v --if-a").inserted);
     for (const char* line : {"x", "get p", "get ", "help help ", "get --ser"}) {
       const Completion completion = complete(line);
       CPPUNIT_ASSERT_MESSAGE(line, completion.inserted.empty() && completion.candidates.empty());
