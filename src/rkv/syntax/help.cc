@@ -107,9 +107,7 @@ std::string general_help(bool in_shell) {
     text += in_two_columns("  " + usage, kCommandWidth + 2, command.summary);
   }
   if (in_shell) {
-    return text +
-           "'help COMMAND' explains a command, 'help options' the common options, and\n"
-           "'help shell' the syntax of a line.\n";
+    return text + "See 'help COMMAND' and 'help options'. 'help shell' has the syntax of a line.\n";
   }
   return text + fmt::format("Also: {}.\nSee 'rkv help COMMAND' and 'rkv help options'.\n",
                             fmt::join(kOnlyNamed, ", "));
