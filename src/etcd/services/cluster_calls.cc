@@ -1,5 +1,7 @@
 #include "etcd/services/cluster_calls.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <utility>
@@ -7,6 +9,7 @@
 #include "base/bytes.h"
 #include "client/core/cluster_verdict.h"
 #include "etcd/upstream/purge_run.h"
+#include "etcd/upstream/status_reading.h"
 #include "model/cluster/features.h"
 #include "os/net/address.h"
 
@@ -34,6 +37,32 @@ pb::MemberListResponse members_of(std::vector<ReplicaAddress> replicas,
     reply.mutable_members(static_cast<int>(i % replicas.size()))
         ->add_clienturls(advertised.urls[i % advertised.urls.size()]);
   }
+  return reply;
+}
+
+pb::StatusResponse status_reply_of(const client::ReplicaStatus& status, EtcdVersion version,
+                                   const ClusterView& view) {
+  const client::PaxosStatus paxos = status.paxos.value_or(client::PaxosStatus());
+  pb::StatusResponse reply;
+  reply.set_version(version.text());
+  const auto bytes = [&status](const char* name) {
+    return static_cast<std::int64_t>(counter_of(status, name).value_or(0));
+  };
+  reply.set_dbsizeinuse(std::max<std::int64_t>(bytes(kSizeCounter), 1));
+  reply.set_dbsize(std::max(bytes("disk_state_bytes"), reply.dbsizeinuse()));
+  if (version.has_fields_of_3_6()) {
+    reply.set_storageversion(version.cluster_text());
+    reply.set_dbsizequota(bytes(kSizeLimitCounter));
+    reply.mutable_downgradeinfo();
+  }
+  reply.set_leader(status.leader.value);
+  reply.set_raftindex(std::max(paxos.chosen, status.applied));
+  reply.set_raftappliedindex(status.applied);
+  if (status.leader == ReplicaId()) reply.add_errors(std::string(kNoLeader.text));
+  if (!status.problem.empty()) reply.add_errors(printable(status.problem, kReasonSizeMax));
+  view.fill(*reply.mutable_header(), view.seen());
+  reply.set_raftterm(reply.header().raft_term());
+  reply.mutable_header()->set_member_id(status.replica.value);
   return reply;
 }
 
@@ -71,36 +100,27 @@ void serve_members(const UnaryCallPointer& call, const Advertised& advertised) {
   call->ask(Channel::kCalls, client::AskReplicas(), answer);
 }
 
-void serve_status(const UnaryCallPointer& call, EtcdVersion version) {
-  const auto answer = [call, version, mark = call->upstream.view().mark()](
-                          const Result<client::ReplicaStatus>& result) {
+void serve_status(const UnaryCallPointer& call, EtcdVersion version,
+                  const std::string& first_server) {
+  const auto on_status = [call, version, first_server, mark = call->upstream.view().mark()](
+                             const Result<client::ReplicaStatus>& result) {
     if (!result.ok()) return call->fail(result.status());
     const client::ReplicaStatus& status = result.value();
-    const client::PaxosStatus paxos = status.paxos.value_or(client::PaxosStatus());
-    pb::StatusResponse reply;
-    reply.set_version(version.text());
-    const auto bytes = [&status](const char* name) {
-      return static_cast<std::int64_t>(counter_of(status, name).value_or(0));
-    };
-    reply.set_dbsizeinuse(std::max<std::int64_t>(bytes("size_bytes"), 1));
-    reply.set_dbsize(std::max(bytes("disk_state_bytes"), reply.dbsizeinuse()));
-    if (version.has_fields_of_3_6()) {
-      reply.set_storageversion(version.cluster_text());
-      reply.set_dbsizequota(bytes(kSizeLimitCounter));
-      reply.mutable_downgradeinfo();
-    }
-    reply.set_leader(status.leader.value);
-    reply.set_raftindex(std::max(paxos.chosen, status.applied));
-    reply.set_raftappliedindex(status.applied);
-    if (status.leader == ReplicaId()) reply.add_errors(std::string(kNoLeader.text));
-    if (!status.problem.empty()) reply.add_errors(printable(status.problem, kReasonSizeMax));
     call->upstream.accept(call->upstream.view().on_status(mark, status));
-    call->upstream.view().fill(*reply.mutable_header(), call->upstream.view().seen());
-    reply.set_raftterm(reply.header().raft_term());
-    reply.mutable_header()->set_member_id(status.replica.value);
+    pb::StatusResponse reply = status_reply_of(status, version, call->upstream.view());
+    if (!is_from_server(status, first_server)) {
+      reply.add_errors(
+          fmt::format("this gateway answers for replica {}, not for its first one at {}",
+                      status.replica.value, printable(first_server, kReasonSizeMax)));
+    }
+    for (const client::PeerStatus& peer : status.peers) {
+      if (!is_seen_down(peer)) continue;
+      reply.add_errors(fmt::format("replica {} is down as seen by replica {}: {}", peer.id.value,
+                                   status.replica.value, printable(peer.reason, kReasonSizeMax)));
+    }
     call->answer(reply);
   };
-  call->ask(Channel::kCalls, client::AskStatus(), answer);
+  call->ask(Channel::kCalls, client::AskStatus(), on_status);
 }
 
 // rkv has no alarm that somebody must clear, so the list is always empty.
@@ -145,9 +165,8 @@ void serve_health(const UnaryCallPointer& call, bool is_text) {
 
 pb::HealthCheckResponse serving_of(const ClusterView& view) {
   pb::HealthCheckResponse reply;
-  reply.set_status(view.health.is_ready && view.has_leader()
-                       ? pb::HealthCheckResponse::SERVING
-                       : pb::HealthCheckResponse::NOT_SERVING);
+  reply.set_status(view.serves() ? pb::HealthCheckResponse::SERVING
+                                 : pb::HealthCheckResponse::NOT_SERVING);
   return reply;
 }
 

@@ -21,7 +21,9 @@ struct Advertised {
 
 // The calls about the cluster. Each ends its call.
 void serve_members(const UnaryCallPointer& call, const Advertised& advertised);
-void serve_status(const UnaryCallPointer& call, EtcdVersion version);
+// Its errors name the members that are down, and say if another server than `first_server` answers.
+void serve_status(const UnaryCallPointer& call, EtcdVersion version,
+                  const std::string& first_server);
 void serve_alarm(const UnaryCallPointer& call, const pb::AlarmRequest& request);
 void serve_defragment(const UnaryCallPointer& call);
 void serve_auth_status(const UnaryCallPointer& call, bool has_users);

@@ -57,6 +57,7 @@ class ClusterView {
   Position compacted() const { return compacted_; }
   // False while no replica that answers knows a leader. It takes up to 3 s to become false.
   bool has_leader() const { return health.leaderless_probes == 0; }
+  bool serves() const { return health.is_ready && has_leader(); }
   // Whether the replica that was probed last has this feature.
   bool has(Features feature) const { return (features_ & feature) != 0; }
   // The term never falls while the id of the cluster stays.
