@@ -5,9 +5,43 @@
 
 namespace rkv::etcd {
 
+// Lives as long as its call. A call whose client has gone is destroyed without an end.
+class CallCounts::Counted {
+ public:
+  Counted(CallCounts& counts, const Method& method, TimePoint deadline)
+      : counts_(counts), method_(method), deadline_(deadline) {}
+  ~Counted() {
+    if (has_ended_ || alive_.expired()) return;
+    counts_.grpc_.abandoned(method_, deadline_ <= counts_.timers_.now());
+  }
+  Counted(const Counted&) = delete;
+  Counted& operator=(const Counted&) = delete;
+
+  void end(Code code) {
+    has_ended_ = true;
+    counts_.ended(method_, code, counts_.timers_.now() - begun_);
+  }
+
+ private:
+  CallCounts& counts_;
+  const Method& method_;
+  const TimePoint deadline_;
+  const TimePoint begun_ = counts_.timers_.now();
+  const std::weak_ptr<bool> alive_ = counts_.alive_;
+  bool has_ended_ = false;
+};
+
+void CallCounts::count(const Method& method, Call& call) {
+  grpc_.started(method);
+  call.on_end = [counted = std::make_shared<Counted>(*this, method, call.deadline)](Code code) {
+    counted->end(code);
+  };
+}
+
 void CallCounts::ended(const Method& method, Code code, Duration took) {
   using enum Method::Id;
   ++counts_[{&method, code}];
+  grpc_.handled(method, code);
   if (method.id == kRange) reads_.add(took);
   if (method.id == kPut || method.id == kDelete || method.id == kTxn) writes_.add(took);
 }
@@ -51,6 +85,7 @@ void CallCounts::add_to(Metrics& metrics) const {
                         [this] { return reads_; });
   metrics.add_histogram("rkv_etcd_write_duration_seconds", "time of Put, DeleteRange and Txn",
                         [this] { return writes_; });
+  grpc_.add_to(metrics);
 }
 
 }  // namespace rkv::etcd

@@ -42,6 +42,7 @@ class Gateway final : public Service {
     std::string spool_dir;
     std::function<void(const Status&)> on_probed;  // see ClusterProbe
     ApiOptions api = {};
+    std::string first_server = {};  // the name of the one that it prefers; empty: none
   };
   explicit Gateway(Parts parts);
 
@@ -51,6 +52,7 @@ class Gateway final : public Service {
   bool is_cleaning_up() const { return !abandoned_.empty(); }
   Upstream& upstream() { return upstream_; }
   const CallCounts& counts() const { return counts_; }
+  const ClusterFigures& figures() const { return probe_.figures(); }
   std::uint64_t snapshots_sent() const { return snapshots_.sent; }
   const DenialLog& denials() const { return denials_; }
 
@@ -63,7 +65,6 @@ class Gateway final : public Service {
  private:
   void on_probed(const Status& status);
   void on_new_cluster();
-  void count_end(const Method& method, Call& call);
   Error refusal_of(const Call& call);
   bool answer_alone(const Method& method, Call& call);
   void serve(const Method& method, Message& request, const UnaryCallPointer& call,
@@ -71,7 +72,7 @@ class Gateway final : public Service {
   void serve_login(const UnaryCallPointer& call, const pb::AuthenticateRequest& request);
 
   const Parts parts_;
-  CallCounts counts_;
+  CallCounts counts_{parts_.environment.timers()};
   DenialLog denials_;
   StreamRegistry streams_;
   Upstream upstream_;

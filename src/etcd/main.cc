@@ -18,6 +18,7 @@
 #include "etcd/gateway_options.h"
 #include "etcd/heartbeat.h"
 #include "etcd/posix_environment.h"
+#include "etcd/stock_metrics.h"
 #include "etcd/transport/server.h"
 #include "os/config/certificate_watch.h"
 #include "os/config/rules_watch.h"
@@ -106,7 +107,7 @@ class Program final : public net::EventLoop::Handler {
         environment_(loop, *logger_, target_of(options)),
         gateway_({environment_, memory_, options.auth, metrics_, options.advertised,
                   options.spool_dir, [this](const Status& status) { on_probed(status); },
-                  options.api}),
+                  options.api, options.servers.front().name()}),
         server_(loop, *logger_, gateway_, memory_.connections, options.limits,
                 options.client_tls.context()) {
     loop_.watch(signals_, EPOLLIN, this);
@@ -194,6 +195,7 @@ class Program final : public net::EventLoop::Handler {
   void add_metrics() {
     if (options_.http.empty()) http::add_process_metrics(metrics_);  // else http::Probes does
     gateway_.counts().add_to(metrics_);
+    add_stock_metrics(gateway_.upstream().view(), gateway_.figures(), metrics_);
     server_.add_to(metrics_);
     metrics_.add_gauge("watches", "watches of all streams",
                        [this] { return memory_.watches.used(); });

@@ -8,6 +8,8 @@
 
 #include "base/bytes.h"
 #include "client/core/cluster_verdict.h"
+#include "etcd/upstream/status_reading.h"
+#include "model/cluster/features.h"
 
 namespace rkv::etcd {
 namespace {
@@ -17,6 +19,12 @@ constexpr Duration kStatusInterval = seconds(1);
 constexpr Duration kShortStatusInterval = milliseconds(100);
 // Streams end after this many probes without a leader: 3 to 4 s after its loss, as in etcd.
 constexpr std::uint64_t kLeaderlessProbesMax = 2;
+// A new cluster raises its level as soon as it has a leader, which is its revision 1. That came
+// with the release of this feature.
+constexpr Features kFeatureOfFounders = kFeatureUndo;
+// A probe waits this long for that revision before it ends, and this long before it writes.
+constexpr Duration kFoundingUsualTime = seconds(1);
+constexpr Duration kFoundingTimeMax = seconds(10);
 
 bool is_of_same_process(const client::ReplicaStatus& first, const client::ReplicaStatus& later) {
   return first.cluster == later.cluster && first.replica == later.replica &&
@@ -30,10 +38,12 @@ Status failed_probe(const Status& status) {
 
 }  // namespace
 
-ClusterProbe::ClusterProbe(Upstream& upstream, std::function<void(const Status&)> on_probed)
+ClusterProbe::ClusterProbe(Upstream& upstream, std::string first_server,
+                           std::function<void(const Status&)> on_probed)
     : upstream_(upstream),
       view_(upstream.view()),
       health_(view_.health),
+      first_server_(std::move(first_server)),
       on_probed_(std::move(on_probed)),
       timer_(upstream.timers()) {
   ask();
@@ -57,6 +67,7 @@ void ClusterProbe::ask() {
 
 void ClusterProbe::on_status(const Mark& mark, const Result<client::ReplicaStatus>& answer) {
   if (!answer.ok()) {
+    figures_.first_leads = false;
     if (answer.status().code() != StatusCode::kBusy) ++health_.leaderless_probes;
     return end_probe(failed_probe(answer.status()));
   }
@@ -69,21 +80,28 @@ void ClusterProbe::on_status(const Mark& mark, const Result<client::ReplicaStatu
   if (!upstream_.accept(view_.on_status(mark, status))) return try_read(mark, status);
   view_.set_member(status.replica);
   check_history(status);
+  note_figures(status);
   const bool knows_leader = status.leader != ReplicaId();
   if (knows_leader) health_.leaderless_probes = 0;
+  health_.is_ready = health_.is_ready || status.applied > 0;
+  if (knows_leader && !health_.is_ready) return on_empty_replica();
+  empty_since_.reset();
+  has_written_ = false;
   const bool is_behind = mark.generation == view_.generation() && status.applied < mark.seen;
-  const bool has_revision = status.applied > 0;
-  const bool needs_read =
-      health_.is_ready ? !knows_leader || is_behind : !knows_leader && !has_revision;
-  if (needs_read) return try_read(mark, status);
-  if (health_.is_ready || has_written_) {
-    has_written_ = false;
-    health_.is_ready = health_.is_ready || has_revision;
-    return health_.is_ready ? end_probe({}) : leave_empty_replica();
+  !knows_leader || is_behind ? try_read(mark, status) : end_probe({});
+}
+
+// A write beside that of the founder would take a second revision, and one more for each gateway.
+void ClusterProbe::on_empty_replica() {
+  const TimePoint now = upstream_.timers().now();
+  const TimePoint since = empty_since_.value_or(now);
+  empty_since_ = since;
+  if (view_.has(kFeatureOfFounders) && now - since < kFoundingTimeMax) {
+    return leave_empty_replica(now - since < kFoundingUsualTime);
   }
+  if (std::exchange(has_written_, false)) return leave_empty_replica(false);
   upstream_.call(Channel::kCalls, client::TryHealth{true},
-                 [this, has_revision](const auto& trial) { on_first_write(trial, has_revision); },
-                 {kStatusTimeout});
+                 [this](const auto& trial) { on_first_write(trial); }, {kStatusTimeout});
 }
 
 // One replica may be cut off, or lag. A linearizable read goes on to the others, and the replica
@@ -117,21 +135,26 @@ void ClusterProbe::ask_after_read(const Mark& mark, const client::ReplicaStatus&
 }
 
 // The answer has no revision, so the status is asked again.
-void ClusterProbe::on_first_write(const Result<client::HealthTrial>& trial, bool has_revision) {
+void ClusterProbe::on_first_write(const Result<client::HealthTrial>& trial) {
   has_written_ = trial.ok();
-  if (has_written_) return ask();
-  // A cluster with a full disk must serve reads and deletes.
-  health_.is_ready = has_revision && view_.seen() > 0;
-  end_probe(health_.is_ready ? Status() : failed_probe(trial.status()));
+  has_written_ ? ask() : end_probe(failed_probe(trial.status()));
 }
 
 // Makes a linearizable read, which leads the next probe to a replica that serves. STATUS alone does
 // not: a replica that waits for a state knows the leader and answers it, but applies nothing.
-void ClusterProbe::leave_empty_replica() {
-  const auto on_answer = [this](const Result<client::HealthTrial>& /*read*/) {
-    end_probe(Status::unavailable("it has applied no write yet"));
+void ClusterProbe::leave_empty_replica(bool is_patient) {
+  const auto on_answer = [this, is_patient](const Result<client::HealthTrial>& read) {
+    if (is_patient && read.ok()) return timer_.start(kShortStatusInterval, [this] { ask(); });
+    end_probe(read.ok() ? Status::unavailable("it has applied no write yet")
+                        : failed_probe(read.status()));
   };
   upstream_.call(Channel::kRenewals, client::TryHealth(), on_answer, {kStatusTimeout});
+}
+
+void ClusterProbe::note_figures(const client::ReplicaStatus& status) {
+  const std::uint64_t generation = view_.generation();
+  if (std::exchange(figures_generation_, generation) != generation) figures_ = {};
+  figures_.on_status(status, is_from_server(status, first_server_));
 }
 
 // A history is empty after a start too, but only until the next write.
@@ -148,7 +171,7 @@ void ClusterProbe::check_history(const client::ReplicaStatus& status) {
 
 void ClusterProbe::end_probe(const Status& status) {
   health_.is_shut_out = status.code() == StatusCode::kDenied;
-  const bool is_settled = (health_.is_ready && view_.has_leader()) || health_.is_shut_out;
+  const bool is_settled = view_.serves() || health_.is_shut_out;
   timer_.start(is_settled ? kStatusInterval : kShortStatusInterval, [this] { ask(); });
   on_probed_(status);
 }
