@@ -23,7 +23,7 @@ Gateway::Gateway(Parts parts)
     : parts_(std::move(parts)),
       denials_(parts_.environment),
       upstream_(parts_.environment, [this] { on_new_cluster(); }),
-      probe_(upstream_, [this](const Status& status) { on_probed(status); }),
+      probe_(upstream_, parts_.first_server, [this](const Status& status) { on_probed(status); }),
       logins_(parts_.environment),
       snapshots_{parts_.environment, parts_.spool_dir},
       polls_(upstream_, parts_.api.fragment_bytes_max) {}
@@ -36,12 +36,6 @@ void Gateway::on_probed(const Status& status) {
 void Gateway::on_new_cluster() {
   streams_.announce_new_cluster();
   probe_.on_new_cluster();
-}
-
-void Gateway::count_end(const Method& method, Call& call) {
-  call.on_end = [this, &method, begun = upstream_.timers().now()](Code code) {
-    counts_.ended(method, code, upstream_.timers().now() - begun);
-  };
 }
 
 void Gateway::note_too_large() {
@@ -79,7 +73,7 @@ bool Gateway::answer_alone(const Method& method, Call& call) {
 }
 
 void Gateway::run(const Method& method, Message& request, CallPointer transport) {
-  count_end(method, *transport);
+  counts_.count(method, *transport);
   if (answer_alone(method, *transport)) return;
   if (const Error error = refusal_of(*transport); !error.ok()) return transport->end(error);
   if (parts_.api.is_too_large(request)) {
@@ -133,7 +127,7 @@ void Gateway::serve(const Method& method, Message& request, const UnaryCallPoint
     case kMembers:
       return serve_members(call, parts_.advertised);
     case kStatus:
-      return serve_status(call, parts_.api.version);
+      return serve_status(call, parts_.api.version, parts_.first_server);
     case kAlarm:
       return serve_alarm(call, static_cast<pb::AlarmRequest&>(request));
     case kDefragment:
@@ -173,7 +167,7 @@ void Gateway::serve_login(const UnaryCallPointer& call, const pb::AuthenticateRe
 
 std::shared_ptr<Stream> Gateway::open(const Method& method, Call& call) {
   using enum Method::Id;
-  count_end(method, call);
+  counts_.count(method, call);
   StreamParts parts{upstream_, parts_.memory, streams_,
                     method,    call,          Principal(parts_.auth, denials_, upstream_, call),
                     parts_.api};
