@@ -32,13 +32,16 @@ void add_stock_metrics(const ClusterView& view, const ClusterFigures& figures, M
   add_number("etcd_server_quota_backend_bytes", kGauge,
              "the limit of that size; absent if there is none",
              [&figures] { return figures.size_limit_bytes; });
+  // etcdMembersDown joins the dead targets and these series with `or`, which drops a series that
+  // has only the labels of a target. So it needs a further label. The rule removes "endpoint"
+  // later.
   metrics.add_family({"etcd_network_peer_sent_failures_total",
                       kCounter,
                       "probes that have found the member down; there is about one each second",
-                      {"To"},
+                      {"To", "endpoint"},
                       [&figures](MetricFamily::Add add) {
                         for (const auto& [id, count] : figures.times_down) {
-                          add({fmt::format("{:x}", id.value)}, static_cast<double>(count));
+                          add({fmt::format("{:x}", id.value), "peer"}, static_cast<double>(count));
                         }
                       }});
 }
