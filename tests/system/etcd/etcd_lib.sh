@@ -22,6 +22,12 @@ http_get() {   # address, path
   ) 2>/dev/null
 }
 
+# Prints the revision of a linearizable read.
+revision_at() {   # address
+  PYTHONPATH=$repository/tests/system/etcd python3 -B -c 'import json_client, sys
+print(json_client.Client(sys.argv[1]).call("kv/range", key="AA==")["header"]["revision"])' "$1"
+}
+
 is_healthy() {   # address
   [[ $(http_get "$1" /health) == 'HTTP/1.1 200 '*'"health":"true"'* ]]
 }

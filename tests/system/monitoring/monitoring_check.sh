@@ -1,7 +1,8 @@
 #!/bin/bash
 # monitoring_check.sh [prometheus] [browser]: for make check-monitoring; by default both.
 #
-#     prometheus   promtool on the metrics and the alert rules; a real Prometheus on a cluster
+#     prometheus   promtool on the metrics and the alert rules; a real Prometheus on a cluster,
+#                  with those rules and with rules on etcd's names
 #     browser      the status page in headless Chromium. It writes screenshots to SHOTS, by default
 #                  to build/shots
 #

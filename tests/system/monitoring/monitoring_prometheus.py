@@ -1,5 +1,6 @@
 """promtool and a real Prometheus on the metrics and the alert rules; see monitoring_check.sh."""
 
+import http.client
 import json
 import re
 import subprocess
@@ -101,6 +102,18 @@ SITUATIONS = {
     'rkv-etcd is alone': (['RkvEtcdWithoutCluster'], {'rkv_etcd_cluster_answers': '1x5 0x24'}),
 }
 
+# Alerts on the names that a site has from its time with etcd. Their times are short, for the test.
+ETCD_RULES = {
+    # etcd's rule has such an `or` too. Its left side hides each series with the same labels.
+    'MemberDown': '(sum without (instance) (0 * up) or sum without (instance, To) '
+                  '(increase(etcd_network_peer_sent_failures_total[5s]))) > 0',
+    'NoLeader': 'etcd_server_has_leader == 0',
+    'ManyElections': 'increase(max(etcd_server_leader_changes_seen_total)[10m:1s]) > 3',
+    'NearlyFull': 'etcd_mvcc_db_total_size_in_bytes > 0.9 * etcd_server_quota_backend_bytes',
+    'CallsFail': 'increase(grpc_server_handled_total{grpc_code="Unavailable"}[5s]) > 0',
+    'WritesFail': 'increase(etcd_server_proposals_failed_total[5s]) > 0',
+}
+
 
 def rule_test(name, alerts, series):
     """One entry of promtool's tests. An alert that has fired must still fire at the end."""
@@ -140,7 +153,7 @@ class Promtool(Case):
 
 
 class Prometheus(Case):
-    def start_prometheus(self, plain, secure):
+    def start_prometheus(self, plain, secure, rules=RULES):
         self.prometheus = Port()
         jobs = [{'job_name': name, 'static_configs': [{'targets': [
             each.http.address for each in servers]}]} for name, servers in
@@ -148,7 +161,7 @@ class Prometheus(Case):
         jobs[1].update(scheme='https', tls_config={'ca_file': tls.root()})
         tls.write('prometheus.yml', json.dumps({
             'global': {'scrape_interval': '1s', 'evaluation_interval': '1s'},
-            'rule_files': [RULES], 'scrape_configs': jobs}))
+            'rule_files': [rules], 'scrape_configs': jobs}))
         self.spawn(['prometheus', '--config.file=prometheus.yml', '--storage.tsdb.path=samples',
                     f'--web.listen-address={self.prometheus.address}'], 'prometheus.log')
         wait_until(lambda: listens(self.prometheus.host, self.prometheus.port) and
@@ -204,6 +217,71 @@ class Prometheus(Case):
         wait_until(lambda: not self.alerts(), self.alerts)
         self.assertEqual({rule['health'] for rule in self.ask('rules')['groups'][0]['rules']},
                          {'ok'})
+
+    def expect_firing(self, *names, meanwhile=lambda: None):
+        def firing():
+            meanwhile()
+            return sorted({each['labels']['alertname'] for each in self.alerts('firing')})
+        wait_until(lambda: firing() == sorted(names), self.alerts)
+
+    def wait_for_scrapes(self, count, meanwhile=lambda: None):
+        """Until each of three targets has answered that many more."""
+        def scrapes():
+            meanwhile()
+            found = self.query('sum_over_time(up[1h])')
+            return [int(each['value'][1]) for each in found] if len(found) == 3 else [0]
+        enough = max(scrapes()) + count
+        wait_until(lambda: min(scrapes()) >= enough, lambda: self.ask('targets'))
+
+    def test_rules_on_the_names_of_etcd(self):
+        replicas = _, second, last = self.calm_cluster()
+        gateways = [self.etcd_gateway(each) for each in replicas]
+        for _ in range(5):  # of the past, so they must raise no alarm
+            self.rkv(0, replicas, 'member', 'move-leader')
+        wait_until(lambda: len({each.http.metrics()['etcd_server_leader_changes_seen_total']
+                                for each in gateways}) == 1, 'a gateway misses an election')
+        rules = [{'alert': name, 'expr': text, 'for': '3s'} for name, text in ETCD_RULES.items()]
+        self.start_prometheus(gateways, [], tls.write('etcd.yml', json.dumps(
+            {'groups': [{'name': 'etcd', 'rules': rules}]})))
+
+        def put():
+            connection = http.client.HTTPConnection(gateways[0].address, timeout=tls.DEADLINE_S)
+            connection.request('POST', '/v3/kv/put', '{"key": "a2V5"}',
+                               {'Grpc-Metadata-hasleader': 'true'})
+            connection.getresponse().read()
+            connection.close()
+
+        with self.subTest('a healthy cluster without a limit, whose gateways restart'):
+            for each in gateways:
+                self.wait_for_scrapes(2, put)
+                each.stop()
+                each.launch('--http', each.http.address, program=each.process.args[0])
+                each.wait_for_log('the metrics are at')
+            self.wait_for_scrapes(6, put)
+            self.assertEqual(self.query('last_over_time(ALERTS{alertstate="firing"}[1h])'), [])
+
+        with self.subTest('a nearly full store'):
+            self.rkv(0, replicas, 'limit', '100K')
+            self.rkv(0, replicas, 'put', 'large', 'v' * 95000)
+            self.expect_firing('NearlyFull')
+            self.rkv(0, replicas, 'del', 'large')
+            self.expect_firing()
+
+        with self.subTest('a dead replica, whose gateway runs'):
+            self.kill(last)
+            self.expect_firing('MemberDown', meanwhile=put)
+
+        with self.subTest('a lost majority'):
+            self.kill(second)
+            self.expect_firing('MemberDown', 'NoLeader', 'CallsFail', 'WritesFail', meanwhile=put)
+            second.start()
+            last.start()
+            self.expect_firing(meanwhile=put)
+
+        with self.subTest('many elections'):
+            for _ in range(4):
+                self.rkv(0, replicas, 'member', 'move-leader')
+            self.expect_firing('ManyElections')
 
 
 tls.main()

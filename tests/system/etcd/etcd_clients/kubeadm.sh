@@ -35,6 +35,9 @@ END
 step "kubeadm $(kubeadm version -o short) accepts the gateways"
 expect_status 0 preflight
 
+step 'also while their Status names a replica that is down'
+without_replica 1 expect_status 0 preflight
+
 step 'it refuses one that claims an old version'
 kill_program gateway-3
 gateway_options+=(--claimed-version 3.4.0)

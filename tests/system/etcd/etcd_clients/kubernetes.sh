@@ -62,11 +62,19 @@ is_too_old() {   # revision
   [[ $answer == *'too old'* ]]
 }
 
-step "$(kube-apiserver --version) starts"
+# It asks Status for the version and for the size. The errors there must not matter.
+start_beside_errors() {
+  start_api_server "$gateway_urls" --etcd-compaction-interval 10s --event-ttl 10s \
+    --etcd-cafile ca.pem --etcd-certfile client.pem --etcd-keyfile client.key
+  expect_status 0 ask_api /livez
+  expect_status 0 ask_api /metrics
+  grep -q '^apiserver_storage_size_bytes{.*} [1-9]' <<<"$output" || fail 'it knows no size'
+}
+
+step "$(kube-apiserver --version) starts, while Status names a replica that is down"
 use_certificates
 start_servers
-start_api_server "$gateway_urls" --etcd-compaction-interval 10s --event-ttl 10s \
-  --etcd-cafile ca.pem --etcd-certfile client.pem --etcd-keyfile client.key
+without_replica 1 start_beside_errors
 # It ends if it cannot renew its lease in time.
 start_program kube-controller-manager kube-controller-manager --kubeconfig "$KUBECONFIG" \
   --secure-port 0 --controllers deployment,replicaset,serviceaccount,namespace,garbagecollector \

@@ -110,6 +110,25 @@ start_servers() {
   for id in $(all_ids); do start_gateway "$id"; done
 }
 
+# Whether Status at each gateway names this replica among its errors.
+is_named_down() {   # id
+  local url
+  for url in ${gateway_urls//,/ }; do
+    http "${curl_options[@]}" --data '{}' "$url/v3/maintenance/status" |
+      grep "replica $1 is down" || return 1
+  done
+}
+
+# Kills a replica, whose gateway goes on. The command runs when all gateways tell of that. Then the
+# replica is started again.
+without_replica() {   # id, command...
+  kill_replicas "$1" 2>/dev/null
+  eventually "Status does not name replica $1" is_named_down "$1"
+  "${@:2}"
+  launch "$1"
+  wait_for_cluster
+}
+
 # Kills the leader, and perhaps a gateway at the same moment. The command runs while they are down.
 # Then they are started again.
 without_leader() {   # id of the gateway or "none", command...
