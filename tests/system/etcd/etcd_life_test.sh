@@ -81,11 +81,12 @@ expect_equal 'the exit status' "$ended_with" 0
 expect_equal 'the value' "$(rkv_at 1 get last)" words
 end_replicas
 
-step 'a replica without a history is reported'
+step 'a replica without a history is reported after a write'
 ! grep history gateway-[123].log || fail 'a replica with a history is reported'
 make_replicas 1 --history-mb 0
 launch_all
 start_gateway 5
+expect_status 0 rkv_at 1 put key value
 eventually grep -q 'replica 1 keeps no history.*--history-mb' gateway-5.log
 stop_gateway 5
 end_replicas
