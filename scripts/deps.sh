@@ -21,7 +21,7 @@ etcd_packages='libnghttp2-dev libprotobuf-dev protobuf-compiler pkg-config'
 # Tests run servers of their own, such as Redis and sshd, where nothing else sees them.
 quick_packages='libcppunit-dev python3 iproute2 procps openssl rpcbind redis-server etcd-client'
 check_packages="$quick_packages strace tshark openssh-client openssh-server patch e2fsprogs mount
-  zsh fish etcd-server gnutls-bin stunnel4 curl python3-etcd3"
+  zsh fish etcd-server gnutls-bin stunnel4 curl python3-etcd3 cmake"
 lint_packages='clang-format clang-tidy git python3 shellcheck flake8 mypy'
 # llvm has the symbolizer, which names the functions in a sanitizer's report.
 fuzz_packages='clang libclang-rt-dev llvm'

@@ -15,7 +15,7 @@ constexpr std::array kCommands = {
     CommandSpec{Place::kEverywhere, "put", "set", "KEY VALUE|-|@FILE", 2, 2, true,
                 "set a key to a value",
                 R"(The value is the argument itself, standard input (-) or the content of a file
-(@FILE). A value that is - or begins with @ must come from standard input.
+(@FILE). With --literal it is always the argument, as a script needs it.
 Prints the key's version: how often it was put since it was created.
 
 A key has 1 to 4,096 bytes and a value up to 3 MiB; without paxos, 1,024 bytes
@@ -23,9 +23,8 @@ and 1 MiB. If a condition fails, nothing changes, and the exit status is 1.
 )",
                 R"(rkv put color blue
 date | rkv put now -
-printf %s @alice | rkv put owner -
 rkv put --ttl 60 session/7 alice
-rkv put -- -key -value
+rkv put --literal -- "$key" "$value"
 )"},
     CommandSpec{Place::kEverywhere, "get", "", "KEY... or a range", 0, kKeysMax, false,
                 "print values",
@@ -311,8 +310,7 @@ A txn without FILE takes the lines up to `end`.
 On a terminal, tab completes commands and options, ^R searches the history, ^C
 drops the line, and ^D leaves.
 )",
-                R"(rkv shell
-printf 'put a 1\nget a\n' | rkv shell
+                R"(printf 'put a 1\nget a\n' | rkv shell
 )"},
     CommandSpec{Place::kCommandLine, "bench", "", "[put|get|mix]", 0, 1, false,
                 "measure the speed, with keys of its own",
