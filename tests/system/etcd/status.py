@@ -147,7 +147,8 @@ class Numbers(Case):
         self.assertEqual((metrics[FAILED], metrics[IS_LEADER]), (0, 1))
 
         self.kill(replica)
-        stream = connection.begin_call(*put, {'grpc-timeout': '3S'})
+        # The gateway goes on trying after this deadline, and its client has gone then.
+        stream = connection.begin_call(*put, {'grpc-timeout': '1S'})
         connection.ping()
         connection.cancel(stream)
         wait_for_metric(gateway, HAS_LEADER, 0)

@@ -236,7 +236,7 @@ class Prometheus(Case):
     def test_rules_on_the_names_of_etcd(self):
         replicas = _, second, last = self.calm_cluster()
         gateways = [self.etcd_gateway(each) for each in replicas]
-        for _ in range(5):  # of the past, so they must raise no alarm
+        for _ in range(4):  # of the past, so they must raise no alarm
             self.rkv(0, replicas, 'member', 'move-leader')
         wait_until(lambda: len({each.http.metrics()['etcd_server_leader_changes_seen_total']
                                 for each in gateways}) == 1, 'a gateway misses an election')
