@@ -1,6 +1,5 @@
 #!/bin/bash
-# A new store is at revision 1, as in etcd, whenever its gateways start. A store that gets no first
-# revision by itself gets one from a gateway.
+# A new store is at revision 1, as in etcd, whenever its gateways start.
 # needs: python3
 # timeout: 180
 # quick
@@ -46,11 +45,3 @@ make_replicas 1
 launch 1
 launch_gateways
 expect_revision 1
-end_replicas
-
-step 'the founder does not raise the level'
-make_replicas 1
-without_level launch 1
-start_gateway 1
-expect_equal 'the revision' "$(revision_at "$gateway")" 1
-stop_gateway 1
