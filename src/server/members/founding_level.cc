@@ -14,7 +14,10 @@ void FoundingLevel::step(const View& view) {
   }
   if (!view.has_leader) return;
   begin_pause();
-  if (is_trying_ || has_tried_ || !members.ok() || (!view.leads && pauses_ == 0)) return;
+  if (!view.leads && !has_waited_for_leader_) {
+    return leader_timer_.start(kRetryPause, [this] { has_waited_for_leader_ = true; });
+  }
+  if (is_trying_ || has_tried_ || !members.ok()) return;
   is_trying_ = has_tried_ = true;
   environment_.raise([this] { is_trying_ = false; });
 }

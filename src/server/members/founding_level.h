@@ -3,7 +3,7 @@
 #include <functional>
 #include <vector>
 
-#include "base/env/timers.h"
+#include "base/env/timer.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "base/unique_function.h"
@@ -11,8 +11,8 @@
 namespace rkv::members {
 
 // Decides when a founder of a new cluster raises its level. The leader tries at once. The others
-// try after a while, because the leader may run a release that does not. If a founder lacks the
-// features, the cluster waits for their first use, as an upgraded one does. For one thread.
+// try a pause after they know it, because it may run a release that does not. If a founder lacks
+// the features, the cluster waits for their first use, as an upgraded one does. For one thread.
 class FoundingLevel {
  public:
   static constexpr Duration kRetryPause = seconds(1);
@@ -57,6 +57,9 @@ class FoundingLevel {
   bool has_tried_ = false;  // in this pause
   int pauses_ = 0;          // that have ended, up to kAwaitedPausesMax
   env::Timers::Id timer_ = 0;
+  // The pauses of clients may be over before there is a leader. Each attempt takes a revision.
+  env::Timer leader_timer_{environment_.timers};
+  bool has_waited_for_leader_ = false;
   std::vector<UniqueFunction<void()>> waiting_;  // bounded by the calls that the server takes
 };
 

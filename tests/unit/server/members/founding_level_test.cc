@@ -11,6 +11,7 @@ class FoundingLevelTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(FoundingLevelTest);
   CPPUNIT_TEST(the_leader_tries_at_once_and_clients_wait_for_the_level);
   CPPUNIT_TEST(a_follower_tries_after_each_pause);
+  CPPUNIT_TEST(a_follower_waits_also_after_a_long_election);
   CPPUNIT_TEST(clients_do_not_wait_for_a_founder_that_is_down);
   CPPUNIT_TEST(an_older_founder_ends_it_for_good);
   CPPUNIT_TEST_SUITE_END();
@@ -30,6 +31,12 @@ class FoundingLevelTest : public CppUnit::TestFixture {
       CPPUNIT_ASSERT_EQUAL(pauses, attempts_);
       timers_.pass(FoundingLevel::kRetryPause);
     }
+  }
+
+  void a_follower_waits_also_after_a_long_election() {
+    founding_.await([this] { is_released_ = true; });
+    timers_.pass(FoundingLevel::kRetryPause * FoundingLevel::kAwaitedPausesMax);
+    a_follower_tries_after_each_pause();
   }
 
   void clients_do_not_wait_for_a_founder_that_is_down() {
