@@ -197,6 +197,10 @@ std::optional<std::uint64_t> counter_of(const ReplicaStatus& status, std::string
   return std::nullopt;
 }
 
+bool is_seen_down(const PeerStatus& peer) {
+  return !peer.up && !peer.reason.starts_with("this replica does not serve");
+}
+
 std::vector<std::string> stopped_roles_of(const ReplicaStatus& status) {
   const std::uint64_t bits = counter_of(status, kStoppedRolesCounter).value_or(0);
   std::vector<std::string> roles;

@@ -22,6 +22,10 @@ struct StatusRow {
 // A counter by its name; nothing if the answer lacks it.
 std::optional<std::uint64_t> counter_of(const ReplicaStatus& status, std::string_view name);
 
+// Whether the replica that has answered STATUS sees this peer down. A replica that does not serve
+// also calls the peers down that it reaches; that does not count.
+bool is_seen_down(const PeerStatus& peer);
+
 // The roles that --fail has stopped. Over UDP, and before 0.4.0, a server does not name them.
 // One entry "unknown" then stands for all.
 std::vector<std::string> stopped_roles_of(const ReplicaStatus& status);

@@ -8,8 +8,8 @@
 
 #include "base/bytes.h"
 #include "client/core/cluster_verdict.h"
+#include "etcd/upstream/first_server.h"
 #include "etcd/upstream/purge_run.h"
-#include "etcd/upstream/status_reading.h"
 #include "model/cluster/features.h"
 #include "os/net/address.h"
 

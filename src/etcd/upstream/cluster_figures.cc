@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "client/core/cluster_verdict.h"
-#include "etcd/upstream/status_reading.h"
 #include "model/cluster/features.h"
 
 namespace rkv::etcd {

@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "client/core/cluster_verdict.h"
-#include "etcd/upstream/status_reading.h"
+#include "etcd/upstream/first_server.h"
 #include "model/cluster/features.h"
 
 namespace rkv::etcd {

@@ -224,11 +224,6 @@ std::string describe_in_doubt(const std::vector<StatusRow>& rows) {
   return text + rest;
 }
 
-// A replica that does not serve also calls the peers down that it reaches.
-bool is_seen_down(const client::PeerStatus& peer) {
-  return !peer.up && !peer.reason.starts_with("this replica does not serve");
-}
-
 // The word of a replica that does not serve does not count against one that does.
 bool is_word_against(const client::PeerStatus& peer, const client::ReplicaStatus& witness,
                      const std::vector<StatusRow>& rows) {

@@ -6,12 +6,6 @@
 
 namespace rkv::etcd {
 
-// Whether the replica that has answered STATUS sees this peer down. A member that is yet to join is
-// no peer. A replica that does not serve also calls the peers down that it reaches.
-inline bool is_seen_down(const client::PeerStatus& peer) {
-  return !peer.up && !peer.reason.starts_with("this replica does not serve");
-}
-
 // Whether `status` comes from the server of this name, at any of its addresses. The client names a
 // further one as "kv1:7411 (address 2)". An empty name stands for every server.
 inline bool is_from_server(const client::ReplicaStatus& status, std::string_view name) {
