@@ -176,7 +176,9 @@ write_private_file() {   # file, line...
 
 # Writes the files that are missing, for $primary. Redis and Sentinel keep later changes in them.
 write_redis_files() {   # id
-  local id=$1 protected=no common lines
+  local id=$1 protected=no announced='' common lines
+  # A server at 127.0.0.2 connects from 127.0.0.1, so it must name its address.
+  [[ ! ${host_of[$id]} =~ ^127(\.[0-9]+){3}$ ]] || announced=${host_of[$id]}
   [[ ${host_of[$id]} != 127.* && -z $redis_password ]] || protected=yes
   common=("bind ${host_of[$id]}" "protected-mode $protected")
   [[ -z $redis_password ]] || common+=("requirepass $redis_password")
@@ -185,6 +187,7 @@ write_redis_files() {   # id
     lines=("port $(redis_port_of "$id")" "${common[@]}" "dir \"$dir/$id/data\"" 'appendonly yes'
       'save ""' 'repl-diskless-sync-delay 0')
     [[ -z $redis_password ]] || lines+=("masterauth $redis_password")
+    [[ -z $announced ]] || lines+=("replica-announce-ip $announced")
     write_private_file "$dir/$id/redis.conf" "${lines[@]}" "$(replicaof_line "$id")"
   elif [[ ${redis_content[$id]:-} == empty ]]; then
     point_redis_at_primary "$id"   # its file may be from a time when it was the primary
@@ -196,6 +199,7 @@ write_redis_files() {   # id
       "sentinel down-after-milliseconds $sentinel_name $down_after_ms"
       "sentinel failover-timeout $sentinel_name 5000")
     [[ -z $redis_password ]] || lines+=("sentinel auth-pass $sentinel_name $redis_password")
+    [[ -z $announced ]] || lines+=("sentinel announce-ip $announced")
     write_private_file "$dir/$id/sentinel.conf" "${lines[@]}" "$(epoch_lines)"
   fi
 }

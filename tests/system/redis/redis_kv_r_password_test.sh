@@ -84,3 +84,11 @@ expect_pings NOAUTH
 expect_status 0 kv_r stop
 expect_status 0 kv_r clean --yes
 [[ ! -e cluster ]] || fail "clean has left $(ls -A cluster)"
+
+step 'hosts of loopback that share their ports find one another, and get no password'
+printf '127.0.0.%s\n' 1 2 3 >replicas.conf
+address_of_replica[2]=127.0.0.2:7411
+expect_status 0 kv_r start --replication redis
+[[ ! -e $password ]] || fail 'there is a password'
+expect_status 0 rkv_at 2 put key value
+expect_status 0 kv_r stop
