@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <string>
+#include <vector>
 
 namespace rkv::etcd {
 namespace {
@@ -73,11 +74,17 @@ class UsersTest : public CppUnit::TestFixture {
   void a_wrong_or_second_secret_is_refused() {
     const std::string mark = "# rkv-etcd-token-secret";
     const std::string digits(64, '7');
-    for (const std::string& each : std::initializer_list<std::string>{
-             mark, mark + " " + digits.substr(1), mark + " " + digits.substr(2),
-             mark + " 77" + digits, mark + " x" + digits.substr(1), mark + ": " + digits,
-             mark + " " + digits + " # new", "#" + mark + " " + digits,
-             "# RKV-ETCD-TOKEN-SECRET " + digits, mark.substr(2) + " " + digits}) {
+    const std::vector<std::string> wrong_lines = {mark,
+                                                  mark + " " + digits.substr(1),
+                                                  mark + " " + digits.substr(2),
+                                                  mark + " 77" + digits,
+                                                  mark + " x" + digits.substr(1),
+                                                  mark + ": " + digits,
+                                                  mark + " " + digits + " # new",
+                                                  "#" + mark + " " + digits,
+                                                  "# RKV-ETCD-TOKEN-SECRET " + digits,
+                                                  mark.substr(2) + " " + digits};
+    for (const std::string& each : wrong_lines) {
       const std::string reason = Users::parse(line_of_ann() + each, "f").status().reason();
       CPPUNIT_ASSERT_MESSAGE(each, reason.starts_with("f:2: ") && reason.find("77") == reason.npos);
     }
