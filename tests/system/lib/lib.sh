@@ -473,9 +473,12 @@ take_hashes() {
   [[ $replication != paxos ]] || (($(printf '%s\n' "${positions[@]}" | sort -u | wc -l) == 1))
 }
 
-# Fails unless all replicas have the same state hash.
+# Fails unless all replicas have the same state hash. Under 2pc, a participant applies a write after
+# its client has the reply. So the hashes are taken when no transaction is open.
 expect_equal_hashes() {
-  local hashes
+  local hashes open=''
+  [[ $(statuses) != *'"replication":"2pc"'* ]] || wait_until "$deadline" no_open_transactions ||
+    fail "transactions are open, or in doubt: $open"
   wait_until "$deadline" take_hashes || fail "the replicas do not get to the same position: $output"
   expect_equal 'the number of different hashes' \
     "$(printf '%s\n' "${hashes[@]}" | sort -u | wc -l)" 1
