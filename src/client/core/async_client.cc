@@ -84,8 +84,10 @@ void AsyncClient::State::start(std::unique_ptr<Operation> operation, const Statu
 
 void AsyncClient::State::gave_up(Operation& operation) {
   if (!operations_.is_closed()) {
-    ended(operation, operation.gone.ok() ? failure_so_far(operation) : operation.gone);
-    return;
+    if (operation.gone.ok()) return ended(operation, failure_so_far(operation));
+    // A later server may have failed. The caller must still learn which cluster lacks the history.
+    operation.answerer = operation.gone_at;
+    return ended(operation, operation.gone);
   }
   const bool in_doubt = operation.effect == Effect::kWrites && operation.may_have_run;
   ended(operation, in_doubt ? Status::unknown("the client was closed")

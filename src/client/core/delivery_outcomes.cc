@@ -212,6 +212,7 @@ void Delivery::served(const OpenCopy& copy, const Status& status) {
     is_write ? go_on_in_doubt(operation) : send(operation);
   } else if (code == StatusCode::kRevisionGone && operation.reads_history) {
     operation.gone = status;
+    operation.gone_at = operation.answerer;
     send(operation);
   } else if (code == StatusCode::kNotFound && operation.is_for_one_replica) {
     std::erase_if(operation.reasons, [server](const auto& each) { return each.server == server; });

@@ -159,6 +159,7 @@ class Operation : public Traits {
   bool is_for_older_server = false;  // the next copy forgoes that extension
   Status over_plain_bounds;          // why version 1 cannot carry it
   Status gone;                       // a server has not kept the history that it reads
+  Answerer gone_at;                  // that server
   bool was_unavailable = false;  // in this round, a server that may have kept it could not serve
   // The latest reason of each server why the operation did not end there.
   std::vector<Reason> reasons;

@@ -65,6 +65,7 @@ class AsyncClientTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_range_that_was_removed_in_part_is_in_doubt);
   CPPUNIT_TEST(says_whether_any_server_answered);
   CPPUNIT_TEST(stops_listing_when_the_revision_is_gone);
+  CPPUNIT_TEST(names_the_server_without_the_history_although_the_next_is_down);
   CPPUNIT_TEST(goes_on_listing_at_the_server_of_the_token);
   CPPUNIT_TEST_SUITE_END();
 
@@ -511,6 +512,19 @@ class AsyncClientTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(listing.status().code() == StatusCode::kRevisionGone);
     CPPUNIT_ASSERT(!listing.next());
     CPPUNIT_ASSERT_EQUAL(std::size_t{5}, replica.calls().size());
+  }
+
+  void names_the_server_without_the_history_although_the_next_is_down() {
+    FakeReplica replica(1);
+    DeadServer dead;
+    Client client(over_tcp({replica.address(), dead.address()}), kPatient);
+    replica.always(failing(kRevisionGoneOnWire));
+    RangeQuery query;
+    query.revision = 1;
+    const PageOutcome page = client.call(ReadPage{query}, {.wants_cluster = true});
+    CPPUNIT_ASSERT(page.status.code() == StatusCode::kRevisionGone);
+    CPPUNIT_ASSERT_EQUAL(replica.address().name(), page.server);
+    CPPUNIT_ASSERT(page.cluster != ClusterId());
   }
 
   void goes_on_listing_at_the_server_of_the_token() {
