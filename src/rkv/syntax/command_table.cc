@@ -185,7 +185,6 @@ Consul, etcd or get. Others need --format, or end in .csv, .env, .properties or
 stays. The exit status is that of the worst error.
 )",
                 R"(rkv load users.csv.gz
-rkv load --replace monday.dump
 )"},
     CommandSpec{Place::kEverywhere, "dump", "backup", "[FILE|-]", 0, 1, false,
                 "write all keys or a range; also named backup",

@@ -299,8 +299,7 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
      "the first revision, in place of the clock's; if FILE or the cluster is near N or above, "
      "theirs plus 2^40"},
     {"users-to", '\0', "DIR", "", "load", false, take_text<&Options::users_folder>,
-     "load no keys; write the users and roles of etcd's snapshot to DIR/users and DIR/access, for "
-     "rkv-etcd"},
+     "only write the users of etcd's snapshot, for rkv-etcd"},
     {"new-revisions", '\0', "", "", "load", true, take_flag<&Options::new_revisions>,
      "load etcd's snapshot although its revisions are higher"},
     {"offline", '\0', "", "", "replicas", false, take_flag<&Options::offline>,
