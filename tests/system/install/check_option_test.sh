@@ -12,7 +12,7 @@ make_certificate own ca IP:127.0.0.1
 make_certificate other ca IP:127.0.0.9
 make_expired_certificate old ca IP:127.0.0.1
 echo 'name 127.0.0.1 admin' >rules
-(umask 077 && echo "ann:$(openssl passwd -6 secret)" >users && echo 'nonsense' >wrong)
+(umask 077 && echo "ann:$(openssl passwd -6 secret)" >users && echo 'some nonsense' >wrong)
 begin_replicas --replication paxos   # they have the ports
 
 expect_refusal() {   # pattern, variables...
