@@ -19,7 +19,7 @@ struct User {
 };
 
 // The file of --users: lines NAME:HASH, as htpasswd writes them, and perhaps a secret for the
-// tokens (model/access/users_file.h). Without one, whoever knows a hash can make its token. Pure.
+// tokens (model/access/users_file.h). Without one, a token follows from the hash alone. Pure.
 class Users {
  public:
   // kInvalid, with a reason that names the file and the line, and nothing of a hash or the secret.
