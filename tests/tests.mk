@@ -48,6 +48,8 @@
 #                         "--sections watches", "etcd", "lists" or "tls": only that table
 #   make bench-disks      only the table "On bad disks", in 9 minutes; make bench includes it unless
 #                         it has BENCH_OPTIONS
+#   make bench-beside     long values, long lists and a large state beside the build in BESIDE=DIR,
+#                         in 7 minutes; also BENCH_OPTIONS="--parts lists ..."
 #   make bench-rpc        src/rpc beside libtirpc's svc_run(): calls per second, in three minutes
 #   make bench-replicated clusters of rkvd (paxos, 2pc) beside etcd, about 22 minutes; also
 #                         BENCH_OPTIONS="--replication forward ..."
@@ -145,6 +147,7 @@ include-rules:
 .PHONY: unit scenarios sim sim-many mutants chaos failover redis-nemesis attacks heavy-caller
 .PHONY: sim-gateways sim-restores sim-clients sim-joins release-check check-network
 .PHONY: large-store fuzz fuzz-run fuzz-merge bench bench-disks bench-rpc bench-replicated
+.PHONY: bench-beside
 
 release-check:
 	bash tests/release_check.sh $(CHECKS)
@@ -334,6 +337,8 @@ bench-disks:
 	sh scripts/deps.sh bench
 	$(MAKE) $(BUILD)/rkvd $(BUILD)/rkv
 	python3 tests/bench/bad_disks.py --build $(BUILD) --table docs/performance.txt $(BENCH_OPTIONS)
+bench-beside: $(BENCH)/bench_replicated $(BUILD)/rkvd $(BUILD)/rkv-etcd
+	$< --beside $(or $(BESIDE),$(BUILD)) $(BENCH_OPTIONS)
 bench-rpc: $(addprefix $(BENCH)/,bench runtime_server stock_server)
 	$<
 bench-replicated: $(BENCH)/bench_replicated $(BUILD)/rkvd

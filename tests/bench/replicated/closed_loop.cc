@@ -14,7 +14,8 @@ constexpr Duration kPopulatePatience = seconds(600);
 constexpr Duration kPauseAfterError = milliseconds(5);
 // The part of a run that goes by before operations are counted.
 constexpr double kWarmUp = 0.2;
-constexpr std::size_t kBytes = 64 * 1024;
+// So many that values next to each other seldom share bytes, which would let them be compressed.
+constexpr std::size_t kBytes = 4 * 1024 * 1024;
 
 double own_cpu_seconds() {
   timespec used{};
@@ -43,6 +44,7 @@ std::string_view DataSet::random_value(Random& random, std::size_t size) const {
 ClosedLoop::ClosedLoop(Store& store, const DataSet& data, std::size_t leader, const LoadPlan& plan)
     : store_(store),
       data_(data),
+      leader_(store.replica(leader)),
       plan_(plan),
       random_(static_cast<std::uint64_t>(net::EventLoop::read_clock().ns)),
       slots_(plan.in_flight) {
@@ -115,10 +117,14 @@ LoadResult ClosedLoop::run() {
   loop_.run_until([] { return false; }, count_from_);
   const double server_cpu = store_.cpu_seconds();
   const double backend_cpu = store_.backend_cpu_seconds();
+  const double leader_cpu = leader_.cpu_seconds();
+  const double loop_cpu = leader_.main_thread_seconds();
   const double own_cpu = own_cpu_seconds();
   loop_.run_until([] { return false; }, end_);
   const double server_cpu_used = store_.cpu_seconds() - server_cpu;
   const double backend_cpu_used = store_.backend_cpu_seconds() - backend_cpu;
+  const double leader_cpu_used = leader_.cpu_seconds() - leader_cpu;
+  const double loop_cpu_used = leader_.main_thread_seconds() - loop_cpu;
   const double own_cpu_used = own_cpu_seconds() - own_cpu;
   // To the last answer, so that the next run begins with nothing left to do.
   wait_for([this] { return under_way_ == 0; });
@@ -129,6 +135,8 @@ LoadResult ClosedLoop::run() {
           .p99_us = static_cast<double>(latencies_.quantile(0.99)) / 1000,
           .server_cpu_us = server_cpu_used * 1e6 / operations,
           .backend_cpu_us = backend_cpu_used * 1e6 / operations,
+          .leader_cpu_us = leader_cpu_used * 1e6 / operations,
+          .loop_cpu_us = loop_cpu_used * 1e6 / operations,
           .generator_cpu_us = own_cpu_used * 1e6 / operations,
           .peak_memory_mib = static_cast<double>(store_.peak_memory()) / (1 << 20),
           .errors = static_cast<double>(errors_)};

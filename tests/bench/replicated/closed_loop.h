@@ -40,6 +40,8 @@ struct LoadResult {
   double p99_us = 0;
   double server_cpu_us = 0;     // for one operation, of all replicas together
   double backend_cpu_us = 0;    // the same, of the servers behind gateways
+  double leader_cpu_us = 0;     // the same, of the leader
+  double loop_cpu_us = 0;       // the same, of the leader's main thread
   double generator_cpu_us = 0;  // the same, of this process
   double peak_memory_mib = 0;   // of the replica that has the most
   double errors = 0;            // operations that failed; each is tried again
@@ -86,6 +88,7 @@ class ClosedLoop final : private OperationSink {
 
   Store& store_;
   const DataSet& data_;
+  const launch::Process& leader_;
   const LoadPlan plan_;
   Random random_;
   net::EventLoop loop_;

@@ -56,6 +56,10 @@ constexpr std::size_t kMessageHeadSize = 5;
 
 constexpr std::size_t kFrameSizeMax = 16 * 1024;  // of the payload, unless a side wants more
 
+// The memory of the longest response so far. The page faults of new memory would cost the generator
+// more than a long list costs the servers.
+thread_local std::string spare_response;
+
 void append_word(std::string& out, std::uint32_t word) {
   char bytes[4];
   write_word(bytes, word);
@@ -232,6 +236,7 @@ void EtcdConnection::take_data(const Frame& frame) {
   const auto found = streams_.find(frame.stream);
   if (found == streams_.end()) fail("a response of etcd to no call");
   Stream& stream = found->second;
+  if (stream.response.empty() && !stream.stays_open) stream.response.swap(spare_response);
   stream.response += frame.payload;
   if (stream.response.size() >= kMessageHeadSize) {
     stream.response.reserve(kMessageHeadSize + read_word(stream.response.data() + 1));
@@ -259,12 +264,14 @@ void EtcdConnection::end_stream(std::uint32_t stream, bool is_reset) {
   const auto ended = streams_.extract(stream);
   if (ended.empty()) fail("a response of etcd to no call");
   const std::size_t slot = ended.mapped().slot;
-  const std::string& response = ended.mapped().response;
+  std::string& response = ended.mapped().response;
   if (is_reset || response.size() < kMessageHeadSize) {
     sink_.call_ended(slot, std::nullopt);
   } else {
     sink_.call_ended(slot, std::string_view(response).substr(kMessageHeadSize));
   }
+  response.clear();
+  if (response.capacity() > spare_response.capacity()) response.swap(spare_response);
 }
 
 // ---- protobuf -----------------------------------------------------------------------------------

@@ -7,7 +7,7 @@ namespace rkv::bench {
 // Fields of etcd's messages, by the names that they have there.
 constexpr unsigned kPutRequestKey = 1, kPutRequestValue = 2;
 constexpr unsigned kRangeRequestKey = 1, kRangeRequestEnd = 2, kRangeRequestLimit = 3;
-constexpr unsigned kRangeRequestRevision = 4, kRangeRequestCountOnly = 9;
+constexpr unsigned kRangeRequestRevision = 4, kRangeRequestKeysOnly = 8, kRangeRequestCountOnly = 9;
 constexpr unsigned kRangeResponseKvs = 2, kRangeResponseCount = 4;
 constexpr unsigned kKeyValueKey = 1, kKeyValueModRevision = 3, kKeyValueValue = 5;
 constexpr unsigned kTxnRequestCompare = 1, kTxnRequestSuccess = 2, kTxnRequestFailure = 3;

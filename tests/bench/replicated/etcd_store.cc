@@ -225,8 +225,9 @@ EtcdStore::EtcdStore(const std::string& folder, std::size_t replicas) {
 
 // Each gateway prefers the replica of its own index.
 GatewayStore::GatewayStore(const std::string& rkvd, const std::string& gateway,
-                           const std::string& folder, std::size_t replicas)
-    : cluster_(rkvd, "paxos", folder, replicas) {
+                           const std::string& folder, std::size_t replicas,
+                           const std::vector<std::string>& rkvd_options)
+    : cluster_(rkvd, "paxos", folder, replicas, {rkvd_options, nullptr}) {
   cluster_.leader();  // the gateways find a cluster that serves
   ports_ = launch::free_ports(replicas);
   for (std::size_t i = 0; i < replicas; ++i) {

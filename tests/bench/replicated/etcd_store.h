@@ -49,8 +49,12 @@ class GatewayStore final : public EtcdApiStore {
  public:
   // `rkvd` and `gateway` are the programs, `folder` exists and is empty.
   GatewayStore(const std::string& rkvd, const std::string& gateway, const std::string& folder,
-               std::size_t replicas);
+               std::size_t replicas, const std::vector<std::string>& rkvd_options = {});
 
+  Store& cluster() { return cluster_; }
+  const launch::Process& replica(std::size_t index) const override {
+    return cluster_.replica(index);
+  }
   const char* name() const override { return "rkv-etcd"; }
   double backend_cpu_seconds() const override { return cluster_.cpu_seconds(); }
 

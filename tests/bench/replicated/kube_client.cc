@@ -109,13 +109,15 @@ void KubeClient::range(const std::string& request,
   on_answer_ = nullptr;
 }
 
-void KubeClient::list(const std::string& prefix, std::size_t keys, std::size_t page_size) {
+void KubeClient::list(const std::string& prefix, std::size_t keys, std::size_t page_size,
+                      bool is_keys_only) {
   std::string first = prefix;
   std::uint64_t revision = 0;
   while (keys > 0) {
     std::string request = keys_from(first, prefix);
     append_protobuf(request, kRangeRequestLimit, page_size);
     append_protobuf(request, kRangeRequestRevision, revision);
+    if (is_keys_only) append_protobuf(request, kRangeRequestKeysOnly, std::uint64_t{1});
     range(request, [&](std::string_view response) {
       const std::vector<std::string_view> pairs = protobuf_all(response, kRangeResponseKvs);
       const bool is_whole = pairs.size() == (page_size == 0 ? keys : std::min(keys, page_size));

@@ -26,7 +26,8 @@ class KubeClient final : private EtcdConnection::Sink {
   std::vector<double> put_steadily_ms(Duration interval, const std::function<bool()>& is_over);
 
   // Both end the bench unless the prefix has `keys` keys. `page_size` 0: the list is one call.
-  void list(const std::string& prefix, std::size_t keys, std::size_t page_size);
+  void list(const std::string& prefix, std::size_t keys, std::size_t page_size,
+            bool is_keys_only = false);
   void count(const std::string& prefix, std::size_t keys);
 
   // Begins watches of a prefix, with one stream on each of `connections` new connections. They

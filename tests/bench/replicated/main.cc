@@ -19,6 +19,7 @@
 
 #include "bench/fail.h"
 #include "bench/loopback.h"
+#include "beside.h"
 #include "closed_loop.h"
 #include "etcd_store.h"
 #include "options.h"
@@ -161,6 +162,7 @@ int main(int argc, char** argv) {
   rkv::posix::raise_descriptor_limit();  // for 1,000 connections; the servers inherit it
   return rkv::bench::run_in_workspace(options.folder, [&options](const std::string& folder) {
     try {
+      if (!options.beside.empty()) return rkv::bench::measure_beside(options, folder);
       if (options.table.empty()) return rkv::bench::compare(options, folder);
       rkv::bench::make_tables(options, folder);
     } catch (const std::exception& error) {

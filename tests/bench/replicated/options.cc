@@ -35,6 +35,10 @@ constexpr const char* kUsage = R"(usage: bench_replicated [OPTION...]
                        etcd and lists are those of rkv-etcd, which is taken from the folder of rkvd
   --many-keys N        for its lines about restart and memory, more than 10000 (1000000). The
                        lists have a tenth and a hundredth of them
+  --beside DIR         compare with the rkvd and rkv-etcd in this folder, and only print. Of the
+                       options above, --seconds, --runs, --folder and --rkvd have an effect
+  --parts NAME,...     calls,lists,large: only these parts of that comparison
+  --large-keys N       of 3,200 bytes in its part large, 100000 at least (2500000)
 )";
 
 [[noreturn]] void refuse(const std::string& why) {
@@ -111,6 +115,13 @@ void set_sections(const std::string& text, Options* options) {
   options->tls = std::ranges::count(names, "tls") > 0;
 }
 
+void set_parts(const std::string& text, Options* options) {
+  options->parts = split(text);
+  for (const std::string& name : options->parts) {
+    if (std::ranges::count(Options().parts, name) == 0) refuse("no such part: " + name);
+  }
+}
+
 void add_replication(const std::string& text, Systems* systems) {
   for (const std::string& name : split(text)) {
     if (name != "paxos" && name != "2pc" && name != "forward") {
@@ -165,6 +176,16 @@ void set_option(int letter, const std::string& text, Options* options, Systems* 
       options->many_keys = positive_list(text).front();
       if (options->many_keys <= kFewKeys) refuse("--many-keys is too small");
       break;
+    case 'b':
+      options->beside = text;
+      break;
+    case 'a':
+      set_parts(text, options);
+      break;
+    case 'l':
+      options->large_keys = positive_list(text).front();
+      if (options->large_keys < 100'000) refuse("--large-keys is too small");
+      break;
     default:
       refuse("see below");
   }
@@ -187,6 +208,9 @@ Options parse_options(int argc, char** argv) {
                                  {"table", required_argument, nullptr, 't'},
                                  {"sections", required_argument, nullptr, 'e'},
                                  {"many-keys", required_argument, nullptr, 'k'},
+                                 {"beside", required_argument, nullptr, 'b'},
+                                 {"parts", required_argument, nullptr, 'a'},
+                                 {"large-keys", required_argument, nullptr, 'l'},
                                  {nullptr, 0, nullptr, 0}};
   Options options;
   const std::string self = argv[0];
@@ -211,6 +235,7 @@ Options parse_options(int argc, char** argv) {
       (!systems.has("rkv") || options.replications.front() != "paxos")) {
     refuse("watches, etcd and lists need rkv with paxos; --sections rates leaves them out");
   }
+  if (!options.table.empty() && !options.beside.empty()) refuse("--beside goes without --table");
   if (optind != argc) refuse("what is " + std::string(argv[optind]) + "?");
   return options;
 }

@@ -38,6 +38,9 @@ struct Options {
   bool lists = true;
   bool tls = true;
   std::size_t many_keys = 1'000'000;  // in the table
+  std::string beside;                 // the folder of another build; empty: none
+  std::vector<std::string> parts = {"calls", "lists", "large"};  // of the comparison with it
+  std::size_t large_keys = 2'500'000;
 };
 
 // Ends the bench with its usage if that makes no sense.

@@ -104,6 +104,8 @@ class Store {
   double cpu_seconds() const;
   // Where the replicas are gateways: the same of the servers behind them.
   virtual double backend_cpu_seconds() const { return 0; }
+  // The process of a replica, not that of its gateway.
+  virtual const launch::Process& replica(std::size_t index) const { return *servers_[index]; }
   // Of the replica that has the most.
   std::size_t peak_memory() const;
   void forget_peak_memory();

@@ -65,7 +65,7 @@ Table::Table(const Options& options, const std::string& heading, std::vector<std
     : options_(options),
       columns_(std::move(columns)),
       place_{options.table, heading, head_of(columns_)} {
-  check_has_table(place_);
+  if (!options.table.empty()) check_has_table(place_);
 }
 
 Store& Table::add_cluster(const std::string& column, std::unique_ptr<Store> store) {

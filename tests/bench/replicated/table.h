@@ -39,7 +39,7 @@ enum class Better { kMore, kLess };
 // good the column rkv is as each other one.
 class Table {
  public:
-  // Throws std::runtime_error if the page of `options` has no table under this heading.
+  // Throws std::runtime_error if `options` name a page that has no table under this heading.
   Table(const Options& options, const std::string& heading, std::vector<std::string> columns);
 
   const Options& options() const { return options_; }

@@ -122,6 +122,12 @@ Usage Process::usage() const {
   return usage;
 }
 
+double Process::main_thread_seconds() const {
+  double ran_ns = 0;
+  std::istringstream(read_all(proc("schedstat"))) >> ran_ns;
+  return ran_ns / 1e9;
+}
+
 void Process::reset_memory_peak() const { std::ofstream(proc("clear_refs")) << "5"; }
 
 void run_to_end(Command command) {

@@ -45,6 +45,8 @@ class Process {
   Usage usage() const;
   // That figure of usage() alone, at a fraction of the cost.
   double cpu_seconds() const;
+  // The part of it that the first thread has taken.
+  double main_thread_seconds() const;
   void reset_memory_peak() const;
 
  private:
