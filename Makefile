@@ -81,7 +81,7 @@ KEEP_WARNINGS = $(if $(MAKE_TERMERR),-fdiagnostics-color) 2>$@.warnings; status=
                 cat $@.warnings >&2; [ -s $@.warnings ] || rm $@.warnings; exit $$status
 LINK = $(CXX) $(SANITIZE) -pthread $(LDFLAGS)
 LIBS := -lrocksdb -ltirpc -lhiredis -labsl_throw_delegate -lspdlog -lfmt -lboost_program_options \
-        -lsnappy -lxxhash -lz -lzstd -lcsv -lssl -lcrypto
+        -lsnappy -lxxhash -lz -lzstd -lcsv -lsimdjson -lssl -lcrypto
 # With a sanitizer, Abseil's B-tree checks its iterators and reports errors through this library.
 LIBS += $(if $(SAN),-labsl_raw_logging_internal)
 
@@ -285,8 +285,8 @@ $(GEN)/%_clnt.c: $(GEN)/%.x $(GEN)/%.h
 # Looks once for what a build needs, and names the command that installs it.
 NEEDED_HEADERS := absl/container/btree_set.h boost/program_options.hpp csv.h fmt/format.h \
                   hiredis/hiredis.h histedit.h jemalloc/jemalloc.h nlohmann/json.hpp openssl/ssl.h \
-                  rocksdb/db.h rpc/rpc.h snappy.h spdlog/spdlog.h tsl/robin_set.h xxhash.h \
-                  zlib.h zstd.h
+                  rocksdb/db.h rpc/rpc.h simdjson.h snappy.h spdlog/spdlog.h tsl/robin_set.h \
+                  xxhash.h zlib.h zstd.h
 $(BUILD)/packages:
 	@mkdir -p $(@D)
 	@missing=$$(for command in $(firstword $(CXX)) $(firstword $(CC)) $(RPCGEN); do \

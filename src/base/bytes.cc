@@ -1,14 +1,17 @@
 #include "base/bytes.h"
 
+#include <openssl/evp.h>
+
+#include <algorithm>
 #include <array>
+#include <utility>
 
 #include "base/check.h"
 
 namespace rkv {
 namespace {
 
-constexpr std::string_view kBase64Digits =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+constexpr std::size_t kBase64SizeMax = std::size_t{1} << 30;  // OpenSSL counts in an int
 constexpr std::string_view kHexDigits = "0123456789abcdef";
 constexpr std::size_t kXdrUnit = 4;
 
@@ -78,41 +81,31 @@ std::optional<std::string> from_hex(std::string_view text) {
 }
 
 std::string to_base64(std::string_view bytes) {
-  std::string text;
-  text.reserve((bytes.size() + 2) / 3 * 4);
-  for (std::size_t i = 0; i < bytes.size(); i += 3) {
-    std::uint32_t group = 0;
-    for (std::size_t k = 0; k < 3; ++k) {
-      const bool present = i + k < bytes.size();
-      group = group << 8 | (present ? static_cast<std::uint8_t>(bytes[i + k]) : 0U);
-    }
-    for (std::size_t k = 0; k < 4; ++k) {
-      const bool present = k < 2 || i + k - 1 < bytes.size();
-      text += present ? kBase64Digits[group >> (18 - 6 * k) & 0x3F] : '=';
-    }
-  }
+  RKV_CHECK(bytes.size() <= kBase64SizeMax, "no key, value or message is that long");
+  // OpenSSL adds a NUL, for which a string has room.
+  std::string text((bytes.size() + 2) / 3 * 4, '\0');
+  EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()),
+                  reinterpret_cast<const unsigned char*>(bytes.data()),
+                  static_cast<int>(bytes.size()));
   return text;
 }
 
+// OpenSSL also takes blanks around the text, '=' in its middle, and unused bits that are not 0.
+// Blanks show in the number of bytes, and those bits in the last group.
 std::optional<std::string> from_base64(std::string_view text) {
-  if (text.size() % 4 != 0) return std::nullopt;
-  const std::size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
-  std::string bytes;
-  bytes.reserve(text.size() / 4 * 3);
-  for (std::size_t i = 0; i < text.size(); i += 4) {
-    std::uint32_t group = 0;
-    const std::size_t digits = i + 4 == text.size() ? 4 - padding : 4;
-    for (std::size_t k = 0; k < 4; ++k) {
-      const std::size_t digit = k < digits ? kBase64Digits.find(text[i + k]) : 0;
-      if (digit == std::string_view::npos) return std::nullopt;
-      group = group << 6 | static_cast<std::uint32_t>(digit);
-    }
-    for (std::size_t k = 0; k < digits - 1; ++k) {
-      bytes += static_cast<char>(group >> (16 - 8 * k) & 0xFF);
-    }
+  if (text.empty()) return std::string();
+  const std::size_t padding = text.size() - std::min(text.find('='), text.size());
+  if (text.size() % 4 != 0 || text.size() > kBase64SizeMax || padding > 2) return std::nullopt;
+  std::string bytes(text.size() / 4 * 3, '\0');
+  const int count = EVP_DecodeBlock(reinterpret_cast<unsigned char*>(bytes.data()),
+                                    reinterpret_cast<const unsigned char*>(text.data()),
+                                    static_cast<int>(text.size()));
+  const std::size_t last_group = bytes.size() - 3;
+  bytes.resize(bytes.size() - padding);
+  if (std::cmp_less(count, bytes.size()) || !text.ends_with(to_base64(bytes.substr(last_group)))) {
+    return std::nullopt;
   }
-  // Several texts would decode to the same bytes. Only one of them is valid.
-  return to_base64(bytes) == text ? std::optional(std::move(bytes)) : std::nullopt;
+  return bytes;
 }
 
 std::string printable(std::string_view bytes, std::size_t length_max) {
@@ -138,6 +131,7 @@ std::string printable(std::string_view bytes, std::size_t length_max) {
 
 bool is_text(std::string_view bytes) {
   for (std::size_t i = 0; i < bytes.size();) {
+    while (i + 1 < bytes.size() && bytes[i] >= ' ' && bytes[i] <= '~') ++i;  // most of a text
     const std::size_t size = utf8_sequence_size(bytes, i);
     if (size == 0) return false;
     const std::uint8_t lead = byte_at(bytes, i);

@@ -1,6 +1,6 @@
 // The reader of dumps, as rkv load, load --replace and rkvd --restore use it. It fails only with a
 // line that says why, and gives the same however the input is cut. What it accepts is the same when
-// it is written and read again.
+// it is written and read again. Each line is read and written as by reference_dump.h.
 //
 // Input: a byte with the size of the pieces in which the text arrives, less one; then the text.
 
@@ -13,6 +13,7 @@
 
 #include "formats/dump/dump_format.h"
 #include "fuzz.h"
+#include "reference_dump.h"
 
 namespace rkv::fuzz {
 namespace {
@@ -66,6 +67,21 @@ void read_edited_dump(std::string_view text) {
   }
 }
 
+// Each text between two quotes also serves as base64, and as a key and a value.
+void compare_with_reference(std::string_view text) {
+  LineParser parser(kDumpLineItemsMax);
+  for (Taker rest(text); !rest.empty(); rest.take_byte()) {
+    RKV_CHECK(parses_as_reference(parser, rest.take(rest.rest().find('\n'))),
+              "a line is read as by the JSON library");
+  }
+  for (Taker rest(text); !rest.empty(); rest.take_byte()) {
+    const std::string_view bytes = rest.take(rest.rest().find('"'));
+    RKV_CHECK(has_reference_base64(bytes), "base64 is that of the RFC");
+    RKV_CHECK(has_reference_entry(bytes, bytes, bytes.size() % 2 == 0),
+              "an entry is written as by the JSON library");
+  }
+}
+
 void run_dump_reader(std::string_view input) {
   Taker taker(input);
   const std::size_t piece_size = taker.take_byte() + std::size_t{1};
@@ -73,6 +89,7 @@ void run_dump_reader(std::string_view input) {
   const ReadDump read = read_dump(text, text.size());
   RKV_CHECK(read_dump(text, piece_size) == read, "it does not matter how the input is cut");
   read_edited_dump(text);
+  compare_with_reference(text);
   if (!read.failure.empty()) return;
   RKV_CHECK(read_dump(read.again, read.again.size()) == read, "written again, a dump is the same");
 }

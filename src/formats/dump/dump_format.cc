@@ -49,6 +49,28 @@ bool has_bytes_field(const Json& object, const std::string& name) {
   return object.contains(name) || object.contains(name + "_base64");
 }
 
+// Text has no other character that JSON escapes than these four.
+void append_escaped(std::string& line, std::string_view text) {
+  const auto is_escaped = [](char c) { return c == '"' || c == '\\' || c == '\n' || c == '\t'; };
+  while (true) {
+    const auto plain =
+        static_cast<std::size_t>(std::ranges::find_if(text, is_escaped) - text.begin());
+    line += text.substr(0, plain);
+    if (plain == text.size()) return;
+    line += '\\';
+    line += text[plain] == '\n' ? 'n' : text[plain] == '\t' ? 't' : text[plain];
+    text.remove_prefix(plain + 1);
+  }
+}
+
+// Appends what add_bytes() and to_line() would make of a field, in a fraction of their time.
+void append_bytes_field(std::string& line, std::string_view name, std::string_view bytes) {
+  const bool is_plain = is_text(bytes);
+  line.append("\"").append(name).append(is_plain ? "\":\"" : "_base64\":\"");
+  is_plain ? append_escaped(line, bytes) : void(line += to_base64(bytes));
+  line += '"';
+}
+
 }  // namespace
 
 struct DumpHash::State {
@@ -91,14 +113,15 @@ void DumpHash::set_header(const Json& fields) {
 std::string dump_header(const Json& fields) { return to_line(with_version(fields)) + "\n"; }
 
 std::string dump_entry(std::string_view key, std::string_view value, const DumpLease& lease) {
-  Json entry;
-  add_bytes(entry, "key", key);
-  add_bytes(entry, "value", value);
-  if (lease.id != 0) {
-    entry["lease"] = fmt::format("{:x}", lease.id);
-    entry["ttl_ms"] = lease.ttl_ms;
-  }
-  return to_line(entry) + "\n";
+  constexpr std::size_t kNamesSize = 128;  // with a lease
+  std::string line = "{";
+  line.reserve((key.size() + value.size()) / 3 * 4 + kNamesSize);
+  append_bytes_field(line, "key", key);
+  line += ',';
+  append_bytes_field(line, "value", value);
+  if (lease.id != 0) line += fmt::format(R"(,"lease":"{:x}","ttl_ms":{})", lease.id, lease.ttl_ms);
+  line += "}\n";
+  return line;
 }
 
 std::string dump_end(const DumpHash& hash) {
@@ -123,7 +146,7 @@ Result<std::optional<DumpReader::Entry>> DumpReader::take(std::string_view line)
   }
   if (line.find_first_not_of(" \t\r") == std::string_view::npos) return std::optional<Entry>();
   if (ended_ && !ignores_hash_) return failure("there is text after the end of the dump");
-  const Json json = parse_json(line, kDumpLineItemsMax);
+  const Json json = parser_.parse(line);
   if (json.is_object()) return take_json(json);
   const Status limits = check_json_limits(line, kDumpLineItemsMax);
   if (!limits.ok()) return failure(limits.reason(), limits.code());

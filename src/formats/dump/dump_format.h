@@ -12,6 +12,7 @@
 #include "base/json.h"
 #include "base/limits.h"
 #include "base/status.h"
+#include "formats/dump/line_parser.h"
 
 namespace rkv {
 
@@ -125,6 +126,7 @@ class DumpReader {
   bool is_header_checked_ = false;
   std::shared_ptr<const Json> header_;  // null until it is read
   DumpHash hash_;
+  LineParser parser_{kDumpLineItemsMax};
 };
 
 // Reads the entries of a whole dump from a source of bytes, and holds one line at a time.

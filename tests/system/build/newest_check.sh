@@ -17,7 +17,8 @@ install_libraries() {
   command -v micromamba >/dev/null || { echo 'check-newest: micromamba is not on PATH'; exit 1; }
   rm -rf $build
   create "$prefix" gxx fmt libboost-devel libprotobuf rocksdb pkg-config libtirpc libhiredis \
-    libedit libjemalloc nlohmann_json tsl_robin_map xxhash zlib openssl libnghttp2 libxcrypt
+    libedit libjemalloc nlohmann_json tsl_robin_map xxhash zlib openssl libnghttp2 libxcrypt \
+    simdjson
   # spdlog is installed apart, because its package would hold fmt back. conda-forge lacks libcsv.
   create "$extra" --no-deps spdlog
   cp /usr/include/csv.h "$extra/include"
