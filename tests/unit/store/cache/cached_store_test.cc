@@ -47,6 +47,7 @@ class CachedStoreTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(the_scan_of_a_write_waits_for_no_other_page);
   CPPUNIT_TEST(a_watch_of_an_unchanged_key_needs_neither_cache_nor_history);
   CPPUNIT_TEST(a_row_stays_until_it_is_saved);
+  CPPUNIT_TEST(after_a_fruitless_sweep_the_next_waits_for_twice_the_excess);
   CPPUNIT_TEST(values_leave_the_memory_before_keys);
   CPPUNIT_TEST(a_start_fills_the_cache);
   CPPUNIT_TEST(a_store_that_evicts_nothing_refuses_puts_at_its_limit);
@@ -178,6 +179,21 @@ class CachedStoreTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(store_->find("a").is_whole());
     store_->write();
     CPPUNIT_ASSERT(!store_->find("a").is_known);
+  }
+
+  void after_a_fruitless_sweep_the_next_waits_for_twice_the_excess() {
+    restart({.bytes_max = 0, .evicts = true});
+    apply({{"first", std::string(9000, 'v')}, {"second", std::string(2000, 'v')}});
+    store_->write();
+    apply({{"unsaved", std::string(10'000, 'v')}});
+    const auto load = [this](const char* key) {
+      store_->load({{key}, 1}, [] {});
+      run_until([this] { return store_->steps() == 0; });
+    };
+    load("first");
+    CPPUNIT_ASSERT(store_->find("first").is_whole());
+    load("second");
+    CPPUNIT_ASSERT(!store_->find("first").is_known && !store_->find("second").is_known);
   }
 
   void values_leave_the_memory_before_keys() {
