@@ -82,6 +82,8 @@ KEEP_WARNINGS = $(if $(MAKE_TERMERR),-fdiagnostics-color) 2>$@.warnings; status=
 LINK = $(CXX) $(SANITIZE) -pthread $(LDFLAGS)
 LIBS := -lrocksdb -ltirpc -lhiredis -labsl_throw_delegate -lspdlog -lfmt -lboost_program_options \
         -lsnappy -lxxhash -lz -lzstd -lcsv -lsimdjson -lssl -lcrypto
+# See src/rpc/xdr_bytes.cc.
+LIBS += -Wl,--wrap=xdr_bytes
 # With a sanitizer, Abseil's B-tree checks its iterators and reports errors through this library.
 LIBS += $(if $(SAN),-labsl_raw_logging_internal)
 
