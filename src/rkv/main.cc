@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "os/posix/allocator.h"
 #include "rkv/commands.h"
 #include "rkv/coordination/first_process.h"
 #include "rkv/io/exit_status.h"
@@ -32,5 +33,6 @@ ExitStatus run(int argc, const char* const* argv) {
 // it.
 int main(int argc, char** argv) {
   rkv::cli::leave_first_process();
+  rkv::posix::keep_large_blocks();  // for the pages of a dump
   return rkv::cli::close_output(rkv::cli::run(argc, argv));
 }

@@ -1,5 +1,6 @@
 #include "os/posix/allocator.h"
 
+#include <malloc.h>
 #include <sys/types.h>
 
 #include <cstddef>
@@ -23,6 +24,14 @@ void keep_freed_memory_for(Duration time) {
 void return_freed_memory() {
   constexpr const char* kOfAllArenas = "arena.4096.purge";
   if (mallctl != nullptr) mallctl(kOfAllArenas, nullptr, nullptr, nullptr, 0);
+}
+
+void keep_large_blocks() {
+#ifdef __GLIBC__
+  constexpr int kKeptBytes = 16 << 20;
+  mallopt(M_MMAP_THRESHOLD, kKeptBytes / 2);
+  mallopt(M_TRIM_THRESHOLD, kKeptBytes);
+#endif
 }
 
 }  // namespace rkv::posix

@@ -10,7 +10,7 @@
 
 namespace rkv::cli {
 
-// Writes all keys to a new private file, packed by its ending, and shows the progress. Reads at
+// Writes all keys to a new private file, packed with zstd, and shows the progress. Reads at
 // eventual consistency unless under paxos. Of the options it uses only the timeout. Returns the
 // number of keys. It fails if the file exists, or if `after_page` does. A
 // failure leaves no file. The cluster does not count this as its last backup.

@@ -371,7 +371,7 @@ Result<std::uint64_t> save_all_keys(client::Client& client, const Options& optio
   of_all_keys.command = "dump";
   of_all_keys.timeout = options.timeout;
   Dump dump({&client, of_all_keys.call()}, of_all_keys, {});
-  DumpFile file(path);
+  DumpFile file(path, Packing::kQuickZstd);
   if (Status status = dump.to_file_or_nothing(file, after_page); !status.ok()) return status;
   return dump.keys();
 }

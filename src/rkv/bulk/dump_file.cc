@@ -148,10 +148,11 @@ Status read_part(const std::string& path, std::uint64_t size, DumpHash* hash) {
 
 }  // namespace
 
-DumpFile::DumpFile(std::string path)
+DumpFile::DumpFile(std::string path, std::optional<Packing> packing)
     : path_(std::move(path)),
       part_path_(path_ + ".part"),
-      checkpoint_path_(part_path_ + ".place") {}
+      checkpoint_path_(part_path_ + ".place"),
+      packing_(packing.value_or(packing_of_name(path_))) {}
 
 DumpFile::~DumpFile() { close_part(); }
 

@@ -27,7 +27,8 @@ struct DumpCheckpoint {
 // has them, create() and reopen() of all others fail as kBusy.
 class DumpFile {
  public:
-  explicit DumpFile(std::string path);
+  // Without `packing`, the ending of the name decides it.
+  explicit DumpFile(std::string path, std::optional<Packing> packing = std::nullopt);
   ~DumpFile();
   DumpFile(const DumpFile&) = delete;
   DumpFile& operator=(const DumpFile&) = delete;
@@ -41,7 +42,7 @@ class DumpFile {
   // the recorded checkpoint. Nothing if there are none, or if they cannot be used.
   Result<std::optional<DumpCheckpoint>> reopen(DumpHash* hash);
 
-  // Appends the bytes, packed by the ending of FILE; does not buffer.
+  // Appends the bytes, packed; does not buffer.
   Status write(std::string_view bytes);
   Status save_checkpoint(const DumpCheckpoint& checkpoint);
   // Syncs the file, removes the checkpoint, and renames the file to FILE. It gets the owner and the
@@ -65,7 +66,7 @@ class DumpFile {
   const std::string path_;
   const std::string part_path_;
   const std::string checkpoint_path_;
-  const Packing packing_ = packing_of_name(path_);
+  const Packing packing_;
   int descriptor_ = -1;
   std::uint64_t size_ = 0;
 };

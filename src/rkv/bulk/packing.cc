@@ -33,10 +33,11 @@ Result<std::string> pack_gzip(std::string_view bytes) {
   return packed;
 }
 
-Result<std::string> pack_zstd(std::string_view bytes) {
+Result<std::string> pack_zstd(std::string_view bytes, int level) {
   std::string packed(ZSTD_compressBound(bytes.size()), '\0');
   ZSTD_CCtx* const context = ZSTD_createCCtx();
   if (context == nullptr) return packing_failure();
+  ZSTD_CCtx_setParameter(context, ZSTD_c_compressionLevel, level);
   ZSTD_CCtx_setParameter(context, ZSTD_c_checksumFlag, 1);  // for zstd --test
   const std::size_t size =
       ZSTD_compress2(context, packed.data(), packed.size(), bytes.data(), bytes.size());
@@ -61,7 +62,8 @@ bool promises_other_packing(std::string_view path) {
 
 Result<std::string> pack(Packing packing, std::string_view bytes) {
   if (packing == Packing::kNone) return std::string(bytes);
-  return packing == Packing::kGzip ? pack_gzip(bytes) : pack_zstd(bytes);
+  if (packing == Packing::kGzip) return pack_gzip(bytes);
+  return pack_zstd(bytes, packing == Packing::kQuickZstd ? 1 : ZSTD_CLEVEL_DEFAULT);
 }
 
 }  // namespace rkv::cli

@@ -7,7 +7,8 @@
 
 namespace rkv::cli {
 
-enum class Packing { kNone, kGzip, kZstd };
+// kQuickZstd takes less time than kZstd, and packs less tightly.
+enum class Packing { kNone, kGzip, kZstd, kQuickZstd };
 
 // By the ending: .gz or .zst.
 Packing packing_of_name(std::string_view path);
