@@ -108,9 +108,11 @@ bool DatagramCaller::send_results(const ProcedureId& procedure, std::uint32_t xi
       found->second.use != Server::DatagramReply::kOrResultsTooLong) {
     return false;
   }
-  // "Use TCP" is right only for results that TCP can carry. xdr_sizeof() is 0 for results that
-  // cannot be encoded.
-  if (xdr_sizeof(routine, const_cast<void*>(results)) == 0) return false;
+  // "Use TCP" is right only for results that TCP can carry.
+  OutputBuffer trial;
+  const auto encode = [=](XDR* xdr) { return routine(xdr, const_cast<void*>(results)) != FALSE; };
+  if (!append_record(trial, kDatagramSizeMax, server_.limits_.record_size_max, encode))
+    return false;
   return send_use_tcp(procedure, xid);
 }
 

@@ -95,6 +95,11 @@ class Reply {
  public:
   Reply(svc_req* request, XdrRoutine<T> routine) : token_(request), routine_(routine) {}
   void send(const T& result) { token_.send(untyped(routine_), &result); }
+  // Sends a result of another type, whose `xdr` encodes it as a T.
+  template <typename Other>
+  void send_as(const Other& result) {
+    token_.send(untyped(Other::xdr), &result);
+  }
   net::Transport transport() const { return token_.transport(); }
   std::uint32_t version() const { return token_.version(); }
   net::Address sender() const { return token_.sender(); }

@@ -53,6 +53,13 @@ int number_of(const WireEnum& value) {
 template <typename T>
 bool_t xdr_fields(XDR* stream, T* value);
 
+// The encoding half of xdr_fields(). `size` is xdr::size_of(each...).
+bool_t encode_fields(XDR* stream, std::size_t size, const auto&... each) {
+  if (size > stream->x_handy) return FALSE;
+  xdr::write_to(static_cast<char*>(stream->x_private), each...);
+  return XDR_SETPOS(stream, XDR_GETPOS(stream) + static_cast<u_int>(size));
+}
+
 // Decodes a whole value. True if it was decoded and no byte is left over. On failure, the decoded
 // parts have been freed.
 bool decode_all(std::string_view bytes, xdrproc_t routine, void* value);
@@ -73,12 +80,8 @@ bool append_record(OutputBuffer& out, std::size_t size_hint, std::size_t size_ma
 template <typename T>
 bool_t xdr_fields(XDR* stream, T* value) {
   switch (stream->x_op) {
-    case XDR_ENCODE: {
-      const std::size_t size = xdr::size_of(*value);
-      if (size > stream->x_handy) return FALSE;
-      xdr::write_to(static_cast<char*>(stream->x_private), *value);
-      return XDR_SETPOS(stream, XDR_GETPOS(stream) + static_cast<u_int>(size));
-    }
+    case XDR_ENCODE:
+      return encode_fields(stream, xdr::size_of(*value), *value);
     case XDR_DECODE: {
       xdr::Reader reader({static_cast<const char*>(stream->x_private), stream->x_handy});
       reader(*value);

@@ -77,7 +77,24 @@ struct TransactOk {
   }
 };
 
-// Of its keys and values. It may be over every limit, and then has no encoding.
+// kv_range_ok
+struct RangeOk {
+  std::vector<RangeEntry> entries;
+  std::uint64_t count = 0;
+  Position revision = 0;
+  std::string next;
+  kv_range_ok_extension extension{};
+
+  static void fields(auto& io, auto& it) {
+    io(xdr::list(it.entries, kEntriesMax), it.count, it.revision,
+       xdr::bytes(it.next, kLargeBounds.token_size));
+  }
+  static bool_t xdr(XDR* stream, RangeOk* ok) {
+    if (stream->x_op != XDR_FREE && rpc::xdr_fields(stream, ok) == FALSE) return FALSE;
+    return xdr_kv_range_ok_extension(stream, &ok->extension);
+  }
+};
+
 }  // namespace
 
 template <>
@@ -221,7 +238,7 @@ template struct Call<Transact>;
 
 template <>
 struct Description<ReadPage> {
-  static constexpr auto kProcedure = procedure(RANGE, xdr_kv_range_args, xdr_kv_range_result);
+  static constexpr auto kProcedure = procedure(RANGE, xdr_kv_range_args, OwnResult<RangeOk>::xdr);
   static Status check(const ReadPage& request, const Bounds& bounds) {
     const RangeQuery& query = request.query;
     if (Status status = check_bounds(query.range, bounds); !status.ok()) return status;
@@ -277,15 +294,12 @@ struct Description<ReadPage> {
             query.one_page ? TRUE : FALSE,
             extension};
   }
-  static void read(const kv_range_ok& ok, PageOutcome& outcome) {
-    outcome.entries.reserve(ok.entries.entries_len);
-    for (const kv_range_entry& each : items_of(ok.entries)) {
-      outcome.entries.push_back({bytes_of(each.key), entry_of(each.entry)});
-    }
+  static void read(RangeOk& ok, PageOutcome& outcome) {
+    outcome.entries = std::move(ok.entries);
     if (ok.extension.revision == 1) {
       const auto& [present, leases] = ok.extension.kv_range_ok_extension_u.more;
       outcome.present = present;
-      for (u_int i = 0; i < std::min(leases.leases_len, ok.entries.entries_len); ++i) {
+      for (u_int i = 0; i < leases.leases_len && i < outcome.entries.size(); ++i) {
         outcome.entries[i].entry.lease = leases.leases_val[i];
       }
     } else if (ok.extension.revision == 2) {
@@ -294,7 +308,7 @@ struct Description<ReadPage> {
     }
     outcome.count = ok.count;
     outcome.position = ok.revision;
-    outcome.next = bytes_of(ok.next);
+    outcome.next = std::move(ok.next);
   }
   static void record(const ReadPage& request, const PageOutcome& outcome,
                      const CallOptions& options, CallRecorder& recorder,

@@ -114,6 +114,10 @@ struct RangeEntry {
   std::string key;
   Entry entry;
   bool operator==(const RangeEntry&) const = default;
+  // Encoded as kv_range_entry in kv.x.
+  static void fields(auto& io, auto& it) {
+    io(xdr::bytes(it.key, kLargeBounds.key_size), it.entry);
+  }
 };
 
 // One page of a range. `position` is the revision that it shows.

@@ -1,10 +1,14 @@
 #include "etcd/keys/range_reader.h"
 
+#include <google/protobuf/io/coded_stream.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "base/limits.h"
 #include "etcd/proto/ranges.h"
@@ -19,6 +23,28 @@ constexpr int kLaggingPagesMax = 5;
 client::Consistency consistency_of(const pb::RangeRequest& request) {
   using enum client::Consistency;
   return request.serializable() ? kSequential : kLinearizable;
+}
+
+// The field `kvs` of a RangeResponse. One message takes each entry in turn: a message for each
+// would cost more than the encoding.
+std::string encode_pairs(std::vector<client::RangeEntry>& entries) {
+  using Stream = google::protobuf::io::CodedOutputStream;
+  constexpr std::uint8_t kTag = pb::RangeResponse::kKvsFieldNumber << 3 | 2;  // 2: with a length
+  // The tags and lengths of the pair, its key and its value, and four numbers with their tags.
+  constexpr std::size_t kOverheadMax = 3 * (1 + 5) + 4 * (1 + 10);
+  std::size_t size_max = 0;
+  for (const auto& [key, entry] : entries)
+    size_max += key.size() + entry.value.size() + kOverheadMax;
+  const auto room = std::make_unique_for_overwrite<std::uint8_t[]>(size_max);
+  std::uint8_t* end = room.get();
+  pb::KeyValue pair;
+  for (client::RangeEntry& each : entries) {
+    fill_key_value(pair, std::move(each.key), std::move(each.entry));
+    *end++ = kTag;
+    end = Stream::WriteVarint64ToArray(pair.ByteSizeLong(), end);
+    end = pair.SerializeWithCachedSizesToArray(end);
+  }
+  return {reinterpret_cast<const char*>(room.get()), static_cast<std::size_t>(end - room.get())};
 }
 
 void read_key(UnaryCallPointer call, pb::RangeRequest request, RangeDone done) {
@@ -219,11 +245,8 @@ class RangeRead final : public ListQueue::List, public std::enable_shared_from_t
 
   Error add_part(client::PageOutcome& page) {
     if (page.entries.empty()) return {};
-    pb::RangeResponse part;
-    for (client::RangeEntry& each : page.entries) {
-      fill_key_value(*part.add_kvs(), std::move(each.key), std::move(each.entry));
-    }
-    size_ += parts_->emplace_back(std::make_shared<EncodedFields>(part))->bytes.size();
+    size_ += parts_->emplace_back(std::make_shared<EncodedFields>(encode_pairs(page.entries)))
+                 ->bytes.size();
     return hold();
   }
 

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace rkv::etcd {
@@ -15,6 +16,7 @@ namespace rkv::etcd {
 struct EncodedFields {
   explicit EncodedFields(const google::protobuf::Message& fields)
       : bytes(fields.SerializeAsString()) {}
+  explicit EncodedFields(std::string encoded) : bytes(std::move(encoded)) {}
 
   const std::string bytes;
   std::size_t queues = 0;  // the number of its places in a ReplyQueue

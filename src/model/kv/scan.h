@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -75,6 +76,11 @@ struct ScannedEntry {
     return {key, value, version, created, modified, lease, missing_bytes};
   }
   bool operator==(const ScannedEntry&) const = default;
+  // Encoded as kv_range_entry in kv.x.
+  static void fields(auto& io, auto& it) {
+    io(xdr::bytes(it.key, kLargeBounds.key_size), xdr::bytes(it.value, kLargeBounds.value_size),
+       it.version, it.created, it.modified);
+  }
 };
 
 struct ScanPage {
@@ -113,31 +119,43 @@ class EntryCursor {
   virtual std::size_t take_tombstones() { return 0; }
 };
 
-// The cursor of a sorted container. `View` makes an EntryInRange of an element. Valid until the
-// container changes.
-template <typename Entries, typename View>
+// The cursor of a sorted container. `View` makes an EntryInRange of an element. `Prefetch` gets an
+// element a few steps before it is viewed. Valid until the container changes.
+template <typename Entries, typename View, typename Prefetch = std::identity>
 class SortedCursor final : public EntryCursor {
  public:
-  SortedCursor(const Entries& entries, View view) : entries_(entries), view_(std::move(view)) {}
+  SortedCursor(const Entries& entries, View view, Prefetch prefetch = {})
+      : entries_(entries), view_(std::move(view)), prefetch_(std::move(prefetch)) {}
 
   void seek(const Range& range, bool reverse) override {
     next_ = entries_.lower_bound(std::string_view(range.first));
     end_ = range.end.empty() ? entries_.end() : entries_.lower_bound(std::string_view(range.end));
     if (range.is_empty()) end_ = next_;
     reverse_ = reverse;
+    ahead_ = reverse ? end_ : next_;
+    for (int step = 0; step < kStepsAhead; ++step) look_ahead();
   }
   const EntryInRange* next() override {
     if (next_ == end_) return nullptr;
+    look_ahead();
     current_ = reverse_ ? view_(*--end_) : view_(*next_++);
     return &current_;
   }
 
  private:
+  static constexpr int kStepsAhead = 12;
+
+  void look_ahead() {
+    if (ahead_ != (reverse_ ? next_ : end_)) (void)prefetch_(reverse_ ? *--ahead_ : *ahead_++);
+  }
+
   const Entries& entries_;
   typename Entries::const_iterator next_;
   typename Entries::const_iterator end_;
+  typename Entries::const_iterator ahead_;
   bool reverse_ = false;
   const View view_;
+  const Prefetch prefetch_;
   EntryInRange current_;
 };
 

@@ -44,11 +44,7 @@ void send_page(api::Requests& requests, const wire::Listing& listing, const kv::
   }
   const std::string token =
       wire::token_behind(listing, page, requests.cluster(), requests.backend().keeps_states());
-  const wire::OutgoingPage outgoing(page, token, listing);
-  kv_range_result result{};
-  result.status = KV_OK;
-  result.kv_range_result_u.ok = outgoing.wire();
-  reply.send(result);
+  reply.send_as(wire::OutgoingPage(page, token, listing));
   if (listing.scan.at != 0 && !page.more) requests.end_listing(listing.scan);
 }
 

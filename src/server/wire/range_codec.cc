@@ -10,6 +10,7 @@
 #include "base/crc32c.h"
 #include "base/limits.h"
 #include "base/xdr.h"
+#include "rpc/xdr_stream.h"
 #include "server/wire/wire.h"
 
 namespace rkv::wire {
@@ -27,6 +28,9 @@ static_assert(static_cast<int>(RangeWhat::kCount) == KV_RANGE_COUNT);
 constexpr u_int kRangeAtRevision = 2;
 constexpr u_int kRangeCountAll = 3;
 constexpr u_int kRangeKept = 4;
+// Cases of kv_range_ok_extension.
+constexpr u_int kPageWithMore = 1;
+constexpr u_int kPageCounted = 2;
 
 constexpr std::uint32_t kTokenVersion = 2;
 // Two checksums, the version, the replica, two numbers, the listing, a key with its length and
@@ -203,30 +207,26 @@ std::string token_behind(const Listing& listing, const kv::ScanPage& page, const
   return encode(token);
 }
 
-OutgoingPage::OutgoingPage(const kv::ScanPage& page, std::string_view token,
-                           const Listing& listing) {
-  entries_.reserve(page.entries.size());
-  for (const kv::ScannedEntry& each : page.entries) {
-    entries_.push_back({key_to_wire(each.key),
-                        {value_to_wire(each.value), each.version, {each.created, each.modified}}});
-    if (!listing.wants_leases || each.lease == 0) continue;
-    leases_.resize(page.entries.size());
-    leases_[entries_.size() - 1] = each.lease;
+void OutgoingPage::fields(auto& io, auto& it) {
+  const kv::ScanPage& page = *it.page_;
+  io(it.status_, xdr::list(page.entries, kEntriesMax), page.count, page.position,
+     xdr::bytes(it.token_, kLargeBounds.token_size));
+  if (it.counts_all_) return io(kPageCounted, page.present, page.bytes);
+  if (page.present == 0 && it.leases_.empty()) return io(xdr::Extension());
+  io(kPageWithMore, std::max(page.present, page.position), xdr::list(it.leases_, kEntriesMax));
+}
+
+OutgoingPage::OutgoingPage(const kv::ScanPage& page, std::string_view token, const Listing& listing)
+    : page_(&page), token_(token), counts_all_(listing.scan.counts_all) {
+  const auto has_lease = [](const kv::ScannedEntry& each) { return each.lease != 0; };
+  if (listing.wants_leases && std::ranges::any_of(page.entries, has_lease)) {
+    for (const kv::ScannedEntry& each : page.entries) leases_.push_back(each.lease);
   }
-  if (listing.scan.counts_all) {
-    wire_.extension = {2, {.counted = {page.present, page.bytes}}};
-  } else if (page.present != 0 || !leases_.empty()) {
-    wire_.extension.revision = 1;
-    wire_.extension.kv_range_ok_extension_u.more = {
-        std::max(page.present, page.position),
-        {static_cast<u_int>(leases_.size()), leases_.data()}};
-  }
-  wire_.entries.entries_len = static_cast<u_int>(entries_.size());
-  wire_.entries.entries_val = entries_.data();
-  wire_.count = page.count;
-  wire_.revision = page.position;
-  wire_.next.kv_token_len = static_cast<u_int>(token.size());
-  wire_.next.kv_token_val = const_cast<char*>(token.data());
+  size_ = xdr::size_of(*this);
+}
+
+bool_t OutgoingPage::xdr(XDR* stream, OutgoingPage* page) {
+  return rpc::encode_fields(stream, page->size_, *page);
 }
 
 std::size_t size_on_wire(const kv::ScanPage& page) {

@@ -53,19 +53,22 @@ Result<Listing> listing_from_wire(const kv_range_args& args, const Cluster& clus
 std::string token_behind(const Listing& listing, const kv::ScanPage& page, const Cluster& cluster,
                          bool has_total_order);
 
-// A page to be sent. wire() refers to memory of this object, of `page` and of `token`. The latter
-// two must outlive the object.
+// A page to be sent, as the kv_range_result of a success. `page` and `token` must outlive it.
 class OutgoingPage {
  public:
   OutgoingPage(const kv::ScanPage& page, std::string_view token, const Listing& listing = {});
-  OutgoingPage(const OutgoingPage&) = delete;
-  OutgoingPage& operator=(const OutgoingPage&) = delete;
-  const kv_range_ok& wire() const { return wire_; }
+
+  // Only encodes, into a stream in memory.
+  static bool_t xdr(XDR* stream, OutgoingPage* page);
+  static void fields(auto& io, auto& it);
 
  private:
-  std::vector<kv_range_entry> entries_;
-  std::vector<kv_lease_id> leases_;
-  kv_range_ok wire_{};
+  kv_status status_ = KV_OK;  // service::CallCounts reads it at the beginning of a result
+  const kv::ScanPage* page_;
+  std::string_view token_;
+  bool counts_all_;
+  std::vector<kv::LeaseId> leases_;  // of each entry; empty if none is to be sent
+  std::size_t size_ = 0;             // encoded
 };
 
 // About how many bytes a page takes on the wire.

@@ -113,7 +113,10 @@ void Table::visit_keys(const Range& range, FunctionRef<void(std::string_view key
 }
 
 std::optional<ScanPage> Table::page(const Overlay& overlay) const {
-  SortedCursor cursor(rows_, [](const Owner& owner) { return owner.row->view(); });
+  // The rows lie all over the memory, so the processor fetches some of the next ones meanwhile.
+  SortedCursor cursor(
+      rows_, [](const Owner& owner) { return owner.row->view(); },
+      [](const Owner& owner) { __builtin_prefetch(owner.row.get()); });
   return overlay.page(cursor);
 }
 

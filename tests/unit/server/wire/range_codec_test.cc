@@ -79,6 +79,7 @@ class RangeCodecTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(without_an_order_a_token_names_a_key_or_a_shard);
   CPPUNIT_TEST(what_is_no_token_is_refused);
   CPPUNIT_TEST(a_page_goes_out_as_it_is);
+  CPPUNIT_TEST(a_page_has_the_extension_that_was_asked_for);
   CPPUNIT_TEST_SUITE_END();
 
  public:
@@ -215,18 +216,43 @@ class RangeCodecTest : public CppUnit::TestFixture {
     }
   }
 
+  // rpcgen's routine must take the bytes as a kv_range_result.
+  static std::string bytes_of(const kv::ScanPage& page, const Listing& listing = {}) {
+    OutgoingPage outgoing(page, "token", listing);
+    rpc::OutputBuffer output;
+    CPPUNIT_ASSERT(rpc::append_record(output, 0, kPageSizeMax, [&outgoing](XDR* stream) {
+      return OutgoingPage::xdr(stream, &outgoing) != FALSE;
+    }));
+    const std::string_view bytes = output.content().substr(rpc::kRecordMarkSize);
+    rpc::Decoded decoded(xdr_kv_range_result);
+    CPPUNIT_ASSERT(rpc::decode_all(bytes, xdr_kv_range_result, decoded.get()));
+    return std::string(bytes);
+  }
+
+  void a_page_has_the_extension_that_was_asked_for() {
+    kv::ScanPage page;
+    page.entries = {{"a", std::string(5000, 'v'), 1, 2, 2}, {"b", "", 1, 3, 3, 77}};
+    page.position = 42;
+    page.bytes = 9;
+    const auto hypers = [](auto... each) { return xdr::encode(std::uint64_t(each)...); };
+    Listing listing;
+    CPPUNIT_ASSERT(bytes_of(page, listing).ends_with(xdr::encode(xdr::Extension())));
+    listing.wants_leases = true;
+    CPPUNIT_ASSERT(bytes_of(page, listing)
+                       .ends_with(xdr::encode(1U) + hypers(42) + xdr::encode(2U) + hypers(0, 77)));
+    page.present = 50;
+    CPPUNIT_ASSERT(bytes_of(page).ends_with(xdr::encode(1U) + hypers(50) + xdr::encode(0U)));
+    listing.scan.counts_all = true;
+    CPPUNIT_ASSERT(bytes_of(page, listing).ends_with(xdr::encode(2U) + hypers(50, 9)));
+  }
+
   void a_page_goes_out_as_it_is() {
     kv::ScanPage page;
     page.entries = {{"a", "value", 3, 10, 12}, {"b", "", 1, 11, 11}};
     page.count = 2;
     page.position = 42;
-    const OutgoingPage outgoing(page, "token");
-    std::string bytes(size_on_wire(page), '\0');
-    XDR xdr;
-    xdrmem_create(&xdr, bytes.data(), static_cast<u_int>(bytes.size()), XDR_ENCODE);
-    CPPUNIT_ASSERT(xdr_kv_range_ok(&xdr, const_cast<kv_range_ok*>(&outgoing.wire())) != FALSE);
-    bytes.resize(XDR_GETPOS(&xdr));
     std::string expected;
+    append_uint32(expected, KV_OK);
     append_uint32(expected, 2);
     for (const kv::ScannedEntry& each : page.entries) {
       append_opaque(expected, each.key);
@@ -239,7 +265,8 @@ class RangeCodecTest : public CppUnit::TestFixture {
     append_uint64(expected, 42);
     append_opaque(expected, "token");
     append_uint32(expected, 0);
-    CPPUNIT_ASSERT(bytes == expected);
+    CPPUNIT_ASSERT(bytes_of(page) == expected);
+    CPPUNIT_ASSERT(expected.size() <= size_on_wire(page));
   }
 };
 
