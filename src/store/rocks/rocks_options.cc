@@ -80,7 +80,8 @@ rocksdb::Options database_options(std::size_t block_cache_bytes) {
   options.max_background_jobs = 2;
   options.write_buffer_size = thresholds().memtable_bytes;
   // Large values are in files of their own, and tables refer to them. So a compaction rewrites only
-  // those in its oldest files.
+  // those in its oldest files. But a list reads each of them alone: with values of 3 KiB in such
+  // files, it takes over four times as long from a cold disk.
   options.enable_blob_files = true;
   options.min_blob_size = kBlobSizeMin;
   options.blob_file_size = thresholds().value_file_bytes;
