@@ -234,6 +234,7 @@ Result<kv::ScanPage> page_of(const kv::Scan& scan, const Reply& reply) {
   const Reply entries = reply[5];
   for (std::size_t i = 0; i + 1 < entries.size(); i += 2) {
     page.last = entries[i].text();
+    if (page.last.size() > kLargeBounds.key_size) return not_written_by_rkv(page.last);
     if (scan.what == kv::RangeWhat::kCount) continue;
     std::optional<kv::Entry> entry = entry_of(entries[i + 1].text());
     if (!entry) {
@@ -244,7 +245,9 @@ Result<kv::ScanPage> page_of(const kv::Scan& scan, const Reply& reply) {
     page.entries.push_back(
         {page.last, std::move(entry->value), entry->version, entry->created, entry->modified});
   }
-  if (page.more && page.last.empty()) return unexpected_reply();
+  if ((page.more && page.last.empty()) || page.entries.size() > scan.entries_max) {
+    return unexpected_reply();
+  }
   return page;
 }
 

@@ -58,6 +58,7 @@ class RedisCodecTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(an_outstanding_write_of_an_earlier_session);
   CPPUNIT_TEST(a_client_that_acknowledges_nothing);
   CPPUNIT_TEST(a_page_with_more_after_it_ends_at_a_key);
+  CPPUNIT_TEST(a_page_beyond_the_limits_is_refused);
   CPPUNIT_TEST(lost_positions);
   CPPUNIT_TEST(results_of_writes);
   CPPUNIT_TEST(errors);
@@ -124,6 +125,22 @@ class RedisCodecTest : public CppUnit::TestFixture {
     const kv::ScanPage page = page_with({Made::text("key"), Made::text("1 2 3 value")}).value();
     CPPUNIT_ASSERT(page.more && page.last == "key");
     CPPUNIT_ASSERT(!page_with({}).ok());
+  }
+
+  // The answer to a client could not be encoded.
+  void a_page_beyond_the_limits_is_refused() {
+    const auto is_taken = [](std::size_t key_size, std::size_t count) {
+      std::vector<Made> entries;
+      for (std::size_t i = 0; i < count; ++i) {
+        entries.push_back(Made::text(std::string(key_size, 'k')));
+        entries.push_back(Made::text("1 2 3 value"));
+      }
+      Made made = Made::list({Made::number(7), Made::text(""), Made::text(""), Made::number(1),
+                              Made::number(0), Made::list(std::move(entries))});
+      return page_of({}, made.reply()).ok();
+    };
+    CPPUNIT_ASSERT(is_taken(kLargeBounds.key_size, 1) && !is_taken(kLargeBounds.key_size + 1, 1));
+    CPPUNIT_ASSERT(is_taken(1, kEntriesMax) && !is_taken(1, kEntriesMax + 1));
   }
 
   void lost_positions() {
