@@ -9,8 +9,10 @@
 #include <cstdlib>
 #include <utility>
 
+// No source names this function, so link-time optimization would drop it without gnu::used.
 // NOLINTNEXTLINE(bugprone-reserved-identifier,readability-identifier-naming): the linker's name
-extern "C" bool_t __wrap_xdr_bytes(XDR* stream, char** bytes, u_int* size, u_int size_max) {
+extern "C" [[gnu::used]] bool_t __wrap_xdr_bytes(XDR* stream, char** bytes, u_int* size,
+                                                 u_int size_max) {
   if (stream->x_op == XDR_FREE) {
     std::free(std::exchange(*bytes, nullptr));
     return TRUE;
