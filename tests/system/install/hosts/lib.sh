@@ -174,10 +174,10 @@ id_at() {   # number; prints the id of the newest member at that host
   rkv_on 1 member list | awk -v address="kv$1:7411" '$2 == address { id = $1 } END { print id }'
 }
 
+# The old member of a host still votes while the new one has only joined.
 has_other_id() {   # number, old id
-  local id
-  id=$(id_at "$1")
-  ((${id:-0} > $2))
+  rkv_on 1 member list | awk -v address="kv$1:7411" -v old="$2" \
+    '$2 == address && $1 > old && $4 == "votes" { found = 1 } END { exit !found }'
 }
 
 # The host loses its disk, and must vote again under a new id, with no command of the operator.
