@@ -66,12 +66,16 @@ for id in 1 2; do
   time_is_up() { ((SECONDS >= quiet_until)); }
   watch_memory "$id" time_is_up
   before=$most
-  applied=$(json_field "$(statuses | grep "^{\"id\":$id,")" applied)
-  rkv_at "$id" -w json dump "dump-$id" >dump.out 2>dump.err &
-  dump=$!
-  watch_memory "$id" process_ended "$dump"
-  wait "$dump" || fail "the dump failed: $(<dump.err)"
-  after=$(json_field "$(statuses | grep "^{\"id\":$id,")" applied)
+  # A whole dump can fall between two loads of the writer, and then shows nothing.
+  for _ in {1..20}; do
+    applied=$(json_field "$(statuses | grep "^{\"id\":$id,")" applied)
+    rkv_at "$id" -w json dump "dump-$id" >dump.out 2>dump.err &
+    dump=$!
+    watch_memory "$id" process_ended "$dump"
+    wait "$dump" || fail "the dump failed: $(<dump.err)"
+    after=$(json_field "$(statuses | grep "^{\"id\":$id,")" applied)
+    ((after == applied)) || break
+  done
   echo "  $((after - applied)) writes meanwhile; memory grew from $before to $most KiB; the state" \
     "takes $state_kb"
   ((after > applied)) || fail 'no writes went on'
