@@ -27,7 +27,7 @@ expect_equal 'the number of keys' \
 state_kb=$(($(anonymous_kb "${pid_of_replica[1]}") - empty_kb))
 
 # Writes to keys of the listing as fast as one client can: a new value for each, and some new keys
-# between them.
+# between them. It is one load: many short ones would use up the host's memory for retries.
 writer() {
   local round=0
   while true; do
@@ -39,8 +39,8 @@ writer() {
         print key "\tlater " round
         if (i % 10 == 0) print substr(key, 1, 8) "+\t" round
       }
-    }' | "$RKV" -s "$servers" load - >/dev/null || return 1
-  done
+    }' || return 1
+  done | "$RKV" -s "$servers" load - >/dev/null
 }
 
 # Measures the most memory that a replica uses until a condition holds; sets $most.
@@ -66,16 +66,12 @@ for id in 1 2; do
   time_is_up() { ((SECONDS >= quiet_until)); }
   watch_memory "$id" time_is_up
   before=$most
-  # A whole dump can fall between two loads of the writer, and then shows nothing.
-  for _ in {1..20}; do
-    applied=$(json_field "$(statuses | grep "^{\"id\":$id,")" applied)
-    rkv_at "$id" -w json dump "dump-$id" >dump.out 2>dump.err &
-    dump=$!
-    watch_memory "$id" process_ended "$dump"
-    wait "$dump" || fail "the dump failed: $(<dump.err)"
-    after=$(json_field "$(statuses | grep "^{\"id\":$id,")" applied)
-    ((after == applied)) || break
-  done
+  applied=$(json_field "$(statuses | grep "^{\"id\":$id,")" applied)
+  rkv_at "$id" -w json dump "dump-$id" >dump.out 2>dump.err &
+  dump=$!
+  watch_memory "$id" process_ended "$dump"
+  wait "$dump" || fail "the dump failed: $(<dump.err)"
+  after=$(json_field "$(statuses | grep "^{\"id\":$id,")" applied)
   echo "  $((after - applied)) writes meanwhile; memory grew from $before to $most KiB; the state" \
     "takes $state_kb"
   ((after > applied)) || fail 'no writes went on'
@@ -84,7 +80,8 @@ for id in 1 2; do
 done
 
 children=$(pgrep -P "$writer")
-kill "$writer" 2>/dev/null
+# shellcheck disable=SC2086 # a word for each pid
+kill "$writer" $children 2>/dev/null
 wait "$writer" 2>/dev/null
 children_ended() {
   local child
