@@ -97,6 +97,16 @@ expect_all_data
 
 step 'the folder of a new primary is lost, and the former one is out of date: it is not advised'
 old=$(primary)
+# A Sentinel that still leads the last failover would not vote on the next one.
+all_sentinels_watch() {   # id
+  local file port
+  port=$(awk -v id="$1" '$1 == id { print $4 }' replicas.conf)
+  for file in cluster/[123]/sentinel.conf; do
+    [[ $(redis-cli -p "$(awk '$1 == "port" { print $2 }' "$file")" info sentinel) == \
+      *"status=ok,address=127.0.0.1:$port,"* ]] || return 1
+  done
+}
+wait_until "$deadline" all_sentinels_watch "$old" || fail 'the last failover does not end'
 mapfile -t others < <(seq 3 | grep -vx "$old")
 expect_status 0 kv_r kill "$old"
 put_salary 6000 "${others[@]}"
