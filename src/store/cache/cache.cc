@@ -219,7 +219,7 @@ void Cache::evict(std::size_t bytes_max) {
   not_found_max_ = std::min(thresholds().not_found_keys, bytes_max / kBytesPerNotFoundKey);
   const std::size_t before = table_.memory();
   const std::size_t far_bytes = bytes_max / kFarOverPart;
-  // After a pass that has freed nothing, it waits for a save or until the excess has doubled.
+  // A pass that has freed nothing is repeated only after a save, or when the excess has doubled.
   const std::size_t wait_bytes = std::max(far_bytes, stuck_at_ - std::min(stuck_at_, bytes_max));
   if (before <= bytes_max || (stuck_at_ != 0 && before <= stuck_at_ + wait_bytes)) return;
   if (table_.memory_of_heads() > eighths_of(bytes_max, kHeadEighthsMax)) {

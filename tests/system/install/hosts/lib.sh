@@ -174,7 +174,7 @@ id_at() {   # number; prints the id of the newest member at that host
   rkv_on 1 member list | awk -v address="kv$1:7411" '$2 == address { id = $1 } END { print id }'
 }
 
-# The old member of a host still votes while the new one has only joined.
+# Succeeds when a newer member of the host votes. The old one still votes just after the join.
 has_other_id() {   # number, old id
   rkv_on 1 member list | awk -v address="kv$1:7411" -v old="$2" \
     '$2 == address && $1 > old && $4 == "votes" { found = 1 } END { exit !found }'
