@@ -1,14 +1,12 @@
 """The measurements of files.sh, which starts it."""
 
 import base64
-import contextlib
 import glob
 import json
 import os
 import pathlib
 import random
 import resource
-import shutil
 import subprocess
 import sys
 import time
@@ -27,16 +25,8 @@ COMMANDS = {'load': ['load', 'all.dump'],
             'the same, --no-backup': ['restore', '--yes', '--no-backup', 'all.db']}
 
 
-@contextlib.contextmanager
 def cluster_of(build, size):
-    replicas = store.make_cluster(size, f'{build}/rkvd')
-    try:
-        store.start_all(replicas)
-        yield replicas
-    finally:
-        for each in replicas:
-            each.kill()
-            shutil.rmtree(each.data)
+    return store.running_cluster(size, f'{build}/rkvd')
 
 
 def command_of(build, replicas, *arguments):

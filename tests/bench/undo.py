@@ -1,11 +1,9 @@
 """The measurements of undo.sh, which starts it. Bytes read include the page cache's."""
 
-import contextlib
 import json
 import os
 import pathlib
 import random
-import shutil
 import subprocess
 import sys
 import time
@@ -16,17 +14,9 @@ import store_cluster as store
 PATIENCE_S = 600
 
 
-@contextlib.contextmanager
 def cluster(count):
-    replicas = store.make_cluster(count, f'{os.environ["BUILD"]}/rkvd', '--memory-mb', 128,
-                                  '--compare-s', 0)
-    try:
-        store.start_all(replicas)
-        yield replicas
-    finally:
-        for each in replicas:
-            each.kill()
-            shutil.rmtree(each.data)
+    return store.running_cluster(count, f'{os.environ["BUILD"]}/rkvd', '--memory-mb', 128,
+                                 '--compare-s', 0)
 
 
 def measure(replicas, *arguments):

@@ -196,6 +196,19 @@ def start_all(replicas, deadline_s=DEADLINE_S, **how):
         each.wait_to_serve(deadline_s)
 
 
+@contextlib.contextmanager
+def running_cluster(count, program, *options):
+    """The replicas of a new cluster that serves. The end kills them and removes their data."""
+    replicas = make_cluster(count, program, *options)
+    try:
+        start_all(replicas)
+        yield replicas
+    finally:
+        for each in replicas:
+            each.kill()
+            shutil.rmtree(each.data)
+
+
 def leader_first(replicas):
     number = wait_until(lambda: replicas[0].status().leader, 'there is no leader')
     return replicas[number - 1:] + replicas[:number - 1]
