@@ -1,6 +1,7 @@
 """Servers for tests in Python: their ports, their processes and logs, and waiting for them."""
 
 import collections
+import itertools
 import os
 import pathlib
 import random
@@ -53,10 +54,14 @@ def bind(port):
 
 
 def free_ports():
-    """Yields ports in blocks. The first port of a block stays bound, so other tests skip it."""
+    """Yields ports in blocks. The first port of a block stays bound, so other tests skip it.
+
+    A block comes again only after all the others, because a port also names a server's files.
+    """
     claims = collections.deque()
+    blocks = itertools.cycle(random.SystemRandom().sample(PORT_BLOCKS, len(PORT_BLOCKS)))
     while True:
-        for first in random.SystemRandom().sample(PORT_BLOCKS, len(PORT_BLOCKS)):
+        for first in itertools.islice(blocks, len(PORT_BLOCKS)):
             if (claim := bind(first)) is not None:
                 break
         else:
