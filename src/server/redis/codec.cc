@@ -102,6 +102,12 @@ Status listed_without_data(std::string_view key) {
                           "that key clears it from the list");
 }
 
+Status listed_but_too_long(std::string_view key) {
+  return Status::internal("the key " + printable(key) + " is longer than rkv allows, so another " +
+                          "program has listed it; remove it from " + std::string(kIndexKey) +
+                          " in Redis with ZREM");
+}
+
 Status unexpected_reply() {
   return Status::unknown("Redis has sent a reply that rkvd cannot read");
 }
@@ -234,7 +240,7 @@ Result<kv::ScanPage> page_of(const kv::Scan& scan, const Reply& reply) {
   const Reply entries = reply[5];
   for (std::size_t i = 0; i + 1 < entries.size(); i += 2) {
     page.last = entries[i].text();
-    if (page.last.size() > kLargeBounds.key_size) return not_written_by_rkv(page.last);
+    if (page.last.size() > kLargeBounds.key_size) return listed_but_too_long(page.last);
     if (scan.what == kv::RangeWhat::kCount) continue;
     std::optional<kv::Entry> entry = entry_of(entries[i + 1].text());
     if (!entry) {

@@ -92,6 +92,11 @@ redis "$server" set rkv/foreign text >/dev/null
 refused 'was not written by rkv' 7 get foreign
 refused 'the data of foreign in Redis was not written by rkv' 7 put foreign value
 refused 'the data of foreign in Redis was not written by rkv' 7 incr foreign
+long_key=$(printf 'k%.0s' {1..5000})
+redis "$server" zadd rkv:keys 0 "$long_key" >/dev/null
+refused 'remove it from rkv:keys in Redis with ZREM' 7 get --prefix k
+redis "$server" zrem rkv:keys "$long_key" >/dev/null
+expect_status 0 at "$gateway" get --prefix k
 expect_status 0 at "$gateway" get key
 
 step 'a password'
