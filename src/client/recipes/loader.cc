@@ -23,6 +23,8 @@ constexpr std::size_t kBunchBytes = 256 * 1024;
 constexpr std::size_t kWindowBytesMin = 512 * 1024;
 constexpr Duration kQuick = milliseconds(250);
 constexpr Duration kSlow = milliseconds(1000);
+// The last put of a drain() is sent when fewer than this many others are under way.
+constexpr std::size_t kFewCalls = 8;
 
 ClientOptions client_options(const Client& first, const LoaderOptions& options) {
   return {.timeout = options.timeout,
@@ -61,14 +63,14 @@ class Loader::State {
 
   Status start();
   void put(const std::string& key, Value value);
-  void drain() {
-    loop_.run_until([this] { return keys_.empty(); }, kNever);
-  }
+  void drain();
   bool gave_up() const { return given_up_.has_value(); }
   Position seen() const { return client_.seen(); }
   const LoaderTotals& totals() const { return totals_; }
 
  private:
+  void admit(const std::string& key, Value value);
+  void admit_latest();
   bool has_room(std::size_t size) const;
   void adapt_window(std::size_t size, TimePoint begun);
   void run_one_turn();
@@ -88,6 +90,8 @@ class Loader::State {
   // The keys of the puts under way, each with the value that it gets next.
   std::unordered_map<std::string, std::optional<Value>> keys_;
   std::size_t bytes_ = 0;  // of these keys and values
+  // The latest put, while it is unknown whether another one follows.
+  std::optional<std::pair<std::string, Value>> latest_;
   std::size_t window_bytes_ = std::min(2 * kWindowBytesMin, options_.bytes_max);
   TimePoint narrowed_at_ = kLongAgo;
   std::size_t bunch_calls_ = 0;  // begun since the last turn
@@ -123,15 +127,29 @@ void Loader::State::adapt_window(std::size_t size, TimePoint begun) {
 void Loader::State::put(const std::string& key, Value value) {
   Status status = kv::validate_key(key, kLargeBounds);
   if (status.ok()) status = kv::validate_value(value.bytes, kLargeBounds);
+  if (!status.ok()) return fail(key, 1, status);
+  admit_latest();
+  if (keys_.size() < kFewCalls) return admit(key, std::move(value));
+  latest_.emplace(key, std::move(value));
+}
+
+void Loader::State::drain() {
+  loop_.run_until([this] { return keys_.size() < kFewCalls; }, kNever);
+  admit_latest();
+  loop_.run_until([this] { return keys_.empty(); }, kNever);
+}
+
+void Loader::State::admit_latest() {
+  if (auto latest = std::exchange(latest_, std::nullopt)) {
+    admit(latest->first, std::move(latest->second));
+  }
+}
+
+// Waits for room in the window, and gives it to the put.
+void Loader::State::admit(const std::string& key, Value value) {
   const std::size_t size = key.size() + value.bytes.size();
-  if (status.ok() && !given_up_) {
-    loop_.run_until([&] { return given_up_ || has_room(size); }, kNever);
-  }
-  if (status.ok() && given_up_) status = *given_up_;
-  if (!status.ok()) {
-    fail(key, 1, status);
-    return;
-  }
+  if (!given_up_) loop_.run_until([&] { return given_up_ || has_room(size); }, kNever);
+  if (given_up_) return fail(key, 1, *given_up_);
   bytes_ += size;
   const auto [place, is_new] = keys_.try_emplace(key);
   if (is_new) {

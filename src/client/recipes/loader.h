@@ -36,6 +36,10 @@ struct LoaderTotals {
 // any order. If a key is put while an earlier put of it is under way, the new value waits until
 // that put ends. Only the last waiting value is sent; the values before it get its outcome.
 //
+// The cluster keeps a client's answers until a later write says that they have arrived. So the last
+// put before a drain() waits until nearly all others have ended. Otherwise each load would leave a
+// whole window of answers in its host's share of that memory (docs/clients.txt).
+//
 // The loader gives up when a put has failed after at least three quarters of its timeout because no
 // server executed it, and no other put was acknowledged in that time. Then all puts that are not
 // under way yet fail at once, as kUnavailable.
@@ -57,7 +61,8 @@ class Loader {
   // does.
   Status start();
 
-  // Begins a put; waits while the window is full. A key or value over its limit fails at once.
+  // Takes a put; waits while the window is full. The put may begin only in the next call of put()
+  // or drain(). A key or value over its limit fails at once.
   // If its lease has ended, the put counts as stored: the key would be gone by now.
   // `condition` is checked in one transaction with the put, which then needs the right to read.
   void put(const std::string& key, std::string value, LeaseId lease = 0,

@@ -52,11 +52,12 @@ const char* ResultShares::find_excess(const Write& write, const Account& account
               account.clients.under_way, clients_under_way_ * write.replicas)) {
     return "client numbers";
   }
-  // A client's write mostly takes the place of an earlier one, so the table's count is enough.
+  // A client's write mostly takes the place of an earlier one, so the table's count is enough. The
+  // account's count is too high after its clients have gone on at another replica.
+  const std::size_t replies = std::min(account.replies, table.replies() + account.writes_under_way);
   const bool adds_reply = client == nullptr || client->replies < limits_.replies_per_client_max;
   if (has_id && adds_reply &&
-      is_over(account.replies, std::max(table.replies(), account.replies), limits_.replies_max, 0,
-              0)) {
+      is_over(replies, std::max(table.replies(), replies), limits_.replies_max, 0, 0)) {
     return "writes whose answers it may still ask for";
   }
   if (write.result_bytes == 0) return nullptr;
@@ -170,6 +171,7 @@ void ResultShares::set_writes(Client& client, Use writes) {
   account.clients.under_way = account.clients.under_way + after.under_way - before.under_way;
   clients_under_way_ = clients_under_way_ + after.under_way - before.under_way;
   account.replies = account.replies + replies - client.replies;
+  account.writes_under_way = account.writes_under_way + writes.under_way - client.writes.under_way;
   client.writes = writes;
   client.replies = replies;
 }

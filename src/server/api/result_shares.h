@@ -58,7 +58,8 @@ class ResultShares {
   };
   struct Account {
     Use clients;
-    std::size_t replies = 0;  // see Client::replies
+    std::size_t replies = 0;           // see Client::replies
+    std::size_t writes_under_way = 0;  // of its clients
     Use bytes;
     std::size_t users = 0;  // entries of clients_, and writes under way without a client
   };

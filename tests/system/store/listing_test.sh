@@ -27,7 +27,7 @@ expect_equal 'the number of keys' \
 state_kb=$(($(anonymous_kb "${pid_of_replica[1]}") - empty_kb))
 
 # Writes to keys of the listing as fast as one client can: a new value for each, and some new keys
-# between them. It is one load: many short ones would use up the host's memory for retries.
+# between them.
 writer() {
   local round=0
   while true; do
@@ -39,8 +39,8 @@ writer() {
         print key "\tlater " round
         if (i % 10 == 0) print substr(key, 1, 8) "+\t" round
       }
-    }' || return 1
-  done | "$RKV" -s "$servers" load - >/dev/null
+    }' | "$RKV" -s "$servers" load - >/dev/null || return 1
+  done
 }
 
 # Measures the most memory that a replica uses until a condition holds; sets $most.
@@ -80,8 +80,7 @@ for id in 1 2; do
 done
 
 children=$(pgrep -P "$writer")
-# shellcheck disable=SC2086 # a word for each pid
-kill "$writer" $children 2>/dev/null
+kill "$writer" 2>/dev/null
 wait "$writer" 2>/dev/null
 children_ended() {
   local child

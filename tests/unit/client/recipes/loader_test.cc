@@ -57,7 +57,8 @@ class LoaderTest : public CppUnit::TestFixture {
       CPPUNIT_ASSERT(calls[i].operation.first_outstanding <= i + 1);
       CPPUNIT_ASSERT(calls[i].operation.client == calls[0].operation.client);
     }
-    CPPUNIT_ASSERT(calls.back().operation.first_outstanding > 1);
+    // The last put frees nearly all answers at the server.
+    CPPUNIT_ASSERT(calls.back().operation.first_outstanding > kCount - 8);
   }
 
   void keeps_within_its_window_of_calls() {

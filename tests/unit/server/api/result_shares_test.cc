@@ -20,6 +20,8 @@ class ResultSharesTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_write_that_fails_frees_nothing);
   CPPUNIT_TEST(full_windows_are_never_refused);
   CPPUNIT_TEST(a_thousand_new_clients_a_second_are_never_refused);
+  CPPUNIT_TEST(replies_that_were_freed_at_another_replica_do_not_count);
+  CPPUNIT_TEST(replies_under_way_count);
   CPPUNIT_TEST(a_value_under_way_counts_for_a_result);
   CPPUNIT_TEST_SUITE_END();
 
@@ -89,6 +91,28 @@ class ResultSharesTest : public CppUnit::TestFixture {
       CPPUNIT_ASSERT(now_ - std::exchange(begun, now_) >= seconds(10));
       table_.begin_epoch(table_.epoch() + 1);
     }
+  }
+
+  // As loads that begin at a follower and end at the leader.
+  void replies_that_were_freed_at_another_replica_do_not_count() {
+    ResultShares leader;
+    for (int load = 0; load < 200; ++load) {
+      ++client_;
+      for (std::uint64_t i = 1; i <= 1000; ++i) {
+        CPPUNIT_ASSERT(write(shares_, "script", {client_, i, 1}, 0));
+      }
+      CPPUNIT_ASSERT(write(leader, "script", {client_, 1001, 1001}, 0));
+    }
+  }
+
+  void replies_under_way_count() {
+    const std::size_t half = kv::SessionLimits().replies_max / 2;
+    std::size_t taken = 0;
+    while (taken < 2 * half &&
+           begin(shares_, "greedy", {taken / 1000 + 1, taken % 1000 + 1, 1}, 0).ok()) {
+      ++taken;
+    }
+    CPPUNIT_ASSERT_EQUAL(half + 1, taken);
   }
 
   void a_value_under_way_counts_for_a_result() {
