@@ -236,6 +236,11 @@ Options parse_options(int argc, char** argv) {
     refuse("watches, etcd and lists need rkv with paxos; --sections rates leaves them out");
   }
   if (!options.table.empty() && !options.beside.empty()) refuse("--beside goes without --table");
+  for (const char* program : {"/rkvd", "/rkv-etcd"}) {
+    if (!options.beside.empty() && !std::filesystem::exists(options.beside + program)) {
+      refuse(options.beside + program + " is missing; run make all etcd in that tree");
+    }
+  }
   if (optind != argc) refuse("what is " + std::string(argv[optind]) + "?");
   return options;
 }
