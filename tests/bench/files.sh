@@ -6,7 +6,12 @@
 #     bash tests/bench/files.sh [MB [BUILD...]]     1000
 set -euo pipefail
 top=$(cd "$(dirname "$0")/../.." && pwd)
-mapfile -t builds < <(realpath "${BUILD:-$top/build}" "${@:2}")
+mapfile -t builds < <(realpath -m "${BUILD:-$top/build}" "${@:2}")
+for build in "${builds[@]}"; do
+  [[ -x $build/rkv && -x $build/rkvd ]] && continue
+  echo "$build lacks rkv or rkvd. Run make in the tree, and give the path TREE/build." >&2
+  exit 2
+done
 export PYTHONPATH=$top/tests/system/lib
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

@@ -238,7 +238,8 @@ Options parse_options(int argc, char** argv) {
   if (!options.table.empty() && !options.beside.empty()) refuse("--beside goes without --table");
   for (const char* program : {"/rkvd", "/rkv-etcd"}) {
     if (!options.beside.empty() && !std::filesystem::exists(options.beside + program)) {
-      refuse(options.beside + program + " is missing; run make all etcd in that tree");
+      refuse(options.beside + program + " is missing. Run make all etcd in the other tree, and " +
+             "give the path TREE/build.");
     }
   }
   if (optind != argc) refuse("what is " + std::string(argv[optind]) + "?");
