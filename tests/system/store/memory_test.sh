@@ -98,7 +98,8 @@ end_replicas
 
 step 'under 2pc, puts are refused at the limit; deletes make room'
 begin_replicas --replication 2pc --memory-mb 128
-expect_status 0 rkv load data.tsv
+# The limit is 64 MiB, and a value counts an eighth more than its size. So about 596 keys fit.
+expect_status 0 rkv load - < <(lines 1 590)
 for number in {1..150}; do
   rkv --timeout 2 put "more/$number" "$filler" >/dev/null 2>refusal || break
 done
