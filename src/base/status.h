@@ -42,7 +42,8 @@ std::string_view to_string(StatusCode code);
 // a reason are for people. reasons.h has the few that stand for a cause on the wire.
 enum class Cause : std::uint8_t {
   kOther,
-  kDiskFull,          // too few replicas have room on their disks for a put
+  kDiskFull,          // too few replicas have room for a put
+  kMemoryFull,        // of a replica's problem: under 2pc or forward, its keys fill its memory
   kRedisTakesNoPuts,  // its memory is full, or its settings forbid them
   kNeedsTls,          // the server requires TLS, and this side does not use it
   kLogDamaged,        // the log of this replica has lost its last promise

@@ -261,6 +261,7 @@ std::string why_two_clusters(const std::vector<StatusRow>& rows) {
 std::string why_no_room(const std::vector<StatusRow>& rows) {
   std::size_t full = 0;
   for (const ReplicaStatus* status : answers_in(rows)) {
+    if (status->problem_cause == Cause::kMemoryFull) return full_memory_of(status->replica);
     if (status->problem_cause != Cause::kDiskFull) continue;
     ++full;
     if (write_needs_all(*status) || 2 * full >= status->peers.size() + 1) {

@@ -68,7 +68,7 @@ struct WriteTrial {
 // prevented one.
 Verdict judge_trials(const Verdict& before, const std::vector<WriteTrial>& trials);
 
-// Why puts are refused for a full disk, as the replicas report it; empty if they do not.
+// Why puts are refused for a full disk or memory, as the replicas report it; empty if they do not.
 std::string why_no_room(const std::vector<StatusRow>& rows);
 
 // The size of the data and its limit, as the replica that has applied most reports them.

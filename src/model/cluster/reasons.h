@@ -16,6 +16,8 @@ constexpr const char* kIsNearlyFull = "is nearly full";
 constexpr const char* kNoMajorityHasRoom = "no majority of the replicas has room for writes";
 constexpr const char* kDiskIsNearlyFull =
     "the disk has less than 64 MiB free: only deletes are taken, and below 32 MiB nothing";
+constexpr const char* kMemoryIsNearlyFull =
+    "is nearly full: delete keys, or raise rkvd --memory-mb";
 constexpr const char* kRedisTakesNoPuts = "Redis takes no puts";
 
 // The first use of a feature in an upgraded cluster waits for a member.
@@ -35,10 +37,10 @@ inline std::string full_disk_of(ReplicaId replica) {
   return "the disk of replica " + std::to_string(replica.value) + " " + kIsNearlyFull;
 }
 
-// Why a put is refused under 2pc and forward, which keep all keys in memory.
+// Why a put is refused under 2pc and forward, which keep all keys in memory. It is also the problem
+// of that replica.
 inline std::string full_memory_of(ReplicaId replica) {
-  return "the memory of replica " + std::to_string(replica.value) + " " + kIsNearlyFull +
-         ": delete keys, or raise rkvd --memory-mb";
+  return "the memory of replica " + std::to_string(replica.value) + " " + kMemoryIsNearlyFull;
 }
 
 // The cause of a refusal by a server.
@@ -53,6 +55,10 @@ inline Cause cause_of_refusal(std::string_view reason) {
 // of a past write, which says nothing about the present.
 inline Cause cause_of_problem(std::string_view problem) {
   if (problem.find(kDiskIsNearlyFull) != std::string_view::npos) return Cause::kDiskFull;
+  if (problem.starts_with("the memory of replica ") &&
+      problem.find(kMemoryIsNearlyFull) != std::string_view::npos) {
+    return Cause::kMemoryFull;
+  }
   const bool is_redis = problem.find(kRedisTakesNoPuts) != std::string_view::npos;
   return is_redis ? Cause::kRedisTakesNoPuts : Cause::kOther;
 }

@@ -38,7 +38,7 @@ std::string Forward::why_refused(std::string_view command) const {
   return is_paused_ ? "the members of the cluster are changing" : why_no_room(command);
 }
 
-// A peer reports only whether it has room for puts.
+// A peer reports only whether it has room for puts, and not what it lacks.
 std::string Forward::why_no_room(std::string_view command) const {
   std::optional<ReplicaId> full;
   for (const auto& [id, peer] : peers_) {
@@ -47,11 +47,14 @@ std::string Forward::why_no_room(std::string_view command) const {
   if (!room_.has_room) full = options_.self;
   if (!full) return {};
   if (room_.has_room_to_free && options_.frees_space && options_.frees_space(command)) return {};
-  return full_disk_of(*full);
+  if (*full != options_.self) return "the memory or " + full_disk_of(*full);
+  return room_.lacks_memory ? full_memory_of(*full) : full_disk_of(*full);
 }
 
 protocol::Role Forward::role() const {
-  return {"replica", ReplicaId(), room_.has_room ? "" : full_disk_problem(), room_.has_room};
+  if (room_.has_room) return {"replica", ReplicaId(), "", true};
+  return {"replica", ReplicaId(),
+          room_.lacks_memory ? full_memory_of(options_.self) : full_disk_problem(), false};
 }
 
 void Forward::recover(protocol::Recovery recovery, TimePoint now, Effects& /*effects*/) {

@@ -121,6 +121,8 @@ struct LogRoom {
   // So many commands wait to be applied that the protocol should take no further ones for now.
   bool has_backlog = false;
   bool has_room_to_catch_up = true;  // in the log, for values that are chosen already
+  // The disks have room, but has_room is false: the store keeps all keys in memory, which is full.
+  bool lacks_memory = false;
   bool operator==(const LogRoom&) const = default;
 };
 

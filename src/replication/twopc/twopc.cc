@@ -48,6 +48,7 @@ class TwoPc::Parts {
   void on(protocol::SetMembers&& members);
   void on(const protocol::LogRoom& room) {
     context.log_has_room = room.has_room;
+    context.lacks_memory = room.lacks_memory;
     context.log_has_room_to_free = room.has_room_to_free;
     context.has_backlog = room.has_backlog;
   }
@@ -395,7 +396,8 @@ protocol::Role TwoPc::role() const {
                        : std::to_string(in_doubt) + " transactions are in doubt: their keys are";
     role.problem += " locked until the coordinator or another replica reports the outcome";
   } else if (!parts_->context.log_has_room) {
-    role.problem = full_disk_problem();
+    role.problem =
+        parts_->context.lacks_memory ? full_memory_of(options.self) : full_disk_problem();
   }
   return role;
 }

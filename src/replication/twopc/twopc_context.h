@@ -61,6 +61,7 @@ class Context {
   bool log_has_room = true;
   bool log_has_room_to_free = true;
   bool has_backlog = false;  // see protocol::LogRoom
+  bool lacks_memory = false;
   bool participant_is_running = true;
   bool is_paused = false;  // no write begins: protocol::Pause
 
@@ -112,7 +113,8 @@ class Context {
     if (has_backlog) return own_name() + " has too many writes that are not applied yet";
     const bool has_room = log_has_room || (log_has_room_to_free && options.frees_space &&
                                            options.frees_space(command));
-    return has_room ? std::string() : full_disk_of(options.self);
+    if (has_room) return {};
+    return lacks_memory ? full_memory_of(options.self) : full_disk_of(options.self);
   }
 
   // Lamport clock: not lower than any clock received.

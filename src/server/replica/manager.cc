@@ -255,6 +255,10 @@ void Manager::look_at_log_room() {
     room = {false, room.has_room_to_free && log_->has_room_to_free()};
     room.has_room_to_catch_up = log_->has_room_to_catch_up();
   }
+  if (room.has_room && !store_.memory_use().has_room_for_keys) {
+    room.has_room = false;
+    room.lacks_memory = true;
+  }
   room.has_backlog = state_machine_.last_position() - store_.applied() >= limits_.backlog_max ||
                      state_machine_.waiting_bytes() >= limits_.backlog_bytes_max;
   if (room != room_) queue_.add(room_ = room);

@@ -7,7 +7,6 @@
 #include "base/security_counters.h"
 #include "base/version.h"
 #include "model/cluster/features.h"
-#include "model/cluster/reasons.h"
 #include "model/cluster/write_counters.h"
 #include "os/net/event_loop.h"
 #include "store/machine/size_limit.h"
@@ -141,10 +140,6 @@ void add_client_metrics(const rpc::Server& server, const api::Requests& requests
   add_backend_metrics(requests.backend(), metrics);
   metrics.add_problem([&requests] {
     const std::string_view why = requests.why_closed();
-    const kv::Store* const store = requests.backend().store();
-    if (why.empty() && store != nullptr && !store->memory_use().has_room_for_keys) {
-      return full_memory_of(requests.cluster().self);
-    }
     return why.empty() ? requests.backend().role().problem : std::string(why);
   });
   add_write_metrics(requests.writer().writes(), metrics);

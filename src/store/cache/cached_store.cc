@@ -42,10 +42,6 @@ std::size_t CachedStore::table_bytes_max() const {
   return memory_.bytes_max - std::min(leases_.bytes(), memory_.bytes_max / 2);
 }
 
-Store::Room CachedStore::room() const {
-  return memory_use().has_room_for_keys ? Room::kForAll : Room::kForDeletes;
-}
-
 MemoryUse CachedStore::memory_use() const {
   const Table& table = cache_.table();
   return {.bytes = table.memory() + leases_.bytes(),

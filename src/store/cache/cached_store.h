@@ -44,7 +44,7 @@ class CachedStore : public Store {
   };
   struct Memory {
     std::size_t bytes_max = SIZE_MAX;  // for entries and leases
-    // If false, the table must be complete, and room() refuses puts at that limit.
+    // If false, the table must be complete, and has no room for keys at that limit.
     bool evicts = false;
     bool keeps_compacted = true;  // see Coordination::floor()
     Duration history_age = {};    // after it, a change leaves the history; 0: never
@@ -61,7 +61,6 @@ class CachedStore : public Store {
   PageLane lane_of(const Scan& scan) const override;
   Position pin() override;
   void unpin(Position at) override;
-  Room room() const override;
   MemoryUse memory_use() const override;
   std::uint64_t epoch() const override { return epoch_; }
   const MembersAt& members() const override { return members_; }

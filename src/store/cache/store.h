@@ -96,10 +96,10 @@ class Store {
   // because watchers may wait for it.
   virtual bool wants_write() const { return false; }
   virtual MemoryUse memory_use() const = 0;
-  // Which further writes the store has room for. Cheap. The caller should take no others,
+  // Which further writes the store's disk has room for. Cheap. The caller should take no others,
   // but may still apply them: they become durable when there is room.
   enum class Room { kForAll, kForDeletes, kNone };
-  virtual Room room() const = 0;
+  virtual Room room() const { return Room::kForAll; }
 
   // Applies the changes of one position, which must be the last one plus 1. All of them become
   // durable together with the position, or none. find() must know each key that exists. The history

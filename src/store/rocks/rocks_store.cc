@@ -273,7 +273,7 @@ std::uint64_t RocksStore::unwritten_bytes() const {
 // Unwritten puts do not count against deletes, which may make them unnecessary.
 kv::Store::Room RocksStore::room() const {
   const std::uint64_t free = database_->free_bytes();
-  if (free >= database_->reserve() + unwritten_bytes()) return CachedStore::room();
+  if (free >= database_->reserve() + unwritten_bytes()) return Room::kForAll;
   const bool takes_deletes =
       free >= kDiskReserve / 2 &&
       free >= room_after_deletes(summary().longest_key) + unwritten_delete_bytes_;

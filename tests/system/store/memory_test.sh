@@ -1,6 +1,6 @@
 #!/bin/bash
 # Data that is larger than the cache: reads, writes, listings, a backup and a start. A slow disk
-# causes no election. Under 2pc, puts are refused before the memory ends.
+# causes no election. Under 2pc and forward, puts are refused before the memory ends.
 # timeout: 400
 # shellcheck disable=SC2154 # variables of the libraries
 . "$(dirname "$0")/../lib/lib.sh"
@@ -96,14 +96,22 @@ expect_equal 'the ballots' "$(ballots)" "$ballots_before"
 expect_equal_hashes
 end_replicas
 
-step 'under 2pc, puts are refused at the limit; deletes make room'
-begin_replicas --replication 2pc --memory-mb 128
-# The limit is 64 MiB, and a value counts an eighth more than its size. So about 596 keys fit.
-expect_status 0 rkv load - < <(lines 1 590)
-for number in {1..150}; do
-  rkv --timeout 2 put "more/$number" "$filler" >/dev/null 2>refusal || break
+for replication in 2pc forward; do
+  step "under $replication, puts are refused at the limit; deletes make room"
+  begin_replicas --replication "$replication" --memory-mb 128
+  # The limit is 64 MiB, and a value counts an eighth more than its size. So about 596 keys fit.
+  expect_status 0 rkv load - < <(lines 1 590)
+  for number in {1..150}; do
+    rkv --timeout 2 put "more/$number" "$filler" >/dev/null 2>refusal || break
+  done
+  full='the memory of replica . is nearly full.*--memory-mb'
+  expect_match 'the refusal' "$(<refusal)" "$full"
+  expect_status 3 rkv health --write
+  expect_match 'the verdict' "$error" "reads work, writes do not: .*$full"
+  eventually grep -qE "$full" replicas/1/log
+  ! grep 'the disk' replicas/*/log || fail 'a replica blames its disk'
+  for number in {1..5}; do expect_status 0 rkv del "key/000$number"; done
+  expect_status 0 rkv put again yes
+  expect_value 300
+  end_replicas
 done
-expect_match 'the refusal' "$(<refusal)" 'the memory of replica . is nearly full.*--memory-mb'
-for number in {1..5}; do expect_status 0 rkv del "key/000$number"; done
-expect_status 0 rkv put again yes
-expect_value 300

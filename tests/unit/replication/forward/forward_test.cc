@@ -88,7 +88,8 @@ class ForwardTest : public CppUnit::TestFixture {
   void a_nearly_full_member_stops_puts_here_too() {
     all_up();
     step(protocol::PeerRoom{kThird, false});
-    CPPUNIT_ASSERT_EQUAL(std::string("the disk of replica 3 is nearly full"), refusal_of("put"));
+    CPPUNIT_ASSERT_EQUAL(std::string("the memory or the disk of replica 3 is nearly full"),
+                         refusal_of("put"));
     CPPUNIT_ASSERT(refusal_of("del").empty());
     step(protocol::PeerRoom{kThird, true});
     CPPUNIT_ASSERT(refusal_of("put").empty());

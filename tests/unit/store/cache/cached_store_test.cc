@@ -225,9 +225,9 @@ class CachedStoreTest : public CppUnit::TestFixture {
   void a_store_that_evicts_nothing_refuses_puts_at_its_limit() {
     restart({.bytes_max = 1000, .evicts = false});
     apply({{"a", std::string(1000, 'v')}});
-    CPPUNIT_ASSERT(store_->room() == Store::Room::kForDeletes);
+    CPPUNIT_ASSERT(!store_->memory_use().has_room_for_keys);
     apply({{"a", std::nullopt}});
-    CPPUNIT_ASSERT(store_->room() == Store::Room::kForAll);
+    CPPUNIT_ASSERT(store_->memory_use().has_room_for_keys);
   }
 
   void what_was_dropped_is_reported_as_gone() {
