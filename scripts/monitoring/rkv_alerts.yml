@@ -187,8 +187,10 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "the disk of {{ $labels.instance }} is so full that it takes no puts"
-          description: Make room on the disk of the data directory, or delete keys.
+          summary: "{{ $labels.instance }} has no room for puts"
+          description: >-
+            Make room on the disk of the data directory, or delete keys. Under 2pc and forward, the
+            memory may be full instead: rkv status says which.
 
       - alert: RkvNearSizeLimit
         expr: max by (job) (rkv_size_bytes / (rkv_size_limit_bytes > 0)) >= 0.8

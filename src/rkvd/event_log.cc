@@ -21,7 +21,7 @@ constexpr std::array<WatchedLimit, 4> kWatchedLimits = {{
     {"connections_refused", "connections are refused at a limit"},
     {"calls_overloaded", "calls are refused as busy"},
     {"writes_store_full", "writes are refused at the limit of size, or of the memory for leases"},
-    {"disk_has_room", "the disk is nearly full, so puts are refused"},
+    {"disk_has_room", "puts are refused for lack of room"},
 }};
 
 }  // namespace

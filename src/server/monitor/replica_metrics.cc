@@ -53,8 +53,8 @@ void add_disk_metrics(const datadir::ReplicaFiles& files, const replica::Manager
       "disk_log_bytes", "bytes of the log on disk",
       [&files] { return files.log() == nullptr ? 0 : files.log()->size(); }, kNotInStatus);
   metrics.add_gauge(
-      "disk_has_room", "0 if the disk is so full that this replica takes no puts",
-      [&manager] { return manager.disk_has_room() ? 1 : 0; }, kNotInStatus);
+      "disk_has_room", "0 if the disk, or under 2pc and forward the memory, is too full for puts",
+      [&manager] { return manager.has_room() ? 1 : 0; }, kNotInStatus);
   metrics.add_histogram("rkv_sync_duration_seconds",
                         "time of a write to the log with its sync; under forward to the state",
                         [&files] { return files.syncs(); });

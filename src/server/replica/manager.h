@@ -228,8 +228,8 @@ class Manager {
   bool quiet() const;
   // Whether a batch of the log is not durable yet.
   bool is_syncing() const { return log_ != nullptr && log_->durable() < persists_; }
-  // False if the disk of the log or of the state is too full for puts.
-  bool disk_has_room() const { return room_.has_room || room_.lacks_memory; }
+  // False if the disk of the log or of the state, or the memory for all keys, is too full for puts.
+  bool has_room() const { return room_.has_room; }
 
  private:
   bool has_work() const {
