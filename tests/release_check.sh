@@ -12,7 +12,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 
 checks=(address thread analyzer dist seeds mutants chaos heavy-caller attacks redis-nemesis fuzzers
-  upgrade bad-day clients monitoring packages containers)
+  upgrade bad-day network clients monitoring packages containers kubernetes newest)
 version=$(sed -n 's/.*kSoftwareVersion = "\(.*\)".*/\1/p' src/base/version.h)
 results=build/release-check/$version
 reason_lines=12
@@ -21,7 +21,7 @@ long_fuzzers=(etcd_session etcd_snapshot history_files)
 
 # The options of an outer make, and these variables, would change what is checked.
 unset MAKEFLAGS MFLAGS MAKELEVEL MAKEOVERRIDES
-unset BUGS CHAOS_TESTS CLIENTS LIGHT ONLY RUNS SAN SEEDS TARGETS
+unset BUGS CHAOS_TESTS CLIENTS LIGHT ONLY ROWS RUNS SAN SEEDS SYSTEMS TARGETS
 
 # ---- what the checks use ------------------------------------------------------------------------
 
@@ -106,10 +106,20 @@ check_bad_day() {
     BAD_DAY_REPLICATION=forward run_make check TESTS=bad_day_test
 }
 
+check_network() { needs_root && needs_packages && run_make check-network; }
 check_clients() { needs_packages && run_make check-clients; }
 check_monitoring() { needs_packages monitoring && run_make check-monitoring; }
 check_packages() { needs_root && needs_packages check-packages && run_make check-packages; }
 check_containers() { needs_root && needs_packages check-containers && run_make check-containers; }
+
+# It takes the image that the check of the containers has built.
+check_kubernetes() {
+  needs_root && needs_packages || return
+  [[ -f build/image.tar ]] || cannot_run 'the check "containers" has left no image' || return
+  run_make check-kubernetes IMAGE=build/image.tar
+}
+
+check_newest() { run_make check-newest; }
 
 # ---- running them -------------------------------------------------------------------------------
 

@@ -16,7 +16,7 @@
 #                         ROUNDS=n, CHAOS_TESTS="crash pause ..." for some of them
 #   make redis-nemesis    gateways to real Redis servers under resharding, failovers, kills and
 #                         pauses: MINUTES=5 REDIS=redis-server SEED=n
-#   make check-upgrade    the upgrade from an optimized build of the last release, at full load
+#   make check-upgrade    the upgrade from an optimized build of the last release under load, and back
 #   make check-clients    Kubernetes, Patroni, CoreDNS and Traefik on rkv-etcd, as root;
 #                         CLIENTS="..." for some of them
 #   make check-monitoring promtool, a real Prometheus, and the status page in Chromium, after
@@ -136,7 +136,7 @@ build/released/%/rkv: tests/system/upgrade/released/build.sh \
 
 .PHONY: check-upgrade
 check-upgrade: build/released/$(RELEASED)/optimized/rkv
-	FULL_LOAD=1 $(MAKE) check TESTS=upgrade_test
+	FULL_LOAD=1 $(MAKE) check TESTS='upgrade_test joining_upgrade_test'
 build/released/$(RELEASED)/optimized/rkv: build/released/$(RELEASED)/rkv
 	$(call SAY,old)
 	bash tests/system/upgrade/released/build.sh $(RELEASED) $(@D) -O2

@@ -29,7 +29,7 @@ release_check() {   # script of the stand-ins, names of checks...
   PATH=$test_directory/bin:$PATH bash tree/tests/release_check.sh "${@:2}"
 }
 
-step 'a failure, a missing package and a skipped test fail their checks, with the reason'
+step 'a failure, a missing package or image, and a skipped test fail their checks, with the reason'
 expect_status 1 release_check 'case $call in
   *mutants) echo "a bug is NOT FOUND"; echo "make: *** [mutants] Error 1"; exit 2 ;;
   deps.sh*monitoring) echo "could not install chromium"; exit 1 ;;
@@ -38,19 +38,20 @@ expect_status 1 release_check 'case $call in
   check.sh*dist.tests) echo "skipped  upgrade_test  needs the commit 1234" ;;
 esac'
 expect_equal 'the failures' "$(awk '/^FAILED/ { print $2 }' <<<"$output" | xargs)" \
-  'thread mutants monitoring'
-for reason in 'NOT FOUND' 'could not install chromium' 'needs a loop device'; do
+  'thread mutants monitoring kubernetes'
+for reason in 'NOT FOUND' 'could not install chromium' 'needs a loop device' 'left no image'; do
   expect_match 'a reason' "$output" $'\n    [^\n]*'"$reason"
 done
 expect_match 'a line' "$output" $'\nok +chaos +[0-9]+ min [^\n]* the end of make [^\n]*chaos'
-expect_equal 'the last line' "$(tail -n 1 <<<"$output")" '14 passed, 3 failed'
+expect_equal 'the last line' "$(tail -n 1 <<<"$output")" '16 passed, 4 failed'
 
 step 'the next run repeats only these, and prints all lines'
+touch tree/build/image.tar
 expect_status 0 release_check :
 expect_equal 'the calls' "$(grep -v '^deps.sh' calls | awk '{ print $NF }' | xargs)" \
-  'SAN=thread SAN=thread mutants check-monitoring'
+  'SAN=thread SAN=thread mutants check-monitoring IMAGE=build/image.tar'
 expect_equal 'the calls of the long set' "$(grep -c '^check.sh long ' calls)" 1
-expect_equal 'the lines' "$(grep -c '^ok ' <<<"$output")" 17
+expect_equal 'the lines' "$(grep -c '^ok ' <<<"$output")" 20
 
 step 'a named check runs again, and loses its pass if it is stopped'
 expect_status 1 release_check 'kill -TERM $$' attacks

@@ -1,14 +1,11 @@
 """The case of joining_state_test.sh."""
 
-import base64
 import json
 import os
 
-import http_harness
-import launcher
 import tls_harness as tls
-from launcher import LOCAL, wait_until
-from named_hosts import JOIN_DEADLINE_S, NO_ANSWER, Case, Load, names_of
+from launcher import wait_until
+from named_hosts import JOIN_DEADLINE_S, Case
 
 # More than the cache of these options holds, and than the two segments that a log keeps.
 SMALL_MEMORY = ['--memory-mb', 128, '--log-keep-mb', 1, '--history-mb', 1]
@@ -16,25 +13,6 @@ VALUES, VALUE_BYTES = 800, 60_000
 
 
 class LargeState(Case):
-    def ask(self, gateway, path, **texts):
-        body = {name: base64.b64encode(text.encode()).decode() for name, text in texts.items()}
-        return http_harness.fetch(LOCAL, gateway.port, f'/v3/{path}', 'POST', json.dumps(body))
-
-    def load_through_gateway(self, hosts):
-        gateway = launcher.Server('gateway', f'{os.environ["BUILD"]}/rkv-etcd', starter=self.spawn)
-        gateway.start('-s', names_of(hosts), '--listen', gateway.address)
-
-        def put(key, value):
-            try:
-                answer = self.ask(gateway, 'kv/put', key=key, value=value)
-            except NO_ANSWER as error:
-                return repr(error)
-            return answer.status != 200 and answer.text
-        load = Load(put)
-        self.addCleanup(load.stop)
-        load.wait_for_write()
-        return gateway, load
-
     def fill(self, hosts):
         with open('values', 'w', encoding='ascii') as file:
             for number in range(VALUES):
@@ -52,7 +30,7 @@ class LargeState(Case):
     def test_a_lost_disk_gets_the_whole_state_beside_a_gateway(self):
         hosts = lost, *others = self.hosts()
         for each in hosts:
-            each.base += [*SMALL_MEMORY, '--state-mb-per-s', 20, '--election-ms', 500 * tls.FACTOR]
+            each.base += [*SMALL_MEMORY, '--state-mb-per-s', 20]
         self.fill(self.found(hosts))
         gateway, load = self.load_through_gateway(hosts)  # it prefers the host that is lost
         old_id = self.wait_for_voters(hosts)[lost.name]

@@ -1,5 +1,6 @@
 """What the tests of --name, --join and --init share: hosts, a checked load, and expectations."""
 
+import base64
 import contextlib
 import http.client
 import itertools
@@ -14,7 +15,7 @@ import http_harness
 import launcher
 import network
 import tls_harness as tls
-from launcher import DEADLINE_S, wait_until
+from launcher import DEADLINE_S, LOCAL, wait_until
 
 RKVD, RKV = os.environ['RKVD'], os.environ['RKV']
 HTTP_PORT = 8411
@@ -294,6 +295,25 @@ class Case(tls.Case):
         self.addCleanup(load.stop)
         load.wait_for_write()
         return load
+
+    def ask(self, gateway, path, **texts):
+        body = {name: base64.b64encode(text.encode()).decode() for name, text in texts.items()}
+        return http_harness.fetch(LOCAL, gateway.port, f'/v3/{path}', 'POST', json.dumps(body))
+
+    def load_through_gateway(self, hosts):
+        gateway = launcher.Server('gateway', f'{os.environ["BUILD"]}/rkv-etcd', starter=self.spawn)
+        gateway.start('-s', names_of(hosts), '--listen', gateway.address)
+
+        def put(key, value):
+            try:
+                answer = self.ask(gateway, 'kv/put', key=key, value=value)
+            except NO_ANSWER as error:
+                return repr(error)
+            return answer.status != 200 and answer.text
+        load = Load(put)
+        self.addCleanup(load.stop)
+        load.wait_for_write()
+        return gateway, load
 
     def expect_keys(self, hosts, expected=None):
         """Each host has these values in its own state; by default the key of found()."""
