@@ -14,7 +14,7 @@ usage() {
 usage: kv_r.sh [-f REPLICAS.CONF] [-d DIR] [--ssh] COMMAND
 
   start [OPTION...]  start the replicas of the file that live on this host, each with these
-                     options for rkvd (--replication 2pc, --election-ms 300 ...), and wait until
+                     options for rkvd (--replication 2pc, --memory-mb 1024 ...), and wait until
                      all answer and, if they are a majority, serve; under 2pc, until all see one
                      another. Creates the cluster when none has data yet. Those that run already
                      are left as they are. With --restore FILE, the new cluster has the keys of
