@@ -16,7 +16,7 @@
 #                         ROUNDS=n, CHAOS_TESTS="crash pause ..." for some of them
 #   make redis-nemesis    gateways to real Redis servers under resharding, failovers, kills and
 #                         pauses: MINUTES=5 REDIS=redis-server SEED=n
-#   make check-upgrade    the upgrade from an optimized build of the last release under load, and back
+#   make check-upgrade    from an optimized build of the last release under load, and back
 #   make check-clients    Kubernetes, Patroni, CoreDNS and Traefik on rkv-etcd, as root;
 #                         CLIENTS="..." for some of them
 #   make check-monitoring promtool, a real Prometheus, and the status page in Chromium, after
