@@ -4,8 +4,6 @@
 # timeout: 480
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib/lib.sh"
-stretch_elections
-export RKV_TIMEOUT=$deadline
 
 keys=30000   # of 1,000 bytes: more than the memory for old versions takes
 

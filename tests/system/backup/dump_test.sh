@@ -6,8 +6,6 @@
 # timeout: 300
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib/lib.sh"
-stretch_elections
-export RKV_TIMEOUT=$deadline
 
 keys=200000
 

@@ -24,7 +24,7 @@ expect_load_at_leader() {   # command that runs rkv...
 
 # Without rules, a call in the clear would succeed.
 unset RKVD_ACCESS
-make_replicas 3 --tls offer --election-ms 1500
+make_replicas 3 --tls offer
 launch_all
 
 step 'a load with a wrong --ca stores nothing'

@@ -99,9 +99,8 @@ expect_match 'stderr of rkv demo' "$(normalized <<<"$error")" \
 nothing happened\$"
 unset RKV_SERVERS RKV_TIMEOUT
 
-# A call that no replica can serve is refused after a second. A stall of a busy machine must
-# not cause an election while the output of status is compared.
-start_cluster 3 --request-timeout-ms 1000 --election-ms 600
+# A call that no replica can serve is refused after a second.
+start_cluster 3 --request-timeout-ms 1000
 export RKV_SERVERS=${address_of_replica[1]}
 
 step 'put, get and del'

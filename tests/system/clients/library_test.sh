@@ -7,7 +7,6 @@
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib/lib.sh"
 . "$(dirname "${BASH_SOURCE[0]}")/library_lib.sh"
-stretch_elections
 
 step 'make install'
 make_there install

@@ -3,7 +3,6 @@
 # TCP and UDP.
 # quick
 . "$(dirname "$0")/../lib/lib.sh"
-stretch_elections
 
 start_cluster 3
 for id in 1 2 3; do

@@ -8,7 +8,6 @@ if [[ -z ${TSHARK_TEST_INSIDE:-} ]]; then
   exec unshare --net --mount --pid --fork --kill-child --mount-proc bash "$0"
 fi
 . "$(dirname "$0")/../lib/lib.sh"
-stretch_elections
 export PYTHONDONTWRITEBYTECODE=1
 
 client_program=$((0x20006b76)) peer_program=$((0x20006b77))

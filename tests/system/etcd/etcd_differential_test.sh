@@ -6,7 +6,6 @@
 # timeout: 300
 # shellcheck disable=SC2154 # variables of the libraries
 . "$(dirname "$0")/../lib/lib.sh"
-stretch_elections
 . "$(dirname "$0")/../lib/coordination.sh"
 . "$(dirname "$0")/etcd_lib.sh"
 

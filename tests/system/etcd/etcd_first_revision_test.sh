@@ -26,6 +26,7 @@ expect_revision() {   # revision
 }
 
 step 'the gateways start before the cluster'
+# A founder waits 1 s for the others, or this time. A slower founding takes revisions.
 make_replicas 3 --election-ms $((1000 * ${TIMEOUT_FACTOR:-1}))
 launch_gateways
 for id in 1 2 3; do eventually is_unhealthy "${address_of_gateway[id]}"; done

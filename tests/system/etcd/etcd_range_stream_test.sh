@@ -3,7 +3,6 @@
 # needs: python3
 # shellcheck disable=SC2154 # variables of the libraries
 . "$(dirname "$0")/../lib/lib.sh"
-stretch_elections
 . "$(dirname "$0")/../lib/coordination.sh"
 . "$(dirname "$0")/etcd_lib.sh"
 

@@ -3,7 +3,6 @@
 The gateway has --memory-mb 16. Its peak memory may grow by GROWTH_MB, and it serves another client.
 """
 
-import os
 import re
 import select
 import struct
@@ -11,8 +10,7 @@ import sys
 
 import grpc_client as h2
 from grpc_client import Connection, connect, frame, framed
-from json_client import (Client, encode, eventually, expect, expect_equal, prefix, put_step,
-                         revision_of, step)
+from json_client import Client, encode, expect, expect_equal, prefix, put_step, revision_of, step
 
 MIB = 1 << 20
 STREAMS_MAX = 10000
@@ -237,14 +235,6 @@ def peak_mb(pid):
         return int(re.search(r'VmHWM:\s*(\d+)', file.read())[1]) >> 10
 
 
-def expect_served(client, path):
-    """On a slow machine, the call may time out behind the long replies. It is repeated there."""
-    if os.environ.get('TIMEOUT_FACTOR', '1') == '1':
-        client.call(path, key=b'bystander')
-    else:
-        eventually(lambda: client.ask(path, {'key': b'bystander'})[0] == 200, f'{path} is served')
-
-
 def main(address, pid, growth_mb):
     bystander = Client(address)
     bystander.put(b'large', bytes(MIB))
@@ -256,8 +246,8 @@ def main(address, pid, growth_mb):
         step(client.__doc__)
         connections = client(address)
         for _ in range(30):
-            expect_served(bystander, 'kv/put')
-            expect_served(bystander, 'kv/range')
+            bystander.put(b'bystander', b'')
+            bystander.call('kv/range', key=b'bystander')
         print(f'  peak: {peak_mb(pid)} MiB')
         expect(peak_mb(pid) <= limit_mb, f'the gateway has had more than {limit_mb} MiB')
         for connection in connections:

@@ -52,7 +52,7 @@ class Members(Case):
         self.assertEqual({**after, replica.id: 0}, {**before, replica.id: 0})
 
     def test_the_leader_and_then_the_majority_are_lost(self):
-        replicas = leader, second, last = self.calm_cluster()
+        replicas = leader, second, last = self.cluster_leader_first()
         gateways = orphan, _, survivor = [self.etcd_gateway(each) for each in replicas]
         for gateway, leads in zip(gateways, (1, 0, 0)):
             wait_for_errors(gateway)
@@ -95,7 +95,7 @@ class Members(Case):
             wait_for_metric(gateway, HAS_LEADER, 1)
 
     def test_a_member_that_is_yet_to_join_is_not_down(self):
-        leader, _, last = self.calm_cluster()
+        leader, _, last = self.cluster_leader_first()
         gateway = self.etcd_gateway(leader)
         self.rkv(0, leader, 'member', 'add', '--no-wait', f'{LOCAL}:{free_port()}:{free_port()}')
         wait_until(lambda: '"joined": false' in

@@ -100,9 +100,9 @@ class Case(tls.Case):
         self.wait_for_cluster(replicas)
         return replicas
 
-    def calm_cluster(self):
-        """Three replicas that keep their leader on a busy machine. The leader is the first."""
-        replicas = self.cluster(3, '--election-ms', str(500 * tls.FACTOR))
+    def cluster_leader_first(self):
+        """Three replicas. The leader is the first."""
+        replicas = self.cluster(3)
         leader = replicas[0].http.wait_for_view(lambda view: view['leader'])['leader']
         return sorted(replicas, key=lambda each: each.id != leader)
 

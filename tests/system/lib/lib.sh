@@ -30,12 +30,6 @@ needs_plain_build() {   # the step
   return 1
 }
 
-# Raises --election-ms on a slow machine, for a test that writes megabytes at once. With the
-# default, the first long turn of a leader may cause an election.
-stretch_elections() {
-  ((${TIMEOUT_FACTOR:-1} == 1)) || export RKVD_ELECTION_MS=1000
-}
-
 step() {
   echo "- $*"
 }

@@ -4,7 +4,6 @@
 # its caches hold, and is restarted before the test uses it. Each replica must keep to budgets.
 
 export RKVD=$BUILD/failpoints/rkvd RKVD_THRESHOLD_DIVISOR=64 RKVD_MEMORY_MB=256
-stretch_elections
 
 ballast_keys=2000
 # What one process may read. A test with more data raises it.

@@ -86,7 +86,7 @@ class Counts(Case):
         self.expect_histogram(replica.http.metrics(), 'rkv_sync_duration_seconds')
 
     def test_paxos(self):
-        self.expect_counts_of_replica(self.calm_cluster()[1])
+        self.expect_counts_of_replica(self.cluster_leader_first()[1])
 
     def test_2pc(self):
         self.expect_counts_of_replica(self.cluster(2, '--replication', '2pc')[0])
@@ -154,7 +154,7 @@ class Faults(Case):
         return view
 
     def test_a_majority_is_lost_and_returns(self):
-        replicas = leader, second, last = self.calm_cluster()
+        replicas = leader, second, last = self.cluster_leader_first()
         view = self.wait_until_well(replicas)
         self.assertEqual([line for line in view['advice'] if 'Make room' not in line], [])
         fields = set(view) | set(view['replicas'][0])
@@ -194,7 +194,7 @@ class Faults(Case):
         self.wait_until_well(replicas)
 
     def test_a_paused_replica(self):
-        replicas = leader, _, paused = self.calm_cluster()
+        replicas = leader, _, paused = self.cluster_leader_first()
         paused.process.send_signal(signal.SIGSTOP)
         self.rkv(0, leader, 'put', SECRET, SECRET)
         view = leader.http.wait_for_view(lambda view: states_in(view)[paused.id] == 'down' and

@@ -132,7 +132,7 @@ class Page(Case):
 
     def test_a_cluster_fails_step_by_step(self):
         browser = self.browser
-        leader, second, last = self.calm_cluster()
+        leader, second, last = self.cluster_leader_first()
         self.load(last)
         browser.open(last.http.address)
         for count in range(1, 5):  # points of a plot
@@ -174,7 +174,7 @@ class Page(Case):
 
     def test_somebody_is_woken_up(self):
         browser = self.browser
-        leader, second, last = self.calm_cluster()
+        leader, second, last = self.cluster_leader_first()
         gateways = [self.etcd_gateway(each) for each in (leader, second)]
         self.load(last)
         last.http.wait_for_view(lambda view: len(view['past']) > 3 and len(view['gateways']) == 2)

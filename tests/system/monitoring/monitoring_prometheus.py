@@ -180,7 +180,7 @@ class Prometheus(Case):
                 if state in (None, each['state']) and each['labels']['alertname'] != 'RkvDiskLow']
 
     def test_it_scrapes_and_fires(self):
-        replicas = leader, second, _ = self.calm_cluster()
+        replicas = leader, second, _ = self.cluster_leader_first()
         single = self.single(*tls.tls_options(), context=https())
         gateway = self.etcd_gateway(second)
         self.start_prometheus([*replicas, gateway], [single])
@@ -234,7 +234,7 @@ class Prometheus(Case):
         wait_until(lambda: min(scrapes()) >= enough, lambda: self.ask('targets'))
 
     def test_rules_on_the_names_of_etcd(self):
-        replicas = _, second, last = self.calm_cluster()
+        replicas = _, second, last = self.cluster_leader_first()
         gateways = [self.etcd_gateway(each) for each in replicas]
         for _ in range(4):  # of the past, so they must raise no alarm
             self.rkv(0, replicas, 'member', 'move-leader')

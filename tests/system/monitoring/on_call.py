@@ -23,7 +23,7 @@ class OnCall(Case):
         return views[-1]
 
     def test_gateways_fall_silent(self):
-        first, second, last = self.calm_cluster()
+        first, second, last = self.cluster_leader_first()
         self.assertEqual((last.http.view()['gateways'], last.http.view()['may_fail']), ([], 1))
         gateways = [self.etcd_gateway(each) for each in (first, second)]
         self.view_when(last, lambda view: len(view['gateways']) == 2)
@@ -57,7 +57,7 @@ class OnCall(Case):
         def times():
             return [each.http.metrics()['rkv_last_backup_time_seconds'] for each in replicas]
 
-        replicas = first, _, last = self.calm_cluster()
+        replicas = first, _, last = self.cluster_leader_first()
         self.assertEqual(rkv(first, 'backup', '--prefix', 'a').returncode, 0)
         self.assertIsNone(last.http.view()['last_backup_age_s'])
         self.kill(last)
@@ -74,7 +74,7 @@ class OnCall(Case):
         self.assertEqual(times(), before)
 
     def test_an_outage_leaves_its_traces(self):
-        leader, second, last = self.calm_cluster()
+        leader, second, last = self.cluster_leader_first()
         client = last.client()
         client.put(SECRET, SECRET)
         self.kill(leader)
@@ -111,7 +111,7 @@ class OnCall(Case):
         self.assertIn('events', json.loads(rkv(last, '-w', 'json', 'status', '--events').stdout))
 
     def test_a_replacement_and_a_limit(self):
-        leader, second, last = self.calm_cluster()
+        leader, second, last = self.cluster_leader_first()
         self.assertEqual(rkv(last, 'limit', '1K').returncode, 0)
         self.assertEqual(rkv(last, 'put', SECRET.decode(), 'v' * 2000).returncode, 6)
         self.view_when(last, lambda view: 'at the limit of size' in json.dumps(view['events']))

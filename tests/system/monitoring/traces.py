@@ -14,7 +14,7 @@ from tls_harness import DEADLINE_S, wait_until
 
 CLIENT = None
 SECRET = 'a-secret-value'
-CALM = '--election-ms', str(1000 * tls.FACTOR)
+PAXOS = ()
 TWO_PC = '--replication', '2pc'
 FAILED = 'the condition has failed'
 FOR_EVER = ':0.001:1000000'
@@ -95,7 +95,7 @@ class Case(http_harness.Case):
 
     def paxos_cluster(self):
         """The leader is the first."""
-        replicas = self.cluster(3, *CALM)
+        replicas = self.cluster(3)
         # A new cluster raises its level by itself. That write must not fall into a trace.
         self.rkv(0, replicas, 'limit', 'none')
         leader = replicas[0].client().status().leader
@@ -274,7 +274,7 @@ class EveryProtocol(Case):
                 self.assertNotIn(SECRET, each.log())
 
     def test_other_clients_do_not_hide_the_traced_call(self):
-        for options in CALM, TWO_PC, ('--replication', 'forward'):
+        for options in PAXOS, TWO_PC, ('--replication', 'forward'):
             first, _ = self.cluster(2, *options)
             self.begin_load(first)
             trace = self.trace(first, 'put', 'mine', 'v')
@@ -333,7 +333,7 @@ class Tries(Case):
 
 class Words(Case):
     def test_a_failed_condition_is_named(self):
-        for options in CALM, TWO_PC:
+        for options in PAXOS, TWO_PC:
             replica, _ = self.cluster(2, *options)
             end = self.begin_trace(replica)
             self.expect_failed_conditions(replica)

@@ -11,7 +11,7 @@ write_file() {   # name
   done >"$1.tsv"
 }
 
-start_cluster 5 --election-ms $((150 * ${TIMEOUT_FACTOR:-1}))
+start_cluster 5
 write_file left
 write_file right
 for round in 1 2 3; do

@@ -18,7 +18,7 @@ serves_again() {
   [[ $(rkv_at 3 get last 2>/dev/null) == written ]]
 }
 
-make_replicas 3 --log-keep-mb 1 --election-ms 1000
+make_replicas 3 --log-keep-mb 1
 launch_all
 
 step 'the others move the first segment of their logs to the old ones'

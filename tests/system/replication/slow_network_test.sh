@@ -6,7 +6,6 @@
 [[ -n ${SLOW_NETWORK_INSIDE:-} ]] ||
   SLOW_NETWORK_INSIDE=1 exec unshare --net --pid --fork --kill-child --mount-proc bash "$0"
 . "$(dirname "$0")/../lib/lib.sh"
-stretch_elections
 
 ip link set lo mtu 1500 up || fail 'there is no loopback'
 tc qdisc add dev lo root tbf rate 50mbit burst 32k latency 50ms || fail 'the network is not slow'
@@ -27,8 +26,6 @@ for ((i = 0; i < 20; ++i)); do
 done
 expect_status 0 "$RKV" -f replicas.conf load values
 expect_match 'the result' "$output$error" 'loaded 20 keys, 0 errors'
-# A sanitizer can stall a replica for seconds, whatever the network does.
-needs_plain_build 'the leader stays' || exit 0
 expect_equal 'the number of elections' "$(elections)" "$elections"
 if grep -E 'is down: .*no answer within' replicas/*/log; then
   fail 'a replica was taken for dead'

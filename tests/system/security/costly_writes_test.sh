@@ -11,22 +11,17 @@ needs_plain_build 'the bound of memory' &&
 head -c 1000000 /dev/zero >value
 for key in $(seq 16); do echo "append journal/$key x"; done >appends
 
-# A writer may be refused as busy for as long as the others need.
-patient_rkv() {   # arguments...
-  "$RKV" --timeout $((6 * deadline)) "$@"
-}
-
 append_often() {   # count
   local round
   for ((round = 0; round < $1; ++round)); do
-    patient_rkv -s "$servers" txn appends >/dev/null || return
+    "$RKV" -s "$servers" txn appends >/dev/null || return
   done
 }
 
 for replication in paxos 2pc; do
   step "$replication: 96 transactions change 1.5 GB"
   start_cluster 2 --replication "$replication" --history-disk-mb 256
-  for key in $(seq 16); do expect_status 0 patient_rkv -s "$servers" put "journal/$key" @value; done
+  for key in $(seq 16); do expect_status 0 "$RKV" -s "$servers" put "journal/$key" @value; done
   writers=()
   for _ in $(seq 12); do
     start_process writers.log append_often 8
@@ -40,6 +35,6 @@ for replication in paxos 2pc; do
   kill_replicas 1 2
   start_replicas 1 2
   expect_equal 'the length' \
-    "$(patient_rkv -s "${address_of_replica[2]}" get journal/16 | wc -c)" 1000096
+    "$("$RKV" -s "${address_of_replica[2]}" get journal/16 | wc -c)" 1000096
   expect_equal_hashes
 done

@@ -6,6 +6,5 @@
 . "$(dirname "$0")/../lib/lib.sh"
 
 options=(--cap-mb 1024)
-needs_plain_build 'the bounds of memory and time' ||
-  options=(--cap-mb 0 --patient -- --election-ms 8000 --request-timeout-ms 20000)
+needs_plain_build 'the bound of memory' || options=(--cap-mb 0)
 exec python3 -B "$(dirname "$0")/heavy_caller.py" --minutes 0.15 --seed 1 --tls "${options[@]}"

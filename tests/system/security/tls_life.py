@@ -243,10 +243,9 @@ class Handshakes(Case):
             self.assertEqual(ended.returncode == 0, is_taken, f'{group}: {ended.stderr}')
 
     def test_a_flood_causes_no_election(self):
-        # The leader needs longer than this for the wave, unless it does other work in between.
-        # On a busy machine, the wave also outlasts the default time limit of a handshake.
-        replicas = self.secure_cluster(3, '--election-ms', str(500 * FACTOR),
-                                       '--handshake-timeout-s', '600')
+        # The wave takes longer than a lease, so the leader must do other work in between.
+        # On a busy machine, the wave outlasts the default time limit of a handshake.
+        replicas = self.secure_cluster(3, '--handshake-timeout-s', '600')
         clients = [each.client(tls=True) for each in replicas]
 
         def ballots():

@@ -46,8 +46,8 @@ class Trial:
         self.memory_mb = options.cap_mb // 2  # rkvd's default
         self.bytes = int(options.gb * 10**9)
         self.keys = self.bytes // 5000
-        self.replicas = store.make_cluster(3, os.environ['RKVD'], '--election-ms', 1000,
-                                           '--history-disk-mb', 512, starter=spawn_capped)
+        self.replicas = store.make_cluster(3, os.environ['RKVD'], '--history-disk-mb', 512,
+                                           starter=spawn_capped)
         self.ends = threading.Event()
         self.acknowledged, self.unanswered, self.peak_mib = [], 0, 0
 

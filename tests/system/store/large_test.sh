@@ -6,7 +6,6 @@
 # timeout: 300
 # shellcheck disable=SC2154 # variables of the libraries
 . "$(dirname "$0")/../lib/lib.sh"
-stretch_elections
 . "$(dirname "$0")/../lib/coordination.sh"
 
 longest_key=app/$(head -c 4092 /dev/zero | tr '\0' k)

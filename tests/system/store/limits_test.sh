@@ -4,7 +4,6 @@
 # timeout: 120
 # also made small
 . "$(dirname "$0")/../lib/lib.sh"
-stretch_elections
 
 start_cluster 3
 value_max=$((3 * 1024 * 1024))

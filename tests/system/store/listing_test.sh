@@ -4,7 +4,6 @@
 # timeout: 300
 # also made small
 . "$(dirname "$0")/../lib/lib.sh"
-stretch_elections
 
 keys=${LISTING_KEYS:-300000}
 # shellcheck disable=SC2034 # of made_small.sh

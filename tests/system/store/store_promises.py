@@ -126,7 +126,7 @@ class Space(Case):
 
     def overflow_a_follower(self):
         """Its disk is too small for the puts that the others take. Then those are deleted."""
-        first, _, full = replicas = self.make(3, '--election-ms', 2000)
+        first, _, full = replicas = self.make(3)
         self.mount_disk(full, 130)
         self.start(replicas)
         # The puts go to the leader. A follower that lags would restart with another's state.
@@ -194,7 +194,7 @@ class Space(Case):
 
 class Work(Case):
     def test_a_slow_follower_lags_within_its_memory(self):
-        replicas = self.start(self.make(3, '--election-ms', 2000, '--history-mb', 0))
+        replicas = self.start(self.make(3, '--history-mb', 0))
         leader, slow, _ = store.leader_first(replicas)
         slow.restart(failpoints='reader_before_key=delay:1000')
         leader.run(puts(BALLAST, 1))

@@ -4,7 +4,8 @@
 # timeout: 300
 # shellcheck disable=SC2154 # variables of the libraries
 . "$(dirname "$0")/../lib/lib.sh"
-stretch_elections
+# The released rkvd replaces a leader after one long turn, which a slow machine makes likely.
+((${TIMEOUT_FACTOR:-1} == 1)) || export RKVD_ELECTION_MS=1000
 . "$(dirname "$0")/../lib/coordination.sh"
 
 needs_release 0.2.0 'a cluster of 0.2.0' || skip_test

@@ -11,7 +11,7 @@ says() {   # text
   rkv status --all 2>/dev/null | grep -qF "way back of replicas 1, 2, 3: $1"
 }
 
-without_level begin_replicas --election-ms 500
+without_level begin_replicas
 eventually all_connected
 eventually says 'open to 0.2.0 and to the second 0.1.0'
 
