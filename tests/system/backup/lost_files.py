@@ -230,8 +230,10 @@ class AtAStart(Case):
         remove(replica, 'log')
         subprocess.run(['chown', '-R', f'{NOBODY}:{NOBODY}', replica.data], check=True)
         os.chmod('.', 0o700)
+        # The search for leaks needs ptrace, which a process loses when it changes its user.
+        no_leaks = {'ASAN_OPTIONS': os.environ.get('ASAN_OPTIONS', '') + ':detect_leaks=0'}
         subprocess.run([replica.program, '--recover-alone', '--yes', '--data-dir', replica.data],
-                       check=True, stdout=subprocess.DEVNULL)
+                       check=True, stdout=subprocess.DEVNULL, env=os.environ | no_leaks)
         owners = {os.stat(path)[4:6] for path in glob.glob(f'{replica.data}/**', recursive=True)}
         self.assertEqual(owners, {(NOBODY, NOBODY)})
 
