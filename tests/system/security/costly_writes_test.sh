@@ -11,10 +11,11 @@ needs_plain_build 'the bound of memory' &&
 head -c 1000000 /dev/zero >value
 for key in $(seq 16); do echo "append journal/$key x"; done >appends
 
+# A writer may be refused as busy for as long as the others need.
 append_often() {   # count
   local round
   for ((round = 0; round < $1; ++round)); do
-    "$RKV" -s "$servers" txn appends >/dev/null || return
+    "$RKV" --timeout $((6 * deadline)) -s "$servers" txn appends >/dev/null || return
   done
 }
 
