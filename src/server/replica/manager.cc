@@ -296,6 +296,7 @@ void Manager::turn(TimePoint now) {
     flush_to_peers_();
   state_machine_.allow(allowance());
   execute(effects, true);
+  role_switch_.end_turn();
   writes_.end_turn(now);
   store_.note_time(state_machine_.last_position(), freshness_.is_current(now) && !new_role.lags);
   freshness_.end_turn(now, protocol_->next_tick());

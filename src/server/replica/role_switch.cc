@@ -29,11 +29,19 @@ bool RoleSwitch::start(std::string_view role) {
   const auto found = states_.find(role);
   if (found == states_.end() || found->second != State::kStopped) return false;
   found->second = State::kStarting;
-  const std::weak_ptr<bool> alive = alive_;
-  log_->read_again([this, alive, name = found->first](env::LogDevice::Recovered log) {
-    if (!alive.expired()) add({name, std::move(log)});
-  });
+  queue_.want_turn();
+  unread_.push_back(found->first);
   return true;
+}
+
+// A role may still append records in the turn that stops it. Its start must find them.
+void RoleSwitch::end_turn() {
+  const std::weak_ptr<bool> alive = alive_;
+  for (const std::string& role : std::exchange(unread_, {})) {
+    log_->read_again([this, alive, role](env::LogDevice::Recovered log) {
+      if (!alive.expired()) add({role, std::move(log)});
+    });
+  }
 }
 
 bool RoleSwitch::is_stopped(std::string_view role) const {

@@ -26,14 +26,16 @@ class RoleSwitch {
   // Stops a role in the next turn; the role forgets all data in memory. False if there is no such
   // role, or it is not running.
   bool stop(std::string_view role);
-  // Starts a stopped role again when the log has been read. This thread is blocked while the disk
-  // reads. False if there is no such role, or it is running or starting.
+  // Starts a stopped role again when the log has been read, after the next turn. This thread is
+  // blocked while the disk reads. False if there is no such role, or it is running or starting.
   bool start(std::string_view role);
 
-  bool has_work() const { return !changes_.empty(); }
+  bool has_work() const { return !changes_.empty() || !unread_.empty(); }
   // Call this in a turn, before its events. `applied`: the last position that the state includes.
   void turn(Position applied, TimePoint now, protocol::Effects& effects,
             const std::vector<Observer*>& observers);
+  // Call this when the records of the turn are appended to the log.
+  void end_turn();
 
   // A role that is starting counts as stopped.
   bool is_stopped(std::string_view role) const;
@@ -53,7 +55,8 @@ class RoleSwitch {
   const Incarnation incarnation_;
   TurnQueue& queue_;
   std::map<std::string, State, std::less<>> states_;
-  std::vector<Change> changes_;  // for the next turn
+  std::vector<Change> changes_;      // for the next turn
+  std::vector<std::string> unread_;  // starting roles for which the log is yet to be read
   std::uint64_t failures_ = 0;
   std::uint64_t stopped_ = 0;
   // Callbacks of the log hold this weakly: none runs after the object is gone.

@@ -59,6 +59,7 @@ class ManagerRolesTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(ManagerRolesTest);
   CPPUNIT_TEST(only_roles_that_are_there_and_run_can_be_stopped);
   CPPUNIT_TEST(a_role_starts_when_the_log_has_been_read);
+  CPPUNIT_TEST(the_log_is_read_after_the_turn_of_the_stop);
   CPPUNIT_TEST(nothing_is_appended_while_the_acceptor_is_stopped);
   CPPUNIT_TEST(who_waits_is_answered_when_the_role_is_back);
   CPPUNIT_TEST(who_waits_too_long_is_told_so);
@@ -103,6 +104,7 @@ class ManagerRolesTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(manager_->start_role("proposer"));
     CPPUNIT_ASSERT(!manager_->start_role("proposer") && !manager_->stop_role("proposer"));
     CPPUNIT_ASSERT_EQUAL(std::uint64_t{1}, manager_->counters().roles_stopped);
+    turn();
     wanted_ = 0;
     log_->read();
     CPPUNIT_ASSERT_EQUAL(1, wanted_);
@@ -110,6 +112,13 @@ class ManagerRolesTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(std::uint64_t{0}, manager_->counters().roles_stopped);
     become_leader();
     CPPUNIT_ASSERT(manager_->stop_role("proposer"));
+  }
+
+  void the_log_is_read_after_the_turn_of_the_stop() {
+    CPPUNIT_ASSERT(manager_->stop_role("acceptor") && manager_->start_role("acceptor"));
+    CPPUNIT_ASSERT(log_->readings.empty());
+    turn();
+    CPPUNIT_ASSERT_EQUAL(std::size_t{1}, log_->readings.size());
   }
 
   void nothing_is_appended_while_the_acceptor_is_stopped() {
@@ -128,6 +137,7 @@ class ManagerRolesTest : public CppUnit::TestFixture {
       write();
       CPPUNIT_ASSERT(!status_);
       manager_->start_role(role);
+      turn();
       log_->read();
       turn();
       if (manager_->role().name != "leader") become_leader();
@@ -153,6 +163,7 @@ class ManagerRolesTest : public CppUnit::TestFixture {
     manager_->stop_role("acceptor");
     turn();
     manager_->start_role("acceptor");
+    turn();
     manager_.reset();
     wanted_ = 0;
     log_->read();
