@@ -135,17 +135,22 @@ void Coordinator::begin_voting(Write& write) {
   write.began_at = context_.now;
   write.sent = write.yes = write.no = 0;
   open_[write.transaction->id.number] = &write;
-  for (Outbox& outbox : outboxes_) outbox.prepares.push_back(write.transaction);
+  write.is_checked = false;
+  if (submission.operation.client == 0) return ask_for_votes(write);
   // This replica has held the lock until now, so it knows every commit of these keys that it has
   // voted for. No other coordinator can have made the same write without its knowledge.
-  write.is_checked = submission.operation.client == 0;
-  if (!write.is_checked) {
-    const protocol::CallId check = context_.next_check();
-    checks_[check] = write.transaction->id.number;
-    const bool is_own = write.origin.replica == context_.options.self;
-    participant_.add_check(check, submission.operation, is_own ? submission.proposal : 0,
-                           submission.keys.front());
-  }
+  const protocol::CallId check = context_.next_check();
+  checks_[check] = write.transaction->id.number;
+  const bool is_own = write.origin.replica == context_.options.self;
+  participant_.add_check(check, submission.operation, is_own ? submission.proposal : 0,
+                         submission.keys.front());
+}
+
+// Only a new operation gets votes. If this replica is lost, the others commit what all have voted
+// for, and they may have forgotten by then that it was made before.
+void Coordinator::ask_for_votes(Write& write) {
+  write.is_checked = true;
+  for (Outbox& outbox : outboxes_) outbox.prepares.push_back(write.transaction);
   decide_if_all_agree(write);
 }
 
@@ -162,8 +167,7 @@ bool Coordinator::checked(const protocol::Checked& checked) {
   } else if (checked.is_known) {
     end(write, Status(), true);
   } else {
-    write.is_checked = true;
-    decide_if_all_agree(write);
+    ask_for_votes(write);
   }
   return true;
 }
@@ -210,7 +214,7 @@ void Coordinator::vote(ReplicaId from, const TxnId& id, Vote vote, const std::st
 }
 
 void Coordinator::decide_if_all_agree(Write& write) {
-  if (write.yes != all_members() || !write.is_checked) return;
+  if (write.yes != all_members()) return;
   const TxnId& id = write.transaction->id;
   write.state = Write::State::kDeciding;
   open_.erase(id.number);
@@ -409,7 +413,7 @@ TimePoint Coordinator::vote_deadline(const Write& write) const {
 }
 
 std::string Coordinator::who_has_not_voted(const Write& write) const {
-  for (std::size_t i = 0; i < context_.members.size(); ++i) {
+  for (std::size_t i = 0; write.is_checked && i < context_.members.size(); ++i) {
     if (vote_deadline(write, i) == vote_deadline(write)) {
       return Context::name(context_.members[i].id) + " has not voted within " +
              std::to_string(context_.options.vote_timeout.ms()) + " ms";

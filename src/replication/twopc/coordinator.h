@@ -130,6 +130,7 @@ class Coordinator {
   void hold_back(Write& write);
   void try_to_lock(Write& write);
   void begin_voting(Write& write);
+  void ask_for_votes(Write& write);
   void vote(ReplicaId from, const TxnId& id, Vote vote, const std::string& reason);
   void decide_if_all_agree(Write& write);
   void abort(const Write& write);

@@ -264,32 +264,30 @@ class CoordinatorTest : public CppUnit::TestFixture {
     const auto checks = all_of<protocol::Check>(driver().effects());
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, checks.size());
     CPPUNIT_ASSERT(checks[0].operation == kOperation && checks[0].proposal == 1);
-    driver().vote(kSecond, Vote::kYes);
+    CPPUNIT_ASSERT_MESSAGE("votes could commit it without this replica", driver().said_nothing());
     driver().step(protocol::Checked{checks[0].check, true});
-    CPPUNIT_ASSERT(driver().is_done(1) && driver().written().empty());
-    CPPUNIT_ASSERT(driver().said_to(kSecond) == Words{"abort"});
+    CPPUNIT_ASSERT(driver().is_done(1) && driver().written().empty() && driver().said_nothing());
     CPPUNIT_ASSERT_EQUAL(std::uint64_t{0}, driver().view().aborted);
   }
 
   void an_operation_that_could_not_be_remembered_is_not_made() {
     driver().put(1, "a", kOperation);
     const auto check = all_of<protocol::Check>(driver().effects()).at(0);
-    driver().vote(kSecond, Vote::kYes);
     driver().step(protocol::Checked{check.check, false, true});
     CPPUNIT_ASSERT(driver().ended(1)->code() == StatusCode::kBusy && driver().written().empty());
-    CPPUNIT_ASSERT(driver().said_to(kSecond) == Words{"abort"});
+    CPPUNIT_ASSERT(driver().said_nothing());
   }
 
   void an_operation_is_looked_up_with_each_try() {
     driver().put(1, "a", kOperation);
     const auto first = all_of<protocol::Check>(driver().effects()).at(0);
+    driver().step(protocol::Checked{first.check, false});
     driver().vote(kSecond, Vote::kConflict);
     driver().advance(driver().options().retry_min);
     const auto second = all_of<protocol::Check>(driver().effects()).at(0);
-    driver().both_vote_yes();
-    driver().step(protocol::Checked{first.check, true});  // of a try that is over
-    CPPUNIT_ASSERT(!driver().ended(1) && driver().written().empty());
+    CPPUNIT_ASSERT(driver().said_nothing());
     driver().step(protocol::Checked{second.check, false});
+    driver().both_vote_yes();
     CPPUNIT_ASSERT(driver().written() == std::vector{Record::Type::kDecided});
   }
 

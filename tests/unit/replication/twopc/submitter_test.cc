@@ -215,12 +215,12 @@ class SubmitterTest : public CppUnit::TestFixture {
     TxnSubmitFields fields{1, 4, {{11, kOperation, {"a"}, shared("value")}}, 1, 1};
     auto call = driver().request<TxnSubmit>(kSecond, fields);
     CPPUNIT_ASSERT_EQUAL(std::uint32_t{1}, driver().answer_to<TxnSubmitted>(call)->taken);
-    const TxnPtr begun = driver().last_prepare(kThird).message->transactions.front();
-    CPPUNIT_ASSERT((begun->origin == Origin{kSecond, 4, 11}));
-    CPPUNIT_ASSERT(begun->operation == kOperation);
     const auto check = all_of<protocol::Check>(driver().effects()).at(0);
     CPPUNIT_ASSERT_EQUAL(protocol::ProposalId{0}, check.proposal);  // nobody waits for it here
     driver().step(protocol::Checked{check.check, false});
+    const TxnPtr begun = driver().last_prepare(kThird).message->transactions.front();
+    CPPUNIT_ASSERT((begun->origin == Origin{kSecond, 4, 11}));
+    CPPUNIT_ASSERT(begun->operation == kOperation);
     driver().both_vote_yes();
     driver().sync();
     CPPUNIT_ASSERT(all_of<protocol::Finish>(driver().effects()).empty());
