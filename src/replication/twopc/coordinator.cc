@@ -146,8 +146,8 @@ void Coordinator::begin_voting(Write& write) {
                          submission.keys.front());
 }
 
-// Only a new operation gets votes. If this replica is lost, the others commit what all have voted
-// for, and they may have forgotten by then that it was made before.
+// Only a new operation gets votes. The others commit what all have voted for if this replica is
+// lost. By then they may have forgotten an earlier commit of the operation.
 void Coordinator::ask_for_votes(Write& write) {
   write.is_checked = true;
   for (Outbox& outbox : outboxes_) outbox.prepares.push_back(write.transaction);
