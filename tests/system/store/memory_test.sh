@@ -111,6 +111,8 @@ for replication in 2pc forward; do
   eventually grep -qE "$full" replicas/1/log
   ! grep 'the disk' replicas/*/log || fail 'a replica blames its disk'
   for number in {1..5}; do expect_status 0 rkv del "key/000$number"; done
+  # Under forward, a replica learns of the others' room at their next meeting.
+  [[ $replication == 2pc ]] || eventually rkv health --write >/dev/null 2>&1
   expect_status 0 rkv put again yes
   expect_value 300
   end_replicas
