@@ -132,7 +132,7 @@ class FailpointsTest : public CppUnit::TestFixture {
   }
   // Listed for being in the program.
   static void never_reached() { RKV_FAILPOINT(test_never_reached); }
-  void (*const kept_)() = never_reached;
+  [[maybe_unused]] void (*const kept_)() = never_reached;
 
   void what_is_armed_happens_until_its_end() {
     CPPUNIT_ASSERT(!reach_failing());
