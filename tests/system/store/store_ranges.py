@@ -128,9 +128,11 @@ class Deletes(RangeCase):
             self.assertEqual(self.first_key(replica, 'jobs/'), jobs[-1])
 
         def is_cheap_after_restart():
+            """A restart may cut the merges short. Fewer than 781 tombstones then begin no further
+            one (Thresholds::merged_tombstones), and cost 1.6 MB. All of them cost 6 MB."""
             replica.wait_for_rest()
             replica.restart()
-            return self.read_by(replica, look) < MIB
+            return self.read_by(replica, look) < 2 * MIB
         look()
         self.assertLess(self.read_by(replica, look), MIB / 2)
         wait_until(is_cheap_after_restart, 'the tombstones stay', 3 * DEADLINE_S)
