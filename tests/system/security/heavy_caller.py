@@ -30,8 +30,6 @@ CONNECTIONS = 4  # of the heavy caller
 SOURCES = {'heavy': '127.0.0.8', 'admin': '127.0.0.8', 'plain': '127.0.0.9'}
 RULES = 'name heavy.test read,write h/\nname plain.test read,write p/\nname admin.test admin\n'
 BURST_S = 3 * DEADLINE_S  # for all answers of one burst
-PATIENT_S = 86400
-SLOW = {'BUSY', 'UNAVAILABLE', 'UNKNOWN'}  # a slow machine may cause these
 PLAIN_KEYS = [f'p/key/{number}' for number in range(6)]
 PLAIN_PAUSE_S = 0.01
 NAMED_WAIT_S = 1
@@ -40,18 +38,18 @@ ELECTIONS_MAX = 4
 NOT_LEGAL = {'INVALID', 'DENIED', 'ERROR'}
 
 
-def pipeline(connection, burst, patience_s):
+def pipeline(connection, burst):
     """Sends all calls at once. Yields the procedure and the status of each answer."""
     unsent = memoryview(b''.join(
         harness.record(kv_client.encode_call(xid, kv_client.KV_PROG, 1, calls.PROCEDURES[name],
                                              arguments))
         for xid, (name, arguments) in enumerate(burst)))
-    received, missing, end = bytearray(), len(burst), time.monotonic() + patience_s
+    received, missing, end = bytearray(), len(burst), time.monotonic() + BURST_S
     would_block = BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError
     connection.setblocking(False)
     while missing:
         if time.monotonic() > end:
-            raise TimeoutError(f'{missing} calls have no answer after {patience_s} s')
+            raise TimeoutError(f'{missing} calls have no answer after {BURST_S} s')
         try:
             unsent = unsent[connection.send(unsent[:1 << 18]) if unsent else 0:]
         except would_block:
@@ -73,9 +71,8 @@ def pipeline(connection, burst, patience_s):
 class PlainClient:
     """Puts, gets, increments and lists, one call at a time, at each replica in turn."""
 
-    def __init__(self, connect, replicas, is_patient):
+    def __init__(self, connect, replicas):
         self.connect, self.replicas = connect, replicas
-        self.repeated, self.patience_s = (SLOW, PATIENT_S) if is_patient else ({'BUSY'}, BURST_S)
         self.failures = collections.Counter()
         self.calls = self.busy = self.longest_wait_s = 0
         self.count = None  # None: not known
@@ -85,11 +82,9 @@ class PlainClient:
     def ask(self, call):
         """Repeats a call that is refused for now. The wait includes the repeats."""
         began = time.monotonic()
-        if self.patience_s == PATIENT_S:
-            self.client.transport.socket.settimeout(None)
         try:
-            while ((answer := calls.ask(self.client, call)).status in self.repeated and
-                   time.monotonic() < began + self.patience_s):
+            while ((answer := calls.ask(self.client, call)).status == 'BUSY' and
+                   time.monotonic() < began + BURST_S):
                 self.busy += 1
                 time.sleep(PLAIN_PAUSE_S)
         finally:
@@ -195,7 +190,7 @@ class HeavyCaller(harness.Case):
             with self.connect(draw.choice(self.replicas), who) as client:
                 scene = heavy_calls.Scene(draw, client.status().applied, client.session(),
                                           self.replicas)
-                answers.update(pipeline(client.transport.socket, burst(scene), self.patience_s()))
+                answers.update(pipeline(client.transport.socket, burst(scene)))
         except (OSError, kv_client.KvError, kv_client.RpcError) as error:
             answers['connection', type(error).__name__] += 1
         return answers
@@ -204,10 +199,7 @@ class HeavyCaller(harness.Case):
         """Repeats a burst until all of it has worked. A second grant of a lease is INVALID."""
         wait_until(lambda: all(pair[1] == 'OK' or pair == ('LEASE_GRANT', 'INVALID')
                                for pair in self.send(burst, 0)),
-                   'the data is not stored', self.patience_s())
-
-    def patience_s(self):
-        return PATIENT_S if self.options.patient else BURST_S
+                   'the data is not stored', BURST_S)
 
     def call_heavily(self, number, end, plain):
         """One connection. The connections together send each burst, however short the run is."""
@@ -255,7 +247,7 @@ class HeavyCaller(harness.Case):
                              for who in SOURCES}
         self.replicas = self.members(3, '--rpcbind', 'off', *self.options.rkvd_options)
         self.start_replicas()
-        plain = PlainClient(self.connect, self.replicas, self.options.patient)
+        plain = PlainClient(self.connect, self.replicas)
         plain.prepare()
         for burst in heavy_calls.PREPARATION:
             self.prepare(burst)
@@ -272,9 +264,8 @@ class HeavyCaller(harness.Case):
         self.restart()
 
         self.assertFalse(plain.failures, 'the plain client has had failures')
-        if not self.options.patient:
-            self.assertLessEqual(elections, ELECTIONS_MAX, 'there were too many elections')
-            self.assertLessEqual(plain.longest_wait_s, WAIT_MAX_S, 'the plain client has waited')
+        self.assertLessEqual(elections, ELECTIONS_MAX, 'there were too many elections')
+        self.assertLessEqual(plain.longest_wait_s, WAIT_MAX_S, 'the plain client has waited')
         # JOIN is denied: no replica is to join.
         self.assertFalse([pair for pair in answers if pair[1] in NOT_LEGAL and pair[0] != 'JOIN' or
                           pair[1] == 'GARBAGE_ARGS'], 'the heavy caller has made wrong calls')
@@ -288,8 +279,6 @@ def main():
     parser.add_argument('--minutes', type=float, default=10)
     parser.add_argument('--seed', type=int, default=random.randrange(10**6))
     parser.add_argument('--tls', action='store_true', help='with TLS and access rules')
-    parser.add_argument('--patient', action='store_true',
-                        help='judge only results: calls have no limit of time, and are repeated')
     parser.add_argument('--cap-mb', type=int, default=1024, help='ulimit -d of a replica; 0: none')
     parser.add_argument('--only', action='append', metavar='BURST', help='repeatable',
                         choices=[each.__name__ for each in heavy_calls.BURSTS])
