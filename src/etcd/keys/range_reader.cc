@@ -35,6 +35,7 @@ std::string encode_pairs(std::vector<client::RangeEntry>& entries) {
   std::size_t size_max = 0;
   for (const auto& [key, entry] : entries)
     size_max += key.size() + entry.value.size() + kOverheadMax;
+  if (size_max == 0) return {};
   const auto room = std::make_unique_for_overwrite<std::uint8_t[]>(size_max);
   std::uint8_t* end = room.get();
   pb::KeyValue pair;

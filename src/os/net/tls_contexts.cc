@@ -5,6 +5,7 @@
 
 #include "base/counted.h"
 #include "base/security_counters.h"
+#include "os/net/byte_stream.h"
 #include "os/net/files.h"
 
 namespace rkv::net {
