@@ -4,7 +4,7 @@
 #   make unit             the unit and contract tests alone
 #   make scenarios        writes the transcripts in tests/sim/scenario anew, for review
 #   make sim SEED=n       simulates the cluster of a seed; also STEPS=n REPLICAS=3|5|7 REPLICATION=
-#                         LOG=disk LOST_DISKS=1 LOST_RETRIES=1 LIGHT=1 TRACE=1 SHRINK=1
+#                         LOG=disk LOST_DISKS=1 LIGHT=1 TRACE=1 SHRINK=1
 #   make sim-many FROM=n COUNT=n   many seeds, in WORKERS=2 processes; also REPLICAS= ... LIGHT=1
 #   make sim-gateways SEED=n       simulates rkv-etcd and its clients; also COUNT=n TRACE=1
 #   make sim-restores SEED=n       simulates rkv restore; the same
@@ -180,8 +180,7 @@ $(BUILD)/attacks_stock_server: $(BUILD)/obj/tests/system/security/attacks/stock_
 # ---- the simulator -------------------------------------------------------------------------------
 
 SIM_FLAGS = --replicas $(or $(REPLICAS),3) $(REPLICATION:%=--replication %) \
-            $(LOG:%=--log %) $(if $(LOST_DISKS),--lost-disks) $(if $(LIGHT),--light) \
-            $(if $(LOST_RETRIES),--lost-retries)
+            $(LOG:%=--log %) $(if $(LOST_DISKS),--lost-disks) $(if $(LIGHT),--light)
 sim: $(BUILD)/tests
 	$< sim --seed $(or $(SEED),1) $(STEPS:%=--steps %) $(if $(TRACE),--trace) \
 	  $(if $(SHRINK),--shrink) $(SIM_FLAGS)

@@ -10,7 +10,6 @@
 //   --replication R    paxos (the default), 2pc, 2pc-coordinator or forward
 //   --log fast|disk    a log without files (the default), or the segmented log on a simulated disk
 //   --lost-disks       replicas lose their disks in every seed, and not only in a fifth of them
-//   --lost-retries     see ScheduleOptions::loses_retries
 //   --light            few operations and no faults, for an hour
 //
 // A failure is printed with the seed, the step, the violated invariant and the command that repeats
@@ -52,7 +51,7 @@ struct Arguments {
              "usage: sim --seed N [--steps N] [--trace] [--shrink]\n"
              "       sim --from N --count N [--workers N]\n"
              "both: [--replicas 3|5|7] [--replication NAME] [--log disk]\n"
-             "      [--lost-disks] [--lost-retries] [--light]\n",
+             "      [--lost-disks] [--light]\n",
              reason);
   std::exit(2);
 }
@@ -86,7 +85,6 @@ Arguments parse(int argc, char** argv) {
                                    option{"trace", no_argument, nullptr, 't'},
                                    option{"shrink", no_argument, nullptr, 'k'},
                                    option{"lost-disks", no_argument, nullptr, 'o'},
-                                   option{"lost-retries", no_argument, nullptr, 'Y'},
                                    option{"light", no_argument, nullptr, 'l'},
                                    option{nullptr, 0, nullptr, 0}};
   Arguments arguments;
@@ -131,9 +129,6 @@ Arguments parse(int argc, char** argv) {
       case 'o':
         arguments.options.schedule.lost_disks_every = 1;
         break;
-      case 'Y':
-        arguments.options.schedule.loses_retries = true;
-        break;
       case 'l':
         arguments.light = true;
         break;
@@ -162,7 +157,6 @@ std::string repeat(const Arguments& arguments, std::uint64_t seed) {
                   arguments.options.schedule.replicas, arguments.options.protocol.name);
   if (arguments.options.log == LogKind::kDisk) command += " LOG=disk";
   if (arguments.options.schedule.lost_disks_every == 1) command += " LOST_DISKS=1";
-  if (arguments.options.schedule.loses_retries) command += " LOST_RETRIES=1";
   if (arguments.light) command += " LIGHT=1";
   return command;
 }

@@ -4,7 +4,6 @@
 #include <tuple>
 #include <utility>
 
-#include "replication/twopc/twopc_messages.h"
 #include "sim/draw.h"
 
 namespace rkv::sim {
@@ -97,9 +96,6 @@ void MemberOperator::begin(MemberChange change, ReplicaId replica) {
     case MemberChange::kIsLostAndOtherMoves:
     case MemberChange::kIsLost:
       if (!is_calm || !may_leave(replica)) return;
-      awaits_retry_ =
-          loses_retries_ && change == MemberChange::kIsLost && draw_chance(random_, 0.5);
-      if (awaits_retry_) return;
       if (change != MemberChange::kIsLost) trap_ = change;
       leaving_.insert(lost_ = replica);
       return lose(replica, world_.scheduler.now() + seconds(1));
@@ -110,26 +106,6 @@ void MemberOperator::begin(MemberChange change, ReplicaId replica) {
       if (is_calm && is_member(replica)) make_mistake(replica);
       return;
   }
-}
-
-// The others vote for the retry, and never hear that its coordinator would have aborted it. A retry
-// whose result is forgotten may then be applied twice (docs/operating.txt), so it is left alone.
-void MemberOperator::sending(ReplicaId from, const protocol::Message& message) {
-  if (!awaits_retry_ || message.tag() != twopc::kTxnPrepare) return;
-  if (is_closed_ || lost_ != ReplicaId{} || move_ || !at(from).running() || !may_leave(from))
-    return;
-  bool has_retry = false;
-  for (const twopc::TxnPtr& each : protocol::as<twopc::TxnPrepare>(message).transactions) {
-    if (each->operation.client == 0) continue;
-    const std::optional<kv::Applied> known =
-        at(from).manager().sessions().known(each->operation, 0);
-    if (known && known->outcome == kv::Applied::Outcome::kExpired) return;
-    has_retry = has_retry || known.has_value();
-  }
-  if (!has_retry) return;
-  awaits_retry_ = false;
-  leaving_.insert(lost_ = from);
-  tasks_.after({}, [this, from] { lose(from, kLongAgo); });
 }
 
 // If it can, at the worst moment: the others are in doubt about one of its transactions.

@@ -43,10 +43,6 @@ class MemberOperator {
 
   // Takes up a goal about this replica, if the cluster can still reach all goals then.
   void begin(MemberChange change, ReplicaId replica);
-  // See ScheduleOptions::loses_retries.
-  void lose_retries() { loses_retries_ = true; }
-  // Sees each message of the protocol, to lose a replica at the worst moment.
-  void sending(ReplicaId from, const protocol::Message& message);
   // No goal is added any more.
   void close() {
     trap_.reset();
@@ -106,8 +102,6 @@ class MemberOperator {
   std::map<ReplicaId, std::pair<Incarnation, std::size_t>>
       open_moves_;  // commands, by their server
   std::optional<MemberChange> trap_;
-  bool loses_retries_ = false;
-  bool awaits_retry_ = false;  // the next coordinator of a write that is applied already gets lost
 };
 
 }  // namespace rkv::sim

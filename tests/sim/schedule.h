@@ -111,9 +111,6 @@ struct ScheduleOptions {
   bool has_members = false;      // whether replicas can propose other members
   // In one of this many seeds members leave or join, unless disks are lost. 0: in none.
   std::uint64_t changes_every = 0;
-  // 2pc: a member may be lost just when it prepares a retry. This is off by default: if the others
-  // forget the first result meanwhile, the write is applied twice (docs/operating.txt).
-  bool loses_retries = false;
   // Operations in a second, between these two.
   double operations_min = 25;
   double operations_max = 60;

@@ -88,7 +88,6 @@ class Simulation::Watcher final : public MessageWatcher {
 
   void sending(ReplicaId from, ReplicaId to, const protocol::Message& message) override {
     if (sees(from, message)) simulation_.invariants_->sending(from, to, message);
-    if (simulation_.operator_ != nullptr) simulation_.operator_->sending(from, message);
   }
   void answering(ReplicaId from, ReplicaId to, const protocol::Message& request,
                  const protocol::Message& answer) override {
@@ -207,7 +206,6 @@ void Simulation::add_operator() {
   operator_ = std::make_unique<MemberOperator>(
       MemberOperator::World{scheduler_, counters_, *invariants_, violation_, all_replicas()},
       founders() < replicas_.size(), options_.seed ^ kSeed);
-  if (options_.schedule.loses_retries) operator_->lose_retries();
 }
 
 // The replicas of the replicas file.

@@ -11,9 +11,12 @@
 # that are not compared. The unit tests of the log, of recovery, of the acceptor, of the session
 # table and of the admission find these.
 #
-# Two bugs are too rare for these seeds. A new leader proposes a list of members before an entry
-# of its own ballot is chosen; the unit test MembersTest finds that. A replica without room does not
-# wait for a slow candidate; ElectionsTest finds that.
+# Four bugs are too rare for these seeds. These unit tests find them:
+#
+#   MembersTest      a new leader proposes a list of members before an entry of its ballot is chosen
+#   ElectionsTest    a replica without room does not wait for a slow candidate
+#   AdmissionTest    a replica forgets the last start of a peer before it has told the next one
+#   ListKeeperTest   a late vote counts for a lost coordinator, though a retry was committed
 #
 #   run.sh SIMULATOR [BUG...]
 set -u
@@ -37,9 +40,8 @@ log_of() {
   if is_planted_in "$1" store/log; then echo --log disk; fi
 }
 
-# Bugs of the admission need replicas that lose their disks. One bug needs a lost retry.
+# Bugs of the admission need replicas that lose their disks.
 faults_of() {
-  [[ $1 != members_retry_committed_twice ]] || echo --lost-retries
   [[ $1 != timer_* ]] || return 0   # a trial of progress needs all replicas
   if is_planted_in "$1" replication/admission; then echo --lost-disks; fi
 }

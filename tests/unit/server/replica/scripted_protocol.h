@@ -41,10 +41,14 @@ class ScriptedProtocol final : public protocol::Protocol {
   protocol::Role role() const override {
     return {.name = "replica", .leader = leader, .problem = {}, .in_touch_until = in_touch_until};
   }
+  std::vector<protocol::InDoubt> in_doubt_of(ReplicaId /*coordinator*/) const override {
+    return in_doubt;
+  }
 
   protocol::Effects next;
   std::vector<protocol::Propose> proposed;
   std::vector<protocol::ReadId> reads;  // that it was asked about
+  std::vector<protocol::InDoubt> in_doubt;
   ReplicaId leader;
   TimePoint in_touch_until = kNever;
 
