@@ -17,6 +17,7 @@
 #include "server/datadir/restore_option.h"
 #include "server/datadir/swap.h"
 #include "store/files/format.h"
+#include "store/files/state_folder.h"
 #include "store/rocks/damaged_state.h"
 
 namespace rkv::datadir {
