@@ -14,6 +14,8 @@ namespace rkv::etcd {
 namespace {
 
 constexpr Duration kPurgePollPause = milliseconds(50);
+// A replica that is up may be unavailable for a moment: the client has yet to learn its address.
+constexpr Duration kPurgePatience = seconds(2);
 constexpr Duration kPurgeWaitUsual = seconds(3);  // for a call without a deadline
 constexpr Duration kPurgeWaitMax = seconds(600);
 
@@ -30,6 +32,7 @@ class PurgeRun : public std::enable_shared_from_this<PurgeRun> {
  private:
   void ask_all(const Result<client::ReplicaStatus>& status);
   void ask(client::Purge request);
+  void ask_later(client::Purge request);
   void take(client::Purge request, const client::PurgeOutcome& outcome);
   void warn(const std::string& text) const;
   void answer();
@@ -40,6 +43,7 @@ class PurgeRun : public std::enable_shared_from_this<PurgeRun> {
   pb::HeaderResponse reply_;
   env::Timer deadline_{upstream_.timers()};
   std::size_t unfinished_ = 0;  // replicas
+  TimePoint patient_until_;
   bool is_answered_ = false;
 };
 
@@ -60,6 +64,7 @@ void PurgeRun::ask_all(const Result<client::ReplicaStatus>& status) {
     warn("has removed nothing: " + status.status().to_string());
     return answer();
   }
+  patient_until_ = upstream_.timers().now() + kPurgePatience;
   ++unfinished_;
   ask({{status.value().replica, status.value().server}, purge_});
   for (const client::PeerStatus& peer : status.value().peers) {
@@ -79,7 +84,17 @@ void PurgeRun::ask(client::Purge request) {
   call_->ask(Channel::kCalls, std::move(request), std::move(done));
 }
 
+void PurgeRun::ask_later(client::Purge request) {
+  upstream_.after(kPurgePollPause, [self = shared_from_this(), request = std::move(request)] {
+    self->ask(request);
+  });
+}
+
 void PurgeRun::take(client::Purge request, const client::PurgeOutcome& outcome) {
+  if (outcome.status.code() == StatusCode::kUnavailable &&
+      upstream_.timers().now() < patient_until_) {
+    return ask_later(std::move(request));
+  }
   if (!outcome.status.ok()) {
     warn(fmt::format("fails at {}: {}", name_of(request.replica.id), outcome.status.to_string()));
   }
@@ -89,7 +104,7 @@ void PurgeRun::take(client::Purge request, const client::PurgeOutcome& outcome) 
   }
   request.replica.server = outcome.server;
   request.purge.position = outcome.revision;
-  upstream_.after(kPurgePollPause, [self = shared_from_this(), request] { self->ask(request); });
+  ask_later(std::move(request));
 }
 
 void PurgeRun::warn(const std::string& text) const {

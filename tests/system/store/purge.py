@@ -130,6 +130,15 @@ class Gateway(PurgeCase):
         self.etcdctl('defrag')
         self.assertEqual(self.places(replicas), set())
 
+    def test_a_new_gateway_reaches_all_replicas(self):
+        """It has only the address of the first one at its start."""
+        replicas = self.start(self.make(3))
+        for _ in range(5):
+            self.serve(replicas[0])
+            self.etcdctl('defrag')
+            self.assertNotIn('fails at', self.gateway.log())
+            self.assertIn('calls PURGE', replicas[2].log())
+
     def test_both_succeed_without_a_replica(self):
         *others, down = replicas = self.start(self.make(3))
         revision = self.plant(replicas)
