@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "base/bytes.h"
+#include "base/check.h"
 
 namespace rkv::etcd {
 namespace {
@@ -28,7 +29,9 @@ void ReplyQueue::add(const google::protobuf::Message& head, const ReplyParts& pa
   append_uint32(own, static_cast<std::uint32_t>(size));
   const std::size_t at = own.size();
   own.resize(at + head_size);
-  head.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(&own[at]));
+  auto* const begin = reinterpret_cast<std::uint8_t*>(&own[at]);
+  const std::uint8_t* const end = head.SerializeWithCachedSizesToArray(begin);
+  RKV_CHECK(end == begin + head_size, "a message does not change while it is serialized");
   for (const auto& part : parts) {
     if (part->bytes.size() < kSharedPartSizeMin) {
       own_end() += part->bytes;
