@@ -3,9 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdint>
+
+// Beast's assertions are off, because a client could abort the process with one: Boost 1.74 asserts
+// that five bytes of a last chunk are there. It parses fewer correctly.
+#define BOOST_DISABLE_ASSERTS
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/status.hpp>
-#include <cstdint>
+#undef BOOST_DISABLE_ASSERTS
 
 #include "base/plain_text.h"
 

@@ -80,6 +80,15 @@ class Protocol(Case):
         old = b'GET /livez HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n'
         self.assertEqual(statuses_in(self.exchange(port, old)), [400])
 
+    def test_the_last_chunk_may_come_byte_by_byte(self):
+        port = self.single().http
+        connection = self.connect(port)
+        connection.sendall(request('/livez', 'Transfer-Encoding: chunked', 'Connection: close'))
+        for byte in b'0\r\n\r\n':
+            self.assertEqual(port.get('/livez').status, 200)  # so rkvd has read what came before
+            connection.sendall(bytes([byte]))
+        self.assertEqual(statuses_in(rest_of(connection)), [200])
+
     def test_pipelined_requests_are_answered_in_order(self):
         port = self.single().http
         some = request('/readyz') + request('/none') + request('/status.json', method='HEAD') + \
