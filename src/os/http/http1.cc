@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <cstdint>
 
-// Beast's assertions are off, because a client could abort the process with one: Boost 1.74 asserts
-// that five bytes of a last chunk are there. It parses fewer correctly.
+// Beast's assertions are off, because a client could abort the process with one. Boost 1.74 wrongly
+// asserts that five bytes of the last chunk have arrived.
 #define BOOST_DISABLE_ASSERTS
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/status.hpp>
