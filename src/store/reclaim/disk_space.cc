@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <cstddef>
 #include <utility>
 #include <vector>
@@ -43,16 +44,32 @@ ValueFile sum_of(const std::vector<ValueFile>& files, double share) {
   return sum;
 }
 
-// The garbage of all files counts, because the oldest ones must go before later ones can.
-double share_to_copy(const std::vector<ValueFile>& files, std::uint64_t bytes_max) {
-  const ValueFile all = sum_of(files, 1);
-  if (all.garbage * kLivePerGarbageMax <= all.live) return kCopiedShares.back();
-  return *std::find_if(kCopiedShares.begin(), kCopiedShares.end(), [&](double share) {
-    return sum_of(files, share).live <= bytes_max;  // true for the last one
-  });
+// The most live bytes in any run of successive files that has this share of them.
+std::uint64_t largest_run(const std::vector<ValueFile>& files, double share) {
+  const auto count = static_cast<std::size_t>(std::ceil(share * static_cast<double>(files.size())));
+  std::uint64_t live = 0;
+  std::uint64_t largest = 0;
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    live += files[i].live;
+    if (i >= count) live -= files[i - count].live;
+    largest = std::max(largest, live);
+  }
+  return largest;
 }
 
 }  // namespace
+
+// The garbage of all files counts, because the oldest ones must go before later ones can.
+double share_to_copy(const std::vector<ValueFile>& files, std::uint64_t room,
+                     std::uint64_t file_bytes) {
+  const ValueFile all = sum_of(files, 1);
+  if (all.garbage * kLivePerGarbageMax <= all.live) return kCopiedShares.back();
+  const std::uint64_t oldest_max = room < 2 * file_bytes ? room / 4 : room;
+  return *std::find_if(kCopiedShares.begin(), kCopiedShares.end(), [&](double share) {
+    // True for the last share.
+    return sum_of(files, share).live <= oldest_max && largest_run(files, share) <= room / 2;
+  });
+}
 
 DiskSpace::DiskSpace(std::string directory, rocksdb::Env* env)
     : directory_(std::move(directory)), env_(env), files_(rocksdb::NewSstFileManager(env)) {
@@ -82,14 +99,13 @@ std::uint64_t DiskSpace::reserve() const { return disk_reserve_for(file_bytes())
 
 bool DiskSpace::is_nearly_full() const { return free_bytes() < reserve() + kDiskReserve; }
 
-// If space is scarce, copies of large values may take a quarter of it. New tables take the rest.
+// New tables may take the room that the copies of large values leave.
 void DiskSpace::bound_compactions(rocksdb::DB& database) {
   const std::uint64_t room = std::max(free_bytes(), kCompactionReserve) - kCompactionReserve;
   const std::uint64_t total = files_->GetTotalSize();
   if (std::exchange(listed_at_bytes_, total) != total)
     value_files_ = FileLayout::of(database).values;
-  const double share =
-      fixed_share_.value_or(share_to_copy(value_files_, room < 2 * total ? room / 4 : room));
+  const double share = fixed_share_.value_or(share_to_copy(value_files_, room, total));
   set_copied_share(database, share);
   const std::uint64_t copied = std::min(sum_of(value_files_, share).live, room);
   const std::uint64_t tables = std::max(room - copied, kSmallTablesMax);

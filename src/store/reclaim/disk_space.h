@@ -18,6 +18,13 @@ class SstFileManager;
 
 namespace rkv::storage {
 
+// The share of the files of large values, the oldest first, that a compaction may copy. `room` is
+// the free bytes for compactions, and `file_bytes` the size of all files. If space is scarce, the
+// oldest files may take a quarter of it. Every later run of as many files must fit into half of it:
+// a compaction may remove the oldest files, and the next one begins with the same share.
+double share_to_copy(const std::vector<ValueFile>& files, std::uint64_t room,
+                     std::uint64_t file_bytes);
+
 // The space on the disk of a RocksDB database. A compaction writes new files before it removes the
 // old ones, so it may run only if there is space for both. FORMAT.txt lists the reserves.
 class DiskSpace {
