@@ -2,6 +2,7 @@
 
 #include "small_disk.h"
 
+#include <future>
 #include <string>
 #include <vector>
 
@@ -40,21 +41,34 @@ class SmallDiskTest : public StoreFixture {
     write_all(store);
   }
 
+  // RocksDB has one thread for compactions, which takes its jobs in their order.
+  static void wait_for_compaction(rocksdb::Env& env) {
+    using Task = std::packaged_task<void()>;
+    auto task = std::make_unique<Task>([] {});
+    const std::future<void> has_run = task->get_future();
+    env.Schedule([](void* own) { (*std::unique_ptr<Task>(static_cast<Task*>(own)))(); },
+                 task.release(), rocksdb::Env::LOW);
+    has_run.wait();
+  }
+
   // Overwrites all values twice, or until the disk has room for no more writes.
   void overwrite_all(std::uint64_t value_size) {
     const auto disk = std::make_shared<SmallDisk>(std::uint64_t{1} << 40U);
     const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(disk);
-    const std::unique_ptr<RocksStore> store = open(env.get());
+    std::unique_ptr<RocksStore> store = open(env.get());
     for (std::uint64_t i = 0; i < kLargeStateSize / kLargeWrite; ++i) {
       write_some(*store, kLargeWrite, value_size);
     }
+    store.reset();  // ends a compaction that has begun on the large disk
     disk->resize(kDiskReserve + kRoom);
+    store = open(env.get());
     std::uint64_t free = 0;
     for (int i = 0; i < kWritesMax; ++i) {
       CPPUNIT_ASSERT(env->GetFreeSpace(directory(), &free).ok());
       if (free < kDiskReserve / 2 + kLargeWrite) break;
       write_some(*store, kSmallWrite, value_size);
     }
+    wait_for_compaction(*env);
     // Writes leave half of the reserve, and a compaction that runs meanwhile takes some of that.
     CPPUNIT_ASSERT(disk->least_free() >= kDiskReserve / 8);
   }
