@@ -1834,7 +1834,8 @@ struct kv_health_args {
 
 struct kv_health_ok {
     bool only_removes;              /* replication forward: the write was a DEL, which works on a
-                                       full disk too */
+                                       full disk too. Since 0.5.0 the trial fails while the
+                                       replica refuses puts for lack of room */
     kv_extension extension;
 };
 

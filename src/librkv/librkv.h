@@ -329,7 +329,7 @@ struct Page : Result {
 
 struct HealthOptions {
   std::chrono::milliseconds timeout{0};  // for each trial; 0: that of the client
-  // Try a write too; it changes no key. Under replication forward it does not notice a full disk.
+  // Try a write too; it changes no key. It fails if the replicas have no room for puts.
   bool write = false;
   Spare spare{};
 };

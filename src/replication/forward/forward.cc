@@ -35,26 +35,31 @@ std::string Forward::why_refused(std::string_view command) const {
   for (const auto& [id, peer] : peers_) {
     if (peer.is_member && !peer.up) return peer.reason;
   }
-  return is_paused_ ? "the members of the cluster are changing" : why_no_room(command);
+  if (is_paused_) return "the members of the cluster are changing";
+  std::string reason = why_no_room();
+  if (reason.empty() || !room_.has_room_to_free || !options_.frees_space) return reason;
+  return options_.frees_space(command) ? std::string() : reason;
 }
 
 // A peer reports only whether it has room for puts, and not what it lacks.
-std::string Forward::why_no_room(std::string_view command) const {
+std::string Forward::why_no_room() const {
   std::optional<ReplicaId> full;
   for (const auto& [id, peer] : peers_) {
     if (peer.is_member && !peer.has_room) full = id;
   }
   if (!room_.has_room) full = options_.self;
   if (!full) return {};
-  if (room_.has_room_to_free && options_.frees_space && options_.frees_space(command)) return {};
   if (*full != options_.self) return "the memory or " + full_disk_of(*full);
   return room_.lacks_memory ? full_memory_of(*full) : full_disk_of(*full);
 }
 
 protocol::Role Forward::role() const {
-  if (room_.has_room) return {"replica", ReplicaId(), "", true};
-  return {"replica", ReplicaId(),
-          room_.lacks_memory ? full_memory_of(options_.self) : full_disk_problem(), false};
+  protocol::Role role{"replica", ReplicaId(), "", room_.has_room};
+  if (!room_.has_room) {
+    role.problem = room_.lacks_memory ? full_memory_of(options_.self) : full_disk_problem();
+  }
+  role.why_no_room = why_no_room();
+  return role;
 }
 
 void Forward::recover(protocol::Recovery recovery, TimePoint now, Effects& /*effects*/) {

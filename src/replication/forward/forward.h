@@ -85,7 +85,7 @@ class Forward final : public protocol::Protocol {
 
   void set_members(const std::vector<ReplicaId>& replicas);
   std::string why_refused(std::string_view command) const;
-  std::string why_no_room(std::string_view command) const;
+  std::string why_no_room() const;
   void send_gathered(protocol::Effects& effects);
   void peer_done(protocol::CallId call, const std::string* failure, protocol::Effects& effects);
   void finish(const Batch& batch, protocol::Effects& effects) const;

@@ -30,6 +30,8 @@ struct Role {
   TimePoint in_touch_until = kNever;
   // Why it has begun an election; empty unless it campaigns. Valid until the protocol's next turn.
   std::string_view campaign_reason = {};
+  // Forward only: why it refuses puts for lack of room, here or at a peer; empty: it takes them.
+  std::string why_no_room = {};
 };
 
 // The data with which a replica starts, or one of its roles.

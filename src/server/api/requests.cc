@@ -53,7 +53,13 @@ void Requests::try_health(const Caller& caller, bool writes,
   const std::string key = fmt::format("rkv-health-{}-{:x}-{:x}", context_.cluster.self.value,
                                       context_.loop.now().ns, ++write_trials_);
   if (!context_.backend.guarantees().atomic) {
-    return write(caller, {{kv::Command::Kind::kDel, {}, key, {}}}, std::move(ended));
+    // A del needs no room, so the trial also asks whether a put would be refused now.
+    return write(caller, {{kv::Command::Kind::kDel, {}, key, {}}},
+                 [why = context_.backend.role().why_no_room, ended = std::move(ended)](
+                     const Status& status, const auto&... /*result*/) mutable {
+                   const bool worked = status.ok() || status.code() == StatusCode::kNotFound;
+                   ended(worked && !why.empty() ? Status::unavailable(why) : status);
+                 });
   }
   const kv::Transaction never{
       {kv::Compare::exists(key), kv::Compare::absent(key)}, {kv::Step::put(key, "")}, {}};

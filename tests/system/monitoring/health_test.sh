@@ -21,6 +21,10 @@ takes_write() {   # id
   rkv_at "$1" health --write >/dev/null 2>&1
 }
 
+refuses_put() {
+  ! rkv_at 1 --timeout 1 put key value >/dev/null 2>&1
+}
+
 expect_writes_work() {
   local id
   for id in 1 2; do
@@ -73,7 +77,12 @@ for replication in paxos 2pc forward; do
   expect_status 0 rkv_at 1 health
   expect_status 3 rkv_at 1 health --write
   expect_match 'stderr' "$error" '^rkv: health: reads work, writes do not: .*(disk|room)'
+  wait_until "$deadline" refuses_put || fail 'a put works'
+
+  step "$replication: when health --write says ok again, a put works"
   rm replicas/2/data/.filler
+  wait_until "$deadline" takes_write 1 || fail 'health --write fails'
+  expect_status 0 rkv_at 1 put key again
   expect_writes_work
 
   kill_replicas 1 2

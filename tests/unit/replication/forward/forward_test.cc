@@ -91,8 +91,10 @@ class ForwardTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(std::string("the memory or the disk of replica 3 is nearly full"),
                          refusal_of("put"));
     CPPUNIT_ASSERT(refusal_of("del").empty());
+    CPPUNIT_ASSERT_EQUAL(refusal_of("put"), forward_->role().why_no_room);
+    CPPUNIT_ASSERT(forward_->role().has_room && forward_->role().problem.empty());
     step(protocol::PeerRoom{kThird, true});
-    CPPUNIT_ASSERT(refusal_of("put").empty());
+    CPPUNIT_ASSERT(refusal_of("put").empty() && forward_->role().why_no_room.empty());
     step(protocol::PeerRoom{kThird, false});
     step(protocol::SetMembers{{kSelf, kSecond}, {}});
     CPPUNIT_ASSERT(refusal_of("put").empty());
