@@ -1,4 +1,4 @@
-# rkv: `make` builds build/rkvd and build/rkv.
+# rkv: `make` builds build/rkvd and build/rkv. It needs GCC 16 or later.
 #   make etcd             build/rkv-etcd, after sh scripts/deps.sh build etcd
 #   make check            the include rules and all tests; warnings are errors.
 #                         TESTS="unit cluster_test" runs only these; PASSED=FILE notes the passes
@@ -13,7 +13,7 @@
 #                         those of tests/tests.mk: tools for tests
 #
 #   CXXFLAGS, CFLAGS, LDFLAGS, CXX, CC     as usual: make CXXFLAGS="-O0 -g" for a debugger, or
-#                                          make CXX=clang++
+#                                          make CXX=clang++-22
 #   CPPFLAGS, TIRPC_INCLUDE                for libraries outside of /usr
 #   SAN=address,undefined or SAN=thread    with sanitizers, in a folder of its own
 #   UNITY=0                                compiles each source alone, not in units (units.sh in
@@ -34,8 +34,8 @@ CC := gcc
 endif
 RPCGEN ?= rpcgen
 TIRPC_INCLUDE ?= /usr/include/tirpc
-CLANG_FORMAT ?= clang-format
-CLANG_TIDY ?= clang-tidy
+CLANG_FORMAT ?= clang-format-22
+CLANG_TIDY ?= clang-tidy-22
 
 BUILD := build$(if $(SAN),/$(SAN))
 UNITY ?= 1
@@ -57,9 +57,14 @@ CFLAGS ?= -O2 -g1
 PIC := -fPIC -fno-semantic-interposition
 SANITIZE := $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer)
 WARNINGS := -Wall -Wextra -Wconversion -Wshadow -Winvalid-pch
+# The Abseil of Debian 12 includes <ciso646>, which answers with #warning.
+WARNINGS += -Wno-cpp
 # $(call gcc_only,OPTIONS): clang warns of options that it does not know.
 IS_CLANG := $(findstring clang,$(shell $(CXX) --version 2>/dev/null))
 gcc_only = $(if $(IS_CLANG),,$(1))
+# Clang looks for the C++ library below /usr only. This names the one of the g++ on PATH.
+GCC_LIBRARY := --gcc-install-dir=$(dir $(shell g++ -print-libgcc-file-name 2>/dev/null))
+TOOLCHAIN := $(if $(IS_CLANG),$(GCC_LIBRARY))
 # With this, -Wconversion means to clang what it means to GCC.
 WARNINGS += $(if $(IS_CLANG),-Wno-sign-conversion)
 # A newer compiler has new warnings, and they must not stop the build of a user.
@@ -71,15 +76,15 @@ WARN += $(if $(SAN),$(call gcc_only,-Wno-maybe-uninitialized))
 INCLUDE := -iquote src -iquote tests -isystem $(GEN) -isystem $(TIRPC_INCLUDE)
 # A unit with several sources includes them: none is the main file, and their names are neighbours.
 WARN += $(if $(IN_UNITS),$(call gcc_only,-Wno-subobject-linkage) -Wno-shadow)
-COMPILE_CXX = $(CXX) -std=c++20 $(WARN) $(INCLUDE) $(SANITIZE) $(PIC) -pthread $(CPPFLAGS) \
-              $(CXXFLAGS)
+COMPILE_CXX = $(CXX) $(TOOLCHAIN) -std=c++23 $(WARN) $(INCLUDE) $(SANITIZE) $(PIC) -pthread \
+              $(CPPFLAGS) $(CXXFLAGS)
 # What rpcgen makes is C, and is compiled as it comes; it warns of unused things.
-COMPILE_C = $(CC) -Wall -Wextra $(AS_ERRORS) -Wno-unused-variable -Wno-unused-parameter \
+COMPILE_C = $(CC) -std=gnu23 -Wall -Wextra $(AS_ERRORS) -Wno-unused-variable -Wno-unused-parameter \
             -Wno-cast-function-type $(INCLUDE) $(SANITIZE) -fPIC -pthread $(CPPFLAGS) $(CFLAGS)
 # Ends a command that compiles. Its warnings stay in a file, so that make check compiles it again.
 KEEP_WARNINGS = $(if $(MAKE_TERMERR),-fdiagnostics-color) 2>$@.warnings; status=$$?; \
                 cat $@.warnings >&2; [ -s $@.warnings ] || rm $@.warnings; exit $$status
-LINK = $(CXX) $(SANITIZE) -pthread $(LDFLAGS)
+LINK = $(CXX) $(TOOLCHAIN) $(SANITIZE) -pthread $(LDFLAGS)
 LIBS := -lrocksdb -ltirpc -lhiredis -labsl_throw_delegate -lspdlog -lfmt -lboost_program_options \
         -lsnappy -lxxhash -lz -lzstd -lcsv -lsimdjson -lssl -lcrypto
 # See src/rpc/xdr_bytes.cc.
@@ -289,18 +294,25 @@ NEEDED_HEADERS := absl/container/btree_set.h boost/program_options.hpp csv.h fmt
                   hiredis/hiredis.h histedit.h jemalloc/jemalloc.h nlohmann/json.hpp openssl/ssl.h \
                   rocksdb/db.h rpc/rpc.h simdjson.h snappy.h spdlog/spdlog.h tsl/robin_set.h \
                   xxhash.h zlib.h zstd.h
+GCC_MIN := 16
 $(BUILD)/packages:
 	@mkdir -p $(@D)
 	@missing=$$(for command in $(firstword $(CXX)) $(firstword $(CC)) $(RPCGEN); do \
 	    command -v $$command >/dev/null || echo $$command; done; \
 	  for header in $(NEEDED_HEADERS); do \
 	    printf '#if !__has_include(<%s>)\n%s\n#endif\n' $$header $$header; done | \
-	    $(CXX) $(INCLUDE) $(CPPFLAGS) -x c++ -std=c++20 -E -P - 2>/dev/null); \
+	    $(CXX) $(INCLUDE) $(CPPFLAGS) -x c++ -std=c++23 -E -P - 2>/dev/null); \
 	if [ -n "$$missing" ]; then \
 	  echo "make: missing:" $$missing >&2; \
 	  echo "make: on Debian, this installs what a build needs: sh scripts/deps.sh build" >&2; \
 	  exit 1; \
 	fi
+	@printf '%s\n' '#include <version>' '#if _GLIBCXX_RELEASE < $(GCC_MIN)' '#error' '#endif' | \
+	  $(CXX) $(TOOLCHAIN) -x c++ -std=c++23 -E - >/dev/null 2>&1 || { \
+	  echo "make: rkv needs GCC $(GCC_MIN) or later, or clang 22 beside it. CXX is:" \
+	    "$$($(CXX) --version | head -n 1)" >&2; \
+	  echo "make: put the g++ and gcc of such a version first on PATH" >&2; \
+	  exit 1; }
 	@touch $@
 
 include scripts/make/install.mk
@@ -320,7 +332,8 @@ check check-long check-quick: all etcd $(QUICK_PROGRAMS)
 lint analyze: $(TEST_HEADERS)
 	CXX='$(CXX)' CLANG_FORMAT='$(CLANG_FORMAT)' CLANG_TIDY='$(CLANG_TIDY)' \
 	  python3 -B tests/lint.py $(if $(filter analyze,$@),--alone) --jobs=$(JOBS) --only='$(ONLY)' \
-	  --includes='$(INCLUDE) -isystem src/librkv' --warnings='$(WARNINGS) -pthread'
+	  --includes='$(INCLUDE) -isystem src/librkv' --warnings='$(TOOLCHAIN) $(WARNINGS) -pthread' \
+	  --tidy-flags='$(GCC_LIBRARY)'
 format:
 	$(CLANG_FORMAT) -i $(shell git ls-files '*.h' '*.cc')
 

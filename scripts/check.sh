@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs what is missing, builds, and runs tests. It needs only Debian 12 or 13.
+# Installs what is missing, builds, and runs tests. It needs Debian 12 or 13, with GCC 16 on PATH.
 #   sh scripts/check.sh         the quick set: unit tests, simulators, and clusters for each feature
 #   sh scripts/check.sh long    all others. Some of them need root, or the history of git
 # Other arguments go to make: sh scripts/check.sh SAN=address

@@ -8,6 +8,7 @@
 #   check-packages, check-containers, check-kubernetes    for the targets of make with these names
 #   monitoring                               to run make check-monitoring
 #   all     what build, check, lint and fuzz need (the default)
+# GCC 16, and CMake 4.4 for one test, are not among them: Debian 12 and 13 have older versions.
 # As root, or through sudo where there is one; otherwise it says what to install and fails. When
 # nothing is missing it does nothing. It starts no service, and leaves none enabled that it has
 # installed. Without dpkg it names the packages, and succeeds.
@@ -21,10 +22,10 @@ etcd_packages='libnghttp2-dev libprotobuf-dev protobuf-compiler pkg-config'
 # Tests run servers of their own, such as Redis and sshd, where nothing else sees them.
 quick_packages='libcppunit-dev python3 iproute2 procps openssl rpcbind redis-server etcd-client'
 check_packages="$quick_packages strace tshark openssh-client openssh-server patch e2fsprogs mount
-  zsh fish etcd-server gnutls-bin stunnel4 curl python3-etcd3 cmake"
-lint_packages='clang-format clang-tidy git python3 shellcheck flake8 mypy'
+  zsh fish etcd-server gnutls-bin stunnel4 curl python3-etcd3"
+lint_packages='clang-format-22 clang-tidy-22 git python3 shellcheck flake8 mypy'
 # llvm has the symbolizer, which names the functions in a sanitizer's report.
-fuzz_packages='clang libclang-rt-dev llvm'
+fuzz_packages='clang-22 libclang-rt-22-dev llvm-22'
 bench_packages='etcd-server libzookeeper-java default-jre-headless redis-server openssl
   python3 strace iproute2'
 monitoring_packages='prometheus chromium chromium-driver fonts-dejavu-core'

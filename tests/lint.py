@@ -28,7 +28,7 @@ CACHE = Path(os.environ.get('XDG_CACHE_HOME') or Path.home() / '.cache', 'rkv-li
 OLDER_SCRIPTS = 'tests/lint_older_scripts.txt'
 UNITS = 'build/lint'
 FILES_PER_FORMAT_CALL = 50
-LANGUAGE = ['-x', 'c++', '-std=c++20']
+LANGUAGE = ['-x', 'c++', '-std=c++23']
 # How many states of a function the static analyzer follows: a quarter of what it would by itself,
 # for a third of the time.
 ANALYZER = [f'--extra-arg={word}' for word in
@@ -133,15 +133,16 @@ class SourceChecker:
     """The tools that read a source or a unit, with the cache of their passes."""
 
     def __init__(self, arguments):
-        compiler, tidy = program('CXX', 'g++'), program('CLANG_TIDY', 'clang-tidy')
+        compiler, tidy = program('CXX', 'g++'), program('CLANG_TIDY', 'clang-tidy-22')
         flags = [*LANGUAGE, '-iquote', '.', *arguments.includes]
+        tidy_flags = [*flags, *arguments.tidy_flags]
         # The words of each command before and after the source. The quicker one comes first.
         if arguments.alone:
             self.commands = [([*compiler, *flags, *arguments.warnings, '-Werror'],
                               ['-fsyntax-only']),
-                             (tidy, ['--quiet', ALONE_CHECKS, *ANALYZER, '--', *flags])]
+                             (tidy, ['--quiet', ALONE_CHECKS, *ANALYZER, '--', *tidy_flags])]
         else:
-            self.commands = [(tidy, ['--quiet', UNIT_CHECKS, '--', *flags])]
+            self.commands = [(tidy, ['--quiet', UNIT_CHECKS, '--', *tidy_flags])]
         self.tools = [version_of(compiler), version_of(tidy), self.commands]
 
     def pass_file(self, source):
@@ -180,7 +181,7 @@ def check_sources(pool, sources, arguments):
 def check_format(pool, files):
     """Whether all C++ files are formatted."""
     files = [path for path in files if path.endswith(('.h', '.cc'))]
-    command = [*program('CLANG_FORMAT', 'clang-format'), '--dry-run', '--Werror']
+    command = [*program('CLANG_FORMAT', 'clang-format-22'), '--dry-run', '--Werror']
     if all(list(pool.map(lambda at: passes(*command, *files[at:at + FILES_PER_FORMAT_CALL]),
                          range(0, len(files), FILES_PER_FORMAT_CALL)))):
         return True
@@ -217,6 +218,7 @@ def main():
     parser.add_argument('--jobs', type=int, default=os.cpu_count(), help='tools at once')
     for name, meaning in (('--includes', 'the flags with which the tools find headers'),
                           ('--warnings', 'the other flags of the compiler'),
+                          ('--tidy-flags', 'the other flags of clang-tidy'),
                           ('--only', 'looks only at the files whose paths begin like these')):
         parser.add_argument(name, type=shlex.split, default=[], metavar='WORDS', help=meaning)
     arguments = parser.parse_args()

@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 TOP = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-TOOLS = ('git', 'g++', 'clang-tidy', 'clang-format', 'shellcheck', 'flake8', 'mypy')
+TOOLS = ('git', 'g++', 'clang-tidy-22', 'clang-format-22', 'shellcheck', 'flake8', 'mypy')
 MISSING = [tool for tool in TOOLS if not shutil.which(tool)]
 RULES = ('.clang-tidy', '.clang-format', '.shellcheckrc', '.flake8', '.mypy.ini', '.gitignore')
 QUICK = {'CXX': 'true', 'CLANG_TIDY': 'true'}

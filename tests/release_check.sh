@@ -64,8 +64,7 @@ suite_with() {   # variables of make
   needs_root && skips_nothing 'not with a sanitizer' both_sets . "$@"
 }
 check_address() { suite_with SAN=address,undefined; }
-# The thread sanitizer of clang 14 is twice as fast as that of GCC 12.
-check_thread() { needs_packages fuzz && suite_with CXX=clang++ CC=clang SAN=thread; }
+check_thread() { needs_packages fuzz && suite_with CXX=clang++-22 CC=clang-22 SAN=thread; }
 
 # Outside of the repository, so that git finds no history. A failure leaves the tree there.
 check_dist() {

@@ -93,7 +93,7 @@ def has_slow_networks():
 
 def has_lint_tools():
     """Whether the packages of the lint are installed: scripts/check.sh does without them."""
-    return all(map(shutil.which, ('git', 'clang-tidy', 'clang-format', 'shellcheck', 'flake8',
+    return all(map(shutil.which, ('git', 'clang-tidy-22', 'clang-format-22', 'shellcheck', 'flake8',
                                   'mypy')))
 
 

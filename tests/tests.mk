@@ -77,8 +77,7 @@ $(BUILD)/tests: $(LIBRARY_OBJECTS) $(ETCD_OBJECTS) $(TEST_OBJECTS) $(BUILD)/sour
 TEST_HEADERS := $(GEN)/kv.h $(GEN)/ledger.h $(GEN)/kv_types.inc $(GEN)/etcd.pb.h \
                 $(GEN)/status_page.inc
 # Most run for a few seconds, so what counts is the time to compile them.
-# GCC 12 takes std::string's + for an overflow when its header is precompiled.
-TEST_CXXFLAGS := -Og $(call gcc_only,-Wno-array-bounds -Wno-stringop-overflow)
+TEST_CXXFLAGS := -Og
 $(BUILD)/tests.h $(BUILD)/tests.h.gch: FLAGS := $(TEST_CXXFLAGS)
 $(BUILD)/tests.h: INCLUDED = $(PRECOMPILED) unit/compact_cppunit.h
 $(OTHER_TEST_OBJECTS): HEADER := $(BUILD)/tests.h
@@ -86,7 +85,7 @@ $(OTHER_TEST_OBJECTS): FLAGS := $(TEST_CXXFLAGS)
 $(OTHER_TEST_OBJECTS): $(BUILD)/tests.h tests/unit/compact_cppunit.h | $(BUILD)/tests.h.gch \
                        $(TEST_HEADERS)
 # With -O1 the simulator compiles in two thirds of the time, and runs 1.5 % more instructions.
-# GCC 14 then does without the precompiled header.
+# GCC then does without the precompiled header.
 $(SIM_OBJECTS): FLAGS := $(if $(filter -O2,$(CXXFLAGS)),-O1 -Wno-invalid-pch)
 $(SIM_OBJECTS): $(BUILD)/src.h | $(BUILD)/src.h.gch $(TEST_HEADERS)
 # The benches and the other programs are optimized as the product is.
@@ -289,8 +288,8 @@ $(BUILD)/fuzz_targets.so: $(call objects,$(FUZZ_SOURCES)) $(FUZZ_ARCHIVES)
 	$(call SAY,link)
 	$(LINK) -shared $(if $(SAN),,-z defs) -o $@ $^ $(FUZZ_LIBS)
 
-FUZZ_CXX ?= clang++
-FUZZ_CC ?= clang
+FUZZ_CXX ?= clang++-22
+FUZZ_CC ?= clang-22
 # Without the check of function types: ONC RPC calls every XDR routine as an xdrproc_t.
 FUZZ_FLAGS := -O1 -g1 -fsanitize=fuzzer-no-link -fno-sanitize=function
 TARGETS ?= $(FUZZ_TARGETS)

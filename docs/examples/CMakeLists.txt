@@ -3,7 +3,7 @@
 #     cmake -S PREFIX/share/doc/rkv/docs/examples -B examples -DCMAKE_PREFIX_PATH=PREFIX
 #     cmake --build examples
 
-cmake_minimum_required(VERSION 3.13)
+cmake_minimum_required(VERSION 4.4)
 project(rkv_examples CXX)
 
 find_package(librkv 0.5 REQUIRED)

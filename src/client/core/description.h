@@ -76,8 +76,7 @@ Traits traits_of(const Request& request, const CallOptions& options) {
 // Every result of kv.x is a status and a union with the arms `ok` and `failure`.
 template <typename Request, typename Results>
 typename Request::Answer answer_in(Results& results, const std::string& server) {
-  auto& [wire_status, wire_arms] = results;
-  auto& arms = wire_arms;  // clang 14 takes no binding in a requires expression
+  auto& [wire_status, arms] = results;
   const int status = number_of(wire_status);
   if constexpr (IsOutcome<typename Request::Answer>) {
     typename Request::Answer outcome;

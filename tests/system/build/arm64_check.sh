@@ -6,7 +6,7 @@ cd "$(dirname "$0")/../../.."
 sh scripts/deps.sh arm64
 build=build/arm64
 mkdir -p $build
-aarch64-linux-gnu-g++ -std=c++20 -O2 -Wall -Wextra -Wconversion -Werror -static -iquote src \
+aarch64-linux-gnu-g++ -std=c++23 -O2 -Wall -Wextra -Wconversion -Werror -static -iquote src \
   -o $build/crc32c tests/system/build/arm64_crc32c.cc src/base/crc32c.cc
 qemu-aarch64 -d in_asm -D $build/instructions $build/crc32c
 for instruction in crc32cx crc32cb; do

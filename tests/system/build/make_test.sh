@@ -1,6 +1,7 @@
 #!/bin/bash
 # The Makefile: flags on its command line leave its own flags in place. A missing package is named
-# with the command that installs it. Warnings are errors in make check alone. Nothing is compiled.
+# with the command that installs it. An older compiler is refused. Warnings are errors in make check
+# alone. Nothing is compiled.
 # needs: make
 # timeout: 60
 . "$(dirname "$0")/../lib/lib.sh"
@@ -32,11 +33,17 @@ echo 'echo Debian clang version 19' >clang
 expect_status 0 run_make -n CXX="sh $test_directory/clang" UNITY=1 SAN=address check
 expect_match 'the options of clang' "$(options_for src.h.gch)" ' -Wno-sign-conversion '
 expect_equal "GCC's options" \
-  "$(grep -oE -- '-Wno-(subobject-linkage|maybe-uninitialized|stringop-overflow)' <<<"$output")" ''
+  "$(grep -oE -- '-Wno-(subobject-linkage|maybe-uninitialized)' <<<"$output")" ''
 
 step 'a missing package'
 expect_status 2 run_make RPCGEN=no-such-rpcgen "$test_directory/build/packages"
 expect_match 'stderr' "$error" 'missing: no-such-rpcgen.*sh scripts/deps.sh build'
+
+step 'an older compiler'
+mkdir older
+echo '#define _GLIBCXX_RELEASE 15' >older/version
+expect_status 2 run_make CXX="g++ -I$test_directory/older" "$test_directory/build/packages"
+expect_match 'stderr' "$error" 'rkv needs GCC 16 or later.* CXX is: .*[0-9]'
 
 step 'warnings are errors in make check alone'
 object=$test_directory/build/obj/src/base/bytes.o

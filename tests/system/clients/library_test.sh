@@ -24,7 +24,7 @@ compile "${cxx[@]}" -std=c++17 "${strict[@]}" -o visits "$examples/visits.cc" "$
 client=$repository/tests/system/clients/library_client.cc
 compile "${cxx[@]}" -std=c++17 "${strict[@]}" -o library_client "$client" "${flags[@]}"
 read -ra static < <(pkg-config --cflags --libs --static librkv)
-compile "${cxx[@]}" -std=c++20 -o static_client "$client" \
+compile "${cxx[@]}" -std=c++23 -o static_client "$client" \
   "${static[@]/#-lrkv/$prefix/lib/librkv.a}"
 names=(features coordination)
 needs_plain_build 'the program process' && names+=(process)

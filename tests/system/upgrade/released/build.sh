@@ -17,7 +17,7 @@ cd "$directory/source"
 
 # clang comes with the packages of the lint, and is quicker. The format strings of a release need no
 # check by the compiler.
-compiler=clang++-14
+compiler=clang++-22
 quick=("${3:--O0}" -w -DFMT_CONSTEVAL=)
 if ! command -v $compiler >/dev/null; then
   compiler=g++
