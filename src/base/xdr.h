@@ -77,10 +77,10 @@ struct Extension {};
 template <typename T>
 concept Enum = std::is_enum_v<T>;
 template <typename T>
-concept Number = std::is_integral_v<T> &&(sizeof(T) == 4 || sizeof(T) == 8);
+concept Number = std::is_integral_v<T> && (sizeof(T) == 4 || sizeof(T) == 8);
 template <typename T>
 concept OpaqueData = std::is_same_v<T, std::string> || std::is_same_v<T, std::string_view> ||
-    std::is_same_v<T, SharedBytes>;
+                     std::is_same_v<T, SharedBytes>;
 
 constexpr std::size_t kUnit = 4;  // bytes; the size of every field is a multiple of this
 constexpr std::size_t padding(std::size_t size) { return (kUnit - size % kUnit) % kUnit; }
@@ -181,8 +181,10 @@ class Writer {
   }
   void write(Extension /*none*/) { sink_.put_uint32(0); }
   template <typename T>
-  requires std::is_class_v<T>
-  void write(const T& each) { T::fields(*this, each); }
+    requires std::is_class_v<T>
+  void write(const T& each) {
+    T::fields(*this, each);
+  }
 
   static std::string_view view(std::string_view data) { return data; }
   static std::string_view view(const SharedBytes& data) {
@@ -354,8 +356,10 @@ class Reader {
     if (take_uint32() != 0) fail("it has fields of a later version");
   }
   template <typename T>
-  requires std::is_class_v<T>
-  void read(T& each) { T::fields(*this, each); }
+    requires std::is_class_v<T>
+  void read(T& each) {
+    T::fields(*this, each);
+  }
 
   std::string_view input_;
   const std::size_t size_;

@@ -35,7 +35,7 @@ int new_socket() {
 void enter_own_network() {
   if (unshare(CLONE_NEWNET) != 0 && unshare(CLONE_NEWUSER | CLONE_NEWNET) != 0) return;
   const int descriptor = new_socket();
-  ifreq interface {};
+  ifreq interface{};
   std::strcpy(interface.ifr_name, "lo");
   interface.ifr_flags = IFF_UP;
   if (ioctl(descriptor, SIOCSIFFLAGS, &interface) != 0) fail_errno("no loopback interface");

@@ -77,7 +77,7 @@ class Child {
 
 // The median of every figure by itself.
 LoadResult median(std::vector<LoadResult> results) {
-  const auto middle = [&results](double LoadResult::*figure) {
+  const auto middle = [&results](double LoadResult::* figure) {
     std::sort(results.begin(), results.end(),
               [figure](const LoadResult& a, const LoadResult& b) { return a.*figure < b.*figure; });
     return results[results.size() / 2].*figure;

@@ -57,10 +57,9 @@ void serve_list_call(members::ListChanges& changes, ReplicaId from, const ListCa
     answer(std::make_shared<ListReply>(std::move(reply)));
   };
   if (const auto* const request = std::get_if<protocol::ListRequest>(&call.wanted)) {
-    return changes.driver().take(from, *request,
-                                 [send = std::move(send)](protocol::ListAnswer it) mutable {
-                                   send({{}, std::move(it)});
-                                 });
+    return changes.driver().take(
+        from, *request,
+        [send = std::move(send)](protocol::ListAnswer it) mutable { send({{}, std::move(it)}); });
   }
   if (const auto* const wanted = std::get_if<protocol::ChangesWanted>(&call.wanted)) {
     return send({{}, changes.change_sender().part(from, *wanted)});

@@ -88,7 +88,7 @@ constexpr std::array<LeftOutPaths, 5> kLeftOut = {{
 }};
 constexpr LeftOut kOtherLeftOut = {"other", kNoSuchMethod};
 
-const Method* method_named(std::string_view name, std::string_view Method::*field) {
+const Method* method_named(std::string_view name, std::string_view Method::* field) {
   const auto found = std::ranges::find(all_methods(), name, field);
   return name.empty() || found == all_methods().end() ? nullptr : &*found;
 }

@@ -36,7 +36,7 @@ constexpr std::uint64_t kSpoolReserve = kDiskReserve + (std::uint64_t{16} << 20)
 
 // A disk that is smaller than the reserve holds no replica, so the spool may fill it.
 Status check_spool_reserve(int spool) {
-  struct statvfs disk {};
+  struct statvfs disk{};
   if (fstatvfs(spool, &disk) != 0 || disk.f_blocks * disk.f_frsize <= kSpoolReserve) return {};
   if (disk.f_bavail * disk.f_frsize >= kSpoolReserve) return {};
   return Status::unavailable(

@@ -30,7 +30,7 @@ Result<std::unique_ptr<InputFile>> InputFile::open(const std::string& path) {
   const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY);
   if (descriptor < 0) return system_failure(path, errno);
   std::unique_ptr<InputFile> file(new InputFile(descriptor, path, true));
-  struct stat info {};
+  struct stat info{};
   if (fstat(descriptor, &info) != 0) return system_failure(path, errno);
   if (S_ISDIR(info.st_mode)) return system_failure(path, EISDIR);
   return file;
@@ -54,7 +54,7 @@ bool InputFile::ready() const {
 }
 
 std::uint64_t InputFile::size() const {
-  struct stat info {};
+  struct stat info{};
   if (fstat(descriptor_, &info) != 0 || !S_ISREG(info.st_mode)) return 0;
   const off_t position = lseek(descriptor_, 0, SEEK_CUR);
   if (position < 0 || position >= info.st_size) return 0;
@@ -62,7 +62,7 @@ std::uint64_t InputFile::size() const {
 }
 
 Result<FileStamp> InputFile::stamp() const {
-  struct stat info {};
+  struct stat info{};
   if (fstat(descriptor_, &info) != 0) return system_failure(name_, errno);
   return FileStamp{static_cast<std::uint64_t>(info.st_ino),
                    static_cast<std::uint64_t>(info.st_size),
@@ -75,7 +75,7 @@ Status InputFile::rewind() {
 }
 
 bool InputFile::is_regular() const {
-  struct stat info {};
+  struct stat info{};
   return fstat(descriptor_, &info) == 0 && S_ISREG(info.st_mode);
 }
 

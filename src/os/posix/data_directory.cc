@@ -107,7 +107,7 @@ std::uint64_t room_for_start(const std::string& path, DataDirectory::Content con
 
 // Without this room, a start would fail halfway and use up the remaining space.
 Status check_room(const std::string& path, std::uint64_t needed_bytes) {
-  struct statvfs about {};
+  struct statvfs about{};
   if (statvfs(path.c_str(), &about) != 0) return {};
   const std::uint64_t free_mib = (std::uint64_t{about.f_bavail} * about.f_frsize) >> 20;
   const std::uint64_t needed_mib = needed_bytes >> 20;
@@ -147,7 +147,7 @@ Result<DataDirectory::Content> DataDirectory::look_at(const std::string& path) {
 }
 
 Result<DataDirectory> DataDirectory::open(const std::string& path, bool may_create) {
-  struct stat about {};
+  struct stat about{};
   if (stat(path.c_str(), &about) != 0) {
     if (errno != ENOENT) return directory_failure(path, std::strerror(errno));
     if (!may_create) {

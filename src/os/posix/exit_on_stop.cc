@@ -28,7 +28,7 @@ void exit_with_line(int /*signal*/) {
 // shell, and in the first process of a container.
 ExitOnStop::ExitOnStop(const char* line) {
   line_at_stop = line;
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = exit_with_line;
   sigemptyset(&action.sa_mask);
   sigaddset(&action.sa_mask, SIGTERM);

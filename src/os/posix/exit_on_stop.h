@@ -17,8 +17,8 @@ class ExitOnStop {
 
  private:
   sigset_t earlier_mask_{};
-  struct sigaction earlier_term_ {};
-  struct sigaction earlier_interrupt_ {};
+  struct sigaction earlier_term_{};
+  struct sigaction earlier_interrupt_{};
 };
 
 }  // namespace rkv::posix

@@ -24,7 +24,7 @@ HeldFiles::~HeldFiles() {
 void HeldFiles::hold(const std::string& name) {
   const std::lock_guard lock(mutex_);
   if (name.find('/') != std::string::npos) {
-    struct stat about {};
+    struct stat about{};
     if (::fstatat(folder_, name.c_str(), &about, 0) == 0) unneeded_sizes_[name] = about.st_size;
   } else if (!descriptors_.contains(name)) {
     const bool has_room = descriptors_.size() < kOpenMax;

@@ -38,7 +38,7 @@ auto uninterrupted(const Call& call) {
 int rename_to_new_name(int directory, const char* from, const char* to) {
   if (::renameat2(directory, from, directory, to, RENAME_NOREPLACE) == 0) return 0;
   if (errno != EINVAL && errno != ENOSYS && errno != EOPNOTSUPP) return -1;
-  struct stat about {};
+  struct stat about{};
   if (::fstatat(directory, to, &about, AT_SYMLINK_NOFOLLOW) == 0) errno = EEXIST;
   return errno == ENOENT ? ::renameat(directory, from, directory, to) : -1;
 }
@@ -138,7 +138,7 @@ Status PosixDisk::list_folder(std::string_view folder, std::vector<std::string>&
   }
   errno = 0;
   while (const dirent* const entry = ::readdir(directory)) {
-    struct stat about {};
+    struct stat about{};
     const bool is_file =
         ::fstatat(::dirfd(directory), entry->d_name, &about, 0) == 0 && S_ISREG(about.st_mode);
     if (is_file) names.push_back(prefix + entry->d_name);
@@ -162,7 +162,7 @@ Result<env::Disk::Content> PosixDisk::read(const std::string& name) {
 Result<env::Disk::Content> PosixDisk::read_open(int file, const std::string& name) const {
   if (!forget_cached(file)) return failure("synced", name, errno);
   Content content;
-  struct stat about {};
+  struct stat about{};
   if (::fstat(file, &about) == 0) content.bytes.reserve(static_cast<std::size_t>(about.st_size));
   std::vector<char> block(kReadSize);
   while (true) {
@@ -215,7 +215,7 @@ std::uint64_t PosixDisk::free_bytes() {
   const auto now = std::chrono::steady_clock::now();
   if (free_bytes_read_ && now - *free_bytes_read_ < kFreeBytesAge) return free_bytes_;
   free_bytes_read_ = now;
-  struct statvfs about {};
+  struct statvfs about{};
   if (::fstatvfs(directory_, &about) == 0) {
     free_bytes_ = static_cast<std::uint64_t>(about.f_bavail) * about.f_frsize;
   }
@@ -325,7 +325,7 @@ Result<PosixDisk::OpenFile*> PosixDisk::open_file(const std::string& name) {
   OpenFile& file = open_files_[name];
   file.buffered = descriptor;
   // Only here: after a look at its times, the next sync would write the inode too.
-  struct stat about {};
+  struct stat about{};
   if (::fstat(descriptor, &about) != 0) return failure("looked at", name, errno);
   file.size = static_cast<std::size_t>(about.st_size);
   return &file;

@@ -39,7 +39,7 @@ void await_last_lines() {
 
 // The handler of a sanitizer stays.
 void await_last_lines_at(int signal) {
-  struct sigaction action {};
+  struct sigaction action{};
   if (sigaction(signal, nullptr, &action) != 0 || action.sa_handler != SIG_DFL) return;
   action.sa_flags = static_cast<int>(SA_RESETHAND);
   action.sa_handler = [](int number) {

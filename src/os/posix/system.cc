@@ -36,7 +36,7 @@ std::uint64_t raise_descriptor_limit() {
 }
 
 int take_over_signals() {
-  struct sigaction ignore {};
+  struct sigaction ignore{};
   ignore.sa_handler = SIG_IGN;
   sigaction(SIGPIPE, &ignore, nullptr);
   sigset_t taken;
@@ -66,7 +66,7 @@ bool forget_cached(int file) {
 
 // systemd keeps the data of a dynamic user below a folder that only root may enter.
 Status act_as_owner_of(const std::string& path) {
-  struct stat about {};
+  struct stat about{};
   if (geteuid() != 0 || stat(path.c_str(), &about) != 0 || about.st_uid == 0) return {};
   if (setegid(about.st_gid) != 0 || seteuid(about.st_uid) != 0) {
     return Status::unavailable("cannot act as the owner of " + path + ": " + std::strerror(errno));

@@ -34,7 +34,7 @@ std::uint64_t checkpoint_version(Packing packing) { return packing == Packing::k
 
 // The kind of a file that is not a regular one; empty if it is regular, or does not exist.
 Result<std::string_view> other_kind(const std::string& path) {
-  struct stat info {};
+  struct stat info{};
   // Looks at a link itself, not at its target, because rename() replaces the link: /dev/stdout is
   // one.
   if (lstat(path.c_str(), &info) != 0) {
@@ -62,7 +62,7 @@ std::string folder_of(const std::string& path) {
 
 // Whether anybody may have put this file there, as in /tmp. Its owner must not get the dump.
 bool is_of_stranger(const std::string& path, const struct stat& file) {
-  struct stat folder {};
+  struct stat folder{};
   if (stat(folder_of(path).c_str(), &folder) != 0) return true;
   return (folder.st_mode & S_IWOTH) != 0 && file.st_uid != geteuid() &&
          file.st_uid != folder.st_uid;
@@ -83,7 +83,7 @@ bool copy_access_list(const std::string& path, int descriptor) {
 // Gives the open file the owner and the rights of `path`, if that exists. A step that is not
 // allowed leaves narrower rights: those of the group go only to the same group.
 void copy_rights(const std::string& path, int descriptor) {
-  struct stat old {};
+  struct stat old{};
   if (lstat(path.c_str(), &old) != 0 || !S_ISREG(old.st_mode) || is_of_stranger(path, old)) return;
   const bool has_group = fchown(descriptor, old.st_uid, old.st_gid) == 0 ||
                          fchown(descriptor, static_cast<uid_t>(-1), old.st_gid) == 0;
@@ -161,8 +161,8 @@ void DumpFile::close_part() {
 }
 
 bool DumpFile::has_part() const {
-  struct stat opened {};
-  struct stat named {};
+  struct stat opened{};
+  struct stat named{};
   return fstat(descriptor_, &opened) == 0 && lstat(part_path_.c_str(), &named) == 0 &&
          opened.st_dev == named.st_dev && opened.st_ino == named.st_ino;
 }

@@ -10,7 +10,7 @@ PassedSignals::PassedSignals() {
   sigemptyset(&set_);
   sigaddset(&set_, SIGCHLD);
   for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2}) {
-    struct sigaction action {};
+    struct sigaction action{};
     sigaction(number, nullptr, &action);
     if (action.sa_handler != SIG_IGN) sigaddset(&set_, number);
   }

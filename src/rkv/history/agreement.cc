@@ -10,7 +10,7 @@ namespace {
 
 // The intervals that most opinions share, each with those opinions (Marzullo's algorithm).
 std::map<Interval, std::vector<Opinion>> most_shared(const std::vector<Opinion>& opinions,
-                                                     Interval Opinion::*field) {
+                                                     Interval Opinion::* field) {
   std::map<Interval, std::vector<Opinion>> found;
   for (const Opinion& candidate : opinions) {
     Interval shared = candidate.*field;

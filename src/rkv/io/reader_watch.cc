@@ -18,7 +18,7 @@ namespace rkv::cli {
 namespace {
 
 bool output_has_reader() {
-  struct stat output {};
+  struct stat output{};
   return fstat(STDOUT_FILENO, &output) == 0 &&
          (S_ISFIFO(output.st_mode) || S_ISSOCK(output.st_mode));
 }

@@ -145,7 +145,7 @@ bool Spool::copy_to(const std::string& path) {
 // Another user may put a file or a link into a shared folder.
 Status Spool::open(const std::string& path) {
   file_ = ::open(path.c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-  struct stat about {};
+  struct stat about{};
   if (file_ < 0 || fstat(file_, &about) != 0) {
     if (errno == ELOOP) return Status::invalid("it is a symbolic link");
     return {errno == EACCES ? StatusCode::kDenied : StatusCode::kInvalid, std::strerror(errno)};

@@ -23,7 +23,7 @@ extern "C" void count_signal(int signal) {
 StopSignals::StopSignals() {
   last_signal = 0;
   signal_count = 0;
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = count_signal;
   for (std::size_t i = 0; i < kSignals.size(); ++i) {
     sigaction(kSignals[i], nullptr, &actions_before[i]);

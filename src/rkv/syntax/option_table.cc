@@ -44,7 +44,7 @@ Status must_be_a_choice(const GivenOption& given) {
 }
 
 template <typename T, typename Owner>
-T& field_of(Options* options, T Owner::*field) {
+T& field_of(Options* options, T Owner::* field) {
   if constexpr (std::is_same_v<Owner, BenchOptions>) {
     return options->bench.*field;
   } else {
@@ -124,7 +124,7 @@ Status take_parsed(const GivenOption& given, Options* options) {
 }
 
 // An unset variable of a script must not switch TLS off.
-template <net::TlsFile net::TlsFiles::*File>
+template <net::TlsFile net::TlsFiles::* File>
 Status take_tls_file(const GivenOption& given, Options* options) {
   if (given.value.empty()) return must_be(given.shown, given.value, "a file");
   options->tls.*File = {given.value, given.shown};

@@ -63,7 +63,7 @@ std::string free_staged_path(const posix::DataDirectory& directory) {
 
 Status check_can_swap(const posix::DataDirectory& directory) {
   for (const std::string& path : {directory.store_path(), directory.log_path()}) {
-    struct statx about {};
+    struct statx about{};
     if (statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &about) != 0) continue;
     if (S_ISLNK(about.stx_mode) || (about.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) {
       return Status::invalid(path + " is a link or a mount point, which a restore cannot replace");

@@ -45,8 +45,7 @@ class OpenFile {
     std::istringstream whole(bytes.substr(0, bytes.rfind('\n') + 1));
     std::vector<std::pair<std::string, std::string>> all;
     for (std::string word, text; std::getline(whole, word, ' ') && std::getline(whole, text);) {
-      std::ranges::replace_if(
-          text, [](char c) { return c >= 0 && (c < ' ' || c == '\x7f'); }, '?');
+      std::ranges::replace_if(text, [](char c) { return c >= 0 && (c < ' ' || c == '\x7f'); }, '?');
       all.emplace_back(word, text);
     }
     return all;
@@ -68,7 +67,7 @@ std::optional<Status> follow_mark(const OpenFile& file, const std::string& data_
   timespec touched{};
   TimePoint touched_at = net::EventLoop::read_clock();
   for (;; std::this_thread::sleep_for(kLookPause)) {
-    struct stat about {};
+    struct stat about{};
     const bool is_removed = fstat(file.descriptor(), &about) != 0 || about.st_nlink == 0;
     const auto lines = file.lines();
     for (; shown < lines.size(); ++shown) {
@@ -139,7 +138,7 @@ Status run_init(const std::string& data_dir,
   const std::string mark = data_dir + kMarkName;
   const TimePoint take_by = net::EventLoop::read_clock() + kTakeTime;
   for (; net::EventLoop::read_clock() < take_by; std::this_thread::sleep_for(kLookPause)) {
-    struct stat about {};
+    struct stat about{};
     // An rkvd that has just been started makes the directory in a moment.
     if (stat(data_dir.c_str(), &about) != 0 && errno == ENOENT) continue;
     const Result<posix::DataDirectory::Content> content = posix::DataDirectory::look_at(data_dir);

@@ -201,9 +201,8 @@ void ListDriver::begin_round(protocol::ListStep step) {
       if (!alive.expired()) answered(round, id, std::move(called));
     };
     if (id == environment_.cluster.self) {
-      keeper_.take(id, request, [take](protocol::ListAnswer answer) {
-        take({{}, false, std::move(answer)});
-      });
+      keeper_.take(id, request,
+                   [take](protocol::ListAnswer answer) { take({{}, false, std::move(answer)}); });
     } else {
       environment_.peers.change_list(id, request, take);
     }

@@ -13,19 +13,19 @@ constexpr auto kStatusNames = std::to_array<std::string_view>(
 CallCounts::CallCounts(rpc::Server& server, Metrics& metrics) : server_(server) {
   static_assert(kStatusNames.size() == kStatuses);
   server_.set_observer(this);
-  metrics.add_family(
-      {"rkv_calls_ended_total",
-       Metric::Kind::kCounter,
-       "calls of clients that have ended",
-       {"procedure", "status"},
-       [this](MetricFamily::Add add) {
-         for (const auto& [name, by_status] : counts_) {
-           for (std::size_t status = 0; status < kStatuses; ++status) {
-             if (name.empty() || kStatusNames[status].empty()) continue;
-             add({name, kStatusNames[status]}, static_cast<double>(by_status[status]));
-           }
-         }
-       }});
+  metrics.add_family({"rkv_calls_ended_total",
+                      Metric::Kind::kCounter,
+                      "calls of clients that have ended",
+                      {"procedure", "status"},
+                      [this](MetricFamily::Add add) {
+                        for (const auto& [name, by_status] : counts_) {
+                          for (std::size_t status = 0; status < kStatuses; ++status) {
+                            if (name.empty() || kStatusNames[status].empty()) continue;
+                            add({name, kStatusNames[status]},
+                                static_cast<double>(by_status[status]));
+                          }
+                        }
+                      }});
 }
 
 void CallCounts::add_procedure(std::uint32_t number, std::string_view name) {

@@ -29,7 +29,7 @@ api::Caller caller_of(const rpc::Reply<WireResult>& reply) {
 // Every result of kv.x is a union on `status` with a `failure` of the same shape. `position` is the
 // one that some failures carry if the client asked for it.
 template <typename WireResult, typename WireUnion>
-void send_failure(rpc::Reply<WireResult>& reply, WireUnion WireResult::*arms, const Status& status,
+void send_failure(rpc::Reply<WireResult>& reply, WireUnion WireResult::* arms, const Status& status,
                   ReplicaId replica, std::optional<Position> position = std::nullopt) {
   std::string reason = status.reason();
   WireResult result{};
@@ -48,7 +48,7 @@ void send_failure(rpc::Reply<WireResult>& reply, WireUnion WireResult::*arms, co
 
 // Answers that the history begins at `oldest`, if the status says so; else as send_failure().
 template <typename WireResult, typename WireUnion>
-void send_history_failure(rpc::Reply<WireResult>& reply, WireUnion WireResult::*arms,
+void send_history_failure(rpc::Reply<WireResult>& reply, WireUnion WireResult::* arms,
                           const Status& status, ReplicaId replica, Position oldest) {
   if (status.code() != StatusCode::kRevisionGone) return send_failure(reply, arms, status, replica);
   std::string reason = status.reason();
@@ -63,7 +63,7 @@ void send_history_failure(rpc::Reply<WireResult>& reply, WireUnion WireResult::*
 
 // Answers that a call cannot be served over UDP.
 template <typename WireResult, typename WireUnion>
-void send_use_tcp(rpc::Reply<WireResult>& reply, WireUnion WireResult::*arms, std::string reason,
+void send_use_tcp(rpc::Reply<WireResult>& reply, WireUnion WireResult::* arms, std::string reason,
                   ReplicaId replica) {
   WireResult result{};
   result.status = KV_USE_TCP;
@@ -73,7 +73,7 @@ void send_use_tcp(rpc::Reply<WireResult>& reply, WireUnion WireResult::*arms, st
 
 // Answers that there is no such key. `position` is where that was so, if the client asked for it.
 template <typename WireResult, typename WireUnion>
-void send_not_found(rpc::Reply<WireResult>& reply, WireUnion WireResult::*arms,
+void send_not_found(rpc::Reply<WireResult>& reply, WireUnion WireResult::* arms,
                     std::optional<Position> position, ReplicaId replica) {
   send_failure(reply, arms, {StatusCode::kNotFound, "no such key"}, replica, position);
 }

@@ -20,7 +20,7 @@ constexpr u_int kDelWithSeen = 2;
 
 // Sends any failure of a write, with the fields that only a write has.
 template <typename WireResult, typename WireUnion>
-void send_write_failure(rpc::Reply<WireResult>& reply, WireUnion WireResult::*arms,
+void send_write_failure(rpc::Reply<WireResult>& reply, WireUnion WireResult::* arms,
                         const Status& status, const replica::WriteResult& write, Position seen,
                         ReplicaId replica) {
   if (status.code() != StatusCode::kPartlyApplied) {
@@ -43,7 +43,7 @@ void send_write_failure(rpc::Reply<WireResult>& reply, WireUnion WireResult::*ar
 // The results of PUT and DEL have different names and equal fields.
 template <typename WireResult, typename WireUnion>
 void write(api::Requests& requests, api::Write request, bool wants_missing_position,
-           rpc::Reply<WireResult> reply, WireUnion WireResult::*arms) {
+           rpc::Reply<WireResult> reply, WireUnion WireResult::* arms) {
   const api::Caller caller = caller_of(reply);
   const Position seen = request.seen;
   requests.write(caller, std::move(request),

@@ -109,7 +109,7 @@ Result<StateChanges> StateChanges::decode(std::string_view bytes) {
 
 template <typename Id, typename Value>
 void ChangeNotes::note(Position position, const Id& id, const Value& value,
-                       std::map<Id, Value> Group::*part, std::map<Id, Position>& places) {
+                       std::map<Id, Value> Group::* part, std::map<Id, Position>& places) {
   const auto [place, is_new] = places.try_emplace(id, position);
   if (!is_new) {
     const auto earlier = groups_.find(std::exchange(place->second, position));

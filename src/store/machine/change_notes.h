@@ -55,7 +55,7 @@ class ChangeNotes {
     std::map<ReplyId, std::optional<Reply>> replies;
   };
   template <typename Id, typename Value>
-  void note(Position position, const Id& id, const Value& value, std::map<Id, Value> Group::*part,
+  void note(Position position, const Id& id, const Value& value, std::map<Id, Value> Group::* part,
             std::map<Id, Position>& places);
 
   Position from_;

@@ -9,7 +9,7 @@ namespace {
 
 // The median of a figure by itself.
 template <typename T>
-double median(const std::vector<T>& runs, double T::*figure) {
+double median(const std::vector<T>& runs, double T::* figure) {
   std::vector<double> values;
   values.reserve(runs.size());
   for (const T& run : runs) values.push_back(run.*figure);
@@ -19,7 +19,7 @@ double median(const std::vector<T>& runs, double T::*figure) {
 
 LoadResult medians_of(const std::vector<LoadResult>& runs) {
   LoadResult result;
-  for (double LoadResult::*figure :
+  for (double LoadResult::* figure :
        {&LoadResult::operations_per_second, &LoadResult::p50_us, &LoadResult::p99_us,
         &LoadResult::server_cpu_us, &LoadResult::generator_cpu_us, &LoadResult::peak_memory_mib}) {
     result.*figure = median(runs, figure);

@@ -42,8 +42,7 @@ class EventTimes final : private OperationSink, private EventSink {
       event_at_ = kNever;
       const TimePoint sent_at = net::EventLoop::read_clock();
       writer->put(0, key, bytes);
-      wait_for(
-          loop_, [this] { return is_put_ && event_at_ != kNever; }, "a put has no event");
+      wait_for(loop_, [this] { return is_put_ && event_at_ != kNever; }, "a put has no event");
       times_ns.add(static_cast<std::uint64_t>((event_at_ - sent_at).ns));
       loop_.run_until([] { return false; }, loop_.now() + kPauseBetweenPuts);
     } while (loop_.now() < end);

@@ -36,7 +36,7 @@ int run_in_workspace(const std::string& parent,
     task(folder);
     std::exit(0);
   }
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = end_worker;
   sigaction(SIGINT, &action, nullptr);
   sigaction(SIGTERM, &action, nullptr);

@@ -22,8 +22,8 @@ void Member::start() {
   if (process_ || world_.scheduler.now() < down_until_) return;
   if (is_decided_) swap();
   if (!mark_) staged_.reset();
-  process_ = std::make_shared<Process>(Process{SimTimers(
-      world_.tasks, [this] { return world_.scheduler.now(); }, [] {})});
+  process_ = std::make_shared<Process>(
+      Process{SimTimers(world_.tasks, [this] { return world_.scheduler.now(); }, [] {})});
   restore::Host& host = *this;
   process_->participant =
       std::make_unique<restore::Participant>(host, process_->timers, logger_, mark_);

@@ -73,16 +73,14 @@ void check_cancel_comes_first(librkv::Client& client) {
   leaders.cancel();
   expect(leaders.next(kHour), Code::kCanceled, "a look at the leader after cancel()");
   expect(leaders.next(kHour).value == "mine", "a lock that is held stays held");
-  expect_canceled(
-      leaders, kSoon, [&] { return leaders.next(kHour); }, "a wait for another leader");
+  expect_canceled(leaders, kSoon, [&] { return leaders.next(kHour); }, "a wait for another leader");
 }
 
 void check_no_event_is_lost(librkv::Client& client, const std::string& servers) {
   constexpr int kPuts = 300;
   librkv::Watcher watcher(client, "counter");
   expect(watcher.next({}), Code::kOk, "the beginning of a watch");
-  expect_canceled(
-      watcher, kSoon, [&] { return watcher.next(kHour); }, "a wait for a change");
+  expect_canceled(watcher, kSoon, [&] { return watcher.next(kHour); }, "a wait for a change");
   std::thread writer([&] {
     librkv::Client own = patient_client(servers);
     for (int i = 0; i < kPuts; ++i) {
@@ -110,8 +108,7 @@ void check_queue_is_left(librkv::Client& client) {
   expect(holder.acquire({}), Code::kOk, "the first acquire");
   librkv::Lock waiter(client, "queue", kHour);
   for (std::chrono::microseconds delay{50}; delay < kSoon; delay += delay / 4) {
-    expect_canceled(
-        waiter, delay, [&] { return waiter.acquire(kHour); }, "a wait for a lock");
+    expect_canceled(waiter, delay, [&] { return waiter.acquire(kHour); }, "a wait for a lock");
     expect(waiter.safe_for().count() == 0, "a canceled waiter has no lock");
     await_keys(client, "queue/", 1);
   }
@@ -137,11 +134,9 @@ void check_signal(librkv::Client& client, const std::string& servers) {
 
 void check_without_answers(librkv::Client& client, const std::string& why) {
   librkv::Watcher watcher(client, "silent");
-  expect_canceled(
-      watcher, kSoon, [&] { return watcher.next(kHour); }, "a watch while " + why);
+  expect_canceled(watcher, kSoon, [&] { return watcher.next(kHour); }, "a watch while " + why);
   librkv::Lock lock(client, "silent");
-  expect_canceled(
-      lock, kSoon, [&] { return lock.acquire(kHour); }, "an acquire while " + why);
+  expect_canceled(lock, kSoon, [&] { return lock.acquire(kHour); }, "an acquire while " + why);
   librkv::LeaderWatcher leaders(client, "silent");
   expect_canceled(
       leaders, kSoon, [&] { return leaders.next(kHour); }, "a look at the leader while " + why);

@@ -18,8 +18,7 @@ class MetricsTest : public CppUnit::TestFixture {
     Metrics metrics;
     std::uint64_t calls = 1;
     metrics.add_counter("calls", "that have arrived", [&calls] { return calls; });
-    metrics.add_gauge(
-        "bytes", "in memory", [] { return 7; }, Metric::Shown::kOverTcp);
+    metrics.add_gauge("bytes", "in memory", [] { return 7; }, Metric::Shown::kOverTcp);
     calls = 2;
     const Metric& first = metrics.all().at(0);
     const Metric& second = metrics.all().at(1);

@@ -37,8 +37,8 @@ constexpr std::size_t kSize = 8;
 
 Extent append(CallOutput& output, u_int word) {
   Extent extent;
-  CPPUNIT_ASSERT(output.append(
-      1000, [&](XDR* xdr) { return xdr_u_int(xdr, &word) != FALSE; }, &extent));
+  CPPUNIT_ASSERT(
+      output.append(1000, [&](XDR* xdr) { return xdr_u_int(xdr, &word) != FALSE; }, &extent));
   CPPUNIT_ASSERT_EQUAL(kSize, extent.size());
   return extent;
 }
@@ -127,8 +127,7 @@ class CallOutputTest : public CppUnit::TestFixture {
     CallOutput output;
     append(output, 1);
     Extent extent;
-    CPPUNIT_ASSERT(!output.append(
-        1000, [](XDR*) { return false; }, &extent));
+    CPPUNIT_ASSERT(!output.append(1000, [](XDR*) { return false; }, &extent));
     CPPUNIT_ASSERT_EQUAL(kSize, output.size());
     append(output, 2);
     MeasuredStream stream;

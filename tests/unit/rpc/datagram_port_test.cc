@@ -160,9 +160,8 @@ class DatagramPortTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(!flavor.accepted && flavor.auth_stat == AUTH_REJECTEDCRED);
     const WireReply bad = answer_to([](WireCall& call) { call.credential = {AUTH_SYS, "x"}; });
     CPPUNIT_ASSERT(!bad.accepted && bad.auth_stat == AUTH_BADCRED);
-    const WireReply huge = answer_to([](WireCall& call) {
-      call.credential = {AUTH_SYS, std::string(401, 'c')};
-    });
+    const WireReply huge =
+        answer_to([](WireCall& call) { call.credential = {AUTH_SYS, std::string(401, 'c')}; });
     CPPUNIT_ASSERT(!huge.accepted && huge.auth_stat == AUTH_BADCRED);
     CPPUNIT_ASSERT_EQUAL(std::uint64_t{9}, server_->counters().rejected);
   }

@@ -78,7 +78,7 @@ int tests::run_load(int argc, char** argv) {
     return fail_load(kLoadExitUsage, error.what());
   }
   if (!options) return 0;
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = [](int) { load_must_stop = 1; };
   sigaction(SIGTERM, &action, nullptr);
   if (options->mode != chaos::Mode::kVerify) return run_workload(*options);

@@ -49,8 +49,8 @@ void hand_over(const std::string& count, const char* names, pid_t process = getp
 }
 
 bool is_same_socket(int one, int other) {
-  struct stat first {};
-  struct stat second {};
+  struct stat first{};
+  struct stat second{};
   return fstat(one, &first) == 0 && fstat(other, &second) == 0 && first.st_ino == second.st_ino;
 }
 

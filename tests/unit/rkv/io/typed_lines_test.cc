@@ -43,7 +43,7 @@ class TypedLinesFileTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(!std::filesystem::exists(directory_ + "/a"));
     CPPUNIT_ASSERT(file.add("put a 1").ok() && file.add("get a").ok());
     CPPUNIT_ASSERT((TypedLinesFile(path_).load().value() == Lines{"put a 1", "get a"}));
-    struct stat info {};
+    struct stat info{};
     CPPUNIT_ASSERT(stat(path_.c_str(), &info) == 0 && (info.st_mode & 0777U) == 0600U);
   }
 

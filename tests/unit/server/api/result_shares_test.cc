@@ -131,8 +131,7 @@ class ResultSharesTest : public CppUnit::TestFixture {
  private:
   Result<ResultShares::Ticket> begin(ResultShares& shares, const char* caller,
                                      const OperationId& id, std::size_t bytes) {
-    return shares.begin(
-        {id, bytes, 3}, [caller] { return std::string(caller); }, table_, now_);
+    return shares.begin({id, bytes, 3}, [caller] { return std::string(caller); }, table_, now_);
   }
   void apply(ResultShares& shares, ResultShares::Ticket ticket, const OperationId& id,
              std::size_t bytes) {
