@@ -226,7 +226,7 @@ bool Connection::has_room() const {
          (crowd_ == nullptr ? limits.output_per_connection_max : limits.output_per_stranger_max);
 }
 
-void Connection::when_room(UniqueFunction<void()> task) {
+void Connection::when_room(std::move_only_function<void()> task) {
   waiting_for_room_.push_back(std::move(task));
   if (has_room()) go_on_next_turn();  // only this turn's room is used up
 }
@@ -234,7 +234,7 @@ void Connection::when_room(UniqueFunction<void()> task) {
 std::size_t Connection::resume_waiting() {
   std::size_t resumed = 0;
   for (; resumed < kResumedPerTurn && !waiting_for_room_.empty(); ++resumed) {
-    UniqueFunction<void()> task = std::move(waiting_for_room_.front());
+    std::move_only_function<void()> task = std::move(waiting_for_room_.front());
     waiting_for_room_.pop_front();
     task();
   }
@@ -331,7 +331,7 @@ void Connection::call_answered() {
 }
 
 // The upper half of the number is the xid. The lower half tells calls with equal xids apart.
-std::uint64_t Connection::park(std::uint32_t xid, UniqueFunction<void()> must_end) {
+std::uint64_t Connection::park(std::uint32_t xid, std::move_only_function<void()> must_end) {
   const auto of_host = server_.parked_per_host_.find(host_);
   const bool host_is_full = of_host != server_.parked_per_host_.end() &&
                             of_host->second >= server_.limits_.parked_per_host_max;
@@ -364,7 +364,7 @@ std::size_t Connection::end_parked(std::uint32_t first_xid, std::uint32_t last_x
   auto each = parked_.lower_bound(std::uint64_t{first_xid} << 32U);
   while (each != parked_.end() && each->first >> 32U <= last_xid) {
     const std::uint64_t number = each->first;
-    if (UniqueFunction<void()> must_end = std::move(each->second)) {
+    if (auto must_end = std::exchange(each->second, nullptr)) {
       must_end();
       ++told;
     }
@@ -375,7 +375,7 @@ std::size_t Connection::end_parked(std::uint32_t first_xid, std::uint32_t last_x
 
 void Connection::end_waiting() {
   end_parked();
-  const std::list<UniqueFunction<void()>> dropped = std::exchange(waiting_for_room_, {});
+  const std::list<std::move_only_function<void()>> dropped = std::exchange(waiting_for_room_, {});
 }
 
 void Connection::count_stream_output() {

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -13,7 +14,6 @@
 
 #include "base/function_ref.h"
 #include "base/time.h"
-#include "base/unique_function.h"
 #include "os/net/byte_stream.h"
 #include "os/net/event_loop.h"
 #include "os/net/tls_stream.h"
@@ -54,10 +54,10 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   bool has_client_closed() const { return !reading_; }
   bool has_waiting_answers() const { return !waiting_for_room_.empty(); }
   // Runs the task in a later turn, when there is room. The task is destroyed with the connection.
-  void when_room(UniqueFunction<void()> task);
+  void when_room(std::move_only_function<void()> task);
 
   // For ReplyToken::park(). Returns a number for unpark(); 0: a limit is reached.
-  std::uint64_t park(std::uint32_t xid, UniqueFunction<void()> must_end);
+  std::uint64_t park(std::uint32_t xid, std::move_only_function<void()> must_end);
   void unpark(std::uint64_t number);
   // Tells the parked calls with these xids to end. Returns their number.
   std::size_t end_parked(std::uint32_t first_xid = 0, std::uint32_t last_xid = UINT32_MAX);
@@ -120,9 +120,11 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   std::shared_ptr<std::uint64_t> byte_counter_;  // may be null
   RecordReader reader_;
   OutputBuffer output_;
-  std::list<UniqueFunction<void()>> waiting_for_room_;      // a deque takes memory even when empty
-  std::size_t calls_waiting_ = 0;                           // without the parked ones
-  std::map<std::uint64_t, UniqueFunction<void()>> parked_;  // empty function: it was told to end
+  std::list<std::move_only_function<void()>>
+      waiting_for_room_;           // a deque takes memory even when empty
+  std::size_t calls_waiting_ = 0;  // without the parked ones
+  std::map<std::uint64_t, std::move_only_function<void()>>
+      parked_;  // empty function: it was told to end
   std::uint32_t last_parked_ = 0;
   std::size_t input_held_ = 0;     // bytes of memory of reader_ that the server has counted
   std::size_t stream_output_ = 0;  // the same for the buffered output of stream_

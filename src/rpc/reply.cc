@@ -42,7 +42,7 @@ void ReplyToken::send(xdrproc_t routine, const void* result) {
   });
 }
 
-bool ReplyToken::park(UniqueFunction<void()> must_end) {
+bool ReplyToken::park(std::move_only_function<void()> must_end) {
   RKV_CHECK(parked_ == 0, "a call is parked once");
   Connection* connection = server_->connection_at(handle_);
   if (connection != nullptr) parked_ = connection->park(xid_, std::move(must_end));
@@ -97,7 +97,7 @@ bool ReplyToken::has_room(std::size_t size) const {
   return connection == nullptr || (connection->has_room() && server_->turn_has_room(size));
 }
 
-void ReplyToken::wait_for_room(UniqueFunction<void(ReplyToken)> task) && {
+void ReplyToken::wait_for_room(std::move_only_function<void(ReplyToken)> task) && {
   Connection* connection = server_->connection_at(handle_);
   if (connection == nullptr) {
     task(std::move(*this));

@@ -4,12 +4,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <utility>
 
 #include "base/caller_probe.h"
 #include "base/function_ref.h"
-#include "base/unique_function.h"
 #include "os/net/byte_stream.h"
 #include "os/net/endpoint.h"
 #include "rpc/caller.h"
@@ -67,12 +67,12 @@ class ReplyToken {
   bool has_room(std::size_t size) const;
   // Passes the token to `task` in a later turn, when there is room. If the connection is lost
   // already, runs `task` now. If it is lost while waiting, `task` never runs.
-  void wait_for_room(UniqueFunction<void(ReplyToken)> task) &&;
+  void wait_for_room(std::move_only_function<void(ReplyToken)> task) &&;
 
   // For a call over TCP that waits for an event, perhaps for long. From now on it counts only in
   // the limits of parked calls; false: they are reached. `must_end` runs once if the call should be
   // answered at once: its client has closed the connection, or the server stops.
-  [[nodiscard]] bool park(UniqueFunction<void()> must_end);
+  [[nodiscard]] bool park(std::move_only_function<void()> must_end);
   // Runs `must_end` of the parked calls with this xid on the same connection. Returns their number.
   std::size_t end_parked(std::uint32_t xid);
 
@@ -112,11 +112,11 @@ class Reply {
   CallerProbe probe() const { return token_.probe(); }
   CallerProbe eager_probe() const { return token_.eager_probe(); }
   bool has_room(std::size_t size) const { return token_.has_room(size); }
-  [[nodiscard]] bool park(UniqueFunction<void()> must_end) {
+  [[nodiscard]] bool park(std::move_only_function<void()> must_end) {
     return token_.park(std::move(must_end));
   }
   std::size_t end_parked(std::uint32_t xid) { return token_.end_parked(xid); }
-  void wait_for_room(UniqueFunction<void(Reply)> task) && {
+  void wait_for_room(std::move_only_function<void(Reply)> task) && {
     std::move(token_).wait_for_room(
         [routine = routine_, task = std::move(task)](ReplyToken token) mutable {
           task(Reply(std::move(token), routine));

@@ -10,7 +10,7 @@ namespace rkv::contract {
 void DeferringStore::finish(std::size_t index) {
   RKV_CHECK(index < pending_.size(), "there is something to finish");
   const auto chosen = pending_.begin() + static_cast<std::ptrdiff_t>(index);
-  UniqueFunction<void()> task = std::move(*chosen);
+  std::move_only_function<void()> task = std::move(*chosen);
   pending_.erase(chosen);
   task();
 }
@@ -19,7 +19,7 @@ kv::Found DeferringStore::find(std::string_view key) const {
   return std::ranges::count(loaded_, key) > 0 ? MemoryStore::find(key) : kv::Found();
 }
 
-void DeferringStore::load(Wanted wanted, UniqueFunction<void()> done) {
+void DeferringStore::load(Wanted wanted, std::move_only_function<void()> done) {
   pending_.emplace_back([this, keys = std::move(wanted.keys), done = std::move(done)]() mutable {
     loaded_ = std::move(keys);
     done();

@@ -22,13 +22,13 @@ class DeferringStore final : public kv::MemoryStore {
   void finish(std::size_t index);
 
   kv::Found find(std::string_view key) const override;
-  void load(Wanted wanted, UniqueFunction<void()> done) override;
+  void load(Wanted wanted, std::move_only_function<void()> done) override;
   void scan(const kv::Scan& scan, ScanDone done) override;
   void write_frozen() override;
   void hash(HashDone done, CallerProbe caller = {}) override;
 
  private:
-  std::deque<UniqueFunction<void()>> pending_;
+  std::deque<std::move_only_function<void()>> pending_;
   std::vector<std::string> loaded_;
   Position asked_ = 0;  // the last frozen position when write_frozen() was called
 };

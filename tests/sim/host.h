@@ -1,11 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 
 #include "base/env/transport.h"
 #include "base/ids.h"
 #include "base/status.h"
-#include "base/unique_function.h"
 #include "replication/protocol/message.h"
 #include "sim/scheduler.h"
 
@@ -31,7 +31,7 @@ using Start = std::uint64_t;
 class Endpoint {
  public:
   // Null: the message is refused, and has no effect.
-  using Answer = UniqueFunction<void(protocol::MessagePtr answer)>;
+  using Answer = std::move_only_function<void(protocol::MessagePtr answer)>;
 
   virtual void peer_request(ReplicaId from, Start start, protocol::MessagePtr message,
                             Answer answer) = 0;

@@ -11,7 +11,6 @@
 #include "base/ids.h"
 #include "base/recent.h"
 #include "base/time.h"
-#include "base/unique_function.h"
 #include "client/core/client_options.h"
 #include "client/core/members.h"
 #include "client/core/range_query.h"
@@ -212,7 +211,7 @@ class AsyncClient;
 class Operation;
 
 template <typename Request>
-using Done = UniqueFunction<void(typename Request::Answer)>;
+using Done = std::move_only_function<void(typename Request::Answer)>;
 
 // What one copy of a call has besides its request. A procedure uses the fields that it needs.
 struct Copy {

@@ -2,7 +2,8 @@
 
 #include <etcd.pb.h>
 
-#include "base/unique_function.h"
+#include <functional>
+
 #include "etcd/keys/list_queue.h"
 #include "etcd/keys/rest_counts.h"
 #include "etcd/upstream/unary_call.h"
@@ -10,7 +11,7 @@
 namespace rkv::etcd {
 
 // The reply has its header. It is valid only without an error.
-using RangeDone = UniqueFunction<void(const Error& error, pb::RangeResponse& reply)>;
+using RangeDone = std::move_only_function<void(const Error& error, pb::RangeResponse& reply)>;
 
 // Reads ranges for all calls of a gateway. It must be destroyed in the same turn as the Upstream.
 // For the loop's thread.

@@ -2,14 +2,15 @@
 
 #include <etcd.pb.h>
 
-#include "base/unique_function.h"
+#include <functional>
+
 #include "etcd/keys/range_reader.h"
 #include "etcd/upstream/unary_call.h"
 
 namespace rkv::etcd {
 
 // The reply has all its headers. It is valid only without an error.
-using TxnDone = UniqueFunction<void(const Error& error, pb::TxnResponse& reply)>;
+using TxnDone = std::move_only_function<void(const Error& error, pb::TxnResponse& reply)>;
 
 // What becomes of a range delete with more keys than one transaction of rkv removes.
 enum class LongDelete { kRefuse, kRepeat };

@@ -10,7 +10,6 @@
 #include "base/log.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "base/unique_function.h"
 #include "model/restore/messages.h"
 #include "replication/restore/host.h"
 
@@ -32,7 +31,7 @@ class Participant {
   Result<Report> serve(Request request);
 
   // A call of a member. `answer` runs once, now or later.
-  using Answer = UniqueFunction<void(const PeerMessage& answer)>;
+  using Answer = std::move_only_function<void(const PeerMessage& answer)>;
   void receive(ReplicaId from, const PeerMessage& message, Answer answer);
 
  private:

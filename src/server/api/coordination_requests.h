@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string_view>
 
@@ -29,14 +30,15 @@ class CoordinationRequests {
   Features level() const { return gate_ == nullptr ? 0 : gate_->level(); }
 
   // A grant, renewal, revoke or compaction, or a transaction that writes and uses leases.
-  using Coordinated = UniqueFunction<void(const Status& status, const kv::Applied& applied)>;
+  using Coordinated =
+      std::move_only_function<void(const Status& status, const kv::Applied& applied)>;
   void coordinate(const Caller& caller, kv::Command command, Coordinated done);
   // kNotFound: a query for one lease has found none.
-  using LeasesRead =
-      UniqueFunction<void(const Status& status, const kv::LeasePage& page, Position position)>;
+  using LeasesRead = std::move_only_function<void(const Status& status, const kv::LeasePage& page,
+                                                  Position position)>;
   void read_leases(const Caller& caller, ReadLeases request, LeasesRead done);
   // Sets the limit, or only reads the size. That read also works under 2pc and forward.
-  using LimitDone = UniqueFunction<void(const Result<DataSize>& size)>;
+  using LimitDone = std::move_only_function<void(const Result<DataSize>& size)>;
   void limit(const Caller& caller, const Limit& request, LimitDone done);
   // Returns a number for end_watch(); 0 if the request was refused.
   replica::Watches::Id watch(const Caller& caller, Watch request, replica::Watches::Done done);

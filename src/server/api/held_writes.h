@@ -2,11 +2,11 @@
 
 #include <cstddef>
 #include <deque>
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "base/status.h"
-#include "base/unique_function.h"
 #include "model/kv/command.h"
 #include "server/api/level_gate.h"
 #include "store/cache/store.h"
@@ -26,7 +26,7 @@ class HeldWrites {
 
   bool must_hold(const kv::Command& command) const;
   // `go` runs once: with kBusy, or with success while the store knows those sizes.
-  using Go = UniqueFunction<void(const Status& status)>;
+  using Go = std::move_only_function<void(const Status& status)>;
   void hold(const kv::Transaction* transaction, Go go);
 
  private:

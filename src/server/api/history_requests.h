@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string_view>
 
 #include "base/status.h"
@@ -20,10 +21,10 @@ class HistoryRequests {
   // may. kDenied if it may not, and this replica has kept that revision for admins.
   Result<bool> may_read_compacted(const Caller& caller, Position revision);
   // TIMES and PURGE of kv.x. `done` of a purge gets its position, and whether it is done.
-  using TimesDone = UniqueFunction<void(const Result<kv::TimePage>& page)>;
+  using TimesDone = std::move_only_function<void(const Result<kv::TimePage>& page)>;
   void find_times(const Caller& caller, ReplicaId replica, const kv::TimeQuery& query,
                   TimesDone done);
-  using PurgeDone = UniqueFunction<void(Position position, const Result<bool>& is_done)>;
+  using PurgeDone = std::move_only_function<void(Position position, const Result<bool>& is_done)>;
   void purge(const Caller& caller, ReplicaId replica, kv::Purge request, PurgeDone done);
 
  private:

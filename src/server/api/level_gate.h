@@ -1,7 +1,8 @@
 #pragma once
 
+#include <functional>
+
 #include "base/status.h"
-#include "base/unique_function.h"
 #include "model/cluster/features.h"
 
 namespace rkv::api {
@@ -17,12 +18,12 @@ class LevelGate {
   // Success: they may be proposed from now on. If the cluster lacks the level, it is raised with
   // `may_raise`; without, the result is kNotFound. Other failures are kUnavailable, perhaps with
   // Cause::kOlderRelease. `done` runs once, perhaps before the call returns.
-  using Passed = UniqueFunction<void(const Status& status)>;
+  using Passed = std::move_only_function<void(const Status& status)>;
   virtual void pass(Features feature, bool may_raise, Passed done) = 0;
   // Whether the cluster is new, and is about to raise its level.
   virtual bool is_founding() const = 0;
   // Runs `task` when that is no longer so: at once, or within seconds.
-  virtual void after_founding(UniqueFunction<void()> task) = 0;
+  virtual void after_founding(std::move_only_function<void()> task) = 0;
   // The features that a new member must have.
   virtual Features level() const = 0;
 };

@@ -27,7 +27,7 @@ void Requests::claim(const Caller& caller, kv::Scan& scan) const {
 // as a put is. No client has the key, so it waits for no lock.
 // A gateway asks for STATUS next. It takes a lower position than that of the read for another
 // cluster, so this read passes no command.
-void Requests::try_read(UniqueFunction<void(const Status&)> done) {
+void Requests::try_read(std::move_only_function<void(const Status&)> done) {
   context_.backend.read(
       std::string("health"), {},
       [manager = context_.backend.keeper_of_results(), done = std::move(done)](
@@ -38,7 +38,7 @@ void Requests::try_read(UniqueFunction<void(const Status&)> done) {
 }
 
 void Requests::try_health(const Caller& caller, bool writes,
-                          UniqueFunction<void(const Status&)> done) {
+                          std::move_only_function<void(const Status&)> done) {
   // A script that has waited for health may stop a replica next, and the level needs all of them.
   if (LevelGate* const gate = coordination_.gate(); gate != nullptr && gate->is_founding()) {
     return gate->after_founding(

@@ -76,12 +76,13 @@ class Requests {
   void scan(const Caller& caller, const Page& request, Done done, Backend::ScanWanted is_wanted);
   // Tries a linearizable read, or a write that changes no key. The latency of that read does not
   // count.
-  void try_health(const Caller& caller, bool writes, UniqueFunction<void(const Status&)> done);
+  void try_health(const Caller& caller, bool writes,
+                  std::move_only_function<void(const Status&)> done);
   // The client has the last page of a listing: its state need not be kept.
   void end_listing(const kv::Scan& scan) { context_.backend.last_page_sent(scan); }
 
  private:
-  void try_read(UniqueFunction<void(const Status&)> done);
+  void try_read(std::move_only_function<void(const Status&)> done);
   static std::string_view first_key_of(const kv::Transaction& transaction);
 
   Context context_;

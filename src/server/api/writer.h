@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -42,7 +43,8 @@ class Writer {
   void note_new_leader() { writes_.forget_failures(); }
 
  private:
-  using Submitted = UniqueFunction<void(const Status& status, const replica::WriteResult& write)>;
+  using Submitted =
+      std::move_only_function<void(const Status& status, const replica::WriteResult& write)>;
   void hold(const Caller& caller, kv::Command command, DebugLog::Line debug_line, Submitted done);
   // Sets Command::is_large. True if the command needs that, and the cluster lacks the level.
   bool must_raise_level(const Caller& caller, kv::Command& command) const;

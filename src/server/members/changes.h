@@ -1,13 +1,13 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/ids.h"
 #include "base/status.h"
-#include "base/unique_function.h"
 #include "model/cluster/member_list.h"
 
 namespace rkv::members {
@@ -46,7 +46,7 @@ class Changes {
     ReplicaId moved;  // a member whose address changes
   };
   // On success the list is decided, and in force here. kUnavailable: nothing happened.
-  using Done = UniqueFunction<void(const Status& status, const EndedTransactions& ended)>;
+  using Done = std::move_only_function<void(const Status& status, const EndedTransactions& ended)>;
   virtual void propose(Proposal proposal, Done done) = 0;
 
   // For a removal of a lost member that is repeated: what this replica knows of its transactions.

@@ -7,7 +7,6 @@
 #include "base/function_ref.h"
 #include "base/replicas_config.h"
 #include "base/status.h"
-#include "base/unique_function.h"
 #include "model/cluster/cluster.h"
 #include "model/cluster/member_list.h"
 #include "replication/admission/admission.h"
@@ -57,8 +56,8 @@ class Editor {
 
   // `id` is the member that the change is about. A list that is as wanted already is a success, so
   // a request may be repeated. `done` runs once, perhaps before the call returns.
-  using Done =
-      UniqueFunction<void(const Status& status, ReplicaId id, const EndedTransactions& ended)>;
+  using Done = std::move_only_function<void(const Status& status, ReplicaId id,
+                                            const EndedTransactions& ended)>;
   void change(const Edit& edit, Done done);
   // See join_member().
   void join(ReplicaId id, const DiskId& disk, Done done);

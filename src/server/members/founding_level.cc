@@ -22,7 +22,7 @@ void FoundingLevel::step(const View& view) {
   environment_.raise([this] { is_trying_ = false; });
 }
 
-void FoundingLevel::await(UniqueFunction<void()> task) {
+void FoundingLevel::await(std::move_only_function<void()> task) {
   if (!is_awaited()) return task();
   waiting_.push_back(std::move(task));
   begin_pause();
@@ -39,7 +39,7 @@ void FoundingLevel::begin_pause() {
 }
 
 void FoundingLevel::release() {
-  for (UniqueFunction<void()>& task : std::exchange(waiting_, {})) task();
+  for (std::move_only_function<void()>& task : std::exchange(waiting_, {})) task();
 }
 
 }  // namespace rkv::members

@@ -6,7 +6,6 @@
 #include "base/env/timer.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "base/unique_function.h"
 
 namespace rkv::members {
 
@@ -45,7 +44,7 @@ class FoundingLevel {
 
   // As api::LevelGate::is_founding() and after_founding().
   bool is_awaited() const { return is_open_ && pauses_ < kAwaitedPausesMax; }
-  void await(UniqueFunction<void()> task);
+  void await(std::move_only_function<void()> task);
 
  private:
   void begin_pause();
@@ -60,7 +59,8 @@ class FoundingLevel {
   // The pauses of clients may be over before there is a leader. Each attempt takes a revision.
   env::Timer leader_timer_{environment_.timers};
   bool has_waited_for_leader_ = false;
-  std::vector<UniqueFunction<void()>> waiting_;  // bounded by the calls that the server takes
+  std::vector<std::move_only_function<void()>>
+      waiting_;  // bounded by the calls that the server takes
 };
 
 }  // namespace rkv::members

@@ -36,7 +36,9 @@ class LevelRaiser final : public api::LevelGate {
   bool is_raised(Features feature) const override { return (level_of_state() & feature) != 0; }
   void pass(Features feature, bool may_raise, Passed done) override;
   bool is_founding() const override { return founding_.is_awaited(); }
-  void after_founding(UniqueFunction<void()> task) override { founding_.await(std::move(task)); }
+  void after_founding(std::move_only_function<void()> task) override {
+    founding_.await(std::move(task));
+  }
   Features level() const override;
   // Call it after each turn. A replica that has joined while the level was raised learns of it
   // here.

@@ -12,7 +12,6 @@
 #include "base/ids.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "base/unique_function.h"
 #include "model/cluster/member_list.h"
 #include "replication/protocol/list_change.h"
 #include "server/members/change_sender.h"

@@ -9,7 +9,6 @@
 #include "base/ids.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "base/unique_function.h"
 #include "model/cluster/member_list.h"
 #include "replication/protocol/list_change.h"
 #include "server/members/changes.h"
@@ -28,7 +27,7 @@ class ListKeeper {
   //   kPause    done: nothing is under way here
   //   kPrepare  done: the next list is on disk
   //   kAbort    done: nothing is left of the change
-  using Done = UniqueFunction<void(protocol::ListAnswer answer)>;
+  using Done = std::move_only_function<void(protocol::ListAnswer answer)>;
   void take(ReplicaId from, const protocol::ListRequest& request, Done done);
   // This replica drives the change, and all are paused: its own pause now lasts until kAbort or
   // adopt(), however long the others take.

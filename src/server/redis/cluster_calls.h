@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -10,7 +11,6 @@
 
 #include "base/status.h"
 #include "base/time.h"
-#include "base/unique_function.h"
 #include "os/net/event_loop.h"
 #include "server/redis/link.h"
 #include "server/redis/options.h"
@@ -34,10 +34,10 @@ class ClusterCalls {
     // A write: it is not repeated once its outcome is unknown. A script only.
     bool is_write = false;
     // `reply` is missing unless the status is success.
-    UniqueFunction<void(const Status& status, const Reply& reply)> done;
+    std::move_only_function<void(const Status& status, const Reply& reply)> done;
     // For writes, after `done`: the number of replicas that have confirmed the write. Empty: it is
     // not wanted.
-    UniqueFunction<void(std::int64_t copies)> copied;
+    std::move_only_function<void(std::int64_t copies)> copied;
 
     // Set by ClusterCalls.
     TimePoint until;
@@ -60,7 +60,7 @@ class ClusterCalls {
 
  private:
   // The writes that went to one server in one turn, and wait for their copies.
-  using Batch = std::vector<UniqueFunction<void(std::int64_t copies)>>;
+  using Batch = std::vector<std::move_only_function<void(std::int64_t copies)>>;
   using Batches = std::map<Server*, std::shared_ptr<Batch>>;
 
   void send_write(Server& server, Call call, Batches& batches);

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "base/time.h"
-#include "base/unique_function.h"
 #include "os/net/address.h"
 #include "os/net/event_loop.h"
 #include "server/redis/reply.h"
@@ -25,7 +24,7 @@ class Link final : private net::EventLoop::Handler {
  public:
   // Runs once for each command, in their order. The reply is missing if the connection ended
   // before it came: then it is not known whether the command was run.
-  using Done = UniqueFunction<void(const Reply& reply)>;
+  using Done = std::move_only_function<void(const Reply& reply)>;
 
   // Begins to connect. `ended` runs once, with the reason, when the connection is lost or cannot be
   // made; never within the constructor. It runs before the callbacks of the waiting commands. No

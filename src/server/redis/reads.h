@@ -8,7 +8,6 @@
 
 #include "base/ids.h"
 #include "base/status.h"
-#include "base/unique_function.h"
 #include "server/redis/codec.h"
 #include "server/redis/link.h"
 #include "server/redis/options.h"
@@ -27,7 +26,8 @@ class Reads {
 
   // `position` is that of the state that was read. `data` is empty unless the status is success; it
   // is the data of the key, or the whole reply of the script.
-  using Done = UniqueFunction<void(const Status& status, Position position, const Reply& data)>;
+  using Done =
+      std::move_only_function<void(const Status& status, Position position, const Reply& data)>;
 
   // `wanted` is called when turn() gets new work. All references must outlive the object.
   Reads(const Options& options, Servers& servers, std::function<void()> wanted)

@@ -16,7 +16,6 @@
 #include "base/ids.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "base/unique_function.h"
 #include "model/kv/command.h"
 #include "replication/protocol/protocol.h"
 #include "server/replica/freshness.h"
@@ -103,7 +102,8 @@ class Manager {
 
   // A transaction that only reads. `applied` is valid on success, and its outcome kApplied,
   // kInvalid or kOverLimit.
-  using TransactionDone = UniqueFunction<void(const Status& status, const kv::Applied& applied)>;
+  using TransactionDone =
+      std::move_only_function<void(const Status& status, const kv::Applied& applied)>;
   void read(std::shared_ptr<const kv::Transaction> transaction, const kv::ReadOptions& options,
             TransactionDone done);
 
@@ -130,7 +130,9 @@ class Manager {
   void last_page_sent(const kv::Scan& scan) { pages_.last_page_sent(scan); }
 
   // Runs `task` when the store has all commands that a read of keys may have passed.
-  void after_applies(UniqueFunction<void()> task) { state_machine_.after_applies(std::move(task)); }
+  void after_applies(std::move_only_function<void()> task) {
+    state_machine_.after_applies(std::move(task));
+  }
 
   // The following need a total order of writes.
 
@@ -159,7 +161,7 @@ class Manager {
   void propose_epoch();
 
   // A message of another replica. Its commands must have been validated.
-  using Answer = UniqueFunction<void(protocol::MessagePtr answer)>;
+  using Answer = std::move_only_function<void(protocol::MessagePtr answer)>;
   void peer_request(ReplicaId from, protocol::MessagePtr message, Answer answer,
                     env::MessageId message_id = 0);
 

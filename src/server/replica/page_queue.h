@@ -4,11 +4,11 @@
 #include <array>
 #include <cstddef>
 #include <deque>
+#include <functional>
 #include <map>
 
 #include "base/status.h"
 #include "base/time.h"
-#include "base/unique_function.h"
 #include "model/kv/scan.h"
 #include "server/replica/listings.h"
 #include "server/replica/manager_limits.h"
@@ -23,9 +23,9 @@ namespace rkv::replica {
 // (Limits::pages_at_once), and their callers take turns. For one thread.
 class PageQueue {
  public:
-  using Done = UniqueFunction<void(const Status& status, kv::ScanPage&& page)>;
+  using Done = std::move_only_function<void(const Status& status, kv::ScanPage&& page)>;
   // Whether the caller still waits. Empty: it does.
-  using Wanted = UniqueFunction<bool()>;
+  using Wanted = std::move_only_function<bool()>;
   struct Page {
     kv::Scan scan;
     bool pins = false;  // more pages of this listing may follow: keep their state

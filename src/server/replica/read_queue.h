@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <unordered_map>
@@ -12,7 +13,6 @@
 #include "base/ids.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "base/unique_function.h"
 #include "model/kv/entry.h"
 #include "model/kv/read_options.h"
 #include "replication/protocol/protocol.h"
@@ -35,12 +35,12 @@ class ReadQueue {
 
   // `entry` is null if there is no such key, and valid only during the callback. `position`: the
   // write after which the key was like this: see kv::StateMachine::read().
-  using Done =
-      UniqueFunction<void(const Status& status, const kv::Entry* entry, Position position)>;
+  using Done = std::move_only_function<void(const Status& status, const kv::Entry* entry,
+                                            Position position)>;
   void read(std::string key, const kv::ReadOptions& options, Done done);
   // For a caller that reads something else than a key: runs `proceed` when it may read, or with the
   // reason why not.
-  using Proceed = UniqueFunction<void(const Status& status)>;
+  using Proceed = std::move_only_function<void(const Status& status)>;
   void wait(const kv::ReadOptions& options, Proceed proceed);
 
   // Somebody waits here for writes of other replicas' clients. Call it in every turn while that

@@ -1,10 +1,10 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <utility>
 
 #include "base/env/log_device.h"
-#include "base/unique_function.h"
 #include "replication/protocol/effect.h"
 #include "store/cache/store.h"
 
@@ -22,7 +22,7 @@ class SyncGate {
   }
   // Runs `task` when `after` is durable, or now if it is already. Tasks of one sync run in the
   // order in which they were added.
-  void run_after(protocol::SyncPoint after, UniqueFunction<void()> task) {
+  void run_after(protocol::SyncPoint after, std::move_only_function<void()> task) {
     if (after <= durable()) {
       task();
     } else {
@@ -32,7 +32,7 @@ class SyncGate {
   // Everything up to here has become durable.
   void release(protocol::SyncPoint durable) {
     while (!waiting_.empty() && waiting_.begin()->first <= durable) {
-      UniqueFunction<void()> task = std::move(waiting_.begin()->second);
+      std::move_only_function<void()> task = std::move(waiting_.begin()->second);
       waiting_.erase(waiting_.begin());
       task();
     }
@@ -42,7 +42,7 @@ class SyncGate {
  private:
   const kv::Store& store_;
   const env::LogDevice* const log_;
-  std::multimap<protocol::SyncPoint, UniqueFunction<void()>> waiting_;
+  std::multimap<protocol::SyncPoint, std::move_only_function<void()>> waiting_;
 };
 
 }  // namespace rkv::replica

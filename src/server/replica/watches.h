@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -12,7 +13,6 @@
 #include "base/ids.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "base/unique_function.h"
 #include "model/kv/event.h"
 #include "server/replica/range_index.h"
 #include "server/replica/read_queue.h"
@@ -29,7 +29,7 @@ class Watches {
  public:
   using Id = RangeIndex::Id;
   // kRevisionGone comes with EventPage::oldest.
-  using Done = UniqueFunction<void(const Status& status, kv::EventPage&& page)>;
+  using Done = std::move_only_function<void(const Status& status, kv::EventPage&& page)>;
 
   // Calls end when the replica has known no leader for this long: it may be cut off from the
   // others.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -12,7 +13,6 @@
 
 #include "base/ids.h"
 #include "base/status.h"
-#include "base/unique_function.h"
 #include "model/kv/command.h"
 #include "replication/protocol/protocol.h"
 #include "server/replica/epoch_keeper.h"
@@ -43,7 +43,7 @@ class WriteQueue {
   WriteQueue(const Self& self, const protocol::Guarantees& guarantees, const Limits& limits,
              const kv::Store& store, const kv::SessionTable& sessions, TurnQueue& queue);
 
-  using Done = UniqueFunction<void(const WriteResult& result)>;
+  using Done = std::move_only_function<void(const WriteResult& result)>;
   // Proposes a client's write when the WritePacer lets it. Refuses it at once if too many wait.
   void begin(const kv::Command& command, Done done);
   // Proposes a command of the replica itself, which may be applied twice. The caller limits them.

@@ -1,12 +1,12 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <utility>
 #include <vector>
 
 #include "base/replicas_config.h"
 #include "base/status.h"
-#include "base/unique_function.h"
 #include "model/cluster/cluster.h"
 #include "os/net/address.h"
 #include "os/net/resolver.h"
@@ -40,7 +40,7 @@ class JoinWitness {
 
   // `done` runs once, perhaps before the call returns, or is dropped with the object. It gets
   // kDenied for a stranger, whose name is not even looked up: slow names could occupy the resolver.
-  using Done = UniqueFunction<void(const Result<members::JoinEvidence>& evidence)>;
+  using Done = std::move_only_function<void(const Result<members::JoinEvidence>& evidence)>;
   void examine(const ReplicaAddress& name, const api::Caller& caller, Done done);
 
  private:

@@ -13,7 +13,6 @@
 #include "base/log.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "base/unique_function.h"
 #include "model/cluster/cluster.h"
 #include "os/net/event_loop.h"
 #include "server/peers/peers.h"
@@ -54,7 +53,7 @@ class StateComparer {
 
   // Another replica asks for the hash of this state at a position. This begins a comparison here
   // too. kUnavailable: the state is past that position, or cannot be hashed.
-  using HashDone = UniqueFunction<void(Result<wire::HashedState> hash)>;
+  using HashDone = std::move_only_function<void(Result<wire::HashedState> hash)>;
   void hash(ReplicaId from, Position position, HashDone done);
 
   // From now on there is nothing to compare: the state of this replica is wrong, or gone.

@@ -11,7 +11,6 @@
 #include "base/log.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "base/unique_function.h"
 
 namespace rkv::transfer {
 
@@ -39,12 +38,12 @@ class StateSender {
   // Makes a copy for this replica. kBusy: another replica has its turn. kUnavailable: this state is
   // of no use, or cannot be copied now. The files of a large state take long to hash. If the
   // replica asks again meanwhile, the new call gets that copy, and the earlier one ends as kBusy.
-  using FilesDone = UniqueFunction<void(Result<env::StateFiles> files)>;
+  using FilesDone = std::move_only_function<void(Result<env::StateFiles> files)>;
   void files(ReplicaId to, const env::StateWanted& wanted, FilesDone done);
   // This replica has the whole state: another one may have its turn.
   void done_with(ReplicaId receiver);
   // Reads a part of the copy. kUnavailable: the copy is gone.
-  using PartDone = UniqueFunction<void(Result<env::StatePart> part)>;
+  using PartDone = std::move_only_function<void(Result<env::StatePart> part)>;
   void part(ReplicaId to, const env::StatePartWanted& wanted, PartDone done);
 
   std::uint64_t sent_bytes() const { return sent_bytes_; }  // since the start

@@ -25,7 +25,7 @@ Found Cache::find(std::string_view key) const {
 
 // ---- Loads ----
 
-void Cache::load(Store::Wanted wanted, UniqueFunction<void()> done) {
+void Cache::load(Store::Wanted wanted, std::move_only_function<void()> done) {
   for (const std::string& key : wanted.keys) ++holds_[key].loads;
   advance(std::make_shared<Load>(Load{std::move(wanted), std::move(done)}));
 }

@@ -56,7 +56,7 @@ class Cache {
 
   // As those of Store.
   Found find(std::string_view key) const;
-  void load(Store::Wanted wanted, UniqueFunction<void()> done);
+  void load(Store::Wanted wanted, std::move_only_function<void()> done);
   // The entry that the disk had at some moment since the read began.
   void take(const std::string& key, const std::optional<Entry>& entry);
   // Takes all present entries of a range, perhaps without their values. find() knows their keys
@@ -86,7 +86,7 @@ class Cache {
  private:
   struct Load {
     Store::Wanted wanted;
-    UniqueFunction<void()> done;
+    std::move_only_function<void()> done;
     std::size_t unread = 0;       // keys that it waits for
     std::size_t held_values = 0;  // it holds the values of this many of its first keys
   };

@@ -34,7 +34,7 @@ CachedStore::CachedStore(Content content, const Memory& memory)
 
 // ---- Memory ----
 
-void CachedStore::load(Wanted wanted, UniqueFunction<void()> done) {
+void CachedStore::load(Wanted wanted, std::move_only_function<void()> done) {
   cache_.load(std::move(wanted), std::move(done));
 }
 

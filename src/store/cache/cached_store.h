@@ -56,7 +56,7 @@ class CachedStore : public Store {
   Found find(std::string_view key) const override { return cache_.find(key); }
   bool knows_all_keys() const override { return cache_.is_complete(); }
   bool is_searched(std::string_view key) const override { return cache_.is_in_held_range(key); }
-  void load(Wanted wanted, UniqueFunction<void()> done) override;
+  void load(Wanted wanted, std::move_only_function<void()> done) override;
   void scan(const Scan& scan, ScanDone done) override;
   PageLane lane_of(const Scan& scan) const override;
   Position pin() override;

@@ -13,7 +13,6 @@
 #include "base/function_ref.h"
 #include "base/ids.h"
 #include "base/status.h"
-#include "base/unique_function.h"
 #include "model/cluster/member_list.h"
 #include "model/kv/changes.h"
 #include "model/kv/entry.h"
@@ -70,7 +69,7 @@ class Store {
     CallerProbe caller = {};    // if it leaves, the load may be dropped with its `done`
     std::size_t bytes_max = kLoadedBytesMax;
   };
-  virtual void load(Wanted wanted, UniqueFunction<void()> done) = 0;
+  virtual void load(Wanted wanted, std::move_only_function<void()> done) = 0;
 
   // Reads a key as it is when `done` runs. `entry` is null if there is no such key; it is valid
   // during the callback only.

@@ -97,7 +97,7 @@ struct StateMachine::RangeSearch {
   };
   Branch then;
   Branch otherwise;
-  UniqueFunction<void(RangeSearch& search)> done;
+  std::move_only_function<void(RangeSearch& search)> done;
 };
 
 StateMachine::StateMachine(Store& store, const Options& options)
@@ -194,7 +194,7 @@ void StateMachine::add(Waiting waiting, std::size_t size) {
 }
 
 // Once a read has begun, no apply has to wait for it.
-void StateMachine::after_applies(UniqueFunction<void()> task) {
+void StateMachine::after_applies(std::move_only_function<void()> task) {
   if (may_read_now()) {
     task();
     return;
@@ -203,11 +203,11 @@ void StateMachine::after_applies(UniqueFunction<void()> task) {
   run();
 }
 
-void StateMachine::run_long_read(UniqueFunction<void()> task) {
+void StateMachine::run_long_read(std::move_only_function<void()> task) {
   read_much(std::move(task), kPageSizeMax);
 }
 
-void StateMachine::read_much(UniqueFunction<void()> task, std::size_t work) {
+void StateMachine::read_much(std::move_only_function<void()> task, std::size_t work) {
   after_applies([this, work, task = std::move(task)]() mutable {
     long_reads_.push_back({std::move(task), work});
     run();
@@ -229,7 +229,8 @@ bool StateMachine::may_pass(std::string_view key) {
 }
 
 // `bytes`: about what the read costs.
-void StateMachine::queue_read(UniqueFunction<void()> task, std::size_t bytes, bool passes) {
+void StateMachine::queue_read(std::move_only_function<void()> task, std::size_t bytes,
+                              bool passes) {
   if (bytes > thresholds().short_read_bytes) {
     if (!passes) return read_much(std::move(task), 0);
     long_reads_.push_back({std::move(task)});
@@ -301,7 +302,7 @@ void StateMachine::read_now(std::string_view key, Position passed, ReadDone done
       caller);
 }
 
-void StateMachine::load(Store::Wanted wanted, UniqueFunction<void()> done) {
+void StateMachine::load(Store::Wanted wanted, std::move_only_function<void()> done) {
   store_.load(std::move(wanted),
               [alive = std::weak_ptr<bool>(alive_), done = std::move(done)]() mutable {
                 if (!alive.expired()) done();
@@ -409,7 +410,7 @@ void StateMachine::begin_long_read() {
 void StateMachine::begin_first() {
   Waiting& first = waiting_.front();
   if (first.position == 0) {
-    UniqueFunction<void()> task = std::move(first.task);
+    std::move_only_function<void()> task = std::move(first.task);
     waiting_.pop_front();
     task();
     return;

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "base/unique_function.h"
 #include "model/kv/command.h"
 #include "store/cache/store.h"
 #include "store/machine/queued_changes.h"
@@ -95,12 +94,12 @@ class StateMachine {
   // for the disk, it may see later commands too.
 
   // Runs `task`, which may read the store itself.
-  void after_applies(UniqueFunction<void()> task);
+  void after_applies(std::move_only_function<void()> task);
   // The same for a long read, such as a page of leases: it counts as the work of a full page. While
   // a long read waits for a limit, later commands and short reads pass it. Each allow() begins with
   // one long read, whose work comes on top of the limit. A read() of long values is a long read
   // too.
-  void run_long_read(UniqueFunction<void()> task);
+  void run_long_read(std::move_only_function<void()> task);
   // A read of named keys passes the waiting commands if none of them can change those keys. Its
   // position is then that of the last command that it has passed. If the caller leaves while a read
   // waits for the disk, `done` may be dropped.
@@ -135,12 +134,12 @@ class StateMachine {
     bool nothing = false;  // this position changes nothing
     Command command;
     ApplyDone apply_done;
-    UniqueFunction<void()> task;
+    std::move_only_function<void()> task;
     std::uint64_t added_before = 0;  // added_bytes_ when it came
     bool is_prefetched = false;
   };
   struct LongRead {
-    UniqueFunction<void()> task;
+    std::move_only_function<void()> task;
     std::size_t work = 0;
   };
   struct RangeSearch;
@@ -151,19 +150,19 @@ class StateMachine {
   void begin_first();
   bool may_begin_long_read(const Costs& limits) const;
   void begin_long_read();
-  void read_much(UniqueFunction<void()> task, std::size_t work);
+  void read_much(std::move_only_function<void()> task, std::size_t work);
   bool may_pass(std::string_view key);
-  void queue_read(UniqueFunction<void()> task, std::size_t bytes, bool passes);
+  void queue_read(std::move_only_function<void()> task, std::size_t bytes, bool passes);
   void begin_transaction(const std::shared_ptr<const Transaction>& transaction, Position position);
   void add(Waiting waiting, std::size_t size);
   bool may_read_now() const { return waiting_.empty() && costs_.work < limits_.work; }
   bool has_session(const Command& command) const;
-  using Gathered = UniqueFunction<void(ReadSet& read_set)>;
+  using Gathered = std::move_only_function<void(ReadSet& read_set)>;
   void gather(const std::shared_ptr<const Transaction>& transaction, bool is_write,
               CallerProbe caller, Gathered done);
   bool read_from_memory(const Transaction& transaction, ReadSet& read_set);
   void search_ranges(const std::shared_ptr<RangeSearch>& search);
-  void load(Store::Wanted wanted, UniqueFunction<void()> done);
+  void load(Store::Wanted wanted, std::move_only_function<void()> done);
   void prefetch();
   void read_now(std::string_view key, Position passed, ReadDone done, CallerProbe caller);
   void finish_known(const Applied& known);

@@ -215,7 +215,7 @@ class StateMachineTest : public CppUnit::TestFixture {
       Found find(std::string_view key) const override {
         return is_loaded ? MemoryStore::find(key) : Found();
       }
-      void load(Wanted wanted, UniqueFunction<void()> done) override {
+      void load(Wanted wanted, std::move_only_function<void()> done) override {
         heads += wanted.keys.size() - wanted.values;
         is_loaded = true;
         done();
