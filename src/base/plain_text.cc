@@ -40,7 +40,7 @@ Result<std::string> to_utf8(std::string bytes) {
   }
   if (all.starts_with(kUtf16LittleMark)) return from_utf16(all.substr(2), false);
   if (all.starts_with(kUtf16BigMark)) return from_utf16(all.substr(2), true);
-  if (all.find('\0') != std::string_view::npos) {
+  if (all.contains('\0')) {
     return Status::invalid("the file has NUL bytes, so it is no text; save it as UTF-8");
   }
   if (all.starts_with(kUtf8Mark)) bytes.erase(0, kUtf8Mark.size());

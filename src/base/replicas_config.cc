@@ -77,7 +77,7 @@ Result<std::string> parse_host(std::string_view text) {
     return std::string(text.substr(1, text.size() - 2));
   }
   if (looks_like_ipv6(text)) return std::string(text);
-  if (text.find(':') != std::string_view::npos && text.find(':') == text.rfind(':')) {
+  if (text.contains(':') && text.find(':') == text.rfind(':')) {
     return Status::invalid(
         fmt::format("host {} has a port in it; the ports are fields of their own", shown));
   }

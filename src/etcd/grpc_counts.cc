@@ -24,7 +24,7 @@ struct GrpcLabels {
 GrpcLabels grpc_labels_of(const Method& method) {
   const std::size_t slash = method.grpc_name.find('/');
   const std::string service(method.grpc_name.substr(0, slash));
-  const bool has_package = service.find('.') != std::string::npos;
+  const bool has_package = service.contains('.');
   const bool is_two_way = method.id == Method::Id::kWatch || method.id == Method::Id::kKeepAlive;
   const std::string_view one_way = method.has_many_replies() ? "server_stream" : "unary";
   return {method.grpc_name.substr(slash + 1), has_package ? service : "etcdserverpb." + service,

@@ -60,7 +60,7 @@ ExitStatus run_handler(const CommandSpec& command, const Options& options, Sessi
 }
 
 bool reads_input(const CommandSpec& command, const Options& options) {
-  const bool takes_value = command.arguments.find("VALUE") != std::string_view::npos;
+  const bool takes_value = command.arguments.contains("VALUE");
   if (options.literal_value || (options.literal && takes_value)) return false;
   return command.takes_input && !options.arguments.empty() && options.arguments.back() == "-";
 }

@@ -62,7 +62,7 @@ bool begins_transaction(std::string_view line) {
     const bool is_trace = arguments.empty() && to_command_name(word.text, true) == "trace";
     if (!is_option && !is_trace)
       (follows_option ? doubtful : arguments).push_back(std::move(word.text));
-    follows_option = is_option && word.text.find('=') == std::string::npos;
+    follows_option = is_option && !word.text.contains('=');
   }
   const auto is_txn = [](const std::string& word) { return to_command_name(word, true) == "txn"; };
   if (arguments.empty()) return std::any_of(doubtful.begin(), doubtful.end(), is_txn);

@@ -246,7 +246,7 @@ Status check_unknown_variable(const config::Variable& variable) {
   constexpr const char* kNames =
       "?(?*-)@(service-host|service-port?(-?*)|port-+([0-9])-@(tcp|udp|sctp)?(-proto|-port|-addr))";
   const bool is_port = option == "port" || option.ends_with("-port");
-  if (is_port && value.find("://") != std::string::npos) return {};
+  if (is_port && value.contains("://")) return {};
   if (fnmatch(kNames, option.c_str(), FNM_EXTMATCH) == 0) return {};
   const std::string reason =
       name == "RKVD_FAILPOINTS"

@@ -39,7 +39,7 @@ bool is_given(const po::variables_map& values, const char* name) {
 Result<std::vector<net::HostPort>> servers_in(const std::string& option, std::string_view list,
                                               std::uint16_t default_port) {
   // The text is not repeated: it may have a password.
-  if (list.find("://") != std::string_view::npos) {
+  if (list.contains("://")) {
     return Status::invalid(option +
                            " takes HOST:PORT, not a URL such as redis://: give a user with "
                            "--redis-user and a password with RKVD_REDIS_PASSWORD. rkvd uses "

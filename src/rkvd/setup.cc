@@ -62,7 +62,7 @@ Status check_identity_options(datadir::DataOptions options) {
 // paths need not exist.
 Status check_no_remark(const char* option, const std::string& path) {
   for (const char* const sign : {" #", " ;", "  ", "\t"}) {
-    if (path.find(sign) == std::string::npos) continue;
+    if (!path.contains(sign)) continue;
     return Status::invalid(
         fmt::format("{} {} seems to end in a remark: put that on a line of its own", option,
                     printable(path, 300)));

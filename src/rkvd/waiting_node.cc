@@ -160,7 +160,7 @@ void WaitingNode::apply(std::size_t tried) {
         }
         // Equal refusals of several members are said once.
         const std::string why = joined.status().reason();
-        if (round_->refusals.find(why) == std::string::npos) {
+        if (!round_->refusals.contains(why)) {
           round_->refusals += " At " + host.text + ": " + why + ".";
         }
         next_step_.start({}, [this, tried] { apply(tried + 1); });

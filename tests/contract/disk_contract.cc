@@ -224,7 +224,7 @@ class DiskContract : public CppUnit::TestFixture {
     disk().write("nothing", 0, "x", note());
     wait();
     CPPUNIT_ASSERT(!statuses_.back().ok());
-    CPPUNIT_ASSERT(statuses_.back().reason().find("nothing") != std::string::npos);
+    CPPUNIT_ASSERT(statuses_.back().reason().contains("nothing"));
     disk().write("a", 0, "x", note());
     disk().create("b", 100, note());
     disk().remove("a", note());

@@ -27,7 +27,7 @@ void check_line(std::string_view text) {
 void check_status(const Status& status) {
   if (status.ok()) return;
   check_line(status.reason());
-  RKV_CHECK(status.reason().find(kServer) != std::string::npos, "a reason names the server");
+  RKV_CHECK(status.reason().contains(kServer), "a reason names the server");
 }
 
 template <typename Request>

@@ -32,7 +32,7 @@ namespace {
 
 void check_refusal(const Status& status) {
   RKV_CHECK(status.ok() || (!status.reason().empty() && is_text(status.reason()) &&
-                            status.reason().find('\n') == std::string::npos),
+                            !status.reason().contains('\n')),
             "a reason is one line of text");
 }
 
@@ -96,7 +96,7 @@ void check_config_file(std::string_view bytes) {
   for (const config::ConfigLine& line : lines.value()) {
     RKV_CHECK(line.number > last, "the numbers of lines grow");
     last = line.number;
-    RKV_CHECK((line.key + line.value).find('\n') == std::string::npos, "an option is on one line");
+    RKV_CHECK(!(line.key + line.value).contains('\n'), "an option is on one line");
     RKV_CHECK(config::without_quotes(line.written).size() <= line.written.size(),
               "nothing is added");
   }

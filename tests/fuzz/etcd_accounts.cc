@@ -73,7 +73,7 @@ void check_file_of_rules(const Accounts& accounts, const snapshot::GatewayFiles&
 void run_etcd_accounts(std::string_view input) {
   constexpr std::size_t kInputSizeMax = 4096;
   const auto is_one_line = [](const std::string& text) {
-    return !text.empty() && is_text(text) && text.find('\n') == text.npos;
+    return !text.empty() && is_text(text) && !text.contains('\n');
   };
   snapshot::SampleRecords users;
   snapshot::SampleRecords roles;

@@ -38,7 +38,7 @@ void run_etcd_snapshot(std::string_view input) {
   const Result<snapshot::Reader> reader = snapshot::Reader::open(snapshot::Source::of_bytes(file));
   if (!reader.ok()) {
     const std::string reason = reader.status().reason();
-    RKV_CHECK(!reason.empty() && reason.find('\n') == reason.npos, "a reason is one line");
+    RKV_CHECK(!reason.empty() && !reason.contains('\n'), "a reason is one line");
     return;
   }
   const snapshot::Contents& contents = reader.value().contents();

@@ -32,8 +32,7 @@ namespace rkv::fuzz {
 namespace {
 
 void check_reason(const Status& status) {
-  RKV_CHECK(!status.reason().empty() && status.reason().find('\n') == std::string::npos,
-            "a reason is one line");
+  RKV_CHECK(!status.reason().empty() && !status.reason().contains('\n'), "a reason is one line");
 }
 
 // ---- replicas files -----------------------------------------------------------------------------
@@ -81,7 +80,7 @@ void check_host_port(std::string_view text) {
   if (!parsed.ok()) return;
   const net::HostPort& server = parsed.value();
   RKV_CHECK(!server.host.empty() && server.port != 0, "there are a host and a port");
-  RKV_CHECK(text.find(server.host) != std::string_view::npos, "the host is a part of the text");
+  RKV_CHECK(text.contains(server.host), "the host is a part of the text");
   // A host with brackets in it is none, which is found when it is looked up.
   if (server.host.find_first_of("[]") != std::string::npos) return;
   const std::string joined = net::join_host_port(server.host, server.port);

@@ -30,7 +30,7 @@ void Logins::log_in(const Users& users, const std::string& host, const std::stri
   const TimePoint now = environment_.timers().now();
   const TimePoint paid_at = debts_.contains(debtor) ? std::max(debts_.at(debtor), now) : now;
   if (paid_at - now > kMissCost * (kMissesMax - 1)) return done(kTooManyLogins, {});
-  if (password.size() > kPasswordSizeMax || password.find('\0') != std::string::npos) {
+  if (password.size() > kPasswordSizeMax || password.contains('\0')) {
     return done(kBadLogin, {});
   }
   const User user = known != nullptr ? *known : User{{}, users.first().hash, {}};

@@ -55,7 +55,7 @@ bool can_match(std::string_view hash) {
 
 std::string why_dead(const User& user) {
   return fmt::format("the user {} can never log in: {}", printable(user.name),
-                     user.hash.find(':') != std::string::npos
+                     user.hash.contains(':')
                          ? "the line has a second colon. Give each user a line of its own"
                          : "no password has this hash. Make it with 'htpasswd -B -C 10'");
 }
@@ -81,7 +81,7 @@ Result<User> user_of_line(std::string_view line) {
 // because the tokens would then follow from the hashes alone.
 Status take_secret(std::string_view comment, std::string& secret) {
   using access::kTokenSecretMark;
-  if (in_lower_case(comment).find(kTokenSecretMark) == std::string::npos) return {};
+  if (!in_lower_case(comment).contains(kTokenSecretMark)) return {};
   if (!secret.empty()) return Status::invalid("the secret of the tokens comes twice");
   const std::string_view words = without_blanks(comment.substr(1));
   if (words.starts_with(kTokenSecretMark)) {

@@ -104,7 +104,7 @@ bool take_prefix(std::string_view& text, std::string_view prefix) {
 const Method* find_grpc_method(std::string_view path) {
   const bool is_own = take_prefix(path, "/etcdserverpb.");
   if (!is_own && !take_prefix(path, "/")) return nullptr;
-  return is_own == (path.find('.') == path.npos) ? method_named(path, &Method::grpc_name) : nullptr;
+  return is_own != path.contains('.') ? method_named(path, &Method::grpc_name) : nullptr;
 }
 
 // Older clients have /v3beta/ or /v3alpha/, and kv/ before the calls of leases.
@@ -118,7 +118,7 @@ const Method* find_http_method(std::string_view path) {
 const LeftOut& left_out_at(std::string_view path) {
   const std::string lower = in_lower_case(path);
   for (const auto& [parts, left_out] : kLeftOut) {
-    const auto is_in_path = [&lower](std::string_view it) { return lower.find(it) != lower.npos; };
+    const auto is_in_path = [&lower](std::string_view it) { return lower.contains(it); };
     if (std::ranges::any_of(parts, is_in_path)) return left_out;
   }
   return kOtherLeftOut;

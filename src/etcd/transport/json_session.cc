@@ -204,8 +204,7 @@ class JsonSession final : public Session {
       if (name.starts_with(kMetadataPrefix))
         call_->take_metadata(name.substr(kMetadataPrefix.size()), value);
     }
-    call_->is_serializable =
-        ('&' + request.query + '&').find("&serializable=true&") != std::string::npos;
+    call_->is_serializable = ('&' + request.query + '&').contains("&serializable=true&");
     call_->is_health = method->id == Method::Id::kHealth;
     call_->has_many_replies = method->has_many_replies();
     if (method->is_stream()) call_->stream = environment_.service.open(*method, *call_);

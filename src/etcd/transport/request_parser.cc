@@ -262,7 +262,7 @@ bool JsonParser::take_string(std::string& text) {
     const char kind = rest_[1];
     rest_.remove_prefix(2);
     if (kind != 'u') {
-      text += kEscapes.find(kind) == kEscapes.npos ? kind : kEscaped[kEscapes.find(kind)];
+      text += kEscapes.contains(kind) ? kEscaped[kEscapes.find(kind)] : kind;
       continue;
     }
     const std::string_view digits = rest_.substr(0, 4);

@@ -61,7 +61,7 @@ Result<std::string> take_bare_word(std::string_view& text) {
   for (const std::string_view quote : {"'", "\u201c", "\u201e", "\u2018"}) {
     if (word.starts_with(quote)) return Status::invalid("use straight double quotes: \"...\"");
   }
-  if (word.find('*') == std::string::npos) return word;
+  if (!word.contains('*')) return word;
   return Status::invalid(printable(word) +
                          ": there are no wildcards. A prefix needs none, \"\" is that of all keys, "
                          "and a * in quotes is itself");
@@ -78,7 +78,7 @@ Result<std::vector<std::string>> words_of_line(std::string_view text) {
     // "read, write"
     if (words.size() == 3 && words.back().ends_with(',')) {
       words.back() += word.value();
-    } else if (words.size() == 3 && !is_quoted && word.value().find(',') != std::string::npos) {
+    } else if (words.size() == 3 && !is_quoted && word.value().contains(',')) {
       return Status::invalid(printable(word.value()) +
                              ": a line has one prefix, so write a line for each. If the comma "
                              "belongs to the prefix, put the prefix in double quotes");
@@ -173,7 +173,7 @@ Result<AccessLine> access_line_of(const std::vector<std::string>& words) {
 std::string doubt_about(const AccessLine& line, std::string_view text, const Doubts& doubts) {
   const std::string prefix = in_lower_case(line.prefix);
   if ((prefix == "read" || prefix == "write" || prefix == "admin") &&
-      text.find('"' + line.prefix + '"') == std::string_view::npos) {
+      !text.contains('"' + line.prefix + '"')) {
     return fmt::format(
         "{} is taken as the prefix, and not as a right. Write read,write PREFIX, or put this "
         "prefix in double quotes",
@@ -181,9 +181,8 @@ std::string doubt_about(const AccessLine& line, std::string_view text, const Dou
   }
   if (line.kind != AccessLine::Kind::kUser || !doubts.is_user || doubts.is_user(line.name))
     return {};
-  return fmt::format(
-      "this rule matches nobody: --users has no user {}{}", printable(line.name),
-      line.name.find(',') == std::string::npos ? "" : ". Write a line for each user");
+  return fmt::format("this rule matches nobody: --users has no user {}{}", printable(line.name),
+                     line.name.contains(',') ? ". Write a line for each user" : "");
 }
 
 }  // namespace

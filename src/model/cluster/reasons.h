@@ -45,21 +45,19 @@ inline std::string full_memory_of(ReplicaId replica) {
 
 // The cause of a refusal by a server.
 inline Cause cause_of_refusal(std::string_view reason) {
-  if (reason.find(kNeedsAllMembers) != std::string_view::npos) return Cause::kNeedsAllMembers;
-  const bool is_full = reason.find(kIsNearlyFull) != std::string_view::npos ||
-                       reason.find(kNoMajorityHasRoom) != std::string_view::npos;
+  if (reason.contains(kNeedsAllMembers)) return Cause::kNeedsAllMembers;
+  const bool is_full = reason.contains(kIsNearlyFull) || reason.contains(kNoMajorityHasRoom);
   return is_full ? Cause::kDiskFull : Cause::kOther;
 }
 
 // The cause of the problem that a server reports of itself. The problem may also quote the refusal
 // of a past write, which says nothing about the present.
 inline Cause cause_of_problem(std::string_view problem) {
-  if (problem.find(kDiskIsNearlyFull) != std::string_view::npos) return Cause::kDiskFull;
-  if (problem.starts_with("the memory of replica ") &&
-      problem.find(kMemoryIsNearlyFull) != std::string_view::npos) {
+  if (problem.contains(kDiskIsNearlyFull)) return Cause::kDiskFull;
+  if (problem.starts_with("the memory of replica ") && problem.contains(kMemoryIsNearlyFull)) {
     return Cause::kMemoryFull;
   }
-  const bool is_redis = problem.find(kRedisTakesNoPuts) != std::string_view::npos;
+  const bool is_redis = problem.contains(kRedisTakesNoPuts);
   return is_redis ? Cause::kRedisTakesNoPuts : Cause::kOther;
 }
 

@@ -141,7 +141,7 @@ Result<HostPort> split_host_port(std::string_view text, std::uint16_t default_po
 
 std::string join_host_port(std::string_view host, std::uint16_t port) {
   std::string text;
-  const bool is_v6 = host.find(':') != std::string_view::npos && host.front() != '[';
+  const bool is_v6 = host.contains(':') && host.front() != '[';
   if (is_v6) text += '[';
   text += host;
   if (is_v6) text += ']';

@@ -65,7 +65,7 @@ bool lacks_line_ends(std::string_view text) {
   const std::size_t begin = text.find("-----BEGIN ");
   if (begin == std::string_view::npos) return false;
   const std::string_view line = text.substr(begin, text.find('\n', begin) - begin);
-  return line.find("-----END ") != std::string_view::npos;
+  return line.contains("-----END ");
 }
 
 Result<std::string> to_pem(const TlsFile& file, std::string bytes) {
@@ -149,7 +149,7 @@ std::string hint_at_names(const X509* certificate) {
     if (name.type != GEN_DNS) continue;
     const std::string text = text_of(name);
     if (Address::parse(text, 0).ok()) return fmt::format("; it needs IP:{0}, not DNS:{0}", text);
-    if (text.find('*') != std::string::npos) hint = "; wildcards do not count";
+    if (text.contains('*')) hint = "; wildcards do not count";
   }
   return hint;
 }
@@ -209,7 +209,7 @@ Result<std::vector<Certificate>> read_certificates(const TlsFile& file) {
                       fmt::format("its certificate {} is damaged ({})", all.size() + 1, reason));
   }
   if (!all.empty()) return all;
-  const bool has_key = text.value().find("PRIVATE KEY-----") != std::string::npos;
+  const bool has_key = text.value().contains("PRIVATE KEY-----");
   return wrong_file(file, has_key ? "it has a key, but no certificate"
                                   : "it has no certificate (BEGIN CERTIFICATE)");
 }
@@ -217,9 +217,7 @@ Result<std::vector<Certificate>> read_certificates(const TlsFile& file) {
 Result<PrivateKey> read_private_key(const TlsFile& file) {
   const Result<std::string> text = read_pem(file, "pkey");
   if (!text.ok()) return text.status();
-  const auto has = [&text](const char* part) {
-    return text.value().find(part) != std::string::npos;
-  };
+  const auto has = [&text](const char* part) { return text.value().contains(part); };
   if (!has("PRIVATE KEY-----")) return wrong_file(file, "it has no key (BEGIN PRIVATE KEY)");
   PrivateKey key(
       PEM_read_bio_PrivateKey(reader_of(text.value()).get(), nullptr, no_password, nullptr));

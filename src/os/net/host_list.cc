@@ -25,8 +25,8 @@ bool has_only_name_characters(std::string_view text) {
 
 bool has_form_of_host(const std::string& host) {
   const std::size_t zone = host.find('%');
-  if (host.find('\0') != std::string::npos) return false;
-  if (host.find(':') != std::string::npos) {
+  if (host.contains('\0')) return false;
+  if (host.contains(':')) {
     in6_addr address{};
     return inet_pton(AF_INET6, host.substr(0, zone).c_str(), &address) == 1 &&
            (zone == std::string::npos || has_only_name_characters(host.substr(zone + 1)));
@@ -57,7 +57,7 @@ std::vector<std::string_view> list_items(std::string_view text) {
 }
 
 Result<HostPort> parse_host_port(std::string_view text, std::uint16_t default_port) {
-  if (text.find("://") != std::string_view::npos) {
+  if (text.contains("://")) {
     return wrong_item(text, "this is a URL; write HOST or HOST:PORT");
   }
   if (text.find_first_of(" \t\n;") != std::string_view::npos) {

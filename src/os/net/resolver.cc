@@ -43,7 +43,7 @@ Result<std::vector<Address>> resolve_now(const std::string& host, std::uint16_t 
   const Result<Address> numeric = Address::parse(host, port);
   if (numeric.ok()) return std::vector<Address>{numeric.value()};
   // getaddrinfo() would read an empty host as this machine, and would stop at a NUL.
-  if (host.empty() || host.find('\0') != std::string::npos) {
+  if (host.empty() || host.contains('\0')) {
     return Status::invalid("cannot look up a host name that is empty or holds a NUL");
   }
   addrinfo hints{};

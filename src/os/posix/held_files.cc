@@ -23,7 +23,7 @@ HeldFiles::~HeldFiles() {
 
 void HeldFiles::hold(const std::string& name) {
   const std::lock_guard lock(mutex_);
-  if (name.find('/') != std::string::npos) {
+  if (name.contains('/')) {
     struct stat about{};
     if (::fstatat(folder_, name.c_str(), &about, 0) == 0) unneeded_sizes_[name] = about.st_size;
   } else if (!descriptors_.contains(name)) {

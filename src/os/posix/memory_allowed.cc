@@ -48,7 +48,7 @@ std::uint64_t memory_of_cgroup(const std::string& root) {
     if (controllers.empty()) {
       least = std::min({least, least_along(mount, group, "memory.max"),
                         least_along(mount, group, "memory.high")});
-    } else if (controllers.find("memory") != std::string::npos) {
+    } else if (controllers.contains("memory")) {
       least = std::min({least, least_along(mount, group, "memory.limit_in_bytes"),
                         inherited_limit(mount + group), inherited_limit(mount)});
     }

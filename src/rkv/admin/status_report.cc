@@ -392,9 +392,7 @@ std::string without_repeated_advice(std::string line, const std::vector<StatusRo
 std::string_view trouble_of_peer(const client::ReplicaStatus& witness, ReplicaId id) {
   const auto peer = std::ranges::find(witness.peers, id, &client::PeerStatus::id);
   if (peer == witness.peers.end() || !is_seen_down(*peer)) return {};
-  const auto says = [&peer](const char* words) {
-    return peer->reason.find(words) != std::string::npos;
-  };
+  const auto says = [&peer](const char* words) { return peer->reason.contains(words); };
   return says("has a new disk") || says("is an old copy") ? "refused" : "down";
 }
 

@@ -132,11 +132,11 @@ bool begins_json(std::string_view line, bool is_likely) {
 // A dump whose header is changed or missing.
 bool begins_edited_dump(std::string_view line, const LoadRules& rules) {
   if (!without_indent(line).starts_with('{')) return false;
-  if (line.find("\"rkv_dump\"") != line.npos) return true;
+  if (line.contains("\"rkv_dump\"")) return true;
   const bool has_key = line.starts_with("{\"key\"") || line.starts_with("{\"key_base64\"");
   if (rules.ignore_hash) return has_key;
-  const bool has_value = line.find("\"value\"") != line.npos ||  //
-                         line.find("\"value_base64\"") != line.npos;
+  const bool has_value = line.contains("\"value\"") ||  //
+                         line.contains("\"value_base64\"");
   return has_key && has_value && rules.format == LoadFormat::kNotGiven;
 }
 
@@ -162,7 +162,7 @@ LoadChoice form_of(LoadFormat format, std::string_view line, const LoadRules& ru
 
 // Whether a line with tabs has what only CSV explains: a field in quotes, or the line of Excel.
 bool has_csv_syntax(std::string_view line) {
-  return line.starts_with('"') || line.find("\t\"") != line.npos || line.starts_with("sep=");
+  return line.starts_with('"') || line.contains("\t\"") || line.starts_with("sep=");
 }
 
 // The ending decides. The exception is a file of lines KEY<TAB>VALUE without the syntax that its
@@ -181,7 +181,7 @@ LoadChoice choose_by_ending(const Ending& ending, const FirstLines& first, const
   const std::string_view key = line.substr(0, key_end);
   bool fits = true;  // each line is one of .properties
   if (ending.form == LoadChoice::kEnv) {
-    fits = key.find('=') != key.npos || is_assignment(line);
+    fits = key.contains('=') || is_assignment(line);
   } else if (ending.form == LoadChoice::kJson) {
     fits = without_indent(line).find_first_of("{[") == 0;
   } else if (ending.form == LoadChoice::kCsv) {

@@ -31,7 +31,7 @@ bool has_dialect_syntax(std::string_view value) {
                                                       " ; ", "; export ", ";export "};
   return value.starts_with('`') || std::ranges::count(value, '`') > 1 || value.starts_with("$'") ||
          value.starts_with("$\"") || std::ranges::any_of(kSigns, [value](std::string_view sign) {
-           return value.find(sign) != value.npos;
+           return value.contains(sign);
          });
 }
 

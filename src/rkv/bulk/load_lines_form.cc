@@ -24,7 +24,7 @@ bool is_blank(std::string_view line) {
 bool has_controls(std::string_view line) {
   return std::any_of(line.begin(), line.end(), [](char c) {
     constexpr std::string_view kOfText = "\a\b\t\v\f\r\x1b";
-    return static_cast<unsigned char>(c) < ' ' && kOfText.find(c) == std::string_view::npos;
+    return static_cast<unsigned char>(c) < ' ' && !kOfText.contains(c);
   });
 }
 
@@ -154,10 +154,10 @@ class LinesForm : public LoadForm {
     if (std::exchange(is_first_entry_, false) && looks_like_header(key, value))
       header_line_ = number_;
     if (key == "#" || key.starts_with("# ")) comments_.add(number_);
-    is_binary_ = is_binary_ || value.find('\0') != value.npos;
+    is_binary_ = is_binary_ || value.contains('\0');
     if (guesses() && !is_binary_) encoding_.look_at(key, value, number_);
     if (has_controls(key)) controls_.add(number_);
-    if (has_other_backslash_ || line_.find('\\') == std::string::npos) return;
+    if (has_other_backslash_ || !line_.contains('\\')) return;
     has_other_backslash_ = !without_get_escapes(line_);
     escapes_.add(number_);
   }

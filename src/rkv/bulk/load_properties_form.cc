@@ -29,7 +29,7 @@ std::optional<std::string> take_property_text(std::string_view* text, std::strin
   constexpr std::string_view kEscaped = "nrtf";
   constexpr std::string_view kMeant = "\n\r\t\f";
   std::string taken;
-  while (!text->empty() && ends.find(text->front()) == ends.npos) {
+  while (!text->empty() && !ends.contains(text->front())) {
     if (text->starts_with("\\u")) {
       const std::optional<std::string> characters = take_unicode_escapes(text);
       if (!characters) return std::nullopt;

@@ -137,7 +137,7 @@ void EncodingRemarks::tell(const LoadSink& sink) const {
 void TextForm::take(std::string_view bytes) {
   while (!bytes.empty() && goes_on()) {
     const std::string_view part = bytes.substr(0, bytes.find('\n'));
-    if (part.find('\0') != part.npos) {
+    if (part.contains('\0')) {
       return refuse("a NUL byte: this is a binary file, or UTF-16 without a byte order mark");
     }
     const bool ends_line = part.size() < bytes.size();
@@ -171,7 +171,7 @@ void TextForm::end_line() {
 
 std::optional<std::string_view> TextForm::without_return(std::string_view line) {
   if (line.ends_with('\r')) line.remove_suffix(1);
-  if (line.find('\r') == line.npos) return line;
+  if (!line.contains('\r')) return line;
   refuse("a CR within the line: save the file with LF or CRLF");
   return std::nullopt;
 }

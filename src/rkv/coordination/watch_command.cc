@@ -151,7 +151,7 @@ class EventConsumer {
   bool run(const client::Event& event) {
     const std::string what = fmt::format("{} of {} at revision {}", kind_of(event),
                                          on_one_line(event.key), event.position);
-    if (event.key.find('\0') != std::string::npos) {
+    if (event.key.contains('\0')) {
       write_error(fmt::format(
           "watch: the command was not run for the {}: no variable holds a NUL byte", what));
       exit_status_ = kExitError;

@@ -78,7 +78,7 @@ ExitStatus count_keys(const Options& options, const client::Range& range, ReadPo
 
 // False if the key has a NUL byte: the reader would take its parts for other keys.
 bool print_with_null(const std::string& key) {
-  if (key.find('\0') != std::string::npos) {
+  if (key.contains('\0')) {
     write_error(fmt::format("ls: left out, because it has a NUL byte: {}", on_one_line(key)));
     return false;
   }

@@ -72,7 +72,7 @@ Typed look_at(const std::vector<std::string>& words, bool in_shell) {
     if (std::exchange(typed.option, nullptr) != nullptr) continue;
     const OptionSpec* const option = find_option(word, typed.command);
     if (option != nullptr) {
-      const bool has_value = word.starts_with("--") ? word.find('=') != word.npos : word.size() > 2;
+      const bool has_value = word.starts_with("--") ? word.contains('=') : word.size() > 2;
       if (!option->value.empty() && !has_value) typed.option = option;
     } else if (typed.command.empty() || typed.command == "trace") {
       typed.command = to_command_name(word, in_shell);
@@ -145,7 +145,7 @@ Choices choices_for(const std::vector<std::string>& before, const std::string& t
 Completion complete(std::string_view line) {
   std::vector<std::string> words = blank_separated(line);
   std::string part;
-  if (!words.empty() && kBlanks.find(line.back()) == std::string_view::npos) {
+  if (!words.empty() && !kBlanks.contains(line.back())) {
     part = std::move(words.back());
     words.pop_back();
   }

@@ -48,7 +48,7 @@ Status check_local_zone() {
   if (zone.starts_with(':')) zone.remove_prefix(1);
   const std::string_view name = zone.substr(0, zone.find_first_of("+-0123456789"));
   const bool is_rule =
-      zone.starts_with('<') || (name.size() >= 3 && name != zone && name.find('/') == name.npos);
+      zone.starts_with('<') || (name.size() >= 3 && name != zone && !name.contains('/'));
   const char* const given = std::getenv("TZDIR");
   const std::filesystem::path folder =
       given != nullptr && *given != '\0' ? given : "/usr/share/zoneinfo";
@@ -104,7 +104,7 @@ std::optional<std::string> take_date_and_time(std::string text, std::tm& fields)
     return std::nullopt;
   }
   // "09:00-10:00" is more likely an hour than a time in Hawaii.
-  if (!has_day && text.starts_with('-') && text.find(':') != text.npos) return std::nullopt;
+  if (!has_day && text.starts_with('-') && text.contains(':')) return std::nullopt;
   text.erase(0, text.find_first_not_of(' '));
   return is_utc(text) ? "Z" : text;
 }

@@ -36,9 +36,9 @@ std::string escaped_in(char quote, char c) {
   if (quote == '\'') return c == '\'' ? "'\\''" : std::string(1, c);
   // Between double quotes, a backslash before ! would stay in the word.
   if (quote == '"' && c == '!') return R"("\!")";
-  const bool is_special = quote == '"' ? std::string_view("\\\"$`").find(c) != std::string::npos
-                                       : static_cast<unsigned char>(c) < 0x80 &&
-                                             kPlainInShells.find(c) == std::string::npos;
+  const bool is_special = quote == '"'
+                              ? std::string_view("\\\"$`").contains(c)
+                              : static_cast<unsigned char>(c) < 0x80 && !kPlainInShells.contains(c);
   return is_special ? std::string{'\\', c} : std::string(1, c);
 }
 
@@ -53,7 +53,7 @@ std::string shell_word(std::string_view text) {
     return "'" + word + "'";
   }
   for (const char c : text) {
-    const bool is_kept = kPlainInShells.find(c) != std::string_view::npos;
+    const bool is_kept = kPlainInShells.contains(c);
     word += is_kept ? std::string(1, c) : "\\x" + to_hex({&c, 1});
   }
   return "$'" + word + "'";

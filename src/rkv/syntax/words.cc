@@ -23,7 +23,7 @@ class Splitter {
     if (rest_.empty()) return std::optional<Word>();
     Word word;
     word.literal = begins_literal(rest_.front());
-    while (!rest_.empty() && kBlanks.find(rest_.front()) == std::string_view::npos) {
+    while (!rest_.empty() && !kBlanks.contains(rest_.front())) {
       if (Status status = take_part(&word.text); !status.ok()) return status;
     }
     return std::optional<Word>(std::move(word));
@@ -80,7 +80,7 @@ class Splitter {
       return Status();
     }
     constexpr std::string_view kEscaped = "\\\"' \t";
-    if (rest_.size() < 2 || kEscaped.find(rest_[1]) == std::string_view::npos) {
+    if (rest_.size() < 2 || !kEscaped.contains(rest_[1])) {
       const std::string shown = printable(rest_.substr(1, 1));
       return Status::invalid(
           fmt::format("\\{} is not an escape: \\xNN, \\\\, \\\", \\' or \\ and a blank", shown));
@@ -134,7 +134,7 @@ std::vector<Word> split_roughly(std::string_view line) {
   bool is_in_word = false;
   for (std::size_t i = 0; i < line.size(); ++i) {
     const char c = line[i];
-    const bool is_blank = kBlanks.find(c) != std::string_view::npos;
+    const bool is_blank = kBlanks.contains(c);
     if (is_blank && quote == '\0') {
       is_in_word = false;
       continue;

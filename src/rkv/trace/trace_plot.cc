@@ -45,7 +45,7 @@ std::string in_xml(std::string_view text) {
     const auto byte = static_cast<unsigned char>(each);
     if (byte < ' ' || byte > '~') {
       escaped += fmt::format("\\x{:02x}", byte);
-    } else if (std::string_view("<>&\"'").find(each) != std::string_view::npos) {
+    } else if (std::string_view("<>&\"'").contains(each)) {
       escaped += fmt::format("&#{};", byte);
     } else {
       escaped += each;

@@ -25,7 +25,7 @@ std::string_view error_of(const ClusterCalls::Call& call, const Reply& reply) {
 bool is_passing(std::string_view error) {
   return error.starts_with("TRYAGAIN") || error.starts_with("CLUSTERDOWN") ||
          error.starts_with("LOADING") || error.starts_with("MASTERDOWN") ||
-         error.starts_with("READONLY") || error.find(kKeyIsElsewhere) != std::string_view::npos;
+         error.starts_with("READONLY") || error.contains(kKeyIsElsewhere);
 }
 
 }  // namespace

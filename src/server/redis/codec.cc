@@ -318,7 +318,7 @@ Status status_of_error(std::string_view error) {
         "the memory of Redis is full (maxmemory): it takes only deletes and reads");
   }
   if (error.starts_with("ASK ") || error.starts_with("MOVED ") || error.starts_with("TRYAGAIN") ||
-      error.find(kKeyIsElsewhere) != std::string_view::npos) {
+      error.contains(kKeyIsElsewhere)) {
     return Status::unavailable(
         "the slot of the key is moving in the Redis Cluster; if the move was interrupted, "
         "'redis-cli --cluster fix' ends it");

@@ -48,7 +48,7 @@ rocksdb::Status sync_parent(rocksdb::Env* env, std::string directory) {
 }
 
 Status open_failure(const std::string& directory, const rocksdb::Status& status) {
-  if (status.IsIOError() && status.ToString().find("/LOCK") != std::string::npos) {
+  if (status.IsIOError() && status.ToString().contains("/LOCK")) {
     return Status::unavailable("data directory " + directory + " is in use by another process (" +
                                one_line(status) + ")");
   }

@@ -195,8 +195,8 @@ std::size_t ZookeeperStore::find_leader() {
   std::size_t leader = replicas();
   for (std::size_t i = 0; i < replicas(); ++i) {
     const std::string state = ask_state(ports_[i]);
-    if (state.find("Mode: ") == std::string::npos) return replicas();
-    if (state.find("Mode: leader") != std::string::npos) leader = i;
+    if (!state.contains("Mode: ")) return replicas();
+    if (state.contains("Mode: leader")) leader = i;
   }
   return leader;
 }

@@ -68,7 +68,7 @@ int rkv::tests::run_scenarios(int argc, char** argv) {
       std::ofstream(path) << actual;
     }
     const std::string expected = content_of(path);
-    if (actual == expected && actual.find("\n! ") == std::string::npos) continue;
+    if (actual == expected && !actual.contains("\n! ")) continue;
     fmt::print("{}: {}\n", path, difference(expected, actual));
     ++failed;
   }

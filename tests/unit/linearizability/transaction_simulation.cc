@@ -161,7 +161,7 @@ class TransactionSimulation {
     if (step.kind == Step::Kind::kAppend) entry.first += step.value;
     if (step.kind == Step::Kind::kIncr) {
       const std::string number = entry.first.empty() ? "0" : entry.first;
-      if (number.find('x') != std::string::npos || number.size() > 15) return std::nullopt;
+      if (number.contains('x') || number.size() > 15) return std::nullopt;
       result.number = std::stoll(number) + step.amount;
       entry.first = std::to_string(*result.number);
     }

@@ -31,7 +31,7 @@ void assert_refused(const std::string& part, const std::vector<const char*>& arg
   const Result<OptionsOutcome> outcome = read(arguments);
   CPPUNIT_ASSERT_MESSAGE("it is taken, which should fail by: " + part, !outcome.ok());
   const std::string reason = outcome.status().reason();
-  CPPUNIT_ASSERT_MESSAGE(reason, reason.find(part) != std::string::npos);
+  CPPUNIT_ASSERT_MESSAGE(reason, reason.contains(part));
 }
 
 class OptionsTest : public CppUnit::TestFixture {

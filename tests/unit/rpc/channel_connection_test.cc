@@ -400,7 +400,7 @@ class ChannelConnectionTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(last.kind == Kind::kAnswered);
     CPPUNIT_ASSERT_EQUAL(world.ended.size() - 2, world.server.calls().size());
     for (const ScriptedServer::Call& call : world.server.calls()) {
-      CPPUNIT_ASSERT(call.arguments.find("doomed") == std::string::npos);
+      CPPUNIT_ASSERT(!call.arguments.contains("doomed"));
     }
   }
 

@@ -492,7 +492,7 @@ class ReplyTest : public CppUnit::TestFixture {
     const int status = run_in_child(body, &errors);
     CPPUNIT_ASSERT_MESSAGE(errors, WIFSIGNALED(status));
     CPPUNIT_ASSERT_EQUAL_MESSAGE(errors, SIGABRT, WTERMSIG(status));
-    CPPUNIT_ASSERT_MESSAGE(errors, errors.find(message) != std::string::npos);
+    CPPUNIT_ASSERT_MESSAGE(errors, errors.contains(message));
   }
 
   OddContext context_;

@@ -106,7 +106,7 @@ bool serves_udp(Kind kind, const std::string& programs) {
     text.append(bytes.data(), count);
   }
   pclose(help);
-  return text.find("--udp") != std::string::npos;
+  return text.contains("--udp");
 }
 
 }  // namespace rkv::attacks

@@ -27,8 +27,7 @@ void disclosure(Scene& scene) {
     victim.ask(honest);
     const Answer answer = attacker.ask(cut, kNoAnswer);
     const Answer found = reader.ask(get_call(2, "attack"));
-    scene.expect(found.value().find("SSSS") == std::string_view::npos,
-                 "gave one client's value to another");
+    scene.expect(!found.value().contains("SSSS"), "gave one client's value to another");
     scene.expect(answer.status() != 0U, "a PUT that ends within its value was taken");
   }
   scene.hold();

@@ -243,12 +243,12 @@ class CallRecorderTest : public CppUnit::TestFixture {
 
   void says_why_it_cannot_be_opened_or_written() {
     const auto missing = CallRecorder::open(path_ + "/missing");
-    CPPUNIT_ASSERT(missing.status().reason().find(path_ + "/missing") != std::string::npos);
+    CPPUNIT_ASSERT(missing.status().reason().contains(path_ + "/missing"));
     const std::unique_ptr<CallRecorder> full = CallRecorder::open("/dev/full").value();
     CPPUNIT_ASSERT(full->status().ok());
     full->del(call_of(Status()), "a", {});
     CPPUNIT_ASSERT(full->status().code() == StatusCode::kInternal);
-    CPPUNIT_ASSERT(full->status().reason().find("/dev/full") != std::string::npos);
+    CPPUNIT_ASSERT(full->status().reason().contains("/dev/full"));
   }
 
  private:

@@ -38,7 +38,7 @@ inline const ClientOptions kPatient = {seconds(20)};
 inline const ClientOptions kImpatient = {milliseconds(300)};
 
 inline bool contains(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
+  return text.contains(part);
 }
 
 inline ReplicaAddress replica_at(std::uint32_t id, const Server& server) {

@@ -67,7 +67,7 @@ class MembersTest : public CppUnit::TestFixture {
     const Status none =
         ask_members(over_tcp({dead.address(), dead.address()}), seconds(5)).status();
     CPPUNIT_ASSERT(none.code() == StatusCode::kUnavailable);
-    CPPUNIT_ASSERT(none.reason().find(dead.address().name()) != std::string::npos);
+    CPPUNIT_ASSERT(none.reason().contains(dead.address().name()));
   }
 
   void sends_a_change() {

@@ -138,7 +138,7 @@ class LoaderTest : public CppUnit::TestFixture {
     const auto loader = make_loader({first.address(), second.address()}, options);
     const Status status = loader->start();
     CPPUNIT_ASSERT(status.code() == StatusCode::kUnavailable);
-    CPPUNIT_ASSERT(status.reason().find(second.address().name()) != std::string::npos);
+    CPPUNIT_ASSERT(status.reason().contains(second.address().name()));
   }
 
   void goes_on_at_the_next_server_when_one_goes_away() {

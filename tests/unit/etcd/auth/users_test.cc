@@ -39,7 +39,7 @@ class UsersTest : public CppUnit::TestFixture {
       const Users users = Users::parse("\na:" + hash_with(each), "f").value();
       CPPUNIT_ASSERT_EQUAL_MESSAGE(each, std::size_t{1}, users.dead_lines().size());
       const std::string& line = users.dead_lines().front();
-      CPPUNIT_ASSERT(line.starts_with("f:2: the user a ") && line.find("xx") == std::string::npos);
+      CPPUNIT_ASSERT(line.starts_with("f:2: the user a ") && !line.contains("xx"));
     }
   }
 
@@ -86,7 +86,7 @@ class UsersTest : public CppUnit::TestFixture {
                                                   mark.substr(2) + " " + digits};
     for (const std::string& each : wrong_lines) {
       const std::string reason = Users::parse(line_of_ann() + each, "f").status().reason();
-      CPPUNIT_ASSERT_MESSAGE(each, reason.starts_with("f:2: ") && reason.find("77") == reason.npos);
+      CPPUNIT_ASSERT_MESSAGE(each, reason.starts_with("f:2: ") && !reason.contains("77"));
     }
     const std::string twice = line_of_secret('a') + line_of_ann() + line_of_secret('a');
     CPPUNIT_ASSERT_EQUAL(std::string("f:3: the secret of the tokens comes twice"),

@@ -27,7 +27,7 @@ class SnapshotTest : public CppUnit::TestFixture {
   }
   static void assert_refused(const std::string& file, const std::string& part) {
     const Status status = read(file).status();
-    CPPUNIT_ASSERT_MESSAGE(status.to_string(), status.reason().find(part) != std::string::npos);
+    CPPUNIT_ASSERT_MESSAGE(status.to_string(), status.reason().contains(part));
   }
 
   // 121 long values make a tree whose last branch could have one child.

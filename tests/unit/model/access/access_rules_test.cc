@@ -124,7 +124,7 @@ class AccessRulesTest : public CppUnit::TestFixture {
     for (const auto& [line, cause] : cases) {
       const std::string reason = parse_access_file("# rules\n" + line, "f").status().reason();
       CPPUNIT_ASSERT_MESSAGE(line, reason.starts_with("f:2: "));
-      CPPUNIT_ASSERT_MESSAGE(reason, reason.find(cause) != std::string::npos);
+      CPPUNIT_ASSERT_MESSAGE(reason, reason.contains(cause));
     }
     CPPUNIT_ASSERT(!parse_access_file("# nothing\n", "f").ok());
     const AccessRules quoted = rules_of("net ::1 read, write \"a,b\"");
@@ -143,8 +143,8 @@ class AccessRulesTest : public CppUnit::TestFixture {
     };
     CPPUNIT_ASSERT_EQUAL(std::string("app (10.0.0.1)"), described({"localhost", "app"}));
     CPPUNIT_ASSERT_EQUAL(std::string("localhost, b (10.0.0.1)"), described({"localhost", "b"}));
-    CPPUNIT_ASSERT(described({"*.example"}).find("wildcard") != std::string::npos);
-    CPPUNIT_ASSERT(described({}).find("no DNS name") != std::string::npos);
+    CPPUNIT_ASSERT(described({"*.example"}).contains("wildcard"));
+    CPPUNIT_ASSERT(described({}).contains("no DNS name"));
   }
 
  private:

@@ -54,7 +54,7 @@ class PrometheusTextTest : public CppUnit::TestFixture {
  private:
   void expect_line(const std::string& line) const {
     const std::string text = prometheus_text("", metrics_);
-    CPPUNIT_ASSERT_MESSAGE(text, text.find('\n' + line + '\n') != std::string::npos);
+    CPPUNIT_ASSERT_MESSAGE(text, text.contains('\n' + line + '\n'));
   }
 
   Metrics metrics_;

@@ -55,7 +55,7 @@ class NetDescriptorBudgetTest : public CppUnit::TestFixture {
 
   void few_descriptors_leave_each_port_open() {
     TwoPorts ports;
-    CPPUNIT_ASSERT(ports.fit(8).find("may be too few") != std::string::npos);
+    CPPUNIT_ASSERT(ports.fit(8).contains("may be too few"));
     CPPUNIT_ASSERT(ports.peers > 0 && ports.clients > 0 && ports.tls.per_host_max > 0);
   }
 };

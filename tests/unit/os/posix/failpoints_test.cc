@@ -84,7 +84,7 @@ class FailpointsTest : public CppUnit::TestFixture {
       CPPUNIT_ASSERT(parsed.status().code() == StatusCode::kInvalid);
       const std::string reason = parsed.status().reason();
       CPPUNIT_ASSERT_MESSAGE(reason, reason.starts_with("failpoint '" + item + "': "));
-      CPPUNIT_ASSERT_MESSAGE(reason, reason.find('\n') == std::string::npos);
+      CPPUNIT_ASSERT_MESSAGE(reason, !reason.contains('\n'));
     }
   }
 
@@ -127,8 +127,8 @@ class FailpointsTest : public CppUnit::TestFixture {
 
   void names_are_listed_before_they_are_reached() {
     const std::string names = "\n" + failpoint_names();
-    CPPUNIT_ASSERT(names.find("\ntest_never_reached\n") != std::string::npos);
-    CPPUNIT_ASSERT(names.find("\ntest_before_failure\ntest_before_nothing\n") != std::string::npos);
+    CPPUNIT_ASSERT(names.contains("\ntest_never_reached\n"));
+    CPPUNIT_ASSERT(names.contains("\ntest_before_failure\ntest_before_nothing\n"));
   }
   // Listed for being in the program.
   static void never_reached() { RKV_FAILPOINT(test_never_reached); }
@@ -155,7 +155,7 @@ class FailpointsTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_MESSAGE(line, !armed.ok());
     CPPUNIT_ASSERT(armed.status().code() == StatusCode::kInvalid);
     const std::string reason = armed.status().reason();
-    CPPUNIT_ASSERT_MESSAGE(reason, reason.find(part) != std::string::npos);
+    CPPUNIT_ASSERT_MESSAGE(reason, reason.contains(part));
     CPPUNIT_ASSERT(!reach_failing());
   }
 

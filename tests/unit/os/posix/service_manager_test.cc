@@ -69,8 +69,7 @@ void make_socket_at(int number, int family, int type, bool listens) {
 void expect_refused(const std::string& part) {
   Result<ServiceManager> manager = ServiceManager::take_environment();
   expect(!manager.ok() && manager.status().code() == StatusCode::kInvalid, "it is refused");
-  expect(manager.status().reason().find(part) != std::string::npos,
-         manager.status().reason().c_str());
+  expect(manager.status().reason().contains(part), manager.status().reason().c_str());
 }
 
 }  // namespace
@@ -196,7 +195,7 @@ class ServiceManagerTest : public CppUnit::TestFixture {
         Result<ServiceManager> manager = ServiceManager::take_environment();
         const Status status = manager.value().ready("x");
         expect(!status.ok(), "nobody is there");
-        expect(status.reason().find("NOTIFY_SOCKET=" + name) != std::string::npos, "it is named");
+        expect(status.reason().contains("NOTIFY_SOCKET=" + name), "it is named");
       });
     }
   }

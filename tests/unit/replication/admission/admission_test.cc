@@ -128,7 +128,7 @@ class AdmissionTest : public CppUnit::TestFixture {
     meet_all();
     CPPUNIT_ASSERT(!serves(kA) && !serves(kB) && !serves(kC));
     const std::string reason = running_.at(kC)->problem();
-    CPPUNIT_ASSERT_MESSAGE(reason, reason.find("create them again") != std::string::npos);
+    CPPUNIT_ASSERT_MESSAGE(reason, reason.contains("create them again"));
   }
 
   void an_old_copy_never_serves_again() {
@@ -148,7 +148,7 @@ class AdmissionTest : public CppUnit::TestFixture {
     pass(kPatience);
     CPPUNIT_ASSERT(!serves(kC));
     const std::string reason = running_.at(kC)->problem();
-    CPPUNIT_ASSERT_MESSAGE(reason, reason.find("old copy") != std::string::npos);
+    CPPUNIT_ASSERT_MESSAGE(reason, reason.contains("old copy"));
   }
 
   void an_old_copy_is_noticed_when_the_one_that_knows_it_is_back() {
@@ -206,7 +206,7 @@ class AdmissionTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(answer.has_other_start && !answer.accepts);
     second.answered(kA, answer, now_);
     second.has_asked_for(kPatience, {}, now_ + kPatience);
-    CPPUNIT_ASSERT(second.problem().find("another process") != std::string::npos);
+    CPPUNIT_ASSERT(second.problem().contains("another process"));
     CPPUNIT_ASSERT(!first.takes(kC, start));
     // The first one has ended.
     first.lost(kC, "gone", now_);

@@ -143,7 +143,7 @@ class ForwardTest : public CppUnit::TestFixture {
     step(protocol::PeerUp{kSecond});
     const Finish finish = std::get<Finish>(propose(7, "write").at(0));
     CPPUNIT_ASSERT(finish.status.code() == StatusCode::kUnavailable);
-    CPPUNIT_ASSERT(finish.status.reason().find("replica 3") != std::string::npos);
+    CPPUNIT_ASSERT(finish.status.reason().contains("replica 3"));
   }
 
   void a_failed_peer_makes_it_partly_applied_and_is_named() {
@@ -156,7 +156,7 @@ class ForwardTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(finishes[0].status.code() == StatusCode::kPartlyApplied);
     CPPUNIT_ASSERT(finishes[0].missing == std::vector<ReplicaId>{kThird});
     const std::string& reason = finishes[0].status.reason();
-    CPPUNIT_ASSERT(reason.find("replica 3 (cable pulled)") != std::string::npos);
+    CPPUNIT_ASSERT(reason.contains("replica 3 (cable pulled)"));
   }
 
   void a_silent_peer_counts_as_missing_after_the_timeout() {

@@ -96,8 +96,8 @@ class CoordinatorTest : public CppUnit::TestFixture {
   void a_prepare_that_is_not_answered_aborts_and_names_the_member() {
     driver().put(1, "a");
     driver().fail(kThird, driver().last_prepare(kThird).call);
-    CPPUNIT_ASSERT(driver().failure_of(1).find(
-                       "replica 3 has not voted: no answer within 500 ms") != std::string::npos);
+    CPPUNIT_ASSERT(
+        driver().failure_of(1).contains("replica 3 has not voted: no answer within 500 ms"));
     // Both may have voted yes.
     CPPUNIT_ASSERT(driver().said_to(kSecond) == Words{"abort"});
     CPPUNIT_ASSERT(driver().said_to(kThird) == Words{"abort"});
@@ -110,8 +110,7 @@ class CoordinatorTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(!driver().ended(1));
     CPPUNIT_ASSERT(driver().twopc().next_tick() == driver().now() + milliseconds(1));
     driver().advance(milliseconds(1));
-    CPPUNIT_ASSERT(driver().failure_of(1).find("replica 3 has not voted within 2000 ms") !=
-                   std::string::npos);
+    CPPUNIT_ASSERT(driver().failure_of(1).contains("replica 3 has not voted within 2000 ms"));
     CPPUNIT_ASSERT(driver().said_to(kSecond) == Words{"abort"});
     CPPUNIT_ASSERT(driver().said_to(kThird) == Words{"abort"});
   }
@@ -125,7 +124,7 @@ class CoordinatorTest : public CppUnit::TestFixture {
     driver().advance(timeout - milliseconds(1));
     CPPUNIT_ASSERT(!driver().ended(1));
     driver().advance(milliseconds(1));
-    CPPUNIT_ASSERT(driver().failure_of(1).find("has not voted") != std::string::npos);
+    CPPUNIT_ASSERT(driver().failure_of(1).contains("has not voted"));
   }
 
   void a_long_command_has_time_for_its_way() {
@@ -133,13 +132,13 @@ class CoordinatorTest : public CppUnit::TestFixture {
     driver().advance(driver().options().request_timeout - milliseconds(1));
     CPPUNIT_ASSERT(!driver().ended(1));
     driver().advance(milliseconds(1));
-    CPPUNIT_ASSERT(driver().failure_of(1).find("has not voted") != std::string::npos);
+    CPPUNIT_ASSERT(driver().failure_of(1).contains("has not voted"));
   }
 
   void a_member_that_is_down_fails_writes_at_once_and_is_named() {
     driver().down(kThird);
     driver().put(1, "a");
-    CPPUNIT_ASSERT(driver().failure_of(1).find("replica 3 is down") != std::string::npos);
+    CPPUNIT_ASSERT(driver().failure_of(1).contains("replica 3 is down"));
     CPPUNIT_ASSERT(driver().ended(1)->code() == StatusCode::kUnavailable);
     CPPUNIT_ASSERT(driver().said_nothing() && driver().written().empty());
     driver().up(kThird);
@@ -151,8 +150,8 @@ class CoordinatorTest : public CppUnit::TestFixture {
     driver_ = std::make_unique<Driver>();
     driver().up(kSecond);
     driver().put(1, "a");
-    CPPUNIT_ASSERT(driver().failure_of(1).find("replica 3 has not been reached since the start") !=
-                   std::string::npos);
+    CPPUNIT_ASSERT(
+        driver().failure_of(1).contains("replica 3 has not been reached since the start"));
   }
 
   void a_member_that_goes_down_ends_all_that_is_not_decided() {
@@ -162,7 +161,7 @@ class CoordinatorTest : public CppUnit::TestFixture {
     driver().vote(kThird, Vote::kConflict);  // rests
     driver().down(kThird);
     for (const protocol::ProposalId proposal : {1, 2, 3}) {
-      CPPUNIT_ASSERT(driver().failure_of(proposal).find("replica 3 is down") != std::string::npos);
+      CPPUNIT_ASSERT(driver().failure_of(proposal).contains("replica 3 is down"));
     }
     CPPUNIT_ASSERT(driver().said_to(kSecond) == Words{"abort"});
     CPPUNIT_ASSERT(driver().said_to(kThird).empty());
@@ -253,9 +252,8 @@ class CoordinatorTest : public CppUnit::TestFixture {
     driver().put(1, "a");
     CPPUNIT_ASSERT(driver().said_nothing());
     driver().advance(driver().options().request_timeout);
-    CPPUNIT_ASSERT(driver().failure_of(1).find(
-                       "its key is locked by a transaction that replica 3 coordinates") !=
-                   std::string::npos);
+    CPPUNIT_ASSERT(driver().failure_of(1).contains(
+        "its key is locked by a transaction that replica 3 coordinates"));
     CPPUNIT_ASSERT(driver().said_to(kSecond).empty());
   }
 
@@ -387,8 +385,7 @@ class CoordinatorTest : public CppUnit::TestFixture {
   void a_full_disk_refuses_writes() {
     driver().step(protocol::LogRoom{false});
     driver().put(1, "a");
-    CPPUNIT_ASSERT(driver().failure_of(1).find("the disk of replica 1 is nearly full") !=
-                   std::string::npos);
+    CPPUNIT_ASSERT(driver().failure_of(1).contains("the disk of replica 1 is nearly full"));
     CPPUNIT_ASSERT(!driver().twopc().role().problem.empty());
     driver().step(protocol::LogRoom{true});
     driver().put(2, "a");

@@ -274,7 +274,7 @@ class ParticipantTest : public CppUnit::TestFixture {
     const auto refused = all_of<protocol::RefuseRead>(driver().effects());
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, refused.size());
     CPPUNIT_ASSERT(refused[0].status.code() == StatusCode::kUnavailable);
-    CPPUNIT_ASSERT(refused[0].status.reason().find("replica 3 coordinates") != std::string::npos);
+    CPPUNIT_ASSERT(refused[0].status.reason().contains("replica 3 coordinates"));
     driver().decide(aged(5)->id, Decision::kAbort);
     CPPUNIT_ASSERT(!driver().is_read(1));
   }

@@ -89,7 +89,7 @@ class SubmitterTest : public CppUnit::TestFixture {
     const protocol::CallId call = submitted().call;
     driver().down(kThird);
     CPPUNIT_ASSERT(driver().ended(1)->code() == StatusCode::kUnknown);
-    CPPUNIT_ASSERT(driver().ended(1)->reason().find("replica 3 is down") != std::string::npos);
+    CPPUNIT_ASSERT(driver().ended(1)->reason().contains("replica 3 is down"));
     driver().fail(kThird, call);
     CPPUNIT_ASSERT(!driver().ended(1));  // once
   }

@@ -176,9 +176,8 @@ class StatusReportTest : public CppUnit::TestFixture {
 
   void draws_replicas_of_paxos() {
     const std::string table = status_table(paxos_rows(), OutputFormat::kTable, true);
-    CPPUNIT_ASSERT(table.find("| flushed | lease | log    | election  | state-hash |\n") !=
-                   std::string::npos);
-    CPPUNIT_ASSERT(table.find("+\nreplica 3 is down") != std::string::npos);
+    CPPUNIT_ASSERT(table.contains("| flushed | lease | log    | election  | state-hash |\n"));
+    CPPUNIT_ASSERT(table.contains("+\nreplica 3 is down"));
   }
 
   void shows_replicas_of_forward_without_columns_of_paxos() {
@@ -242,7 +241,7 @@ class StatusReportTest : public CppUnit::TestFixture {
     hashed.state_hash->hash.fill(0xaa);
     rows[0].status = hashed;
     const std::string hashes = short_status_table(rows, OutputFormat::kTable, true);
-    CPPUNIT_ASSERT(hashes.find("| " + std::string(32, 'a') + " |") != std::string::npos);
+    CPPUNIT_ASSERT(hashes.contains("| " + std::string(32, 'a') + " |"));
     CPPUNIT_ASSERT(hashes.find('\n') <= 100);
   }
 

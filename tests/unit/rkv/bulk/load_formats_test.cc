@@ -115,8 +115,7 @@ class LoadFormatsTest : public CppUnit::TestFixture {
     }
     rules_.comments = false;
     const std::string reason = load("f.csv", "a,\"\n#\"\nb\n", {}).refusal.reason();
-    CPPUNIT_ASSERT(reason.find("line 3") != reason.npos &&
-                   reason.find("--comments") == reason.npos);
+    CPPUNIT_ASSERT(reason.contains("line 3") && !reason.contains("--comments"));
   }
 
   void warns_of_other_encodings() {
@@ -390,8 +389,8 @@ class LoadFormatsTest : public CppUnit::TestFixture {
       const std::string message = fmt::format("{}: {}: {}", name, text, loaded.notes);
       CPPUNIT_ASSERT_EQUAL_MESSAGE(message, std::string(), loaded.refusal.reason());
       CPPUNIT_ASSERT_EQUAL_MESSAGE(message, entries, loaded.entries);
-      CPPUNIT_ASSERT_MESSAGE(
-          message, note.empty() ? loaded.notes.empty() : loaded.notes.find(note) != note.npos);
+      CPPUNIT_ASSERT_MESSAGE(message,
+                             note.empty() ? loaded.notes.empty() : loaded.notes.contains(note));
     }
   }
 
@@ -399,7 +398,7 @@ class LoadFormatsTest : public CppUnit::TestFixture {
   std::string expect_refused(const char* name, std::string_view text, std::string_view why) const {
     const Loaded loaded = load(name, text, {});
     CPPUNIT_ASSERT_MESSAGE(fmt::format("{}: {}: {}", name, text, loaded.refusal.reason()),
-                           loaded.refusal.reason().find(why) != why.npos);
+                           loaded.refusal.reason().contains(why));
     return loaded.entries;
   }
 

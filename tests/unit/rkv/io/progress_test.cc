@@ -35,7 +35,7 @@ class ProgressTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL("[" + std::string(40, '#') + "] 100%  1 key, 1 keys/s", line);
     // 100% is all, and not nearly all.
     const std::string nearly = progress_line({999, 1000, 1, seconds(1)}, 40);
-    CPPUNIT_ASSERT_MESSAGE(nearly, nearly.find(" 99%") != std::string::npos);
+    CPPUNIT_ASSERT_MESSAGE(nearly, nearly.contains(" 99%"));
   }
 
   void fits_the_terminal() {

@@ -122,14 +122,14 @@ class CommandTableTest : public CppUnit::TestFixture {
     const std::string manual = manual_sections();
     for (const CommandSpec& command : command_table()) {
       const std::string heading = "\n.SS " + std::string(command.name);
-      CPPUNIT_ASSERT_EQUAL(command.place != Place::kShell, manual.find(heading) != manual.npos);
+      CPPUNIT_ASSERT_EQUAL(command.place != Place::kShell, manual.contains(heading));
     }
     for (const OptionSpec& option : option_table()) {
       std::string name = "\\-\\-" + std::string(option.name);
       for (std::size_t i = 4; (i = name.find('-', i)) != name.npos; i += 2) name.insert(i, 1, '\\');
-      CPPUNIT_ASSERT_MESSAGE(name, manual.find(name) != manual.npos);
+      CPPUNIT_ASSERT_MESSAGE(name, manual.contains(name));
     }
-    CPPUNIT_ASSERT(manual.find("printf 'put a 1\\enget a\\en' | rkv shell\n") != manual.npos);
+    CPPUNIT_ASSERT(manual.contains("printf 'put a 1\\enget a\\en' | rkv shell\n"));
   }
 
   void completes_a_command_line() {

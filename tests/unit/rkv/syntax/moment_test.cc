@@ -59,8 +59,7 @@ class MomentTest : public CppUnit::TestFixture {
 
   void a_change_of_the_clocks_needs_an_offset() {
     for (const char* text : {"2025-03-30 02:30", "2025-10-26 02:30"}) {
-      CPPUNIT_ASSERT(parse_moment(text, kNow).status().reason().find("offset") !=
-                     std::string::npos);
+      CPPUNIT_ASSERT(parse_moment(text, kNow).status().reason().contains("offset"));
     }
     expect_time("2025-10-26T02:30:00+02:00", "2025-10-26 02:30+02");
   }
@@ -79,7 +78,7 @@ class MomentTest : public CppUnit::TestFixture {
   void an_unknown_zone_is_refused() {
     for (const char* zone : {"Europe/Nowhere", ":Berlin", "Europe", "Etc/GMT+99"}) {
       setenv("TZ", zone, 1);
-      CPPUNIT_ASSERT(parse_moment("today", kNow).status().reason().find("TZ") != std::string::npos);
+      CPPUNIT_ASSERT(parse_moment("today", kNow).status().reason().contains("TZ"));
       CPPUNIT_ASSERT(parse_moment("0:05Z", kNow).ok() && parse_moment("1h", kNow).ok());
     }
     for (const char* zone : {"", "UTC", "<+03>-3", "EST5EDT"}) {

@@ -160,7 +160,7 @@ class RkvOptionsTest : public CppUnit::TestFixture {
     // A row with more words than values refuses a word. One with fewer takes the empty word.
     for (const OptionSpec& spec : option_table()) {
       std::string words(spec.value);
-      if (words.find('|') == words.npos) continue;
+      if (!words.contains('|')) continue;
       std::ranges::replace(words, '|', ' ');
       Options options;
       for_each_word(words, [&](std::string_view word) {

@@ -207,9 +207,9 @@ class TraceOrderTest : public CppUnit::TestFixture {
 
   void a_picture_has_a_limit() {
     TraceReport report{"paxos", {{{1}}}, {kPlottedStepsMax, {step(0, kLocal), {1}}}, {}};
-    CPPUNIT_ASSERT(trace_plot(report).find("not drawn") == std::string::npos);
+    CPPUNIT_ASSERT(!trace_plot(report).contains("not drawn"));
     report.lines.push_back(report.lines.back());
-    CPPUNIT_ASSERT(trace_plot(report).find("not drawn: 1 later step") != std::string::npos);
+    CPPUNIT_ASSERT(trace_plot(report).contains("not drawn: 1 later step"));
   }
 
  private:

@@ -425,8 +425,7 @@ class RpcbindRegistrarTest : public CppUnit::TestFixture {
   }
 
   static void expect_contains(const std::string& text, const std::string& part) {
-    CPPUNIT_ASSERT_MESSAGE("'" + text + "' has no '" + part + "'",
-                           text.find(part) != std::string::npos);
+    CPPUNIT_ASSERT_MESSAGE("'" + text + "' has no '" + part + "'", text.contains(part));
   }
 
   // That an entry with this address keeps its place.

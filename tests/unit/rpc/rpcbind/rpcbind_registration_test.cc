@@ -24,9 +24,9 @@ class CollectingLogger final : public Logger {
   // How many lines have this in them.
   std::size_t count(std::string_view part) const {
     const std::lock_guard<std::mutex> lock(mutex_);
-    return static_cast<std::size_t>(std::count_if(
-        lines_.begin(), lines_.end(),
-        [part](const std::string& line) { return line.find(part) != std::string::npos; }));
+    return static_cast<std::size_t>(
+        std::count_if(lines_.begin(), lines_.end(),
+                      [part](const std::string& line) { return line.contains(part); }));
   }
 
  private:

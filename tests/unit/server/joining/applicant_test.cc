@@ -35,7 +35,7 @@ class ApplicantTest : public CppUnit::TestFixture {
   }
   static Answer silent(const std::string& name) { return {name, Status::unavailable("silence")}; }
   static void expect_in(const std::string& part, const std::string& text) {
-    CPPUNIT_ASSERT_MESSAGE(text, text.find(part) != std::string::npos);
+    CPPUNIT_ASSERT_MESSAGE(text, text.contains(part));
   }
 
   // The applicant answers too.

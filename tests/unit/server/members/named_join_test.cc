@@ -55,7 +55,7 @@ class NamedJoinTest : public CppUnit::TestFixture {
   std::string join(const std::string& host, std::uint8_t disk) { return told(call_of(host, disk)); }
   void set_down(std::uint32_t id) { peers_.push_back({{id}, false, "", {}}); }
   static void expect_in(const std::string& part, const std::string& text) {
-    CPPUNIT_ASSERT_MESSAGE(text, text.find(part) != std::string::npos);
+    CPPUNIT_ASSERT_MESSAGE(text, text.contains(part));
   }
 
   void a_new_host_gets_a_row_once() {

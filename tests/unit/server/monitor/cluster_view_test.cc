@@ -97,7 +97,7 @@ class ClusterViewTest : public CppUnit::TestFixture {
   }
   void expect_advice(const std::string& part) const {
     const std::string advice = to_line(view()["advice"]);
-    CPPUNIT_ASSERT_MESSAGE(advice, advice.find(part) != std::string::npos);
+    CPPUNIT_ASSERT_MESSAGE(advice, advice.contains(part));
   }
 
   Cluster cluster_;

@@ -37,7 +37,7 @@ class RedisInfoTest : public CppUnit::TestFixture {
                                 memory_of("maxmemory:0\nmaxmemory_policy:allkeys-lfu\n", {}),
                                 memory_of("maxmemory:100\nmaxmemory_policy:volatile-ttl\n", {})}) {
       CPPUNIT_ASSERT(!named.refuses_writes);
-      CPPUNIT_ASSERT(named.problem.find("maxmemory-policy") != std::string::npos);
+      CPPUNIT_ASSERT(named.problem.contains("maxmemory-policy"));
     }
   }
 

@@ -69,7 +69,7 @@ class ManagerListingsTest : public ScriptedManagerFixture {
     return next;
   }
   static bool is_gone(const std::string& text) {
-    return text.find("is not kept at this replica any more") != std::string::npos;
+    return text.contains("is not kept at this replica any more");
   }
   void apply_five() {
     for (const char* key : {"a", "b", "c", "d", "e"}) apply(key, "old");

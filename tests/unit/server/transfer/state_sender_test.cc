@@ -82,7 +82,7 @@ class StateSenderTest : public CppUnit::TestFixture {
     const Result<env::StateFiles> copy = files(kSecond);
     const Status refused = files(kThird).status();
     CPPUNIT_ASSERT(refused.code() == StatusCode::kBusy);
-    CPPUNIT_ASSERT(refused.reason().find("replica 2") != std::string::npos);
+    CPPUNIT_ASSERT(refused.reason().contains("replica 2"));
     CPPUNIT_ASSERT(part(kSecond, {copy.value().copy, 0, 0, 10}).ok());
     CPPUNIT_ASSERT(!part(kThird, {copy.value().copy, 0, 0, 10}).ok());
   }

@@ -136,9 +136,8 @@ class HistoryFilesTest : public CppUnit::TestFixture {
   }
 
   bool is_in_files(const std::string& value) {
-    return std::ranges::any_of(folder_.files(), [&value](const auto& file) {
-      return file.second.find(value) != std::string::npos;
-    });
+    return std::ranges::any_of(folder_.files(),
+                               [&value](const auto& file) { return file.second.contains(value); });
   }
   void expect_purge(Position position) {
     CPPUNIT_ASSERT(files_->purge(position, 0).ok());

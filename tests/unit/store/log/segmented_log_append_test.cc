@@ -115,7 +115,7 @@ class SegmentedLogAppendTest : public CppUnit::TestFixture {
       CPPUNIT_ASSERT(durable == log->durable());
       told.push_back(durable);
       const std::string content = world.disk().image().at(segment_name(1));
-      CPPUNIT_ASSERT(content.find("standing 1") != std::string::npos);
+      CPPUNIT_ASSERT(content.contains("standing 1"));
     });
     log->append(log_batch("standing 1", {log_record(1, "a")}));
     CPPUNIT_ASSERT(log->durable() == 0 && told.empty());

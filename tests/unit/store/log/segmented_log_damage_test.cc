@@ -183,7 +183,7 @@ class SegmentedLogDamageTest : public CppUnit::TestFixture {
     world.run();
     CPPUNIT_ASSERT(log->durable() == 1);
     Image image = world.disk().image();
-    CPPUNIT_ASSERT(image.at(last.name).find("ooooo") != std::string::npos);
+    CPPUNIT_ASSERT(image.at(last.name).contains("ooooo"));
     // The second write got as far as its first half, over what the first one had left there.
     std::string& content = image.at(last.name);
     const std::size_t half = (last.begin + 2) * kSectorSize;
@@ -326,7 +326,7 @@ class SegmentedLogDamageTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(refused.code() == StatusCode::kInternal);
     const std::string where =
         last.name + ", offset " + std::to_string(last.begin * kSectorSize) + ": ";
-    CPPUNIT_ASSERT_MESSAGE(refused.reason(), refused.reason().find(where) != std::string::npos);
+    CPPUNIT_ASSERT_MESSAGE(refused.reason(), refused.reason().contains(where));
   }
 
   // The last batch has a sector of zeros, as if torn; but the one before it is lost, so that must
@@ -470,7 +470,7 @@ class SegmentedLogDamageTest : public CppUnit::TestFixture {
     for (const LogIdentity& other : {other_cluster, other_replica}) {
       const Status refused = world.try_open(LogWorld::kSegmentSize, other).status();
       CPPUNIT_ASSERT(refused.code() == StatusCode::kUnavailable);
-      CPPUNIT_ASSERT(refused.reason().find("belongs to replica 7") != std::string::npos);
+      CPPUNIT_ASSERT(refused.reason().contains("belongs to replica 7"));
     }
   }
 
@@ -489,7 +489,7 @@ class SegmentedLogDamageTest : public CppUnit::TestFixture {
     world.disk().set_image(image);
     const Status refused = world.try_open().status();
     CPPUNIT_ASSERT(refused.code() == StatusCode::kUnavailable);
-    CPPUNIT_ASSERT(refused.reason().find("version 3") != std::string::npos);
+    CPPUNIT_ASSERT(refused.reason().contains("version 3"));
   }
 
   // Random bytes; and good sectors in random places, which look most like a log.

@@ -108,7 +108,7 @@ class SegmentedLogSpaceTest : public CppUnit::TestFixture {
         world.run_one();
         bool there = false;
         for (const auto& [name, content] : world.disk().image()) {
-          there = there || content.find("the live record") != std::string::npos;
+          there = there || content.contains("the live record");
         }
         CPPUNIT_ASSERT(there);
       }

@@ -273,8 +273,7 @@ class CrashTest : public CrashFixture {
       const Status refused = try_open(other_directory(), false).status();
       CPPUNIT_ASSERT_MESSAGE("byte " + std::to_string(offset), !refused.ok());
       CPPUNIT_ASSERT(refused.code() == StatusCode::kInternal);
-      CPPUNIT_ASSERT_MESSAGE(refused.reason(),
-                             refused.reason().find(" is damaged: ") != std::string::npos);
+      CPPUNIT_ASSERT_MESSAGE(refused.reason(), refused.reason().contains(" is damaged: "));
     }
   }
 

@@ -52,7 +52,7 @@ class DamagedStateTest : public StoreFixture {
       make_state();
       CPPUNIT_ASSERT_MESSAGE(kind, !is_damaged(directory()));
       for (const auto& file : std::filesystem::directory_iterator(directory())) {
-        if (file.path().string().find(kind) != std::string::npos) damage(file.path());
+        if (file.path().string().contains(kind)) damage(file.path());
       }
       CPPUNIT_ASSERT_MESSAGE(kind, is_damaged(directory()));
     }

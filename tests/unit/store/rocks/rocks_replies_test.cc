@@ -232,7 +232,7 @@ class RocksRepliesTest : public StoreFixture {
     CPPUNIT_ASSERT(open_database()->Put({}, key, record).ok());
     const Status refused = try_open(directory(), false).status();
     CPPUNIT_ASSERT(refused.code() == StatusCode::kInternal);
-    CPPUNIT_ASSERT_MESSAGE(refused.reason(), refused.reason().find(part) != std::string::npos);
+    CPPUNIT_ASSERT_MESSAGE(refused.reason(), refused.reason().contains(part));
     CPPUNIT_ASSERT(open_database()->Delete({}, key).ok());
     CPPUNIT_ASSERT(try_open(directory(), false).ok());
   }

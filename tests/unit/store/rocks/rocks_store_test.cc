@@ -94,8 +94,8 @@ class RocksStoreTest : public StoreFixture {
 
   static void assert_one_line(const Status& status, const std::string& part) {
     const std::string text = status.to_string();
-    CPPUNIT_ASSERT_MESSAGE(text, text.find(part) != std::string::npos);
-    CPPUNIT_ASSERT_MESSAGE(text, text.find('\n') == std::string::npos);
+    CPPUNIT_ASSERT_MESSAGE(text, text.contains(part));
+    CPPUNIT_ASSERT_MESSAGE(text, !text.contains('\n'));
   }
 
   void directory_is_not_created_unasked() {
