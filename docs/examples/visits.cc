@@ -44,8 +44,8 @@ int main(int argument_count, char** arguments) {
     return 2;
   }
   librkv::Client client(arguments[1]);
-  const int count = argument_count == 4 ? std::atoi(arguments[3]) : 1;
-  for (int i = 0; i < count; ++i) {
+  const long count = argument_count == 4 ? std::strtol(arguments[3], nullptr, 10) : 1;
+  for (long i = 0; i < count; ++i) {
     librkv::WriteResult counted;
     if (!count_visit(client, arguments[2], &counted)) return fail("cannot count a visit", counted);
   }

@@ -355,7 +355,8 @@ void Connection::forget_parked(std::size_t count) {
   if (count == 0) return;
   server_.counters_.calls_parked -= count;
   const auto of_host = server_.parked_per_host_.find(host_);
-  if ((of_host->second -= count) == 0) server_.parked_per_host_.erase(of_host);
+  of_host->second -= count;
+  if (of_host->second == 0) server_.parked_per_host_.erase(of_host);
 }
 
 // A call that ends removes itself from the table.

@@ -247,6 +247,7 @@ void DatagramChannel::looked_up(Result<std::vector<net::Address>> addresses) {
     return;
   }
   std::vector<std::uint32_t> waiting;
+  waiting.reserve(calls_.size());
   for (const auto& [xid, call] : calls_) waiting.push_back(xid);
   for (const std::uint32_t xid : waiting) send(xid);
   arm_timer();

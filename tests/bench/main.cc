@@ -142,6 +142,7 @@ void print_idle(const Options& options) {
   const Child crowded(options.folder + "/runtime_server");
   std::vector<int> idle;
   const std::size_t memory_before = crowded.memory();
+  idle.reserve(count);
   for (std::size_t i = 0; i < count; ++i) idle.push_back(connect_to(crowded.port()));
   // They are accepted in their order: when the last one is answered, all are.
   call_once(idle.back(), Procedure::kNull);

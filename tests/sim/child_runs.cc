@@ -162,6 +162,7 @@ void run_many(const Options& options, std::uint64_t from, std::uint64_t count, s
               const std::function<bool(std::uint64_t seed, const Outcome& outcome)>& report) {
   const std::uint64_t end = from + count;
   std::vector<Child> children;
+  children.reserve(workers);
   for (std::size_t i = 0; i < workers; ++i) {
     children.push_back(start_worker(options, from + i, end, workers));
   }

@@ -7,7 +7,8 @@ namespace rkv::sim {
 
 template <typename Answer>
 void ListCalls::call(ReplicaId to, ListCallFields fields, Done<Answer> done) {
-  const auto end = [alive = std::weak_ptr(alive_), done](const Status& status, Answer answer) {
+  const auto end = [alive = std::weak_ptr(alive_), done = std::move(done)](const Status& status,
+                                                                           Answer answer) {
     if (!alive.expired()) done({status, false, std::move(answer)});
   };
   if (!is_up(to)) {

@@ -71,7 +71,7 @@ class ServiceStream : public Stream, public std::enable_shared_from_this<Service
   bool is_crowded() const;
   // Makes a callback that does nothing once the call has ended.
   auto while_open(auto function) {
-    return [weak = weak_from_this(), function](auto&&... arguments) {
+    return [weak = weak_from_this(), function = std::move(function)](auto&&... arguments) {
       const std::shared_ptr<ServiceStream> self = weak.lock();
       if (self == nullptr) return;
       self->check_cluster();

@@ -21,7 +21,7 @@ constexpr std::size_t kChildrenMax = 120;
 
 template <typename Struct>
 std::string_view bytes_of(const Struct& object) {
-  return {static_cast<const char*>(static_cast<const void*>(&object)), sizeof object};
+  return {reinterpret_cast<const char*>(&object), sizeof object};
 }
 
 Status spool_failure(ssize_t count) {

@@ -190,6 +190,7 @@ void TwoPc::Parts::on(const protocol::PeerDown& down) {
 
 void TwoPc::Parts::on(protocol::SetMembers&& members) {
   std::vector<ReplicaId> before;
+  before.reserve(context.members.size());
   for (const Member& member : context.members) before.push_back(member.id);
   context.set_members(members.replicas);
   coordinator.members_changed(before);

@@ -74,7 +74,7 @@ Status take_number(const GivenOption& given, Options* options) {
                    Max == UINT64_MAX ? fmt::format("a number from {}", Min)
                                      : fmt::format("a number from {} to {}", Min, Max));
   }
-  field_of(options, Field) = *number;
+  field_of(options, Field) = std::uint64_t{*number};
   return Status();
 }
 

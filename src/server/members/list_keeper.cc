@@ -38,6 +38,7 @@ ListKeeper::ListKeeper(const ListEnvironment& environment)
 std::vector<ReplicaId> ListKeeper::voters() const {
   if (in_force_.slot != 0) return in_force_.list.voters();
   std::vector<ReplicaId> all;
+  all.reserve(environment_.cluster.replicas.size());
   for (const ReplicaAddress& each : environment_.cluster.replicas) all.push_back(each.id);
   std::sort(all.begin(), all.end());
   return all;

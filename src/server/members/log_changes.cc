@@ -49,6 +49,7 @@ std::optional<std::string> LogChanges::too_many_down(const std::vector<ReplicaId
 std::vector<ReplicaId> LogChanges::present_voters() const {
   if (in_force().slot != 0) return in_force().list.voters();
   std::vector<ReplicaId> voters;
+  voters.reserve(environment_.cluster.replicas.size());
   for (const ReplicaAddress& each : environment_.cluster.replicas) voters.push_back(each.id);
   return voters;
 }

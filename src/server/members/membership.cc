@@ -109,6 +109,7 @@ Member Membership::with_disk(Member member) const {
 
 Membership::View Membership::view() const {
   std::vector<Member> others;
+  others.reserve(in_force_.size());
   for (const Member& member : in_force_) others.push_back(with_disk(member));
   // The last to leave come first, as there may not be room for all.
   others.insert(others.end(), leaving_.rbegin(), leaving_.rend());

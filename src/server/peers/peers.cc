@@ -473,6 +473,7 @@ Status Peers::check_features(ReplicaId peer, Features features) const {
 
 std::vector<env::PeerState> Peers::states() const {
   std::vector<env::PeerState> states;
+  states.reserve(peers_.size());
   for (const auto& [id, peer] : peers_) states.push_back(peer.state);
   return states;
 }

@@ -20,6 +20,7 @@ constexpr std::size_t kWaitingMax = 64;       // calls of others
 std::vector<ReplicaId> voters_of(const Cluster& cluster) {
   if (!cluster.members.members.empty()) return cluster.members.voters();
   std::vector<ReplicaId> all;
+  all.reserve(cluster.replicas.size());
   for (const ReplicaAddress& each : cluster.replicas) all.push_back(each.id);
   return all;
 }

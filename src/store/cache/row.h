@@ -74,8 +74,8 @@ class Row {
       if (byte < kMore) return number;
     }
   }
-  char* bytes() { return static_cast<char*>(static_cast<void*>(this)); }
-  const char* bytes() const { return static_cast<const char*>(static_cast<const void*>(this)); }
+  char* bytes() { return reinterpret_cast<char*>(this); }
+  const char* bytes() const { return reinterpret_cast<const char*>(this); }
 };
 
 }  // namespace rkv::kv

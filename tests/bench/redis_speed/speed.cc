@@ -8,9 +8,11 @@
 
 #include <cstdio>
 #include <cstdlib>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "base/parse_number.h"
 #include "client/core/async_client.h"
 #include "os/net/address.h"
 #include "os/net/event_loop.h"
@@ -84,13 +86,19 @@ int tests::measure_speed(int argc, char** argv) {
                  "       tests speed HOST:PORT fill KEYS\n");
     return 2;
   }
-  const int in_flight = argc > 3 && !fills ? std::atoi(argv[3]) : kInFlight;
-  const Duration time = seconds(argc > 4 ? std::atoi(argv[4]) : 3);
+  const std::optional<int> in_flight =
+      argc > 3 && !fills ? parse_number<int>(argv[3], 1) : kInFlight;
+  const std::optional<int> time_s = argc > 4 ? parse_number<int>(argv[4], 1) : 3;
+  if (!in_flight || !time_s) {
+    std::fprintf(stderr, "speed: the calls in flight and the seconds must be numbers from 1\n");
+    return 2;
+  }
+  const Duration time = seconds(*time_s);
   net::EventLoop loop;
   Load load(loop, server.value(), what != "get");
   const std::uint64_t keys = fills ? std::strtoull(argv[3], nullptr, 10) : 0;
   if (fills) load.limit(keys);
-  for (int i = 0; i < in_flight; ++i) load.next();
+  for (int i = 0; i < *in_flight; ++i) load.next();
   if (fills) {
     const auto is_done = [&] { return load.done() == keys || !load.failure().ok(); };
     if (loop.run_until(is_done, kNever) && load.failure().ok()) return 0;

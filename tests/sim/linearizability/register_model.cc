@@ -74,7 +74,7 @@ std::uint64_t RegisterModel::effect(std::size_t part) const {
 std::optional<std::uint64_t> RegisterModel::version_needed(const Step& step) {
   if (step.outcome == Outcome::kNotFound) return 0;
   if (!step.version) return std::nullopt;
-  if (step.kind != Kind::kPut) return *step.version;
+  if (step.kind != Kind::kPut) return step.version;
   return *step.version == 0 ? 0 : *step.version - 1;
 }
 

@@ -313,6 +313,7 @@ void Search<Model>::unlift(const Answered& operation) {
 template <class Model>
 std::vector<std::size_t> Search<Model>::order() const {
   std::vector<std::size_t> parts;
+  parts.reserve(order_.size());
   for (const Taken& taken : order_) {
     parts.push_back(taken.answered ? answered_[taken.operation].part
                                    : unanswered_[taken.operation].part);

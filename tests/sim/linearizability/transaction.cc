@@ -99,6 +99,7 @@ bool compares_slots(const Transaction& transaction) {
 
 std::vector<std::string> keys_of(const Transaction& transaction) {
   std::vector<std::string> keys;
+  keys.reserve(transaction.compares.size());
   for (const Compare& compare : transaction.compares) keys.push_back(compare.key);
   for (const std::vector<Step>* steps : {&transaction.then, &transaction.otherwise}) {
     for (const Step& step : *steps) {

@@ -151,6 +151,7 @@ void World::prepare(std::uint32_t count) {
 void World::start(std::uint32_t id) {
   Replica& starting = replica(id);
   std::vector<ReplicaId> all;
+  all.reserve(replicas_.size());
   for (const auto& [member, state] : replicas_) all.push_back(ReplicaId{member});
   starting.protocol = kind_->make(ReplicaId{id}, all);
   ++starting.incarnation;

@@ -14,7 +14,7 @@ int main(int argument_count, char** arguments) {
   librkv::Client client(arguments[1], options);
   const auto print = [](const librkv::Result& result, const std::string& value) {
     const bool is_answer = result.ok() || result.code == librkv::Code::kNotFound;
-    std::cout << (is_answer ? "ok " + value : "failed " + result.reason) << std::endl;
+    std::cout << (is_answer ? "ok " + value : "failed " + result.reason) << '\n' << std::flush;
   };
   for (std::string verb, key; std::cin >> verb >> key;) {
     if (verb == "put") {

@@ -178,6 +178,7 @@ class CallOutputTest : public CppUnit::TestFixture {
     MeasuredStream stream;
     std::vector<Extent> extents;
     std::string expected;
+    extents.reserve(5);
     for (std::size_t i = 0; i < 5; ++i) {
       extents.push_back(append(output, static_cast<u_int>(i)));
     }

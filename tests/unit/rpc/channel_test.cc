@@ -291,6 +291,7 @@ class ChannelTest : public CppUnit::TestFixture {
     append_opaque(entry, "a note");
     // Too short anywhere, a length over the limit, and four bytes too many.
     std::vector<std::string> bad;
+    bad.reserve(entry.size());
     for (std::size_t size = 0; size < entry.size(); ++size) bad.push_back(entry.substr(0, size));
     bad.push_back(entry.substr(0, 12) + "\xFF\xFF\xFF\xFF");
     bad.push_back(entry + std::string(4, '\0'));

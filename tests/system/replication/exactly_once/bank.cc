@@ -68,6 +68,7 @@ class Bank {
   BankResult run() {
     end_ = net::EventLoop::read_clock() + options_.run_time;
     std::vector<std::thread> threads;
+    threads.reserve(options_.tellers);
     for (std::size_t i = 0; i < options_.tellers; ++i) {
       threads.emplace_back([this, i] { transfer(i); });
     }
@@ -148,6 +149,7 @@ class Bank {
 
   Balances read(client::Client& client, const client::CallOptions& call) const {
     std::vector<std::string> keys;
+    keys.reserve(options_.accounts);
     for (std::size_t account = 0; account < options_.accounts; ++account) {
       keys.push_back(account_key(account));
     }

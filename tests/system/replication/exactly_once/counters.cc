@@ -67,6 +67,7 @@ CountersResult increment_counters(const CountersOptions& options) {
     return net::EventLoop::read_clock() >= end || (options.stop != nullptr && *options.stop);
   };
   std::vector<std::thread> threads;
+  threads.reserve(options.clients);
   for (std::size_t number = 0; number < options.clients; ++number) {
     threads.emplace_back([&, number] {
       client::Client client({servers_for(options, number), options.transport, nullptr},

@@ -64,6 +64,7 @@ class Relays {
 
   std::vector<client::Server> servers() const {
     std::vector<client::Server> servers;
+    servers.reserve(relays_.size());
     for (const auto& relay : relays_) servers.push_back({"127.0.0.1", relay->port()});
     return servers;
   }

@@ -68,6 +68,7 @@ void idle(Scene& scene) {
 // connections are served, and new ones are accepted again when others have closed.
 void descriptors(Scene& scene) {
   std::vector<Socket> sockets;
+  sockets.reserve(4 * kFewDescriptors);
   for (std::size_t i = 0; i < 4 * kFewDescriptors; ++i) sockets.push_back(scene.connect());
   scene.hold();
   const std::size_t used = scene.target().process().usage().descriptors;

@@ -97,6 +97,7 @@ void Target::wait_until_answering(std::size_t replica) {
 
 bool serves_udp(Kind kind, const std::string& programs) {
   if (kind == Kind::kStock) return true;
+  // NOLINTNEXTLINE(bugprone-command-processor): the path is that of the build
   std::FILE* const help = popen(("'" + programs + "/rkvd' --help").c_str(), "r");
   if (help == nullptr) return false;
   std::string text;

@@ -343,6 +343,7 @@ class FakeReplica::State {
   void serve_replicas(rpc::ReplyToken& token) {
     const std::lock_guard<std::mutex> lock(mutex_);
     std::vector<kv_replica> wire;
+    wire.reserve(replicas_.size());
     for (const ReplicaAddress& replica : replicas_) {
       wire.push_back({replica.id.value, text_of(replica.host.c_str()), replica.client_port,
                       replica.peer_port});

@@ -49,7 +49,7 @@ inline std::string sample_role(std::string_view name, const std::vector<SamplePe
 
 template <typename Struct>
 std::string sample_bytes_of(const Struct& object) {
-  return {static_cast<const char*>(static_cast<const void*>(&object)), sizeof object};
+  return {reinterpret_cast<const char*>(&object), sizeof object};
 }
 
 inline std::string sample_leaf(PageHead head, const SampleRecords& records) {

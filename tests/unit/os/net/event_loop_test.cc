@@ -137,6 +137,7 @@ class EventLoopTest : public CppUnit::TestFixture {
     int total = 0;
     bool in_order = true;
     std::vector<std::thread> threads;
+    threads.reserve(kThreads);
     for (std::size_t t = 0; t < kThreads; ++t) {
       threads.emplace_back([&, t] {
         for (int i = 0; i < kTasks; ++i) {

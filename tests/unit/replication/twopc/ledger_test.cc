@@ -216,6 +216,7 @@ class LedgerTest : public CppUnit::TestFixture {
   }
   static std::vector<Type> types_of(const LogBatch& batch) {
     std::vector<Type> types;
+    types.reserve(batch.records.size());
     for (const LogRecord& record : batch.records) types.push_back(decode_record(record)->type);
     return types;
   }

@@ -41,6 +41,7 @@ std::vector<std::pair<std::string, std::string>> content_of(const Table& table) 
   std::vector<std::pair<std::string, std::string>> content;
   const Scan all;
   const ScanPage page = table.page(Overlay(all, 1, 1)).value_or(ScanPage());
+  content.reserve(page.entries.size());
   for (const ScannedEntry& each : page.entries) {
     content.emplace_back(each.key, each.value);
   }

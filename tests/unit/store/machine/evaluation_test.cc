@@ -497,6 +497,7 @@ class EvaluationTest : public CppUnit::TestFixture {
 
   void del_range_finds_enough_when_steps_before_it_removed_some() {
     std::vector<Step> steps;
+    steps.reserve(kStepsMax - 1);
     for (std::size_t i = 0; i < kStepsMax - 1; ++i)
       steps.push_back(del(std::to_string(100'000 + i)));
     steps.push_back(del_range("", ""));
