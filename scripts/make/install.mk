@@ -25,12 +25,13 @@ LIBRKV_OBJECTS := $(call objects,$(wildcard src/librkv/*.cc))
 LIBRKV_SOURCES := $(call sources_in,$(addprefix src/,base os/net rpc model client librkv))
 all: $(SHARED_LIBRARY) $(STATIC_LIBRARY)
 
-# The linker takes from src.a what these functions need, and no more.
+# The linker takes from src.a what these functions need, and no more. The Debian packages may set
+# LIBRKV_LDFLAGS.
 $(SHARED_LIBRARY): src/librkv/librkv.map $(LIBRKV_OBJECTS) $(BUILD)/src.a
 	@mkdir -p $(@D)
 	$(call SAY,link)
 	$(LINK) -shared -Wl,-soname,$(SONAME) -Wl,--version-script=$< $(if $(SAN),,-Wl,-z,defs) \
-	  -o $@ $(LIBRKV_OBJECTS) $(BUILD)/src.a -lfmt -ltirpc -lssl -lcrypto
+	  $(LIBRKV_LDFLAGS) -o $@ $(LIBRKV_OBJECTS) $(BUILD)/src.a -lfmt -ltirpc -lssl -lcrypto
 # A program takes what it needs from it in the same way.
 $(STATIC_LIBRARY): $(call objects,$(LIBRKV_SOURCES)) $(GEN)/kv_xdr.o
 	@mkdir -p $(@D)

@@ -5,6 +5,10 @@ step 'the packages install without a network'
 make_hosts_with_rkv 1 2 3
 expect_status 0 shell_at 1 'apt install ./librkv0_*.deb'
 
+step 'librkv loads beside the libstdc++ of Debian'
+expect_status 0 shell_at 1 'LD_BIND_NOW=1 LD_PRELOAD="libstdc++.so.6 librkv.so.0" apt-get --version'
+expect_equal 'what the loader says' "$error" ''
+
 step 'a replica serves, for its own host only, as a user of its own'
 expect_status 0 rkv_on 1 put greeting hello
 expect_equal 'the user' "$(at_host 1 ps -o user= -C rkvd | tr -d ' ')" rkvd
