@@ -84,7 +84,8 @@ COMPILE_C = $(CC) -std=gnu23 -Wall -Wextra $(AS_ERRORS) -Wno-unused-variable -Wn
 # Ends a command that compiles. Its warnings stay in a file, so that make check compiles it again.
 KEEP_WARNINGS = $(if $(MAKE_TERMERR),-fdiagnostics-color) 2>$@.warnings; status=$$?; \
                 cat $@.warnings >&2; [ -s $@.warnings ] || rm $@.warnings; exit $$status
-LINK = $(CXX) $(TOOLCHAIN) $(SANITIZE) -pthread $(LDFLAGS)
+# All programs name the same libraries. With --as-needed, rkv does not load RocksDB at each start.
+LINK = $(CXX) $(TOOLCHAIN) $(SANITIZE) -pthread -Wl,--as-needed $(LDFLAGS)
 LIBS := -lrocksdb -ltirpc -lhiredis -labsl_throw_delegate -lspdlog -lfmt -lboost_program_options \
         -lsnappy -lxxhash -lz -lzstd -lcsv -lsimdjson -lssl -lcrypto
 # See src/rpc/xdr_bytes.cc.
@@ -170,7 +171,7 @@ ETCD_LIBS += $(shell pkg-config --libs protobuf 2>/dev/null || echo -lprotobuf)
 etcd: $(BUILD)/rkv-etcd $(BUILD)/rkv-etcd.8
 $(BUILD)/rkv-etcd: $(ETCD_MAIN) $(ETCD_OBJECTS) $(BUILD)/src.a
 	$(call SAY,link)
-	$(LINK) -Wl,--as-needed -o $@ $^ $(LIBS) $(ETCD_LIBS) $(ALLOCATOR)
+	$(LINK) -o $@ $^ $(LIBS) $(ETCD_LIBS) $(ALLOCATOR)
 $(ETCD_OWN_OBJECTS) $(ETCD_MAIN): | $(GEN)/etcd.pb.h
 $(GEN)/etcd.pb.h $(GEN)/etcd.pb.cc &: src/etcd/proto/etcd.proto | $(BUILD)/packages
 	@mkdir -p $(GEN)

@@ -272,7 +272,7 @@ FUZZ_MAINS := $(shell grep -l '^RKV_FUZZ_TARGET' $(FUZZ_SOURCES))
 FUZZ_TARGETS := $(basename $(notdir $(FUZZ_MAINS)))
 FUZZ_HELPERS := $(patsubst %.cc,$(BUILD)/obj/%.o,$(filter-out $(FUZZ_MAINS),$(FUZZ_SOURCES)))
 FUZZ_ARCHIVES := $(BUILD)/fuzzed.a $(BUILD)/src.a
-FUZZ_LIBS := -Wl,--as-needed $(LIBS) $(ETCD_LIBS) -ledit
+FUZZ_LIBS := $(LIBS) $(ETCD_LIBS) -ledit
 $(BUILD)/fuzzed.a: $(ETCD_OBJECTS) $(TEST_STUBS:%.c=%.o)
 $(BUILD)/fuzz_helpers.a: $(FUZZ_HELPERS)
 $(BUILD)/fuzzed.a $(BUILD)/fuzz_helpers.a:
