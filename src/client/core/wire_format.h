@@ -54,7 +54,7 @@ auto items_of(const List& list) {
 template <typename Opaque>
 std::string bytes_of(const Opaque& opaque) {
   const std::span<char> bytes = items_of(opaque);
-  return {bytes.data(), bytes.size()};  // from iterators, g++ 12 would copy them one by one
+  return {bytes.data(), bytes.size()};
 }
 
 // Makes a text from a server printable: one line without control characters.

@@ -15,7 +15,6 @@ char* copy_object(const Object& object, char* to) {
   return to + sizeof object;
 }
 
-// std::ranges::copy() of g++ 12 would copy them one by one.
 char* copy_bytes(std::string_view bytes, char* to) { return to + bytes.copy(to, bytes.size()); }
 
 }  // namespace
