@@ -35,6 +35,13 @@ expect_match 'the options of clang' "$(options_for src.h.gch)" ' -Wno-sign-conve
 expect_equal "GCC's options" \
   "$(grep -oE -- '-Wno-(subobject-linkage|maybe-uninitialized)' <<<"$output")" ''
 
+step 'clang compiles the simulator with the options of its precompiled header'
+object=obj/tests/sim/memory_folder.o
+expect_status 0 run_make -n CXX="sh $test_directory/clang" "$test_directory/build/$object"
+options=$(options_for $object)
+expect_match "the options for $object" "$options" ' -O2 '
+expect_equal 'the options for src.h.gch' "$(options_for src.h.gch)" "$options"
+
 step 'a missing package'
 expect_status 2 run_make RPCGEN=no-such-rpcgen "$test_directory/build/packages"
 expect_match 'stderr' "$error" 'missing: no-such-rpcgen.*sh scripts/deps.sh build'
