@@ -288,8 +288,9 @@ class Reader {
     const std::uint32_t number = take_uint32();
     if (number < 1 || number > static_cast<std::uint32_t>(last_of(T{}))) {
       fail("a field has a number that this version does not know");
+    } else if (ok()) {
+      value = static_cast<T>(number);
     }
-    if (ok()) value = static_cast<T>(number);
   }
   template <std::size_t kSize>
   void read(std::array<std::uint8_t, kSize>& data) {
