@@ -13,12 +13,15 @@ import time
 import access_calls as calls
 import kv_client
 import launcher
-from launcher import DEADLINE_S, Violation, wait_until
+from launcher import DEADLINE_S, FACTOR, Violation, wait_until
 
 MIB = 1 << 20
 NOISE = os.urandom(4 * MIB)
 FOR_NOW = {'BUSY', 'UNAVAILABLE', 'UNKNOWN'}
 NO_ANSWER = OSError, kv_client.KvError, kv_client.RpcError, kv_client.WireError
+# After a merge, a replica pauses three times as long as the merge took (src/store/reclaim). So a
+# slow build must be quiet for longer before its merges are known to be over.
+REST_S = FACTOR
 
 
 def noise(key, size):
@@ -134,13 +137,13 @@ class Replica(launcher.Server):
         wait_until(lambda: self.status().durable >= applied, 'it does not save', 6 * DEADLINE_S)
 
     def wait_for_rest(self, deadline_s=3 * DEADLINE_S):
-        """Returns the bytes that it has read, once that number stands still for a second."""
+        """Returns the bytes that it has read, once that number stands still for REST_S."""
         seen = [(time.monotonic(), self.read_bytes())]
 
         def rests():
             if self.read_bytes() > seen[-1][1] + 10_000:
                 seen.append((time.monotonic(), self.read_bytes()))
-            return time.monotonic() > seen[-1][0] + 1
+            return time.monotonic() > seen[-1][0] + REST_S
         wait_until(rests, 'it goes on reading', deadline_s)
         return self.read_bytes()
 
