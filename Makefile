@@ -56,7 +56,7 @@ CFLAGS ?= -O2 -g1
 # librkv.so needs this. All sources get it, so that they can share a precompiled header.
 PIC := -fPIC -fno-semantic-interposition
 SANITIZE := $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer)
-# The C++ library then checks what no sanitizer sees: an empty optional, an index past size().
+# The C++ library aborts at an empty optional, or at an index past size(). Sanitizers miss those.
 SANITIZE += $(if $(SAN),-D_GLIBCXX_ASSERTIONS)
 WARNINGS := -Wall -Wextra -Wconversion -Wshadow -Winvalid-pch
 # The Abseil of Debian 12 includes <ciso646>, which answers with #warning.

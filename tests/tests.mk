@@ -85,7 +85,8 @@ $(OTHER_TEST_OBJECTS): FLAGS := $(TEST_CXXFLAGS)
 $(OTHER_TEST_OBJECTS): $(BUILD)/tests.h tests/unit/compact_cppunit.h | $(BUILD)/tests.h.gch \
                        $(TEST_HEADERS)
 # With -O1 the simulator compiles in two thirds of the time, and runs 1.5 % more instructions.
-# GCC then does without the precompiled header. Clang would refuse it, so it keeps -O2.
+# GCC then does without the precompiled header. Clang keeps -O2, because it fails on a precompiled
+# header of another level.
 $(SIM_OBJECTS): FLAGS := $(if $(filter -O2,$(CXXFLAGS)),$(call gcc_only,-O1 -Wno-invalid-pch))
 $(SIM_OBJECTS): $(BUILD)/src.h | $(BUILD)/src.h.gch $(TEST_HEADERS)
 # The benches and the other programs are optimized as the product is.

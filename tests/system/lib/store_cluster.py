@@ -19,8 +19,8 @@ MIB = 1 << 20
 NOISE = os.urandom(4 * MIB)
 FOR_NOW = {'BUSY', 'UNAVAILABLE', 'UNKNOWN'}
 NO_ANSWER = OSError, kv_client.KvError, kv_client.RpcError, kv_client.WireError
-# After a merge, a replica pauses three times as long as the merge took (src/store/reclaim). So a
-# slow build must be quiet for longer before its merges are known to be over.
+# A replica that reads nothing for this long has probably ended its merges. The time grows for a
+# slow build, because a replica pauses three times as long as its last merge took.
 REST_S = FACTOR
 
 
