@@ -15,8 +15,8 @@ Result<std::string> read_file(const std::string& path, std::size_t size_max) {
   if (file == nullptr) return Status::invalid(path + ": " + std::strerror(errno));
   std::string bytes;
   std::array<char, 4096> block{};
-  for (std::size_t size = 1; size > 0 && bytes.size() <= size_max;) {
-    size = std::fread(block.data(), 1, block.size(), file);
+  while (std::feof(file) == 0 && std::ferror(file) == 0 && bytes.size() <= size_max) {
+    const std::size_t size = std::fread(block.data(), 1, block.size(), file);
     bytes.append(block.data(), size);
   }
   const int error = std::ferror(file) != 0 ? errno : 0;
