@@ -106,7 +106,7 @@ class Exchange {
     while (sent < output_.size()) {
       const ssize_t size =
           send(descriptor_, output_.data() + sent, output_.size() - sent, MSG_NOSIGNAL);
-      if (size > 0) {
+      if (size >= 0) {
         sent += static_cast<std::size_t>(size);
       } else if (errno == EAGAIN || errno == EWOULDBLOCK) {
         if (!wait_for(POLLOUT, deadline_)) return too_late();
