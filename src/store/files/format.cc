@@ -23,6 +23,7 @@ Status unknown_format(std::string_view record) {
 }
 
 std::optional<kv::Applied::Outcome> outcome_from(std::uint32_t number) {
+  // NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): Outcome holds any 32-bit number
   switch (static_cast<kv::Applied::Outcome>(number)) {
     case kv::Applied::Outcome::kApplied:
     case kv::Applied::Outcome::kNotFound:
