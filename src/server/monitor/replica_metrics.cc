@@ -55,6 +55,9 @@ void add_disk_metrics(const datadir::ReplicaFiles& files, const replica::Manager
   metrics.add_gauge(
       "disk_has_room", "0 if the disk, or under 2pc and forward the memory, is too full for puts",
       [&manager] { return manager.has_room() ? 1 : 0; }, kNotInStatus);
+  metrics.add_gauge(
+      "disk_reclaiming", "1 while it looks for space to free in the state's files, or frees it",
+      [&files] { return files.store().database().is_reclaiming() ? 1 : 0; }, kNotInStatus);
   metrics.add_histogram("rkv_sync_duration_seconds",
                         "time of a write to the log with its sync; under forward to the state",
                         [&files] { return files.syncs(); });

@@ -49,6 +49,9 @@ class Reclaimer {
   void clear_tombstones(kv::Range littered);
   // Begins a DefragPass, unless there is one. Later steps take it. Returns its outcome, once.
   std::optional<Status> defragment();
+  // True from a change of the files, or a delete, until it finds nothing to do on a disk with room.
+  // So it is true also in the pauses between steps. For any thread.
+  bool is_reclaiming() const { return space_.file_bytes() != idle_at_bytes_; }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -69,7 +72,8 @@ class Reclaimer {
   rocksdb::DB& database_;
   DiskSpace& space_;
   std::uint64_t state_bytes_ = 0;
-  std::uint64_t idle_at_bytes_ = 0;  // the size of all files when it last found nothing to do
+  // The size of all files when it last found nothing to do.
+  std::atomic<std::uint64_t> idle_at_bytes_ = 0;
 
   // The least by which the stored records have exceeded the state since the last pass. Any further
   // excess is garbage. Compression can make it negative.

@@ -83,6 +83,8 @@ class RocksDatabase {
   std::chrono::milliseconds write_delay() const;
   // Whether it should wait even longer, for the end of a merge.
   bool is_stalled() const;
+  // See Reclaimer::is_reclaiming().
+  bool is_reclaiming() const { return reclaimer_ && reclaimer_->is_reclaiming(); }
 
   // Takes a step of the Reclaimer. If the disk is nearly full, it drops all snapshots first.
   // Returns the time until the next call. Only for the thread that calls write(). `state_bytes`:
