@@ -11,6 +11,7 @@ import subprocess
 import time
 
 import access_calls as calls
+import http_harness
 import kv_client
 import launcher
 from launcher import DEADLINE_S, FACTOR, Violation, wait_until
@@ -19,8 +20,8 @@ MIB = 1 << 20
 NOISE = os.urandom(4 * MIB)
 FOR_NOW = {'BUSY', 'UNAVAILABLE', 'UNKNOWN'}
 NO_ANSWER = OSError, kv_client.KvError, kv_client.RpcError, kv_client.WireError
-# A replica that reads nothing for this long has probably ended its merges. The time grows for a
-# slow build, because a replica pauses three times as long as its last merge took.
+# A replica that reads nothing for this long has ended the work that no metric shows, such as the
+# reads for a caller that has left.
 REST_S = FACTOR
 
 
@@ -70,6 +71,7 @@ class Replica(launcher.Server):
         super().__init__('replica', program, starter=starter)
         os.mkdir(self.data)
         self.store = pathlib.Path(self.data, 'data', 'store')
+        self.http = http_harness.Port()
 
     def client(self, timeout_s=3 * DEADLINE_S):
         return kv_client.KvClient(self.host, self.port, timeout_s=timeout_s, repeats=False)
@@ -136,15 +138,19 @@ class Replica(launcher.Server):
         applied = self.status().applied
         wait_until(lambda: self.status().durable >= applied, 'it does not save', 6 * DEADLINE_S)
 
+    def is_reclaiming(self):
+        """True also between two merges. That pause is three times as long as the first of them."""
+        return self.http.metrics().get('rkv_disk_reclaiming') == 1
+
     def wait_for_rest(self, deadline_s=3 * DEADLINE_S):
-        """Returns the bytes that it has read, once that number stands still for REST_S."""
+        """Returns the bytes that it has read, once they stand still and no merge is due."""
         seen = [(time.monotonic(), self.read_bytes())]
 
         def rests():
             if self.read_bytes() > seen[-1][1] + 10_000:
                 seen.append((time.monotonic(), self.read_bytes()))
-            return time.monotonic() > seen[-1][0] + REST_S
-        wait_until(rests, 'it goes on reading', deadline_s)
+            return time.monotonic() > seen[-1][0] + REST_S and not self.is_reclaiming()
+        wait_until(rests, 'it goes on reading or merging', deadline_s)
         return self.read_bytes()
 
     def files(self, pattern='*.*'):
@@ -188,7 +194,8 @@ def make_cluster(count, program, *options, starter=launcher.spawn):
     cluster_id = secrets.token_hex(16)
     for number, each in enumerate(replicas, 1):
         each.base = ['--data-dir', each.store.parent, '--replicas', listed, '--id', number,
-                     '--create', '--cluster-id', cluster_id, '--rpcbind', 'off', *options]
+                     '--create', '--cluster-id', cluster_id, '--rpcbind', 'off', *options,
+                     '--http', each.http.address]
     return replicas
 
 

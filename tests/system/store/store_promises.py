@@ -176,9 +176,8 @@ class Space(Case):
             if restarts:
                 replica.restart()
             before = replica.status(True).state_hash
-            wait_until(lambda: replica.state_bytes() < 10 * MIB,
-                       lambda: f'7 MiB of data take {replica.state_bytes()} bytes', 3 * DEADLINE_S)
-            replica.wait_for_rest()
+            wait_until(lambda: not replica.is_reclaiming(), 'it goes on merging', 3 * DEADLINE_S)
+            self.assertLess(replica.state_bytes(), 10 * MIB)  # for 7 MiB of data
             self.assertEqual(replica.status(True).state_hash, before)
             replica.stop()
 
