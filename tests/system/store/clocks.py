@@ -1,10 +1,8 @@
 """Clocks that are wrong or jump, and the age of the history."""
 
-import json
 import os
 import time
 import unittest
-import urllib.request
 
 import access_calls as calls
 import launcher
@@ -49,17 +47,13 @@ class Times(ClockCase):
     def test_the_majority_counts_and_without_one_it_refuses(self):
         for shift_s, words in (630, '10 min ahead of'), (-630, '10 min behind'):
             wrong, right, spare = self.cluster([shift_s, 0, 0])
-            page = f'127.0.0.1:{launcher.free_port()}'
-            spare.restart('--http', page)
             moment, revision = self.make_mistake(right)
             self.expect_right(wrong, moment)
             self.assertEqual(self.values(wrong, 'k/', '--at', moment), {'k/good': '1'})
             self.assertEqual(self.rkv(wrong, 'log'), self.rkv(right, 'log'))
             warning = f'the clocks differ: replica 1 is {words} replica'
             self.assertIn(warning, self.rkv(right, 'status'))
-            opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-            with opener.open(f'http://{page}/status.json') as answer:
-                self.assertIn(warning, str(json.load(answer)['advice']))
+            self.assertIn(warning, str(spare.http.view()['advice']))
             spare.stop()
             right.wait_to_serve()
             self.assertIn(f'by replica 1, {revision} by replica 2:',
