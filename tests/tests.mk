@@ -122,10 +122,10 @@ CHECK_PROGRAMS := $(QUICK_PROGRAMS) $(addprefix $(BUILD)/,stock_threads stock_se
                   service_launcher attacks_stock_server simulator fuzz_targets.so network_relay)
 # Programs of releases; a tree without history does without them. The tests of upgrades begin at the
 # last release, or at another one with make check RELEASED=COMMIT. Those of levels need 0.2.0,
-# and those of restores, traces and undo beside an older replica need 0.3.0.
+# and those of other features beside an older replica need 0.3.0 or 0.4.0.
 LAST_RELEASE := $(lastword $(file <tests/releases.txt))
 RELEASED := $(LAST_RELEASE)
-TESTED_RELEASES := $(sort $(RELEASED) $(shell sed -n 's/^0\.[23]\.0 //p' tests/releases.txt))
+TESTED_RELEASES := $(sort $(RELEASED) $(shell sed -n 's/^0\.[234]\.0 //p' tests/releases.txt))
 RELEASED_PROGRAMS := $(foreach commit,$(TESTED_RELEASES),\
   $(if $(shell git cat-file -e $(commit) 2>&1 || echo none),,build/released/$(commit)/rkv))
 CHECK_PROGRAMS += $(RELEASED_PROGRAMS)

@@ -3,6 +3,6 @@
 namespace rkv {
 
 // The version of this program, as `rkv version`, `rkvd --version` and STATUS print it.
-constexpr const char* kSoftwareVersion = "0.5.0";
+constexpr const char* kSoftwareVersion = "0.6.0";
 
 }  // namespace rkv

@@ -35,7 +35,7 @@
 
 namespace librkv {
 
-inline constexpr std::string_view kHeaderVersion = "0.5.0";
+inline constexpr std::string_view kHeaderVersion = "0.6.0";
 std::string_view version();  // of the library that the program runs with
 
 inline constexpr std::size_t kKeySizeMax = 1024;           // bytes; a key has at least one

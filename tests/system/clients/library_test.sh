@@ -63,7 +63,7 @@ if needs_release 0.1.0 'a program that was compiled with the header of release 0
   expect_status 0 ./released_client "$servers"
 fi
 
-for release in 0.2.0 0.3.0 0.4.0; do
+for release in 0.2.0 0.3.0 0.4.0 0.5.0; do
   ! with_tls || break
   needs_release $release "programs that were compiled with the headers of $release" || continue
   for header in librkv.h librkv_coordination.h; do

@@ -51,6 +51,7 @@ check_directories() {   # commit, replication
     expect_history_and_limit "${address_of_replica[1]}"
   fi
   ! has_restore "$1" "$2" || expect_restore_counts_and_times "${address_of_replica[1]}"
+  ! has_steps "$1" "$2" || expect_steps_and_former_ids "${address_of_replica[1]}"
   kill_replicas "${!pid_of_replica[@]}"
 }
 

@@ -32,6 +32,23 @@ has_restore() {   # commit, kind
   [[ $2 == paxos && $(commits_since 0.4.0) == *$1* ]]
 }
 
+# Whether its history has the steps of a transaction, and it knows its id from before the restore.
+has_steps() {   # commit, kind
+  [[ $2 == paxos && $(commits_since 0.5.0) == *$1* ]]
+}
+
+write_steps() {   # address
+  expect_status 0 "$RKV" -s "$1" txn - <<<$'then\n  put steps/z first\n  put steps/a second'
+}
+
+# For the replica that has run restore_keys and write_steps.
+expect_steps_and_former_ids() {   # address
+  expect_status 0 "$RKV" -s "$1" -w json get steps/a
+  expect_status 0 python3 -B "$repository/tests/system/upgrade/released/steps_and_former_ids.py" \
+    "$1" "$(json_field "${output//[[:space:]]/}" modified)"
+  expect_equal 'the number of former ids, and the steps of steps/a and steps/z' "$output" '1 1 0'
+}
+
 # A replica keeps files of counts only for so many keys, and only after a count.
 restored_keys=5000
 

@@ -8,7 +8,8 @@
 #                               have files of their own. Under paxos, a log has a reused file.
 #                               From 0.2.0 on it has leases: one in the state, one only in the log.
 #                               From 0.3.0 on it has a history, a long key and value, and a limit.
-#                               From 0.4.0 on it was restored, and has counts and times
+#                               From 0.4.0 on it was restored, and has counts and times.
+#                               From 0.5.0 on it has former ids, and the steps of events
 #   COMMIT-redis.rdb            the data of a Redis server that a gateway has written to
 #
 #   write_directories.sh COMMIT DIRECTORY     DIRECTORY as given to build.sh
@@ -81,6 +82,7 @@ for replication in paxos 2pc forward; do
   write_keys "$replication" "${address_of_replica[1]}"
   ! has_leases "$commit" "$replication" || write_leases state "${address_of_replica[1]}"
   ! has_large "$commit" "$replication" || write_large "${address_of_replica[1]}"
+  ! has_steps "$commit" "$replication" || write_steps "${address_of_replica[1]}"
   # A replica that sends its state to a new one writes its large values to files first.
   give_ports 2 3 4
   add_member 2 1 add
