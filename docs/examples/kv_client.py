@@ -11,6 +11,7 @@ uses TLS if RKV_TLS_CA is set, and reads RKV_TLS_CERT and RKV_TLS_KEY.
 from __future__ import annotations
 
 import collections
+import ipaddress
 import math
 import os
 import random
@@ -163,9 +164,11 @@ class ClusterGuard:
 
 def address_of(server: str, default_port: int) -> tuple[str, int]:
     """Splits HOST, HOST:PORT or [HOST]:PORT."""
-    if found := re.fullmatch(r"(\[.+\]|[^:]+):([0-9]+)", server):
-        return found[1].strip("[]"), int(found[2])
-    return server.strip("[]"), default_port
+    found = re.fullmatch(r"(\[.+\]|[^:]+):([0-9]+)", server)
+    host = (found[1] if found else server).strip("[]")
+    if re.fullmatch(r"[0-9.]+", host):
+        ipaddress.IPv4Address(host)  # ValueError for 10.0.0.010, which the system reads as octal
+    return host, int(found[2]) if found else default_port
 
 
 class KvClient:

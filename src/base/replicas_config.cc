@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/host_name.h"
 #include "base/limits.h"
 #include "base/parse_number.h"
 #include "base/plain_text.h"
@@ -19,10 +20,6 @@ constexpr std::string_view kBlanks = " \t\r\v\f";
 constexpr std::size_t kFieldsMax = 4;
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
-bool is_hex_digit(char c) {
-  return is_digit(c) || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
-}
-bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
 std::vector<std::string_view> split_fields(std::string_view line) {
   std::vector<std::string_view> fields;
@@ -36,33 +33,6 @@ std::vector<std::string_view> split_fields(std::string_view line) {
   }
 }
 
-bool is_ipv4(std::string_view text) {
-  std::size_t parts = 0;
-  while (true) {
-    const std::size_t end = std::min(text.find('.'), text.size());
-    if (end > 3 || !parse_number<std::uint8_t>(text.substr(0, end))) return false;
-    ++parts;
-    if (end == text.size()) return parts == 4;
-    text.remove_prefix(end + 1);
-  }
-}
-
-bool looks_like_name(std::string_view text) {
-  return std::all_of(text.begin(), text.end(), [](char c) {
-    return is_letter(c) || is_digit(c) || c == '-' || c == '.' || c == '_';
-  });
-}
-
-// True if the text has only characters of an IPv6 address. The operating system finds other errors
-// when the address is used, because base has no inet_pton().
-bool looks_like_ipv6(std::string_view text) {
-  const std::string_view address = text.substr(0, text.find('%'));
-  const std::string_view zone = text.substr(std::min(address.size() + 1, text.size()));
-  return looks_like_name(zone) && std::count(address.begin(), address.end(), ':') >= 2 &&
-         std::all_of(address.begin(), address.end(),
-                     [](char c) { return is_hex_digit(c) || c == ':' || c == '.'; });
-}
-
 // Returns the host without brackets, or the reason why the text is not a host.
 Result<std::string> parse_host(std::string_view text) {
   const std::string shown = printable(text);
@@ -71,21 +41,18 @@ Result<std::string> parse_host(std::string_view text) {
         fmt::format("host {} has {} bytes, {} are allowed", shown, text.size(), kHostSizeMax));
   }
   if (text.front() == '[') {
-    if (text.back() != ']' || !looks_like_ipv6(text.substr(1, text.size() - 2))) {
-      return Status::invalid(fmt::format("{} is not an IPv6 address in brackets", shown));
+    const std::string_view inner = text.substr(1, text.size() - 2);
+    if (text.back() == ']' && inner.contains(':') && check_host(inner).ok()) {
+      return std::string(inner);
     }
-    return std::string(text.substr(1, text.size() - 2));
+    return Status::invalid(fmt::format("{} is not an IPv6 address in brackets", shown));
   }
-  if (looks_like_ipv6(text)) return std::string(text);
-  if (text.contains(':') && text.find(':') == text.rfind(':')) {
+  if (std::ranges::count(text, ':') == 1) {
     return Status::invalid(
         fmt::format("host {} has a port in it; the ports are fields of their own", shown));
   }
-  const bool numeric =
-      std::all_of(text.begin(), text.end(), [](char c) { return is_digit(c) || c == '.'; });
-  if (numeric ? !is_ipv4(text) : !looks_like_name(text)) {
-    return Status::invalid(fmt::format("{} is not a host name or address", shown));
-  }
+  const Status form = check_host(text);
+  if (!form.ok()) return Status::invalid(shown + " " + form.reason());
   return std::string(text);
 }
 

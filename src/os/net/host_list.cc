@@ -1,13 +1,12 @@
 #include "os/net/host_list.h"
 
-#include <arpa/inet.h>
 #include <fmt/format.h>
-#include <netinet/in.h>
 
 #include <algorithm>
 #include <string>
 
 #include "base/bytes.h"
+#include "base/host_name.h"
 #include "base/limits.h"
 #include "base/parse_number.h"
 
@@ -16,27 +15,6 @@ namespace {
 
 constexpr std::size_t kShownSizeMax = 300;
 constexpr std::string_view kAroundItems = " \t\r\n";
-
-bool has_only_name_characters(std::string_view text) {
-  constexpr std::string_view kAllowed =
-      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._";
-  return !text.empty() && text.find_first_not_of(kAllowed) == std::string_view::npos;
-}
-
-bool has_form_of_host(const std::string& host) {
-  const std::size_t zone = host.find('%');
-  if (host.contains('\0')) return false;
-  if (host.contains(':')) {
-    in6_addr address{};
-    return inet_pton(AF_INET6, host.substr(0, zone).c_str(), &address) == 1 &&
-           (zone == std::string::npos || has_only_name_characters(host.substr(zone + 1)));
-  }
-  if (host.find_first_not_of("0123456789.") != std::string::npos) {
-    return has_only_name_characters(host);
-  }
-  in_addr address{};
-  return inet_aton(host.c_str(), &address) != 0;  // as the resolver, it takes 127.1 too
-}
 
 Status wrong_item(std::string_view text, std::string_view why) {
   return Status::invalid(fmt::format("'{}': {}", printable(text, kShownSizeMax), why));
@@ -73,8 +51,9 @@ Result<HostPort> parse_host_port(std::string_view text, std::uint16_t default_po
     return Status::invalid(
         fmt::format("a host name has {} bytes, {} are allowed", host.size(), kHostSizeMax));
   }
-  if (has_form_of_host(host)) return split;
-  return wrong_item(text, "this is not a host name or address; write HOST or HOST:PORT");
+  const Status form = check_host(host);
+  if (form.ok()) return split;
+  return wrong_item(text, "this " + form.reason() + "; write HOST or HOST:PORT");
 }
 
 }  // namespace rkv::net

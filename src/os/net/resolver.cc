@@ -54,7 +54,11 @@ Result<std::vector<Address>> resolve_now(const std::string& host, std::uint16_t 
   const int code = getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found);
   if (code != 0) {
     const std::string reason = failure_text(code);
-    if (std::vector<Address> last = last_addresses(host, port); !last.empty()) return last;
+    std::vector<Address> last = last_addresses(host, port);
+    // The name server has answered that the name is gone, so another host may get its addresses.
+    const bool is_gone = code == EAI_NONAME || code == EAI_NODATA;
+    if (is_gone && !last.empty()) last = remember_addresses(host, {});
+    if (!last.empty()) return last;
     return Status::unavailable("cannot look up '" + host + "': " + reason);
   }
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> owner(found, freeaddrinfo);

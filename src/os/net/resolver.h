@@ -18,8 +18,8 @@ namespace rkv::net {
 
 // Looks host names up without blocking a loop. Each getaddrinfo() runs on a thread of its own,
 // because it may take long: a name whose name server does not answer holds up no other name. All
-// callers that wait for a name get the same answer. While a look-up fails or is late, the answer
-// is the name's last one (last_addresses.h). For the loop's thread.
+// callers that wait for a name get the same answer. While the name server fails or is late, the
+// answer is the name's last one (last_addresses.h). For the loop's thread.
 class Resolver {
  public:
   static constexpr std::size_t kLookupsMax = 1024;  // most callers that wait; more are refused
@@ -63,8 +63,9 @@ class Resolver {
   std::size_t threads_ = 0;
 };
 
-// Looks up the addresses of a host on the calling thread, and blocks it. If that fails, it returns
-// the last ones, if there are any.
+// Looks up the addresses of a host on the calling thread, and blocks it. If the name server
+// fails, it returns the last ones, if there are any. It forgets a name that does not exist any
+// more.
 Result<std::vector<Address>> resolve_now(const std::string& host, std::uint16_t port);
 
 }  // namespace rkv::net
