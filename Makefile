@@ -86,8 +86,16 @@ COMPILE_C = $(CC) -std=gnu23 -Wall -Wextra $(AS_ERRORS) -Wno-unused-variable -Wn
 # Ends a command that compiles. Its warnings stay in a file, so that make check compiles it again.
 KEEP_WARNINGS = $(if $(MAKE_TERMERR),-fdiagnostics-color) 2>$@.warnings; status=$$?; \
                 cat $@.warnings >&2; [ -s $@.warnings ] || rm $@.warnings; exit $$status
+# The programs need the libstdc++ of their compiler. If that is not the system's, they look for it
+# in lib/rkv: a link in the build directory, and a copy below PREFIX. The compiler's own directory
+# may have other libraries, which would hide those of the system.
+LIBSTDCXX := $(realpath $(shell $(CXX) $(TOOLCHAIN) -print-file-name=libstdc++.so 2>/dev/null))
+SYSTEM_LIBDIRS := /usr/lib/ /usr/lib64/ /usr/lib/%-linux-gnu/ /lib/ /lib64/ /lib/%-linux-gnu/
+OWN_LIBSTDCXX := $(if $(filter-out $(SYSTEM_LIBDIRS),$(dir $(LIBSTDCXX))),lib/rkv/libstdc++.so.6)
+RUN_PATH := $$ORIGIN/../lib/rkv:$$ORIGIN/lib/rkv
 # All programs name the same libraries. With --as-needed, rkv does not load RocksDB at each start.
-LINK = $(CXX) $(TOOLCHAIN) $(SANITIZE) -pthread -Wl,--as-needed $(LDFLAGS)
+LINK_LIBRARY = $(CXX) $(TOOLCHAIN) $(SANITIZE) -pthread -Wl,--as-needed $(LDFLAGS)
+LINK = $(LINK_LIBRARY) $(if $(OWN_LIBSTDCXX),-Xlinker -rpath='$(RUN_PATH)')
 LIBS := -lrocksdb -ltirpc -lhiredis -labsl_throw_delegate -lspdlog -lfmt -lboost_program_options \
         -lsnappy -lxxhash -lz -lzstd -lcsv -lsimdjson -lssl -lcrypto
 # See src/rpc/xdr_bytes.cc.
@@ -223,6 +231,14 @@ $(BUILD)/failpoints/rkvd: $(FAILPOINT_MAIN) $(BUILD)/src.a
 	@mkdir -p $(@D)
 	$(call SAY,link)
 	$(LINK) -o $@ $^ $(LIBS) $(ALLOCATOR)
+
+# Every object needs src.h, so the link is there before a program runs.
+ifneq ($(OWN_LIBSTDCXX),)
+$(BUILD)/src.h: | $(BUILD)/$(OWN_LIBSTDCXX)
+$(BUILD)/$(OWN_LIBSTDCXX): FORCE
+	@mkdir -p $(@D)
+	@[ "$$(readlink $@)" = '$(LIBSTDCXX)' ] || ln -sf '$(LIBSTDCXX)' $@
+endif
 
 # This file changes when an object has come or gone. The times of the objects do not tell that.
 $(BUILD)/sources: FORCE

@@ -409,6 +409,9 @@ def prepare_environment():
     # The Python that runs this one, first: what stands in its place may be a slow wrapper.
     path = [os.path.dirname(sys.executable), os.environ['PATH'], '/usr/sbin', '/sbin']
     os.environ.update(BUILD=build, RKVD=f'{build}/rkvd', RKV=f'{build}/rkv', PATH=':'.join(path))
+    # For the programs that tests copy or compile themselves; see OWN_LIBSTDCXX in the Makefile.
+    libraries = [f'{build}/lib/rkv', os.environ.get('LD_LIBRARY_PATH')]
+    os.environ['LD_LIBRARY_PATH'] = ':'.join(filter(None, libraries))
     os.environ.setdefault('TSAN_OPTIONS',
                           f'suppressions={TOP}/tests/tsan.supp die_after_fork=0')
     if not re.fullmatch('[1-9][0-9]{0,2}', os.environ.setdefault('TIMEOUT_FACTOR', '1')):

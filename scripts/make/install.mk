@@ -25,13 +25,14 @@ LIBRKV_OBJECTS := $(call objects,$(wildcard src/librkv/*.cc))
 LIBRKV_SOURCES := $(call sources_in,$(addprefix src/,base os/net rpc model client librkv))
 all: $(SHARED_LIBRARY) $(STATIC_LIBRARY)
 
-# The linker takes from src.a what these functions need, and no more. The Debian packages may set
-# LIBRKV_LDFLAGS.
+# The linker takes from src.a what these functions need, and no more. A program of another compiler
+# loads the system's libstdc++, so a newer one is linked in.
+LIBRKV_LDFLAGS := $(if $(OWN_LIBSTDCXX),$(if $(SAN),,-static-libstdc++))
 $(SHARED_LIBRARY): src/librkv/librkv.map $(LIBRKV_OBJECTS) $(BUILD)/src.a
 	@mkdir -p $(@D)
 	$(call SAY,link)
-	$(LINK) -shared -Wl,-soname,$(SONAME) -Wl,--version-script=$< $(if $(SAN),,-Wl,-z,defs) \
-	  $(LIBRKV_LDFLAGS) -o $@ $(LIBRKV_OBJECTS) $(BUILD)/src.a -lfmt -ltirpc -lssl -lcrypto
+	$(LINK_LIBRARY) -shared -Wl,-soname,$(SONAME) -Wl,--version-script=$< $(LIBRKV_LDFLAGS) \
+	  $(if $(SAN),,-z defs) -o $@ $(LIBRKV_OBJECTS) $(BUILD)/src.a -lfmt -ltirpc -lssl -lcrypto
 # A program takes what it needs from it in the same way.
 $(STATIC_LIBRARY): $(call objects,$(LIBRKV_SOURCES)) $(GEN)/kv_xdr.o
 	@mkdir -p $(@D)
@@ -69,6 +70,7 @@ INSTALLED = \
     755:$(BUILD)/rkvd:$(PREFIX)/sbin/rkvd \
     755:scripts/systemd/rkvd_join.sh:$(PREFIX)/sbin/rkvd-join \
     755:$(BUILD)/rkv:$(PREFIX)/bin/rkv \
+    $(if $(OWN_LIBSTDCXX),644:$(LIBSTDCXX):$(PREFIX)/$(OWN_LIBSTDCXX)) \
     755:scripts/kv_r.sh:$(PREFIX)/bin/kv_r.sh \
     $(foreach part,$(wildcard scripts/launcher/kv_r_*.sh),\
       644:$(part):$(PREFIX)/share/rkv/$(notdir $(part))) \
@@ -131,7 +133,7 @@ uninstall:
 	for each in $(INSTALLED) $(INSTALLED_ETCD) $(LIBRARY_LINKS); do \
 	  rm -f "$(DESTDIR)$${each##*:}" || exit; \
 	done
-	for folder in $(PREFIX)/share/rkv $(DOC) $(CMAKE_PACKAGE); do \
+	for folder in $(PREFIX)/share/rkv $(PREFIX)/lib/rkv $(DOC) $(CMAKE_PACKAGE); do \
 	  [ ! -d "$(DESTDIR)$$folder" ] || find "$(DESTDIR)$$folder" -type d -empty -delete; \
 	done
 	$(REFRESH_LINKER)
