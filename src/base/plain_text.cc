@@ -1,5 +1,6 @@
 #include "base/plain_text.h"
 
+#include <algorithm>
 #include <boost/locale/encoding_utf.hpp>
 #include <cstddef>
 #include <string_view>
@@ -47,7 +48,13 @@ Result<std::string> to_utf8(std::string bytes) {
   return bytes;
 }
 
+Status check_not_utf32(std::string_view beginning) {
+  if (!std::ranges::contains(kUtf32Marks, beginning.substr(0, kUtf32Marks[0].size()))) return {};
+  return Status::invalid("this is UTF-32: save it as UTF-8");
+}
+
 Result<std::string> to_plain_text(std::string bytes) {
+  if (Status known = check_not_utf32(bytes); !known.ok()) return known;
   Result<std::string> text = to_utf8(std::move(bytes));
   if (!text.ok()) return text;
   const std::string_view all = text.value();

@@ -1,11 +1,18 @@
 #pragma once
 
+#include <array>
 #include <string>
 #include <string_view>
 
 #include "base/status.h"
 
 namespace rkv {
+
+// The byte order marks of UTF-32. The first one begins as that of UTF-16 does.
+constexpr std::array<std::string_view, 2> kUtf32Marks = {
+    {{"\xff\xfe\0\0", 4}, {"\0\0\xfe\xff", 4}}};
+// kInvalid if a file begins with one of them.
+Status check_not_utf32(std::string_view beginning);
 
 // Converts text files from editors, Windows and spreadsheets to the text that rkv reads. Not for
 // files whose bytes are the user's data, such as a value given by @FILE.

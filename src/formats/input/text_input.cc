@@ -138,8 +138,11 @@ Status TextInput::open() {
 
   auto text = std::make_unique<PeekedInput>(*top_);
   const Result<std::string_view> mark =
-      text->find_mark({kUtf8Mark, kUtf16LittleMark, kUtf16BigMark});
+      text->find_mark({kUtf32Marks[0], kUtf32Marks[1], kUtf8Mark, kUtf16LittleMark, kUtf16BigMark});
   if (!mark.ok()) return mark.status();
+  if (const Status known = check_not_utf32(mark.value()); !known.ok()) {
+    return known.with_reason(fmt::format("{}: {}", printable(name(), 300), known.reason()));
+  }
   text->skip(mark.value().size());
   add(std::move(text));
   if (mark.value() == kUtf16LittleMark || mark.value() == kUtf16BigMark) {

@@ -21,10 +21,14 @@ struct Ending {
   LoadChoice form;
 };
 
-// In lower case, without its folder and without the ending of a packed file.
+// In lower case, without its directory and without the ending of a compressed file. A template such
+// as env.example or app.json.dist gives the name of the file that it stands for.
 std::string plain_name_of(std::string_view path) {
   std::string name = in_lower_case(path.substr(path.rfind('/') + 1));
   if (name.ends_with(".gz") || name.ends_with(".zst")) name.erase(name.rfind('.'));
+  for (const std::string_view last : {".example", ".sample", ".template", ".dist"}) {
+    if (name.ends_with(last)) return '.' + name.substr(0, name.size() - last.size());
+  }
   return name;
 }
 
@@ -38,15 +42,6 @@ const Ending* ending_of(std::string_view path) {
     if (name.ends_with(fmt::format(".{}", ending.format))) return &ending;
   }
   return name.starts_with(".env.") ? kEndings.data() : nullptr;  // such as .env.local
-}
-
-// The ending of the file that a template such as env.example or app.properties.dist stands for.
-const Ending* ending_of_template(std::string_view path) {
-  const std::string name = '.' + plain_name_of(path);
-  for (const std::string_view last : {".example", ".sample", ".template", ".dist"}) {
-    if (name.ends_with(last)) return ending_of(name.substr(0, name.size() - last.size()));
-  }
-  return nullptr;
 }
 
 // Whether the text begins as ASCII does in UTF-16, in either byte order.
@@ -216,6 +211,12 @@ Result<std::optional<LoadChoice>> choose_load_form(std::string_view name,
   if (rules.format != LoadFormat::kTsv) {
     if (Status status = check_other_formats(beginning); !status.ok()) return status;
   }
+  if (line == "{") {  // as jq indents a dump; its reader has the advice
+    if (first.lines.size() == 1 && !is_final) return not_yet;
+    if (first.lines.size() > 1 && without_indent(first.lines[1]).starts_with("\"rkv_dump\":")) {
+      return chosen(LoadChoice::kDump);
+    }
+  }
   if (is_all && beginning.find_first_not_of(" \t\r\n") == beginning.npos) {
     // Blanks can be a key only in lines with tabs. The form of .env files skips them.
     const bool has_lines =
@@ -240,8 +241,6 @@ Result<std::optional<LoadChoice>> choose_load_form(std::string_view name,
   const std::string_view other_form = first.has_tab ? "" : other_form_of(line, rules);
   if (other_form.empty()) return chosen(LoadChoice::kLines);
   if (!is_final) return not_yet;
-  // A template's name counts only here, so that its lines with tabs keep their meaning.
-  if (const Ending* const original = ending_of_template(name)) return chosen(original->form);
   return Status::invalid(std::string(other_form));
 }
 

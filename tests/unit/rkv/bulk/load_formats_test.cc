@@ -96,7 +96,11 @@ class LoadFormatsTest : public CppUnit::TestFixture {
     }
     expect("app.properties.example", "a=\\u0031\n", "a=1;");
     expect("t.csv.sample", "key,value\na,1\n", "a=1;");
-    expect("app.properties.example", "a\t= 1\n", "a== 1;");
+    expect("app.properties.example", "a\t= 1\n", "a=1;");
+    expect("app.properties.dist", "a: 1\n", "a=1;");
+    expect("env.example", "A=1\t# the first\nB=2\n", "A=1;B=2;");
+    expect("env.sample", "#\tcopy this\nA=1\n", "A=1;");
+    expect("app.json.sample", R"({"a": "1"})", "a=1;");
     for (const char* name : {"myenv.example", "env.py", "env.example/f", "example"}) {
       expect_refused(name, "A=1\n", "--format env");
     }
