@@ -55,10 +55,13 @@ Status ClusterHistory::check_is_past(Position revision) const {
       fmt::format("revision {} is in the future: the cluster is at {}", revision, present()));
 }
 
-Status ClusterHistory::check_is_same_cluster() {
+Result<Position> ClusterHistory::ask_present() {
   const client::TimesOutcome now = ask_for_present(*client_);
-  if (!now.is_of_other_cluster(opened_.cluster)) return now.status;
-  return Status::unavailable("another cluster answers now, as after a restore");
+  if (now.is_of_other_cluster(opened_.cluster)) {
+    return Status::unavailable("another cluster answers now, as after a restore");
+  }
+  if (!now.status.ok()) return now.status;
+  return now.position;
 }
 
 // ---- How far it reaches ----

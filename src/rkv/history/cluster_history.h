@@ -32,8 +32,9 @@ class ClusterHistory {
   Position present() const { return opened_.position; }
   // kInvalid if the revision is above that.
   Status check_is_past(Position revision) const;
-  // Fails if a restore has replaced the cluster since then.
-  Status check_is_same_cluster();
+  // The revision of the cluster now. Fails if a restore has replaced the cluster since open().
+  Result<Position> ask_present();
+  Status check_is_same_cluster() { return ask_present().status(); }
 
   // The state at a moment, and the first revision since it. Both include the moment's own second.
   // The result is exact for these ranges. kUnavailable: a change of them may be on either side.

@@ -16,6 +16,7 @@
 #include "rkv/handlers.h"
 #include "rkv/history/cluster_history.h"
 #include "rkv/history/delete_search.h"
+#include "rkv/history/later_deletes.h"
 #include "rkv/history/undo_list.h"
 #include "rkv/history/undo_report.h"
 #include "rkv/history/undo_run.h"
@@ -28,9 +29,6 @@
 
 namespace rkv::cli {
 namespace {
-
-// A run with --plan remembers this many of the deletes since that plan, in 8 bytes each.
-constexpr std::size_t kLaterDeletesMax = std::size_t{4} << 20;
 
 // ---- The arguments ----
 
@@ -116,7 +114,6 @@ class UndoCommand {
  private:
   Status find_revisions(const std::optional<Revisions>& named);
   void name_whole_deletes();
-  Result<std::vector<std::size_t>> hash_later_deletes();
   void keep_plan();
   std::string line_to_go_on() const;
   ExitStatus write();
@@ -128,6 +125,7 @@ class UndoCommand {
   UndoPlan& plan_;
   UndoPlan::Summary summary_;
   UndoRun run_{history_.client(), plan_, {summary_.with_leases, options_.dry_run}};
+  std::optional<LaterDeletes> deletes_;  // once there is a plan
   UndoReport report_{options_};
   const UndoCounts& counts_ = report_.counts();
 };
@@ -153,6 +151,7 @@ Status UndoCommand::find_revisions(const std::optional<Revisions>& named) {
 
 Status UndoCommand::make_plan(const std::optional<Revisions>& named) {
   if (Status status = find_revisions(named); !status.ok()) return status;
+  deletes_.emplace(history_, summary_.ranges, summary_.present);
   const UndoSpan span{summary_.revisions, summary_.present, options_.deleted};
   Position first_change = span.revisions.last;
   const auto listen = [&](const UndoKey& key, UndoKey::Verdict verdict) {
@@ -188,30 +187,6 @@ void UndoCommand::name_whole_deletes() {
   }
 }
 
-// In ascending order. A collision only leaves a key alone, and names it.
-Result<std::vector<std::size_t>> UndoCommand::hash_later_deletes() {
-  const Revisions later{std::max(summary_.present + 1, history_.times().oldest()),
-                        history_.present()};
-  bool has_gap = later.first > summary_.present + 1;
-  std::vector<std::size_t> hashes;
-  const auto add = [&hashes](const client::Event& change) {
-    if (hashes.size() < kLaterDeletesMax) hashes.push_back(std::hash<std::string>()(change.key));
-    return Status();
-  };
-  for (const client::Range& range : summary_.ranges) {
-    Status status = history_.review_rest(range, later, add, {.only_deletes = true});
-    if (!status.ok() && status.code() != StatusCode::kRevisionGone) return status;
-    has_gap = has_gap || !status.ok() || history_.gaps() > 0;
-  }
-  if (has_gap || hashes.size() == kLaterDeletesMax) {
-    write_error(
-        "undo: warning: not all changes since the plan are known, so a key that was put and "
-        "deleted meanwhile may come back");
-  }
-  std::ranges::sort(hashes);
-  return hashes;
-}
-
 Status UndoCommand::take_plan() {
   const Lineage here = lineage_for_plan(history_);
   if (here.cluster != summary_.lineage.cluster || here.contradicts(summary_.lineage.disks()) ||
@@ -219,13 +194,10 @@ Status UndoCommand::take_plan() {
     return Status::invalid("the plan is of another cluster, or from before a restore");
   }
   report_.say("The rest of the undo of " + span_word(summary_.revisions) + summary_.range_words);
-  const Result<std::vector<std::size_t>> deleted = hash_later_deletes();
-  if (!deleted.ok()) return deleted.status();
-  const auto was_deleted = [&deleted](const std::string& key) {
-    return std::ranges::binary_search(deleted.value(), std::hash<std::string>()(key));
-  };
+  deletes_.emplace(history_, summary_.ranges, summary_.present);
+  if (Status status = deletes_->read_up_to(history_.present()); !status.ok()) return status;
   Status status = run_.plan_again(
-      was_deleted, [this](auto& key, auto verdict) { report_.planned(key, verdict); });
+      *deletes_, [this](auto& key, auto verdict) { report_.planned(key, verdict); });
   report_.erase_progress();
   if (status.ok()) report_.end_plan(summary_.left_alone);
   return status;
@@ -257,7 +229,9 @@ ExitStatus UndoCommand::write() {
   {
     const StopSignals signals;
     if (!options_.plan_file) keep_plan();
-    status = run_.write([this](auto& key, auto verdict) { report_.written(key, verdict); });
+    status = run_.write(*deletes_, [this](const UndoKey& key, auto verdict) {
+      report_.written(key, verdict, deletes_->has_gap() && !key.present.exists());
+    });
   }
   report_.erase_progress();
   if (status.ok()) return finish();
@@ -284,6 +258,7 @@ ExitStatus UndoCommand::finish() {
                         {"dels", counts_.removals},
                         {"done", counts_.done},
                         {"left_alone", counts_.left_alone},
+                        {"overwritten", counts_.overwritten},
                         {"written", written.last == 0 ? Json() : json_of(written)}}) +
                "\n");
   } else if (written.last != 0) {
@@ -297,14 +272,16 @@ ExitStatus UndoCommand::finish() {
   if (const Status removed = options_.dry_run ? Status() : plan_.remove_file(); !removed.ok()) {
     write_error(fmt::format("undo: warning: {} stays: {}", plan_.path(), removed.reason()));
   }
-  return counts_.left_alone == 0 ? kExitOk : kExitNotFound;
+  return counts_.left_alone + counts_.overwritten == 0 ? kExitOk : kExitNotFound;
 }
 
 ExitStatus UndoCommand::carry_out() {
   Status status = flush_output() ? Status() : Status::internal("the output cannot be written");
   if (status.ok() && (options_.dry_run || counts_.writes() == 0)) return finish();
   if (status.ok() && !options_.yes) status = ask_for_yes("write this");
-  if (status.ok()) status = history_.check_is_same_cluster();
+  if (!status.ok()) return report_not_tried("undo", status);
+  const Result<Position> present = history_.ask_present();
+  status = present.ok() ? deletes_->read_up_to(present.value()) : present.status();
   return status.ok() ? write() : report_not_tried("undo", status);
 }
 

@@ -17,6 +17,7 @@ namespace rkv::cli {
 struct UndoKey {
   enum class Verdict {
     kPut,
+    kOverwritten,  // it was put, but another client had put and deleted it a moment before
     kRemove,
     kDone,  // the key is as wanted
     // These leave the key alone.

@@ -26,6 +26,8 @@ VerdictWords words_of(UndoVerdict verdict) {
   switch (verdict) {
     case UndoVerdict::kPut:
       return {"put"};
+    case UndoVerdict::kOverwritten:
+      return {"overwritten"};
     case UndoVerdict::kRemove:
       return {"del"};
     case UndoVerdict::kDone:
@@ -48,7 +50,8 @@ std::uint64_t UndoCounts::add(const UndoKey& key, UndoVerdict verdict) {
   if (verdict == UndoVerdict::kRemove) return ++removals;
   if (verdict == UndoVerdict::kDone) return ++done;
   if (verdict == UndoVerdict::kChanged) ++changed;
-  if (verdict != UndoVerdict::kPut) return ++left_alone;
+  if (verdict > UndoVerdict::kDone) return ++left_alone;
+  if (verdict == UndoVerdict::kOverwritten) ++overwritten;
   put_bytes += key.value.size();
   return ++puts;
 }
@@ -72,6 +75,9 @@ void UndoReport::show(const UndoKey& key, UndoVerdict verdict) {
     write_output(to_line(object) + "\n");
   } else if (verdict > UndoVerdict::kDone) {
     say(fmt::format("  left alone: {}: {}", on_one_line(key.key), why));
+  } else if (verdict == UndoVerdict::kOverwritten) {
+    say(fmt::format("  overwritten: {}: another client put and deleted it just before this write",
+                    on_one_line(key.key)));
   } else {
     say(fmt::format("  {} {}", name, on_one_line(key.key)));
   }
@@ -101,9 +107,11 @@ std::uint64_t UndoReport::begin_writes() {
   return planned_;
 }
 
-void UndoReport::written(const UndoKey& key, UndoVerdict verdict) {
+void UndoReport::written(const UndoKey& key, UndoVerdict verdict, bool is_unchecked) {
   counts_.add(key, verdict);
-  if (verdict > UndoVerdict::kDone) show(key, verdict);
+  const bool is_in_doubt = verdict == UndoVerdict::kPut && is_unchecked && !shows_all_;
+  if (verdict > UndoVerdict::kDone || verdict == UndoVerdict::kOverwritten || is_in_doubt)
+    show(key, verdict);
   progress_.show(counts_.writes(), planned_, counts_.writes());
 }
 

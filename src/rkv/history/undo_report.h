@@ -12,6 +12,7 @@ namespace rkv::cli {
 struct UndoCounts {
   std::uint64_t puts = 0;
   std::uint64_t put_bytes = 0;
+  std::uint64_t overwritten = 0;  // of the puts
   std::uint64_t removals = 0;
   std::uint64_t done = 0;
   std::uint64_t left_alone = 0;
@@ -37,7 +38,8 @@ class UndoReport {
   void end_plan(std::uint64_t left_alone);
   // From now on the counts have the writes that are done. Returns the planned ones.
   std::uint64_t begin_writes();
-  void written(const UndoKey& key, UndoKey::Verdict verdict);
+  // `is_unchecked`: the key may have been put and deleted meanwhile, so a put of it is named.
+  void written(const UndoKey& key, UndoKey::Verdict verdict, bool is_unchecked);
   void erase_progress() { progress_.erase(); }
 
   const UndoCounts& counts() const { return counts_; }

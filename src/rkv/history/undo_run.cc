@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <tuple>
 
 #include "rkv/io/stop_signals.h"
 
@@ -86,11 +87,10 @@ Status UndoRun::plan_batch(UndoBatch batch, Listener listener) {
 }
 
 // A read cannot tell that a key has come back and was deleted again.
-Status UndoRun::plan_again(FunctionRef<bool(const std::string& key)> was_deleted,
-                           Listener listener) {
+Status UndoRun::plan_again(const LaterDeletes& deletes, Listener listener) {
   const auto take = [&](UndoBatch batch) {
     for (UndoKey& each : batch.keys) {
-      each.is_changed = each.number < plan_.finished() || was_deleted(each.key);
+      each.is_changed = each.number < plan_.finished() || deletes.contains(each.key);
       is_dropped_.push_back(true);
     }
     if (Status status = judge(batch, true, listener); !status.ok()) return status;
@@ -105,14 +105,20 @@ Status UndoRun::plan_again(FunctionRef<bool(const std::string& key)> was_deleted
 
 // ---- The writes ----
 
-Status UndoRun::write(Listener listener) {
+Status UndoRun::write(LaterDeletes& deletes, Listener listener) {
   const auto take = [&](UndoBatch batch) {
     std::erase_if(batch.keys, [this](const UndoKey& each) {
       return each.number < is_dropped_.size() && is_dropped_[each.number];
     });
     if (batch.keys.empty()) return Status();
     const std::uint64_t end = batch.keys.back().number + 1;
-    Status status = write_batch(std::move(batch), listener);
+    bool has_changed = false;
+    for (UndoKey& each : batch.keys) {
+      each.is_changed = deletes.contains(each.key);
+      has_changed = has_changed || each.is_changed;
+    }
+    Status status = has_changed ? judge(batch, true, listener) : Status();
+    if (status.ok()) status = write_batch(std::move(batch), deletes, listener);
     if (status.ok()) plan_.note_finished(end);
     return status;
   };
@@ -121,7 +127,7 @@ Status UndoRun::write(Listener listener) {
 
 // A transaction fails if a key has changed or a lease has ended, and judge() then drops that key.
 // It finds none only if a missing key was put and removed again, so such rounds have a limit.
-Status UndoRun::write_batch(UndoBatch batch, Listener listener) {
+Status UndoRun::write_batch(UndoBatch batch, LaterDeletes& deletes, Listener listener) {
   constexpr int kIdleRoundsMax = 100;
   for (int idle_rounds = 0; !batch.keys.empty();) {
     if (Status status = StopSignals::check(); !status.ok()) return status;
@@ -130,6 +136,9 @@ Status UndoRun::write_batch(UndoBatch batch, Listener listener) {
     const client::TransactOutcome outcome = client_.call(std::move(request));
     if (outcome.status.ok() && outcome.succeeded) {
       written_ = {written_.last == 0 ? outcome.position : written_.first, outcome.position};
+      // A failure leaves a gap, and the keys are named for that.
+      std::ignore = deletes.read_up_to(outcome.position - 1);
+      deletes.skip_own_write();
       break;
     }
     if (!outcome.status.ok() && outcome.status.code() != StatusCode::kNotFound) {
@@ -141,7 +150,10 @@ Status UndoRun::write_batch(UndoBatch batch, Listener listener) {
       return Status::unavailable("others put and remove these keys all the time");
     }
   }
-  for (const UndoKey& each : batch.keys) listener(each, write_of(each));
+  for (const UndoKey& each : batch.keys) {
+    const bool came_too_late = !each.present.exists() && deletes.contains(each.key);
+    listener(each, came_too_late ? UndoKey::Verdict::kOverwritten : write_of(each));
+  }
   return {};
 }
 

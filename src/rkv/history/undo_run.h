@@ -8,6 +8,7 @@
 
 #include "base/status.h"
 #include "client/core/client.h"
+#include "rkv/history/later_deletes.h"
 #include "rkv/history/review.h"
 #include "rkv/history/undo_key.h"
 #include "rkv/history/undo_plan.h"
@@ -33,11 +34,11 @@ class UndoRun {
   // Judges the keys of a range, and adds their writes to the plan. Call it for ranges that do not
   // overlap.
   Status plan(const client::Range& range, const UndoSpan& span, Listener listener);
-  // In its place: judges the keys of an earlier run's plan anew. `was_deleted`: since that plan.
-  Status plan_again(FunctionRef<bool(const std::string& key)> was_deleted, Listener listener);
+  // In its place: judges the keys of an earlier run's plan anew.
+  Status plan_again(const LaterDeletes& deletes, Listener listener);
   // Makes the planned writes, and judges a key anew if it has changed meanwhile. `listener` gets
-  // kPut and kRemove once they are done. A stop signal ends it as kUnavailable.
-  Status write(Listener listener);
+  // kPut, kOverwritten and kRemove once they are done. A stop signal ends it as kUnavailable.
+  Status write(LaterDeletes& deletes, Listener listener);
 
   // From the first to the last of its writes; empty if there was none.
   Revisions written() const { return written_; }
@@ -47,7 +48,7 @@ class UndoRun {
   Result<bool> may_use(kv::LeaseId lease);
   Status judge(UndoBatch& batch, bool reads_all, Listener listener);
   Status plan_batch(UndoBatch batch, Listener listener);
-  Status write_batch(UndoBatch batch, Listener listener);
+  Status write_batch(UndoBatch batch, LaterDeletes& deletes, Listener listener);
 
   client::Client& client_;
   UndoPlan& plan_;
