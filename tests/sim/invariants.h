@@ -113,9 +113,6 @@ class Invariants : public MessageWatcher {
 
   // A new replica has the state of another one, of this position.
   virtual void state_copied(ReplicaId /*to*/, ReplicaId /*from*/, Position /*position*/) {}
-  // Whether no client was told that nothing had happened before its write was committed after all.
-  // The manual names this limit: only the lost coordinator knew that it had aborted the write.
-  virtual bool are_refusals_true() const { return true; }
 
   // ---- The clients ----
 

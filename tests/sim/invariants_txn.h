@@ -94,7 +94,6 @@ class TxnInvariants final : public Invariants {
     transactions.state_copied(to, from, position);
     states.state_copied(to, from, position);
   }
-  bool are_refusals_true() const override { return transactions.are_refusals_true(); }
   void refused(const OperationId& operation) override { transactions.refused(operation); }
   std::string lacks(ReplicaId replica, Position applied) const override;
   void count(Counters& counters) const override;

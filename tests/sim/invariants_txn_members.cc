@@ -15,14 +15,15 @@ void Transactions::members_changed(const protocol::SetMembers& members, ReplicaI
   }
 }
 
-// The lost coordinator may have aborted it, and only it and its client knew.
+// The lost coordinator may have aborted it, but must not have told its client so.
 void Transactions::commits_without_coordinator(const TxnId& id) {
   Entry& entry = at(id);
   Copy& decision = copy(entry, id.coordinator);
   if (decision.durable == Has::kCommitted) return;
   decision.written = decision.durable = Has::kCommitted;
-  if (entry.aborted || dead_.contains(key_of(entry.origin))) {
-    revived_.emplace(entry.operation.client, entry.operation.sequence);
+  if (dead_.contains(key_of(entry.origin))) {
+    fail("what is refused never happens", id.coordinator, id,
+         "is lost, and the others commit it, but its client was told that nothing has happened");
   }
   commits(id, entry);
 }

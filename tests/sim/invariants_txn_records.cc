@@ -357,7 +357,6 @@ void Transactions::nothing_happened(ReplicaId by, const twopc::Origin& origin) {
 }
 
 void Transactions::refused(const OperationId& operation) {
-  if (revived_.contains({operation.client, operation.sequence})) return;
   refused_.emplace(operation.client, operation.sequence);
   const TxnId* const id = committed(operation);
   if (id == nullptr) return;

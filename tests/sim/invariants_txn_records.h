@@ -93,7 +93,6 @@ class Transactions {
   void members_changed(const protocol::SetMembers& members, ReplicaId left);
   // A new replica has the state of another one, of this position, and with it the commits.
   void state_copied(ReplicaId to, ReplicaId from, Position position);
-  bool are_refusals_true() const { return revived_.empty(); }
   // A replica applies the command at a position, which frees the locks. Returns the transaction
   // there; null if no durable record has it.
   const twopc::TxnId* applies(ReplicaId replica, Position position);
@@ -205,11 +204,8 @@ class Transactions {
   std::map<std::pair<std::uint64_t, std::uint64_t>, twopc::TxnId> operations_;  // client, sequence
   std::set<std::pair<std::uint64_t, std::uint64_t>> refused_;  // client and sequence of writes that
                                                                // never happen
-  std::set<std::pair<std::uint64_t, std::uint64_t>>
-      revived_;                                // the same, which have happened: only
-                                               // a lost coordinator had refused them
-  std::map<ReplicaId, twopc::TxnMark> marks_;  // the highest mark of each
-                                               // coordinator
+  std::map<ReplicaId, twopc::TxnMark> marks_;                  // the highest mark of each
+                                                               // coordinator
   std::uint64_t begun_ = 0;
   std::uint64_t committed_ = 0;
   std::uint64_t aborted_ = 0;

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "replication/paxos/paxos_messages.h"
+#include "replication/twopc/twopc_messages.h"
 #include "sim/draw.h"
 #include "sim/message_size.h"
 
@@ -97,7 +98,10 @@ void Network::transmit(Packet packet) {
   packet.bytes = message_size(*packet.message);
   replicas_[packet.from].bytes_handled += packet.bytes;
   if (draw_chance(random_, weather_.loss)) return lose(packet);
-  if (draw_chance(random_, weather_.duplicates) && packet.message->tag() != paxos::kSubmit) {
+  const int tag = packet.message->tag();
+  const bool may_come_twice =
+      tag != paxos::kSubmit && (tag != twopc::kTxnPrepare || weather_.duplicates_prepares);
+  if (draw_chance(random_, weather_.duplicates) && may_come_twice) {
     ++counters_.messages_duplicated;
     schedule_arrival(packet);
   }

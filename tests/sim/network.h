@@ -53,6 +53,8 @@ class Network final : public EventHandler {
     double duplicates = 0;  // stricter than env::Transport; not for Submit, which relies on it
     double reordering = 0;
     Duration delay_mean = microseconds(100);  // in addition to delay_min
+    // Where a coordinator of 2pc can be lost, a vote of no relies on single Prepares too.
+    bool duplicates_prepares = true;
   };
 
   // The arguments passed by reference must outlive the object. `watcher` may be null.

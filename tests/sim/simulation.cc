@@ -310,7 +310,6 @@ Outcome Simulation::run() {
 
 // Checks the results that clients got, without any knowledge of the replicas.
 void Simulation::check_recording() {
-  if (!invariants_->are_refusals_true()) return;
   const linearizability::Recording seen = clients_->recording();
   const linearizability::Report report = linearizability::check(seen);
   if (report.verdict != linearizability::Verdict::kLinearizable) {
@@ -397,6 +396,8 @@ void Simulation::apply_to_network(const Step& step) {
       break;
     case StepKind::kDuplicates:
       weather_.duplicates = of_thousand(step.a);
+      weather_.duplicates_prepares =
+          !std::ranges::contains(schedule_, StepKind::kMembers, &Step::kind);
       break;
     case StepKind::kReordering:
       weather_.reordering = of_thousand(step.a);

@@ -28,12 +28,13 @@ void Coordinator::recover(const LogContents& contents) {
 void Coordinator::stop() {
   end_all_undecided(
       Status::unavailable("the coordinator of " + context_.own_name() + " is stopped"));
+  give_up_aborts(kNever);
   send_ends();
   is_running_ = false;
   unfinished_.stop();
   for (Outbox& outbox : outboxes_) {
     outbox.prepares.clear();
-    outbox.outcomes.clear();
+    drop_commits_to_send(outbox);
   }
 }
 
@@ -193,7 +194,10 @@ void Coordinator::late_votes(ReplicaId from, const TxnVotes& message) {
 void Coordinator::vote(ReplicaId from, const TxnId& id, Vote vote, const std::string& reason) {
   if (id.coordinator != context_.options.self || id.incarnation != context_.incarnation) return;
   Write* const* const open = open_.find(id.number);
-  if (open == nullptr) return;  // it is decided, or has ended
+  if (open == nullptr) {  // it is decided, or has ended
+    if (vote == Vote::kConflict || vote == Vote::kRefused) abort_is_final(id);
+    return;
+  }
   Write& write = **open;
   switch (vote) {
     case Vote::kYes:
@@ -244,22 +248,10 @@ void Coordinator::decided(const TxnPtr& transaction) {
 
 // ---- An attempt fails ---------------------------------------------------------------------------
 
-// Tells the members that have voted yes, or may have. A member that does not hear it will ask.
-void Coordinator::abort(const Write& write) {
-  const TxnId& id = write.transaction->id;
-  open_.erase(id.number);
-  for (std::size_t i = 0; i < outboxes_.size(); ++i) {
-    const std::uint32_t bit = 1U << i;
-    if ((write.sent & bit) != 0 && (write.no & bit) == 0 && context_.members[i].up) {
-      outboxes_[i].outcomes.push_back({id, Decision::kAbort});
-    }
-  }
-  context_.locks.release(claim_of(write), woken_);
-}
-
 void Coordinator::back_off(Write& write) {
   ++conflicts_;
   abort(write);
+  context_.locks.release(claim_of(write), woken_);
   // Through this abort the older write may have got the lock here. If so, this one waits just until
   // the older one ends.
   if (is_locked_by_another(write)) {
@@ -286,7 +278,8 @@ void Coordinator::end(const Write& write, const Status& status, bool is_repeated
     case Write::State::kVoting:
       if (!is_repeated) ++aborted_;
       abort(write);
-      break;
+      if (may_be_committed_by_others(write)) return keep_abort_open(write, status);
+      [[fallthrough]];
     case Write::State::kWaiting:
       context_.locks.release(claim_of(write), woken_);
       break;
@@ -346,15 +339,16 @@ void Coordinator::answered(const Outgoing& outgoing, const TxnDecided& answer) {
   }
   for (const OutcomeOf& each : outgoing.outcomes) {
     if (each.decision == Decision::kCommit) unfinished_.acknowledged(each.id, bit_of(outgoing.to));
+    if (each.decision == Decision::kAbort) abort_is_heard(each.id);
   }
 }
 
 void Coordinator::resend(const Outgoing& outgoing) {
-  if (!is_running_ || !context_.member(outgoing.to).up) return;
   Outbox& outbox = outbox_of(outgoing.to);
   outbox.outcomes.insert(outbox.outcomes.begin(), outgoing.outcomes.begin(),
                          outgoing.outcomes.end());
   outbox.outcomes_again_at = context_.now + context_.options.resend_after;
+  if (!is_running_ || !context_.member(outgoing.to).up) drop_commits_to_send(outbox);
 }
 
 // ---- Failed messages ----------------------------------------------------------------------------
@@ -447,6 +441,7 @@ void Coordinator::tick() {
     if (oldest->came_at + options.request_timeout > context_.now) break;
     end(*oldest, Status::unavailable(why_waiting(*oldest)), false);
   }
+  give_up_aborts(context_.now);
   while (!resting_.empty() && resting_.begin()->first <= context_.now) {
     const Serial serial = resting_.begin()->second;
     resting_.erase(resting_.begin());
@@ -466,6 +461,7 @@ const Coordinator::Write* Coordinator::oldest_undecided() {
 TimePoint Coordinator::next_tick() {
   const Options& options = context_.options;
   TimePoint next = resting_.empty() ? kNever : resting_.begin()->first;
+  next = std::min(next, next_abort_deadline());
   if (!open_.empty()) {
     next = std::min(next, vote_deadline(*open_.front().second));
   }

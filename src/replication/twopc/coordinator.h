@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -24,7 +25,8 @@ namespace rkv::twopc {
 // The coordinator of two-phase commit for the writes of this replica's clients, or for all writes
 // of the cluster if all go through this replica. A write locks its keys here, and then at all the
 // others. It is committed when each of them has voted yes and the decision is on disk. Otherwise it
-// is aborted. A write that conflicted with an older one is tried again.
+// is aborted. A write that conflicted with an older one is tried again. Its client hears that
+// nothing happened only when that stays true even if this replica is lost.
 class Coordinator {
  public:
   Coordinator(Context& context, Participant& participant)
@@ -103,6 +105,15 @@ class Coordinator {
     std::uint32_t no = 0;
     bool is_checked = false;
   };
+  // An abort of a transaction for which every member may have voted yes. The members would commit
+  // it if this replica were lost now: see "When an abort is final" in PROTOCOL.txt.
+  struct OpenAbort {
+    std::optional<Claim> claim;    // it keeps its locks until a member has heard of the abort
+    std::optional<Origin> origin;  // its client waits until a member has taken its vote back
+    Status status;                 // for the client, if that happens by the deadline
+    TimePoint deadline;
+  };
+  using OpenAborts = std::map<std::uint64_t, OpenAbort>;  // by transaction number
   // The messages with writes of its clients that a member has sent.
   struct Inbox {
     Incarnation incarnation = 0;
@@ -134,6 +145,13 @@ class Coordinator {
   void vote(ReplicaId from, const TxnId& id, Vote vote, const std::string& reason);
   void decide_if_all_agree(Write& write);
   void abort(const Write& write);
+  bool may_be_committed_by_others(const Write& write) const;
+  void keep_abort_open(const Write& write, const Status& status);
+  void abort_is_heard(const TxnId& id);
+  void abort_is_final(const TxnId& id);
+  void give_up_aborts(TimePoint deadline_max);
+  TimePoint next_abort_deadline() const;
+  void drop_commits_to_send(Outbox& outbox);
   void back_off(Write& write);
   bool is_locked_by_another(const Write& write) const;
   // A write ends without a commit, or because it was made before.
@@ -164,6 +182,7 @@ class Coordinator {
   // By transaction number: the writes being voted on, and those whose decision waits for the disk.
   SequenceMap<Write*> open_;
   SequenceMap<Write*> deciding_;
+  OpenAborts open_aborts_;
   UnfinishedCommits unfinished_;
   std::deque<Serial> held_back_;
   std::multimap<TimePoint, Serial> resting_;

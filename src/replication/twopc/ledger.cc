@@ -63,6 +63,7 @@ std::uint64_t Ledger::append_commit(Record::Type type, TxnPtr transaction, std::
 }
 
 std::vector<Ledger::Durable> Ledger::persisted(protocol::SyncPoint sync) {
+  persisted_ = sync;
   std::vector<Durable> durable;
   while (!waiting_.empty() && waiting_.front().sync <= sync) {
     durable.push_back(std::move(waiting_.front().commit));

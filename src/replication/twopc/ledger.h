@@ -51,6 +51,8 @@ class Ledger {
 
   // The Persist that makes everything appended so far durable.
   protocol::SyncPoint sync() const { return batch_.empty() ? syncs_ : syncs_ + 1; }
+  // Whether all records are durable, except those that were appended lazily.
+  bool is_synced() const { return persisted_ >= sync(); }
   // The commits that this Persist has made durable, in the order of their positions.
   std::vector<Durable> persisted(protocol::SyncPoint sync);
   // The state on disk includes everything up to this position.
@@ -83,6 +85,7 @@ class Ledger {
   Position last_position_ = 0;  // of the last commit appended
   Position applied_ = 0;
   protocol::SyncPoint syncs_ = 0;
+  protocol::SyncPoint persisted_ = 0;
   std::vector<LogRecord> batch_;    // of this turn
   std::vector<Record> lazy_;        // for the next batch
   TimePoint lazy_due_ = kNever;     // when they are written even without a batch

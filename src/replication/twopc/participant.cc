@@ -66,7 +66,8 @@ void Participant::commit_in_doubt() {
   for (const TxnId& id : prepared) decided(id, Decision::kCommit);
 }
 
-// The records that the log must keep stay pinned until the role runs again.
+// The records that the log must keep stay pinned until the role runs again. The marks stay too,
+// because the connections do, and a late TxnPrepare may still come.
 void Participant::stop() {
   is_running_ = false;
   for (auto& [coordinator, entries] : entries_) {
@@ -81,7 +82,6 @@ void Participant::stop() {
   open_ = 0;
   open_bytes_ = 0;
   in_doubt_ = 0;
-  finished_below_.clear();
   unapplied_.clear();
   asking_.clear();
   asked_.clear();
@@ -196,7 +196,11 @@ TxnDecidedFields Participant::decide(ReplicaId from, const TxnDecide& message) {
   if (!is_running_) {
     answer.refused = "the participant of " + context_.own_name() + " is stopped";
   } else if (context_.is_member(from)) {  // else the members have decided in its place
-    for (const OutcomeOf& each : message.outcomes) decided(each.id, each.decision);
+    for (const auto& [id, decision] : message.outcomes) {
+      decided(id, decision);
+      // This vote leaves when the abort is on disk, and lets the coordinator tell its client.
+      if (decision == Decision::kAbort) late_votes_[from].push_back({id, Vote::kConflict});
+    }
     saw_mark(from, message.finished_below);
   }
   answer.clock = context_.clock();
@@ -208,9 +212,7 @@ void Participant::decided(const TxnId& id, Decision decision) {
   if (entry == nullptr) {
     // If its TxnPrepare still comes, it is too late. (An unknown transaction that was committed was
     // finished here before.)
-    if (decision == Decision::kAbort && !is_finished(id)) {
-      entry_of(id).state = Entry::State::kAborted;
-    }
+    if (decision == Decision::kAbort && !is_finished(id)) refuse(id, entry_of(id));
     return;
   }
   const bool is_commit = decision == Decision::kCommit;
@@ -244,7 +246,7 @@ void Participant::abort(const TxnId& id, Entry& entry) {
   RKV_CHECK(entry.state != Entry::State::kEnding, "a commit is not taken back");
   if (entry.state == Entry::State::kPrepared) {
     not_in_doubt(entry);
-    context_.ledger.append_lazily(Record::Type::kAborted, id);
+    context_.ledger.append(Record::Type::kAborted, id);
     context_.ledger.unpin(entry.prepared);
   }
   entry.state = Entry::State::kAborted;
@@ -271,7 +273,7 @@ void Participant::release(const Txn& transaction) {
 // No other replica will ask this one for the outcomes of transactions below the mark.
 void Participant::saw_mark(ReplicaId coordinator, const TxnMark& mark) {
   TxnMark& known = finished_below_[coordinator];
-  if (mark <= known) return;
+  if (mark < known) return;
   known = mark;
   const auto forget = [this](Entry& entry) {
     if (entry.outcome != 0) context_.ledger.unpin(std::exchange(entry.outcome, 0));
@@ -318,10 +320,14 @@ KnownOutcome Participant::known_outcome(const TxnId& id) {
   } else {
     entry = &entry_of(id);
   }
-  entry->state = Entry::State::kRefused;
-  entry->outcome = context_.ledger.append(Record::Type::kRefused, id);
-  context_.ledger.pin(entry->outcome);
+  refuse(id, *entry);
   return KnownOutcome::kAborted;
+}
+
+void Participant::refuse(const TxnId& id, Entry& entry) {
+  entry.state = Entry::State::kRefused;
+  entry.outcome = context_.ledger.append(Record::Type::kRefused, id);
+  context_.ledger.pin(entry.outcome);
 }
 
 void Participant::answered(const Outgoing& outgoing, const TxnOutcome& answer) {

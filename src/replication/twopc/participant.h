@@ -133,6 +133,7 @@ class Participant {
   Vote vote(const TxnPtr& transaction, std::string* reason);
   void write_prepared(Entry& entry);
   void commit(const TxnId& id, Entry& entry);
+  void refuse(const TxnId& id, Entry& entry);
   void abort(const TxnId& id, Entry& entry);
   void release(const Txn& transaction);
   void end_those_of_left();

@@ -337,7 +337,7 @@ void TwoPc::skip_to(Position applied) { parts_->context.ledger.skip_to(applied);
 
 bool TwoPc::is_quiet(ReplicaId lost) const {
   return parts_->context.is_paused && parts_->coordinator.is_quiet(lost) &&
-         parts_->participant.is_quiet(lost);
+         parts_->participant.is_quiet(lost) && parts_->context.ledger.is_synced();
 }
 
 std::vector<protocol::InDoubt> TwoPc::in_doubt_of(ReplicaId coordinator) const {

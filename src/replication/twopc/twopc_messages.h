@@ -67,7 +67,8 @@ struct TxnPreparedFields {
   }
 };
 
-// Participant to coordinator: the votes that had to wait.
+// Participant to coordinator: the votes that had to wait, and a no for each abort that it has on
+// disk.
 struct LateVote {
   TxnId id;
   Vote vote = Vote::kYes;  // never kWaits
@@ -97,8 +98,7 @@ struct TxnDecideFields {
   }
 };
 
-// The answer to TxnDecide: the commits are durable at the participant. Aborts need not be: a
-// participant that has forgotten one asks for it again.
+// The answer to TxnDecide: the commits are durable at the participant, and it knows the aborts.
 struct TxnDecidedFields {
   std::uint64_t clock = 0;
   std::string refused;  // why the outcomes must be resent; empty: they were taken
