@@ -30,7 +30,8 @@ constexpr const char* kOfRedis[] = {"redis",
                                     "redis-copies",
                                     "redis-sentinel-user",
                                     "redis-sentinel-password",
-                                    "redis-allow-eviction"};
+                                    "redis-allow-eviction",
+                                    "redis-allow-no-persistence"};
 
 bool is_given(const po::variables_map& values, const char* name) {
   return values.contains(name) && !values[name].defaulted();
@@ -82,6 +83,9 @@ po::options_description redis_options(redis::Options& options) {
       "Redis")(
       "redis-allow-eviction", po::bool_switch(&options.allows_eviction),
       "write to a Redis that evicts keys (maxmemory-policy allkeys-*), although it loses data")(
+      "redis-allow-no-persistence", po::bool_switch(&options.allows_no_persistence),
+      "write to a Redis without an append-only file and without a replica, although a crash loses "
+      "writes")(
       "redis-copies", po::value<std::uint32_t>()->value_name("N"),
       "a write waits until so many replicas of Redis have it; without that, it is partly applied "
       "after --answer-timeout-ms. Without this option 1; 0 with one server that is no cluster");

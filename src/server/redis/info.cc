@@ -59,16 +59,26 @@ Memory memory_of(std::string_view info, const Options& options) {
                         kRedisTakesNoPuts, policy),
             true};
   }
-  if (evicts_all || policy.starts_with("volatile-")) {
-    return {fmt::format("Redis {} (maxmemory-policy {}), so {}; noeviction is safe",
-                        limit > 0 ? "evicts keys" : "will evict keys if maxmemory is set", policy,
-                        evicts_all ? "data may be lost" : "a retried write may be applied twice")};
+  if (evicts_all) {
+    return {fmt::format("Redis {} (maxmemory-policy {}), so data may be lost; noeviction is safe",
+                        limit > 0 ? "evicts keys" : "will evict keys if maxmemory is set", policy)};
   }
+  // Redis then makes room at the cost of other programs' keys. Those of rkvd have no TTL.
+  if (policy.starts_with("volatile-")) return {};
   // Redis compares these numbers before each command.
   const bool is_full =
       number_of(info, "used_memory") > limit + number_of(info, "mem_not_counted_for_evict");
   if (limit == 0 || !is_full) return {};
   return {fmt::format("{}: its memory is full (maxmemory)", kRedisTakesNoPuts)};
+}
+
+std::string why_not_durable(std::string_view info, const Options& options, bool has_had_copy) {
+  const bool is_exempt = options.copies > 0 || options.allows_no_persistence || has_had_copy;
+  if (is_exempt || field_of(info, "aof_enabled") != "0") return {};
+  return fmt::format(
+      "{}: it has no append-only file and no replica, so a crash would lose acknowledged writes; "
+      "set appendonly yes, or start rkvd with --redis-allow-no-persistence",
+      kRedisTakesNoPuts);
 }
 
 }  // namespace rkv::redis

@@ -26,4 +26,8 @@ struct Memory {
 // From the section "memory".
 Memory memory_of(std::string_view info, const Options& options);
 
+// Why rkvd must not write to a primary that keeps its data in memory alone, from the section
+// "persistence"; mostly empty. `has_had_copy`: rkvd has seen it with a replica, or as one.
+std::string why_not_durable(std::string_view info, const Options& options, bool has_had_copy);
+
 }  // namespace rkv::redis

@@ -26,8 +26,9 @@ struct Options {
   bool is_cluster = false;             // they are some servers of a Redis Cluster
   std::string sentinel_name;  // the name of the primary at the Sentinels; empty: no Sentinels
   Login login;
-  Login sentinel_login;          // sent to a Sentinel that asks for one
-  bool allows_eviction = false;  // writes go to a primary that may evict any key
+  Login sentinel_login;                // sent to a Sentinel that asks for one
+  bool allows_eviction = false;        // writes go to a primary that may evict any key
+  bool allows_no_persistence = false;  // and to one without an append-only file or a replica
   // The number of replicas that must have a write before it succeeds.
   std::uint32_t copies = 0;
   Duration copies_timeout = seconds(2);  // after which it is partly applied

@@ -236,6 +236,9 @@ constexpr const char* kWrite = R"lua(
 local SESSION_SECONDS = 900
 -- In a cluster it has all keys of a call in one slot.
 local TAG = string.match(POSITION, '{.*}$') or ''
+-- A sorted set: the time at which each session began, followed by the key of its replies.
+local SESSIONS = 'rkv:sessions' .. TAG
+local function sortable(seconds) return string.format('%012.0f', seconds) end
 -- Epochs begin at positions that grow with time. So no two have a position in common, even if a
 -- server that becomes the primary has never heard of the last epoch.
 local POSITIONS_PER_SECOND = 2097152
@@ -284,7 +287,17 @@ local function remember(memory, first, before, count, reply, session)
     end
   end
   redis.call('HSET', memory, 'first', math.max(first, before or 0), count, cmsgpack.pack(reply))
-  if not before then redis.call('EXPIREAT', memory, session + 2 * SESSION_SECONDS) end
+  if not before then redis.call('ZADD', SESSIONS, 0, sortable(session) .. memory) end
+end
+
+-- Replies have no TTL, because a policy volatile-* would evict them early. Each call removes some
+-- sessions whose time is over.
+local function forget_old_sessions()
+  local oldest_kept = '(' .. sortable(now - 2 * SESSION_SECONDS)
+  for _, old in ipairs(redis.call('ZRANGEBYLEX', SESSIONS, '-', oldest_kept, 'LIMIT', 0, 256)) do
+    redis.call('DEL', string.sub(old, #sortable(0) + 1))
+    redis.call('ZREM', SESSIONS, old)
+  end
 end
 
 local function put(key, value, at)
@@ -350,6 +363,8 @@ while at <= #ARGV do
 end
 -- Always written, so that WAIT waits for the writes that these may repeat.
 if #replies > 0 then redis.pcall('SET', POSITION, text(position)) end
+-- This comes last, because after a DEL a full Redis would take the puts.
+pcall(forget_old_sessions)
 return replies
 )lua";
 

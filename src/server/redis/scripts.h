@@ -49,7 +49,7 @@ inline constexpr std::string_view kDeniedCommandsScript = R"lua(
 local denied = {}
 for _, line in ipairs({'TIME', 'INFO', 'GET K', 'GETRANGE K 0 0', 'SET K 0', 'DEL K', 'INCRBY K 0',
                        'ZADD K 0 0', 'ZREM K 0', 'ZRANGEBYLEX K 0 0', 'HMGET K 0', 'HSET K 0 0',
-                       'HDEL K 0', 'HKEYS K', 'EXPIREAT K 0', unpack(ARGV)}) do
+                       'HDEL K 0', 'HKEYS K', unpack(ARGV)}) do
   local words = {}
   for word in string.gmatch(line, '%S+') do
     words[#words + 1] = word == 'K' and 'rkv:keys' or word

@@ -147,7 +147,7 @@ void Server::look() {
   if (!denied_ || !denied_->empty()) ask_rights();
   ask_time();
   ask_state();
-  reads_->send({"INFO", "replication", "memory"}, options_.answer_timeout,
+  reads_->send({"INFO", "replication", "memory", "persistence"}, options_.answer_timeout,
                [this](const Reply& reply) {
                  is_looking_ = false;
                  // After a failure the timer is for the next attempt to connect.
@@ -212,6 +212,8 @@ void Server::take_info(std::string_view info) {
                            field_of(info, "master_link_status") != "up";
   replicas_ = static_cast<std::uint32_t>(number_of(info, "connected_slaves"));
   memory_ = memory_of(info, options_);
+  has_had_copy_ |= replicas_ > 0 || !is_primary;
+  why_not_durable_ = why_not_durable(info, options_, has_had_copy_);
   if (look_error_.empty() && is_syncing) look_error_ = "it receives the state of the primary";
   if (look_error_.empty() && has_nothing) look_error_ = "it has no data yet";
   problem_ = look_error_;
@@ -230,11 +232,13 @@ std::string Server::warning() const {
     return fmt::format("{}: {}: its ACL denies rkvd these commands: {}", name_, kRedisTakesNoPuts,
                        *denied_);
   }
+  if (!why_not_durable_.empty()) return name_ + ": " + why_not_durable_;
   return memory_.problem.empty() ? std::string() : name_ + ": " + memory_.problem;
 }
 
 Status Server::check_writes() const {
-  const bool is_refused = memory_.refuses_writes || (denied_ && !denied_->empty());
+  const bool is_refused =
+      memory_.refuses_writes || !why_not_durable_.empty() || (denied_ && !denied_->empty());
   return is_refused ? Status::unavailable(warning()) : Status();
 }
 

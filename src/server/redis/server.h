@@ -128,6 +128,8 @@ class Server {
   std::string lost_;  // the value of kLostKey
   std::string node_id_;
   Memory memory_;
+  bool has_had_copy_ = false;
+  std::string why_not_durable_;
   std::optional<std::string> denied_;  // the commands that the user may not run; none: not asked
   // Callbacks of the resolver and the loop hold this weakly.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
