@@ -60,6 +60,8 @@
  *   AUTH_TOOWEAK, except for procedure 0, and UDP is closed.
  * - A replica may have access rules. A call that they do not allow is KV_DENIED, whether or not its
  *   keys exist. docs/security.txt has the rights that each call needs.
+ * - Without rules, the caller's address decides. A private one may read and write, and a public one
+ *   gets KV_DENIED. Over UDP that refusal is no longer than the call, so its reason may be cut off.
  */
 
 /* ---- limits ---------------------------------------------------------------------------- */
@@ -636,6 +638,7 @@ const KV_FEATURE_REPLACED = 65536;  /* since 0.5.0: a WATCH of the replaced entr
 const KV_FEATURE_ROOM = 131072;     /* since 0.5.0: TIMES tells the room of the history */
 const KV_FEATURE_HOST_NAMES = 262144; /* since 0.5.0: GREET, and JOIN with a name */
 const KV_FEATURE_STEPS = 524288;    /* since 0.5.0: WATCH names the step of each event */
+const KV_FEATURE_VERSIONS = 1048576; /* since 0.6.0: RESTORE keeps versions; case 1 of LINEAGE */
 
 struct kv_counter {
     kv_name name;
@@ -1579,13 +1582,28 @@ struct kv_lineage {
     bool lacks_state;               /* it waits for the state of another replica */
 };
 
+union kv_lineage_extension switch (unsigned int revision) {
+case 0:
+    void;
+case 1:
+    void;                           /* KV_FEATURE_VERSIONS: return `is_shut_out` too */
+};
+
 struct kv_lineage_args {
-    kv_extension extension;
+    kv_lineage_extension extension;
+};
+
+union kv_lineage_ok_extension switch (unsigned int revision) {
+case 0:
+    void;
+case 1:
+    bool is_shut_out;               /* when the arguments have case 1: the replica never serves
+                                       again, because it was removed or is an old copy */
 };
 
 struct kv_lineage_ok {
     kv_lineage lineage;
-    kv_extension extension;
+    kv_lineage_ok_extension extension;
 };
 
 union kv_lineage_result switch (kv_status status) {
@@ -1694,8 +1712,9 @@ const KV_RESTORE_DECIDING = 6;
 const KV_RESTORE_DECIDED = 7;
 const KV_RESTORE_RELEASING = 8;
 
-/* A dump has keys only, each with the TTL of its lease; they get new versions, revisions and lease
-   ids. A snapshot begins with its leases, as records without a key, and keeps all its numbers. */
+/* A dump has keys only, each with the TTL of its lease; they get new revisions and lease ids.
+   With KV_FEATURE_VERSIONS a key keeps its version; without it, and for 0, the version becomes 1.
+   A snapshot begins with its leases, as records without a key, and keeps all its numbers. */
 struct kv_restore_record {
     kv_key key;
     kv_entry entry;
@@ -1811,7 +1830,7 @@ struct kv_whoami_ok {
     bool has_certificate;
     kv_host names<KV_WHOAMI_MAX>;   /* in that certificate */
     bool is_replica;                /* it is a peer certificate, whose names match no rule */
-    bool has_rules;                 /* if not, everybody is an admin */
+    bool has_rules;                 /* if not, the address decides */
     bool is_admin;
     kv_grant grants<KV_WHOAMI_MAX>; /* in the order of their prefixes; none for an admin */
     bool more;                      /* further grants did not fit */
@@ -2467,6 +2486,9 @@ default:
  * state there. The answer comes when the state is hashed, which may take minutes. KV_UNAVAILABLE:
  * this replica was past the position already, or cannot hash. The first 0.1.0 does not have this
  * procedure.
+ *
+ * Under forward, since 0.6.0, the position is ignored. The answer is the hash of the present state,
+ * with 0 for every version.
  */
 
 struct kv_hash_wanted {

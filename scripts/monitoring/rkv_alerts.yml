@@ -231,8 +231,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has found that the replicas have different data"
           description: >-
-            No majority is equal, so the cluster cannot repair this. Find the replica with the right
-            data, and replace the others: see docs/recovery.txt.
+            The cluster cannot repair this. Under paxos, find the replica with the right data, and
+            replace the others: see docs/recovery.txt. Under forward, write those keys again.
 
       - alert: RkvCertificateExpires
         expr: (rkv_certificate_left_seconds or rkv_etcd_certificate_left_seconds) < 30 * 86400

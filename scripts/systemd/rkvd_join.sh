@@ -8,8 +8,11 @@ usage: rkvd-join [--discard-local-data] [--tls FOLDER] [--etcd] MEMBER[:PORT]
                  HOST[:PORT[:PEER_PORT]]
 
 Makes the replica of rkvd.service on this host a member of a running cluster. MEMBER is a replica
-of that cluster, and HOST a name or address of this host, under which all members reach it. As root:
+of that cluster, and HOST a name or address of this host, under which all members reach it. Only an
+admin may add a member. So run the first command on a member's host, and then the second one here,
+as root. A host that the members trust (rkvd --trust) needs only the second one.
 
+    rkv -s kv1.example.org member add kv4.example.org --no-wait
     rkvd-join kv1.example.org kv4.example.org
 
 A host with RKVD_NAME joins by itself, and needs no rkvd-join (docs/install.txt).
@@ -20,11 +23,8 @@ interrupted, run it again. If HOST was wrong and the replica does not vote yet, 
 the right one.
 
 If the cluster requires TLS, FOLDER has the files that kv_r.sh certificate --replica HOST has made.
-They are copied to /etc/rkv/tls; without --tls, those that are there count. Only an admin may add a
-member. So first run this on the operator's host, or set RKV_TLS_CA, RKV_TLS_CERT and RKV_TLS_KEY to
-an admin's files here:
-
-    rkv -s MEMBER member add HOST --no-wait
+They are copied to /etc/rkv/tls; without --tls, those that are there count. The first command then
+needs an admin's certificate. Or set RKV_TLS_CA, RKV_TLS_CERT and RKV_TLS_KEY to such files here.
 
 --etcd also starts rkv-etcd.service, at port 2379 of all addresses. With TLS it gets its files from
 the same FOLDER, and takes only clients of kv_r.sh certificate --etcd.
@@ -62,7 +62,7 @@ report_interval_s=5
 outage_max_s=10   # of MEMBER: a single replica restarts after its first change
 restarts_max=3    # of the local replica, while this command waits for it
 
-discards='' has_gateway='' tls_source='' is_admin=yes is_own_name=yes
+discards='' has_gateway='' tls_source='' is_own_name=yes
 arguments=()
 while (($# > 0)); do
   argument=$1 && shift
@@ -109,8 +109,8 @@ ask_members() {
 }
 
 advise_to_add() {
-  fail "$host is no member yet, and nothing is changed. On the operator's host, run: \
-rkv -s $member member add $host --no-wait"
+  fail "$host is no member yet, and nothing is changed. As an admin, such as on a member's \
+host, run: rkv -s $member member add $host --no-wait"
 }
 
 # Sets $id and $stage to those of the newest member at HOST, or to nothing. Sets $join to the
@@ -120,6 +120,7 @@ find_member() {
   ask_members || status=$?
   # A peer certificate gives a right only while it names a member.
   [[ $status != 5 || $answer != *', and no member'* ]] || advise_to_add
+  [[ $status != 5 || $answer != *--trust* ]] || advise_to_add
   ((status == 0)) || echo "$answer" >&2
   ((status != 5)) || fail "$member refuses this host; rkvd-join --help explains --tls" 5
   ((status == 0)) || fail "$member must run, and take clients of other hosts. A replica of its own \
@@ -149,8 +150,12 @@ is_needed() {   # id
     END { exit !votes || is_replaced }' <<<"$members"
 }
 
+is_admin() {
+  [[ $(field "$(rkv -s "$member" -w json whoami 2>/dev/null)" admin) == true ]]
+}
+
 add_member() {
-  [[ -n $is_admin ]] || advise_to_add
+  is_admin || advise_to_add
   answer=$(rkv -s "$member" -w json member add "$host" --no-wait) || exit
   id=$(field "$answer" id)
   [[ $id =~ ^[0-9]+$ ]] || fail "rkv member add has no id: $answer"
@@ -170,7 +175,6 @@ call_with_tls() {
   export RKV_TLS_CA=${RKV_TLS_CA:-$tls_source/ca.pem}
   [[ -z ${RKV_TLS_CERT:-} ]] || return 0
   export RKV_TLS_CERT=$tls_source/peer.pem RKV_TLS_KEY=$tls_source/peer.key
-  is_admin=''
 }
 
 install_tls_files() {
@@ -378,7 +382,7 @@ withdraw_wrong_join() {
   [[ $stage == absent || $stage == joined ]] || return 0
   find_local_replica
   [[ ${local_cluster:-$cluster} == "$cluster" ]] || return 0
-  [[ -n $is_admin ]] || fail "replica $id at $earlier has no vote yet. On the operator's host, run \
+  is_admin || fail "replica $id at $earlier has no vote yet. As an admin, run \
 rkv -s $member member remove $id. Here, run systemctl stop rkvd, remove $settings, and repeat with \
 --discard-local-data"
   say "replica $id at $earlier has no vote yet, and is removed"

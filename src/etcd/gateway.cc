@@ -15,6 +15,7 @@
 #include "etcd/transport/request_parser.h"
 #include "etcd/watch/refused_watch.h"
 #include "etcd/watch/watch_stream.h"
+#include "model/access/zone_rules.h"
 #include "os/http/prometheus_text.h"
 
 namespace rkv::etcd {
@@ -54,6 +55,28 @@ void Gateway::note_stalled(const Call& call) {
                  " is reset: it does not read its replies");
 }
 
+void Gateway::note_foreign_page(const Call& call, const std::string& reason) {
+  denials_.add(call.origin->address.host(), reason);
+}
+
+// A private address may do what the rule `read,write ""` allows. A Snapshot and a Defragment need
+// no more than that at rkvd, so backup jobs work there too.
+Error Gateway::check_zone(const Method& method, const Message& request, const Call& call) {
+  using enum Method::Id;
+  using enum access::Needs::Standing;
+  if (parts_.zones == nullptr || method.is_probe()) return {};
+  const net::Zone zone = parts_.zones->of(call.origin->address);
+  if (zone == net::Zone::kTrusted) return {};
+  access::Needs needs{method.name().data(), method.standing};
+  if (method.id == kAlarm) needs.standing = rights_for(method, request).standing;
+  if (method.id == kSnapshot || method.id == kDefragment) needs.standing = kOwnLine;
+  const Status status = access::check_zone(zone, {call.origin->address}, needs);
+  if (status.ok()) return {};
+  denials_.add(call.origin->address.host(), status.reason());
+  parts_.zones->refresh();
+  return kUntrusted;
+}
+
 Error Gateway::refusal_of(const Call& call) {
   if (is_late(call, upstream_.timers())) return kTooLate;
   const ClusterView& view = upstream_.view();
@@ -74,6 +97,9 @@ bool Gateway::answer_alone(const Method& method, Call& call) {
 
 void Gateway::run(const Method& method, Message& request, CallPointer transport) {
   counts_.count(method, *transport);
+  if (const Error error = check_zone(method, request, *transport); !error.ok()) {
+    return transport->end(error);
+  }
   if (answer_alone(method, *transport)) return;
   if (const Error error = refusal_of(*transport); !error.ok()) return transport->end(error);
   if (parts_.api.is_too_large(request)) {
@@ -168,6 +194,10 @@ void Gateway::serve_login(const UnaryCallPointer& call, const pb::AuthenticateRe
 std::shared_ptr<Stream> Gateway::open(const Method& method, Call& call) {
   using enum Method::Id;
   counts_.count(method, call);
+  if (const Error error = check_zone(method, method.request, call); !error.ok()) {
+    call.end(error);
+    return nullptr;
+  }
   StreamParts parts{upstream_, parts_.memory, streams_,
                     method,    call,          Principal(parts_.auth, denials_, upstream_, call),
                     parts_.api};

@@ -22,6 +22,7 @@
 #include "etcd/upstream/unary_call.h"
 #include "etcd/upstream/upstream.h"
 #include "etcd/watch/watch_polls.h"
+#include "os/net/zones.h"
 
 namespace rkv::etcd {
 
@@ -43,6 +44,7 @@ class Gateway final : public Service {
     std::function<void(const Status&)> on_probed;  // see ClusterProbe
     ApiOptions api = {};
     std::string first_server = {};  // the name of the one that it prefers; empty: none
+    net::Zones* zones = nullptr;    // null: every address is trusted
   };
   explicit Gateway(Parts parts);
 
@@ -60,11 +62,13 @@ class Gateway final : public Service {
   std::shared_ptr<Stream> open(const Method& method, Call& call) override;
   void note_too_large() override;
   void note_left_out(const LeftOut& left_out) override;
+  void note_foreign_page(const Call& call, const std::string& reason) override;
   void note_stalled(const Call& call) override;
 
  private:
   void on_probed(const Status& status);
   void on_new_cluster();
+  Error check_zone(const Method& method, const Message& request, const Call& call);
   Error refusal_of(const Call& call);
   bool answer_alone(const Method& method, Call& call);
   void serve(const Method& method, Message& request, const UnaryCallPointer& call,

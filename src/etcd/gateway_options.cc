@@ -55,12 +55,23 @@ constexpr auto kGatewayOptions = std::to_array<OptionText>({
      "the gateways that the member list names, in the order of the replicas (default: the host of "
      "each replica with this port; at loopback, this gateway)"},
     {"http", "HOST:PORT", "serve /metrics, /livez and /readyz there too; HTTPS with --tls-cert"},
+    {"trust", "NET|HOST,...",
+     "without --access and --tls-ca: these may do everything, as this host and the cluster's hosts "
+     "may. Other private addresses may read and write, and the rest nothing. _router is the next "
+     "hop of the default route"},
+    {"allow-origin", "ORIGIN,...",
+     "web pages that may call the gateway, such as https://app.example; * stands for any text"},
+    {"allow-host", "NAME,...",
+     "without TLS: further names with a dot by which HTTP/1 clients on this host may call it"},
+    {"check-host", "CALLERS",
+     "whose Host header is checked: loopback (default), or all, for a container whose port is "
+     "published at loopback"},
     {"tls-cert", "FILE",
      "the certificate that etcd's clients see, in PEM. With it, they must use TLS"},
     {"tls-key", "FILE", "the key of --tls-cert"},
     {"tls-ca", "FILE",
      "every client must show a certificate from these roots or intermediates. Without it and "
-     "--access, every client has all rights of the gateway"},
+     "--access, see --trust"},
     {"tls-crl", "FILE", "lists of the revoked certificates of clients, in PEM or DER"},
     {"tls-min-version", "VERSION", "of clients: TLS1.2 (default) or TLS1.3"},
     {"cert-file", "FILE", "etcd's name of --tls-cert", "tls-cert"},
@@ -304,6 +315,24 @@ std::vector<std::string> advertised_hosts(const GatewayOptions& options) {
   return hosts;
 }
 
+Status read_guards(Given& given, GatewayOptions& options) {
+  http::Guard::Options& guard = options.http_guard;
+  guard.origins = http::Guard::Options::patterns_of(given["allow-origin"]);
+  guard.hosts = http::Guard::Options::patterns_of(given["allow-host"]);
+  for (const std::string& host : advertised_hosts(options))
+    guard.hosts.push_back(in_lower_case(host));
+  const std::string callers = in_lower_case(given["check-host"]);
+  guard.checks_all_hosts = callers == "all";
+  if (!callers.empty() && callers != "all" && callers != "loopback") {
+    return wrong_option("check-host", printable(callers) + " is neither loopback nor all");
+  }
+  Result<net::TrustList> list = net::TrustList::parse(given["trust"]);
+  if (!list.ok()) return wrong_option("trust", list.status().reason());
+  const bool checks_addresses = given["access"].empty() && given["tls-ca"].empty();
+  options.trusted = checks_addresses ? std::move(list).value() : net::TrustList::everybody();
+  return {};
+}
+
 }  // namespace
 
 Result<GatewayOptions> read_gateway_options(int argument_count, const char* const* arguments,
@@ -325,7 +354,7 @@ Result<GatewayOptions> read_gateway_options(int argument_count, const char* cons
        {read_servers(given, options), read_addresses(given, options), read_http(given, options),
         check_tls_options(given), read_tls_side(given, "tls-", options.client_tls),
         read_tls_side(given, "", options.rkvd_tls), read_auth(given, options),
-        read_spool_dir(given["spool-dir"], options),
+        read_guards(given, options), read_spool_dir(given["spool-dir"], options),
         read_version(given["claimed-version"], options.api.version),
         read_request_limit(given["max-request-bytes"], options.api),
         read_progress_interval(given["watch-progress-notify-interval"],
@@ -346,6 +375,9 @@ std::vector<std::string> own_hosts_of(const GatewayOptions& options) {
 
 Result<std::string> check_gateway_setup(const GatewayOptions& options) {
   if (const Status users = options.auth.check_users(); !users.ok()) return users;
+  if (const std::string& weak = options.auth.users().why_weak(); !weak.empty()) {
+    return Status::invalid(weak);
+  }
   std::string fine = "ok: options";
   if (const auto own = options.client_tls.context()) {
     const auto is_named = [&own](const std::string& host) {

@@ -12,9 +12,11 @@
 #include "etcd/services/cluster_calls.h"
 #include "etcd/transport/server.h"
 #include "os/config/rules_watch.h"
+#include "os/http/guard.h"
 #include "os/http/server.h"
 #include "os/net/listen_address.h"
 #include "os/net/tls_contexts.h"
+#include "os/net/zones.h"
 
 namespace rkv::etcd {
 
@@ -38,6 +40,8 @@ struct GatewayOptions {
   std::string users_file;
   config::RuleFiles auth_files;  // those two
   AuthConfig auth;
+  net::TrustList trusted;  // everybody, with --access or --tls-ca
+  http::Guard::Options http_guard;
   std::string spool_dir = "/var/tmp";
   LogLevel log_level = LogLevel::kInfo;
 };

@@ -16,12 +16,13 @@ std::string specific_host_of(const net::Address& own) {
 }  // namespace
 
 Heartbeat::Heartbeat(net::EventLoop& loop, Gateway& gateway, client::Target target,
-                     const net::Address& own)
+                     const net::Address& own, Found found)
     : loop_(loop),
       gateway_(gateway),
       upstream_(gateway.upstream()),
       target_(std::move(target)),
-      call_{specific_host_of(own), own.port()} {
+      call_{specific_host_of(own), own.port()},
+      found_(std::move(found)) {
   ask_for_replicas();
 }
 
@@ -29,7 +30,9 @@ void Heartbeat::ask_for_replicas() {
   timer_.start(kGatewayCallInterval, [this] { ask_for_replicas(); });
   const auto on_answer = [this,
                           alive = std::weak_ptr(alive_)](const Result<client::ReplicaList>& list) {
-    if (!alive.expired() && list.ok()) tell(client::servers_of(list.value().replicas));
+    if (alive.expired() || !list.ok()) return;
+    found_(list.value());
+    tell(client::servers_of(list.value().replicas));
   };
   upstream_.call(Channel::kRenewals, client::AskReplicas(), on_answer, {kGatewayCallInterval});
   // The gateway's own server is told too, in case the addresses of the list do not work here.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -18,7 +19,10 @@ namespace rkv::etcd {
 class Heartbeat {
  public:
   // `loop` and `gateway` must outlive the object. `own`: where etcd's clients connect.
-  Heartbeat(net::EventLoop& loop, Gateway& gateway, client::Target target, const net::Address& own);
+  // `found` gets each list of the replicas.
+  using Found = std::function<void(const client::ReplicaList& list)>;
+  Heartbeat(net::EventLoop& loop, Gateway& gateway, client::Target target, const net::Address& own,
+            Found found);
 
  private:
   void ask_for_replicas();
@@ -31,6 +35,7 @@ class Heartbeat {
   Upstream& upstream_;
   const client::Target target_;
   const client::AskRecent call_;
+  const Found found_;
   std::map<std::string, std::unique_ptr<client::AsyncClient>> clients_;  // by the server's name
   client::AsyncClient own_server_{
       loop_, target_, {.retry_until_deadline = false, .discover = false}};

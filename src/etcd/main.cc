@@ -9,6 +9,7 @@
 #include <cstdio>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -22,7 +23,10 @@
 #include "etcd/transport/server.h"
 #include "os/config/certificate_watch.h"
 #include "os/config/rules_watch.h"
+#include "os/http/guard.h"
 #include "os/http/probes.h"
+#include "os/net/resolver.h"
+#include "os/net/zones.h"
 #include "os/posix/log_sink.h"
 #include "os/posix/memory_allowed.h"
 #include "os/posix/service_manager.h"
@@ -65,7 +69,8 @@ void warn_of_open_port(const GatewayOptions& options, Logger& logger) {
       net::is_loopback(options.listen.front().address)) {
     return;
   }
-  logger.warning("without --tls-ca, every client has this gateway's rights at rkvd");
+  logger.warning(
+      "without --tls-ca, every client of a private network has this gateway's rights at rkvd");
 }
 
 // Only the default can fail here. It does not stop the start, because only snapshots need it.
@@ -105,11 +110,14 @@ class Program final : public net::EventLoop::Handler {
         logger_(posix::make_stderr_logger(options.log_level)),
         memory_(options.memory_bytes),
         environment_(loop, *logger_, target_of(options)),
+        zones_(options.trusted, loop, resolver_, [] {}),
+        guard_(options.http_guard, options.client_tls.context() != nullptr, zones_),
         gateway_({environment_, memory_, options.auth, metrics_, options.advertised,
                   options.spool_dir, [this](const Status& status) { on_probed(status); },
-                  options.api, options.servers.front().name()}),
+                  options.api, options.servers.front().name(), &zones_}),
         server_(loop, *logger_, gateway_, memory_.connections, options.limits,
-                options.client_tls.context()) {
+                options.client_tls.context(), guard_) {
+    trust_replicas({});
     loop_.watch(signals_, EPOLLIN, this);
     add_metrics();
     warn_of_open_port(options_, *logger_);
@@ -128,6 +136,7 @@ class Program final : public net::EventLoop::Handler {
   // It listens after the first attempt to reach the cluster, so that its first clients are served.
   int run(posix::ServiceManager& manager) {
     loop_.run_until([this] { return attempt_ || is_told_to_stop_; }, kNever);
+    if (!has_ended()) wait_for_trusted_hosts();
     if (!has_ended()) {
       Status status = server_.listen(options_.listen);
       if (status.ok() && !options_.http.empty()) status = open_http_port();
@@ -140,7 +149,8 @@ class Program final : public net::EventLoop::Handler {
       net::log_single_family(*logger_, "--http", options_.http_text);
       posix::log_memory(*logger_, options_.memory_bytes, 2);
       const Heartbeat heartbeat(loop_, gateway_, target_of(options_),
-                                options_.listen.front().address);
+                                options_.listen.front().address,
+                                [this](const client::ReplicaList& list) { trust_replicas(list); });
       log_failure(manager.ready(line));
       loop_.run_until([this] { return has_ended(); }, kNever);
     }
@@ -169,6 +179,25 @@ class Program final : public net::EventLoop::Handler {
  private:
   bool has_ended() const { return is_told_to_stop_ || !refusal_.ok(); }
 
+  void trust_replicas(const client::ReplicaList& list) {
+    std::set<std::string> hosts;
+    for (const client::Server& each : options_.servers) hosts.insert(each.host);
+    for (const ReplicaAddress& each : list.replicas) hosts.insert(each.host);
+    zones_.set_cluster_hosts(hosts);
+  }
+
+  // So that no first client on a host of the cluster is refused.
+  void wait_for_trusted_hosts() {
+    if (attempt_ != StatusCode::kOk) return;
+    const auto is_done = std::make_shared<bool>();
+    const auto take = [this, is_done](const Result<client::ReplicaList>& list) {
+      if (list.ok()) trust_replicas(list.value());
+      zones_.refresh([is_done] { *is_done = true; });
+    };
+    gateway_.upstream().call(Channel::kRenewals, client::AskReplicas(), take, {kHealthTime});
+    loop_.run_until([&] { return *is_done || has_ended(); }, kNever);
+  }
+
   config::CertificateWatch watch_files_of(net::TlsContexts& side) {
     return {loop_, *logger_, side, [this, &side] { warn_of_expiry(side, *logger_); }};
   }
@@ -184,6 +213,7 @@ class Program final : public net::EventLoop::Handler {
   Status open_http_port() {
     http::Server& server =
         http_server_.emplace(loop_, *logger_, options_.http_limits, options_.client_tls.context());
+    server.set_guard(guard_);
     probes_.emplace(server, loop_, std::string(kMetricsPrefix), metrics_,
                     [this](http::Probes::TrialDone done) { try_to_serve(std::move(done)); });
     const Result<std::string> url = server.listen(options_.http);
@@ -204,10 +234,11 @@ class Program final : public net::EventLoop::Handler {
     metrics_.add_gauge("cluster_answers", "1 if the last question to the cluster was answered",
                        [this] { return attempt_ == StatusCode::kOk ? 1 : 0; });
     const bool has_tls = options_.client_tls.context() || options_.rkvd_tls.context();
+    metrics_.add_counter("denied",
+                         "calls and logins that the gateway has refused for their rights, their "
+                         "address, or the web page that has sent them",
+                         [this] { return gateway_.denials().count(); });
     if (options_.auth.rules() != nullptr) {
-      metrics_.add_counter("denied",
-                           "calls and logins that the gateway has refused for their rights",
-                           [this] { return gateway_.denials().count(); });
       metrics_.add_counter("tokens_refused", "calls whose token fits no line of --users",
                            [this] { return gateway_.denials().tokens(); });
     } else if (!has_tls) {
@@ -269,6 +300,9 @@ class Program final : public net::EventLoop::Handler {
   MemoryBudget memory_;
   Metrics metrics_;
   PosixEnvironment environment_;
+  net::Resolver resolver_{loop_};
+  net::Zones zones_;
+  const http::Guard guard_;
   Gateway gateway_;
   Server server_;
   std::optional<http::Server> http_server_;  // with --http, as the next one

@@ -83,13 +83,31 @@ Status check_command(const CommandSpec& command, const Options& options, bool in
   return Status();
 }
 
+// Under forward, rkvd answers a linearizable get as an eventual one, because that level is the
+// default of every client. A user who names the level relies on it.
+Status check_consistency(const Options& options, Session& session) {
+  if (options.consistency != client::Consistency::kLinearizable ||
+      !is_given(options.given, "consistency")) {
+    return {};
+  }
+  const Result<std::string> replication = session.replication(options.timeout);
+  if (!replication.ok() || replication.value() != "forward") return replication.status();
+  return Status::invalid(
+      "replication forward has no linearizable reads: its replicas may differ. Use --consistency "
+      "eventual, or a cluster with paxos or 2pc");
+}
+
 ExitStatus run_checked(const CommandSpec& command, const Options& options, Session& session) {
   const Status checked = check_command(command, options, session.in_shell());
-  if (checked.ok()) return run_handler(command, options, session);
+  const Status offered = checked.ok() ? check_consistency(options, session) : Status();
+  if (checked.ok() && offered.ok()) return run_handler(command, options, session);
   const bool has_lines = session.in_shell() && has_lines_of_its_own(options);
-  const ExitStatus status = usage_error(
-      fmt::format("{}: {}{}", command.name, checked.reason(), has_lines ? kLinesAreDropped : ""),
-      session, command.name);
+  const std::string_view dropped = has_lines ? kLinesAreDropped : "";
+  const ExitStatus status =
+      checked.ok() ? report(command.name,
+                            offered.with_reason(fmt::format("{}{}", offered.reason(), dropped)))
+                   : usage_error(fmt::format("{}: {}{}", command.name, checked.reason(), dropped),
+                                 session, command.name);
   if (has_lines) drop_transaction(*session.lines());
   return status;
 }

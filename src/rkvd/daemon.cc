@@ -5,6 +5,8 @@
 
 #include <csignal>
 #include <cstdlib>
+#include <set>
+#include <string>
 #include <utility>
 
 #include "base/failpoint.h"
@@ -15,6 +17,7 @@
 #include "rkvd/redis_node.h"
 #include "rkvd/replica_node.h"
 #include "rkvd/waiting_node.h"
+#include "server/datadir/join.h"
 #include "server/datadir/open.h"
 
 namespace rkv::daemon {
@@ -54,12 +57,16 @@ class Daemon::SignalHandler final : public net::EventLoop::Handler {
 };
 
 Result<std::unique_ptr<Daemon>> Daemon::start(const Options& options, const Setup& setup,
-                                              Logger& logger, posix::ServiceManager& manager) {
-  std::unique_ptr<Daemon> daemon(new Daemon(options, setup, logger, manager));
+                                              posix::DataPath& data_path, Logger& logger,
+                                              posix::ServiceManager& manager) {
+  std::unique_ptr<Daemon> daemon(new Daemon(options, setup, data_path, logger, manager));
   Status status = daemon->make_node(setup.fits_file);
   if (!status.ok()) return status;
   daemon->add_metrics();
   daemon->security_.protect(daemon->client_server_, daemon->peer_server_, daemon->metrics_);
+  daemon->security_.tell_rights(daemon->client_server_, daemon->zones_);
+  if (auto* const service = daemon->node_->service()) service->enforce(daemon->zones_);
+  daemon->trust_members();
   daemon->add_turn_hooks();
   RKV_FAILPOINT(start_after_recovery);
   status = daemon->listen();
@@ -73,18 +80,20 @@ Result<std::unique_ptr<Daemon>> Daemon::start(const Options& options, const Setu
   return daemon;
 }
 
-Daemon::Daemon(const Options& options, const Setup& setup, Logger& logger,
-               posix::ServiceManager& manager)
+Daemon::Daemon(const Options& options, const Setup& setup, posix::DataPath& data_path,
+               Logger& logger, posix::ServiceManager& manager)
     : options_(options),
       logger_(logger),
       service_manager_(manager),
       security_(*setup.security),
+      data_path_(data_path),
       signals_(std::make_unique<SignalHandler>(*this)),
       certificate_watch_(loop_, logger, security_.certificates(),
                          [this] { security_.check_expiry(); }),
       resolver_(loop_),
       client_server_(loop_, logger, "client port", options.client_limits),
       peer_server_(loop_, logger, "peer port", options.peer_limits),
+      zones_(security_.trusted(), loop_, resolver_, [this] { apply_new_rules(); }),
       rules_watch_(security_.watch_rules(loop_, [this] { apply_new_rules(); })) {
   cluster_.replicas = setup.replicas;
   options_.is_file_bare = setup.is_file_bare;
@@ -98,18 +107,36 @@ Node::Environment Daemon::environment() {
           cluster_,
           loop_,
           resolver_,
+          zones_,
+          data_path_,
           client_server_,
           peer_server_,
           metrics_,
           security_,
           logger_,
           [this](const char* why) { restart(why); },
-          [this](const char* why) { restart_at_once(why); }};
+          [this](const char* why) { restart_at_once(why); },
+          [this] { trust_members(); }};
+}
+
+Status Daemon::enter_data_directory() {
+  const std::string left_before = data_path_.left_replica();
+  const Status status = data_path_.enter(options_.may_create());
+  if (data_path_.left_replica() == left_before) return status;
+  logger_.note(Logger::Tone::kTrouble, "the data directory was exchanged while rkvd ran");
+  logger_.error(
+      "{} holds another replica now, and rkvd goes on with that one. What it has written "
+      "until now is in {}",
+      options_.data_dir, data_path_.left_replica());
+  return status;
 }
 
 Status Daemon::make_node(const Status& fits_file) {
+  if (!uses_redis(options_)) {
+    if (Status status = enter_data_directory(); !status.ok()) return status;
+  }
   if (options_.name && !options_.place) {
-    Result<posix::DataDirectory> directory = posix::DataDirectory::open(options_.data_dir, true);
+    Result<posix::DataDirectory> directory = posix::DataDirectory::open_current(options_.data_dir);
     if (!directory.ok()) return directory.status();
     if (directory.value().content() != posix::DataDirectory::Content::kReplica) {
       node_ = std::make_unique<WaitingNode>(environment(), std::move(directory).value());
@@ -127,6 +154,17 @@ Status Daemon::make_node(const Status& fits_file) {
     node_ = std::make_unique<ReplicaNode>(environment(), std::move(data).value());
   }
   return node_->has_peers() ? options_.security.check_for_cluster() : Status();
+}
+
+void Daemon::trust_members() {
+  std::set<std::string> hosts;
+  for (const ReplicaAddress& each : cluster_.replicas) hosts.insert(each.host);
+  for (const Member& each : cluster_.members.members) hosts.insert(each.address.host);
+  if (!options_.join.empty()) {
+    for (const net::HostPort& each : datadir::members_to_ask(options_.join).value())
+      hosts.insert(each.host);
+  }
+  zones_.set_cluster_hosts(hosts);
 }
 
 void Daemon::add_metrics() {
@@ -253,7 +291,7 @@ void Daemon::take_signal(int signal) {
 
 void Daemon::apply_new_rules() {
   client_server_.end_waiting_calls();  // they were checked by the old rules
-  security_.tell_rights(client_server_);
+  security_.tell_rights(client_server_, zones_);
 }
 
 void Daemon::stop(const char* why) {

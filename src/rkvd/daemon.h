@@ -13,6 +13,8 @@
 #include "os/config/rules_watch.h"
 #include "os/net/event_loop.h"
 #include "os/net/resolver.h"
+#include "os/net/zones.h"
+#include "os/posix/data_path.h"
 #include "os/posix/service_manager.h"
 #include "rkvd/daemon_options.h"
 #include "rkvd/event_log.h"
@@ -36,14 +38,15 @@ class Daemon {
   // people. Then nothing was changed, but with --create a failed creation may have left files
   // behind. The arguments must outlive the daemon.
   static Result<std::unique_ptr<Daemon>> start(const Options& options, const Setup& setup,
-                                               Logger& logger, posix::ServiceManager& manager);
+                                               posix::DataPath& data_path, Logger& logger,
+                                               posix::ServiceManager& manager);
   ~Daemon();
   Daemon(const Daemon&) = delete;
   Daemon& operator=(const Daemon&) = delete;
 
   // Serves until SIGTERM or SIGINT, then answers the calls under way. A second signal stops it at
   // once. Returns true if the replica must be started again instead, because it has received the
-  // state of another one, is restored, or has found its place().
+  // state of another one, is restored, has found its place(), or must change its directory.
   bool run();
   // For the options of the next start.
   std::optional<datadir::Place> place() const { return node_->place(); }
@@ -54,10 +57,12 @@ class Daemon {
   enum class Stage { kServing, kDrainingClients, kDrainingPeers, kClosing };
   class SignalHandler;
 
-  Daemon(const Options& options, const Setup& setup, Logger& logger,
+  Daemon(const Options& options, const Setup& setup, posix::DataPath& data_path, Logger& logger,
          posix::ServiceManager& manager);
   Node::Environment environment();
+  Status enter_data_directory();
   Status make_node(const Status& fits_file);
+  void trust_members();
   void add_metrics();
   void add_turn_hooks();
   Status listen();
@@ -79,6 +84,7 @@ class Daemon {
   posix::ServiceManager& service_manager_;
   Cluster cluster_;
   Security& security_;
+  posix::DataPath& data_path_;
   Stage stage_ = Stage::kServing;
   bool is_closing_time_over_ = false;
   bool restarts_ = false;  // it stops only to be started again
@@ -90,6 +96,7 @@ class Daemon {
   net::Resolver resolver_;
   rpc::Server client_server_;
   rpc::Server peer_server_;
+  net::Zones zones_;
   config::RulesWatch rules_watch_;
   Ports ports_;  // where the servers listen
   Metrics metrics_;

@@ -85,10 +85,17 @@ po::options_description identity_options(Options& options) {
       "with --restore: the first revision, the same at all replicas. Without it, a single replica "
       "takes 2^20 times the seconds since 2020. Otherwise, and if the dump has reached N, it is "
       "the dump's revision plus 2^40");
+  add("keep-leases", po::bool_switch(&options.keeps_leases),
+      "with --restore of a snapshot of rkv-etcd: keep the ids of its leases, for clients that move "
+      "here with it. Otherwise the leases get new ids, so that old locks end");
   add("name", po::value<std::string>()->value_name("HOST[:PORT[:PEER_PORT]]"),
       "paxos: the address of this host, as the others call it. With an empty data directory, rkvd "
       "waits for a cluster at the hosts of --join, and joins it or takes its own place again. "
       "Needs --join, and --id is ignored");
+  add("reset-command", config::text(&options.reset_command, "TEXT"),
+      "with --name: the command that gives this host an empty data directory. rkvd only names it "
+      "in "
+      "its advice, when its replica was removed from the cluster");
   add("init", po::bool_switch(&options.inits),
       "do not serve, but tell the rkvd that waits in the data directory to found a cluster with "
       "the hosts of its --join. All must be empty. Ends when all of them vote");
@@ -101,6 +108,8 @@ po::options_description identity_options(Options& options) {
       "do not serve, but make the replica in the data directory the only one of a new cluster: for "
       "clusters that have lost too many replicas");
   add("yes", po::bool_switch(&options.yes), "do so without asking");
+  add("ignore-running-members", po::bool_switch(&options.ignores_running_members),
+      "do so even while other members may serve, as for a drill on a copy of the directory");
   add("replication", config::text(&options.replication, "PROTOCOL"),
       "how replicas agree on writes: paxos (the default), 2pc or forward; fixed when the "
       "cluster is created. Or redis: rkvd keeps no data, but Redis does");
@@ -204,8 +213,9 @@ po::options_description replication_options(Options& options) {
       "paxos: the most MiB a second of its state that this replica sends to another one; 0: no "
       "limit");
   add("compare-s", config::duration(&options.compare_interval, kUnitS, {60}),
-      "paxos: while this replica leads, all compare their states this often, or less often if that "
-      "took more than half a percent of a processor; 0: never");
+      "paxos, forward: the replicas compare their states this often, or less often if that takes "
+      "more than half a percent of a CPU; under forward only while no write is under way. 0: "
+      "never");
   add("fail", role_failures(&options.role_failures),
       "for tests: stop this role (paxos: acceptor, proposer, learner; 2pc: coordinator, "
       "participant) at random, on average every UP seconds for DOWN seconds; may be given several "
@@ -302,6 +312,9 @@ Status check_listen(const char* name, const std::string& option) {
 Status check_restore(const Options& options) {
   if (options.restore_revision != 0 && options.restore_file.empty()) {
     return Status::invalid("--restore-revision is for --restore only");
+  }
+  if (options.keeps_leases && options.restore_file.empty()) {
+    return Status::invalid("--keep-leases is for --restore only");
   }
   if (options.restore_revision <= posix::kFirstRevisionMax) return {};
   return Status::invalid("--restore-revision must be at most " +

@@ -21,10 +21,13 @@ http::Probes::Trial trial_of(Node& node, std::function<bool()> is_stopping) {
 
 HttpPort::HttpPort(const Node::Environment& environment, Node& node,
                    std::function<bool()> is_stopping)
-    : server_(environment.loop, environment.logger, environment.options.http_limits,
+    : guard_(environment.options.security.http_guard, environment.security.for_https() != nullptr,
+             environment.zones),
+      server_(environment.loop, environment.logger, environment.options.http_limits,
               environment.security.for_https()),
       probes_(server_, environment.loop, "rkv_", environment.metrics,
               trial_of(node, std::move(is_stopping))) {
+  server_.set_guard(guard_);
   probes_.set_gate([&node] { return node.check_ready(); });
   if (node.service() == nullptr) {
     server_.add("/", [&node](const http::Server::Respond& respond) {

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/status.h"
+#include "os/http/guard.h"
 #include "os/http/probes.h"
 #include "os/http/server.h"
 #include "rkvd/node.h"
@@ -22,6 +23,7 @@ class HttpPort {
  private:
   HttpPort(const Node::Environment& environment, Node& node, std::function<bool()> is_stopping);
 
+  const http::Guard guard_;
   http::Server server_;
   http::Probes probes_;
   std::optional<monitor::StatusPage> page_;  // unless the node has no service

@@ -18,7 +18,9 @@ constexpr Duration kHintDelay = seconds(15);
 }  // namespace
 
 NamedMember::NamedMember(const Parts& parts)
-    : parts_(parts), init_file_(parts.node.options.data_dir), founding_hosts_(init_file_.hosts()) {
+    : parts_(parts),
+      init_file_(parts.data.files.directory().path()),
+      founding_hosts_(init_file_.hosts()) {
   if (founding_hosts_.empty() && init_file_.is_taken()) {
     init_file_.end(Status::unavailable("this host has joined the cluster " +
                                        parts.node.cluster.id.to_string()));
@@ -80,9 +82,17 @@ void NamedMember::advise() {
   if (parts_.admission.is_shut_out()) {
     // The advice of admission is for a host without --name.
     const std::string& problem = parts_.admission.problem();
-    advice = problem.substr(0, problem.find(". The others go on")) +
-             ". To bring this host back, stop rkvd, empty " + options.data_dir +
-             ", and start it again: with --name it then joins under a new id";
+    advice = problem.substr(0, problem.find(". The others go on")) + ". ";
+    const std::string& newer = parts_.node.data_path.left_replica();
+    if (!newer.empty()) {
+      advice += "The newer data of this host is in " + newer + ": stop rkvd, move that data to " +
+                options.data_dir + " in the place of the old, and start rkvd again. Or ";
+    }
+    const std::string steps = options.reset_command.empty()
+                                  ? "stop rkvd, empty " + options.data_dir + ", and start it again"
+                                  : "run '" + options.reset_command + "'";
+    advice += (newer.empty() ? "To" : "to") + (" bring this host back, " + steps) +
+              ": with --name it then joins under a new id";
     if (!parts_.admission.is_removed()) parts_.peers.refuse_clients(advice);
   } else if (!options.replicas_file.empty() && parts_.data.files.identity().has_members) {
     advice = "it has the member list now, so --replicas and its file may go";

@@ -11,6 +11,8 @@
 #include "model/cluster/features.h"
 #include "os/net/event_loop.h"
 #include "os/net/resolver.h"
+#include "os/net/zones.h"
+#include "os/posix/data_path.h"
 #include "rkvd/daemon_options.h"
 #include "rkvd/ports.h"
 #include "rkvd/security.h"
@@ -32,6 +34,8 @@ class Node {
     Cluster& cluster;  // has the replicas of the replicas file; the node fills in the rest
     net::EventLoop& loop;
     net::Resolver& resolver;
+    net::Zones& zones;
+    const posix::DataPath& data_path;
     rpc::Server& client_server;
     rpc::Server& peer_server;
     Metrics& metrics;
@@ -41,6 +45,8 @@ class Node {
     std::function<void(const char* why)> restart;
     // The same, without a wait for calls under way.
     std::function<void(const char* why)> restart_at_once;
+    // Call this when the replicas or members of `cluster` have changed.
+    std::function<void()> trust_members;
   };
   virtual ~Node() = default;
 

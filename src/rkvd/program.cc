@@ -1,5 +1,7 @@
 #include "rkvd/program.h"
 
+#include <sys/stat.h>
+
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
@@ -7,6 +9,7 @@
 
 #include "base/log.h"
 #include "os/posix/allocator.h"
+#include "os/posix/data_path.h"
 #include "os/posix/log_sink.h"
 #include "os/posix/service_manager.h"
 #include "os/posix/system.h"
@@ -28,12 +31,27 @@ void free_memory_sooner(std::size_t memory_bytes) {
   if (memory_bytes <= kSmallMemoryBytes) posix::keep_freed_memory_for(milliseconds(200));
 }
 
+// The data directory becomes the working directory, and these files are read afterwards.
+void make_paths_absolute(Options& options) {
+  SecurityOptions& it = options.security;
+  for (std::string* const path : {&it.files.ca.path, &it.files.cert.path, &it.files.key.path,
+                                  &it.crl.path, &it.peer_files.ca.path, &it.peer_files.cert.path,
+                                  &it.peer_files.key.path, &it.peer_crl.path, &it.access_file}) {
+    *path = posix::absolute_path(*path);
+  }
+  if (options.restore_file != "-")
+    options.restore_file = posix::absolute_path(options.restore_file);
+}
+
 // A start within the process keeps the set-up that is in force, whatever its files say by then.
 int serve(Options options, Logger& logger, posix::ServiceManager& manager) {
+  make_paths_absolute(options);
   const Result<Setup> setup = Setup::read(options, logger);
   if (!setup.ok()) return refuse_to_start(setup.status());
+  posix::DataPath data_path(options.data_dir);
   for (bool is_first = true;; is_first = false) {
-    Result<std::unique_ptr<Daemon>> daemon = Daemon::start(options, setup.value(), logger, manager);
+    Result<std::unique_ptr<Daemon>> daemon =
+        Daemon::start(options, setup.value(), data_path, logger, manager);
     if (!daemon.ok()) {
       const int exit_status = refuse_to_start(daemon.status());
       return is_first ? exit_status : EXIT_FAILURE;  // so that a service manager tries again
@@ -52,6 +70,16 @@ int found_cluster(const Options& options) {
   return founded.ok() ? EXIT_SUCCESS : refuse_to_start(founded);
 }
 
+// It calls the other members with the certificates of the options, if there are any.
+int recover(Options options, Logger& logger) {
+  options.security.access_file.clear();
+  const Result<std::unique_ptr<Security>> security = Security::load(options.security, logger);
+  if (!security.ok()) return refuse_to_start(security.status());
+  options.join_tls = security.value()->to_client_ports();
+  const Status recovered = datadir::recover_alone(options, logger);
+  return recovered.ok() ? EXIT_SUCCESS : refuse_to_start(recovered);
+}
+
 }  // namespace
 
 int refuse_to_start(const Status& status) {
@@ -68,6 +96,11 @@ int run_program(int argument_count, char** arguments, char** environment) {
     return EXIT_SUCCESS;
   }
   Options options = *outcome.value().options;
+  for (const redis::Login* const login : {&options.redis.login, &options.redis.sentinel_login}) {
+    posix::hide_in_command_line({arguments, static_cast<std::size_t>(argument_count)},
+                                login->password);
+  }
+  umask(S_IRWXG | S_IRWXO);  // the files of a replica are for its user alone
   free_memory_sooner(options.memory_bytes);
   const std::unique_ptr<Logger> logger = posix::make_stderr_logger(options.log_level);
   if (options.checks) {
@@ -77,10 +110,7 @@ int run_program(int argument_count, char** arguments, char** environment) {
     return EXIT_SUCCESS;
   }
   if (options.inits) return found_cluster(options);
-  if (options.recover_alone) {
-    const Status recovered = datadir::recover_alone(options, *logger);
-    return recovered.ok() ? EXIT_SUCCESS : refuse_to_start(recovered);
-  }
+  if (options.recover_alone) return recover(options, *logger);
   Result<posix::ServiceManager> manager = posix::ServiceManager::take_environment();
   if (!manager.ok()) return refuse_to_start(manager.status());
   const std::string lowered = set_port_limits(posix::raise_descriptor_limit(), options);

@@ -116,13 +116,19 @@ ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir
     named_member_.emplace(NamedMember::Parts{environment_, *data_, meetings_.admission(), peers_,
                                              editor_, client_service_.recent(), timers_});
   }
-  file_watch_.emplace(data_->files, manager_, environment.metrics);
+  file_watch_.emplace(data_->files, manager_, environment_);
   client_service_.restores().serve(restore_host_.participant());
   client_service_.traces().observe(manager_, protocol_.paxos);
   if (state_transfer_ == nullptr) {
     daily_hash_.emplace(timers_, [this] { manager_.hash([](const kv::StateHash& /*hash*/) {}); });
   }
   if (addresses_ == nullptr) return;
+  if (environment.cluster.replication == Replication::kForward) {
+    idle_comparer_.emplace(transfer::IdleComparer::Environment{
+        environment.cluster.self, peers_, data_->files.store(), environment.loop,
+        environment.logger, peer_service_, environment.metrics,
+        environment.options.compare_interval});
+  }
   environment.peer_server.set_accept_filter(
       [this](const net::Address& from) { return addresses_->admits(from); });
 }
@@ -230,7 +236,8 @@ void ReplicaNode::serve_status() {
   Metrics& metrics = environment_.metrics;
   service::StatusService& status = client_service_.status();
   status.show_peers(peers_);
-  status.show_lineage([this] { return lineage_keeper_.lineage(); });
+  status.show_lineage([this] { return lineage_keeper_.lineage(); },
+                      [this] { return meetings_.admission().is_shut_out(); });
   monitor::add_peer_metrics(peers_, environment_.peer_server, metrics);
   monitor::add_disk_metrics(data_->files, manager_, metrics);
   monitor::add_cache_metrics(data_->files, metrics);
@@ -283,6 +290,7 @@ wire::Report ReplicaNode::report() {
 void ReplicaNode::members_changed(const members::Membership::View& view) {
   // A restart, and a start without a replicas file, need the list on disk.
   if (view.on_disk) data_->members.note_list_on_disk();
+  environment_.trust_members();
   if (addresses_ == nullptr) {
     if (view.on_disk) environment_.restart("to start again as a member of a cluster");
     return;

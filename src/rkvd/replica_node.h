@@ -33,6 +33,7 @@
 #include "server/replica/manager.h"
 #include "server/service/client_service.h"
 #include "server/transfer/daily_hash.h"
+#include "server/transfer/idle_comparer.h"
 #include "server/transfer/rpc_calls.h"
 #include "server/transfer/state_transfer.h"
 
@@ -114,8 +115,9 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   std::optional<members::LevelRaiser> level_raiser_;  // under paxos
   std::unique_ptr<RoleFailures> role_failures_;       // null without --fail
   RoleLog role_log_;
-  std::optional<FileWatch> file_watch_;            // its problem comes after all others
-  std::optional<transfer::DailyHash> daily_hash_;  // without state_transfer_
+  std::optional<FileWatch> file_watch_;                  // its problem comes after those above
+  std::optional<transfer::DailyHash> daily_hash_;        // without state_transfer_
+  std::optional<transfer::IdleComparer> idle_comparer_;  // under forward, unless it is alone
   net::EventLoop::TimerId turn_timer_ = 0;
   TimePoint turn_timer_at_ = kNever;
 };

@@ -153,8 +153,14 @@ Result<std::string> Security::check(const ReplicaAddress* own,
   return access_ ? fine + ", access rules" : fine;
 }
 
-void Security::tell_rights(rpc::Server& clients) const {
-  if (!access_ && !options_.requires_client_certificate) return;
+void Security::tell_rights(rpc::Server& clients, const net::Zones& zones) const {
+  if (options_.checks_addresses()) {
+    const auto has_right = [&zones](const net::Address& address, auto... /*tls*/) {
+      return zones.of(address) != net::Zone::kPublic;
+    };
+    clients.set_sender_filter(has_right);
+    return clients.set_right_check(has_right);
+  }
   clients.set_right_check([this](const net::Address& address, const net::TlsPeer* tls) {
     if (options_.requires_client_certificate && tls == nullptr) return false;
     const api::Caller caller = {address, net::Transport::kTcp, tls};
@@ -167,7 +173,6 @@ void Security::protect(rpc::Server& clients, rpc::Server& peers, Metrics& metric
   constexpr Metric::Shown kShown = Metric::Shown::kOverTcp;
   const bool has_tls = client_port_ != nullptr || peers_ != nullptr;
   if (!has_tls && !access_) return;
-  tell_rights(clients);
   metrics.add_gauge(
       kSecurityProblemsCounter, kSecurityProblemsHelp,
       [this] {

@@ -48,8 +48,13 @@ class Security {
   // Makes the servers use TLS, and adds the counters of that. They must outlive the registry's use.
   // With --peer-any-address it replaces the accept filter of `peers`.
   void protect(rpc::Server& clients, rpc::Server& peers, Metrics& metrics) const;
-  // Tells the server which callers have a right. Call it again when the rules have changed.
-  void tell_rights(rpc::Server& clients) const;
+  // Tells the server which callers have a right. Call it again when the rules or the zones have
+  // changed. The server must not run without `zones`.
+  void tell_rights(rpc::Server& clients, const net::Zones& zones) const;
+  // The addresses that net::Zones is to trust.
+  net::TrustList trusted() const {
+    return options_.checks_addresses() ? options_.trusted : net::TrustList::everybody();
+  }
 
   net::TlsContexts& certificates() { return certificates_; }
   // Null without --access. Valid as long as this object.

@@ -5,6 +5,8 @@
 #include <boost/program_options.hpp>
 #include <cstdint>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "os/config/values.h"
 #include "rkvd/daemon_options.h"
@@ -21,6 +23,20 @@ po::value_semantic* tls_mode(Mode* target) {
   return config::word(
       target, "MODE", "off, offer or require",
       {{"off", TlsMode::kOff}, {"offer", TlsMode::kOffer}, {"require", TlsMode::kRequire}});
+}
+
+po::value_semantic* trust_list(net::TrustList* target) {
+  return config::text(nullptr, "NET|HOST,...")->notifier([target](const std::string& text) {
+    Result<net::TrustList> list = net::TrustList::parse(text);
+    if (!list.ok()) throw po::error(list.status().reason());
+    *target = std::move(list).value();
+  });
+}
+
+po::value_semantic* patterns(std::vector<std::string>* target) {
+  return config::text(nullptr, "NAME,...")->notifier([target](const std::string& text) {
+    *target = http::Guard::Options::patterns_of(text);
+  });
 }
 
 // Whoever names a certificate and forgets the mode believes that the port is protected.
@@ -42,6 +58,10 @@ Status check_tls_files(const char* option, bool has_mode, net::TlsMode mode,
   return {};
 }
 
+bool can_require_certificates(const SecurityOptions& options) {
+  return options.tls == net::TlsMode::kRequire && !options.files.ca.path.empty();
+}
+
 Status check_caller_options(const SecurityOptions& options) {
   if (!options.crl.path.empty() && options.files.ca.path.empty()) {
     return Status::invalid("--crl needs --ca");
@@ -55,8 +75,7 @@ Status check_caller_options(const SecurityOptions& options) {
   if (options.takes_any_peer_address && options.peer_mode() != net::TlsMode::kRequire) {
     return Status::invalid("--peer-any-address needs --peer-tls require");
   }
-  const bool can_require = options.tls == net::TlsMode::kRequire && !options.files.ca.path.empty();
-  if (!options.requires_client_certificate || can_require) return {};
+  if (!options.requires_client_certificate || can_require_certificates(options)) return {};
   return Status::invalid("--client-cert require needs --tls require and --ca");
 }
 
@@ -73,9 +92,20 @@ Status SecurityOptions::check_for_cluster() const {
 po::options_description security_options(SecurityOptions& options) {
   const auto timeout_s = static_cast<std::uint32_t>(options.handshakes.timeout.ms() / 1000);
   po::options_description group(
-      "TLS and access rules (rules edited in place need SIGHUP; certificates and swapped links do "
-      "not)");
+      "Access and TLS (rules edited in place need SIGHUP; certificates and swapped links do not)");
   po::options_description_easy_init add = group.add_options();
+  add("trust", trust_list(&options.trusted),
+      "without --access and client certificates: these may do everything, as this host and the "
+      "cluster's hosts may. Other private addresses may read and write, and the rest nothing. "
+      "_router is the next hop of the default route");
+  add("allow-host", patterns(&options.http_guard.hosts),
+      "without TLS: further names with a dot by which a browser on this host may call --http; * "
+      "stands for any text");
+  add("check-host",
+      config::word(&options.http_guard.checks_all_hosts, "CALLERS", "loopback or all",
+                   {{"loopback", false}, {"all", true}}),
+      "whose Host header is checked: loopback (the default), or all, for a container whose port is "
+      "published at loopback");
   add("tls", tls_mode(&options.tls),
       "at the client port: off (the default), offer, or require, which closes UDP");
   add("cert", config::path(&options.files.cert.path),
@@ -87,7 +117,8 @@ po::options_description security_options(SecurityOptions& options) {
   add("client-cert",
       config::word(&options.requires_client_certificate, "MODE", "optional or require",
                    {{"optional", false}, {"require", true}}),
-      "optional (the default), or require: a client without a certificate fails in the handshake");
+      "optional, or require: a client without a certificate fails in the handshake. The default is "
+      "require with --tls require and --ca but without --access");
   add("peer-tls", tls_mode(&options.peer_tls), "between replicas: off, offer or require");
   add("peer-cert", config::path(&options.peer_files.cert.path),
       "this replica's certificate for that; it names its host in the member list");
@@ -111,7 +142,7 @@ po::options_description security_options(SecurityOptions& options) {
       "member's name can act as that replica. Needs --access, with the right admin for each "
       "member");
   add("access", config::path(&options.access_file),
-      "allow only what the rules in this file grant; without it, everything is allowed");
+      "allow only what the rules in this file grant; without it, see --trust");
   add("handshakes-max", config::number(&options.handshakes.under_way_max),
       "TLS handshakes under way at a port; further connections are closed");
   add("handshakes-per-host-max", config::number(&options.handshakes.per_host_max),
@@ -122,7 +153,11 @@ po::options_description security_options(SecurityOptions& options) {
 }
 
 Status take_security_options(const po::variables_map& values, Options& options) {
-  const SecurityOptions& security = options.security;
+  SecurityOptions& security = options.security;
+  if (!values.contains("client-cert")) {
+    security.requires_client_certificate =
+        can_require_certificates(security) && security.access_file.empty();
+  }
   if (uses_redis(options) && security.peer_mode() != net::TlsMode::kOff) {
     return Status::invalid("--peer-tls is not for --replication redis: gateways have no peer port");
   }
@@ -139,7 +174,7 @@ Status take_security_options(const po::variables_map& values, Options& options) 
   if (limits.under_way_max == 0 || limits.per_host_max == 0 || limits.timeout.ns == 0) {
     return Status::invalid("a limit of 0 would let no handshake through");
   }
-  options.security.peer_handshakes = limits;
+  security.peer_handshakes = limits;
   if (security.tls != net::TlsMode::kRequire) return {};
   if (options.udp && !values["udp"].defaulted()) {
     return Status::invalid("--udp on does not go with --tls require: there is no TLS over UDP");

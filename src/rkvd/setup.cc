@@ -12,6 +12,7 @@
 #include "os/http/probes.h"
 #include "os/net/files.h"
 #include "os/net/listen_address.h"
+#include "os/net/resolver.h"
 #include "rkvd/daemon_redis_options.h"
 #include "rkvd/role_failures.h"
 #include "rpc/rpcbind/rpcbind_address.h"
@@ -120,6 +121,16 @@ Status check_ports_differ(const Options& options, const ReplicaAddress* in_file)
   return {};
 }
 
+// A heading of a bare file would be a replica. This is no failure, because a host may come later.
+void warn_of_unknown_hosts(const Options& options, const Setup& setup, Logger& logger) {
+  if (options.replicas_file.empty()) return;
+  for (const ReplicaAddress& each : setup.replicas) {
+    const Status found = net::resolve_now(each.host, each.client_port).status();
+    if (found.ok()) continue;
+    logger.warning("{}: replica {}: {}", options.replicas_file, each.id.value, found.reason());
+  }
+}
+
 }  // namespace
 
 Result<Setup> Setup::read(const Options& options, Logger& logger) {
@@ -152,6 +163,7 @@ Result<std::string> check_setup(const Options& options, Logger& logger) {
         check_ports_differ(options, own)}) {
     if (!status.ok()) return status;
   }
+  warn_of_unknown_hosts(options, setup, logger);
   const Result<std::string> secured = setup.security->check(own, listen.value());
   if (!secured.ok()) return secured;
   const Result<bool> has_read = options.restores() && !has_replica(options)

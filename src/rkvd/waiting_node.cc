@@ -40,10 +40,8 @@ WaitingNode::WaitingNode(const Environment& environment, posix::DataDirectory di
                                 environment.options.name->client_port)),
       disk_(draw_disk()),
       init_file_(directory_.path()),
-      service_(environment.client_server,
-               [this](const Greeting& greeting) {
-                 return applicant_.greeted(greeting, environment_.loop.now());
-               }),
+      service_(environment.client_server, environment.zones,
+               [this](const Greeting& greeting) { return answer_greeting(greeting); }),
       own_address_({*environment.options.name}, {}, environment.loop, environment.resolver,
                    environment.logger, [] {}),
       patience_(kRoundTimeMin),
@@ -67,10 +65,26 @@ Status WaitingNode::begin(const Ports& ports) {
   return {};
 }
 
+// A volume may be mounted at any time. So this host looks again before it tells others that it is
+// empty, and before it acts on that.
+bool WaitingNode::is_still_empty() {
+  if (environment_.data_path.look() == posix::DataPath::Target::kHere &&
+      !posix::DataDirectory::holds_replica(directory_.path())) {
+    return true;
+  }
+  environment_.restart_at_once("the data directory has changed");
+  return false;
+}
+
+Result<HostStanding> WaitingNode::answer_greeting(const Greeting& greeting) {
+  if (!is_still_empty()) return Status::unavailable("its data directory has just changed");
+  return applicant_.greeted(greeting, timers_.now());
+}
+
 // A round that only asks gives way to that of --init. One that has sent JOIN does not.
 void WaitingNode::look_for_mark() {
   mark_timer_.start(kMarkLookInterval, [this] { look_for_mark(); });
-  if (!init_file_.take_mark()) return;
+  if (!is_still_empty() || !init_file_.take_mark()) return;
   init_file_.say("asking " + environment_.options.join + " whether all hosts are empty");
   environment_.logger.info("--init tells this host to found a cluster");
   is_told_to_found_ = true;
@@ -106,7 +120,7 @@ void WaitingNode::greet(std::size_t number) {
   if (host.channel == nullptr) return take_answer(number, host.failure);
   // Here the own name may have another address than that of --listen, as 127.0.1.1 on Debian.
   if (host.channel->name() == name_ && !environment_.options.listen.empty()) {
-    return take_answer(number, applicant_.greeted(round_->greeting, timers_.now()));
+    return take_answer(number, answer_greeting(round_->greeting));
   }
   peers::greet(*host.channel, round_->greeting, round_->deadline,
                [this, round = std::weak_ptr(round_), number](Result<HostStanding> standing) {
@@ -123,6 +137,7 @@ void WaitingNode::take_answer(std::size_t number, Result<HostStanding> standing)
 }
 
 void WaitingNode::end_round() {
+  if (!is_still_empty()) return;
   round_->step = applicant_.end_round(round_->answers, timers_.now());
   const Step step = round_->step;
   if (!step.why_not_founded.empty()) {
@@ -143,6 +158,7 @@ void WaitingNode::end_round() {
 }
 
 void WaitingNode::apply(std::size_t tried) {
+  if (!is_still_empty()) return;
   if (tried == round_->step.replicas.size()) {
     return wait("the cluster has not taken this host yet." + round_->refusals);
   }

@@ -19,7 +19,8 @@
 namespace rkv::daemon {
 
 // An rkvd with --name and an empty data directory. It runs the rounds of a joining::Applicant. When
-// it has a place, it restarts the daemon, whose next start creates the replica.
+// it has a place, it restarts the daemon, whose next start creates the replica. It also
+// restarts the daemon if the directory is not empty any more, or its path leads to another one.
 class WaitingNode final : public Node {
  public:
   // It keeps the directory locked.
@@ -45,6 +46,8 @@ class WaitingNode final : public Node {
     std::unique_ptr<peers::HostCalls> calls;
   };
 
+  bool is_still_empty();
+  Result<HostStanding> answer_greeting(const Greeting& greeting);
   void look_for_mark();
   void begin_round();
   void greet(std::size_t number);

@@ -229,10 +229,12 @@ void DatagramPort::take_datagram(std::size_t index) {
   // Use msg_len: after these bytes the buffer holds those of earlier datagrams, from any sender.
   const std::string_view message(input_->bytes[index].data(), input_->headers[index].msg_len);
   const bool is_cut = (header.msg_flags & MSG_TRUNC) != 0;
+  const bool is_stranger = server_.sender_filter_ && !server_.sender_filter_(ends.peer);
+  if (is_stranger) ends.reply_size_max = message.size();
   // A cut message gets no key. It is not run, and its missing bytes may be all that distinguishes
   // it from another message.
   std::string key;
-  if (!is_cut && server_.remembers_duplicates(called_procedure(message))) {
+  if (!is_cut && !is_stranger && server_.remembers_duplicates(called_procedure(message))) {
     key = DuplicateCache::key_of(ends.peer, message);
     if (take_copy(ends, key)) return;
   }
@@ -268,7 +270,8 @@ bool DatagramPort::queue(const DatagramEnds& ends, const std::optional<Duplicate
     server_.duplicates_.answered(*call, output_.content().substr(before + kRecordMarkSize),
                                  server_.loop_.now());
   }
-  if (before + size > server_.limits_.datagram_output_max) {
+  if (before + size > server_.limits_.datagram_output_max ||
+      size - kRecordMarkSize > ends.reply_size_max) {
     output_.retract(size);
     ++server_.counters_.datagrams_not_answered;
     return true;

@@ -17,6 +17,7 @@
 #include "os/net/address.h"
 #include "os/net/event_loop.h"
 #include "rpc/caller.h"
+#include "rpc/datagram.h"
 #include "rpc/duplicate_cache.h"
 #include "rpc/record.h"
 
@@ -28,8 +29,9 @@ class DatagramPort;
 // reply must come from that address, because clients drop replies from any other.
 struct DatagramEnds {
   net::Address peer;
-  in_addr local_v4{};      // with an IPv4 peer
-  in6_pktinfo local_v6{};  // with an IPv6 one
+  in_addr local_v4{};                             // with an IPv4 peer
+  in6_pktinfo local_v6{};                         // with an IPv6 one
+  std::size_t reply_size_max = kDatagramSizeMax;  // a longer reply is dropped
 };
 
 // The sender of one datagram. Its replies go to the port's queue. Lives on the loop's stack. While

@@ -41,6 +41,8 @@ class ReplyToken {
   net::Transport transport() const { return handle_.transport; }
 
   std::uint32_t xid() const { return xid_; }
+  // In bytes, with the RPC header.
+  std::size_t call_size() const { return request_size_; }
   // The version of the program that was called.
   std::uint32_t version() const { return procedure_.version; }
 
@@ -122,6 +124,8 @@ class Reply {
           task(Reply(std::move(token), routine));
         });
   }
+  // For an answer that does not depend on T.
+  ReplyToken token() && { return std::move(token_); }
 
  private:
   Reply(ReplyToken token, XdrRoutine<T> routine) : token_(std::move(token)), routine_(routine) {}

@@ -178,6 +178,10 @@ class Server {
   // Null: none.
   void set_observer(Observer* observer) { observer_ = observer; }
   void set_accept_filter(AcceptFilter filter) { accept_filter_ = std::move(filter); }
+  // The sender of a datagram can be forged, so a server must not multiply traffic towards it. A
+  // sender that this filter refuses gets no reply that is longer than its call: such a reply is
+  // dropped. Its calls are not remembered either.
+  void set_sender_filter(AcceptFilter filter) { sender_filter_ = std::move(filter); }
   // A connection without a right is a newcomer while it may still begin TLS, and a stranger after
   // its handshake or its first other call. Beyond strangers_max, an old stranger is closed. At a
   // limit of connections, a stranger or else a newcomer is closed for the new connection. Open
@@ -287,6 +291,7 @@ class Server {
   std::size_t turn_output_ = 0;  // bytes of replies made for connections in this turn
   bool refusing_ = false;        // new calls get the stop reply: the server shuts down
   AcceptFilter accept_filter_;
+  AcceptFilter sender_filter_;
   RightCheck right_check_;  // empty: every caller has rights
   Crowd newcomers_;
   Crowd strangers_;

@@ -42,10 +42,10 @@ ReadDump read_dump(std::string_view text, std::size_t piece_size) {
   std::string lines;
   Result<std::optional<DumpReader::Entry>> entry = dump.next();
   for (; entry.ok() && entry.value(); entry = dump.next()) {
-    const auto& [key, value, lease] = *entry.value();
+    const auto& [key, value, lease, version] = *entry.value();
     RKV_CHECK(!key.empty() && key.size() <= kKeySizeMax, "a key is within its limits");
     read.entries.emplace_back(key, value);
-    lines += dump_entry(key, value, lease);
+    lines += dump_entry(key, value, lease, version);
   }
   check_dump_reason(entry.status());
   read.failure = entry.status().reason();

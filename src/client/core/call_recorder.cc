@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -243,7 +244,8 @@ class CallRecorder::State {
 };
 
 Result<std::unique_ptr<CallRecorder>> CallRecorder::open(const std::string& path) {
-  const int descriptor = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
+  const int descriptor =
+      ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, S_IRUSR | S_IWUSR);
   if (descriptor < 0) {
     return Status::internal(fmt::format("{}: the history cannot be opened: {}", path,
                                         std::generic_category().message(errno)));

@@ -45,6 +45,7 @@ Status AuthConfig::check_users() const {
 
 void AuthConfig::log_doubts(Logger& logger) const {
   for (const std::string& each : users_.dead_lines()) logger.warning("{}", each);
+  if (!users_.why_weak().empty()) logger.warning("{}", users_.why_weak());
   for (const std::string& each : doubtful_rules_) logger.warning("{}", each);
 }
 

@@ -118,6 +118,12 @@ Result<Users> Users::parse(std::string bytes, const std::string& file_name) {
   }
   // An editor empties a file before it writes it.
   if (users.empty()) return Status::invalid(file_name + ": it has no user");
+  if (secret.empty()) {
+    users.why_weak_ = fmt::format(
+        "{0}: it has no secret for the tokens, so a hash is as good as a login; add one with: echo "
+        "\"# {1} $(openssl rand -hex {2})\" >>{0}",
+        file_name, access::kTokenSecretMark, access::kTokenSecretSize);
+  }
   for (auto& [name, user] : users.by_name_) user.token = token_of(user, secret);
   return users;
 }

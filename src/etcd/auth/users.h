@@ -28,6 +28,8 @@ class Users {
   bool empty() const { return by_name_.empty(); }
   // A reason for each of the first lines that look like a hash, but fit no password.
   const std::vector<std::string>& dead_lines() const { return dead_lines_; }
+  // A reason with the remedy if the file has no secret; else empty.
+  const std::string& why_weak() const { return why_weak_; }
   // In their bytewise order.
   std::vector<std::string> names() const;
   // Null if there is none.
@@ -43,6 +45,7 @@ class Users {
 
   std::map<std::string, User, std::less<>> by_name_;
   std::vector<std::string> dead_lines_;
+  std::string why_weak_;
 };
 
 // HMAC with SHA-256.

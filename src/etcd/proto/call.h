@@ -98,6 +98,8 @@ class Service {
   // Hears of a request that was refused before it could run, because it is kTooLarge.
   virtual void note_too_large() {}
   virtual void note_left_out(const LeftOut& /*left_out*/) {}
+  // Hears of a request that was refused for its Origin or Host.
+  virtual void note_foreign_page(const Call& /*call*/, const std::string& /*reason*/) {}
   // Hears of a call that is dropped because its client does not read.
   virtual void note_stalled(const Call& /*call*/) {}
   // For a stream; null if the call has ended.

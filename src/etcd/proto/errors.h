@@ -82,6 +82,17 @@ constexpr Error kNoLeaderKey{Code::kUnknown, "the field leader must be provided"
 constexpr Error kNotReady{Code::kUnavailable, "rkv-etcd has not reached its cluster yet"};
 constexpr Error kVoidToken{Code::kUnavailable, "the token of this stream is not valid any more"};
 constexpr Error kNewCluster{Code::kUnavailable, "another cluster of rkv answers now"};
+constexpr Error kUntrusted{Code::kPermissionDenied,
+                           "rkv-etcd refuses this call from this address: see its options --trust "
+                           "and --access"};
+constexpr Error kForeignOrigin{Code::kPermissionDenied,
+                               "rkv-etcd refuses web pages that --allow-origin does not list"};
+constexpr Error kForeignHost{Code::kPermissionDenied,
+                             "rkv-etcd refuses this Host: call it by its address, or list the name "
+                             "in --allow-host"};
+constexpr Error kTooDeep{Code::kInvalidArgument,
+                         "the Txn is nested too deeply for a reply in JSON"};
+constexpr Error kUnprintable{Code::kInternal, "the reply has no form in JSON"};
 constexpr Error kNoAlarms{Code::kUnimplemented, "rkv has no alarms: use rkv limit to stop puts"};
 constexpr Error kSnapshotUnderWay{Code::kResourceExhausted,
                                   "this gateway is making another snapshot"};

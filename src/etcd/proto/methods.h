@@ -67,6 +67,7 @@ struct Method {
     return id == Id::kWatch || id == Id::kKeepAlive || id == Id::kObserve || id == Id::kSnapshot ||
            id == Id::kWatchServing || id == Id::kRangeStream;
   }
+  bool is_probe() const { return id == Id::kHealth || id == Id::kLive || id == Id::kReady; }
   // Whether a Stream serves it.
   bool is_stream() const { return has_many_replies() || id == Id::kLock || id == Id::kCampaign; }
 };

@@ -1,10 +1,12 @@
 // etcd's API as JSON over HTTP/1.1: one call at a time. The body of a stream has all its requests,
 // one object after another, and the response has a line for each reply.
 
+#include <etcd.pb.h>
 #include <fmt/format.h>
 #include <google/protobuf/message.h>
 #include <google/protobuf/util/json_util.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -20,18 +22,40 @@ constexpr std::string_view kJsonType = "application/json";
 constexpr std::string_view kMetadataPrefix = "grpc-metadata-";  // of a header
 constexpr std::size_t kBodySizeMax = 2 * kMessageSizeMax;       // bytes are in base64
 
-std::string json_of(const Message& message, const ReplyParts& parts) {
+// protobuf prints messages up to a depth of 64. Each Txn within another one takes two levels of the
+// reply, and the pairs of its ranges three more.
+constexpr int kNestedTxnsMax = 30;
+
+// The parser bounds the recursion.
+int count_nested(const pb::TxnRequest& txn) {
+  int depth = 0;
+  for (const auto* const steps : {&txn.success(), &txn.failure()}) {
+    for (const pb::RequestOp& step : *steps) {
+      if (step.has_request_txn()) depth = std::max(depth, 1 + count_nested(step.request_txn()));
+    }
+  }
+  return depth;
+}
+
+bool is_too_deep(const Method& method, const Message& request) {
+  return method.id == Method::Id::kTxn &&
+         count_nested(static_cast<const pb::TxnRequest&>(request)) > kNestedTxnsMax;
+}
+
+// Nothing if protobuf cannot print it.
+std::optional<std::string> json_of(const Message& message, const ReplyParts& parts) {
   if (!parts.empty()) {
     const std::unique_ptr<Message> whole(message.New());
     whole->CopyFrom(message);
-    for (const auto& part : parts) RKV_CHECK(whole->MergeFromString(part->bytes), "a part decodes");
+    for (const auto& part : parts) {
+      if (!whole->MergeFromString(part->bytes)) return std::nullopt;
+    }
     return json_of(*whole, {});
   }
   google::protobuf::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
   std::string json;
-  const bool is_printed = google::protobuf::util::MessageToJsonString(message, &json, options).ok();
-  RKV_CHECK(is_printed, "each reply has a form in JSON");
+  if (!google::protobuf::util::MessageToJsonString(message, &json, options).ok()) return {};
   return json;
 }
 
@@ -60,11 +84,13 @@ class JsonCall final : public Call {
 
   void send_parts(const Message& head, const ReplyParts& parts) override {
     if (!is_open()) return;
-    if (!has_many_replies) return respond(Code::kOk, json_of(head, parts));
+    const std::optional<std::string> json = json_of(head, parts);
+    if (!json) return end(kUnprintable);
+    if (!has_many_replies) return respond(Code::kOk, *json);
     if (!std::exchange(has_responded_, true)) {
       output += http::response_head(http_status_of(Code::kOk), kJsonType, {}, keeps_alive_);
     }
-    add_chunk(fmt::format("{{\"result\":{}}}\n", json_of(head, parts)));
+    add_chunk(fmt::format("{{\"result\":{}}}\n", *json));
   }
 
   void end(const Error& error) override {
@@ -188,11 +214,25 @@ class JsonSession final : public Session {
     call_->end(error);
   }
 
+  // Probes and metrics tell a page nothing, and their callers may have any name for the server.
+  Error check_page(const http::Request& request, const Method* method) const {
+    const http::Guard* const guard = environment_.guard;
+    const bool is_open =
+        method != nullptr && (method->is_probe() || method->id == Method::Id::kMetrics);
+    if (guard == nullptr || is_open) return {};
+    const Status origin = guard->check_origin(request);
+    const Status status = origin.ok() ? guard->check_host(call_->origin->address, request) : origin;
+    if (status.ok()) return {};
+    environment_.service.note_foreign_page(*call_, status.reason());
+    return origin.ok() ? kForeignHost : kForeignOrigin;
+  }
+
   void begin(const http::Request& request) {
     call_ =
         std::make_shared<JsonCall>(environment_, request.keeps_alive && request.method != "HEAD");
     call_->wants_body = request.method != "HEAD";
     const Method* const method = method_of(request);
+    if (const Error error = check_page(request, method); !error.ok()) return call_->end(error);
     if (method == nullptr) {
       const LeftOut& left_out =
           left_out_at(find_http_method(request.path) == nullptr ? request.path : "");
@@ -217,6 +257,7 @@ class JsonSession final : public Session {
       const std::unique_ptr<Message> request(method.request.New());
       if (const Error error = parser.next(*request); !error.ok()) return refuse(error);
       if (!method.is_stream() && !parser.is_at_end()) return call_->end(kTwoObjects);
+      if (is_too_deep(method, *request)) return call_->end(kTooDeep);
       if (!method.is_stream()) return environment_.service.run(method, *request, call_);
       call_->stream->on_request(*request);
     }

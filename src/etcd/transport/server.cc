@@ -108,7 +108,7 @@ class Server::Connection final : public net::EventLoop::Handler {
     Origin origin{from_, {}};
     if (const net::TlsPeer* const peer = stream_->tls_peer()) origin.tls = *peer;
     session_ = make({server_.service_, [this] { wake(); }, std::make_shared<Origin>(origin),
-                     server_.shared_bytes_});
+                     server_.shared_bytes_, &server_.guard_});
     waits_since_ = kNever;
     session_->take(std::exchange(beginning_, {}), server_.loop_.now());
   }
@@ -179,9 +179,11 @@ class Server::Connection final : public net::EventLoop::Handler {
 };
 
 Server::Server(net::EventLoop& loop, Logger& logger, Service& service, Budget& memory,
-               const Limits& limits, const std::shared_ptr<const net::TlsContext>& tls)
+               const Limits& limits, const std::shared_ptr<const net::TlsContext>& tls,
+               const http::Guard& guard)
     : loop_(loop),
       service_(service),
+      guard_(guard),
       memory_(memory),
       reserved_(memory),
       port_(loop, logger, "clients of etcd", {limits.connections_max},

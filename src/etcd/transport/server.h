@@ -14,6 +14,7 @@
 #include "etcd/proto/call.h"
 #include "etcd/proto/memory_budget.h"
 #include "etcd/transport/stall_timer.h"
+#include "os/http/guard.h"
 #include "os/net/byte_stream.h"
 #include "os/net/event_loop.h"
 #include "os/net/listen_address.h"
@@ -38,7 +39,8 @@ class Server {
   // roots, every client must show a certificate from them. While `memory` is exceeded, the
   // connection with the most of it is closed.
   Server(net::EventLoop& loop, Logger& logger, Service& service, Budget& memory,
-         const Limits& limits, const std::shared_ptr<const net::TlsContext>& tls);
+         const Limits& limits, const std::shared_ptr<const net::TlsContext>& tls,
+         const http::Guard& guard);
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
@@ -64,6 +66,7 @@ class Server {
 
   net::EventLoop& loop_;
   Service& service_;
+  const http::Guard& guard_;
   const Budget& memory_;
   Reservation reserved_;  // for all connections
   net::Port port_;

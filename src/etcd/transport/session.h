@@ -8,6 +8,7 @@
 
 #include "base/time.h"
 #include "etcd/proto/call.h"
+#include "os/http/guard.h"
 
 namespace rkv::etcd {
 
@@ -21,6 +22,7 @@ class Session {
     std::shared_ptr<const Origin> origin = nullptr;
     // Sessions share events. The sum of their bytes() exceeds their memory by this amount.
     std::shared_ptr<std::size_t> shared_bytes = std::make_shared<std::size_t>();
+    const http::Guard* guard = nullptr;  // must outlive the session; null: nothing is checked
   };
 
   virtual ~Session() = default;

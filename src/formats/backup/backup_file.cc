@@ -40,7 +40,6 @@ Status BackupFile::as_fault_of_file(const Status& failure) const {
 }
 
 Status BackupFile::begin(const Options& options) {
-  first_lease_id_ = options.first_lease_id;
   const bool is_regular = file_->is_regular();
   if (options.is_read_twice && !is_regular) {
     auto copy = input::InputFile::spool({}, *file_, options.spool_folder);
@@ -130,7 +129,9 @@ Status BackupFile::read_dump(FunctionRef<Status(restore::Record& record)> visito
   std::optional<DumpReader::Entry> entry = std::move(first_entry_);
   while (entry) {
     restore::Record record{std::move(entry->key),
-                           {.value = std::move(entry->value), .lease = entry->lease.id},
+                           {.value = std::move(entry->value),
+                            .version = keeps_versions_ ? entry->version : 0,
+                            .lease = entry->lease.id},
                            entry->lease.ttl_ms};
     if (Status status = visitor(record); !status.ok()) return status;
     Result<std::optional<DumpReader::Entry>> next = dump_->next();
@@ -162,6 +163,9 @@ Status BackupFile::count(const restore::Record& record) {
   contents_.keys += keys;
   contents_.bytes += record.key.size() + record.entry.value.size();
   contents_.level |= restore::level_of(record);
+  if (snapshot_ == nullptr && record.entry.version > kDumpKeyVersionMax) {
+    return Status::invalid("it has an impossible version for the key " + printable(record.key));
+  }
   if (record.entry.lease == 0) return {};
   const auto [lease, is_new] = keys_of_lease_.try_emplace(record.entry.lease);
   lease->second += keys;
@@ -188,6 +192,10 @@ std::string BackupFile::header_hex() const {
 
 std::string BackupFile::hash() const {
   return snapshot_ == nullptr ? dump_->reader().hash().bytes() : snapshot_->digest();
+}
+
+std::string BackupFile::versions_hash() const {
+  return snapshot_ == nullptr ? dump_->reader().hash().versions_bytes() : "";
 }
 
 Status BackupFile::check_has_all_keys() const {

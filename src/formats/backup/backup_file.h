@@ -28,11 +28,18 @@ class BackupFile {
     // read twice.
     std::string spool_folder;
     bool is_read_twice = false;
-    // Not 0: the leases of a snapshot get the ids from this one on.
-    kv::LeaseId first_lease_id = 0;
   };
   // "-" is standard input. Reads the header of a dump, and checks a snapshot whole.
   static Result<std::unique_ptr<BackupFile>> open(const std::string& path, const Options& options);
+
+  // Whether this is a snapshot that rkv-etcd has saved, which is a backup and not a move from etcd.
+  bool is_of_gateway() const { return snapshot_ != nullptr && snapshot_->is_of_gateway(); }
+  // Before read(): gives the leases of a snapshot consecutive new ids, so that no old holder can
+  // renew them. The same `seed` gives the same ids. They are below 2^63: etcd's ids have a sign.
+  void renumber_leases(std::uint64_t seed) { first_lease_id_ = seed / 4 + 1; }
+
+  // The records of a dump get no versions from now on.
+  void forget_versions() { keeps_versions_ = false; }
 
   // Visits all records, up to the first failure. A dump is known to be good only at the end. A
   // second call fails if the file has changed.
@@ -51,9 +58,11 @@ class BackupFile {
   // Of a dump: the hash of its header. Of a snapshot: its digest.
   std::string header_hex() const;
 
-  // These two need a read() that has succeeded.
+  // These three need a read() that has succeeded.
   // The hash of a dump's keys, 16 bytes, or the SHA-256 of a snapshot.
   std::string hash() const;
+  // The hash of a dump's versions, 16 bytes; empty if it has none.
+  std::string versions_hash() const;
   // kInvalid for the dump of a range.
   Status check_has_all_keys() const;
 
@@ -78,7 +87,8 @@ class BackupFile {
   std::optional<DumpReader::Entry> first_entry_;
   std::unique_ptr<snapshot::Reader> snapshot_;
   std::optional<std::uint64_t> modified_s_;
-  kv::LeaseId first_lease_id_ = 0;
+  kv::LeaseId first_lease_id_ = 0;  // 0: the leases keep their ids
+  bool keeps_versions_ = true;
   bool was_read_ = false;
   restore::Contents contents_;
   std::map<kv::LeaseId, std::uint64_t> keys_of_lease_;

@@ -24,6 +24,7 @@ constexpr std::uint64_t kFormatVersion = 1;
 
 constexpr const char* kHashField = "xxh3_128";
 constexpr const char* kHeaderHashField = "header_xxh3_128";
+constexpr const char* kVersionsHashField = "versions_xxh3_128";
 
 // All fields that a dump without a hash of its header can have there. New fields do not belong
 // here: they come with that hash.
@@ -75,12 +76,17 @@ void append_bytes_field(std::string& line, std::string_view name, std::string_vi
 
 struct DumpHash::State {
   XXH3_state_t xxh3;
+  XXH3_state_t versions;
 };
 
-DumpHash::DumpHash() : state_(std::make_unique<State>()) { XXH3_128bits_reset(&state_->xxh3); }
+DumpHash::DumpHash() : state_(std::make_unique<State>()) {
+  XXH3_128bits_reset(&state_->xxh3);
+  XXH3_128bits_reset(&state_->versions);
+}
 DumpHash::~DumpHash() = default;
 
-void DumpHash::add(std::string_view key, std::string_view value, const DumpLease& lease) {
+void DumpHash::add(std::string_view key, std::string_view value, const DumpLease& lease,
+                   std::uint64_t version) {
   for (const std::string_view bytes : {key, value}) {
     std::string size;
     append_uint64(size, bytes.size());
@@ -93,12 +99,20 @@ void DumpHash::add(std::string_view key, std::string_view value, const DumpLease
     append_uint64(numbers, lease.ttl_ms);
     XXH3_128bits_update(&state_->xxh3, numbers.data(), numbers.size());
   }
+  std::string number;
+  append_uint64(number, version);
+  XXH3_128bits_update(&state_->versions, number.data(), number.size());
+  has_versions_ |= version != 0;
   ++keys_;
 }
 
 std::string DumpHash::bytes() const { return canonical_bytes(XXH3_128bits_digest(&state_->xxh3)); }
 
 std::string DumpHash::hex() const { return to_hex(bytes()); }
+
+std::string DumpHash::versions_bytes() const {
+  return has_versions_ ? canonical_bytes(XXH3_128bits_digest(&state_->versions)) : "";
+}
 
 // Not over the bytes of the line: tools for JSON change blanks, line ends and the order of fields.
 void DumpHash::set_header(const Json& fields) {
@@ -112,13 +126,15 @@ void DumpHash::set_header(const Json& fields) {
 
 std::string dump_header(const Json& fields) { return to_line(with_version(fields)) + "\n"; }
 
-std::string dump_entry(std::string_view key, std::string_view value, const DumpLease& lease) {
-  constexpr std::size_t kNamesSize = 128;  // with a lease
+std::string dump_entry(std::string_view key, std::string_view value, const DumpLease& lease,
+                       std::uint64_t version) {
+  constexpr std::size_t kNamesSize = 160;  // with a version and a lease
   std::string line = "{";
   line.reserve((key.size() + value.size()) / 3 * 4 + kNamesSize);
   append_bytes_field(line, "key", key);
   line += ',';
   append_bytes_field(line, "value", value);
+  if (version != 0) line.append(R"(,"version":)").append(std::to_string(version));
   if (lease.id != 0) line += fmt::format(R"(,"lease":"{:x}","ttl_ms":{})", lease.id, lease.ttl_ms);
   line += "}\n";
   return line;
@@ -127,6 +143,7 @@ std::string dump_entry(std::string_view key, std::string_view value, const DumpL
 std::string dump_end(const DumpHash& hash) {
   Json end = {{"keys", hash.keys()}, {kHashField, hash.hex()}};
   if (!hash.header_hex().empty()) end[kHeaderHashField] = hash.header_hex();
+  if (!hash.versions_bytes().empty()) end[kVersionsHashField] = to_hex(hash.versions_bytes());
   return to_line(end) + "\n";
 }
 
@@ -148,6 +165,10 @@ Result<std::optional<DumpReader::Entry>> DumpReader::take(std::string_view line)
   if (ended_ && !ignores_hash_) return failure("there is text after the end of the dump");
   const Json json = parser_.parse(line);
   if (json.is_object()) return take_json(json);
+  if (line == "{" || line == "{\r") {
+    return failure(
+        "a dump has one object on each line, but this one is indented; 'jq -c .' mends it");
+  }
   const Status limits = check_json_limits(line, kDumpLineItemsMax);
   if (!limits.ok()) return failure(limits.reason(), limits.code());
   return failure("this is not a JSON object in UTF-8; is the dump cut off here?");
@@ -175,8 +196,9 @@ Result<std::optional<DumpReader::Entry>> DumpReader::take_json(const Json& json)
   }
   const Result<DumpLease> lease = lease_of(json);
   if (!lease.ok()) return lease.status();
-  hash_.add(*key, *value, lease.value());
-  return std::optional(Entry{*std::move(key), *std::move(value), lease.value()});
+  const std::uint64_t version = find_number(json, "version").value_or(0);
+  hash_.add(*key, *value, lease.value(), version);
+  return std::optional(Entry{*std::move(key), *std::move(value), lease.value(), version});
 }
 
 // Version 1 ignores unknown fields. An edited dump may have lost its header.
@@ -240,6 +262,11 @@ Status DumpReader::take_end(const Json& json) {
   }
   if (find_bytes(json, kHashField) != hash_.hex()) {
     return failure(with_advice("the hash differs: the dump has been changed or damaged"));
+  }
+  if (json.contains(kVersionsHashField) &&
+      find_bytes(json, kVersionsHashField) != to_hex(hash_.versions_bytes())) {
+    return failure(
+        with_advice("the hash of the versions differs: the dump has been changed or corrupted"));
   }
   if (!json.contains(kHeaderHashField)) return Status();
   is_header_checked_ = find_bytes(json, kHeaderHashField) == hash_.header_hex();

@@ -17,7 +17,7 @@
 namespace rkv {
 
 // The lines of a dump, as rkv(1) describes them: a header, a line for each key in bytewise
-// order, and an end with the number of keys, their hash, and the hash of the header.
+// order, and an end with the number of keys and the hashes.
 
 // The beginning of the first line of every dump.
 constexpr std::string_view kDumpBeginning = "{\"rkv_dump\":";
@@ -38,9 +38,13 @@ struct DumpLease {
   std::uint64_t ttl_ms = 0;
 };
 
-// The hashes in the end of a dump. Both are XXH3 with 128 bits. One is over every key and value,
-// each as its length (8 bytes, big-endian) and its bytes, and over the id and the TTL of a lease.
-// The other one is over the header.
+// The highest version of a key that a dump may have. JSON tools keep larger numbers inexactly.
+constexpr std::uint64_t kDumpKeyVersionMax = std::uint64_t{1} << 53;
+
+// The hashes in the end of a dump, all XXH3 with 128 bits. The first one is over every key and
+// value, each as its length (8 bytes, big-endian) and its bytes, and over the id and the TTL of a
+// lease. The second one is over the header. The third one is over the version of every key, as 8
+// bytes; it stands apart, so that a reader that knows no versions can still check the rest.
 class DumpHash {
  public:
   DumpHash();
@@ -48,10 +52,13 @@ class DumpHash {
   DumpHash(const DumpHash&) = delete;
   DumpHash& operator=(const DumpHash&) = delete;
 
-  void add(std::string_view key, std::string_view value, const DumpLease& lease = {});
+  // `version`: of the key; 0 if the dump does not have it.
+  void add(std::string_view key, std::string_view value, const DumpLease& lease = {},
+           std::uint64_t version = 0);
   std::uint64_t keys() const { return keys_; }
   std::string bytes() const;  // 16, in the canonical order
   std::string hex() const;
+  std::string versions_bytes() const;  // 16; empty if no key has a version
 
   // `fields`: as for dump_header(), or a header that was read. Their order does not matter.
   void set_header(const Json& fields);
@@ -65,11 +72,13 @@ class DumpHash {
   std::uint64_t keys_ = 0;
   std::string header_hex_;
   bool has_leases_ = false;
+  bool has_versions_ = false;
 };
 
 // Each line ends with a newline. `fields` follow the version of the format, or replace it.
 std::string dump_header(const Json& fields);
-std::string dump_entry(std::string_view key, std::string_view value, const DumpLease& lease = {});
+std::string dump_entry(std::string_view key, std::string_view value, const DumpLease& lease = {},
+                       std::uint64_t version = 0);
 std::string dump_end(const DumpHash& hash);
 
 // The range that a dump is of: a prefix, or else its bounds. An empty bound is none.
@@ -93,6 +102,7 @@ class DumpReader {
     std::string key;
     std::string value;
     DumpLease lease = {};
+    std::uint64_t version = 0;  // 0: the line has none
   };
 
   // Takes a line without its newline. Returns an entry, or nothing for the header and the end. If

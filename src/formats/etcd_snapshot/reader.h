@@ -50,6 +50,8 @@ class Reader {
   const Contents& contents() const { return contents_; }
   // The SHA-256 that stands for the file.
   const std::string& digest() const { return file_.digest(); }
+  // Whether rkv-etcd has written the file. etcd always writes a bucket of its members.
+  bool is_of_gateway() const { return !file_.has_bucket("members"); }
   // Visits each key once, in the order of the revisions, up to the first failure. A key whose lease
   // has no record comes without a lease.
   Status visit(FunctionRef<Status(const KeyRecord& record)> visitor) const;

@@ -1,26 +1,22 @@
 #include "model/access/access_file.h"
 
 #include <fmt/format.h>
-#include <netinet/in.h>
 
 #include <algorithm>
 #include <charconv>
-#include <cstring>
 #include <optional>
 #include <string_view>
 #include <system_error>
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/host_name.h"
 #include "base/limits.h"
 #include "base/parse_number.h"
 #include "base/plain_text.h"
 
 namespace rkv::access {
 namespace {
-
-constexpr unsigned kAddressBits = 128;
-constexpr unsigned kMappedBits = 96;  // before an IPv4 address
 
 // Text that was copied from a web page may have no-break spaces.
 std::size_t blank_at(std::string_view text) {
@@ -88,26 +84,6 @@ Result<std::vector<std::string>> words_of_line(std::string_view text) {
   }
 }
 
-Result<Network> parse_network(std::string_view text) {
-  const std::size_t slash = text.find('/');
-  const std::string_view host = text.substr(0, slash);
-  const Result<net::Address> address = net::Address::parse(host, 0);
-  if (!address.ok()) {
-    return Status::invalid(printable(text) + " is no IP address; a host name needs a 'name' line");
-  }
-  const unsigned hidden = address.value().family() == AF_INET ? kMappedBits : 0;
-  std::optional<unsigned> bits = kAddressBits - hidden;
-  if (slash != std::string_view::npos) bits = parse_number(text.substr(slash + 1), 0U, *bits);
-  if (!bits) {
-    return Status::invalid(fmt::format("{}: behind / comes a number from 0 to {}", printable(text),
-                                       kAddressBits - hidden));
-  }
-  const Network network = Network::of(address.value(), hidden + *bits);
-  if (network.bytes == Network::of(address.value(), kAddressBits).bytes) return network;
-  return Status::invalid(printable(text) +
-                         " has bits behind its mask: write the network, or the address alone");
-}
-
 Status take_who(const std::string& kind, const std::string& who, AccessLine& line) {
   if (kind == "cn" || kind == "user") {
     line.kind = kind == "cn" ? AccessLine::Kind::kCommonName : AccessLine::Kind::kUser;
@@ -121,9 +97,10 @@ Status take_who(const std::string& kind, const std::string& who, AccessLine& lin
                            ", so write a line for each");
   }
   if (kind == "net") {
-    const Result<Network> network = parse_network(who);
+    const Result<net::Network> network = net::Network::parse(who);
     if (network.ok()) line.network = network.value();
-    return network.status();
+    if (network.ok() || !check_host(who).ok()) return network.status();
+    return Status::invalid(network.status().reason() + "; a host name needs a 'name' line");
   }
   const Result<net::Address> numeric = net::Address::parse(who, 0);
   line.name = numeric.ok() ? numeric.value().host() : in_lower_case(who);
@@ -186,22 +163,6 @@ std::string doubt_about(const AccessLine& line, std::string_view text, const Dou
 }
 
 }  // namespace
-
-Network Network::of(const net::Address& address, unsigned bits) {
-  Network network{{}, bits};
-  if (address.family() == AF_INET) {
-    network.bytes[10] = network.bytes[11] = 0xff;
-    std::memcpy(&network.bytes[12], &reinterpret_cast<const sockaddr_in*>(address.raw())->sin_addr,
-                sizeof(in_addr));
-  } else {
-    std::memcpy(network.bytes.data(),
-                &reinterpret_cast<const sockaddr_in6*>(address.raw())->sin6_addr, sizeof(in6_addr));
-  }
-  for (unsigned i = bits / 8; i < network.bytes.size(); ++i) {
-    network.bytes[i] &= static_cast<std::uint8_t>(i == bits / 8 ? 0xff00U >> bits % 8 : 0);
-  }
-  return network;
-}
 
 Result<std::vector<AccessLine>> parse_access_file(std::string bytes, const std::string& file_name,
                                                   Doubts* doubts) {

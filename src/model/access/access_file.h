@@ -1,6 +1,5 @@
 #pragma once
 
-#include <array>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
@@ -9,25 +8,15 @@
 #include <vector>
 
 #include "base/status.h"
-#include "os/net/address.h"
+#include "os/net/network.h"
 
 namespace rkv::access {
-
-// A range of IP addresses. An IPv4 address is kept as an IPv6 address that maps it.
-struct Network {
-  std::array<std::uint8_t, 16> bytes{};  // 0 behind `bits`
-  unsigned bits = 0;
-
-  // The network with this many of the address's 128 bits.
-  static Network of(const net::Address& address, unsigned bits);
-  auto operator<=>(const Network&) const = default;
-};
 
 // A line of an access file. docs/security.txt describes the file.
 struct AccessLine {
   enum class Kind : std::uint8_t { kName, kCommonName, kUser };
   std::string name;  // as in net::TlsPeer, or of a user; empty: the line is for `network`
-  Network network;
+  net::Network network;
   bool is_admin = false;
   bool may_read = false;
   bool may_write = false;

@@ -97,7 +97,7 @@ bool AccessRules::any(const Caller& caller, FunctionRef<bool(const Granted&)> te
   if (holds(by_common_name_, caller.common_name())) return true;
   if (caller.address.raw_size() == 0) return false;
   return std::ranges::any_of(network_bits_, [&](unsigned bits) {
-    const auto found = by_network_.find(Network::of(caller.address, bits));
+    const auto found = by_network_.find(net::Network::of(caller.address, bits));
     return found != by_network_.end() && test(found->second);
   });
 }

@@ -97,7 +97,7 @@ class AccessRules {
   ByName by_name_;
   ByName by_common_name_;
   ByName by_user_;
-  std::map<Network, Granted> by_network_;
+  std::map<net::Network, Granted> by_network_;
   std::set<unsigned> network_bits_;
   std::uint64_t hash_ = 0;
 };

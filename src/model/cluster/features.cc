@@ -8,10 +8,10 @@ namespace rkv {
 namespace {
 
 // By the number of the bit.
-constexpr std::array<std::string_view, 20> kFeatureNames = {
+constexpr std::array<std::string_view, 21> kFeatureNames = {
     "features", "state-changes", "watch",     "leases", "access",     "report", "large",
     "recent",   "trace",         "lease-ttl", "notes",  "restore",    "counts", "undo",
-    "lineage",  "many-ttls",     "replaced",  "room",   "host-names", "steps"};
+    "lineage",  "many-ttls",     "replaced",  "room",   "host-names", "steps",  "versions"};
 static_assert(kOwnFeatures >> kFeatureNames.size() == 0, "each feature has a name");
 
 }  // namespace

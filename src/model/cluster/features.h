@@ -29,13 +29,15 @@ constexpr Features kFeatureReplaced = 65536;    // a WATCH of the replaced entri
 constexpr Features kFeatureRoom = 131072;       // TIMES tells the room of the history
 constexpr Features kFeatureHostNames = 262144;  // GREET, and JOIN with a name
 constexpr Features kFeatureSteps = 524288;      // WATCH names the step of each event
+constexpr Features kFeatureVersions = 1048576;  // RESTORE keeps versions; case 1 of LINEAGE
 
 // Those of this program.
 constexpr Features kOwnFeatures =
     kFeatureFeatures | kFeatureStateChanges | kFeatureWatch | kFeatureLeases | kFeatureAccess |
     kFeatureReport | kFeatureLarge | kFeatureRecent | kFeatureTrace | kFeatureLeaseTtl |
     kFeatureNotes | kFeatureRestore | kFeatureCounts | kFeatureUndo | kFeatureLineage |
-    kFeatureManyTtls | kFeatureReplaced | kFeatureRoom | kFeatureHostNames | kFeatureSteps;
+    kFeatureManyTtls | kFeatureReplaced | kFeatureRoom | kFeatureHostNames | kFeatureSteps |
+    kFeatureVersions;
 
 // The counters of STATUS with the features of a server, and with those that it shares with all its
 // peers.

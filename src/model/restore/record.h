@@ -13,7 +13,8 @@ namespace rkv::restore {
 
 // A key or a lease of a backup: kv_restore_record in kv.x.
 //
-// A dump has keys only. Their versions and revisions are 0, and each has the TTL of its lease.
+// A dump has keys only. Their revisions are 0, as is a version that is not known, and each has the
+// TTL of its lease.
 // A snapshot begins with its leases, as records without a key. Its keys have no TTL.
 struct Record {
   std::string key;

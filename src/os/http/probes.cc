@@ -60,17 +60,20 @@ Probes::Probes(Server& server, net::EventLoop& loop, std::string prefix, Metrics
   metrics.add_gauge(
       "http_connections", "open connections at the port of --http",
       [&server] { return server.connections(); }, Metric::Shown::kNowhere);
-  server.add("/metrics", [&metrics, prefix = std::move(prefix)](const Server::Respond& respond) {
+  const auto show_metrics = [&metrics, prefix = std::move(prefix)](const Server::Respond& respond) {
     respond({.content_type = kPrometheusType, .body = prometheus_text(prefix, metrics)});
-  });
-  server.add("/livez", [](const Server::Respond& respond) { respond({.body = "ok\n"}); });
-  server.add("/readyz", [this](Server::Respond respond) {
+  };
+  const auto say_live = [](const Server::Respond& respond) { respond({.body = "ok\n"}); };
+  const auto say_ready = [this](Server::Respond respond) {
     when_tried([this, respond = std::move(respond)](const Status& tried) {
       const Status status = tried.ok() && gate_ ? gate_() : tried;
       if (status.ok()) return respond({.body = "ok\n"});
       respond({.status = kServiceUnavailable, .body = "not ready: " + status.reason() + '\n'});
     });
-  });
+  };
+  server.add("/metrics", show_metrics, Server::Kind::kMetrics);
+  server.add("/livez", say_live, Server::Kind::kProbe);
+  server.add("/readyz", say_ready, Server::Kind::kProbe);
 }
 
 void Probes::when_tried(TrialDone done) {

@@ -14,6 +14,7 @@ namespace {
 constexpr const char* kHttpName = "http port";
 constexpr Duration kHttpSweepInterval = seconds(1);
 constexpr Duration kLingerTime = seconds(2);  // for the client to close after the last response
+constexpr int kForbidden = 403;
 constexpr int kNotFound = 404;
 constexpr int kMethodNotAllowed = 405;
 
@@ -34,13 +35,13 @@ class Server::Connection final : public net::EventLoop::Handler,
                                  public std::enable_shared_from_this<Connection> {
  public:
   Connection(Server& server, Number number, std::unique_ptr<net::ByteStream> stream,
-             std::string host)
-      : server_(server), number_(number), stream_(std::move(stream)), host_(std::move(host)) {
+             const net::Address& from)
+      : server_(server), number_(number), stream_(std::move(stream)), from_(from) {
     enter(State::kIdle, server_.limits_.idle_timeout);
   }
   ~Connection() override {
     server_.loop_.unwatch(stream_->descriptor());
-    server_.port_.leave(host_);
+    server_.port_.leave(from_.host());
   }
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -103,15 +104,29 @@ class Server::Connection final : public net::EventLoop::Handler,
     if (request.method != "GET" && request.method != "OPTIONS" && !wants_head_) {
       return respond(refusal_with(kMethodNotAllowed, "this port is for reading only"));
     }
-    const auto found = server_.handlers_.find(request.path);
-    if (found == server_.handlers_.end()) {
+    const auto found = server_.pages_.find(request.path);
+    const Kind kind = found == server_.pages_.end() ? Kind::kPage : found->second.kind;
+    const Status allowed = check(request, kind);
+    if (!allowed.ok() && kind != Kind::kProbe) {
+      return respond(refusal_with(kForbidden, allowed.reason()));
+    }
+    if (found == server_.pages_.end()) {
       std::string paths = "there is no such page; these exist:";
-      for (const auto& [path, handler] : server_.handlers_) paths += ' ' + path;
+      for (const auto& [path, page] : server_.pages_) paths += ' ' + path;
       return respond(refusal_with(kNotFound, paths));
     }
-    found->second([weak = weak_from_this()](const Response& response) {
-      if (const std::shared_ptr<Connection> self = weak.lock()) self->respond(response);
+    found->second.handler([weak = weak_from_this(), shows_body = allowed.ok()](const Response& it) {
+      const std::shared_ptr<Connection> self = weak.lock();
+      if (self == nullptr) return;
+      shows_body ? self->respond(it) : self->respond({.status = it.status});
     });
+  }
+
+  Status check(const Request& request, Kind kind) const {
+    const Guard* const guard = server_.guard_;
+    if (guard == nullptr) return {};
+    const Status status = guard->check_address(from_);
+    return status.ok() && kind == Kind::kPage ? guard->check_host(from_, request) : status;
   }
 
   void respond(const Response& response) {
@@ -150,7 +165,7 @@ class Server::Connection final : public net::EventLoop::Handler,
   Server& server_;
   const Number number_;
   const std::unique_ptr<net::ByteStream> stream_;
-  const std::string host_;
+  const net::Address from_;
   RequestReader reader_{kBodySizeMax};
   std::string output_;
   State state_ = State::kIdle;
@@ -191,7 +206,7 @@ void Server::take(std::unique_ptr<net::ByteStream> stream, const net::Address& f
                                   is_full ? "connections_max" : "connections_per_host_max"));
   }
   const Number number = ++last_number_;
-  connections_[number] = std::make_shared<Connection>(*this, number, std::move(stream), host);
+  connections_[number] = std::make_shared<Connection>(*this, number, std::move(stream), from);
   enqueue(number);
 }
 

@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/status.h"
 #include "base/time.h"
+#include "os/http/guard.h"
 #include "os/net/address.h"
 #include "os/net/byte_stream.h"
 #include "os/net/event_loop.h"
@@ -54,7 +55,17 @@ class Server {
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  void add(std::string path, Handler handler) { handlers_[std::move(path)] = std::move(handler); }
+  // What a Guard checks of a request for a page.
+  enum class Kind {
+    kPage,     // the address and the Host
+    kMetrics,  // the address
+    kProbe,    // nothing, but a public address gets only the status code
+  };
+  void add(std::string path, Handler handler, Kind kind = Kind::kPage) {
+    pages_[std::move(path)] = {std::move(handler), kind};
+  }
+  // Until this call, everybody gets all pages. The guard must outlive the server.
+  void set_guard(const Guard& guard) { guard_ = &guard; }
   // Returns the URL of the first address.
   Result<std::string> listen(const std::vector<net::ListenAddress>& addresses);
   std::size_t connections() const { return connections_.size(); }
@@ -62,6 +73,10 @@ class Server {
  private:
   class Connection;
   using Number = std::uint64_t;
+  struct Page {
+    Handler handler;
+    Kind kind = Kind::kPage;
+  };
 
   void take(std::unique_ptr<net::ByteStream> stream, const net::Address& from);
   void enqueue(Number number);
@@ -72,7 +87,8 @@ class Server {
   const Limits limits_;
   const net::EventLoop::HookId hook_;
   net::Port port_;
-  std::map<std::string, Handler> handlers_;
+  std::map<std::string, Page> pages_;
+  const Guard* guard_ = nullptr;
   std::map<Number, std::shared_ptr<Connection>> connections_;  // a Respond holds its own weakly
   std::deque<Number> ready_;                                   // they can go on
   Number last_number_ = 0;

@@ -63,7 +63,9 @@ bool is_loopback(const Address& address) {
     return ntohl(v4->sin_addr.s_addr) >> 24 == IN_LOOPBACKNET;
   }
   if (address.family() != AF_INET6) return false;
-  return IN6_IS_ADDR_LOOPBACK(&reinterpret_cast<const sockaddr_in6*>(address.raw())->sin6_addr);
+  const in6_addr& v6 = reinterpret_cast<const sockaddr_in6*>(address.raw())->sin6_addr;
+  return IN6_IS_ADDR_LOOPBACK(&v6) ||
+         (IN6_IS_ADDR_V4MAPPED(&v6) && v6.s6_addr[12] == IN_LOOPBACKNET);
 }
 
 bool is_connected_with_itself(int descriptor) {

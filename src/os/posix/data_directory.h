@@ -17,13 +17,20 @@ class DataDirectory {
     kReplica,            // it may have lost its store, or its log
   };
 
-  // Opens a directory. Creates it first if it is missing and `may_create` is true. Fails if it is
-  // missing, in use by another process, or holds other files than those of a replica. The reason
-  // names the directory and the remedy.
-  static Result<DataDirectory> open(const std::string& path, bool may_create);
+  // Makes a directory the working directory. Creates it first if it is missing and `may_create` is
+  // true. `name` stands for it in the reason of a failure, here and below.
+  static Status make_current(const std::string& path, const std::string& name, bool may_create);
+  // Opens the working directory, and closes the replica's files to other users. Fails if it is in
+  // use by another process, or holds other files than those of a replica. The reason names the
+  // directory and the remedy.
+  static Result<DataDirectory> open_current(const std::string& name) { return open(".", name); }
+  // The same for a directory within that one, which it creates if it is missing.
+  static Result<DataDirectory> create(const std::string& path);
 
-  // The content of an existing directory, without a lock. Fails as open() does for other files.
-  static Result<Content> look_at(const std::string& path);
+  // The content of an existing directory, without a lock. Fails as open_current() does for other
+  // files.
+  static Result<Content> look_at(const std::string& path, const std::string& name);
+  static bool holds_replica(const std::string& path);
 
   DataDirectory(DataDirectory&& other) noexcept;
   DataDirectory& operator=(DataDirectory&&) = delete;
@@ -31,6 +38,8 @@ class DataDirectory {
 
   // The content of the directory when it was opened.
   Content content() const { return content_; }
+  // For messages. All paths are relative to the working directory: see DataPath.
+  const std::string& name() const { return name_; }
   const std::string& path() const { return path_; }
   // The folder of the store, and whether a store was made there.
   std::string store_path() const { return path_ + "/store"; }
@@ -62,10 +71,12 @@ class DataDirectory {
   Status note_start() const;
 
  private:
-  DataDirectory(std::string path, int lock, Content content)
-      : path_(std::move(path)), lock_(lock), content_(content) {}
+  DataDirectory(std::string path, std::string name, int lock, Content content)
+      : path_(std::move(path)), name_(std::move(name)), lock_(lock), content_(content) {}
+  static Result<DataDirectory> open(const std::string& path, const std::string& name);
 
   std::string path_;
+  std::string name_;
   int lock_ = -1;
   Content content_ = Content::kEmpty;
 };

@@ -9,10 +9,13 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
 #include <cstring>
+#include <filesystem>
+#include <system_error>
 
 #include "base/check.h"
 
@@ -62,6 +65,23 @@ bool forget_cached(int file) {
   // successful fsync().
   [[maybe_unused]] const int advised = posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
   return true;
+}
+
+std::string absolute_path(const std::string& path) {
+  std::error_code error;
+  const std::filesystem::path whole = std::filesystem::absolute(path, error);
+  return error ? path : whole.string();
+}
+
+void hide_in_command_line(std::span<char*> arguments, std::string_view secret) {
+  if (secret.empty()) return;
+  for (char* const argument : arguments) {
+    std::string_view before = argument;
+    if (!before.ends_with(secret)) continue;
+    before.remove_suffix(secret.size());
+    if (before.empty() || before.ends_with('='))
+      std::fill_n(argument + before.size(), secret.size(), '*');
+  }
 }
 
 // systemd keeps the data of a dynamic user below a folder that only root may enter.

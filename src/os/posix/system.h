@@ -2,7 +2,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
+#include <string_view>
 
 #include "base/status.h"
 
@@ -33,5 +35,12 @@ bool forget_cached(int file);
 // the files that it makes. This thread and later ones may still read everything. It does nothing if
 // `path` is missing.
 Status act_as_owner_of(const std::string& path);
+
+// The path from the root. It stays as it is if it is empty, or if the working directory is gone.
+std::string absolute_path(const std::string& path);
+
+// Every user of the host can read the command line of a process. This overwrites `secret` in the
+// arguments of main(), where it is a whole one or follows "=".
+void hide_in_command_line(std::span<char*> arguments, std::string_view secret);
 
 }  // namespace rkv::posix

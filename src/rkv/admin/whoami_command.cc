@@ -48,8 +48,10 @@ std::string describe_proof(const client::Identity& identity) {
 }
 
 std::string describe_rights(const client::Identity& identity) {
-  if (!identity.has_rules) return "rights   all: the server has no access rules\n";
-  if (identity.is_admin) return "rights   admin\n";
+  if (identity.is_admin) {
+    return identity.has_rules ? "rights   admin\n"
+                              : "rights   all: the server has no access rules\n";
+  }
   if (identity.grants.empty()) return "rights   none\n";
   std::string text;
   for (const auto& [prefix, may_read, may_write] : identity.grants) {

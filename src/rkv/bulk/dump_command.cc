@@ -148,8 +148,8 @@ Result<std::string> Dump::lines_of(const client::PageOutcome& page) {
   for (const auto& [key, entry] : page.entries) {
     const Result<DumpLease> lease = leases_.find(entry.lease);
     if (!lease.ok()) return lease.status();
-    hash_.add(key, entry.value, lease.value());
-    lines += dump_entry(key, entry.value, lease.value());
+    hash_.add(key, entry.value, lease.value(), entry.version);
+    lines += dump_entry(key, entry.value, lease.value(), entry.version);
   }
   return lines;
 }

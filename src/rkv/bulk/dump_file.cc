@@ -137,7 +137,7 @@ Status read_part(const std::string& path, std::uint64_t size, DumpHash* hash) {
     if (!entry.ok()) {
       return Status::invalid(fmt::format("{}: {}", printable(path, 300), entry.status().reason()));
     }
-    if (entry.value()) hash->add(entry.value()->key, entry.value()->value, entry.value()->lease);
+    if (const auto& it = entry.value()) hash->add(it->key, it->value, it->lease, it->version);
   }
   if (reader.has_header()) {
     hash->set_header(reader.header());

@@ -45,7 +45,7 @@ class DumpForm : public LoadForm {
     line_.clear();
     if (!entry.ok()) return refuse(entry.status());
     if (!entry.value()) return;
-    auto& [key, value, lease] = *entry.value();
+    auto& [key, value, lease, version] = *entry.value();
     if (lease.id != 0 && sink_.put_leased)
       return sink_.put_leased(reader_, std::move(*entry.value()));
     sink_.put(std::move(key), std::move(value));

@@ -59,6 +59,15 @@ Result<client::CallRecorder*> Session::recorder() {
   return recorder_.get();
 }
 
+Result<std::string> Session::replication(Duration timeout) {
+  if (!replication_.empty()) return replication_;
+  const Result<client::Client*> own = client();
+  if (!own.ok()) return own.status();
+  const auto status = own.value()->call(client::AskStatus(), {.timeout = timeout});
+  if (!status.ok()) return status.status();
+  return replication_ = status.value().replication;
+}
+
 Status Session::recording_status() const {
   return recorder_ == nullptr ? Status() : recorder_->status();
 }

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "base/status.h"
 #include "client/core/call_recorder.h"
@@ -34,6 +35,8 @@ class Session {
   // The client of that cluster, which keeps its connections. It asks only the servers that were
   // named.
   Result<client::Client*> client();
+  // The replication of that cluster, such as "paxos". Only the first success makes a call.
+  Result<std::string> replication(Duration timeout);
   // The log of that client's tries.
   client::TryLog& tries() { return tries_; }
   // A new client for a command that runs long: it knows all replicas, and retries for its whole
@@ -54,6 +57,7 @@ class Session {
   std::unique_ptr<client::CallRecorder> recorder_;
   client::TryLog tries_;
   std::unique_ptr<client::Client> client_;
+  std::string replication_;  // empty: not asked yet
 };
 
 }  // namespace rkv::cli

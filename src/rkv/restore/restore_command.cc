@@ -26,6 +26,7 @@
 #include "client/core/cluster_verdict.h"
 #include "formats/backup/backup_file.h"
 #include "model/cluster/cluster.h"
+#include "model/cluster/features.h"
 #include "os/posix/first_revision.h"
 #include "rkv/admin/replica_survey.h"
 #include "rkv/bulk/backup.h"
@@ -71,7 +72,9 @@ class RestoreCommand {
  private:
   Status prepare();
   Status check_file();
+  bool renumbers_leases() const;
   Status make_draft();
+  Status check_versions();
   Status with_way_out(const Status& not_ready);
   void describe_origin();
   void describe();
@@ -100,12 +103,11 @@ Status RestoreCommand::check_file() {
   std::error_code error;
   source_ = path == "-" ? "standard input"
                         : std::filesystem::absolute(path, error).lexically_normal().string();
-  // Random, and far enough below 2^63: the ids of etcd's clients have a sign.
-  const kv::LeaseId first_lease_id = options_.new_leases ? client::draw_client_id() / 2 + 1 : 0;
-  auto opened = backup::BackupFile::open(path, {spool_folder(), true, first_lease_id});
+  auto opened = backup::BackupFile::open(path, {spool_folder(), true});
   Status status = opened.status();
   if (status.ok()) {
     file_ = std::move(opened).value();
+    if (renumbers_leases()) file_->renumber_leases(client::draw_client_id());
     Progress progress;
     status = file_->read([&](const restore::Record& /*record*/) {
       const std::uint64_t keys = file_->contents().keys;
@@ -116,6 +118,27 @@ Status RestoreCommand::check_file() {
   if (status.ok()) status = file_->check_has_all_keys();
   if (status.ok()) return {};
   return status.with_reason(printable(path == "-" ? source_ : path, 300) + ": " + status.reason());
+}
+
+// A gateway's snapshot is a backup, and the locks in it must end. With etcd's own files, the
+// clients move to this cluster and keep their sessions.
+bool RestoreCommand::renumbers_leases() const {
+  return options_.new_leases || (file_->is_of_gateway() && !options_.keep_leases);
+}
+
+// All members must build the same state, and those of 0.5.0 give each key of a dump version 1.
+Status RestoreCommand::check_versions() {
+  if (file_->versions_hash().empty()) return {};
+  const auto status = client_.call(client::AskStatus(), {.timeout = options_.timeout});
+  if (!status.ok()) return status.status();
+  if ((counter_of(status.value(), kClusterFeaturesCounter).value_or(0) & kFeatureVersions) != 0) {
+    return {};
+  }
+  file_->forget_versions();
+  write_error(
+      "restore: warning: a member is older than 0.6.0, so each key gets version 1. Upgrade all "
+      "members first to keep the versions");
+  return {};
 }
 
 // Members that have just started need a moment to meet.
@@ -168,7 +191,9 @@ void RestoreCommand::describe() {
   std::vector<std::string> servers;
   for (const auto& member : calls_.all()) servers.push_back(member.server.name());
   say(fmt::format("{} is {}{}: {} and {}, {}.", printable(source_, 300),
-                  file.is_snapshot ? "etcd's data" : "a dump",
+                  file_->is_of_gateway() ? "a snapshot of rkv-etcd"
+                  : file.is_snapshot     ? "etcd's data"
+                                         : "a dump",
                   file.revision == 0 ? "" : fmt::format(" of revision {}", file.revision),
                   counted(file.keys, "key"), counted(file.leases, "lease"),
                   size_text(file.size_bytes())));
@@ -178,9 +203,9 @@ void RestoreCommand::describe() {
                   old.configuration.cluster.to_string(), fmt::join(servers, ", "),
                   counted(old.keys, "key"), size_text(old.size_bytes)));
   if (old.is_paxos) say("The history ends: 'rkv undo' and --at cannot go back behind the restore.");
-  say(file.is_snapshot && file.leases > 0 && !options_.new_leases
+  say(file.is_snapshot && file.leases > 0 && !renumbers_leases()
           ? "Watches end. Leases keep their ids, so an old holder of a lock may work beside a new "
-            "one without end. Give --new-leases, unless this is a move from etcd."
+            "one without end. Give --new-leases, unless the clients move here with this file."
           : "Locks and watches end. An old holder may work beside a new one for the TTL of its "
             "lock.");
   say(options_.no_backup
@@ -199,6 +224,7 @@ Status RestoreCommand::prepare() {
   Status status = check_file();
   if (status.ok()) status = calls_.find_members(client_);
   if (status.ok()) status = make_draft();
+  if (status.ok()) status = check_versions();
   if (!status.ok()) return status;
   status = posix::first_revision(draft_.revision, options_.revision).status();
   if (!status.ok()) return status;
@@ -283,6 +309,9 @@ ExitStatus RestoreCommand::run() {
 ExitStatus run_restore(const Options& options, Session& session) {
   if (options.transport == net::Transport::kUdp) {
     return report("restore", Status::invalid("goes over TCP only, without -t udp"));
+  }
+  if (options.new_leases && options.keep_leases) {
+    return report("restore", Status::invalid("--new-leases and --keep-leases exclude each other"));
   }
   const Result<client::Client*> client = session.client();
   if (!client.ok()) return report("restore", client.status());

@@ -105,10 +105,11 @@ struct Options : CommonOptions {
 
   std::optional<std::string> users_folder;  // load: --users-to
 
-  bool yes = false;         // do not ask
-  bool no_backup = false;   // restore: do not save the present data
-  bool new_leases = false;  // restore: the leases of a snapshot get new ids
-  Position revision = 0;    // restore: the first one; 0: by the clock
+  bool yes = false;          // do not ask
+  bool no_backup = false;    // restore: do not save the present data
+  bool new_leases = false;   // restore: the leases in a file of etcd get new ids
+  bool keep_leases = false;  // restore: those in a gateway's snapshot keep theirs
+  Position revision = 0;     // restore: the first one; 0: by the clock
 
   std::optional<Duration> wait;   // lock: the longest wait for it; nothing: no limit
   Duration linger = seconds(10);  // lock: for the processes that outlive the command

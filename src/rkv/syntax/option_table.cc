@@ -294,7 +294,9 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
     {"no-backup", '\0', "", "", "restore", false, take_flag<&Options::no_backup>,
      "do not save the present data first"},
     {"new-leases", '\0', "", "", "restore", false, take_flag<&Options::new_leases>,
-     "give the leases of a snapshot new ids, as those of a dump get; no old holder can renew them"},
+     "give the leases in a file of etcd new ids too, so that no old holder can renew them"},
+    {"keep-leases", '\0', "", "", "restore", false, take_flag<&Options::keep_leases>,
+     "keep the ids of the leases in a snapshot of rkv-etcd, for clients that move here with it"},
     {"revision", '\0', "N", "", "restore", false, take_number<&Options::revision, 1>,
      "the first revision, in place of the clock's; if FILE or the cluster is near N or above, "
      "theirs plus 2^40"},

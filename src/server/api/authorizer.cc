@@ -3,18 +3,24 @@
 #include <algorithm>
 #include <vector>
 
+#include "model/access/zone_rules.h"
 #include "store/machine/lease_evaluation.h"
 
 namespace rkv::api {
 
 Status Authorizer::check(const Caller& caller, const access::Needs& needs) const {
-  return rules_ == nullptr ? Status() : rules_->check(with_membership(caller), needs);
+  return has_rules() ? rules_->check(with_membership(caller), needs)
+                     : access::check_zone(zone_of(caller.address), caller, needs);
+}
+
+access::Rights Authorizer::rights_of(const Caller& caller) const {
+  return has_rules() ? rules_->rights_of(caller) : access::rights_in(zone_of(caller.address));
 }
 
 Status Authorizer::check_lease(const Caller& caller, const char* procedure,
                                std::optional<access::Right> right, kv::LeaseId id,
                                const kv::LeaseTable::Row& row) const {
-  if (is_admin(caller)) return {};
+  if (!has_rules() || is_admin(caller)) return {};
   const std::string user = owner_name_of(caller);
   if (!row.lease.is_open_to(user)) return kv::lease_of_another(id, user);
   return right ? rules_->check(caller, procedure, *right, id, row.keys) : Status();

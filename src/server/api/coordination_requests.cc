@@ -83,7 +83,7 @@ void CoordinationRequests::coordinate(const Caller& caller, kv::Command command,
   if (authorizer.has_rules() && command.kind != kGrant && authorizer.is_admin(caller)) {
     log_foreign_lease(caller, command.kind, named);
   }
-  if (command.kind != kRevoke || authorizer.is_admin(caller)) {
+  if (command.kind != kRevoke || !authorizer.has_rules() || authorizer.is_admin(caller)) {
     return pass_gate(caller, std::move(command), named, std::move(debug_line), std::move(done));
   }
   manager_->when_readable({}, [this, kept = KeptCaller(caller), named, command = std::move(command),

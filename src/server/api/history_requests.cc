@@ -26,7 +26,7 @@ const char* files_of(kv::Purge::Scope scope) {
 }  // namespace
 
 Result<bool> HistoryRequests::may_read_compacted(const Caller& caller, Position revision) {
-  if (!context_.authorizer.has_rules() || manager() == nullptr) return true;
+  if (!context_.authorizer.restricts(caller.address) || manager() == nullptr) return true;
   const kv::Coordination& state = manager()->store().coordination();
   if (revision >= state.marks().compacted || revision < state.oldest(true)) {
     return context_.authorizer.is_admin(caller);

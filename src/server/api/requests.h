@@ -49,7 +49,7 @@ class Requests {
   CoordinationRequests& coordination() { return coordination_; }
   HistoryRequests& history() { return history_; }
 
-  // Every request passes this first, if there are access rules. kDenied.
+  // Every request passes this first, if the authorizer restricts its caller. kDenied.
   Status authorize(const Caller& caller, const access::Needs& needs) {
     return context_.authorize(caller, needs);
   }

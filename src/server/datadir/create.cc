@@ -60,7 +60,7 @@ Status begin_log(ReplicaFiles& files) {
       net::EventLoop::read_clock() + kFirstWriteTime);
   if (!files.failure().ok()) return files.failure();
   if (is_durable) return files.open_log();  // opened again, as the next start will find it
-  return Status::unavailable("data directory " + files.directory().path() +
+  return Status::unavailable("data directory " + files.directory().name() +
                              ": the disk has not taken the first write of the log in " +
                              std::to_string(kFirstWriteTime.ms() / 1000) + " s");
 }

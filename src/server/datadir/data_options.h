@@ -25,16 +25,19 @@ struct DataOptions {
   std::optional<std::uint32_t> id;
   std::string replicas_file;  // empty: a single replica on this host
   bool is_file_bare = false;  // that file has hosts without ids
-  std::string data_dir;
+  std::string data_dir;       // for messages: the files are in the working directory
   bool create = false;
   std::string cluster_id;         // empty: not given
   std::string restore_file;       // a dump to create the replica from; empty: none
   Position restore_revision = 0;  // the first revision of that replica; 0: not given
+  bool keeps_leases = false;      // those in a gateway's snapshot keep their ids
   std::string join;               // HOST:PORT,... of members of the cluster to join; empty: none
   rpc::ChannelTls join_tls;       // of the calls to them
-  std::optional<ReplicaAddress> name;  // --name, without an id
-  std::optional<Place> place;          // only for the start that creates that replica
-  bool yes = false;                    // do not ask for confirmation
+  std::optional<ReplicaAddress> name;    // --name, without an id
+  std::string reset_command;             // for advice; may be empty
+  std::optional<Place> place;            // only for the start that creates that replica
+  bool yes = false;                      // do not ask for confirmation
+  bool ignores_running_members = false;  // --recover-alone does not call them
   std::string replication;  // empty: not given; then that of the data directory, or paxos for a
                             // new one
   // 2pc: the replica that coordinates all writes. Not given: each replica coordinates those that it

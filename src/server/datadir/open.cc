@@ -351,9 +351,9 @@ Result<std::unique_ptr<ReplicaData>> try_to_open(const DataOptions& options,
                                                  const std::vector<ReplicaAddress>& replicas,
                                                  const Status& fits, net::EventLoop& loop,
                                                  Logger& logger) {
-  Result<posix::DataDirectory> directory =
-      posix::DataDirectory::open(options.data_dir, options.may_create());
+  Result<posix::DataDirectory> directory = posix::DataDirectory::open_current(options.data_dir);
   if (!directory.ok()) return directory.status();
+  if (Status status = check_store_is_inside(directory.value()); !status.ok()) return status;
   auto data = std::make_unique<ReplicaData>(std::move(directory).value(), loop, logger);
   data->files.set_store_limits(options.store_limits);
   Status status = open_files(options, fits, *data);

@@ -12,7 +12,7 @@
 
 namespace rkv::datadir {
 
-// Opens the data directory that the options name, or creates it if they say so, and counts the
+// Opens the replica in the working directory, or creates it if the options say so, and counts the
 // start. Fails with a reason for people; then nothing was changed, but a failed creation may have
 // left files behind. Runs turns of the loop. `loop` and `logger` must outlive the result.
 // `replicas` are those of the replicas file, and `fits` says whether this replica is in it. They

@@ -20,12 +20,15 @@
 #include "base/xdr.h"
 #include "model/cluster/member_list.h"
 #include "os/net/event_loop.h"
+#include "os/net/member_address.h"
 #include "os/net/poster.h"
 #include "os/posix/data_directory.h"
+#include "os/posix/data_path.h"
 #include "os/posix/posix_disk.h"
 #include "os/posix/system.h"
 #include "replication/admission/disk_record.h"
 #include "replication/protocol/list_change.h"
+#include "server/datadir/address_file.h"
 #include "server/datadir/create.h"
 #include "server/datadir/first_revision.h"
 #include "server/datadir/identity.h"
@@ -33,6 +36,7 @@
 #include "server/datadir/replica_files.h"
 #include "server/datadir/restore_notes.h"
 #include "server/datadir/swap.h"
+#include "server/peers/running_members.h"
 #include "store/files/format.h"
 #include "store/files/state_folder.h"
 #include "store/log/log_recovery.h"
@@ -247,7 +251,7 @@ void print_survivor(const Survivor& survivor, const std::string& written) {
   fmt::print(
       "Take the directory with the highest position; the time says only when a replica last ran.\n"
       "Writes that only other replicas have are lost, and no other replica of the old cluster can\n"
-      "be used with this one any more. Stop those that still run.\n");
+      "be used with this one any more.\n");
 }
 
 bool is_confirmed() {
@@ -256,6 +260,65 @@ bool is_confirmed() {
   std::string answer;
   std::getline(std::cin, answer);
   return answer == "yes";
+}
+
+// All that any list names, and the replicas file of the last start. An address that this replica
+// has itself is left out: a service manager may listen there in its name.
+std::vector<ReplicaAddress> other_members(const Survivor& survivor) {
+  std::vector<ReplicaAddress> all;
+  for (const MembersAt& each : survivor.lists) {
+    for (const Member& member : each.list.members) all.push_back(member.address);
+  }
+  if (const auto file = survivor.known.find(kReplicasFileKey); file != survivor.known.end()) {
+    const Result<std::vector<ReplicaAddress>> lines = parse_replicas(file->second, "");
+    if (lines.ok()) all.append_range(lines.value());
+  }
+  const auto own = std::ranges::find(all, survivor.identity.replica, &ReplicaAddress::id);
+  std::vector<ReplicaAddress> others;
+  for (const ReplicaAddress& each : all) {
+    const auto is_same = [&each](const ReplicaAddress& it) {
+      return net::have_same_name(it, each);
+    };
+    if ((own == all.end() || !is_same(*own)) && std::ranges::none_of(others, is_same))
+      others.push_back(each);
+  }
+  return others;
+}
+
+// Two clusters would answer for the same keys, and this one with old values.
+Status check_no_member_serves(const Survivor& survivor, const DataOptions& options,
+                              bool prints_findings) {
+  if (options.ignores_running_members) return {};
+  const std::vector<ReplicaAddress> others = other_members(survivor);
+  if (others.empty() && !survivor.identity.single && survivor.lists.empty() && prints_findings) {
+    fmt::print(
+        "It has not stored the addresses of the other members, so rkvd could not check that "
+        "none of them runs.\n");
+  }
+  Lineage own{survivor.identity.cluster};
+  if (!decode_known(survivor.known, kFormerIdsKey, own.former).ok()) own.former = {};
+  std::string running;
+  for (const auto& [member, may_serve, text] :
+       peers::find_running_members(own, others, options.join_tls)) {
+    const std::string who = fmt::format("replica {} at {}", member.id.value,
+                                        net::join_host_port(member.host, member.client_port));
+    if (may_serve) running += fmt::format("{} may still serve ({}); ", who, text);
+    if (!may_serve && prints_findings) fmt::print("Not serving: {} ({}).\n", who, text);
+  }
+  std::fflush(stdout);
+  if (running.empty()) return {};
+  return Status::unavailable(
+      running +
+      "nothing changed. If the cluster still has a quorum, just start or replace this replica. "
+      "Otherwise stop the others first. For a drill on a copy, give --ignore-running-members");
+}
+
+// The question may wait for long, so the members are asked before and after it.
+Status get_consent(const Survivor& survivor, const DataOptions& options) {
+  Status status = check_no_member_serves(survivor, options, true);
+  if (!status.ok() || options.yes) return status;
+  if (!is_confirmed()) return Status::unavailable("not confirmed; nothing changed");
+  return check_no_member_serves(survivor, options, false);
 }
 
 // ---- Changing ----
@@ -346,7 +409,8 @@ Status finish_alone(const Survivor& survivor, const std::optional<MembersAt>& li
 Status recover_alone(const DataOptions& options, Logger& logger) {
   if (Status status = posix::act_as_owner_of(options.data_dir + "/store"); !status.ok())
     return status;
-  Result<posix::DataDirectory> directory = posix::DataDirectory::open(options.data_dir, false);
+  if (Status status = posix::DataPath(options.data_dir).enter(false); !status.ok()) return status;
+  Result<posix::DataDirectory> directory = posix::DataDirectory::open_current(options.data_dir);
   if (!directory.ok()) return directory.status();
   if (directory.value().content() != posix::DataDirectory::Content::kReplica) {
     return in_directory(options, " holds no replica");
@@ -359,7 +423,8 @@ Status recover_alone(const DataOptions& options, Logger& logger) {
   if (!read.ok()) return read.status();
   const Survivor& survivor = read.value();
   print_survivor(survivor, last_written(directory.value()));
-  if (!options.yes && !is_confirmed()) return Status::unavailable("not confirmed; nothing changed");
+  const AddressFile last_addresses(directory.value().path());  // in case the name server is down
+  if (Status status = get_consent(survivor, options); !status.ok()) return status;
 
   net::EventLoop loop;
   ReplicaFiles files(std::move(directory).value(), loop, logger);

@@ -65,7 +65,7 @@ bool has_peers(Metadata own) {
 // The way that loses least comes first.
 std::string way_out(const ReplicaFiles& files, const Metadata& own, bool has_state) {
   const std::string last_way =
-      has_state ? "'rkvd --recover-alone --data-dir " + files.directory().path() +
+      has_state ? "'rkvd --recover-alone --data-dir " + files.directory().name() +
                       "' keeps the keys of its state"
                 : "start with an empty data directory, and run 'rkv restore' with a backup";
   if (!has_peers(own)) return ". There is no other replica: " + last_way;

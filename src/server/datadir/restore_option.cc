@@ -1,6 +1,7 @@
 #include "server/datadir/restore_option.h"
 
 #include <fmt/format.h>
+#include <xxhash.h>
 
 #include <algorithm>
 #include <cstddef>
@@ -78,9 +79,26 @@ void warn_of_range(const backup::BackupFile& file, Logger& logger) {
   logger.warning("--restore: this is the dump of a range, so the replica gets no other keys");
 }
 
-// Returns the first revision.
-Result<Position> fill_store(const DataOptions& options, backup::BackupFile& file,
-                            ReplicaFiles& files) {
+// Where the new lease ids begin, or nothing if the leases keep theirs. All replicas of the new
+// cluster find the same number without a call.
+std::optional<std::uint64_t> seed_of_leases(const DataOptions& options,
+                                            const backup::BackupFile& file, const ClusterId& given,
+                                            Position first) {
+  if (!file.is_of_gateway() || options.keeps_leases) return std::nullopt;
+  const std::string text = file.header_hex() + given.to_string();
+  return XXH3_64bits_withSeed(text.data(), text.size(), first);
+}
+
+// Stands for what shapes the state besides the keys and the first revision. It goes into the id of
+// the cluster, so a replica that has built another state from the same file is not admitted.
+std::uint64_t hash_of_numbers(const backup::BackupFile& file, std::optional<std::uint64_t> seed) {
+  if (!file.versions_hash().empty()) return end_of_hash(file.versions_hash());
+  return file.contents().leases == 0 ? 0 : seed.value_or(0);
+}
+
+// Returns a number that stands for the first revision and for hash_of_numbers().
+Result<std::uint64_t> fill_store(const DataOptions& options, backup::BackupFile& file,
+                                 ReplicaFiles& files) {
   const restore::Contents& contents = file.contents();
   if (contents.is_snapshot && !files.has_common_log()) {
     return Status::invalid("a snapshot of etcd needs replication paxos");
@@ -94,25 +112,27 @@ Result<Position> fill_store(const DataOptions& options, backup::BackupFile& file
   if (!first.ok()) return first;
   files.logger().info("restoring the keys of {}, from revision {} on",
                       printable(options.restore_file, 300), first.value());
+  const auto seed = seed_of_leases(options, file, files.identity().cluster, first.value());
+  if (seed) file.renumber_leases(*seed);
   StateBuilder builder(files, {contents.is_snapshot, first.value()});
   Status status = file.read([&builder](restore::Record& record) { return builder.add(record); });
   if (status.ok()) status = builder.finish();
   if (!status.ok()) return status;
   warn_of_range(file, files.logger());
-  return first;
+  return first.value() ^ hash_of_numbers(file, seed);
 }
 
 Status restore_file(const DataOptions& options, ReplicaFiles& files) {
   const std::string& path = options.restore_file;
   const input::FileStamp stamp = stamp_of(path).value_or(input::FileStamp());
-  const auto opened = backup::BackupFile::open(path, {options.data_dir});
+  const auto opened = backup::BackupFile::open(path, {"."});
   if (!opened.ok()) return opened.status();
   backup::BackupFile& file = *opened.value();
-  const Result<Position> first = fill_store(options, file, files);
-  if (!first.ok()) return first.status();
+  const Result<std::uint64_t> numbers = fill_store(options, file, files);
+  if (!numbers.ok()) return numbers.status();
   const std::string hash = file.hash();
   const std::string restored =
-      xdr::encode(XdrReader(hash).read_uint64() ^ first.value(), end_of_hash(hash));
+      xdr::encode(XdrReader(hash).read_uint64() ^ numbers.value(), end_of_hash(hash));
   Identity identity = files.identity();
   identity.cluster = restored_cluster(identity.cluster, restored);
   identity.level = files.store().coordination().marks().level;
@@ -132,7 +152,7 @@ Status restore_file(const DataOptions& options, ReplicaFiles& files) {
 
 // Under 2pc and forward, all dumps of a cluster have the same header.
 bool has_same_data(const DataOptions& options, std::string_view header_hex, std::uint64_t hash) {
-  const auto opened = backup::BackupFile::open(options.restore_file, {options.data_dir});
+  const auto opened = backup::BackupFile::open(options.restore_file, {"."});
   if (!opened.ok()) return false;
   backup::BackupFile& file = *opened.value();
   if (!file.contents().is_snapshot && file.header_hex() != header_hex) return false;

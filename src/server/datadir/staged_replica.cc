@@ -49,7 +49,7 @@ std::uint64_t StagedReplica::room_beside(const ReplicaFiles& present) {
 
 Status StagedReplica::begin() {
   if (Status status = loop_.status(); !status.ok()) return status;
-  auto directory = posix::DataDirectory::open(free_staged_path(present_.directory()), true);
+  auto directory = posix::DataDirectory::create(free_staged_path(present_.directory()));
   if (!directory.ok()) return directory.status();
   files_ = std::make_unique<ReplicaFiles>(std::move(directory).value(), loop_, present_.logger());
   files_->use_for_staging();

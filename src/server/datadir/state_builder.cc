@@ -2,10 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <utility>
 
 #include "base/bytes.h"
+#include "formats/dump/dump_format.h"
 #include "store/machine/lease_evaluation.h"
 
 namespace rkv::datadir {
@@ -57,7 +59,7 @@ Status StateBuilder::add_of_dump(restore::Record& record) {
     entry.lease = id;
   }
   if (!status.ok()) return status;
-  entry.version = 1;
+  entry.version = std::clamp<std::uint64_t>(entry.version, 1, kDumpKeyVersionMax);
   entry.created = entry.modified = position;
   if (record.key > greatest_key_) {
     greatest_key_ = record.key;

@@ -17,9 +17,9 @@ namespace rkv::datadir {
 // Fills an empty store with the records of a backup. Equal records and options give equal states at
 // equal positions, in every release. Any records may come. Runs turns of the loop.
 //
-// Each key of a dump gets version 1 and a revision of its own, from the first one on. Its leases
-// get new ids, so that no old holder can renew them. Keys and leases of a snapshot stay as they
-// are.
+// Each key of a dump keeps its version, or gets 1 if it has none, and gets a revision of its own,
+// from the first one on. Its leases get new ids, so that no old holder can renew them. Keys and
+// leases of a snapshot stay as they are.
 class StateBuilder {
  public:
   static constexpr std::uint64_t kBatchBytesMax = std::uint64_t{16} << 20;

@@ -1,6 +1,7 @@
 #include "server/datadir/swap.h"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <sys/stat.h>
 
 #include <filesystem>
@@ -41,6 +42,12 @@ Status move_away(const std::filesystem::path& path, const std::filesystem::path&
   return removed.ok() ? storage::sync_folder(path.parent_path()) : removed;
 }
 
+bool is_link_or_mount(const std::string& path) {
+  struct statx about{};
+  if (statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &about) != 0) return false;
+  return S_ISLNK(about.stx_mode) || (about.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+}
+
 // Whether this name is taken by anything but a staged replica.
 bool is_foreign(const std::string& path) {
   std::error_code error;
@@ -61,13 +68,20 @@ std::string free_staged_path(const posix::DataDirectory& directory) {
                                              : directory.staged_path();
 }
 
+Status check_store_is_inside(const posix::DataDirectory& directory) {
+  if (!is_link_or_mount(directory.store_path())) return {};
+  return Status::invalid(fmt::format(
+      "data directory {0}: its store is a link or a mount point, which a state transfer or a "
+      "restore cannot replace. Move the other files of {0} to that disk, so that they lie beside a "
+      "plain directory named store. Then mount the disk at {0}, or change --data-dir",
+      directory.name()));
+}
+
 Status check_can_swap(const posix::DataDirectory& directory) {
-  for (const std::string& path : {directory.store_path(), directory.log_path()}) {
-    struct statx about{};
-    if (statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &about) != 0) continue;
-    if (S_ISLNK(about.stx_mode) || (about.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) {
-      return Status::invalid(path + " is a link or a mount point, which a restore cannot replace");
-    }
+  for (const char* const name : {"/store", "/log"}) {
+    if (!is_link_or_mount(directory.path() + name)) continue;
+    return Status::invalid(directory.name() + name +
+                           " is a link or a mount point, which a restore cannot replace");
   }
   return {};
 }

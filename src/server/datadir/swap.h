@@ -11,6 +11,9 @@ namespace rkv::datadir {
 // kInvalid if the store or the log is a link or a mount point. A swap would fail on the second, and
 // would silently move the data of the first to another disk.
 Status check_can_swap(const posix::DataDirectory& directory);
+// The same for the store alone, with the remedy. Each start checks this, because a state transfer
+// and a repair replace the store too.
+Status check_store_is_inside(const posix::DataDirectory& directory);
 
 // Where to build the new replica, after remove_restore_folders().
 std::string free_staged_path(const posix::DataDirectory& directory);

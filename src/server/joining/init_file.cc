@@ -141,7 +141,8 @@ Status run_init(const std::string& data_dir,
     struct stat about{};
     // An rkvd that has just been started makes the directory in a moment.
     if (stat(data_dir.c_str(), &about) != 0 && errno == ENOENT) continue;
-    const Result<posix::DataDirectory::Content> content = posix::DataDirectory::look_at(data_dir);
+    const Result<posix::DataDirectory::Content> content =
+        posix::DataDirectory::look_at(data_dir, data_dir);
     if (!content.ok()) return not_founded(content.status().reason());
     if (content.value() == posix::DataDirectory::Content::kReplica) {
       return not_founded(directory + " has a replica already. 'rkv member list' shows its cluster");

@@ -13,9 +13,7 @@ namespace rkv::service {
 void whoami(api::Requests& requests, const kv_whoami_args& /*args*/,
             rpc::Reply<kv_whoami_result> reply) {
   const api::Caller caller = caller_of(reply);
-  const access::AccessRules* const rules = requests.authorizer().rules();
-  const access::Rights rights =
-      rules == nullptr ? access::Rights{true, {}} : rules->rights_of(caller);
+  const access::Rights rights = requests.authorizer().rights_of(caller);
   std::vector<kv_grant> grants;
   for (const auto& [prefix, grant] : rights.grants) {
     if (grants.size() == KV_WHOAMI_MAX) break;

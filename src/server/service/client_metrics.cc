@@ -148,9 +148,12 @@ void add_client_metrics(const rpc::Server& server, const api::Requests& requests
 
 void add_access_metrics(const api::Requests& requests, Metrics& metrics) {
   constexpr Metric::Shown kShown = Metric::Shown::kOverTcp;
+  const bool has_rules = requests.authorizer().has_rules();
   metrics.add_counter(
-      "calls_denied", "calls that the access rules have refused",
-      [&requests] { return requests.audit().calls_denied(); }, kShown);
+      "calls_denied", "calls that were refused for the caller's address, or by the access rules",
+      [&requests] { return requests.audit().calls_denied(); },
+      has_rules ? kShown : Metric::Shown::kNowhere);
+  if (!has_rules) return;
   metrics.add_gauge(
       kAccessRulesCounter, "a hash of the access rules",
       [&requests] { return requests.authorizer().rules()->hash(); }, kShown);

@@ -10,6 +10,7 @@
 #include "server/service/client_metrics.h"
 #include "server/service/needs.h"
 #include "server/service/procedures.h"
+#include "server/service/zone_refusal.h"
 #include "server/wire/wire.h"
 
 extern "C" void kv_prog_1(svc_req* request, SVCXPRT* transport);
@@ -94,11 +95,19 @@ bool_t serve(const Args& args, WireResult* result, svc_req* request) {
   api::Requests& requests = service.requests();
   const Cluster& cluster = requests.cluster();
   rpc::Reply<WireResult> reply(request, Row::kRoutine);
+  const api::Authorizer& authorizer = requests.authorizer();
+  const bool is_open = (Row::kTraits & kOpenToPublic) != 0 && !authorizer.has_rules() &&
+                       reply.transport() == net::Transport::kTcp;
   Status admitted;
-  if (requests.authorizer().has_rules()) {
+  if (!is_open && authorizer.restricts(reply.sender())) {
     access::Needs needed = Row::needs_of(args);
     if (*needed.procedure == '\0') needed.procedure = Row::kName;
-    admitted = requests.authorize(caller_of(reply), needed);
+    if (authorizer.has_rules()) {
+      admitted = requests.authorize(caller_of(reply), needed);
+    } else if (!authorizer.check(caller_of(reply), needed).ok()) {
+      service.refuse_address(std::move(reply).token(), needed);
+      return FALSE;
+    }
   }
   if (admitted.ok() && (Row::kTraits & kAlwaysServed) == 0) admitted = requests.admit();
   if (!admitted.ok()) {
@@ -146,10 +155,20 @@ ClientService::ClientService(api::Requests& requests, rpc::Server& server, Metri
   add_procedure<number>(server, counts_, requests.cluster().self, access != nullptr);
   RKV_PROCEDURES(RKV_ADD, RKV_ADD, RKV_ADD)
 #undef RKV_ADD
-  if (access != nullptr) {
-    requests.authorizer().enforce(*access);
-    add_access_metrics(requests, metrics);
-  }
+  if (access != nullptr) requests.authorizer().enforce(*access);
+  add_access_metrics(requests, metrics);
+}
+
+void ClientService::enforce(net::Zones& zones) {
+  zones_ = &zones;
+  requests_.authorizer().enforce(zones);
+}
+
+// The keys of `needs` refer to the arguments, which end with the call. Zones do not look at them.
+void ClientService::refuse_address(rpc::ReplyToken token, const access::Needs& needs) {
+  refuse_for_zone(std::move(token), *zones_, requests_.cluster().self,
+                  [this, kept = access::Needs{needs.procedure, needs.standing}](
+                      const api::Caller& caller) { return requests_.authorize(caller, kept); });
 }
 
 // rpcgen's dispatcher calls these functions.

@@ -8,6 +8,8 @@
 
 #include "base/metrics.h"
 #include "os/net/event_loop.h"
+#include "os/net/zones.h"
+#include "rpc/reply.h"
 #include "rpc/server.h"
 #include "server/api/requests.h"
 #include "server/members/editor.h"
@@ -42,6 +44,11 @@ class ClientService {
     members_.emplace(requests_, editor, resolver, std::move(terms));
   }
 
+  // Without access rules, the zone of a caller's address decides. Until this call all are trusted.
+  void enforce(net::Zones& zones);
+  // Answers a call for which the caller's zone is too low.
+  void refuse_address(rpc::ReplyToken token, const access::Needs& needs);
+
   api::Requests& requests() { return requests_; }
   StatusService& status() { return status_; }
   RecentService& recent() { return recent_; }
@@ -51,6 +58,7 @@ class ClientService {
 
  private:
   api::Requests& requests_;
+  net::Zones* zones_ = nullptr;
   CallCounts counts_;
   StatusService status_;
   RecentService recent_;

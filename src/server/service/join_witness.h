@@ -16,7 +16,7 @@
 namespace rkv::service {
 
 // How the caller of JOIN must prove that it is the host of the member. An admin of the access rules
-// need not, unless it joins by name.
+// need not, unless it joins by name. With kNone, a trusted address need not either.
 enum class JoinProof { kNone, kCertificateOrAddress, kCertificate };
 
 // What the options of a member say about JOIN.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/host_name.h"
 #include "base/replicas_config.h"
 #include "model/cluster/features.h"
 #include "server/service/client_call.h"
@@ -59,10 +60,8 @@ class WireList {
 Result<ReplicaAddress> address_from_wire(const kv_member_address& wire) {
   constexpr u_int kPortMax = 65535;
   if (wire.host == nullptr || *wire.host == '\0') return Status::invalid("the address has no host");
-  // A member must fit into a replicas file.
-  const auto read = parse_replicas(fmt::format("1 {}", wire.host), "");
-  if (!read.ok() || read.value().front().host != wire.host) {
-    return Status::invalid(printable(wire.host) + " is not a host name or address");
+  if (const Status form = check_host(wire.host); !form.ok()) {
+    return Status::invalid(printable(wire.host) + " " + form.reason());
   }
   const auto is_port = [](u_int port) { return port > 0 && port <= kPortMax; };
   if (!is_port(wire.client_port) || !is_port(wire.peer_port) ||
@@ -169,14 +168,16 @@ void MemberService::greet(const kv_greet_args& /*args*/, rpc::Reply<kv_greet_res
 void MemberService::join(const kv_join_args& args, rpc::Reply<kv_join_result> reply) {
   const auto& arms = args.extension.kv_join_extension_u;
   const u_int revision = args.extension.revision;
-  const bool is_admin =
-      requests_.authorizer().has_rules() && requests_.authorizer().is_admin(caller_of(reply));
+  // Without rules, a trusted address does not replace a certificate that the peers require.
+  const api::Authorizer& authorizer = requests_.authorizer();
+  const bool is_exempt = authorizer.is_admin(caller_of(reply)) &&
+                         (authorizer.has_rules() || proof_ == JoinProof::kNone);
   auto joining =
       std::make_unique<Joining>(Joining{{{args.id}, {}}, {}, revision != 0, 0, std::move(reply)});
   std::memcpy(joining->disk.bytes.data(), args.disk, joining->disk.bytes.size());
   if (revision == 2) return join_by_name(arms.named, std::move(joining));
   if (revision == 1) joining->features = arms.features;
-  joining->needs_proof = proof_ != JoinProof::kNone && !is_admin;
+  joining->needs_proof = !is_exempt;
   const bool is_guess = args.id == 0 && editor_.member_to_join({}, joining->disk).ok();
   if (!joining->needs_proof && !is_guess) return let_join(*joining);
   prove_host(std::move(joining));

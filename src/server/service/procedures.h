@@ -21,6 +21,8 @@ enum ProcedureTraits : unsigned {
   kAlwaysServed = 8,
   // Some of its forms need the right admin. The log names their callers.
   kHasAdminForm = 16,
+  // Over TCP, it is open to every zone of addresses, because a removed or waiting host needs it.
+  kOpenToPublic = 32,
 };
 
 // The procedures of KV_PROG. A procedure of kv.x without a row does not link. The columns:
@@ -63,7 +65,7 @@ enum ProcedureTraits : unsigned {
   METHOD(JOIN, join, kv_join_args, kv_join_result, MemberService::join,                           \
          kOrdinary, needs_standing(Standing::kNone))                                              \
   METHOD(GREET, greet, kv_greet_args, kv_greet_result, MemberService::greet,                      \
-         kAlwaysServed | kShortResult, needs_standing(Standing::kNone))                           \
+         kAlwaysServed | kShortResult | kOpenToPublic, needs_standing(Standing::kNone))           \
   FUNCTION(WATCH, watch, kv_watch_args, kv_watch_result, watch,                                   \
            kOrdinary, needs_range(Right::kRead, args.first, args.end, args.one_key != FALSE))     \
   FUNCTION(LEASE_GRANT, lease_grant, kv_lease_grant_args, kv_number_result, grant_lease,          \
@@ -98,7 +100,7 @@ enum ProcedureTraits : unsigned {
   FUNCTION(PURGE, purge, kv_purge_args, kv_purge_result, purge,                                   \
            kShortResult, needs_of_purge(args))                                                    \
   METHOD(LINEAGE, lineage, kv_lineage_args, kv_lineage_result, StatusService::lineage,            \
-         kAlwaysServed, needs_standing(Standing::kAnyLineOrPeer))                                 \
+         kAlwaysServed | kOpenToPublic, needs_standing(Standing::kAnyLineOrPeer))                 \
   METHOD(NOTES, notes, kv_notes_args, kv_notes_result, RecentService::notes,                      \
          kAlwaysServed,                                                                           \
          args.news == KV_NEWS_BACKUP ? needs_range(Right::kRead, {}, {})                          \

@@ -74,13 +74,16 @@ void StatusService::status(const kv_status_args& args, rpc::Reply<kv_status_resu
   send_failure(*waiting, &kv_status_result::kv_status_result_u, begun, cluster_.self);
 }
 
-void StatusService::lineage(const kv_lineage_args& /*args*/,
+void StatusService::lineage(const kv_lineage_args& args,
                             rpc::Reply<kv_lineage_result> reply) const {
   static_assert(FormerIds::kCountMax == KV_FORMER_IDS_MAX);
   rpc::Decoded<kv_lineage_result> result(xdr_kv_lineage_result);
   const std::string bytes = xdr::encode(std::uint32_t{KV_OK}, lineage_(), xdr::Extension());
   const bool is_decoded = rpc::decode_all(bytes, xdr_kv_lineage_result, result.get());
   RKV_CHECK(is_decoded, "kv.x describes a lineage");
+  if (args.extension.revision == 1) {
+    result.get()->kv_lineage_result_u.ok.extension = {1, {is_shut_out_() ? TRUE : FALSE}};
+  }
   reply.send(*result);
 }
 

@@ -34,7 +34,10 @@ class StatusService {
   void show_paxos(const paxos::Paxos& paxos, const env::LogDevice& log);
   void show_twopc(const twopc::TwoPc& twopc, const env::LogDevice& log);
   // Without this call, LINEAGE names no cluster.
-  void show_lineage(std::function<Lineage()> lineage) { lineage_ = std::move(lineage); }
+  void show_lineage(std::function<Lineage()> lineage, std::function<bool()> is_shut_out) {
+    lineage_ = std::move(lineage);
+    is_shut_out_ = std::move(is_shut_out);
+  }
 
   void replicas(const kv_replicas_args& args, rpc::Reply<kv_replicas_result> reply);
   void status(const kv_status_args& args, rpc::Reply<kv_status_result> reply);
@@ -63,6 +66,7 @@ class StatusService {
   const env::LogDevice* log_ = nullptr;
   const peers::Peers* peers_ = nullptr;
   std::function<Lineage()> lineage_ = [] { return Lineage(); };
+  std::function<bool()> is_shut_out_ = [] { return false; };
 };
 
 }  // namespace rkv::service

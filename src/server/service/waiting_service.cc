@@ -8,8 +8,10 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "model/access/zone_rules.h"
 #include "server/service/client_call.h"
 #include "server/service/procedures.h"
+#include "server/service/zone_refusal.h"
 #include "server/wire/peer_messages.h"
 
 namespace rkv::service {
@@ -58,8 +60,8 @@ void send_standing(rpc::Reply<kv_greet_result>& reply, const HostStanding& stand
   reply.send(result);
 }
 
-WaitingService::WaitingService(rpc::Server& server, Greeted greeted)
-    : greeted_(std::move(greeted)) {
+WaitingService::WaitingService(rpc::Server& server, net::Zones& zones, Greeted greeted)
+    : zones_(zones), greeted_(std::move(greeted)) {
   for (const std::uint32_t version : {KV_V1, KV_V2}) {
     server.add_program(KV_PROG, version, dispatch, this);
     set_busy_replies(server, version);
@@ -73,19 +75,27 @@ void WaitingService::dispatch(svc_req* request, SVCXPRT* transport) {
     return;
   }
   if (std::ranges::count(kProcedureNumbers, request->rq_proc) == 0) return svcerr_noproc(transport);
-  if (request->rq_proc != GREET) {
-    rpc::Reply<kv_greet_result> reply(request, xdr_kv_greet_result);
-    return send_failure(reply, &kv_greet_result::kv_greet_result_u, Status::unavailable(kIsEmpty),
-                        {});
-  }
   kv_greet_args args{};
   const xdrproc_t routine = rpc::untyped(xdr_kv_greet_args);
-  const bool is_decoded = svc_getargs(transport, routine, &args) != FALSE;
+  const bool is_greet = request->rq_proc == GREET;
+  const bool is_decoded = is_greet && svc_getargs(transport, routine, &args) != FALSE;
   const Greeting greeting{is_decoded ? printable(args.founder, KV_REASON_MAX) : ""};
   xdr_free(routine, &args);
-  if (!is_decoded) return svcerr_decode(transport);
+  if (is_greet && !is_decoded) return svcerr_decode(transport);
+  const auto& self = rpc::context_of<WaitingService>(request);
   rpc::Reply<kv_greet_result> reply(request, xdr_kv_greet_result);
-  send_standing(reply, rpc::context_of<WaitingService>(request).greeted_(greeting));
+  const auto check = [&zones = self.zones_](const access::Caller& caller) {
+    return access::check_zone(zones.of(caller.address), caller, {"the call"});
+  };
+  const bool is_open =
+      (is_greet || request->rq_proc == LINEAGE) && reply.transport() == net::Transport::kTcp;
+  if (!is_open && !check(caller_of(reply)).ok()) {
+    return refuse_for_zone(std::move(reply).token(), self.zones_, {}, check);
+  }
+  const Result<HostStanding> standing =
+      is_greet ? self.greeted_(greeting) : Status::unavailable(kIsEmpty);
+  if (standing.ok()) return send_standing(reply, standing.value());
+  send_failure(reply, &kv_greet_result::kv_greet_result_u, standing.status(), {});
 }
 
 }  // namespace rkv::service

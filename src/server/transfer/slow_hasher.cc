@@ -65,7 +65,7 @@ void SlowHasher::read() {
 
 void SlowHasher::take(const kv::ScanPage& page) {
   for (const kv::ScannedEntry& entry : page.entries) {
-    hasher_->add(entry.key, entry.version, entry.value, entry.lease);
+    hasher_->add(entry.key, has_versions_ ? entry.version : 0, entry.value, entry.lease);
     if (page.reader_time == Duration()) continue;
     disk_time_.ns +=
         static_cast<std::int64_t>(entry.key.size() + entry.value.size()) * kDiskNsOfByte;

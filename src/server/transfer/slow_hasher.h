@@ -18,10 +18,13 @@ namespace rkv::transfer {
 // and pauses for ten times as long, so that clients do not notice it. For the loop's thread.
 class SlowHasher {
  public:
-  static constexpr int kPauseAfterPage = 10;  // times the processor time of the page
+  static constexpr int kPauseAfterPage = 10;  // times the CPU time of the page
+  // A pause of this many times the cost of a hash keeps comparisons to half a percent of a CPU.
+  static constexpr int kPauseAfterHash = 200;
 
-  // Both must outlive the object.
-  SlowHasher(kv::Store& store, net::EventLoop& loop) : store_(store), loop_(loop) {}
+  // Both must outlive the object. Without `has_versions`, every version counts as 0.
+  SlowHasher(kv::Store& store, net::EventLoop& loop, bool has_versions = true)
+      : store_(store), loop_(loop), has_versions_(has_versions) {}
   ~SlowHasher() { cancel(); }
   SlowHasher(const SlowHasher&) = delete;
   SlowHasher& operator=(const SlowHasher&) = delete;
@@ -44,6 +47,7 @@ class SlowHasher {
 
   kv::Store& store_;
   net::EventLoop& loop_;
+  const bool has_versions_;
   Done done_;                                              // set while a hash is under way
   std::unique_ptr<kv::StateHasher> hasher_;                // the same
   std::vector<std::pair<kv::LeaseId, kv::Lease>> leases_;  // of the pinned state

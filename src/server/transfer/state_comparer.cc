@@ -13,7 +13,6 @@ namespace {
 constexpr Duration kLookAhead = seconds(1);   // the leader counts its writes for this long
 constexpr Duration kReachTime = seconds(10);  // then writes have ended: try again
 constexpr Duration kRetryPause = seconds(5);  // after a comparison that lacks an answer
-constexpr int kPauseAfterHash = 200;          // times the cost of a hash
 constexpr std::size_t kHashShown = 8;         // digits
 constexpr std::size_t kWaitingMax = 64;       // calls of others
 
@@ -42,6 +41,24 @@ Duration hash_time_max(std::uint64_t keys, std::uint64_t bytes) {
   constexpr std::uint64_t kBytesPerSecondMin = std::uint64_t{1} << 20;
   const std::uint64_t more = keys / kKeysPerSecondMin + bytes / kBytesPerSecondMin;
   return kOfAnyState + seconds(static_cast<std::int64_t>(more));
+}
+
+std::string text_of(const kv::HashesByReplica& hashes) {
+  std::string text;
+  for (const auto& [id, hash] : hashes) {
+    const std::string_view bytes(reinterpret_cast<const char*>(hash.data()), hash.size());
+    text += " " + std::to_string(id.value) + " has " + to_hex(bytes).substr(0, kHashShown);
+  }
+  return text;
+}
+
+void add_comparison_metrics(Metrics& metrics, std::function<std::uint64_t()> compared,
+                            std::function<bool()> differ) {
+  metrics.add_counter("states_compared", "comparisons of the replicas' states", std::move(compared),
+                      Metric::Shown::kOverTcp);
+  metrics.add_gauge(
+      "states_differ", "1 if the states differ, and the cluster cannot repair that",
+      [differ = std::move(differ)] { return differ() ? 1 : 0; }, Metric::Shown::kNowhere);
 }
 
 StateComparer::StateComparer(Environment environment)
@@ -173,7 +190,7 @@ Duration StateComparer::least_pause() const {
   const Duration slowest{
       static_cast<std::int64_t>(kv::size_of_data(environment_.store) * kSlowNsOfByte)};
   const Duration further = std::min(longest_delay_ / (SlowHasher::kPauseAfterPage + 1), slowest);
-  return std::max(hasher_.busy() + further, hasher_.disk_time()) * kPauseAfterHash;
+  return std::max(hasher_.busy() + further, hasher_.disk_time()) * SlowHasher::kPauseAfterHash;
 }
 
 void StateComparer::end_if_complete() {
@@ -217,11 +234,8 @@ void StateComparer::judge() {
                                   names_of(result.different), names_of(result.equal), at);
     }
   } else if (!result.different.empty()) {
-    problem = "the states of the replicas differ" + at + ", and no majority is equal:";
-    for (const auto& [id, hash] : hashes_) {
-      const std::string_view bytes(reinterpret_cast<const char*>(hash.data()), hash.size());
-      problem += " " + std::to_string(id.value) + " has " + to_hex(bytes).substr(0, kHashShown);
-    }
+    problem =
+        "the states of the replicas differ" + at + ", and no majority is equal:" + text_of(hashes_);
   } else {
     return;  // too few have answered: what was known stays so
   }

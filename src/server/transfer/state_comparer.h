@@ -11,6 +11,7 @@
 
 #include "base/ids.h"
 #include "base/log.h"
+#include "base/metrics.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "model/cluster/cluster.h"
@@ -26,6 +27,11 @@ namespace rkv::transfer {
 
 // How long the slowest replica may take to hash a state of this size.
 Duration hash_time_max(std::uint64_t keys, std::uint64_t bytes);
+
+// " 1 has 0a1b2c3d 2 has 4e5f6a7b"
+std::string text_of(const kv::HashesByReplica& hashes);
+void add_comparison_metrics(Metrics& metrics, std::function<std::uint64_t()> compared,
+                            std::function<bool()> differ);
 
 // Compares the state of this replica with those of the others. The leader names a position that
 // no replica has reached yet. Each replica hashes its state there, asks all others for their

@@ -55,12 +55,9 @@ void StateTransfer::serve(peers::PeerService& service, Metrics& metrics) {
     comparer_.hash(from, wanted.position, std::move(done));
   });
   add_fetch_metrics(metrics, [this] { return &fetcher_; });
-  metrics.add_counter(
-      "states_compared", "comparisons of the replicas' states",
-      [this] { return comparer_.compared(); }, Metric::Shown::kOverTcp);
-  metrics.add_gauge(
-      "states_differ", "1 if the states differ, and no majority is equal",
-      [this] { return comparer_.problem().empty() ? 0 : 1; }, Metric::Shown::kNowhere);
+  add_comparison_metrics(
+      metrics, [this] { return comparer_.compared(); },
+      [this] { return !comparer_.problem().empty(); });
   metrics.add_problem([this] { return progress(); });
 }
 
