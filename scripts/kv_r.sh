@@ -8,6 +8,7 @@ set +o posix
 set -uo pipefail
 # Its questions of rkv may have answers that are too long for UDP.
 unset RKV_TRANSPORT
+umask 077   # its files have values, passwords and keys
 
 usage() {
   cat <<'END'
@@ -29,11 +30,12 @@ usage: kv_r.sh [-f REPLICAS.CONF] [-d DIR] [--ssh] COMMAND
                      add a replica on this host to a running cluster: rkv member add, and rkvd
                      with these options. Waits until it votes. From then on, the replicas are
                      those of DIR/replicas.conf, also where -f names an older file with the earlier
-                     ones. With --ssh, HOST may be any host
+                     ones. With --ssh, HOST may be any host. Without it, a host that has no replica
+                     yet must be an admin, or else run rkv member add HOST --no-wait on a member
   kill ID            kill -9
   restart ID         stop the replica if it runs, and start it with the options it had. That
                      includes the variables $RKVD_... and $RKV_ETCD_... of its start, except
-                     passwords. A variable that is set now wins, for this restart alone
+                     those of passwords. A variable that is set now wins, for this restart alone
   pause ID           hold the replica (SIGSTOP)
   resume ID          let it go on
   promote ID         under redis, with all replicas stopped: make the copy of this replica the
@@ -152,7 +154,7 @@ here=${script%/*}
 for parts in "$here/launcher" "$here" "$here/../share/rkv"; do
   [[ ! -f $parts/kv_r_host.sh ]] || break
 done
-for part in host bare ssh etcd http redis redis_primary certificates tls; do
+for part in host bare ssh admin etcd http redis redis_primary certificates tls; do
   [[ -r $parts/kv_r_$part.sh ]] ||
     fail "kv_r_$part.sh and others are neither in $here nor in $parts: install rkv again"
 done
@@ -162,6 +164,8 @@ done
 . "$parts/kv_r_bare.sh"
 # shellcheck source=scripts/launcher/kv_r_ssh.sh
 . "$parts/kv_r_ssh.sh"
+# shellcheck source=scripts/launcher/kv_r_admin.sh
+. "$parts/kv_r_admin.sh"
 # shellcheck source=scripts/launcher/kv_r_etcd.sh
 . "$parts/kv_r_etcd.sh"
 # shellcheck source=scripts/launcher/kv_r_options.sh
@@ -199,6 +203,7 @@ create_cluster() {
   if ((${#without[@]} < ${#local_ids[@]})); then
     fail "replica ${without[0]} has lost its data, $dir/${without[0]}/data. $after_a_loss"
   fi
+  name_unknown_hosts
   if ((${#local_ids[@]} < ${#ids[@]})); then
     [[ ! -f $dir/cluster-id ]] ||
       fail "all replicas here have lost their data in $dir. $after_a_loss"
@@ -505,6 +510,7 @@ timeout=$(seconds_of "${KV_R_TIMEOUT:-20}") ||
   usage_error "KV_R_TIMEOUT=$KV_R_TIMEOUT is no time from 1s to 11d, such as 90 or 1m30s"
 [[ $over_ssh == [01] ]] || usage_error "KV_R_SSH=$over_ssh is neither 1 nor 0"
 
+hide_passwords "$@"
 while (($# > 0)); do
   case $1 in
     -f | -d | --sent-replicas)
@@ -531,7 +537,7 @@ case $command in
     command_demo "$@" ;;
   add | start | stop | status | kill | restart | pause | resume | promote | logs | clean) ;;
   certificate | reload) ;;
-  survey | prepare | prepare_redis | join | adopt | take_tls)   # steps of --ssh
+  survey | prepare | prepare_redis | call | join | adopt | take_tls)   # steps of --ssh
     [[ -n ${KV_R_STEP:-} ]] || usage_error "there is no command $command" ;;
   *) usage_error "there is no command $command" ;;
 esac
@@ -569,6 +575,7 @@ if [[ -d $dir && $command != status && $command != logs ]]; then
   # One at a time for a directory.
   exec 9>"$dir/lock" || fail "cannot write in $dir"
   wait_until "$((timeout * 3))" flock -n 9 || fail "another kv_r.sh is at work in $dir"
+  close_to_others
 fi
 if [[ -n $sent_replicas ]]; then
   take_sent_replicas

@@ -70,6 +70,16 @@ read_replicas_file() {
   done <<<"$replicas_list"
 }
 
+# A heading or a typing error in a bare file would become a replica.
+name_unknown_hosts() {
+  local id host
+  for id in "${ids[@]}"; do
+    host=${host_of[$id]}
+    [[ $host == *:* ]] || getent ahosts "$host" >/dev/null ||
+      echo "kv_r.sh: $replicas_file: $host, the host of replica $id, cannot be looked up" >&2
+  done
+}
+
 list_checksum() {
   cksum <<<"$replicas_list"
 }
@@ -464,7 +474,11 @@ wait_for_answers() {
 # shellcheck disable=SC2034 # both are for the caller
 name_member() {   # HOST[:PORT[:PEER_PORT]]
   local answer
-  answer=$("$rkv" -f "$replicas_file" -w json member add "$1" --no-wait) || exit 1
+  answer=$(call_as_admin -w json member add "$1" --no-wait) || {
+    (($? != 5)) || ((over_ssh)) ||
+      fail "run this on a member's host, and repeat add: rkv member add $1 --no-wait"
+    exit 1
+  }
   id=$(sed -n 's/^ *"id": *\([0-9]*\).*/\1/p' <<<"$answer")
   join=$(sed -n 's/^ *"join": *"\(.*\)".*/\1/p' <<<"$answer")
 }

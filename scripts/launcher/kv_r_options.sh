@@ -2,12 +2,39 @@
 # The options of a replica or a gateway. A start keeps them for restarts: its arguments in
 # $dir/ID/options, and its variables in $dir/ID/variables.
 
-# Notes the options that a start has in these variables. Passwords stay off the disk, and a restore
-# is for the creation alone.
+# Other users of the host can read a command line. So if these arguments have a password, kv_r.sh
+# runs itself again with that password in a variable.
+hide_passwords() {   # argument...
+  local kept=() name has_password=''
+  while (($# > 0)); do
+    name=${1%%=*}
+    if [[ $name == --redis-password || $name == --redis-sentinel-password ]]; then
+      name=RKVD${name:1} && name=${name^^} && has_password=1
+      [[ $1 == *=* ]] || set -- "$1=${2:-}" "${@:3}"
+      export "${name//-/_}=${1#*=}" KV_R_KEEPS_PASSWORDS=1
+    else
+      kept+=("$1")
+    fi
+    shift
+  done
+  [[ -z $has_password ]] || exec bash "$script" "${kept[@]}"
+}
+
+# Releases before 0.6.0 made these directories with the user's umask.
+close_to_others() {
+  local options
+  for options in "$dir"/*/options; do
+    [[ ! -f $options ]] || chmod go-rwx "${options%/options}"
+  done
+}
+
+# Notes the options that a start has in these variables. A restore is for the creation alone.
+# Passwords stay off the disk, unless they were given as options.
 keep_variables() {   # id of a replica or a gateway, prefix of the names
   local name
   for name in $(compgen -e "$2"); do
-    [[ $name == *PASSWORD || $name == RKVD_RESTORE* ]] || printf '%s\0' "$name=${!name}"
+    [[ $name != *PASSWORD || -n ${KV_R_KEEPS_PASSWORDS:-} ]] || continue
+    [[ $name == RKVD_RESTORE* ]] || printf '%s\0' "$name=${!name}"
   done >"$dir/$1/variables"
 }
 

@@ -84,7 +84,8 @@ refuse_other_data() {
 
 # Starts the Redis servers of this host, and adds to $rkvd_options where they are.
 prepare_redis() {
-  local id list=() copies=1
+  # With the primary, that many copies are a majority.
+  local id list=() copies=$((${#ids[@]} / 2))
   refuse_other_data
   uses_redis || ((!redis_is_elsewhere)) || echo elsewhere >"$dir/redis"
   ! uses_redis || has_redis_servers || return 0
@@ -100,7 +101,6 @@ docs/security.txt" >&2
   for id in "${ids[@]}"; do
     list+=("$(host_for_list "$id"):$(sentinel_port_of "$id")")
   done
-  ((${#ids[@]} > 1)) || copies=0
   rkvd_options+=(--redis "$(IFS=,; echo "${list[*]}")" --redis-sentinel "$sentinel_name"
     --redis-copies "$copies")
   launch_redis "${local_ids[@]}"
@@ -168,7 +168,7 @@ save_redis_password() {
 # Replaces a file in one step. Only its owner can read it.
 write_private_file() {   # file, line...
   rm -f "$1.new"
-  (umask 077 && printf '%s\n' "${@:2}" >"$1.new") || fail "cannot write $1"
+  printf '%s\n' "${@:2}" >"$1.new" || fail "cannot write $1"
   mv "$1.new" "$1" || exit 1
 }
 
@@ -280,11 +280,7 @@ launch_server() {   # id, redis or sentinel, option...
   shift 2
   ! redis_pid_of "$id" "$what" >/dev/null || return 0
   wait_until "$timeout" is_not_ending "$dir/$id/$what.pid" || :
-  (
-    # A server writes its conf file anew, with the mode that this mask leaves.
-    [[ -z $redis_password ]] || umask 077
-    exec setsid redis-server "$dir/$id/$what.conf" "$@"
-  ) </dev/null >>"$dir/$id/$what.log" 2>&1 8<&- 9>&- &
+  setsid redis-server "$dir/$id/$what.conf" "$@" </dev/null >>"$dir/$id/$what.log" 2>&1 8<&- 9>&- &
   disown
   echo $! >"$dir/$id/$what.pid"
 }
@@ -355,7 +351,7 @@ sentinel_has_ended() {   # id
 
 sentinel_answers_or_ended() {   # id
   sentinel_has_ended "$1" ||
-    [[ $(redis_at "$1" "$(sentinel_port_of "$1")" info server) == *redis_mode:sentinel* ]]
+    [[ $(redis_at "$1" "$(sentinel_port_of "$1")" info server) == *_mode:sentinel* ]]   # or Valkey
 }
 
 sentinels_know_all() {   # id...

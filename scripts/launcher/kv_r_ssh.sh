@@ -12,7 +12,8 @@
 #
 # With --tls, take_tls comes before prepare, join and reload: it gives each host its certificates.
 #
-# add asks by survey for the choice of HTTP ports, names the new host to the cluster, and goes on:
+# add asks by survey for the choice of HTTP ports, and goes on:
+#   call     a member names the new host to the cluster
 #   join     the new host starts the replica, and waits until it votes
 #   adopt    every host takes the new replicas file. If they have gateways, the new host adopts once
 #            more, with their first port
@@ -80,7 +81,7 @@ become_kv_r_at() {   # host, argument...
     ((${#secrets[@]} == 0)) || export "${secrets[@]}"
     exec env "${settings[@]}" bash "$script" -f "$replicas_file" -d "$dir" "$@" </dev/null
   fi
-  for name in RKVD RKV RKV_ETCD "${!RKVD_@}" "${!RKV_ETCD_@}"; do
+  for name in RKVD RKV RKV_ETCD KV_R_KEEPS_PASSWORDS "${!RKVD_@}" "${!RKV_ETCD_@}"; do
     if [[ $name == *PASSWORD ]]; then
       secrets+=("$name=${!name:-}")
     elif [[ -n ${!name:-} ]]; then
@@ -317,7 +318,7 @@ promote_at_hosts() {
 
 # Prints the members as a replicas file, those that have not joined yet among them.
 members_file() {
-  "$rkv" -f "$replicas_file" -w simple member list |
+  call_as_admin -w simple member list |
     awk '$1 ~ /^[0-9]+$/ {
       host = port = $2
       sub(/:[0-9]+$/, "", host)
@@ -493,20 +494,20 @@ take_sent_replicas() {
   replicas_file=$unsaved
   if [[ -f $kept ]] && ! cmp -s "$unsaved" "$kept"; then
     case $command in
-      join | adopt | take_tls) ;;
+      call | join | adopt | take_tls) ;;
       start | prepare* | survey)
         ! any_runs_here || fail "replicas run with another replicas file, $kept: stop them with \
 that one first" ;;
       *) fail "$kept is another replicas file than the one that was sent: use that one, or replace \
 it with start" ;;
     esac
-    [[ $command =~ ^(survey|join|adopt|take_tls)$ ]] ||
+    [[ $command =~ ^(survey|call|join|adopt|take_tls)$ ]] ||
       echo "kv_r.sh: $kept was another one and is replaced" >&2
   fi
   if [[ $command == start || $command == prepare* || $command == join || $command == adopt ]]; then
     cp "$unsaved" "$kept.new" && mv "$kept.new" "$kept" || exit 1
   fi
-  [[ ! -f $kept || $command == survey || $command == take_tls ]] || replicas_file=$kept
+  [[ ! -f $kept || $command =~ ^(survey|call|take_tls)$ ]] || replicas_file=$kept
 }
 
 # What start and clean must know of all hosts before they change one of them.
@@ -561,6 +562,7 @@ command_prepare() {   # cluster id, first revision for --restore
   for id in "${local_ids[@]}"; do
     ! has_data "$id" || fail "replica $id has data in $dir/$id/data"
   done
+  name_unknown_hosts
   note_creation "$1" "${2:-}"
 }
 
