@@ -1,14 +1,28 @@
-# A replica of rkv, its client, and the gateway rkv-etcd. deploy.sh builds this image, from a folder
-# with client.sh, health.sh and the packages of `make deb`. What they depend on comes from Debian,
-# or from the same folder if there is no network.
+# A replica of rkv, its client, and the gateway rkv-etcd. deploy.sh builds this image. By hand, at
+# the top of the source tree:
 #
+#   docker build --tag rkv --file scripts/docker/Dockerfile .
 #   docker run -d --name rkv1 -v rkv1:/var/lib/rkvd rkv           a replica of its own
 #   docker exec rkv1 rkv put greeting hello
 
-# The system on which the packages were built.
-ARG BASE=debian:12-slim
+# A Debian with GCC 16, and the same release of Debian without it.
+ARG BUILDER=gcc:16-trixie
+ARG BASE=debian:13-slim
+
+FROM $BUILDER AS packages
+# Not empty: the context has the Debian packages in packages/ already, and this stage builds
+# nothing. That directory also has what they depend on, if there is no network.
+ARG HAS_PACKAGES=
+WORKDIR /rkv
+COPY scripts/deps.sh scripts/
+RUN [ -n "$HAS_PACKAGES" ] || sh scripts/deps.sh build deb
+COPY . .
+RUN [ -n "$HAS_PACKAGES" ] || { make deb && mkdir packages \
+    && mv build/deb/rkv_*.deb build/deb/rkvd_*.deb build/deb/rkv-etcd_*.deb packages; }
+
 FROM $BASE
-COPY *.deb client.sh health.sh /packages/
+COPY --from=packages /rkv/packages/*.deb /packages/
+COPY scripts/docker/client.sh scripts/docker/health.sh /packages/
 # Kubernetes needs the user as a number. The volumes of older images belong to these numbers too.
 RUN groupadd --system --gid 101 rkvd \
     && useradd --system --uid 100 --gid rkvd --home-dir /var/lib/rkvd -s /usr/sbin/nologin rkvd \

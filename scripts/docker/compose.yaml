@@ -24,6 +24,10 @@ x-replica: &replica
   environment:
     RKVD_JOIN: rkv1,rkv2,rkv3,rkv4,rkv5
     RKVD_HTTP: "8411"
+    # The Docker host calls from the address of the network's router. Take _router out of this file
+    # if you publish a port at another address than loopback.
+    RKVD_TRUST: _router,etcd
+    RKVD_CHECK_HOST: all
     CLUSTER_ID: ${CLUSTER_ID:-}
 
 services:
@@ -58,6 +62,8 @@ services:
       # Where its clients reach it. For clients in containers of this network: http://etcd:2379
       RKV_ETCD_ADVERTISE: ${RKV_ETCD_ADVERTISE:-http://127.0.0.1:2379}
       RKV_ETCD_HTTP: "8411"
+      RKV_ETCD_TRUST: _router
+      RKV_ETCD_CHECK_HOST: all
     ports: ["127.0.0.1:2379:2379", "127.0.0.1:8379:8411"]
     healthcheck:
       test:

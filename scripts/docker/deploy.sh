@@ -17,14 +17,16 @@ usage: deploy.sh [OPTION...] [start|status|stop|clean]
   --port P              the port at which rkv1 is published (7411); the others follow. The status
                         pages and metrics are 1000 ports above, or below if P is over 64000
   --publish ADDRESS     publish the ports at this address of the host instead of 127.0.0.1.
-                        Without --tls, everybody who reaches the ports can read and write
+                        Without --tls, all hosts of private networks can read and write
   --tls DIR             require TLS and access rules, with the files of kv_r.sh in DIR/tls. They
                         are made if there are none. Each start renews the replicas' certificates,
                         and passes DIR/tls/access on
-  --packages DIR        the packages of rkv, and those that they need if there is no network.
-                        Without it, those in build/deb, which are made if there are none
-  --base IMAGE          the system that the packages were built for. Without it, the Debian or
-                        Ubuntu of this host; on other hosts debian:12-slim
+  --builder IMAGE       a Debian with GCC 16, in which the sources are compiled (gcc:16-trixie).
+                        That takes about 20 minutes on 2 cores, and again after each change
+  --packages DIR        compile nothing, and take the packages of make deb from DIR. It also needs
+                        what they depend on, if there is no network
+  --base IMAGE          the system of the image. Without it, the Debian release of the builder, or
+                        with --packages that of this host
 
 A cluster keeps --replicas, --port, --publish and --tls: a later start needs none of them.
 END
@@ -38,19 +40,21 @@ network=rkv
 health_timeout_s=60
 files_inside=/var/lib/rkvd/tls
 http_port_inside=8411 http_distance=1000
-command=start count='' port='' address='' packages='' base='' tls_directory=''
+command=start count='' port='' address='' packages='' base='' builder=gcc:16-trixie
+tls_directory=''
 
 read_options() {
   while (($# > 0)); do
     case $1 in
       -h | --help) usage; exit 0 ;;
-      --replicas | --port | --publish | --packages | --base | --tls)
+      --replicas | --port | --publish | --packages | --builder | --base | --tls)
         [[ -n ${2:-} ]] || fail "$1 needs a value" 2
         case $1 in
           --replicas) count=$2 ;;
           --port) port=$2 ;;
           --publish) address=$2 ;;
           --packages) packages=$2 ;;
+          --builder) builder=$2 ;;
           --base) base=$2 ;;
           --tls) tls_directory=$(readlink -m -- "$2") ;;
         esac
@@ -65,31 +69,42 @@ read_options() {
 }
 
 # Packages need the libraries of the system on which they were built.
-image_of_host() (
-  # shellcheck disable=SC1091 # a file of the host
-  [[ ! -r /etc/os-release ]] || . /etc/os-release
-  case ${ID:-} in
-    debian) echo "debian:${VERSION_ID:-$VERSION_CODENAME}-slim" ;;
-    ubuntu) echo "ubuntu:$VERSION_ID" ;;
+image_like() (   # the text of that system's /etc/os-release
+  field() { sed -n "s/^$1=//p" <<<"$release" | tr -d '"'; }
+  release=$1 version=$(field VERSION_ID)
+  case $(field ID) in
+    debian) echo "debian:${version:-$(field VERSION_CODENAME)}-slim" ;;
+    ubuntu) echo "ubuntu:$version" ;;
     *) echo debian:12-slim ;;
   esac
 )
 
-build_image() {
-  local context
-  if [[ -z $packages ]]; then
-    packages=$top/build/deb
-    compgen -G "$packages/rkv-etcd_*.deb" >/dev/null ||
-      make -C "$top" deb >&2 || fail 'make deb failed'
-  fi
+docker_build() {   # context, further options of docker build...
+  docker build --tag rkv --build-arg "BASE=$base" --file "$here/Dockerfile" "${@:2}" "$1"
+}
+
+# The engine's cache skips all that is unchanged.
+build_from_sources() {
+  local release
+  release=$(docker run --rm --entrypoint cat "$builder" /etc/os-release) ||
+    fail "the image $builder does not run; --builder names another Debian with GCC 16"
+  base=${base:-$(image_like "$release")}
+  docker_build "$top" --build-arg "BUILDER=$builder" >&2 ||
+    fail "the image cannot be built with $builder and $base"
+}
+
+build_from_packages() {
+  local context status
   compgen -G "$packages/rkvd_*.deb" >/dev/null || fail "there is no package of rkvd in $packages"
-  base=${base:-$(image_of_host)}
+  base=${base:-$(image_like "$(cat /etc/os-release 2>/dev/null)")}
   context=$(mktemp -d) || exit
-  cp "$here"/{client,health}.sh "$packages"/*.deb "$context" &&
-    rm -f "$context"/*-dbgsym_*.deb "$context"/librkv*.deb &&
-    docker build --quiet --tag rkv --build-arg "BASE=$base" --file "$here/Dockerfile" "$context" \
+  mkdir -p "$context"/{packages,scripts/docker} && cp "$here/../deps.sh" "$context/scripts" &&
+    cp "$here"/{client,health}.sh "$context/scripts/docker" &&
+    cp "$packages"/*.deb "$context/packages" &&
+    rm -f "$context"/packages/{*-dbgsym_*,librkv*}.deb &&
+    docker_build "$context" --quiet --build-arg "BUILDER=$base" --build-arg HAS_PACKAGES=yes \
       >/dev/null
-  local status=$?
+  status=$?
   rm -r "$context"
   ((status == 0)) ||
     fail "the image cannot be built on $base. If the packages are for another system, use --base"
@@ -176,6 +191,16 @@ tls_variables() {   # name of the replica
     "KEY=$files_inside/peer.key"
 }
 
+# The variables of a container without TLS. The engine passes a call to a port at loopback on from
+# the address of the network's router. At other addresses it may do so for strangers too.
+trust_variables() {
+  case $address in
+    127.* | '[::1]') printf '%s\n' RKVD_TRUST=_router,rkv-etcd.rkv RKVD_CHECK_HOST=all ;;
+    0.0.0.0 | '[::]') echo RKVD_TRUST=rkv-etcd.rkv ;;
+    *) echo "RKVD_TRUST=${address//[][]/},rkv-etcd.rkv" ;;
+  esac
+}
+
 # A reload logs a line for the certificates, and then one for the rules.
 reload_ended() {   # container, how many such lines it had logged
   verdict=$(reloads_of "$1" | tail -n "+$(($2 + 1))")
@@ -209,7 +234,11 @@ make_replica() {   # id, replicas file
   elif [[ -n $cluster ]]; then
     options+=(--create --cluster-id "$cluster")
   fi
-  [[ -z $tls_directory ]] || mapfile -t variables < <(tls_variables "$name")
+  if [[ -n $tls_directory ]]; then
+    mapfile -t variables < <(tls_variables "$name")
+  else
+    mapfile -t variables < <(trust_variables)
+  fi
   docker create --name "$name" --hostname "$name" --network "$network" --restart unless-stopped \
     --label rkv.replica --label "rkv.tls=$tls_directory" "${variables[@]/#/--env=}" \
     --volume "$name:/var/lib/rkvd" \
@@ -233,7 +262,7 @@ start() {
   local id name file is_new=yes
   [[ -z $(volume_ids) ]] || { is_new='' && take_settings; }
   count=${count:-5} port=${port:-7411} address=${address:-127.0.0.1}
-  build_image
+  if [[ -n $packages ]]; then build_from_packages; else build_from_sources; fi
   # The roots come before the volumes, which remember where they are.
   [[ -z $tls_directory || -d $tls_directory/tls/roots ]] ||
     bash "$top/scripts/kv_r.sh" -d "$tls_directory" certificate operator >/dev/null || exit

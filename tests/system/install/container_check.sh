@@ -95,6 +95,14 @@ for id in 1 2 3 4 5; do
   expect_equal "/readyz of rkv$id" "$(fetch "http://127.0.0.1:841$id/readyz")" ok
 done
 
+step 'the Docker host is an admin, another container only writes, and a web page gets nothing'
+expect_status 0 there "$RKV" -s 127.0.0.1:7411 limit 1GiB
+beside() { docker run --rm --network rkv --entrypoint rkv rkv -s rkv1 "$@"; }
+expect_status 0 beside put color blue
+expect_status 5 beside limit 2GiB
+expect_match 'the refusal' "$error" '--trust'
+expect_status 22 fetch --header 'Host: rebound.example' http://127.0.0.1:8411/status.json
+
 step 'run_client.sh, over TCP and UDP'
 run_client() { there bash "$top/scripts/docker/run_client.sh" "$@"; }
 time='^[0-9-]{10} [0-9:]{8}\.[0-9]{3} +[0-9]+\.[0-9] ms  '
@@ -117,6 +125,9 @@ recipe=$(sed -n '/^    docker run -d --name rkv-etcd/,/^$/p' "$top/docs/etcd.txt
 expect_status 0 bash -ec "$recipe"
 etcd_reads() { [[ $(there etcdctl get "$1" --print-value-only 2>&1) == "$2" ]]; }   # key, value
 wait_until "$deadline" etcd_reads by UDP || fail "the gateway: $(docker logs rkv-etcd 2>&1)"
+expect_status 0 there etcdctl lease list
+expect_status 22 fetch --header 'Host: rebound.example' --data '{"key":"Ynk="}' \
+  http://127.0.0.1:2379/v3/kv/range
 docker rm --force --volumes rkv-etcd >/dev/null
 
 step 'a backup and a restore'
@@ -301,6 +312,7 @@ step 'the gateway of the compose file'
 expect_status 0 compose --profile etcd up -d
 wait_until "$deadline" etcd_reads greeting hello || fail "the gateway: $(compose logs etcd)"
 expect_match 'the members' "$(there etcdctl member list)" 'http://127.0.0.1:2379'
+expect_status 0 there etcdctl lease list
 expect_match 'the metrics' "$(fetch http://127.0.0.1:8379/metrics)" rkv_etcd_
 gateway_is_healthy() { [[ -n $(docker ps --quiet -f name=etcd -f health=healthy) ]]; }
 wait_until "$deadline" gateway_is_healthy || fail 'the health check of the gateway fails'
@@ -327,10 +339,11 @@ expect_to_replace_itself
 expect_status 0 compose down --volumes
 
 step 'the image of docs/kubernetes.txt'
-mkdir -p page/build/image && cp "$debian"/needed/*.deb page/build/image &&
-  ln -s "$packages" page/build/deb && ln -s "$top/scripts" page/scripts || fail 'no tree'
-lines=$(sed -nE 's/^    (mkdir -p build.image|docker build)/\1/p' "$top/docs/kubernetes.txt")
-expect_status 0 env -C page bash -ec "${lines//debian:12-slim/$base_image}"
+mkdir -p page/packages && cp "$packages"/rkv{,d,-etcd}_*.deb "$debian"/needed/*.deb page/packages &&
+  cp -r "$top/scripts" page || fail 'no tree'
+line=$(sed -nE 's/^    (docker build)/\1/p' "$top/docs/kubernetes.txt")
+skip="--build-arg BUILDER=$base_image --build-arg BASE=$base_image --build-arg HAS_PACKAGES=yes"
+expect_status 0 env -C page bash -ec "$line $skip"
 expect_status 0 docker tag registry.example/rkv:1 rkv
 expect_status 0 docker save --output "$top/build/image.tar" rkv
 echo 'passed: deploy.sh, run_client.sh and compose.yaml'
