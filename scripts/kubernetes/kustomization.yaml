@@ -3,7 +3,7 @@
 #   kubectl apply -k scripts/kubernetes
 #   kubectl exec rkv-0 -- rkvd --init           once, when the three pods run
 #
-# The folders tls and backup are components. A kustomization of your own adds them, in any order.
+# The directories tls, backup and closed are components. A kustomization of your own adds them.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-resources: [replicas.yaml, services.yaml]
+resources: [replicas.yaml, services.yaml, network_policy.yaml]

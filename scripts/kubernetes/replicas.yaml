@@ -9,8 +9,8 @@ spec:
   podManagementPolicy: Parallel
   # A restarted pod has a new address. A rollout waits until caches of names have dropped the old.
   minReadySeconds: 45
-  # The volume of a removed member is of no use, and would keep a later pod from joining.
-  persistentVolumeClaimRetentionPolicy: {whenScaled: Delete, whenDeleted: Retain}
+  # A count that is too low, by a mistake or an old file, must not delete data.
+  persistentVolumeClaimRetentionPolicy: {whenScaled: Retain, whenDeleted: Retain}
   selector:
     matchLabels: {app.kubernetes.io/name: rkv}
   volumeClaimTemplates:
@@ -61,6 +61,11 @@ spec:
             - {name: RKVD_JOIN, value: rkv.$(NAMESPACE).svc}
             - {name: RKVD_DATA_DIR, value: /var/lib/rkvd/data}
             - {name: RKVD_HTTP, value: "8411"}
+            # The pod of the component backup may restore. Other pods may only read and write.
+            - {name: RKVD_TRUST, value: rkv-restore.$(NAMESPACE).svc}
+            # For the log of a pod whose volume is that of a removed member.
+            - name: RKVD_RESET_COMMAND
+              value: kubectl delete --wait=false pvc/data-$(POD) pod/$(POD)
             # For rkv under kubectl exec.
             - {name: RKV_SERVERS, value: "$(RKVD_NAME),$(RKVD_JOIN)"}
           ports:

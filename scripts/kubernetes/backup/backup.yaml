@@ -1,12 +1,3 @@
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata:
-  name: rkv-backups
-spec:
-  accessModes: [ReadWriteOnce]
-  resources:
-    requests: {storage: 10Gi}
----
 apiVersion: batch/v1
 kind: CronJob
 metadata:

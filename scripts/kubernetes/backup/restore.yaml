@@ -7,6 +7,8 @@ metadata:
 spec:
   replicas: 0
   strategy: {type: Recreate}
+  # The replicas trust this pod by its name, and caches of names take up to 30 s to learn of it.
+  minReadySeconds: 35
   selector:
     matchLabels: {app.kubernetes.io/name: rkv-restore}
   template:
@@ -56,3 +58,13 @@ spec:
             - {name: backups, mountPath: /var/lib/rkvd}
             - {name: scratch, mountPath: /var/tmp}
             - {name: tls, mountPath: /tls, readOnly: true}
+---
+# The name by which the replicas trust that pod (RKVD_TRUST).
+apiVersion: v1
+kind: Service
+metadata:
+  name: rkv-restore
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {app.kubernetes.io/name: rkv-restore}

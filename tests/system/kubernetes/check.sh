@@ -29,8 +29,39 @@ load_images() {
 }
 
 make_backup() {
+  follow backup/volume.yaml
   follow 'kubectl create job'
   expect_status 0 kubectl wait --for condition=Complete --timeout "${deadline}s" job/rkv-backup-now
+}
+
+restore_from_volume() {
+  local file
+  follow 'rkv-restore --replicas 1'
+  follow 'kubectl rollout status deployment'
+  follow 'rkv-restore -- ls'
+  file=$(grep '^rkv-.*\.dump\.zst$' <<<"$output") || fail "there is no backup: $output"
+  follow 'rkv restore FILE' "s/FILE/--yes $file/"
+  follow 'rkv-restore --replicas 0'
+}
+
+# The node has a private address, as each other pod has.
+restore_by_address() {
+  expect_status 0 rkv put color green
+  expect_status 5 rkv restore --yes --no-backup all.dump
+  expect_match 'the refusal' "$error" --trust
+  restore_from_volume
+  eventually 'the value is not restored' prints blue rkv get color
+}
+
+delete_and_apply_again() {
+  local uids
+  uids=$(uids_of pvc)
+  expect_status 0 kubectl delete -k plain
+  eventually 'the pods stay' prints '' of_pods .metadata.name
+  expect_equal 'the claims' "$(uids_of pvc)" "$uids"
+  expect_equal 'the claims that go' "$(kubectl get pvc -o 'jsonpath={..deletionTimestamp}')" ''
+  expect_status 0 kubectl apply -k plain
+  eventually 'the value is lost' prints blue rkv get color
 }
 
 check_without_tls() {
@@ -43,10 +74,13 @@ check_without_tls() {
   follow 'rkv restore --yes -'
   eventually 'the value is not restored' prints blue rkv get color
   mkdir plain
-  printf '%s\n' "$(page_line 'resources: ')" 'components: [../scripts/kubernetes/backup]' \
+  printf '%s\n' "$(page_line 'resources: ')" \
+    'components: [../scripts/kubernetes/backup, ../scripts/kubernetes/closed]' \
     >plain/kustomization.yaml
   expect_status 0 kubectl apply -k plain
   make_backup
+  restore_by_address
+  delete_and_apply_again
   expect_status 0 kubectl delete namespace "$namespace" --wait=false
 }
 
@@ -181,7 +215,26 @@ shrink_to_three() {
   for ordinal in 4 3; do follow 'rkv member remove' "s/ID/$(id_of $ordinal)/"; done
   apply_site 3 2
   wait_for_members 3
+  expect_equal 'the claims' "$(claims)" "$(echo data-rkv-{0..4})"
+  apply_site 4 2
+  eventually 'rkv-3 does not name its claim' has_logged 3 'kubectl .* pvc/data-rkv-3 pod/rkv-3'
+  apply_site 3 2
+  follow 'kubectl delete pvc data-rkv-3'
+  wait_for_members 3
   eventually 'the volumes stay' prints 'data-rkv-0 data-rkv-1 data-rkv-2' claims
+  expect_all_writes
+}
+
+scale_to_zero_and_back() {
+  local before
+  before=$(members) || fail 'there is no member list'
+  stop_load
+  follow 'statefulset rkv --replicas 0'
+  eventually 'the pods stay' prints '' of_pods .metadata.name
+  apply_site 3 2
+  wait_for_members 3
+  expect_equal 'the members' "$(members)" "$before"
+  start_load
   expect_all_writes
 }
 
@@ -243,14 +296,8 @@ lose_all_volumes() {
 }
 
 restore_backup() {
-  local file
   expect_status 0 rkv put after-the-backup yes
-  follow 'rkv-restore --replicas 1'
-  follow 'kubectl rollout status deployment'
-  follow 'rkv-restore -- ls'
-  file=$(grep '^rkv-.*\.dump\.zst$' <<<"$output") || fail "there is no backup: $output"
-  follow 'rkv restore FILE' "s/FILE/--yes $file/"
-  follow 'rkv-restore --replicas 0'
+  restore_from_volume
   wait_for_members 3
   expect_status 1 rkv get after-the-backup
   start_load
@@ -324,6 +371,9 @@ lose_volumes 5 '1 3'
 
 step 'from 5 to 3'
 shrink_to_three
+
+step 'to 0 and back'
+scale_to_zero_and_back
 
 step 'two of three lose their volumes: no write'
 lose_majority

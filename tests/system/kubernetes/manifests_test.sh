@@ -24,7 +24,7 @@ read_variables() {   # prefix, pod, files...
   mapfile -t variables < <(
     sed -nE "s/^ *- \{name: ($1[A-Z_]+), value: \"?([^\"]*)\"?\}$/\1=\2/p" "${@:3}" |
       sed -e "s/\$(POD)/$2/g; s/\$(NAMESPACE)/store/g; s|=/var/lib/rkvd/|=|; s|=/tls/|=tls/|")
-  expect_equal "the count of $1*" ${#variables[@]} "$(cat "${@:3}" | grep -c "name: $1")"
+  expect_equal "the count of $1*" ${#variables[@]} "$(cat "${@:3}" | grep -c "{name: $1")"
 }
 
 step 'the variables'
@@ -58,6 +58,13 @@ expect_equal 'what has changed' "$(diff -rq before tls | grep -oP ' tls/\K\S+' |
   'backup.pem gateway.pem operator.pem peer.pem server.pem'
 expect_status 2 "$manifests/tls/secret.sh" authority 'no/namespace'
 expect_equal 'what it prints after a refusal' "$output" ''
+
+step 'no command on the manifests deletes a volume'
+expect_equal 'the policies' "$(grep -rho 'when[A-Za-z]*: [A-Za-z]*' "$manifests" | xargs)" \
+  'whenScaled: Retain whenDeleted: Retain'
+expect_equal 'the files with a claim' \
+  "$(cd "$manifests" && grep -rl '^kind: PersistentVolumeClaim' .)" ./backup/volume.yaml
+expect_status 1 grep -r --include kustomization.yaml '^[^#]*volume.yaml' "$manifests"
 
 step 'the user of the image'
 IFS=: read -r user group < <(sed -n 's/^USER //p' "$repository/scripts/docker/Dockerfile")
