@@ -25,14 +25,20 @@ LIBRKV_OBJECTS := $(call objects,$(wildcard src/librkv/*.cc))
 LIBRKV_SOURCES := $(call sources_in,$(addprefix src/,base os/net rpc model client librkv))
 all: $(SHARED_LIBRARY) $(STATIC_LIBRARY)
 
-# The linker takes from src.a what these functions need, and no more. A program of another compiler
-# loads the system's libstdc++, so a newer one is linked in.
-LIBRKV_LDFLAGS := $(if $(OWN_LIBSTDCXX),$(if $(SAN),,-static-libstdc++))
-$(SHARED_LIBRARY): src/librkv/librkv.map $(LIBRKV_OBJECTS) $(BUILD)/src.a
+# A program of another compiler loads the system's libstdc++, so a newer one is linked in. But not
+# its operators new and delete: a program may replace them, and frees the strings that librkv
+# returns.
+LINKED_LIBSTDCXX := $(if $(SAN),,$(OWN_LIBSTDCXX:%=$(BUILD)/lib/libstdc++-without-new.a))
+$(LINKED_LIBSTDCXX): $(LIBSTDCXX)
+	@mkdir -p $(@D)
+	cat "$$($(CXX) $(TOOLCHAIN) -print-file-name=libstdc++.a)" >$@
+	$(AR) d $@ $$($(AR) t $@ | grep -E '^(new|del)_op')
+# The linker takes from src.a what these functions need, and no more.
+$(SHARED_LIBRARY): src/librkv/librkv.map $(LIBRKV_OBJECTS) $(BUILD)/src.a $(LINKED_LIBSTDCXX)
 	@mkdir -p $(@D)
 	$(call SAY,link)
-	$(LINK_LIBRARY) -shared -Wl,-soname,$(SONAME) -Wl,--version-script=$< $(LIBRKV_LDFLAGS) \
-	  $(if $(SAN),,-z defs) -o $@ $(LIBRKV_OBJECTS) $(BUILD)/src.a -lfmt -ltirpc -lssl -lcrypto
+	$(LINK_LIBRARY) -shared -Wl,-soname,$(SONAME) -Wl,--version-script=$< $(if $(SAN),,-z defs) \
+	  -o $@ $(filter %.o %.a,$^) -lfmt -ltirpc -lssl -lcrypto
 # A program takes what it needs from it in the same way.
 $(STATIC_LIBRARY): $(call objects,$(LIBRKV_SOURCES)) $(GEN)/kv_xdr.o
 	@mkdir -p $(@D)

@@ -45,7 +45,6 @@ void make_paths_absolute(Options& options) {
 
 // A start within the process keeps the set-up that is in force, whatever its files say by then.
 int serve(Options options, Logger& logger, posix::ServiceManager& manager) {
-  make_paths_absolute(options);
   const Result<Setup> setup = Setup::read(options, logger);
   if (!setup.ok()) return refuse_to_start(setup.status());
   posix::DataPath data_path(options.data_dir);
@@ -100,6 +99,7 @@ int run_program(int argument_count, char** arguments, char** environment) {
     posix::hide_in_command_line({arguments, static_cast<std::size_t>(argument_count)},
                                 login->password);
   }
+  make_paths_absolute(options);
   umask(S_IRWXG | S_IRWXO);  // the files of a replica are for its user alone
   free_memory_sooner(options.memory_bytes);
   const std::unique_ptr<Logger> logger = posix::make_stderr_logger(options.log_level);

@@ -121,6 +121,15 @@ void MemberOperator::lose(ReplicaId replica, TimePoint latest) {
   if (!is_founded || (!is_in_doubt && world_.scheduler.now() < latest)) {
     return tasks_.after(microseconds(300), [this, replica, latest] { lose(replica, latest); });
   }
+  if (!is_in_doubt || draw_chance(random_, 0.5)) return switch_off(replica);
+  // It loses its network first, and so has the time to give its writes up and tell their clients.
+  world_.scheduler.trace("replica {} is cut off", replica.value);
+  world_.network.cut_off(replica);
+  tasks_.after(draw_between(random_, seconds(1), seconds(5)),
+               [this, replica] { switch_off(replica); });
+}
+
+void MemberOperator::switch_off(ReplicaId replica) {
   world_.scheduler.trace("replica {} is lost", replica.value);
   lost_since_ = world_.scheduler.now();
   at(replica).switch_off();

@@ -15,6 +15,7 @@
 #include "sim/counters.h"
 #include "sim/invariants.h"
 #include "sim/list_process.h"
+#include "sim/network.h"
 #include "sim/replica.h"
 #include "sim/schedule.h"
 #include "sim/scheduler.h"
@@ -32,6 +33,7 @@ class MemberOperator {
  public:
   struct World {
     Scheduler& scheduler;
+    Network& network;
     Counters& counters;
     Invariants& invariants;
     Violation& violation;
@@ -71,6 +73,7 @@ class MemberOperator {
   void command(members::Edit::Kind kind, ReplicaId id, const ReplicaAddress& address = {});
   void make_mistake(ReplicaId replica);
   void lose(ReplicaId replica, TimePoint latest);
+  void switch_off(ReplicaId replica);
   void begin_move(ReplicaId replica);
 
   void work();

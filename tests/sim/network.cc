@@ -291,6 +291,14 @@ void Network::set_blocked(const LinkMatrix& blocked) {
   }
 }
 
+void Network::cut_off(ReplicaId replica) {
+  const std::size_t own = replica.value - 1;
+  for (std::size_t other = 0; other < replicas_.size(); ++other) {
+    if (other != own) link(own, other).blocked = link(other, own).blocked = true;
+  }
+  look_again_everywhere(own);
+}
+
 void Network::set_unreachable(ReplicaId replica, bool is_unreachable) {
   const std::size_t index = replica.value - 1;
   if (std::exchange(replicas_[index].is_unreachable, is_unreachable) != is_unreachable)

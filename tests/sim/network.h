@@ -84,6 +84,8 @@ class Network final : public EventHandler {
   void set_weather(const Weather& weather) { weather_ = weather; }
   // Cuts and heals links until they match `blocked`.
   void set_blocked(const LinkMatrix& blocked);
+  // Cuts all links of this replica, until the next set_blocked().
+  void cut_off(ReplicaId replica);
   // While either holds, a replica cannot call another one, but it answers that one's calls: no
   // replica can call this one, as behind a firewall; or `from` has a wrong address of `to`.
   void set_unreachable(ReplicaId replica, bool is_unreachable);

@@ -204,7 +204,8 @@ void Simulation::add_operator() {
   // The other parts draw the same numbers with it as without it.
   constexpr std::uint64_t kSeed = 0x11575'0F'ABCDEF;
   operator_ = std::make_unique<MemberOperator>(
-      MemberOperator::World{scheduler_, counters_, *invariants_, violation_, all_replicas()},
+      MemberOperator::World{scheduler_, *network_, counters_, *invariants_, violation_,
+                            all_replicas()},
       founders() < replicas_.size(), options_.seed ^ kSeed);
 }
 

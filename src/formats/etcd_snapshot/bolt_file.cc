@@ -17,8 +17,8 @@ namespace rkv::snapshot {
 namespace {
 
 constexpr std::size_t kBoltPageSizeMax = 65'536;
-constexpr std::array<std::string_view, 7> kReadBuckets = {"key",  "lease",     "meta",     "alarm",
-                                                          "auth", "authUsers", "authRoles"};
+constexpr std::array<std::string_view, 8> kReadBuckets = {
+    "members", "key", "lease", "meta", "alarm", "auth", "authUsers", "authRoles"};
 
 // `bytes` must be long enough.
 template <typename Struct>

@@ -112,6 +112,7 @@ class Coordinator {
     std::optional<Origin> origin;  // its client waits until a member has taken its vote back
     Status status;                 // for the client, if that happens by the deadline
     TimePoint deadline;
+    TxnPtr transaction;  // owns the keys of the claim
   };
   using OpenAborts = std::map<std::uint64_t, OpenAbort>;  // by transaction number
   // The messages with writes of its clients that a member has sent.

@@ -32,7 +32,9 @@ bool Coordinator::may_be_committed_by_others(const Write& write) const {
 
 void Coordinator::keep_abort_open(const Write& write, const Status& status) {
   open_aborts_[write.transaction->id.number] = {claim_of(write), write.origin, status,
-                                                context_.now + context_.options.vote_timeout};
+                                                context_.now + context_.options.vote_timeout,
+                                                write.transaction};
+  context_.locks.move_keys(claim_of(write), write.transaction->keys);
   erase(write);
 }
 
@@ -40,7 +42,7 @@ void Coordinator::keep_abort_open(const Write& write, const Status& status) {
 void Coordinator::abort_is_heard(const TxnId& id) {
   const auto found = open_aborts_.find(id.number);
   if (found == open_aborts_.end()) return;
-  auto& [claim, origin, status, deadline] = found->second;
+  auto& [claim, origin, status, deadline, transaction] = found->second;
   if (claim) context_.locks.release(*std::exchange(claim, std::nullopt), woken_);
   if (!origin) open_aborts_.erase(found);
 }
@@ -48,7 +50,7 @@ void Coordinator::abort_is_heard(const TxnId& id) {
 void Coordinator::abort_is_final(const TxnId& id) {
   const auto found = open_aborts_.find(id.number);
   if (found == open_aborts_.end()) return;
-  auto& [claim, origin, status, deadline] = found->second;
+  auto& [claim, origin, status, deadline, transaction] = found->second;
   if (origin) tell_origin(*std::exchange(origin, std::nullopt), status, false);
   abort_is_heard(id);
 }
@@ -56,7 +58,7 @@ void Coordinator::abort_is_final(const TxnId& id) {
 // TxnEnded cannot say "unknown". So another origin gets no report, and its own timeout says that.
 void Coordinator::give_up_aborts(TimePoint deadline_max) {
   for (auto each = open_aborts_.begin(); each != open_aborts_.end();) {
-    auto& [claim, origin, status, deadline] = each->second;
+    auto& [claim, origin, status, deadline, transaction] = each->second;
     if (origin && deadline <= deadline_max) {
       if (origin->replica == context_.options.self) {
         context_.finish(origin->proposal,

@@ -76,6 +76,10 @@ void LockTable::take(const Claim& claim, const std::vector<std::string>& keys) {
   grant(claim, add(claim, {&keys, false, false, false}));
 }
 
+void LockTable::move_keys(const Claim& claim, const std::vector<std::string>& keys) {
+  claims_.at(claim).keys = &keys;
+}
+
 void LockTable::is_ending(const Claim& claim) { claims_.at(claim).ending = true; }
 
 void LockTable::release(const Claim& claim, Woken& woken) {

@@ -58,6 +58,9 @@ class LockTable {
   // Takes the keys without any check: after a restart, for a transaction that had them.
   void take(const Claim& claim, const std::vector<std::string>& keys);
 
+  // From now on the claim refers to these keys, which equal its own.
+  void move_keys(const Claim& claim, const std::vector<std::string>& keys);
+
   // The holder's outcome is decided: it ends as soon as this replica's disk has the decision.
   void is_ending(const Claim& claim);
 

@@ -34,7 +34,7 @@ Status PastPages::read_history() {
   const auto add = [this](client::Event& change) {
     if (!change.previous) return Status();
     return replaced_.add(std::move(change.key),
-                         xdr::encode(change.previous->lease,
+                         xdr::encode(change.previous->lease, change.previous->version,
                                      xdr::bytes(change.previous->value, kLargeBounds.value_size)));
   };
   for (int pass = 0; pass < 2; ++pass) {
@@ -74,7 +74,7 @@ Result<client::RangeEntry> PastPages::take_entry() {
     taken.key = *key;
     const Result<std::string> bytes = replaced_.take();
     if (!bytes.ok()) return bytes.status();
-    Status status = xdr::decode(bytes.value(), taken.entry.lease,
+    Status status = xdr::decode(bytes.value(), taken.entry.lease, taken.entry.version,
                                 xdr::bytes(taken.entry.value, kLargeBounds.value_size));
     if (!status.ok()) return status;
   }

@@ -208,7 +208,7 @@ checks it whole, says what it will replace, and asks. The cluster serves its old
 data until every member has the new data ready. rkv then saves the old data in
 the current folder, and all members switch. The cluster gets a new id, revisions
 rise, and the history and watches end. Locks end too, but those in a file that
-etcd wrote only with --new-leases. It needs admin permission, and all members up.
+etcd wrote only with --new-leases. It is for admins, with all members up.
 After any exit status but 0 and 4, the cluster is as it was.
 )",
                 R"(rkv restore monday.dump.zst

@@ -294,9 +294,9 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
     {"no-backup", '\0', "", "", "restore", false, take_flag<&Options::no_backup>,
      "do not save the present data first"},
     {"new-leases", '\0', "", "", "restore", false, take_flag<&Options::new_leases>,
-     "give the leases in a file of etcd new ids too, so that no old holder can renew them"},
+     "give new ids also to the leases in a file that etcd wrote"},
     {"keep-leases", '\0', "", "", "restore", false, take_flag<&Options::keep_leases>,
-     "keep the ids of the leases in a snapshot of rkv-etcd, for clients that move here with it"},
+     "keep the ids of the leases in a snapshot of rkv-etcd"},
     {"revision", '\0', "N", "", "restore", false, take_number<&Options::revision, 1>,
      "the first revision, in place of the clock's; if FILE or the cluster is near N or above, "
      "theirs plus 2^40"},

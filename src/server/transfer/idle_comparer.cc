@@ -21,7 +21,7 @@ IdleComparer::IdleComparer(const Environment& environment)
                                                    auto done) { hash(std::move(done)); });
   add_comparison_metrics(
       environment.metrics, [this] { return compared_; }, [this] { return !problem_.empty(); });
-  environment.metrics.add_problem([this] { return problem_; });
+  environment.metrics.add_problem([this] { return problem_; }, Metric::Shown::kOverTcp);
   if (environment.interval != Duration{}) after(environment.interval, &IdleComparer::look);
 }
 

@@ -119,8 +119,8 @@ step 'a directory with data, and a damaged dump, are refused'
 expect_status 2 "$RKVD" --data-dir alone --listen "$alone" --restore again.dump
 expect_match 'stderr' "$error" 'has data .*, and --restore is only for a new replica'
 expect_status 2 "$RKVD" --data-dir cut --listen "$alone" --restore cut.dump
-expect_match 'stderr' "$error" '--restore cut.dump: the dump has no end'
+expect_match 'stderr' "$error" '--restore /.*/cut.dump: the dump has no end'
 expect_status 2 "$RKVD" --data-dir cut --listen "$alone" --restore missing.dump
-expect_match 'stderr' "$error" '--restore missing.dump: No such file'
+expect_match 'stderr' "$error" '--restore /.*/missing.dump: No such file'
 
 step 'done'

@@ -18,7 +18,11 @@ kill_after_checkpoint() {   # file, arguments...
 }
 
 without_header() {   # dump
-  sed -e 1d -e '$s/,"header_xxh3_128".*//' "$1"
+  sed -e 1d -e '$s/,"header_xxh3_128":"[^"]*"//' "$1"
+}
+
+without_versions() {   # dump
+  without_header "$1" | sed -E 's/,"version(s_xxh3_128)?":[^,}]*//'
 }
 
 start_cluster 3
@@ -78,7 +82,8 @@ expect_equal 'the keys of the dump' "$(tail -n 1 during.dump | grep -o '"keys":[
 step 'a round trip'
 expect_status 0 "$RKV" load first.dump
 expect_status 0 "$RKV" dump --prefix many/ again.dump
-cmp <(without_header first.dump) <(without_header again.dump) || fail 'the dumps differ'
+cmp <(without_versions first.dump) <(without_versions again.dump) ||
+  fail 'the dumps differ'
 
 step 'a dump that is killed goes on with its revision'
 kill_after_checkpoint killed.dump.part.place dump --prefix many/ killed.dump
@@ -86,7 +91,7 @@ kill_after_checkpoint killed.dump.part.place dump --prefix many/ killed.dump
 "$RKV" put many/1 changed >/dev/null || fail 'put'
 expect_status 0 "$RKV" dump --prefix many/ --resume killed.dump
 expect_match 'stderr' "$error" '^rkv: dump: continues after [0-9]+ keys$'
-cmp <(without_header first.dump) <(without_header killed.dump) || fail 'the dumps differ'
+cmp <(without_header again.dump) <(without_header killed.dump) || fail 'the dumps differ'
 expect_match 'the end of the dump' "$(tail -n 1 killed.dump)" header_xxh3_128
 expect_equal 'the files' "$(echo killed.dump*)" killed.dump
 

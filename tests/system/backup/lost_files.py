@@ -175,6 +175,9 @@ class AtAStart(Case):
                 os.symlink(disk, f'{replica.data}/store')
                 self.assertIn('mount its disk', self.refusal_of(replica))
                 os.rename('unmounted', disk)
+                self.assertIn('a link or a mount point', self.refusal_of(replica))
+                os.remove(f'{replica.data}/store')
+                os.rename(disk, f'{replica.data}/store')
                 replica.launch()
                 cluster.expect_old()
 

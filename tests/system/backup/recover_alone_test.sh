@@ -88,6 +88,46 @@ for replication in paxos 2pc forward; do
   done
 done
 
+step 'it refuses while another member may serve'
+new_cluster 3
+kill_replicas 1 3
+before=$(files_of 1)
+refusal="replica 2 at ${address_of_replica[2]} may still serve.*--ignore-running-members"
+expect_refusal() {
+  expect_status 1 "$RKVD" --recover-alone --yes --data-dir replicas/1/data
+  expect_match 'stderr' "$error" "$refusal"
+  [[ $error != *'replica 3'* ]] || fail "it names a member that is down: $error"
+  expect_equal 'the files after the refusal' "$(files_of 1)" "$before"
+}
+expect_refusal
+pause_replica 2
+expect_refusal
+resume_replica 2
+kill_replicas 2
+echo 'net 192.0.2.1 admin' >rules
+rkvd_options=(--access rules --peer-tls off)
+launch 2
+is_denied() { rkv_at 2 get key 2>&1 | grep -q denied; }
+wait_until "$deadline" is_denied || fail 'replica 2 does not start with rules'
+expect_refusal
+
+step 'but not for a drill on a copy, nor for a member of another cluster or a removed one'
+cp -r replicas/1/data copy
+expect_status 0 "$RKVD" --recover-alone --yes --ignore-running-members --data-dir copy
+kill_replicas 2
+start_process other.log "$RKVD" --data-dir other --listen "${address_of_replica[2]}"
+other=$pid
+wait_until "$deadline" accepts_probe 2 || fail 'the other cluster does not serve'
+recover 1
+end_processes "$other"
+new_cluster 3
+expect_status 0 rkv_at 1 member remove 3
+is_removed() { rkv_at 3 --timeout 1 health 2>&1 | grep -q removed; }
+wait_until "$deadline" is_removed || fail 'replica 3 does not learn of its removal'
+kill_replicas 1 2
+recover 1
+kill_replicas 3
+
 step 'the position shows the newest directory, also if another replica ran last'
 new_cluster 3 --epoch-s 1
 kill_replicas 3

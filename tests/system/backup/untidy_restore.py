@@ -2,6 +2,7 @@
 
 import base64
 import glob
+import json
 import os
 import subprocess
 import time
@@ -10,7 +11,7 @@ import access_calls as calls
 from lasting_clients import Gateway, encoded
 from live_restore_calls import Step
 from live_restore_harness import BACKUP, Cluster
-from tls_harness import Case, Replica, main, wait_until, write
+from tls_harness import Case, Replica, main, read, wait_until, write
 
 
 class Restores(Case):
@@ -91,14 +92,36 @@ class Restores(Case):
         write('snapshot.db', b''.join(base64.b64decode(each['result']['blob'])
                                       for each in gateway.lines('maintenance/snapshot')))
         old = f'{int(lease):x}'
-        self.assertIn('without end', cluster.rkv('restore', '--yes', 'snapshot.db'))
+        said = cluster.rkv('restore', '--yes', '--keep-leases', 'snapshot.db')
+        self.assertIn('without end', said)
         cluster.rkv('lease', 'renew', old)
-        said = cluster.rkv('restore', '--yes', '--new-leases', 'snapshot.db')
+        said = cluster.rkv('restore', '--yes', 'snapshot.db')
         self.assertIn('for the TTL of its lock', said)
         cluster.rkv('lease', 'renew', old, status=1)
         [new] = cluster.json('lease', 'list')['leases']
         self.assertEqual(new['ttl'], 3600)
         self.assertIn('session', cluster.rkv('lease', 'show', new['lease']))
+        kept = self.single('--restore', 'snapshot.db', '--keep-leases')
+        self.rkv(0, kept, 'lease', 'renew', old)
+        replicas = self.members(3, '--restore', os.path.abspath('snapshot.db'))
+        for each in replicas:
+            each.start()
+        self.wait_for_cluster(replicas)
+        self.rkv(1, replicas, 'lease', 'renew', old)
+        entries = {self.rkv(0, each, '-w', 'json', 'get', 'session') for each in replicas}
+        self.assertEqual(len({json.loads(each)['lease'] for each in entries}), 1)
+
+    def test_a_key_keeps_its_version(self):
+        cluster = Cluster(self, [Replica(self)])
+        for value in '100', '500':
+            cluster.rkv('put', 'balance', value)
+        cluster.rkv('backup', 'all.dump')
+        cluster.rkv('restore', '--yes', 'all.dump')
+        for each in cluster.replicas[0], self.single('--restore', 'all.dump'):
+            self.rkv(1, each, 'put', '--if-version', '1', 'balance', '90')
+            self.rkv(0, each, 'put', '--if-version', '2', 'balance', '490')
+        write('changed.dump', read('all.dump').replace(b'"version":2', b'"version":1'))
+        self.assertIn('versions', cluster.rkv('restore', '--yes', 'changed.dump', status=2))
 
     def test_rkvd_warns_of_the_dump_of_a_range(self):
         Cluster.with_backup(self, count=1).rkv('backup', '--prefix', 'key/00', 'part.dump')

@@ -113,7 +113,7 @@ for file in saved.dump saved.db; do
   eventually key_count_is $lock/ 4
   expect_equal 'what the waiters say' "$(cat "old-$file" "after-$file")" ''
   eventually is_healthy "$gateway"
-  [[ $file == *.dump ]] || expect_equal 'the restored lease' "$(lease_of_oldest_key)" "$saved_lease"
+  [[ $(lease_of_oldest_key) != "$saved_lease" ]] || fail 'the old holder can renew its lease'
   expect_status 0 rkv lease revoke "$(lease_of_oldest_key)"
   expect_holds "old-$file"
   touch "old-$file.end"

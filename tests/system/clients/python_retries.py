@@ -198,7 +198,8 @@ class Connections(Case):
         self.assertEqual(client.get(b'n').value, b'2')
 
     def test_a_new_connection_has_tls_too(self):
-        replica = self.single(*harness.tls_options('require'), '--idle-timeout-s', '1')
+        replica = self.single(*harness.tls_options('require'), '--idle-timeout-s', '1',
+                              '--client-cert', 'optional')
         context = kv.tls_context(harness.root())
         clients = self.client(replica, tls=context), KvClient(LOCAL, replica.port)
         self.addCleanup(clients[1].close)

@@ -209,7 +209,7 @@ class Clients(WatchingCase):
             for side in 'sport', 'dport':
                 run(f'tc filter add dev lo parent 1: u32 '
                     f'match ip {side} {each.port} 0xffff flowid 1:1')
-        options = [*harness.as_client(), '--timeout', '60']
+        options = [*harness.as_client(harness.certificate('admin')), '--timeout', '60']
         self.rkv(0, replicas, *options, 'put', 'k', '@value')
         self.assertEqual(self.rkv(0, replicas, *options, 'get', 'k').count('v'), 1_000_000)
         carried = int(re.search(r'Sent (\d+)', run('tc -s class show dev lo'))[1])

@@ -97,7 +97,7 @@ gateway=$etcd expect_ctl 1 del late
 expect_state_at "$etcd" state.rkv
 
 step 'rkvd restores it too; the gateway goes on'
-begin_replicas --restore "$PWD/json.db"
+begin_replicas --restore "$PWD/json.db" --keep-leases
 start_gateway 2
 expect_state_at "$gateway" state.rkv
 check snapshot watch "$gateway" "$((last_revision + 1))"

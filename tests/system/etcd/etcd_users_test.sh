@@ -31,7 +31,8 @@ expect_refusal '--spool-dir: absent: No such file' --spool-dir absent
 
 step 'doubtful rules only warn'
 printf '%s\n' 'user ann,bob read ""' 'user ann read write' 'user ann read "write"' >doubtful
-expect_status 0 "$RKV_ETCD" --check --access doubtful --users users
+{ cat users; echo "# rkv-etcd-token-secret $(openssl rand -hex 32)"; } >with-secret
+expect_status 0 "$RKV_ETCD" --check --access doubtful --users with-secret
 expect_match 'the warnings' "$error" 'doubtful:1: .*no user ann,bob.*doubtful:2: write is .* prefix'
 [[ $error != *doubtful:3* ]] || fail "a prefix in quotes gets a warning: $error"
 expect_status 0 "$RKVD" --check --data-dir none --access doubtful

@@ -12,7 +12,8 @@ make_certificate own ca IP:127.0.0.1
 make_certificate other ca IP:127.0.0.9
 make_expired_certificate old ca IP:127.0.0.1
 echo 'name 127.0.0.1 admin' >rules
-(umask 077 && echo "ann:$(openssl passwd -6 secret)" >users && echo 'some nonsense' >wrong)
+(umask 077 && echo "ann:$(openssl passwd -6 secret)" | tee weak >users && echo 'nonsense' >wrong)
+echo "# rkv-etcd-token-secret $(openssl rand -hex 32)" >>users
 begin_replicas --replication paxos   # they have the ports
 
 expect_refusal() {   # pattern, variables...
@@ -67,6 +68,11 @@ expect_refusal 'no role participant' RKVD_FAIL=participant:9:1
 expect_refusal 'both have port' RKVD_{LISTEN,HTTP}=127.0.0.1:7500
 expect_refusal 'both have port' RKVD_{LISTEN,PEER_LISTEN}=127.0.0.1:7500
 
+step 'a host that cannot be looked up is named'
+printf '%s\n' heading.invalid 127.0.0.1 >headed.conf
+expect_status 0 "$RKVD" --check --id 2 --replicas headed.conf --data-dir fresh
+expect_match 'stderr' "$error" 'heading.invalid'
+
 step 'rkv-etcd'
 program=$RKV_ETCD
 good=(RKV_ETCD_{,TLS_}{CERT=own.pem,KEY=own.key,CA=ca.pem} RKV_ETCD_{ACCESS=rules,USERS=users}
@@ -77,5 +83,6 @@ expect_remarks_refused
 expect_refusal 'wrong name' RKV_ETCD_TLS_{CERT=other.pem,KEY=other.key}
 expect_status 0 env "${good[@]}" RKV_ETCD_TLS_{CERT=other.pem,KEY=other.key} "$RKV_ETCD" --check \
   --advertise https://127.0.0.9:2379
+expect_refusal 'no secret for the tokens' RKV_ETCD_USERS=weak
 expect_refusal 'expired' RKV_ETCD_TLS_{CERT=old.pem,KEY=old.key}
 for each in KEY=other.key {ACCESS,USERS}=wrong; do expect_as_at_start "RKV_ETCD_$each"; done

@@ -46,7 +46,7 @@ expect_match 'the refusal of an eighth pod' "$error" 'wrong name'
 step 'the Secret has the files that the pods mount, and no key of a root'
 while read -r name; do
   [[ -s tls/$name ]] || fail "the Secret lacks $name"
-done < <(grep -rhoP '\{key: \K[^,]+' "$manifests")
+done < <(grep -rhoP '\{key: \K[^,]+(?=, path)' "$manifests")
 expect_equal 'the keys' "$(cd tls && echo *.key)" \
   'backup.key gateway.key operator.key peer.key server.key'
 

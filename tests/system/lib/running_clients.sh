@@ -41,6 +41,7 @@ expect_of_clients() {   # command, extended regular expression
 expect_that_clients_go_on() {   # replication, a key that exists, its value
   local consistency=linearizable
   [[ $1 != paxos ]] || consistency=sequential
+  [[ $1 != forward ]] || consistency=eventual
   expect_of_clients "get --consistency $consistency $2" "^$3\$"
   expect_of_clients 'put client later' '^ok'
 }

@@ -209,7 +209,8 @@ class Case(unittest.TestCase):
         """Starts a Redis server. Returns a gateway to it, not yet started, and its process."""
         redis = launcher.Server('redis', 'redis-server', starter=self.spawn)
         as_cluster = ['--cluster-enabled', 'yes', '--cluster-port', free_port()]
-        redis.start('--port', redis.port, '--bind', LOCAL, '--save', '',
+        redis.start('--port', redis.port, '--bind', LOCAL, '--save', '', '--appendonly', 'yes',
+                    '--appenddirname', redis.name,
                     *(as_cluster if option == '--redis-cluster' else []))
         gateway = Replica(self)
         gateway.base = ['--replication', 'redis', option, redis.address,

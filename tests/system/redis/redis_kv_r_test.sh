@@ -81,3 +81,16 @@ expect_match 'stderr' "$error" 'is that of Redis'
 expect_status 0 kv_r stop
 expect_status 0 kv_r clean
 [[ ! -e cluster ]] || fail "clean has left $(ls -A cluster)"
+
+step 'with five replicas a write waits for a majority; and a Sentinel may answer as Valkey does'
+prepare_cluster 5
+mkdir valkey
+printf '%s\n' '#!/bin/bash' "set -o pipefail; $(type -P redis-cli) \"\$@\" |" \
+  '  sed s/^redis_mode:/server_mode:/' >valkey/redis-cli
+chmod +x valkey/redis-cli
+PATH=$PWD/valkey:$PATH expect_status 0 kv_r start --replication redis
+wait_until "$deadline" takes_a_put 1 || fail "no put: $(kv_r status)"
+for id in 4 5; do expect_status 0 kv_r kill $id; done
+expect_status 0 rkv_at 1 put key 'at three'
+expect_status 0 kv_r kill 3
+! rkv_at 1 --timeout 3 put key 'at two' 2>/dev/null || fail 'two of five have taken a write'

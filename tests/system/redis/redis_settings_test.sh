@@ -8,8 +8,8 @@
 . "$(dirname "$0")/../lib/lib.sh"
 . "$(dirname "$0")/redis_lib.sh"
 
-mapfile -t ports < <(free_ports 4)
-server=${ports[0]} gateway=${ports[1]} sentinel=${ports[2]} fresh=${ports[3]}
+mapfile -t ports < <(free_ports 5)
+server=${ports[0]} gateway=${ports[1]} sentinel=${ports[2]} fresh=${ports[3]} copy=${ports[4]}
 configure() { expect_equal "config set $*" "$(redis "$server" config set "$@")" OK; }
 restart_gateway() {   # servers, options...
   stop_gateway "$gateway"
@@ -25,11 +25,12 @@ expect_match 'stderr' "$error" '--redis needs --replication redis'
 expect_status 2 "$RKVD" --replication redis --redis 127.0.0.1 --redis-sentinel-password x
 expect_match 'stderr' "$error" 'needs --redis-sentinel'
 
-step 'eviction is named, and stops writes if it can take any key'
+step 'eviction stops writes if it can take a key of rkvd'
 start_redis "$server" --maxmemory 100mb --maxmemory-policy volatile-lru
 start_gateway "$gateway" "127.0.0.1:$server"
 serves "$gateway"
-wait_for_status 'reads and writes work.*maxmemory-policy volatile-lru.*applied twice'
+expect_equal 'the keys that Redis may evict' \
+  "$(redis "$server" info keyspace | grep -o 'expires=[0-9]*')" expires=0
 configure maxmemory-policy allkeys-lru
 wait_for_status 'writes do not: .*maxmemory-policy allkeys-lru'
 refused 'set noeviction, or start rkvd with --redis-allow-eviction' 3 put key value
@@ -39,6 +40,20 @@ restart_gateway "127.0.0.1:$server" --redis-allow-eviction
 serves "$gateway"
 wait_for_status 'reads and writes work.*maxmemory-policy allkeys-lru.*data may be lost'
 configure maxmemory-policy noeviction
+
+step 'a primary that would forget its writes takes none'
+configure appendonly no
+wait_for_refusal 'no append-only file and no replica.*--redis-allow-no-persistence'
+expect_status 0 at "$gateway" get probe
+restart_gateway "127.0.0.1:$server" --redis-allow-no-persistence
+serves "$gateway"
+restart_gateway "127.0.0.1:$server"
+wait_for_refusal 'no append-only file'
+start_redis "$copy" --replicaof "127.0.0.1 $server"
+serves "$gateway"
+kill_redis "$copy"
+expect_status 0 at "$gateway" put key value
+configure appendonly yes
 
 step 'a listed key without data fails a listing, until it is deleted'
 for key in a b c; do expect_status 0 at "$gateway" put "list/$key" value; done

@@ -112,3 +112,32 @@ launch 3
 expect_status 0 member remove 1 --lost
 expect_outcome "unvoted$attempt" 'no such key'
 end
+
+step '"nothing happened" is final: it needs another replica that knows of the abort'
+begin
+pause_replica 3
+expect_status 3 rkv_at 1 --timeout 4 incr refused
+expect_match 'stderr' "$error" 'nothing happened'
+kill_replicas 1
+resume_replica 3
+expect_status 0 member remove 1 --lost
+expect_outcome refused 'no such key'
+end
+
+step 'without such a replica, the outcome is unknown'
+begin
+pause_replica 2
+pause_replica 3
+rkv_at 1 --timeout 6 incr unknown >incr.log 2>&1
+told=$?
+kill_replicas 1
+resume_replica 2
+resume_replica 3
+expect_status 0 member remove 1 --lost
+# On a slow machine, replica 1 may find the others down before the write begins.
+if grep -q 'is down.*nothing happened' incr.log; then
+  expect_outcome unknown 'no such key'
+else
+  expect_equal "the exit status of the client: $(<incr.log)" "$told" 4
+fi
+end

@@ -93,7 +93,7 @@ class Join(Case):
             self.assertRegex(answer.reason, '^[^\n]* is not a host name or address')
 
     def test_a_single_replica_needs_a_choice_for_its_peers(self):
-        single = self.single(*tls_options())
+        single = self.single(*tls_options(), '--client-cert', 'optional')
         self.wait_for_cluster([single], *as_client())
         ended = self.try_rkv(single, *as_client(), 'member', 'add', '--no-wait', '127.0.0.2')
         self.assertNotEqual(ended.returncode, 0)

@@ -41,7 +41,8 @@ expect_status 0 rkv put b/key value
 step 'a wrong file leaves the old rules in force, until the next swap'
 swap_to 'net 127.0.0.1 everything'
 eventually status_says 'failed to reload its access rules'
-grep -q 'reload failed: volume/access:1' replicas/1/log || fail 'the log does not name the line'
+grep -q 'reload failed: .*/volume/access:1' replicas/1/log ||
+  fail 'the log does not name the line'
 expect_status 0 rkv put b/key value
 swap_to 'net 127.0.0.1 read,write c/'
 eventually can_put c/key

@@ -8,4 +8,5 @@ fi
 . "$(dirname "$0")/../lib/lib.sh"
 
 ip link set lo up
+export RKVD_CLIENT_CERT=optional   # many clients of these cases have no certificate
 exec python3 -B "$(dirname "$0")/tls_capture.py" "$@"

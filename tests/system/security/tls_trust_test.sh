@@ -4,4 +4,5 @@
 # timeout: 300
 . "$(dirname "$0")/../lib/lib.sh"
 
+export RKVD_CLIENT_CERT=optional   # many clients of these cases have no certificate
 exec python3 -B "$(dirname "$0")/tls_trust.py" "$@"

@@ -127,7 +127,8 @@ class Age(ClockCase):
 class Redis(Case):
     def test_only_its_clock_counts(self):
         redis = launcher.Server('redis', 'redis-server')
-        self.addCleanup(redis.start('--bind', redis.host, '--port', redis.port).stop)
+        self.addCleanup(redis.start('--bind', redis.host, '--port', redis.port,
+                                    '--appendonly', 'yes').stop)
         server = give_clock(store.Replica(os.environ['RKVD'], launcher.spawn))
         self.addCleanup(server.kill)
         server.launch('--listen', server.address, '--rpcbind', 'off', '--replication', 'redis',

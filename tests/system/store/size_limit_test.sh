@@ -99,7 +99,8 @@ for _ in 1 2 3 4 5; do expect_status 0 rkv append key/9 @value; done
 expect_full
 expect_status 0 rkv load --replace full.dump
 expect_match 'the totals' "$output" '^put 7 keys, removed 1, left 3 as they were'
-expect_equal 'the keys' "$(rkv backup | sed '1d;$d' | cksum)" "$(sed '1d;$d' full.dump | cksum)"
+keys_and_hash() { tail -n 1 | cut -d , -f 1,2; }
+expect_equal 'the keys' "$(rkv backup | keys_and_hash)" "$(keys_and_hash <full.dump)"
 expect_status 0 rkv limit none
 expect_status 0 rkv put one/more @value
 

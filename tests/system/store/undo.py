@@ -48,6 +48,34 @@ class Undo(Case):
         self.assertEqual(self.values(replica, 'k/'),
                          {'k/free': 'old', 'k/mended': 'old', 'k/taken': 'new'})
 
+    def test_a_key_that_is_put_and_deleted_during_the_question_is_left_alone(self):
+        replica = self.single()
+        replica.run(calls.put(key, 'old') for key in ('k/free', 'k/token'))
+        terminal = Terminal(replica, 'undo', self.write(replica, 'del', '--prefix', 'k/'))
+        terminal.read_until('Type yes')
+        self.rkv(replica, 'put', 'k/token', 'new')
+        self.rkv(replica, 'del', 'k/token')
+        self.assertEqual(terminal.finish('yes\n'), 1)
+        self.assertEqual(re.findall('left alone: (.*?):', terminal.text), ['k/token'])
+        self.assertEqual(self.values(replica, 'k/'), {'k/free': 'old'})
+
+    def test_a_key_that_is_put_and_deleted_between_its_writes_is_named(self):
+        replica = self.single()
+        keys = [f'k/{number:05}' for number in range(20000)]
+        replica.run(puts(keys, 1))
+        first = self.write(replica, 'put', 'before', 'the delete') + 1
+        self.rkv(replica, 'del', '--yes', '--prefix', 'k/')
+        terminal = Terminal(replica, 'undo', '--deleted', '--since', first)
+        terminal.read_until('Type yes')
+        os.write(terminal.descriptor, b'yes\n')
+        terminal.read_until('to go on')
+        touched = keys[::-7]
+        replica.run(each for key in touched for each in (calls.put(key, 'new'), calls.delete(key)))
+        terminal.finish()
+        named = re.findall('(?:left alone|overwritten): (.*?):', terminal.text)
+        self.assertEqual(self.values(replica, 'k/').keys() & set(touched) - set(named), set())
+        self.assertLessEqual(set(named), set(touched))
+
     def test_leases_and_locks(self):
         replica = self.single()
         lives, ends = (self.rkv(replica, 'lease', 'grant', 600).strip() for _ in range(2))

@@ -92,5 +92,5 @@ class Case(store_promises.Case):
         result = replica.rkv('-w', 'json', '--timeout', 3 * DEADLINE_S, 'undo', '--yes', *arguments)
         self.assertIn(result.returncode, (0, 1), result.stderr)
         *keys, totals = map(json.loads, result.stdout.splitlines())
-        self.assertEqual(result.returncode, min(totals['left_alone'], 1))
+        self.assertEqual(result.returncode, min(totals['left_alone'] + totals['overwritten'], 1))
         return {each['key']: each['verdict'] for each in keys}, totals

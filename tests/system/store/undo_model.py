@@ -92,10 +92,11 @@ class RandomSpans(Case):
         if own:
             self.assertEqual([value for _, value in own], [wanted])
             self.assertEqual(model.at(key, began), left)
-            self.assertEqual(verdicts[key], 'del' if wanted is None else 'put')
-            # A guard cannot see that a missing key was put and removed again during the undo.
+            # A guard cannot see that a missing key was put and removed again, so undo names it.
             replaced = model.at(key, own[0][0] - 1)
             self.assertTrue(replaced == left or replaced[1] is left[1] is None)
+            self.assertEqual(verdicts[key], 'del' if wanted is None else
+                             'put' if replaced == left else 'overwritten')
             self.assertNotEqual(replaced[1], wanted)
             return verdicts[key]
         meanwhile = [model.at(key, began), *later]

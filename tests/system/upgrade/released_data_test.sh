@@ -82,7 +82,7 @@ for released in $(commits_since 0.1.0); do
   mkdir "redis.$redis_port"
   cp "$kept/$released-redis.rdb" "redis.$redis_port/dump.rdb"
   start_redis "$redis_port" --appendonly no
-  start_gateway "$gateway_port" "127.0.0.1:$redis_port"
+  start_gateway "$gateway_port" "127.0.0.1:$redis_port" --redis-allow-no-persistence
   serves "$gateway_port"
   expect_keys redis "127.0.0.1:$gateway_port"
   expect_status 0 at "$gateway_port" -w json get kept/1

@@ -50,6 +50,9 @@ class PlainTextTest : public CppUnit::TestFixture {
                                      "\xff\xfe\0\xd8"s}) {
       CPPUNIT_ASSERT(to_utf8(bytes).status().code() == StatusCode::kInvalid);
     }
+    for (const std::string& bytes : {"\xff\xfe\0\0z\0\0\0"s, "\0\0\xfe\xff\0\0\0z"s}) {
+      CPPUNIT_ASSERT(to_plain_text(bytes).status().reason().contains("UTF-32"));
+    }
   }
 };
 

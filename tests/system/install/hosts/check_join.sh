@@ -28,11 +28,20 @@ expect_refusal 2 "cannot look up 'kv22', and nothing is changed" --discard-local
 expect_refusal 1 'MEMBER must be another' --discard-local-data kv1 kv1
 expect_status 0 rkv_on 2 get mine
 
+step 'a member must add the new host first'
+expect_refusal 2 'no member yet.*rkv -s kv1 member add kv2 --no-wait' --discard-local-data kv1 kv2
+expect_status 0 rkv_on 2 get mine
+follow_line install 'rkv member add kv2 --no-wait' 1
+
 step 'it does not wait for a unit that has failed, or that fails again and again'
 echo RKVD_TLS=require >>host-2/etc/rkv/rkvd.env
 expect_refusal 2 '--cert.*does not start' --discard-local-data kv1 kv2
 sed -i '$d' host-2/etc/rkv/rkvd.env
 follow_line install 'rkvd-join kv1 kv2' 2
+
+step 'a host that the members trust adds itself'
+for number in 1 2 3; do echo RKVD_TRUST=kv1,kv2,kv3 >>"host-$number/etc/rkv/rkvd.env"; done
+for number in 1 2; do expect_status 0 at_host "$number" systemctl restart rkvd; done
 expect_refusal 3 "$network.33 is no address of this host.*does not start" kv1 "$network.33"
 expect_to_join 3 4 kv1 kv3
 expect_match 'stderr' "$error" 'replica 3 at .* is removed'

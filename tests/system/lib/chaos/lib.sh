@@ -127,7 +127,7 @@ has_own_network() {   # pid
 make_hosts() {   # count, rkvd options...
   local id
   cluster_size=$1
-  rkvd_options=("${@:2}")
+  rkvd_options=("${@:2}" --trust "$network.100")
   address_of_replica=('')
   ip link set lo up
   ip link add bridge type bridge || fail 'ip link add: is there no bridge in this kernel?'

@@ -51,6 +51,7 @@ class DumpFormatTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(DumpFormatTest);
   CPPUNIT_TEST(writes_text_as_text_and_the_rest_as_base64);
   CPPUNIT_TEST(gives_back_what_was_written);
+  CPPUNIT_TEST(versions_have_a_hash_of_their_own);
   CPPUNIT_TEST(a_dump_is_known_by_its_beginning);
   CPPUNIT_TEST(notices_what_is_cut_or_changed);
   CPPUNIT_TEST(notices_a_changed_header);
@@ -91,6 +92,20 @@ class DumpFormatTest : public CppUnit::TestFixture {
     std::string text = dump_of(kPairs);
     text.pop_back();
     CPPUNIT_ASSERT(load(text).empty() && loaded_ == kPairs);
+  }
+
+  void versions_have_a_hash_of_their_own() {
+    DumpHash plain;
+    plain.add("a", "v");
+    DumpHash hash;
+    hash.add("a", "v", {}, 7);
+    CPPUNIT_ASSERT_EQUAL(plain.hex(), hash.hex());
+    const std::string text = dump_header({}) + dump_entry("a", "v", {}, 7) + dump_end(hash);
+    CPPUNIT_ASSERT(check(text).ok());
+    for (const char* changed : {"\"version\":8", "\"versio\":7", "\"version\":\"7\""}) {
+      const Status status = check(replaced(text, "\"version\":7", changed));
+      CPPUNIT_ASSERT(status.reason().contains("the hash of the versions differs"));
+    }
   }
 
   void a_dump_is_known_by_its_beginning() {

@@ -20,6 +20,8 @@ class CoordinatorTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(nobody_is_told_before_the_decision_is_durable);
   CPPUNIT_TEST(one_refusal_aborts_and_is_told_to_the_client);
   CPPUNIT_TEST(a_prepare_that_is_not_answered_aborts_and_names_the_member);
+  CPPUNIT_TEST(an_abort_that_nobody_confirms_is_an_unknown_outcome);
+  CPPUNIT_TEST(a_retry_waits_until_a_member_has_heard_of_the_abort);
   CPPUNIT_TEST(a_member_that_does_not_vote_in_time_aborts_and_is_named);
   CPPUNIT_TEST(no_vote_times_out_while_its_member_votes);
   CPPUNIT_TEST(a_long_command_has_time_for_its_way);
@@ -96,11 +98,33 @@ class CoordinatorTest : public CppUnit::TestFixture {
   void a_prepare_that_is_not_answered_aborts_and_names_the_member() {
     driver().put(1, "a");
     driver().fail(kThird, driver().last_prepare(kThird).call);
-    CPPUNIT_ASSERT(
-        driver().failure_of(1).contains("replica 3 has not voted: no answer within 500 ms"));
-    // Both may have voted yes.
+    // Both may have voted yes, and would then commit it if this replica were lost.
     CPPUNIT_ASSERT(driver().said_to(kSecond) == Words{"abort"});
     CPPUNIT_ASSERT(driver().said_to(kThird) == Words{"abort"});
+    CPPUNIT_ASSERT(!driver().ended(1));
+    driver().confirm_abort(kSecond);
+    CPPUNIT_ASSERT(driver().ended(1)->code() == StatusCode::kUnavailable);
+    CPPUNIT_ASSERT(
+        driver().failure_of(1).contains("replica 3 has not voted: no answer within 500 ms"));
+  }
+
+  // A member of 0.5.0 answers the abort, but does not say that it has it on disk.
+  void an_abort_that_nobody_confirms_is_an_unknown_outcome() {
+    driver().put(1, "a");
+    driver().fail(kThird, driver().last_prepare(kThird).call);
+    driver().acknowledge(kSecond);
+    CPPUNIT_ASSERT(!driver().ended(1));
+    driver().advance(driver().options().vote_timeout);
+    CPPUNIT_ASSERT(driver().ended(1)->code() == StatusCode::kUnknown);
+  }
+
+  void a_retry_waits_until_a_member_has_heard_of_the_abort() {
+    driver().put(1, "a");
+    driver().fail(kThird, driver().last_prepare(kThird).call);
+    driver().put(2, "a");
+    CPPUNIT_ASSERT(driver().said_nothing());
+    driver().acknowledge(kSecond);
+    CPPUNIT_ASSERT(driver().said_to(kSecond) == Words{"prepare"});
   }
 
   void a_member_that_does_not_vote_in_time_aborts_and_is_named() {
@@ -124,6 +148,7 @@ class CoordinatorTest : public CppUnit::TestFixture {
     driver().advance(timeout - milliseconds(1));
     CPPUNIT_ASSERT(!driver().ended(1));
     driver().advance(milliseconds(1));
+    driver().confirm_abort(kSecond);
     CPPUNIT_ASSERT(driver().failure_of(1).contains("has not voted"));
   }
 
@@ -132,6 +157,7 @@ class CoordinatorTest : public CppUnit::TestFixture {
     driver().advance(driver().options().request_timeout - milliseconds(1));
     CPPUNIT_ASSERT(!driver().ended(1));
     driver().advance(milliseconds(1));
+    driver().confirm_abort(kSecond);
     CPPUNIT_ASSERT(driver().failure_of(1).contains("has not voted"));
   }
 
@@ -160,11 +186,13 @@ class CoordinatorTest : public CppUnit::TestFixture {
     driver().put(3, "b");
     driver().vote(kThird, Vote::kConflict);  // rests
     driver().down(kThird);
-    for (const protocol::ProposalId proposal : {1, 2, 3}) {
+    for (const protocol::ProposalId proposal : {2, 3}) {
       CPPUNIT_ASSERT(driver().failure_of(proposal).contains("replica 3 is down"));
     }
     CPPUNIT_ASSERT(driver().said_to(kSecond) == Words{"abort"});
     CPPUNIT_ASSERT(driver().said_to(kThird).empty());
+    driver().confirm_abort(kSecond);
+    CPPUNIT_ASSERT(driver().failure_of(1).contains("replica 3 is down"));
     CPPUNIT_ASSERT_EQUAL(std::uint64_t{0}, driver().view().waiting + driver().view().voting);
   }
 
@@ -379,7 +407,7 @@ class CoordinatorTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(driver().said_to(kSecond) == Words{"prepare"});
     driver().put(3, "c");
     driver().advance(options.request_timeout);  // it is given up without having begun
-    CPPUNIT_ASSERT(driver().ended(2) && driver().ended(3) && !driver().is_done(3));
+    CPPUNIT_ASSERT(driver().ended(3) && !driver().is_done(3));
   }
 
   void a_full_disk_refuses_writes() {

@@ -133,6 +133,10 @@ class Driver {
     step(protocol::Answer{from, sent_last.call,
                           std::make_shared<TxnDecided>(TxnDecidedFields{1, refused})});
   }
+  // Says that it has the abort on disk that it was sent last.
+  void confirm_abort(ReplicaId from) {
+    vote_late(from, last_decide(from).message->outcomes.back().id, Vote::kConflict);
+  }
   void fail(ReplicaId to, protocol::CallId call) {
     step(protocol::SendFailed{to, call, true, "no answer within 500 ms"});
   }

@@ -113,6 +113,8 @@ class MembersTest : public CppUnit::TestFixture {
     driver_->prepare(transaction_of(kSecond, 1, {"a"}, 2));
     driver_->down(kThird);
     pause(true);
+    CPPUNIT_ASSERT(!driver_->twopc().is_quiet(kThird));  // a crash could take its vote back
+    driver_->sync();
     CPPUNIT_ASSERT(driver_->twopc().is_quiet(kThird));
   }
 

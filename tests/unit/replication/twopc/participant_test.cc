@@ -21,7 +21,7 @@ class ParticipantTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(the_same_prepare_twice_has_the_same_vote_and_one_record);
   CPPUNIT_TEST(a_commit_is_acknowledged_when_durable_and_then_applied);
   CPPUNIT_TEST(a_commit_that_comes_twice_is_applied_once);
-  CPPUNIT_TEST(an_abort_frees_the_key_and_writes_nothing_at_once);
+  CPPUNIT_TEST(an_abort_frees_the_key_and_is_confirmed_from_the_disk);
   CPPUNIT_TEST(a_prepare_after_its_abort_is_refused);
   CPPUNIT_TEST(a_younger_one_is_in_conflict_with_an_older_holder);
   CPPUNIT_TEST(an_older_one_waits_and_votes_late);
@@ -88,12 +88,13 @@ class ParticipantTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(driver().prepare(aged(5)) == Vote::kConflict);
   }
 
-  void an_abort_frees_the_key_and_writes_nothing_at_once() {
+  void an_abort_frees_the_key_and_is_confirmed_from_the_disk() {
     driver().prepare(aged(5));
     driver().decide(aged(5)->id, Decision::kAbort);
-    CPPUNIT_ASSERT(driver().written().empty());
+    CPPUNIT_ASSERT(driver().written() == std::vector{Type::kAborted});
+    CPPUNIT_ASSERT(driver().said_to(kThird) == Words{"vote no"});
+    CPPUNIT_ASSERT_EQUAL(driver().persists(), last_votes().after);
     CPPUNIT_ASSERT(driver().prepare(aged(6)) == Vote::kYes);
-    CPPUNIT_ASSERT((driver().written() == std::vector{Type::kPrepared, Type::kAborted}));
   }
 
   void a_prepare_after_its_abort_is_refused() {
@@ -128,7 +129,7 @@ class ParticipantTest : public CppUnit::TestFixture {
     driver().prepare(aged(3));
     driver().decide(aged(5)->id, Decision::kAbort);
     const auto votes = last_votes().message->votes;
-    CPPUNIT_ASSERT_EQUAL(std::size_t{2}, votes.size());
+    CPPUNIT_ASSERT_EQUAL(std::size_t{3}, votes.size());
     for (const LateVote& each : votes) {
       const bool is_oldest = each.id == aged(3)->id;
       CPPUNIT_ASSERT(each.vote == (is_oldest ? Vote::kYes : Vote::kConflict));
@@ -140,7 +141,7 @@ class ParticipantTest : public CppUnit::TestFixture {
     driver().prepare(aged(4));
     driver().decide(aged(4)->id, Decision::kAbort);
     driver().decide(aged(5)->id, Decision::kAbort);
-    CPPUNIT_ASSERT(driver().said_nothing());
+    CPPUNIT_ASSERT(driver().said_to(kThird) == Words{"vote no"});  // for the second abort alone
     CPPUNIT_ASSERT(driver().prepare(aged(9)) == Vote::kYes);
   }
 
@@ -159,7 +160,7 @@ class ParticipantTest : public CppUnit::TestFixture {
     driver().put(1, "a");
     CPPUNIT_ASSERT(driver().said_nothing());
     driver().decide(aged(5)->id, Decision::kAbort);
-    CPPUNIT_ASSERT(driver().said_to(kThird) == Words{"prepare"});
+    CPPUNIT_ASSERT(driver().said_to(kSecond) == Words{"prepare"});
     const TxnPtr own = driver().last_prepare(kSecond).message->transactions.front();
     CPPUNIT_ASSERT(own->timestamp > aged(5)->timestamp);  // Lamport's clock
   }

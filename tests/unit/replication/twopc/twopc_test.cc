@@ -145,7 +145,7 @@ class TwoPcTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(driver().written() == std::vector{Type::kRefused});
     CPPUNIT_ASSERT(driver().said_to(kThird) == Words{"vote no"});
     driver().decide(txn(5)->id, Decision::kAbort);
-    CPPUNIT_ASSERT(driver().said_nothing());  // it is not waited for any more
+    CPPUNIT_ASSERT(driver().said_to(kThird) == Words{"vote no"});  // and no yes for the other one
   }
 
   void who_has_voted_does_not_know() {
@@ -321,10 +321,9 @@ class TwoPcTest : public CppUnit::TestFixture {
     const TxnId id = driver().begun();
     driver().put(2, "a");
     driver().stop_role("coordinator");
-    for (const protocol::ProposalId proposal : {1, 2}) {
-      CPPUNIT_ASSERT_EQUAL(std::string("the coordinator of replica 1 is stopped"),
-                           driver().ended(proposal)->reason());
-    }
+    CPPUNIT_ASSERT(driver().ended(1)->code() == StatusCode::kUnknown);  // both may have voted yes
+    CPPUNIT_ASSERT_EQUAL(std::string("the coordinator of replica 1 is stopped"),
+                         driver().ended(2)->reason());
     CPPUNIT_ASSERT(driver().query(kThird, id) == KnownOutcome::kUnknown);
     driver().put(3, "a");
     CPPUNIT_ASSERT(driver().ended(3)->code() == StatusCode::kUnavailable);
@@ -353,6 +352,7 @@ class TwoPcTest : public CppUnit::TestFixture {
   void a_stopped_participant_votes_not_and_holds_reads_back() {
     driver().put(1, "b");
     driver().stop_role("participant");
+    driver().confirm_abort(kSecond);
     CPPUNIT_ASSERT_EQUAL(std::string("the participant of replica 1 is stopped"),
                          driver().ended(1)->reason());
     CPPUNIT_ASSERT(driver().prepare(txn(5)) == Vote::kRefused);

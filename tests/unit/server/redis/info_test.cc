@@ -11,6 +11,7 @@ class RedisInfoTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(RedisInfoTest);
   CPPUNIT_TEST(redis_and_valkey_tell_their_mode);
   CPPUNIT_TEST(eviction_of_any_key_refuses_writes);
+  CPPUNIT_TEST(a_primary_needs_a_file_or_a_copy);
   CPPUNIT_TEST(buffers_for_replicas_do_not_fill_the_memory);
   CPPUNIT_TEST_SUITE_END();
 
@@ -34,11 +35,23 @@ class RedisInfoTest : public CppUnit::TestFixture {
     Options allowing;
     allowing.allows_eviction = true;
     for (const Memory& named : {memory_of(evicting, allowing),
-                                memory_of("maxmemory:0\nmaxmemory_policy:allkeys-lfu\n", {}),
-                                memory_of("maxmemory:100\nmaxmemory_policy:volatile-ttl\n", {})}) {
+                                memory_of("maxmemory:0\nmaxmemory_policy:allkeys-lfu\n", {})}) {
       CPPUNIT_ASSERT(!named.refuses_writes);
       CPPUNIT_ASSERT(named.problem.contains("maxmemory-policy"));
     }
+    CPPUNIT_ASSERT_EQUAL(std::string(),
+                         memory_of("maxmemory:100\nmaxmemory_policy:volatile-ttl\n", {}).problem);
+  }
+
+  void a_primary_needs_a_file_or_a_copy() {
+    const std::string forgetful = "aof_enabled:0\n";
+    Options options;
+    options.copies = 0;
+    CPPUNIT_ASSERT(why_not_durable(forgetful, options, false).contains("appendonly yes"));
+    CPPUNIT_ASSERT(why_not_durable(forgetful, options, true).empty());
+    CPPUNIT_ASSERT(why_not_durable("aof_enabled:1\n", options, false).empty());
+    options.copies = 1;
+    CPPUNIT_ASSERT(why_not_durable(forgetful, options, false).empty());
   }
 
   void buffers_for_replicas_do_not_fill_the_memory() {
