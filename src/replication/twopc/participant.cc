@@ -199,7 +199,7 @@ TxnDecidedFields Participant::decide(ReplicaId from, const TxnDecide& message) {
     for (const auto& [id, decision] : message.outcomes) {
       decided(id, decision);
       // This vote leaves when the abort is on disk, and lets the coordinator tell its client.
-      if (decision == Decision::kAbort) late_votes_[from].push_back({id, Vote::kConflict});
+      if (decision == Decision::kAbort) late_votes_[from].push_back({id, Vote::kRefused});
     }
     saw_mark(from, message.finished_below);
   }

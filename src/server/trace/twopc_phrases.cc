@@ -49,6 +49,8 @@ Phrase of_vote(const twopc::TxnId& id, twopc::Vote vote, const std::string& reas
   if (vote == twopc::Vote::kYes) return phrase;
   if (vote == twopc::Vote::kWaits) return phrase.followed_by("wait", "another write has the lock");
   const bool is_conflict = vote == twopc::Vote::kConflict;
+  // Only the vote that confirms an abort is a refusal without a reason.
+  if (!is_conflict && reason.empty()) return phrase.failed("vote", "no, the abort is on disk");
   phrase = phrase.failed("vote", "no, " + (is_conflict ? "an older write has the lock" : reason));
   phrase.voting = Voting::kAborts;
   return phrase;

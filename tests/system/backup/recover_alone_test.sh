@@ -107,7 +107,7 @@ kill_replicas 2
 echo 'net 192.0.2.1 admin' >rules
 rkvd_options=(--access rules --peer-tls off)
 launch 2
-is_denied() { rkv_at 2 get key 2>&1 | grep -q denied; }
+is_denied() { [[ $(rkv_at 2 --timeout 1 get key 2>&1) == *denied* ]]; }
 wait_until "$deadline" is_denied || fail 'replica 2 does not start with rules'
 expect_refusal
 
@@ -122,7 +122,7 @@ recover 1
 end_processes "$other"
 new_cluster 3
 expect_status 0 rkv_at 1 member remove 3
-is_removed() { rkv_at 3 --timeout 1 health 2>&1 | grep -q removed; }
+is_removed() { [[ $(rkv_at 3 --timeout 1 health 2>&1) == *removed* ]]; }
 wait_until "$deadline" is_removed || fail 'replica 3 does not learn of its removal'
 kill_replicas 1 2
 recover 1

@@ -12,7 +12,8 @@ make_certificate own ca IP:127.0.0.1
 make_certificate other ca IP:127.0.0.9
 make_expired_certificate old ca IP:127.0.0.1
 echo 'name 127.0.0.1 admin' >rules
-(umask 077 && echo "ann:$(openssl passwd -6 secret)" | tee weak >users && echo 'nonsense' >wrong)
+(umask 077 && echo "ann:$(openssl passwd -6 secret)" | tee weak >users)
+(umask 077 && echo 'some nonsense' >wrong)
 echo "# rkv-etcd-token-secret $(openssl rand -hex 32)" >>users
 begin_replicas --replication paxos   # they have the ports
 

@@ -17,7 +17,7 @@ def run(*command):
 
 class Defaults(Case):
     def old_cluster(self):
-        self.is_admin = False
+        self.trusted = []
         hosts = self.hosts()
         for each in hosts:
             each.up(program=OLD_RKVD)

@@ -60,8 +60,8 @@ class Host(launcher.Server):
         return self
 
     def spawn(self, command, log, env=None):
-        if command[0] == RKVD and self.case.is_admin:  # older releases refuse the variable
-            env = {'RKVD_TRUST': network.BRIDGE_ADDRESS, **(env or {})}
+        if command[0] == RKVD and self.case.trusted:  # older releases refuse the variable
+            env = {'RKVD_TRUST': ','.join(self.case.trusted), **(env or {})}
         return self.case.spawn([*self.machine.prefix, *command], log, env)
 
     def up(self, *options, **how):
@@ -164,14 +164,14 @@ class Load:
 class Case(tls.Case):
     """`client` are options of each rkv. A failure shows the end of each host's log.
 
-    With `is_admin`, the hosts trust the address of the test. Else it is just a private one.
+    `trusted` is the --trust of the hosts. By default it makes the test an admin.
     """
 
     def setUp(self):
         super().setUp()
         self.dns = network.name_server()
         self.dns.forget()
-        self.all_hosts, self.client, self.is_admin = [], [], True
+        self.all_hosts, self.client, self.trusted = [], [], [network.BRIDGE_ADDRESS]
 
     def run(self, result=None):
         before = len(result.failures) + len(result.errors)

@@ -71,9 +71,11 @@ class Newcomers(Case):
         self.expect_keys([outsider])
 
     def test_a_join_without_id_or_name_takes_no_row_of_another_host(self):
+        added, other, stranger = (self.host(f'{each}.test') for each in ('added', 'other', 'far'))
+        self.trusted.append(other.host)
         hosts = self.found(self.hosts(2))
-        added, other = self.host('added.test'), self.host('other.test')
         self.rkv(0, hosts, 'member', 'add', added.name, '--no-wait')
+        stranger.launch('--join', names_of(hosts), '--id', 3).wait_for_log('only for its host')
         other.launch('--join', names_of(hosts)).wait_for_log(r'added\.test.*--id')
         self.assertFalse(other.has_replica())
         self.assertFalse(self.rows(hosts)[-1]['joined'])

@@ -240,7 +240,8 @@ class TwoPhaseCommit(Case):
         replicas = self.cluster(3, *TWO_PC)
         self.slow_down(replicas, replicas[1], 3000)
         trace = self.trace(replicas[0], 'put', 'k', 'v', status=3)
-        self.assertRegex(named(trace, 'abort')[0]['text'], 'replica 2 has not voted')
+        self.assertRegex(' '.join(each['text'] for each in named(trace, 'abort')),
+                         'replica 2 has not voted')
         self.assertEqual(trace['time'][0]['where'], 'waiting for replica 2')
 
 

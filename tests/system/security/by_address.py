@@ -88,12 +88,16 @@ class Replica(Case):
             self.assertIn('--trust', self.call(DENIED, caller, replica, 'limit', '1GiB'))
         for command in 'status', 'backup all.dump', 'lock job -- true', 'log', 'member list':
             self.call(0, PRIVATE[0], replica, *command.split())
-        for command in ('purge --yes', 'lease list', 'member add 10.9.0.7 --no-wait',
-                        'status --state-hash', 'trace get k'):
-            self.assertRegex(self.call(DENIED, PRIVATE[0], replica, *command.split()),
-                             '--trust.*--access')
         for caller in LOCAL, OWN:
             self.call(0, caller, replica, 'limit', '1GiB')
+
+    def test_a_private_address_is_no_admin(self):
+        replica = tls.Replica(self, DOORS[PRIVATE[0]]).start()  # some commands call that address
+        self.wait_for_writes(replica)
+        self.rkv(0, replica, 'backup', 'all.dump')
+        for command in ('purge --yes', 'lease list', 'member add 10.9.0.7 --no-wait', 'trace get k',
+                        'status --state-hash', 'restore --yes --no-backup all.dump'):
+            self.assertRegex(self.rkv(DENIED, replica, *command.split()), '--trust.*--access')
 
     def test_a_lease_gets_no_owner(self):
         replica = self.open_replica()

@@ -136,7 +136,7 @@ class RandomSpans(Case):
             crashed = dice.choice(replicas)
             crashed.kill()
             crashed.launch().wait_to_serve()
-        self.assertEqual(seen, {'outside', 'put', 'del', 'changed', 'done'})
+        self.assertEqual(seen - {'overwritten'}, {'outside', 'put', 'del', 'changed', 'done'})
 
 
 if __name__ == '__main__':

@@ -134,9 +134,10 @@ class CoordinatorTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(!driver().ended(1));
     CPPUNIT_ASSERT(driver().twopc().next_tick() == driver().now() + milliseconds(1));
     driver().advance(milliseconds(1));
-    CPPUNIT_ASSERT(driver().failure_of(1).contains("replica 3 has not voted within 2000 ms"));
     CPPUNIT_ASSERT(driver().said_to(kSecond) == Words{"abort"});
     CPPUNIT_ASSERT(driver().said_to(kThird) == Words{"abort"});
+    driver().confirm_abort(kSecond);
+    CPPUNIT_ASSERT(driver().failure_of(1).contains("replica 3 has not voted within 2000 ms"));
   }
 
   void no_vote_times_out_while_its_member_votes() {

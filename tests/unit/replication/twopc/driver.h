@@ -135,7 +135,7 @@ class Driver {
   }
   // Says that it has the abort on disk that it was sent last.
   void confirm_abort(ReplicaId from) {
-    vote_late(from, last_decide(from).message->outcomes.back().id, Vote::kConflict);
+    vote_late(from, last_decide(from).message->outcomes.back().id, Vote::kRefused);
   }
   void fail(ReplicaId to, protocol::CallId call) {
     step(protocol::SendFailed{to, call, true, "no answer within 500 ms"});

@@ -99,6 +99,7 @@ class MembersTest : public CppUnit::TestFixture {
     driver_->prepare(transaction_of(kThird, 1, {"a"}, 1));
     driver_->down(kThird);
     pause(true);
+    driver_->sync();
     CPPUNIT_ASSERT(!driver_->twopc().is_quiet(kSecond));
     CPPUNIT_ASSERT(driver_->twopc().is_quiet(kThird));
     const std::vector<protocol::InDoubt> in_doubt = driver_->twopc().in_doubt_of(kThird);

@@ -110,7 +110,7 @@ class ParticipantTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(driver().prepare(aged(6)) == Vote::kConflict);
     CPPUNIT_ASSERT(driver().written().empty());
     driver().decide(aged(5)->id, Decision::kAbort);
-    CPPUNIT_ASSERT(driver().said_nothing());  // it is not remembered
+    CPPUNIT_ASSERT(driver().said_to(kThird) == Words{"vote no"});  // the younger one is forgotten
   }
 
   void an_older_one_waits_and_votes_late() {
@@ -132,7 +132,8 @@ class ParticipantTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(std::size_t{3}, votes.size());
     for (const LateVote& each : votes) {
       const bool is_oldest = each.id == aged(3)->id;
-      CPPUNIT_ASSERT(each.vote == (is_oldest ? Vote::kYes : Vote::kConflict));
+      const Vote no = each.id == aged(5)->id ? Vote::kRefused : Vote::kConflict;
+      CPPUNIT_ASSERT(each.vote == (is_oldest ? Vote::kYes : no));
     }
   }
 
