@@ -28,9 +28,10 @@ struct Counters {
   std::uint64_t slow_disks = 0;
   std::uint64_t disk_errors = 0;
   std::uint64_t full_disks = 0;
-  std::uint64_t member_changes = 0;  // proposed
-  std::uint64_t members_left = 0;    // replicas that were removed, under 2pc and forward
-  std::uint64_t members_joined = 0;  // new replicas that got their vote, there too
+  std::uint64_t member_changes = 0;     // proposed
+  std::uint64_t members_left = 0;       // replicas that were removed, under 2pc and forward
+  std::uint64_t coordinators_lost = 0;  // for good, while all others were in doubt about a write
+  std::uint64_t members_joined = 0;     // new replicas that got their vote, there too
   std::uint64_t rotten_logs = 0;
   std::uint64_t batches_lost = 0;  // batches that were not synced when their replica crashed
   std::uint64_t clock_changes = 0;

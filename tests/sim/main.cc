@@ -171,13 +171,13 @@ void print_counters(const Counters& it) {
   fmt::print(
       "faults {}: crashes {}, pauses {}, clogs {}, weather changes {}, wrong hints {}, "
       "sync stalls {}, slow disks {}, disk errors {}, full disks {}, member lists {}, "
-      "members that left {}, joined {}, rotten logs {}, "
+      "members that left {}, lost coordinators {}, joined {}, rotten logs {}, "
       "clock changes {}, role failures {}, lost disks {}, old copies {}, wrong replicas files {}, "
       "partitions",
       it.faults(), it.crashes, it.pauses, it.link_clogs, it.network_changes, it.wrong_hints,
       it.sync_stalls, it.slow_disks, it.disk_errors, it.full_disks, it.member_changes,
-      it.members_left, it.members_joined, it.rotten_logs, it.clock_changes, it.role_failures,
-      it.lost_disks, it.old_copies, it.wrong_files);
+      it.members_left, it.coordinators_lost, it.members_joined, it.rotten_logs, it.clock_changes,
+      it.role_failures, it.lost_disks, it.old_copies, it.wrong_files);
   for (std::size_t i = 0; i < kPartitions; ++i) {
     fmt::print("{} {} {}", i == 0 ? "" : ",", to_string(static_cast<Partition>(i)),
                it.partitions[i]);

@@ -121,6 +121,7 @@ void MemberOperator::lose(ReplicaId replica, TimePoint latest) {
   if (!is_founded || (!is_in_doubt && world_.scheduler.now() < latest)) {
     return tasks_.after(microseconds(300), [this, replica, latest] { lose(replica, latest); });
   }
+  if (is_in_doubt) ++world_.counters.coordinators_lost;
   if (!is_in_doubt || draw_chance(random_, 0.5)) return switch_off(replica);
   // It loses its network first, and so has the time to give its writes up and tell their clients.
   world_.scheduler.trace("replica {} is cut off", replica.value);

@@ -327,8 +327,7 @@ class TwoPcTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(driver().query(kThird, id) == KnownOutcome::kUnknown);
     driver().put(3, "a");
     CPPUNIT_ASSERT(driver().ended(3)->code() == StatusCode::kUnavailable);
-    driver().acknowledge(kSecond);                           // of the abort, which frees the key
-    CPPUNIT_ASSERT(driver().prepare(txn(5)) == Vote::kYes);  // the participant goes on
+    CPPUNIT_ASSERT(driver().prepare(txn(5, "c")) == Vote::kYes);  // the participant goes on
     driver().start_role("coordinator");
     CPPUNIT_ASSERT(driver().query(kThird, id) == KnownOutcome::kAborted);
     driver().acknowledge(kSecond);  // of the abort, which frees the key
