@@ -82,7 +82,7 @@ void StatusService::lineage(const kv_lineage_args& args,
   const bool is_decoded = rpc::decode_all(bytes, xdr_kv_lineage_result, result.get());
   RKV_CHECK(is_decoded, "kv.x describes a lineage");
   if (args.extension.revision == 1) {
-    result.get()->kv_lineage_result_u.ok.extension = {1, {is_shut_out_() ? TRUE : FALSE}};
+    result->kv_lineage_result_u.ok.extension = {1, {is_shut_out_() ? TRUE : FALSE}};
   }
   reply.send(*result);
 }
