@@ -2092,8 +2092,8 @@ enum kv_txn_vote {
     KV_TXN_VOTE_REFUSED = 4         /* no, see the reason */
 };
 
-/* Participant to coordinator: the votes that had to wait for a lock. Since 0.6.0, each abort that it
-   has on disk is also confirmed, by KV_TXN_VOTE_REFUSED without a reason. */
+/* Participant to coordinator: the votes that had to wait for a lock. Since 0.6.0, each abort that
+   the participant has on disk is also confirmed, by KV_TXN_VOTE_REFUSED without a reason. */
 struct kv_txn_late_vote {
     kv_txn_id id;
     kv_txn_vote vote;               /* never KV_TXN_VOTE_WAITS */
