@@ -249,7 +249,7 @@ check-monitoring: all etcd
 	BUILD=$(BUILD) bash tests/system/monitoring/monitoring_check.sh
 check-packages: current-deb
 	bash tests/system/install/package_check.sh
-check-containers: current-deb
+check-containers: current-deb all
 	bash tests/system/install/container_check.sh
 
 # ---- Kubernetes ----------------------------------------------------------------------------------
